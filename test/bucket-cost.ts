@@ -3,10 +3,9 @@
 // beside others
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { markAt } from '../packages/node/test/support/bucket-log.ts'
 import { assertScales, measure } from '../packages/node/test/support/cluster-cost.ts'
 import { assertConsistent } from '../packages/node/test/support/fsck.ts'
-import { eventually, openNodes } from '../packages/node/test/support/nodes.ts'
+import { openNodes } from '../packages/node/test/support/nodes.ts'
 import { loadObjects, putAt, putObjects } from '../packages/node/test/support/objects.ts'
 import { scoped } from '../packages/node/test/support/scope.ts'
 
@@ -20,7 +19,6 @@ test(
     await node.buckets.create('b')
     const costsAt = async (stored: number, count: number) => {
       await loadObjects(node, 'b', stored, count)
-      await eventually(async () => markAt(node) === undefined, 'the bucket has no log')
       await Promise.all(net.nodes.map((one) => one.scrub())) // otherwise its first pass could begin meanwhile
       const { key, object } = putAt(count / 2)
       const deletion = await measure(net, () => node.buckets.change('b', [{ key }]))

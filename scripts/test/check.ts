@@ -34,6 +34,7 @@ export const CORE_CHECKS: readonly Check[] = [
 
 /** The simulator's campaigns. `--ci` plays seeds of one hour, checks determinism and tests every mutant. */
 export const RELEASE_CHECKS: readonly Check[] = [
+  simulate('--buckets --seeds 5000'),
   simulate('--seeds 50 --nodes 7'),
   simulate('--ci --seeds 60')
 ]

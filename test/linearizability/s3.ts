@@ -3,11 +3,13 @@
  * leaves, checked by Porcupine. Needs root and Go. The README describes longer runs.
  */
 // limit: 600 s
+// campaign
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { seeded } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { sampleOf } from '../support/campaign.ts'
 import { hub } from '../support/hub.ts'
 import { WHY_NO_SPACES } from '../support/netns.ts'
 import { clientOf, withNodes } from '../support/nodes.ts'
@@ -18,8 +20,8 @@ import { startWorkload, type Workload } from './workload.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 /** A long run spreads this many random faults evenly over this many operations. */
-const FAULTS = Number(process.env.CAIRN_FAULTS ?? 0)
-const OPERATIONS = Number(process.env.CAIRN_OPERATIONS ?? 0)
+const FAULTS = Number(process.env.CAIRN_FAULTS ?? sampleOf(0, 40))
+const OPERATIONS = Number(process.env.CAIRN_OPERATIONS ?? sampleOf(0, 20_000))
 /** It starts no further round after this time. */
 const UNTIL_MS = Number(process.env.CAIRN_MINUTES ?? Infinity) * 60_000
 /** The folder that receives the history and the logs of the nodes. */

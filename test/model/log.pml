@@ -77,6 +77,14 @@ inline append(member) {
 #define HAS_NEXT(member) (member < MEMBERS && acknowledged[member % MEMBERS] > committed)
 #define SYNCED (HAS_NEXT(0) + HAS_NEXT(1) + HAS_NEXT(2) + HAS_NEXT(3) + HAS_NEXT(4))
 
+/* Acknowledgements of committed entries are forgotten, which saves states. */
+inline commit() {
+  committed++;
+  for (member : 0 .. MEMBERS - 1) { acknowledged[member] = MAX(acknowledged[member], committed) }
+  member = 0;
+  observe(committed)
+}
+
 inline seal(member) {
   sealed = sealed | BIT(member);
   answered = answered | BIT(member);
@@ -128,7 +136,7 @@ active proctype log() {
   :: d_step { record == OPENING -> root = 0; endLog(); WITNESS(opening_superseded, true) }
 
   :: d_step { isLeading && sent < WRITES -> sent++ }
-  :: d_step { SYNCED >= QUORUM -> committed++; observe(committed) }
+  :: d_step { SYNCED >= QUORUM -> commit() }
   /* A refusal reveals all entries that it was decided on. */
 #ifdef REFUSES_BEFORE_COMMIT
   :: d_step { MAY_READ -> observe(sent) }

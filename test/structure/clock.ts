@@ -25,7 +25,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/access/access-sync.ts',
     'node/buckets/buckets.ts',
     'node/buckets/committer.ts',
-    'node/buckets/log.ts',
+    'node/buckets/log-entries.ts',
     'node/buckets/salvage.ts',
     'node/buckets/settings.ts',
     'node/buckets/trash.ts',

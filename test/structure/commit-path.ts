@@ -12,6 +12,7 @@ const ADAPTERS = [
   'packages/node/src/buckets/committer.ts',
   'packages/node/src/buckets/forwarding.ts',
   'packages/node/src/buckets/log.ts',
+  'packages/node/src/buckets/log-entries.ts',
   'packages/node/src/buckets/log-storage.ts',
   'packages/node/src/buckets/settings.ts',
   'packages/client/src/upload/encrypted-bucket.ts'

@@ -20,9 +20,16 @@ function importsBelow(directory: string): Imports {
   )
 }
 
-/** `packages/core/src/refs/rules/ballot.ts` -> `refs/rules`; empty for a top-level file. */
+/**
+ * `packages/core/src/refs/rules/ballot.ts` -> `refs/rules`; empty for a top-level file.
+ * A folder `legacy` is part of its parent.
+ */
 function moduleOf(path: string): string {
-  return path.split('/').slice(3, -1).join('/')
+  return path
+    .split('/')
+    .slice(3, -1)
+    .join('/')
+    .replace(/\/legacy$/, '')
 }
 
 function againstOrder(imports: Imports, modules: readonly string[]): string[] {

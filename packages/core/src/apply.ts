@@ -24,7 +24,6 @@ import { mirrorsOf, recordRead } from './mirrors/discovery.ts'
 import { onMirrorEvent, recheckMirrors } from './mirrors/mirrors.ts'
 import { partitionOf } from './placement/partition.ts'
 import { receive } from './receive.ts'
-import { probeSpace } from './refs/inline-support.ts'
 import { onRefEvent } from './refs/refs.ts'
 import { repairLost } from './repair.ts'
 import { onRpcSettled } from './safety/fan-out.ts'
@@ -152,8 +151,6 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       return startSurvey(surveys, surveyContext(core, dataMs), event)
     case 'rpc-settled':
       return onRpcSettled(surveys.open, surveyContext(core, dataMs), event)
-    case 'ref-probe':
-      return probeSpace(core, dataMs)
     case 'ref-read':
     case 'ref-draft':
     case 'ref-propose':

@@ -25,7 +25,6 @@ import { members, deadline as membershipDeadline, step as membershipStep } from 
 import { directoryTick } from './mirrors/discovery.ts'
 import { isPoll, mirrorsDeadline, mirrorsTick, onMirrorPolled, pollRequest } from './mirrors/mirrors.ts'
 import { applyMember, removeExpiredMembers, vacancyDeadline } from './placement/holders.ts'
-import { resetInlinePeer } from './refs/inline-support.ts'
 import { onRefEvent, refsDeadline, refsTick } from './refs/refs.ts'
 import { updateRoster } from './refs/roster.ts'
 import { onlineLearners } from './refs/table.ts'
@@ -190,13 +189,11 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
   if (isOnline(member.state)) {
     if (core.incarnations.get(member.id) !== member.incarnation) {
       reconcileRestart(core.reconciler, member.id)
-      resetInlinePeer(core.refs, member.id)
     }
     core.incarnations.set(member.id, member.incarnation)
     return audit
   }
   core.incarnations.delete(member.id)
-  resetInlinePeer(core.refs, member.id)
   reconcileForget(core.reconciler, member.id)
   gcForget(core.gc, member.id)
   return [

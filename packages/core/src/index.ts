@@ -69,6 +69,7 @@ export {
   recordBatch,
   writeDedup
 } from './buckets/dedup.ts'
+export { distancesOf } from './buckets/distances.ts'
 export type { BatchTransport, ForwardedBatch } from './buckets/forwarding.ts'
 export { type Edit, type LastEdit, lastEdit, withEdit } from './buckets/last-edit.ts'
 export { type BucketLeader, createBucketLeader, leaderView } from './buckets/leader.ts'
@@ -84,9 +85,11 @@ export {
   type LogTail,
   type LogTraits,
   lastIndex,
+  PIPELINE_ENTRIES_MAX,
   type StoredReplica
 } from './buckets/log/ports.ts'
 export { type CommitPauses, createCommitPauses } from './buckets/pause.ts'
+export { inlinedBytesMax } from './buckets/payload-limit.ts'
 export type {
   BatchOutcome,
   BucketProposal,
@@ -181,7 +184,6 @@ export { directoryPhase } from './refs/directory.ts'
 export { canVote, catchingUp } from './refs/eligibility.ts'
 export { allNodesSupport, type Feature, hasFeature, withFeatures, withoutFeatures } from './refs/features.ts'
 export { isRefCollector } from './refs/gc.ts'
-export { mayInline } from './refs/inline-support.ts'
 export { readLatestRef } from './refs/latest-read.ts'
 export { quorumCount } from './refs/quorum-count.ts'
 export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'
@@ -262,9 +264,10 @@ export {
   type InlineAction,
   type InlineBlock,
   isInline,
-  type LoggedBlock
+  type LoggedBlock,
+  mayInline
 } from './refs/rules/inline.ts'
-export { LOG_MARK, leavesLogIntact, logMarkOf } from './refs/rules/log-mark.ts'
+export { LOG_MARK, type LogMark, leavesLogIntact, logMarkOf } from './refs/rules/log-mark.ts'
 export * from './refs/rules/name.ts'
 export {
   adoptedUploads,
@@ -395,8 +398,7 @@ export {
   type SendFlow,
   type SendPriority,
   SMALL_REQUEST_BYTES,
-  type Uplink,
-  unscheduledBytesMax
+  type Uplink
 } from './uplink/uplink.ts'
 export { isLeaseRenewed, leaseHereMs, logView, seatHere } from './views.ts'
 export * from './wire.ts'

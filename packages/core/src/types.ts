@@ -81,8 +81,6 @@ export type CoreEvent =
   | RpcEvent
   | SeatEvent
   | RefEvent
-  /** An update could not be an inline commit. The other nodes are asked whether the next one can. */
-  | { type: 'ref-probe' }
   | MirrorEvent
   | LevelEvent
 

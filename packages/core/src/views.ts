@@ -4,9 +4,11 @@ import type { CompareAction } from './anti-entropy/messages.ts'
 import { setSortedOnly } from './anti-entropy/scheme.ts'
 import type { Reconciler } from './anti-entropy/state.ts'
 import type { PeerId } from './base/block.ts'
-import type { LogView } from './buckets/log/ports.ts'
+import { distancesOf } from './buckets/distances.ts'
+import type { LogView, NamedLog } from './buckets/log/ports.ts'
 import { isOnline, type Member } from './membership/member.ts'
 import { isSmall, neighboursOf } from './membership/neighbours.ts'
+import { LEVEL_0_4, networkLevel } from './membership/protocol-level.ts'
 import { requestSlackMs } from './membership/round-trips.ts'
 import type { KeptMember } from './membership/state.ts'
 import { members } from './membership/swim.ts'
@@ -16,6 +18,7 @@ import { onlineMembers } from './placement/holders.ts'
 import { eligibilityFor } from './refs/eligibility.ts'
 import { hasFeature } from './refs/features.ts'
 import { restoreRoster, withRoster } from './refs/roster.ts'
+import { logMarkOf } from './refs/rules/log-mark.ts'
 import { majorityOf, refId } from './refs/rules/record.ts'
 import type { RefContext } from './refs/state.ts'
 import { knownRef } from './refs/table.ts'
@@ -45,17 +48,32 @@ export function refContext({ holders, membership, bornMs }: Core, nowMs: number)
 /** @param owner the key that owns the buckets */
 export function logView(core: Core, owner: PeerId, nowMs: () => number): LogView {
   const { refs } = core
-  const idOf = (name: string) => refId({ owner, name }, refs.table.crypto.sha256)
+  const { table } = refs
+  const idOf = (name: string) => refId({ owner, name }, table.crypto.sha256)
   const isUp = (peer: PeerId) => core.holders.standing.get(peer)?.online === true
+  // A leaving node has resigned before its votes move.
+  const mayJoin = (peer: PeerId) =>
+    isUp(peer) && refs.roster?.nodes.has(peer) === true && core.holders.standing.get(peer)?.full !== true
+  let open = { version: -1, logs: [] as NamedLog[] }
   return {
-    self: refs.table.self,
+    ...distancesOf(core),
+    self: table.self,
     isOnline: isUp,
-    slackMs: () => requestSlackMs(core.membership.probing.roundTrips),
+    mayJoin,
+    isUpgraded: () => networkLevel(core) >= LEVEL_0_4,
     voters(name) {
-      const voters = knownRef(refs.table, idOf(name))?.entry.best?.record.electorate ?? []
-      // A leaving node has resigned before its votes move.
-      const online = voters.filter((peer) => isUp(peer) && refs.roster?.nodes.has(peer) === true)
-      return { online, quorum: majorityOf(voters) }
+      const voters = knownRef(table, idOf(name))?.entry.best?.record.electorate ?? []
+      return { online: voters.filter(mayJoin), quorum: majorityOf(voters) }
+    },
+    namedLogs() {
+      if (open.version === table.version) return open.logs
+      open = { version: table.version, logs: [] }
+      for (const { entry } of table.stored.values()) {
+        const record = entry.best?.record
+        const mark = record?.root !== undefined && record.owner === owner && logMarkOf(record.metadata)
+        if (record && mark) open.logs.push({ record, mark })
+      }
+      return open.logs
     },
     eligibility: (name) => eligibilityFor(refs, refContext(core, nowMs()), idOf(name)),
     lineage: () => refs.voter.lineage

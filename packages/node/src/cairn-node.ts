@@ -292,7 +292,8 @@ function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Siblings): Cai
       return await refs.draft(wantOf(owner, checkRefName(name), request))
     },
     propose: refs.propose,
-    list: async (owner) => (await refs.list(owner)).filter(({ name }) => !isClaimGroupName(name)),
+    list: async (owner) =>
+      (await refs.list(owner, { checkpoints: true })).filter(({ name }) => !isClaimGroupName(name)),
     carried: () => shell.core.refs.table.stored.size
   }
 }

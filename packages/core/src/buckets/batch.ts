@@ -19,6 +19,9 @@ export type BatchReply =
   | { type: 'expired' }
   | { type: 'failed'; error: CairnError }
 
+/** `interrupted`: the log has ended under the batch, which must be committed again as a copy. */
+export type CommitReply = BatchReply | 'interrupted'
+
 /** Conditional callers per batch. Each takes one bit in the deduplication table. */
 export const CONDITIONAL_CALLERS_MAX = 50
 /** Callers per batch. At up to four bits each, their outcomes fit into the table's 512 characters. */

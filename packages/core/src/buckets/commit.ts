@@ -6,6 +6,7 @@
 import { CairnError } from '../base/errors.ts'
 import { createLru } from '../base/lru.ts'
 import type { Runtime, Task } from '../base/task.ts'
+import { LOG_MARK } from '../refs/rules/log-mark.ts'
 import {
   type BatchReply,
   failedReply,
@@ -17,7 +18,15 @@ import {
   type WriteBatch
 } from './batch.ts'
 import { compareAndSwap, type SwapAttempt } from './compare-and-swap.ts'
-import { batchStatus, DEDUP_KEY, type RefVersion, readDedup, recordBatch, writeDedup } from './dedup.ts'
+import {
+  batchStatus,
+  DEDUP_KEY,
+  type DedupTable,
+  type RefVersion,
+  readDedup,
+  recordBatch,
+  writeDedup
+} from './dedup.ts'
 import type { BucketRecord, BucketRegister, LiveBucket, PreparedCommit, RequestTraits } from './ports.ts'
 
 /** Buckets whose last committed version is cached, at about 2 KiB each. */
@@ -31,18 +40,20 @@ export interface CommitPorts<Ref extends BucketRecord, Request, Update> {
   prepare(ref: LiveBucket<Ref>, requests: readonly Request[]): Task<PreparedCommit<Update>>
 }
 
-export interface BatchCommitter<Request> {
+export interface BatchCommitter<Request, Reply = BatchReply> {
   /** Linearizable read of the bucket's version. @throws NOT_FOUND, TOO_FEW_REPLICAS */
   version(name: string): Task<RefVersion>
   /**
    * Returns a reply for each batch.
    * @param maySucceed if false for the cached version it reads first: a failed swap leaves batches in doubt
+   * @param onOrdered may be called once the next commit can start, although this one has not ended
    */
   commit(
     name: string,
     batches: readonly WriteBatch<Request>[],
-    maySucceed: (cached: RefVersion) => boolean
-  ): Task<BatchReply[]>
+    maySucceed: (cached: RefVersion) => boolean,
+    onOrdered?: () => void
+  ): Task<Reply[]>
 }
 
 /** State of one commit across its attempts. */
@@ -70,7 +81,8 @@ export function createBatchCommitter<Ref extends BucketRecord, Request, Update>(
     *commit(name, batches, maySucceed) {
       const round: Round<Ref, Request> = { name, batches, proposed: new Set(), committed: undefined }
       const known = lastCommitted.get(name)
-      const cached = known !== undefined && maySucceed(known) ? known : undefined
+      // A record that names a log lacks its entries.
+      const cached = known && !(LOG_MARK in known.metadata) && maySucceed(known) ? known : undefined
       lastCommitted.delete(name)
       try {
         const replies = yield* compareAndSwap(runtime, {
@@ -93,13 +105,30 @@ function withDoubts<R>({ name, batches, proposed }: Round<unknown, R>, replies: 
   return replies.map((reply, i) => (proposed.has(batches[i] as WriteBatch<R>) ? inDoubt(name, reply) : reply))
 }
 
-function* tryCommit<Ref extends BucketRecord, Request, Update>(
-  { traits, register, prepare }: CommitPorts<Ref, Request, Update>,
-  round: Round<Ref, Request>,
-  { ref, isCached, full }: SwapAttempt<LiveBucket<Ref>>
-): Task<BatchReply[] | undefined> {
-  const { name, batches, proposed } = round
-  const before = readDedup(ref.metadata[DEDUP_KEY], ref)
+export interface GroupDecision<Request, Update> {
+  readonly newBatches: readonly WriteBatch<Request>[]
+  readonly update: Update | undefined
+  readonly table: DedupTable
+  /** If false, the replies hold as soon as the version is known to have been current. */
+  readonly needsCommit: boolean
+  repliesAt(version: RefVersion): BatchReply[]
+}
+
+interface Group<Request> {
+  readonly name: string
+  readonly batches: readonly WriteBatch<Request>[]
+  readonly before: DedupTable
+  /** Whether a failed proposal has contained some of the batches. */
+  readonly wasProposed?: boolean
+  readonly full?: CairnError | undefined
+}
+
+/** Decides the batches that the table shows to be new, for a record or for an entry of a log. */
+export function* decideGroup<Request, Update>(
+  traits: RequestTraits<Request>,
+  { name, batches, before, wasProposed = false, full }: Group<Request>,
+  prepare: (requests: readonly Request[]) => Task<PreparedCommit<Update>>
+): Task<GroupDecision<Request, Update>> {
   // Recording each batch at once catches copies and superseded batches within this round.
   let table = before
   const newBatches = batches.filter((batch) => {
@@ -109,7 +138,7 @@ function* tryCommit<Ref extends BucketRecord, Request, Update>(
   })
   const requests = newBatches.flatMap(({ callers }) => callers)
   const isAdmitted = (request: Request) => full === undefined || traits.isRemoval(request)
-  const { refused, update } = yield* prepare(ref, requests.filter(isAdmitted))
+  const { refused, update } = yield* prepare(requests.filter(isAdmitted))
   let decided = 0
   const errors = requests.map((request) => (isAdmitted(request) ? refused[decided++] : full))
   const outcomes = new Map(newBatches.map((batch) => [batch, errors.splice(0, batch.callers.length)]))
@@ -127,10 +156,23 @@ function* tryCommit<Ref extends BucketRecord, Request, Update>(
       return outcome ? { type: 'committed', outcome, version } : failedReply(outcomeUnknown(name))
     })
   // A batch that changes nothing is still recorded if a copy or an earlier proposal could apply it later.
-  const hasCopies = newBatches.length > 0 && batches.some((batch) => batch.resent || proposed.has(batch))
+  const hasCopies = newBatches.length > 0 && (wasProposed || batches.some(({ resent }) => resent))
   // So are batches that may have cancelled each other: a copy of one alone would get another outcome.
   const mayCancel = newBatches.length > 1 && refused.filter((one) => typeof one !== 'object').length > 1
-  if (update === undefined && !hasCopies && !mayCancel) return isCached ? undefined : repliesAt(ref)
+  return { newBatches, update, table, repliesAt, needsCommit: update !== undefined || hasCopies || mayCancel }
+}
+
+function* tryCommit<Ref extends BucketRecord, Request, Update>(
+  { traits, register, prepare }: CommitPorts<Ref, Request, Update>,
+  round: Round<Ref, Request>,
+  { ref, isCached, full }: SwapAttempt<LiveBucket<Ref>>
+): Task<BatchReply[] | undefined> {
+  const { name, batches, proposed } = round
+  const before = readDedup(ref.metadata[DEDUP_KEY], ref)
+  const group = { name, batches, before, full, wasProposed: proposed.size > 0 }
+  const decision = yield* decideGroup(traits, group, (requests) => prepare(ref, requests))
+  const { newBatches, update, table, needsCommit, repliesAt } = decision
+  if (!needsCommit) return isCached ? undefined : repliesAt(ref)
   const swap = (to: Update | 'same', dedup: string) => {
     const metadata = { ...ref.metadata, [DEDUP_KEY]: dedup }
     return register.swap(name, { from: ref, to, metadata, reserve: full !== undefined })

@@ -1,7 +1,7 @@
 /**
- * Deduplication table of a bucket, like Raft's client sessions. A session (one run of a node) has at most one
- * batch in flight per bucket, and the table holds each session's latest batch. Old sessions are evicted and
- * raise the floor. Invariant: a batch is new only if the table proves that it was never committed.
+ * Deduplication table of a bucket, like Raft's client sessions. A session is one run of a node. The table
+ * holds each session's latest batch, and those before it that were still in flight. Old sessions are evicted
+ * and raise the floor. Invariant: a batch is new only if the table proves that it was never committed.
  */
 
 /** Key of the table in the ref's metadata. */
@@ -9,7 +9,9 @@ export const DEDUP_KEY = 'dedup'
 /** The size limit of a metadata value. It holds about 25 sessions. */
 const TABLE_BYTES_MAX = 512
 const RADIX = 36
-const ENTRY = /^([\w-]+)\.([0-9a-z]+)\.([0-9a-z]+)\.([0-9a-f]+)$/
+const ENTRY = /^([\w-]+)\.([0-9a-z]+)\.([0-9a-z]+)\.([0-9a-f]+)(?:\.((?:[-=]|[0-9a-f]+,)+))?$/
+/** An earlier batch: not committed, with the outcome of the latest, or with one of its own. */
+const EARLIER = /[-=]|[0-9a-f]+/g
 
 export interface RefVersion {
   readonly epoch: number
@@ -20,6 +22,8 @@ export interface BatchStamp {
   readonly session: string
   /** Increases within a session. */
   readonly serial: number
+  /** How many serials before this one may still be in flight. The sender has given up all older ones. */
+  readonly pipelined?: number
   /** A version committed before the batch was first sent. Must not change after an unanswered send. */
   readonly base: RefVersion
 }
@@ -30,6 +34,8 @@ interface Entry {
   readonly sequence: number
   /** The batch's outcome, as bits that the caller defines. */
   readonly outcome: bigint
+  /** The outcomes of the preceding serials, newest first. Undefined for one that is not committed. */
+  readonly earlier: readonly (bigint | undefined)[]
 }
 
 export interface DedupTable {
@@ -57,41 +63,63 @@ export function readDedup(text: string | undefined, { epoch, sequence }: RefVers
 }
 
 function parseEntry(token: string): Entry | undefined {
-  const [, session, serial = '', sequence = '', outcome] = ENTRY.exec(token) ?? []
+  const [, session, serial = '', sequence = '', outcome, earlier] = ENTRY.exec(token) ?? []
   if (session === undefined) return undefined
   return {
     session,
     serial: Number.parseInt(serial, RADIX),
     sequence: Number.parseInt(sequence, RADIX),
-    outcome: BigInt(`0x${outcome}`)
+    outcome: BigInt(`0x${outcome}`),
+    earlier: (earlier?.match(EARLIER) ?? []).map((one) =>
+      one === '-' ? undefined : BigInt(`0x${one === '=' ? outcome : one}`)
+    )
   }
 }
 
 export function batchStatus({ version, floor, entries }: DedupTable, stamp: BatchStamp): BatchStatus {
   const { session, serial, base } = stamp
   const last = entries.find((entry) => entry.session === session)
-  if (last?.serial === serial) return { type: 'committed', outcome: last.outcome }
-  if (last !== undefined && last.serial > serial) return { type: 'expired' }
+  const outcome = outcomeOf(last, serial)
+  if (outcome !== undefined) return { type: 'committed', outcome }
+  if (serial < oldestSerial(last)) return { type: 'expired' }
   // A forced recovery starts a new epoch and may have lost commits.
   const isCovered =
     base.epoch === version.epoch && base.sequence >= floor && base.sequence <= version.sequence
   return { type: isCovered ? 'new' : 'expired' }
 }
 
+function outcomeOf(entry: Entry | undefined, serial: number): bigint | undefined {
+  return entry?.serial === serial ? entry.outcome : entry?.earlier[entry.serial - serial - 1]
+}
+
+const oldestSerial = (entry: Entry | undefined): number => (entry ? entry.serial - entry.earlier.length : 0)
+
 /** Adds a batch that the next version of the ref commits. */
-export function recordBatch(table: DedupTable, { session, serial }: BatchStamp, outcome: bigint): DedupTable {
-  const others = table.entries.filter((entry) => entry.session !== session)
-  return {
-    ...table,
-    entries: [{ session, serial, sequence: table.version.sequence + 1, outcome }, ...others]
+export function recordBatch(table: DedupTable, stamp: BatchStamp, outcome: bigint): DedupTable {
+  const { session, pipelined = 0 } = stamp
+  const last = table.entries.find((entry) => entry.session === session)
+  const serial = Math.max(stamp.serial, last?.serial ?? 0)
+  const oldest = Math.max(stamp.serial - pipelined, oldestSerial(last))
+  const at = (one: number) => (one === stamp.serial ? outcome : outcomeOf(last, one))
+  const entry = {
+    ...{ session, serial, sequence: Math.max(table.version.sequence + 1, last?.sequence ?? 0) },
+    outcome: at(serial) as bigint,
+    earlier: Array.from({ length: serial - oldest }, (_, i) => at(serial - 1 - i))
   }
+  return { ...table, entries: [entry, ...table.entries.filter((other) => other !== last)] }
+}
+
+function formatEntry({ session, serial, sequence, outcome, earlier }: Entry): string {
+  const latest = [session, serial.toString(RADIX), sequence.toString(RADIX), outcome.toString(16)].join('.')
+  const rest = earlier.map((one) =>
+    one === undefined ? '-' : one === outcome ? '=' : `${one.toString(16)},`
+  )
+  return rest.length === 0 ? latest : `${latest}.${rest.join('')}`
 }
 
 /** Encodes the table, evicting the oldest sessions until it fits. */
 export function writeDedup({ floor, entries }: DedupTable): string {
-  const tokens = entries.map(({ session, serial, sequence, outcome }) =>
-    [session, serial.toString(RADIX), sequence.toString(RADIX), outcome.toString(16)].join('.')
-  )
+  const tokens = entries.map(formatEntry)
   let newFloor = floor
   for (;;) {
     const text = [newFloor, ...tokens].join(' ')

@@ -23,11 +23,13 @@ export interface ForwardedBatch<Request> {
   readonly relay: boolean
 }
 
-/** `outdated`: the node does not serve the RPC yet. Both calls throw if the node does not answer. */
+/** `outdated`: the node takes no batches at present. All calls throw if the node does not answer. */
 export interface BatchTransport<Request> {
   /** `unsendable`: the batch does not fit into a message, so nothing was sent. */
   forward(peer: PeerId, message: ForwardedBatch<Request>): Task<BatchReply | 'outdated' | 'unsendable'>
   ping(peer: PeerId): Task<'reachable' | 'outdated'>
+  /** The node's observed `commitMs` (`distances.ts`). Undefined if it does not report one. */
+  commitMs?(peer: PeerId): Task<number | undefined>
 }
 
 /** `silent`: a message may or may not have arrived. */

@@ -6,6 +6,8 @@ import { type Runtime, suspend, type Task } from '../base/task.ts'
 
 /** Longest pause, ms: enough to close a log and to vote, and far below the timeouts of S3 clients. */
 const PAUSE_MS_MAX = 5_000
+/** Serial requests of an update: drain, read, seal, store, and two votes. */
+const PAUSE_REQUESTS = 6
 
 export interface CommitPauses {
   /** Runs a commit once the bucket is not paused. */
@@ -24,7 +26,8 @@ interface Gate {
   running: number
 }
 
-export function createCommitPauses(runtime: Pick<Runtime, 'after'>): CommitPauses {
+/** @param slackMs what to add to the timeout of one request, because the nodes are far apart */
+export function createCommitPauses(runtime: Pick<Runtime, 'after'>, slackMs = () => 0): CommitPauses {
   /** Only buckets with a commit or a pause have a gate. */
   const gates = new Map<string, Gate>()
 
@@ -63,7 +66,7 @@ export function createCommitPauses(runtime: Pick<Runtime, 'after'>): CommitPause
     *pause(name, id) {
       const gate = gateOf(name)
       gate.pauses.get(id)?.()
-      const cancel = runtime.after(PAUSE_MS_MAX, () => resume(name, id))
+      const cancel = runtime.after(PAUSE_MS_MAX + PAUSE_REQUESTS * slackMs(), () => resume(name, id))
       gate.pauses.set(id, cancel)
       if (gate.running > 0) yield* suspend<void>((resolve) => void gate.draining.push(resolve))
     }

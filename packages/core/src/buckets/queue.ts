@@ -1,11 +1,11 @@
 /**
  * Write queue of one bucket on one node or client. Requests accumulate only while earlier work is in flight,
- * so a lone writer never waits. At most one batch of local requests is in flight, as deduplication requires.
- * On the leader that batch is formed when the next commit starts, and joins the batches of other nodes.
+ * so a lone writer never waits. On the leader a batch is formed when the next commit starts, and joins the
+ * batches of other nodes. Between sites, batches and commits are pipelined instead.
  */
 import { CairnError } from '../base/errors.ts'
 import { startTask, suspend, type Task } from '../base/task.ts'
-import { type BatchReply, CALLERS_MAX, CONDITIONAL_CALLERS_MAX, type WriteBatch } from './batch.ts'
+import { CALLERS_MAX, CONDITIONAL_CALLERS_MAX, type CommitReply, type WriteBatch } from './batch.ts'
 import type { BatchOutcome, RequestTraits, Versioning } from './ports.ts'
 
 /** Queued changes per bucket. One S3 request deletes up to 1,000 objects. */
@@ -28,7 +28,10 @@ export interface WriteQueuePorts<Request> {
   /** Absent on a client, which receives no batches. */
   readonly node?: {
     isLeader(): boolean
-    commit(batches: readonly WriteBatch<Request>[]): Task<readonly BatchReply[]>
+    /** Whether another batch may be submitted beside that many. */
+    mayPipeline?(submitting: number): boolean
+    /** @param onOrdered lets the next commit start before this one ends */
+    commit(batches: readonly WriteBatch<Request>[], onOrdered: () => void): Task<readonly CommitReply[]>
     onIdle(): void
   }
 }
@@ -37,7 +40,7 @@ export interface WriteQueue<Request> {
   /** Ends once the request is committed. @throws BUSY, or the reason for its refusal */
   write(request: Request): Task<Versioning | undefined>
   /** Adds a batch to this node's next commit. @throws BUSY */
-  commit(batch: WriteBatch<Request>): Task<BatchReply>
+  commit(batch: WriteBatch<Request>): Task<CommitReply>
 }
 
 interface Waiter<Item, Result> {
@@ -49,34 +52,46 @@ interface Waiter<Item, Result> {
 export function createWriteQueue<Request>(ports: WriteQueuePorts<Request>): WriteQueue<Request> {
   const { traits, node } = ports
   const requests: Waiter<Request, BatchOutcome[number]>[] = []
-  const batches: Waiter<WriteBatch<Request>, BatchReply>[] = []
-  const busy = { submitting: false, committing: false }
+  const batches: Waiter<WriteBatch<Request>, CommitReply>[] = []
+  const running = { submits: 0, commits: 0 }
+  /** The commit that the next one must wait for. */
+  let deciding: object | undefined
   const waiting = { changes: 0, bytes: 0 }
 
   function run<Item, Result>(
-    stage: keyof typeof busy,
+    stage: keyof typeof running,
     waiters: readonly Waiter<Item, Result>[],
     work: (items: Item[]) => Task<readonly Result[]>
   ): void {
     const end = (answer: (waiter: Waiter<Item, Result>, i: number) => void): void => {
       waiters.forEach(answer)
-      busy[stage] = false
+      running[stage]--
+      if (deciding === waiters) deciding = undefined
       advance()
     }
-    busy[stage] = true
+    running[stage]++
     startTask(
       work(waiters.map(({ item }) => item)),
       (results) => end(({ resolve }, i) => resolve(results[i] as Result)),
       (error) => end(({ reject }) => reject(error))
     )
   }
+  function maySubmit(): boolean {
+    if (requests.length === 0 || (deciding !== undefined && node?.isLeader())) return false
+    return running.submits === 0 || node?.mayPipeline?.(running.submits) === true
+  }
   function advance(): void {
-    if (!busy.submitting && requests.length > 0 && !(busy.committing && node?.isLeader())) {
-      run('submitting', requests.splice(0, batchLength(ports, requests)), ports.submit)
-    }
-    if (node === undefined || busy.committing) return
-    if (batches.length > 0) run('committing', batches.splice(0, groupLength(traits, batches)), node.commit)
-    else if (!busy.submitting) node.onIdle()
+    while (maySubmit()) run('submits', requests.splice(0, batchLength(ports, requests)), ports.submit)
+    if (node === undefined || deciding !== undefined) return
+    if (batches.length > 0) {
+      const group = batches.splice(0, groupLength(traits, batches))
+      const onOrdered = (): void => {
+        deciding = undefined
+        advance()
+      }
+      deciding = group
+      run('commits', group, (items) => node.commit(items, onOrdered))
+    } else if (running.submits + running.commits === 0) node.onIdle()
   }
   function enqueue<Item, Result>(waiters: Waiter<Item, Result>[], item: Item): Task<Result> {
     return suspend((resolve, reject) => {

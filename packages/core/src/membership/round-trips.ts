@@ -4,7 +4,7 @@ import type { PeerId } from '../base/block.ts'
 /** A probe that is unanswered for this long counts as lost, ms. It also limits every estimate. */
 const ROUND_TRIP_MS_MAX = 4_000
 /** A member that has never answered faster is at another site, ms. */
-const DISTANT_MS = 8
+export const DISTANT_MS = 8
 const SMOOTHING = 1 / 4
 /** The fixed timeouts of requests allow for this round trip, ms. */
 const ASSUMED_MS = 150

@@ -7,18 +7,10 @@ import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'
 import { needsReconfiguration } from './configuration.ts'
 import { confirm } from './confirmation.ts'
-import {
-  announceInline,
-  awaitsCopies,
-  recordInlineAnswer,
-  sendInline,
-  startInlineWrite
-} from './inline-write.ts'
 import type { RefMessage } from './messages.ts'
 import { isListed } from './rules/directory.ts'
 import { chainOf } from './rules/draft.ts'
 import { ENTRY_BYTES_MAX, type RefEntry, recordsOf, writeEntry } from './rules/entry.ts'
-import { withoutVerification } from './rules/inline.ts'
 import { soleVoterOf } from './rules/promotion.ts'
 import { type RefReceipt, readVote } from './rules/receipt.ts'
 import { majorityOf, PIN_MARK, type RefRecord } from './rules/record.ts'
@@ -64,10 +56,9 @@ export function propose(
   const pending = { request, sendsEarly: maySendBeforePersist(refs, record) }
   const update = newUpdate(pending, known ?? { record, receipts: new Map() }, chain, context.nowMs)
   refs.updates.set(request, update)
-  const logged = event.blocks === undefined ? [] : startInlineWrite(refs, context, update, event.blocks)
   const voted = voteAtOnce(refs, context, local, { record, chain })
   const persisted = persist(refs, local, { type: 'update', request, id: record.id, hash: record.hash, voted })
-  return [...merged, ...logged, ...persisted, ...advanceUpdate(refs, context, update)]
+  return [...merged, ...persisted, ...advanceUpdate(refs, context, update)]
 }
 
 /**
@@ -85,17 +76,8 @@ export function advanceUpdate(refs: Refs, context: LoopbackContext, update: Upda
   const known = knownRef(refs.table, record.id)?.entry
   const knownRecord = known && recordsOf(known).find((one) => one.record.hash === record.hash)
   for (const [peer, receipt] of knownRecord?.receipts ?? []) update.receipts.set(peer, receipt)
-  const write = refs.inline.writes.get(request)
-  const { retryAtMs } = update
   const targets = votersToSend(update, context.nowMs, context.slackMs)
-  if (write !== undefined && update.retryAtMs !== retryAtMs) {
-    const proposal = proposalOf(update)
-    const { self } = refs.table
-    actions.push(...sendInline(refs, context, { update, write, proposal }))
-    const hasVoted = knownRef(refs.table, record.id)?.ballot.vote?.hash === record.hash
-    if (targets.includes(self) && (update.isDurable || !hasVoted))
-      actions.push(...sendTo(refs, context, self, proposal))
-  } else if (targets.length > 0) {
+  if (targets.length > 0) {
     const proposal = proposalOf(update)
     for (const to of targets) actions.push(...sendTo(refs, context, to, proposal))
   }
@@ -105,17 +87,10 @@ export function advanceUpdate(refs: Refs, context: LoopbackContext, update: Upda
   const { outcome, actions: confirming } = confirm(refs, context, update, voteOutcome)
   actions.push(...confirming)
   if (outcome === undefined) return actions
-  if (outcome.type === 'acknowledged' && write && awaitsCopies(refs, context, { update, write }))
-    return actions
   refs.updates.delete(request)
-  refs.inline.writes.delete(request)
   if (outcome.type === 'acknowledged') {
     refs.committedHere.add(record.id)
-    const announced = write && announceInline(refs, { update, write })
-    actions.push(
-      ...(announced?.actions ?? []),
-      ...pushToLearners(refs, context, record.id, announced?.informed)
-    )
+    actions.push(...pushToLearners(refs, context, record.id))
   } else refs.committedHere.delete(record.id)
   return [...actions, { type: 'ref-updated', request, outcome }]
 }
@@ -147,9 +122,7 @@ export function onVote(
 ): RefAction[] {
   const update = refs.updates.get(token)
   const { table } = refs
-  recordInlineAnswer(refs, context, from, token)
-  const crypto = refs.inline.writes.has(token) ? withoutVerification(table.crypto) : table.crypto
-  const receipt = readVote(bytes, table.network, crypto)
+  const receipt = readVote(bytes, table.network, table.crypto)
   if (receipt.voter !== from) return []
   if (update === undefined) return onLateVote(refs, context, receipt)
   if (receipt.hash !== update.record.hash || !votersOf(update.record).includes(from)) return []
@@ -159,13 +132,6 @@ export function onVote(
     { record: update.record, receipts: new Map([[from, receipt]]) }
   ])
   return [...merged, ...advanceUpdate(refs, context, update)]
-}
-
-/** A holder that does not vote has logged its blocks of an inline record. */
-export function onLogged(refs: Refs, context: LoopbackContext, from: PeerId, token: number): RefAction[] {
-  recordInlineAnswer(refs, context, from, token)
-  const update = refs.updates.get(token)
-  return update === undefined ? [] : advanceUpdate(refs, context, update)
 }
 
 /**
@@ -283,7 +249,6 @@ export function onUpdatePersisted(
   }
   if (update === undefined) return []
   refs.updates.delete(request)
-  refs.inline.writes.delete(request)
   refs.committedHere.delete(id)
   const reason = update.sendsEarly
     ? `${failed}; the outcome is unknown, and the update may still take effect`

@@ -32,19 +32,11 @@ import {
   refGcTick,
   setClock
 } from './gc.ts'
-import { advanceWait, watchInline } from './inline-finish.ts'
-import { onSpace } from './inline-support.ts'
-import { onCommitted, onInline } from './inline-voter.ts'
+import { advanceWait, watchInline } from './legacy/inline-finish.ts'
+import { onCommitted, onInline, spaceReport } from './legacy/inline-voter.ts'
 import { startListing } from './listing.ts'
 import type { RefMessage } from './messages.ts'
-import {
-  advanceUpdate,
-  dueReconfigurations,
-  onLogged,
-  onRefused,
-  onUpdatePersisted,
-  onVote
-} from './proposer.ts'
+import { advanceUpdate, dueReconfigurations, onRefused, onUpdatePersisted, onVote } from './proposer.ts'
 import { onEntryReply, onUnchanged, quorumReadTick, startDraft, startRead } from './quorum-read.ts'
 import { onLookup, onRegister, onRegistered, registerAndPropose } from './registration.ts'
 import { onMark, onMarked, onVoterSaved, rollbackCheckDeadline, rollbackCheckTick } from './rollback-check.ts'
@@ -246,11 +238,11 @@ function receive(refs: Refs, context: LoopbackContext, from: PeerId, message: Re
     case 'ref-inline':
       return onInline(refs, context, from, message)
     case 'ref-logged':
-      return onLogged(refs, context, from, message.token)
+      return [] // only a node of 0.3.0 proposes inline
     case 'ref-committed':
       return onCommitted(refs, context, message)
     case 'ref-space':
-      return onSpace(refs, from, message)
+      return message.wantsReply ? [spaceReport(refs, from)] : []
     case 'ref-query':
     case 'ref-check':
       return onQuery(refs, context, from, message)

@@ -15,7 +15,7 @@ import type { NodeRoster } from './roster.ts'
 import { isListed } from './rules/directory.ts'
 import type { Draft, RefWant } from './rules/draft.ts'
 import { type KnownRef, markForks, type RefEntry, type RefEntryBytes } from './rules/entry.ts'
-import type { InlineAction, InlineBlock, InlineCommits } from './rules/inline.ts'
+import type { InlineAction, InlineCommits } from './rules/inline.ts'
 import { compareRefs, type RefRecord } from './rules/record.ts'
 import type { Mark } from './rules/rollback-detection.ts'
 import type { Update, UpdateOutcome } from './rules/update.ts'
@@ -42,14 +42,11 @@ export type RefEvent =
   | { type: 'ref-read'; request: number; id: string; latest: boolean; own?: boolean }
   /** Requests the next record of a ref, for its owner to sign. */
   | { type: 'ref-draft'; request: number; want: RefWant }
-  /**
-   * Proposes a signed record. Its blocks are stored already, or else it is an inline record and these are its
-   * `blocks` (see `mayInline`).
-   */
-  | { type: 'ref-propose'; request: number; record: RefRecord; blocks?: readonly InlineBlock[] }
+  /** Proposes a signed record whose blocks are stored. */
+  | { type: 'ref-propose'; request: number; record: RefRecord }
   /** Finishes an inline record whose blocks may not be stored. See also `ref-unstored`. */
   | { type: 'ref-finish'; request: number; record: RefRecord }
-  /** Whether this node has ample free space for inline commits. */
+  /** Whether this node has ample free space for logged blocks. */
   | { type: 'ref-space'; hasSpace: boolean }
   /** Lists the refs that any node stores, of one owner or of all. */
   | { type: 'ref-list'; request: number; owner: PeerId | undefined }

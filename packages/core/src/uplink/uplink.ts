@@ -180,20 +180,6 @@ export function isConstrained(uplink: Uplink, peer: PeerId): boolean {
   return !uplink.isLocal(peer) && (deliveryBytesPerSecond(uplink, peer) ?? 0) < 1_000 * FAST_BYTES_PER_MS
 }
 
-/** Payloads of commits may take this long on the uplink, but may always have this size. */
-const UNSCHEDULED = { ms: 200, bytesMin: 16 * 1024 }
-
-/**
- * The most bytes that may travel with a commit. They bypass the scheduler, go to every voter, and delay the
- * probes behind them, so on a slow line they must be stored as blocks instead.
- */
-export function unscheduledBytesMax(uplink: Uplink): number {
-  for (const peer of uplink.reporting)
-    if (isConstrained(uplink, peer))
-      return Math.max(UNSCHEDULED.bytesMin, UNSCHEDULED.ms * uplinkBytesPerMs(uplink))
-  return Number.POSITIVE_INFINITY
-}
-
 /** What a node knows of the lines to its peers. */
 export interface Lines {
   readonly uplink: Uplink

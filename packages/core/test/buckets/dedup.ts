@@ -35,4 +35,34 @@ dedup('no batch is new twice, across replays, evictions, lost tables and recover
   assert.equal([...seen].sort(), ['committed', 'expired', 'new'])
 })
 
+dedup('pipelined batches commit in any order, once, and replay their own outcomes', () => {
+  const version = { epoch: 0, sequence: 1 }
+  const random = seeded(1)
+  const sent: BatchStamp[] = []
+  const inFlight: BatchStamp[] = []
+  const applied = new Map<BatchStamp, bigint>()
+  let text = '1'
+  for (let step = 0; step < 2_000; step++) {
+    const serial = sent.length + 1
+    const pipelined = serial - (inFlight[0]?.serial ?? serial)
+    if (pipelined < 32)
+      for (const list of [sent, inFlight])
+        list.push(sent[serial - 1] ?? { session: 's', serial, pipelined, base: version })
+    const table = readDedup(text, version)
+    const old = sent[pick(random, sent.length)] as BatchStamp
+    if (applied.has(old)) assert.is.not(batchStatus(table, old).type, 'new')
+    const stamp = inFlight[pick(random, inFlight.length)] as BatchStamp
+    const outcome = applied.get(stamp)
+    assert.equal(
+      batchStatus(table, stamp),
+      outcome === undefined ? { type: 'new' } : { type: 'committed', outcome }
+    )
+    if (outcome !== undefined) inFlight.splice(inFlight.indexOf(stamp), 1)
+    else {
+      applied.set(stamp, BigInt(171 * pick(random, 3)))
+      text = writeDedup(recordBatch(table, stamp, applied.get(stamp) as bigint))
+    }
+  }
+})
+
 dedup.run()

@@ -9,12 +9,7 @@ import {
   UPLINK_TICK_MS,
   uplinkTick
 } from '../../src/uplink/scheduler.ts'
-import {
-  createSendFlow,
-  createUplink,
-  type SendPriority,
-  unscheduledBytesMax
-} from '../../src/uplink/uplink.ts'
+import { createSendFlow, createUplink, type SendPriority } from '../../src/uplink/uplink.ts'
 import { peer } from '../support/data.ts'
 
 const ONE_WAY_MS = 50
@@ -160,18 +155,6 @@ scheduler("the owner's limit applies to all flows together, at once, until it is
   assert.ok(share > 0.095 && share < 0.103, `${share}`)
   uplink.limitBytesPerSecond = Number.POSITIVE_INFINITY
   assert.ok(run(10_000).share > 0.9)
-})
-
-scheduler('a commit carries a large payload only once the line has proved fast enough', () => {
-  const allowed = [32, 2_500].map((rate) => {
-    const { open, run, uplink } = behindRouter(rate)
-    uplink.reporting.add(peer(0))
-    assert.ok(unscheduledBytesMax(uplink) < 100_000)
-    open('large')
-    run(5_000)
-    return unscheduledBytesMax(uplink) >= 100_000
-  })
-  assert.equal(allowed, [false, true])
 })
 
 scheduler.run()

@@ -38,9 +38,9 @@ async function knownState(request: S3Request): Promise<S3Request['known']> {
     operation.name === 'UploadPart' ? s3.recentUploads.get(request) : operation.name === 'PutObject'
   const known = isPut ? await s3.buckets.knownPlain?.(bucket) : undefined
   if (known === undefined) return undefined
-  const { hasLifecycle, mayHaveQuota } = known
+  const { hasLifecycle, mayHaveQuota, inlinedBytesMax = INLINE_FILE_BYTES_MAX } = known
   // An early refusal would save a small body nothing.
-  if (declaredLength(req) <= INLINE_FILE_BYTES_MAX) return { hasLifecycle, checksQuota: false }
+  if (declaredLength(req) <= inlinedBytesMax) return { hasLifecycle, checksQuota: false }
   const target = known.uploadTarget()
   return target && { hasLifecycle, checksQuota: mayHaveQuota, target }
 }

@@ -85,6 +85,8 @@ export interface OpenBucket {
 export interface KnownBucket {
   readonly hasLifecycle: boolean
   readonly mayHaveQuota: boolean
+  /** The largest file that travels with its commit. `INLINE_FILE_BYTES_MAX` by default. */
+  readonly inlinedBytesMax?: number
   /** Undefined if a large upload needs a quorum read. See `OpenBucket.uploadTarget`. */
   uploadTarget(): UploadTarget | undefined
 }

@@ -1,24 +1,16 @@
 /**
- * Reads and durable updates of a bucket's ref. Small blocks travel with the proposal; others are stored and
- * claimed first. An update is acknowledged only once its blocks and its record are durable on a quorum.
+ * Reads and durable updates of a bucket's ref. An update stores and claims its blocks first, and is
+ * acknowledged only once they and its record are durable on a quorum.
  */
 import { type Block, isInlined, linksOf, type Transaction } from '@cairn/blocks'
-import {
-  CairnError,
-  type Edit,
-  INLINE_MARK,
-  LOG_MARK,
-  METADATA_MAX,
-  noSuchBucket,
-  RULES_MARK
-} from '@cairn/core'
+import { CairnError, type Edit, LOG_MARK, noSuchBucket, RULES_MARK } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { coalesce } from '../base/batcher.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { blocksBelow } from '../names/trees.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Pending } from '../shell/subsystems.ts'
+import type { Pending, RefUpdateOptions } from '../shell/subsystems.ts'
 import type { BucketRef } from './trees.ts'
 
 export type BucketRefsDeps = Pick<Shell, 'claimer' | 'reads' | 'refs'>
@@ -38,9 +30,10 @@ export interface NewRoot {
   readonly claimedAt?: number | undefined
   /** The update frees space, so full nodes accept its blocks. */
   readonly reserve?: boolean
+  readonly foldsLog?: RefUpdateOptions['foldsLog']
 }
 
-export interface Update extends Omit<NewRoot, 'before' | 'reserve'> {
+export interface Update extends Omit<NewRoot, 'before' | 'reserve' | 'foldsLog'> {
   readonly isOverBase?: boolean
   readonly hasUploads?: boolean
   /** Undefined for background work. */
@@ -52,7 +45,7 @@ export interface Update extends Omit<NewRoot, 'before' | 'reserve'> {
 export interface BucketRefs {
   /** Quorum read of the ref, which may name an open log. @throws TOO_FEW_REPLICAS */
   readRecord(name: string): Promise<RefRecordView | undefined>
-  /** Like `readRecord`, but it closes the log. A deleted bucket has no root. */
+  /** Like `readRecord`, but the root has all entries of the log. A deleted bucket has no root. */
   readLatest(name: string): Promise<RefRecordView | undefined>
   /** Quorum read of a bucket that must exist. @throws NOT_FOUND, TOO_FEW_REPLICAS */
   latest(name: string): Promise<BucketRef>
@@ -93,7 +86,7 @@ export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs 
       const found = refs.local({ owner: claimer.id, name })
       return found?.root && { ...found, root: found.root }
     },
-    point: (name, { nodes, files = [], ...roots }, request) => {
+    point: (name, { nodes, files = [], foldsLog = false, ...roots }, request) => {
       const created = nodes.map((block) => ({ ...block, verified: true as const }))
       const added = {
         ...roots,
@@ -101,26 +94,13 @@ export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs 
         ack: 'quorum' as const,
         graceful: files.some(({ bytes }) => bytes !== undefined)
       }
-      const marked = withInlineMark(request, () => roots.reserve !== true && refs.canInline(added.blocks))
       // A lifetime would end the bucket's versions and locks with it.
       const lifetime = request.metadata?.[RULES_MARK] === undefined ? {} : { lifetimeMs: 0 }
-      const update = { ...marked, ...lifetime, root: roots.root, settle: true }
-      return refs.set(name, update, claimer, { added, bucket: true })
+      const update = { ...request, ...lifetime, root: roots.root, settle: true }
+      return refs.set(name, update, claimer, { added, bucket: true, foldsLog })
     }
   }
   return bucketRefs
-}
-
-/** Marks the update as an inline commit if it can be one, and drops the mark of its predecessor. */
-function withInlineMark(
-  request: Omit<RefRequest, 'root'>,
-  canInline: () => boolean
-): Omit<RefRequest, 'root'> {
-  const { ifSequence = 0 } = request
-  if (request.metadata === undefined) return request
-  const { [INLINE_MARK]: _, ...metadata } = request.metadata
-  const isInline = ifSequence > 0 && Object.keys(metadata).length < METADATA_MAX && canInline()
-  return { ...request, metadata: isInline ? { ...metadata, [INLINE_MARK]: `${ifSequence + 1}` } : metadata }
 }
 
 export function requireBucket<T extends RefRecordView>(name: string, found: T | undefined): T & BucketRef {

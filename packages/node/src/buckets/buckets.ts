@@ -18,7 +18,7 @@ import {
   SETTINGS_KEY,
   VERSIONS_PREFIX
 } from '@cairn/blocks'
-import { CairnError, createLru, fromRefName, isClaimGroupName, toRefName } from '@cairn/core'
+import { CairnError, createLru, distancesOf, fromRefName, isClaimGroupName, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Bucket, BucketSettings, NodeBuckets } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -76,7 +76,11 @@ export function createBuckets(
     onOverlay: flattener.schedule,
     nowMs: async () => (await majorityMs()) ?? Date.now()
   })
-  const readLogged = coalesce((name: string) => runTask(committer.log.read(name)), READ_SPACING_MS)
+  const readNow = (name: string) => runTask(committer.log.read(name))
+  const readShared = coalesce(readNow, READ_SPACING_MS)
+  const { isDistant } = distancesOf(shell.core)
+  // Sharing a read means waiting for the one in flight, which between sites costs a round trip.
+  const readLogged = (name: string) => (isDistant() ? readNow(name) : readShared(name))
   const versionOf = async (typed: string, isKnownEnough = false): Promise<BucketRef> => {
     const name = toRefName(typed)
     return isKnownEnough ? await bucketRefs.known(name) : requireBucket(name, await readLogged(name))
@@ -148,6 +152,12 @@ export function createBuckets(
     async snapshot(name, { known = false } = {}) {
       const ref = await versionOf(name, known)
       const tree = await trees.open(ref)
+      /** The search for expired objects reads only blocks, so it needs a root with the log's entries. */
+      let folding: Promise<{ root: CID }> | undefined
+      const foldedRoot = async (): Promise<CID> => {
+        if (ref.log?.entries.length) folding ??= bucketRefs.latest(ref.name)
+        return ((await folding) ?? tree).root
+      }
       return {
         encrypted: tree.secret && createFiles(shell, tree.secret),
         uploadTarget: () => (known ? undefined : knownBuckets.confirmedTarget(ref)),
@@ -162,7 +172,7 @@ export function createBuckets(
         page: async ({ signal, ...options }) => (await read(ref, signal)).page(options),
         ...(tree.isOverBase
           ? {}
-          : { skipUnexpired: (query) => searchExpiry(tree.root, tree.getBlock, query) })
+          : { skipUnexpired: async (query) => searchExpiry(await foldedRoot(), tree.getBlock, query) })
       }
     },
     salvage: (name, options = {}) => salvage(shell, bucketRefs, name, options),

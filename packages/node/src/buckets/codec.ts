@@ -81,8 +81,8 @@ const batchCodec = struct({
   callers: list(list(changeCodec, CHANGES_MAX), CHANGES_MAX)
 })
 /**
- * Follows a batch that has direct uploads, which exist only once all nodes read it: the sequence of the
- * claims of each change, or 0.
+ * Follows a batch that has direct uploads or is pipelined: the sequence of the claims of each change, or 0. A
+ * pipelined batch then ends with its `pipelined`, which 0.3.0 cannot read.
  */
 const claimsCodec = list(list(varint, CHANGES_MAX), CHANGES_MAX)
 const errorCodec = struct({
@@ -103,6 +103,7 @@ export function encodeBatch(name: string, batch: Batch, relay: boolean): Uint8Ar
   const flags = { resent: Number(batch.resent), relay: Number(relay) }
   const message = encode(batchCodec, { ...batch, name, callers, ...flags })
   const claims = batch.callers.map((changes) => changes.map(({ claimedAt = 0 }) => claimedAt))
+  if (batch.pipelined) return encode(u8, batch.pipelined, encode(claimsCodec, claims, message))
   return claims.flat().some(Boolean) ? encode(claimsCodec, claims, message) : message
 }
 
@@ -209,14 +210,16 @@ export function checkChanges(changes: readonly Change[]): void {
 export function decodeBatch(message: Uint8Array): { name: string; batch: Batch; relay: boolean } {
   const from = { bytes: message, offset: 0 }
   const { name, callers: encoded, resent, relay, ...stamp } = batchCodec.read(from)
-  const claims = from.offset < message.length ? decode(claimsCodec, message.subarray(from.offset)) : []
+  const claims = from.offset < message.length ? claimsCodec.read(from) : []
+  const rest = message.subarray(from.offset)
+  const pipelined = rest.length > 0 ? { pipelined: decode(u8, rest) } : {}
   const callers = encoded.map((changes, i) =>
     changes.map((change, j): Change => {
       const claimedAt = claims[i]?.[j]
       return claimedAt ? { ...changeOf(change), claimedAt } : changeOf(change)
     })
   )
-  const batch = { ...stamp, resent: resent > 0, callers }
+  const batch = { ...stamp, ...pipelined, resent: resent > 0, callers }
   for (const changes of batch.callers) checkChanges(changes)
   return { name, batch, relay: relay > 0 }
 }

@@ -97,7 +97,7 @@ export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Co
   const leader: BucketLeader<Request> = createBucketLeader({
     ...ports,
     view: leaderView(shell.core, shell.claimer.id),
-    transport: createBatchTransport(shell, payloads, (message) => runTask(leader.serve(message))),
+    transport: createBatchTransport(shell, payloads, () => leader),
     committer: {
       ...log.committer,
       commit: (name, ...rest) => pauses.run(name, () => log.committer.commit(name, ...rest))
@@ -115,10 +115,13 @@ export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Co
       checkChanges(changes)
       return omitUndefined({ versioning: await runTask(leader.write(name, changes)) })
     },
-    create(name, build, isPlain) {
+    async create(name, build, isPlain) {
+      // Tools create their bucket on every run, and the attempt would close its log.
+      if (parts.refs.local(name) !== undefined && (await runTask(log.read(name)))?.root !== undefined)
+        return false
       const empty = () =>
         io(build().then(({ root, blocks }) => ({ root, nodes: blocks, edit: { timeMs: Date.now() } })))
-      return runTask(
+      return await runTask(
         commitCreation(ports, name, {
           empty,
           metadata: { ...newMetadata(), ...(isPlain && { [PLAIN_MARK]: '1' }) }
@@ -194,7 +197,7 @@ async function swap(
   }: Update = to === 'same' ? { root: before as CID, nodes: [] } : to
   // Buckets retain no earlier versions, so that deleting frees space.
   const retention = before === undefined ? { keep: 0 } : {}
-  const roots = { ...update, before: before ?? update.root, reserve }
+  const roots = { ...update, before: before ?? update.root, reserve, foldsLog: true }
   const marked = withMarks(to === 'same' ? metadata : withEdit(from, metadata, edit), marks)
   const clock = { nowMs: Date.now(), windowMs: horizonWindowMs(shell.core.config) }
   const after = await refs.point(name, roots, {

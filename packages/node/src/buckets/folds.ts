@@ -3,7 +3,7 @@
  * only trees. Each step is an ordinary write through the leader, so it takes its turn among the other writes,
  * and any number of nodes may ask for steps at once.
  */
-import { FOLD_KEY, IDLE_MS, isDeltaBlock } from '@cairn/blocks'
+import { FOLD_KEY, IDLE_MS, isDeltaBlock, runTask } from '@cairn/blocks'
 import {
   CairnError,
   DEDUP_KEY,
@@ -24,6 +24,7 @@ import type { Shell } from '../shell/shell.ts'
 import type { BucketRefs } from './bucket-refs.ts'
 import type { Committer } from './committer.ts'
 import { hasStopped } from './flatten.ts'
+import type { BucketRef } from './trees.ts'
 
 type FoldsDeps = QueryDeps & Pick<Shell, 'reads'>
 
@@ -54,7 +55,7 @@ export interface Folds extends Pick<NodeBuckets, 'folded'> {
 export function startFolds(
   shell: FoldsDeps,
   { latest }: Pick<BucketRefs, 'latest'>,
-  { change }: Pick<Committer, 'change'>
+  { change, log }: Pick<Committer, 'change' | 'log'>
 ): Folds {
   const isDelta = async (cid: CID, signal?: AbortSignal) =>
     isDeltaBlock({ cid, bytes: await shell.reads.get(cid, signal) })
@@ -71,13 +72,14 @@ export function startFolds(
   }
 
   /** Gives way once somebody else writes: those commits go on with the fold. */
-  const foldIdle = async ({ name, root }: RefRecord): Promise<void> => {
+  const foldIdle = async ({ name, root, metadata }: RefRecord): Promise<void> => {
     if (!(await isDelta(CID.decode(root as Uint8Array)))) return
+    if (logMarkOf(metadata) && (await runTask(log.read(name)))?.log?.entries.length) return
     for (let ref = await latest(name); await isDelta(ref.root); ) {
-      const { sequence } = ref
+      const before = ref
       await step(name)
       ref = await latest(name)
-      if (ref.sequence !== sequence + 1) return
+      if (ref.sequence !== before.sequence + 1 || foldedOf(ref) > foldedOf(before) + 1) return
     }
   }
   /** The record of each bucket at the last scan, and when to fold it if it stays the latest. */
@@ -85,7 +87,7 @@ export function startFolds(
   const scan = async (): Promise<void> => {
     const before = seen
     seen = new Map()
-    for (const record of ledBuckets(shell).filter(({ metadata }) => !logMarkOf(metadata))) {
+    for (const record of ledBuckets(shell)) {
       const { id, hash, name } = record
       const known = before.get(id)
       const state = known?.hash === hash ? known : { hash, dueMs: performance.now() + IDLE_MS / 2 }
@@ -111,8 +113,8 @@ export function startFolds(
     let state: FoldState = 'done'
     for (const { name, root, metadata } of ledBuckets(shell)) {
       try {
-        if (logMarkOf(metadata)) await step(name)
-        else if (!(await isDelta(CID.decode(root as Uint8Array), AbortSignal.timeout(PROBE_MS)))) continue
+        const cid = CID.decode(root as Uint8Array)
+        if (!logMarkOf(metadata) && !(await isDelta(cid, AbortSignal.timeout(PROBE_MS)))) continue
         if ((await foldNow(name)) === undefined) state = 'running'
       } catch (error) {
         if (hasStopped(shell)) return 'failed'
@@ -152,6 +154,8 @@ export function startFolds(
     }
   }
 }
+
+const foldedOf = ({ metadata }: BucketRef): number => logMarkOf(metadata)?.folded ?? 0
 
 /** Only private networks write deltas, and not while space is short, because only a fold frees any. */
 export function mayWriteDeltas({ core }: Pick<Shell, 'core'>): boolean {

@@ -1,10 +1,19 @@
 /** RPC transport for forwarded batches. Routing and failure detection are in `core/src/buckets`. */
-import { promiseTask } from '@cairn/blocks'
-import { type BatchTransport, CairnError, type ForwardedBatch, type PeerId } from '@cairn/core'
+import { promiseTask, runTask } from '@cairn/blocks'
+import {
+  type BatchTransport,
+  type BucketLeader,
+  CairnError,
+  decode,
+  distancesOf,
+  encode,
+  type PeerId,
+  varint
+} from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import { MESSAGE_BYTES_MAX } from '../net/rpc.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Reply, Request } from './batch.ts'
+import type { Request } from './batch.ts'
 import { decodeBatch, decodeReply, encodeBatch, encodeReply } from './codec.ts'
 import type { ForwardedPayloads } from './forwarded-payloads.ts'
 
@@ -14,26 +23,34 @@ export type ForwardingDeps = Pick<
 >
 
 const SUBJECT = 'bucket batch/3'
+const COMMIT_TIME = 'commit time'
+const UNSUPPORTED = new Uint8Array()
 const PING = Uint8Array.of(0)
 
 export function createBatchTransport(
   shell: ForwardingDeps,
   payloads: ForwardedPayloads,
-  serve: (message: ForwardedBatch<Request>) => Promise<Reply>
+  leader: () => Pick<BucketLeader<Request>, 'serve' | 'declines'>
 ): BatchTransport<Request> {
   const onBatch = async (from: PeerId, content: Uint8Array) => {
+    if (leader().declines()) return UNSUPPORTED
     if (content.length === PING.length) return PING
     const message = decodeBatch(content)
     payloads.onReceived(from, message.batch)
     try {
       shell.usable()
-      return encodeReply(await serve(message))
+      return encodeReply(await runTask(leader().serve(message)))
     } catch (error) {
       return encodeReply({ type: 'failed', error: asCairnError(error) })
     }
   }
   // Without a shared key, the batch would change this node's own bucket of that name.
-  if (shell.claimer.shared) shell.rpcHandlers.set(SUBJECT, onBatch)
+  if (shell.claimer.shared) {
+    shell.rpcHandlers.set(SUBJECT, onBatch)
+    shell.rpcHandlers.set(COMMIT_TIME, async () =>
+      encode(varint, distancesOf(shell.core).commitMs('observed'))
+    )
+  }
   const call = (peer: PeerId, content: Uint8Array) =>
     shell.transport.call(peer, SUBJECT, content).catch((error: unknown) => {
       if (!CairnError.is(error, 'UNREACHABLE')) shell.log('warn', `${shell.nameOf(peer)}: ${error}`)
@@ -45,6 +62,11 @@ export function createBatchTransport(
       if (content.length > MESSAGE_BYTES_MAX) return 'unsendable'
       const answer = yield* promiseTask(payloads.whileSending(batch, call(peer, content)))
       return answer === undefined ? 'outdated' : decodeReply(answer)
+    },
+    *commitMs(peer) {
+      if (!shell.claimer.shared) return undefined
+      const answer = yield* promiseTask(shell.transport.call(peer, COMMIT_TIME, PING))
+      return answer && decode(varint, answer)
     },
     *ping(peer) {
       return (yield* promiseTask(call(peer, PING))) === undefined ? 'outdated' : 'reachable'

@@ -6,6 +6,8 @@ import { LIFECYCLE_MARK } from '@cairn/blocks'
 import { CairnError, createLru, RULES_MARK, toRefName } from '@cairn/core'
 import type { KnownBucket } from '../api/buckets.ts'
 import type { UploadTarget } from '../api/files.ts'
+import { inlineLimit } from '../files/inline.ts'
+import type { Shell } from '../shell/shell.ts'
 import type { BucketRefs } from './bucket-refs.ts'
 import { type FileClaimsDeps, uploadTargetOf } from './file-claims.ts'
 import type { BucketRef, BucketTrees } from './trees.ts'
@@ -22,7 +24,7 @@ export interface KnownBuckets {
 }
 
 export function createKnownBuckets(
-  shell: FileClaimsDeps,
+  shell: FileClaimsDeps & Pick<Shell, 'network'>,
   refs: Pick<BucketRefs, 'local'>,
   trees: Pick<BucketTrees, 'secretOf'>
 ): KnownBuckets {
@@ -42,6 +44,7 @@ export function createKnownBuckets(
         return {
           hasLifecycle: LIFECYCLE_MARK in ref.metadata,
           mayHaveQuota: RULES_MARK in ref.metadata,
+          inlinedBytesMax: inlineLimit(shell),
           uploadTarget: () => trustedTarget(ref)
         }
       } catch (error) {

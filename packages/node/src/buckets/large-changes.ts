@@ -1,10 +1,11 @@
 /**
- * Changes with more inlined bytes than a batch takes. They could not be forwarded to the leader, and a large
- * commit that competes with a busy leader loses every time. So their files are uploaded first.
+ * Changes whose files are too large to travel with their commit, alone or together. Those files are uploaded
+ * to their holders first.
  */
 import { cidOf, REQUEST_TRAITS } from '@cairn/blocks'
 import { BATCH_BYTES_MAX } from '@cairn/core'
 import { type FilesDeps, openOwnUpload } from '../files/files.ts'
+import { inlineLimit } from '../files/inline.ts'
 import type { Shell } from '../shell/shell.ts'
 import { checkChanges } from './codec.ts'
 import type { Committer } from './committer.ts'
@@ -16,7 +17,10 @@ type Change = Committer['change']
 export function withLargeChanges(shell: LargeChangesDeps, change: Change): Change {
   if (!shell.claimer.shared) return change // each node leads its own buckets
   return async (name, changes) => {
-    if (REQUEST_TRAITS.inlinedBytes(changes) <= BATCH_BYTES_MAX) return await change(name, changes)
+    const limit = inlineLimit(shell)
+    const areSmall = changes.every(({ bytes }) => (bytes?.length ?? 0) <= limit)
+    if (areSmall && REQUEST_TRAITS.inlinedBytes(changes) <= BATCH_BYTES_MAX)
+      return await change(name, changes)
     checkChanges(changes)
     const upload = openOwnUpload(shell)
     const blocks = changes.flatMap(({ bytes }) =>

@@ -56,9 +56,9 @@ const entriesCodec = list(entryCodec, MESSAGE_BYTES_MAX)
 const versionCodec = struct({ epoch: varint, sequence: varint })
 const header = { name: text(REF_NAME_BYTES_MAX), id: text(16) }
 
-/** Each type of request uses only some of the fields. */
+/** Each type of request uses only some of the fields. Only 0.3.0 sets the two flags. */
 const requestCodec = struct({
-  type: oneOf(['open', 'append', 'store', 'confirm', 'read', 'seal'] as const),
+  type: oneOf(['open', 'append', 'store', 'confirm', 'read', 'seal', 'trim', 'checkpoint'] as const),
   ...header,
   namedBy: optional(versionCodec),
   index: varint,
@@ -68,6 +68,8 @@ const requestCodec = struct({
   isOnHolders: bool,
   entry: optional(entryCodec)
 })
+/** Follows a request whose `onHolders` is not empty. */
+const indexesCodec = list(varint, MESSAGE_BYTES_MAX)
 const replyCodec = struct({
   type: oneOf(['refused', 'accepted', 'entries'] as const),
   ...{ folded: varint, last: varint, isIntact: bool, entries: entriesCodec }
@@ -155,9 +157,9 @@ export function encodeRequest(
   isKnown: (bytes: Uint8Array) => boolean
 ): Uint8Array {
   const entry = 'entry' in request ? entryMessage(request.entry, isKnown) : undefined
-  return encode(requestCodec, {
+  const message = encode(requestCodec, {
     namedBy: undefined,
-    index: 0,
+    index: request.type === 'checkpoint' ? request.horizon : 0,
     folded: 0,
     after: 0,
     isUnsealed: false,
@@ -165,11 +167,16 @@ export function encodeRequest(
     ...request,
     entry
   })
+  const onHolders = 'onHolders' in request ? [...request.onHolders] : []
+  return onHolders.length === 0 ? message : encode(indexesCodec, onHolders, message)
 }
 
 /** @throws CairnError BAD_MESSAGE, BLOCK_CORRUPT */
 export function decodeRequest(message: Uint8Array, find: FindPayload): LogRequest<Changes> {
-  const { type, entry, namedBy, ...rest } = decode(requestCodec, message)
+  const from = { bytes: message, offset: 0 }
+  const { type, entry, namedBy, isOnHolders, ...fields } = requestCodec.read(from)
+  const listed = from.offset < message.length ? decode(indexesCodec, message.subarray(from.offset)) : []
+  const rest = { ...fields, horizon: fields.index, onHolders: isOnHolders ? [fields.index - 1] : listed }
   const hasEntry = type === 'append' || type === 'store'
   if (hasEntry && entry !== undefined) return { ...rest, type, entry: entryOf(entry, find) }
   if (type === 'open' && namedBy !== undefined) return { ...rest, type, namedBy }

@@ -6,11 +6,14 @@ import { keyOf } from '@cairn/blocks'
 import {
   actingHolders,
   CairnError,
+  fromRefName,
+  isUnreadable,
   type LogEntry,
   type LoggedBlock,
   type LogStorage,
   lastIndex,
   type PeerId,
+  PIPELINE_ENTRIES_MAX,
   refId,
   slotOf,
   unsignedClaim
@@ -29,7 +32,10 @@ import {
 } from './log-codec.ts'
 
 export type LogStorageDeps = FileClaimsDeps &
-  Pick<Shell, 'id' | 'network' | 'store' | 'dispatch' | 'recordForeground' | 'changed' | 'during' | 'usable'>
+  Pick<
+    Shell,
+    'id' | 'network' | 'store' | 'dispatch' | 'recordForeground' | 'changed' | 'during' | 'usable' | 'log'
+  >
 
 /** Payloads from this size on bypass the write-ahead log, bytes. For less, a second sync costs more. */
 const STORED_BYTES_MIN = 64 * 1024
@@ -39,8 +45,6 @@ const isStoredAtOnce = ({ bytes, isHolder }: LoggedBlock) => isHolder && bytes.l
 export function createLogStorage(shell: LogStorageDeps): LogStorage<Changes> {
   const { journal } = shell.refs.logs
   const live = replayRecords(journal.replayed)
-  /** By replica: the write of its last entry. */
-  const writes = new Map<string, Promise<unknown>>()
   journal.setLive(() => [...live.values()].map(replicaRecord))
   const during = <T>(work: () => Promise<T>) => io(shell.during(work()))
   const checkSpace = (): void => {
@@ -64,6 +68,7 @@ export function createLogStorage(shell: LogStorageDeps): LogStorage<Changes> {
   }
   return {
     stored: [...live.values()].map(({ replica }) => replica),
+    hasSpace: journal.hasSpace,
     create: (replica) =>
       during(async () => {
         checkSpace()
@@ -75,20 +80,16 @@ export function createLogStorage(shell: LogStorageDeps): LogStorage<Changes> {
       during(async () => {
         const stored = live.get(replica.id) as ReplicaOnDisk
         const blocks = payloadsOf(shell, replica.name, entry)
-        stored.storing = blocks.filter(isStoredAtOnce).map(({ key }) => key)
+        const storing = blocks.filter(isStoredAtOnce).map(({ key }) => key)
+        stored.storing = storing
         const payloads = writePayloads(`${replica.id} ${lastIndex(replica)}`, blocks)
-        const written = Promise.all([...payloads, journal.append(entryRecord(stored))])
-        writes.set(replica.id, written)
-        await written
-        stored.storing = []
+        await Promise.all([...payloads, journal.append(entryRecord(stored))])
+        if (stored.storing === storing) stored.storing = []
         checkSpace()
       }),
+    mayTear: ({ id }) => (live.get(id)?.storing.length ?? 0) > 0,
     isDurable: ({ id }) =>
-      during(async () => {
-        const [{ status }] = await Promise.allSettled([writes.get(id)])
-        if (status === 'rejected') return false
-        return !(await shell.store.heads(live.get(id)?.storing ?? [])).includes(undefined)
-      }),
+      during(async () => !(await shell.store.heads(live.get(id)?.storing ?? [])).includes(undefined)),
     store: (name, entry) =>
       during(async () => {
         checkSpace()
@@ -97,9 +98,13 @@ export function createLogStorage(shell: LogStorageDeps): LogStorage<Changes> {
     release: ({ id }, index) => journal.releaseBlocks(`${id} ${index}`),
     discard: (replica, isFolded) =>
       during(async () => {
-        if (!isFolded) await abandonFiles(shell, replica.name, replica.entries.at(-1)?.changes ?? [])
+        const inDoubt = isFolded ? [] : replica.entries.slice(-PIPELINE_ENTRIES_MAX)
+        await abandonFiles(
+          shell,
+          replica.name,
+          inDoubt.flatMap(({ changes }) => changes)
+        )
         live.delete(replica.id)
-        writes.delete(replica.id)
         await journal.append(discardRecord(replica))
       })
   }
@@ -145,5 +150,12 @@ export async function abandonFiles(shell: LogStorageDeps, name: string, changes:
   const claimed = changes.flatMap(({ object, claim }) =>
     object && claim ? { cid: object.cid, ...claim } : []
   )
-  if (claimed.length > 0) await abandonClaims(shell, name, claimed)
+  if (claimed.length === 0) return
+  await abandonClaims(shell, name, claimed).catch((error: unknown) => {
+    if (!isUnreadable(error)) throw error
+    shell.log(
+      'warn',
+      `replaced objects of ${fromRefName(name)} are unreadable: cairn fsck --repair frees them`
+    )
+  })
 }

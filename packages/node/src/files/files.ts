@@ -33,7 +33,7 @@ import { grouped, type Release, type StoreBlocks } from './small-files.ts'
 
 export type FilesDeps = Pick<
   Shell,
-  'home' | 'secrets' | 'core' | 'store' | 'uploads' | 'reads' | 'refs' | 'during' | 'log'
+  'home' | 'secrets' | 'core' | 'store' | 'network' | 'uploads' | 'reads' | 'refs' | 'during' | 'log'
 >
 
 const UPLOAD_ID_BYTES = 16

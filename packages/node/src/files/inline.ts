@@ -4,17 +4,13 @@
  */
 import { hash } from 'node:crypto'
 import type { ByteSource } from '@cairn/blocks'
-import { concat, pieceBytes, toHex, unscheduledBytesMax } from '@cairn/core'
+import { concat, inlinedBytesMax, pieceBytes, toHex } from '@cairn/core'
 import { INLINE_FILE_BYTES_MAX, type PutFileOptions, type StoredFile } from '../api/files.ts'
 import { payloadCid } from '../base/payload-cid.ts'
 import type { Shell } from '../shell/shell.ts'
 
-/** The limit in open and public networks, whose buckets have no log, bytes. */
-const UNLOGGED_BYTES_MAX = 16 * 1024
-
-export function inlineLimit({ core }: Pick<Shell, 'core'>): number {
-  if (core.refs.roster === undefined) return UNLOGGED_BYTES_MAX
-  return Math.min(INLINE_FILE_BYTES_MAX, unscheduledBytesMax(core.uplink))
+export function inlineLimit({ core, network }: Pick<Shell, 'core' | 'network'>): number {
+  return Math.min(INLINE_FILE_BYTES_MAX, inlinedBytesMax(core, network.replicas))
 }
 
 /** Returns a small source whole, or else a stream that replays it from the start. */

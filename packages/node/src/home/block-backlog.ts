@@ -1,5 +1,5 @@
 /**
- * Backlog of the blocks that inline commits have made durable in the write-ahead log of votes. They move on
+ * Backlog of the blocks that bucket commits have made durable in the write-ahead log of votes. They move on
  * to the store in large batches, and are served from memory meanwhile. A block leaves the backlog only when
  * the store has synced it or its holders have it, and the log retains whatever is in the backlog.
  */

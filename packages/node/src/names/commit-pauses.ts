@@ -3,13 +3,23 @@
  * node is asked, because any may commit. One that is slow or runs 0.3.0 goes on competing with the update.
  */
 import { runTask, systemRuntime } from '@cairn/blocks'
-import { bestRef, bool, DEDUP_KEY, type Decoded, type RefWant, refId, struct, text } from '@cairn/core'
+import {
+  bestRef,
+  bool,
+  DEDUP_KEY,
+  type Decoded,
+  distancesOf,
+  type RefWant,
+  refId,
+  struct,
+  text
+} from '@cairn/core'
 import { within } from '../base/within.ts'
 import { NO_CONTENT, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { background, type State } from './ref-state.ts'
 
-type CommitPausesDeps = Pick<Shell, 'claimer' | 'rpcHandlers' | 'refs'>
+type CommitPausesDeps = Pick<Shell, 'claimer' | 'core' | 'rpcHandlers' | 'refs'>
 
 /** Longest wait for the commits in flight, ms. The rest of the pause is left for the update. */
 const DRAIN_MS_MAX = 2_000
@@ -32,11 +42,11 @@ export function servePauses(shell: CommitPausesDeps): void {
 }
 
 async function apply(
-  { refs: { pauses } }: CommitPausesDeps,
+  { core, refs: { pauses } }: CommitPausesDeps,
   { name, id, isOver }: Decoded<typeof PAUSE.request>
 ) {
   if (isOver) pauses.resume(name, id)
-  else await within(DRAIN_MS_MAX, runTask(pauses.pause(name, id)))
+  else await within(DRAIN_MS_MAX + distancesOf(core).slackMs(), runTask(pauses.pause(name, id)))
   return {}
 }
 
@@ -50,7 +60,7 @@ export function pauseFor(state: State, { owner, name }: RefWant): NetworkPause {
       const known = bestRef(shell.core.refs, refId({ owner, name }, shell.crypto.sha256))
       if (owner !== shell.claimer.id || !known?.metadata.some(({ key }) => key === DEDUP_KEY)) return
       id ??= systemRuntime.newId()
-      await within(DRAIN_MS_MAX, send({ name, id, isOver: false }))
+      await within(DRAIN_MS_MAX + 2 * distancesOf(shell.core).slackMs(), send({ name, id, isOver: false }))
     },
     end() {
       if (id !== undefined) background(state, send({ name, id, isOver: true }))

@@ -1,17 +1,29 @@
 /** The mark of an open bucket log in a name's metadata. */
-import { LOG_MARK, logMarkOf, type RefBody } from '@cairn/core'
+import { runTask } from '@cairn/blocks'
+import { LOG_MARK, type LogMark, logMarkOf, type RefBody } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
 import type { State } from './ref-state.ts'
 
 export function hasOpenLog(
-  { shell }: State,
+  { shell }: Pick<State, 'shell'>,
   { owner, metadata }: Pick<RefBody | RefView, 'owner' | 'metadata'>
 ) {
   const { claimer } = shell()
   return claimer.shared && owner === claimer.id && logMarkOf(metadata) !== undefined
 }
 
-/** Only the commit path sets the mark. A user's metadata may be a copy of a busy bucket's. */
+/** Only the commit path sets the mark. A user's metadata may be a copy of a bucket's. */
 export function withoutLogMark<T extends Pick<RefBody, 'metadata'>>(body: T): T {
   return { ...body, metadata: body.metadata.filter(({ key }) => key !== LOG_MARK) }
+}
+
+/**
+ * Ends the log that a record names, for another update of its ref. Returns true if the log was empty, so that
+ * the update can follow this very record, and a condition on its sequence still holds.
+ */
+export async function endLog({ shell }: State, { name, epoch, metadata }: RefBody): Promise<boolean> {
+  const [log, mark] = [await shell().refs.logs.attached, logMarkOf(metadata) as LogMark]
+  if (epoch === mark.epoch && (await runTask(log.seal(name, mark)))) return true
+  await runTask(log.readClosed(name))
+  return false
 }

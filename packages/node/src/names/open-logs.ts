@@ -1,32 +1,36 @@
-/** The view of names on the logs of buckets: a root has all objects only once its log is closed. */
-import { CairnError, mayInline } from '@cairn/core'
+/** The view of names on the logs of buckets: a root has all objects only after a checkpoint. */
+import { runTask } from '@cairn/blocks'
+import { CairnError, distancesOf, type LogMark, logMarkOf, type RefRecord } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
 import { within } from '../base/within.ts'
-import type { BucketLogs, LogCloser } from '../shell/subsystems.ts'
-import { reportSpace } from './inline-commit.ts'
+import type { AttachedLog, BucketLogs } from '../shell/subsystems.ts'
 import { hasOpenLog } from './log-marks.ts'
+import { reportSpace } from './payload-space.ts'
 import { getRef } from './ref-reads.ts'
 import { type State, votersOnline } from './ref-state.ts'
 
 /** Time that a stopping node spends on closing its logs, at most, ms. */
 const STOP_MS = 2_000
+/** Wait for a checkpoint in a read that needs no quorum, ms. */
+const CHECKPOINT_MS = 3_000
+/** Logs that one listing checks. Further buckets are listed as of their last checkpoint. */
+const LISTED_LOGS_MAX = 32
 
 export function createBucketLogs({ shell, files }: State): BucketLogs {
-  const { promise: closer, resolve: attach } = Promise.withResolvers<LogCloser>()
-  let attached: LogCloser | undefined
-  /** A log that stays open is closed by the next request, or by its other members. */
-  const closeThen = async ({ closeAll }: LogCloser, end: () => Promise<void>): Promise<void> => {
-    await within(STOP_MS, Promise.allSettled([closeAll()]))
-    await end()
-  }
+  const { promise: attached, resolve } = Promise.withResolvers<AttachedLog>()
+  let log: AttachedLog | undefined
+  const closeAll = async () =>
+    shell().claimer.shared ? await runTask((await attached).closeAll()) : undefined
   return {
-    attach(logs) {
-      attached = logs
-      attach(logs)
+    attached,
+    closeAll,
+    attach(one) {
+      log = one
+      resolve(one)
     },
-    close: async (name) => (await closer).close(name),
-    closeAll: async () => (shell().claimer.shared ? (await closer).closeAll() : undefined),
-    stop: (end) => (attached?.hasLogs() === true ? closeThen(attached, end) : end()),
+    // A log that stays open is closed by its other members, or at the next start.
+    stop: (end) =>
+      log?.hasLogs() === true ? within(STOP_MS, Promise.allSettled([closeAll()])).then(() => end()) : end(),
     journal: {
       ...files.logs,
       logBlocks: files.logBlocks,
@@ -34,25 +38,50 @@ export function createBucketLogs({ shell, files }: State): BucketLogs {
       hasSpace() {
         reportSpace(shell(), files)
         return shell().core.refs.inline.hasSpace
-      },
-      haveAllSpace: () => mayInline(shell().core, [])
+      }
     }
   }
 }
 
-/**
- * A record with all writes that were acknowledged before. It may name a later log. Without `latest`, a bucket
- * that has no quorum is returned as of its last checkpoint.
- */
-export async function withClosedLog(state: State, found: RefView | undefined, latest: boolean) {
+/** A record with all acknowledged writes. Without `latest`, it may be that of the last checkpoint. */
+export async function withLogFolded(state: State, found: RefView | undefined, latest: boolean) {
   if (found === undefined || !hasOpenLog(state, found)) return found
-  const { online, voters } = votersOnline(state.shell(), found)
-  if (!latest && 2 * online <= voters) return found
-  try {
-    await state.shell().refs.logs.close(found.name)
-    return await getRef(state, found, true)
-  } catch (error) {
-    if (latest || !CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
-    return found
-  }
+  return latest ? await readFolded(state, found) : ((await tryReadFolded(state, found)) ?? found)
+}
+
+/** Lists names again if some had entries in their logs. */
+export async function listFolded<Listing>(
+  state: State,
+  list: () => Promise<Listing>,
+  recordsOf: (listing: Listing) => readonly LoggedRef[]
+): Promise<Listing> {
+  const listing = await list()
+  const open = recordsOf(listing).filter((record) => hasOpenLog(state, record))
+  if (open.length === 0) return listing
+  const { seemsFolded } = await state.shell().refs.logs.attached
+  const unsure = open
+    .filter(({ metadata }) => !seemsFolded(logMarkOf(metadata) as LogMark))
+    .slice(0, LISTED_LOGS_MAX)
+  const hasChanged = async (one: LoggedRef) => ((await tryReadFolded(state, one)) ?? one).hash !== one.hash
+  return (await Promise.all(unsure.map(hasChanged))).includes(true) ? await list() : listing
+}
+
+type LoggedRef = Pick<RefRecord | RefView, 'owner' | 'name' | 'hash' | 'metadata'>
+
+async function readFolded(state: State, ref: LoggedRef): Promise<RefView | undefined> {
+  await runTask((await state.shell().refs.logs.attached).checkpoint(ref.name))
+  return await getRef(state, ref, true)
+}
+
+/** Undefined if there seems to be no need, or the checkpoint fails. */
+async function tryReadFolded(state: State, ref: LoggedRef): Promise<RefView | undefined> {
+  const shell = state.shell()
+  const { online, voters } = votersOnline(shell, ref)
+  const { seemsFolded } = await shell.refs.logs.attached
+  if (2 * online <= voters || seemsFolded(logMarkOf(ref.metadata) as LogMark)) return undefined
+  const reading = readFolded(state, ref).catch((error: unknown) => {
+    if (CairnError.is(error)) return undefined // a read with `latest` reports it
+    throw error
+  })
+  return await within(CHECKPOINT_MS + distancesOf(shell.core).slackMs(), reading)
 }

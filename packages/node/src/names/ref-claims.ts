@@ -38,16 +38,8 @@ interface CheckOptions {
 }
 
 export interface RefClaims {
-  /**
-   * Resolves once every block that the record keeps is claimed. If only the added blocks are left, `inline`
-   * may take them over by returning true. @throws NO_PROVIDER, TOO_FEW_REPLICAS
-   */
-  hold(
-    record: RefRecord,
-    last: RefRecord | undefined,
-    added?: Added,
-    inline?: (claims: Holding) => boolean
-  ): Promise<void>
+  /** Resolves once every block that the record keeps is claimed. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
+  hold(record: RefRecord, last: RefRecord | undefined, added?: Added): Promise<void>
   /** Claims all that a committed record retains, unless this node has done so. @throws like `hold` */
   renew(record: RefRecord): Promise<void>
   /** Claims what is left of a name's forks. Returns the number of blocks that were not found. */
@@ -82,7 +74,7 @@ export function createRefClaims(shell: () => RefClaimsDeps, home: string, end: E
   /** Serializes the work per ref, because each step relies on the one before. */
   const serial = serialQueueByKey()
   return {
-    hold: (record, last, input, inline) =>
+    hold: (record, last, input) =>
       serial(record.id, async () => {
         const { id, root } = record
         // When another writer's proposal is finished first, the added blocks are not its own: their claims
@@ -97,7 +89,6 @@ export function createRefClaims(shell: () => RefClaimsDeps, home: string, end: E
             brief.logged.filter(({ root }) => own.includes(toHex(root)))
           )
           due.add(id)
-          if (inline?.(brief) === true) return
           await batchWriter(shell(), brief, added)(added.blocks)
           return
         }

@@ -1,4 +1,5 @@
 /** Garbage collection of refs. Blocks are released only for a final record. */
+import { runTask } from '@cairn/blocks'
 import {
   bestRef,
   CairnError,
@@ -15,6 +16,7 @@ import {
 } from '@cairn/core'
 import type { UploadTarget } from '../api/files.ts'
 import type { RefRequest } from '../api/refs.ts'
+import { hasOpenLog } from './log-marks.ts'
 import { isCollectorOf } from './ref-claims.ts'
 import { readLatest } from './ref-reads.ts'
 import { type ActionOf, ask, type State } from './ref-state.ts'
@@ -62,6 +64,8 @@ export async function raiseHorizon(
   record: RefRecord,
   sequence = claimSequence(record)
 ): Promise<void> {
+  if (hasOpenLog({ shell }, record))
+    return await runTask((await shell().refs.logs.attached).checkpoint(record.name, sequence))
   const entries = Object.fromEntries(record.metadata.map(({ key, value }) => [key, value]))
   const metadata = withRaisedHorizon(record, entries, {
     ...clockOf({ shell }),
@@ -101,7 +105,7 @@ function clockOf({ shell }: Pick<State, 'shell'>) {
   return { nowMs: Date.now(), windowMs: horizonWindowMs(shell().core.config) }
 }
 
-/** The commits of a busy bucket raise its horizon themselves. */
+/** The commits of a busy bucket raise its horizon themselves, and so does the leader of a log. */
 async function raiseIdleHorizon(state: State, record: RefRecord): Promise<void> {
   if (isHorizonIdle(record, clockOf(state))) await raiseHorizon(state, record)
 }

@@ -7,9 +7,7 @@ import {
   checkRefName,
   claimsToEnd,
   DIRECTORY_NAME,
-  equalBytes,
   fromRefName,
-  type InlineBlock,
   isClaimGroupName,
   isInline,
   leavesLogIntact,
@@ -32,8 +30,7 @@ import type { Claimer } from '../home/claim-signer.ts'
 import type { RefName, RefUpdateOptions } from '../shell/subsystems.ts'
 import { guardDraft } from './bucket-guard.ts'
 import { type NetworkPause, pauseFor } from './commit-pauses.ts'
-import { canInline, claimInline } from './inline-commit.ts'
-import { hasOpenLog, withoutLogMark } from './log-marks.ts'
+import { endLog, hasOpenLog, withoutLogMark } from './log-marks.ts'
 import { type ActionOf, ask, background, type State, votersOnline } from './ref-state.ts'
 import { outcomeView, rootText, updateOf } from './ref-views.ts'
 import type { ReplicaChange } from './replica-changes.ts'
@@ -191,11 +188,10 @@ export async function draftOf(
   const before = draft.chain.at(-1)?.record
   if (updateOptions.hasMergedForks !== true) checkInternalForksRetained(before, draft.body)
   const isOpen = before !== undefined && hasOpenLog(state, before)
-  if (isOpen && updateOptions.bucket !== true && !leavesLogIntact(want)) {
-    await state.shell().refs.logs.close(want.name)
+  const retainsMark = updateOptions.foldsLog === true || (isOpen && leavesLogIntact(want))
+  if (isOpen && !retainsMark && !(await endLog(state, before)))
     return await draftOf(state, want, updateOptions)
-  }
-  const next = isOpen || updateOptions.bucket === true ? draft.body : withoutLogMark(draft.body)
+  const next = retainsMark ? draft.body : withoutLogMark(draft.body)
   const update = { before, next, want }
   return { ...draft, body: await guardDraft(state.shell(), update, updateOptions) }
 }
@@ -224,7 +220,7 @@ async function vote(
   return outcome
 }
 
-/** Proposes a record with its blocks, or else after storing and claiming them. */
+/** Proposes a record after storing and claiming its blocks. */
 export async function claimAndPropose(
   state: State,
   record: RefRecord,
@@ -232,26 +228,14 @@ export async function claimAndPropose(
   replicaChange?: ReplicaChange
 ): Promise<ActionOf<'ref-updated'>> {
   const shell = state.shell()
-  const isMarked = isInline(record) && record.owner === shell.claimer.id
-  if (isMarked && !(added && record.root && equalBytes(added.root.bytes, record.root))) {
+  if (isInline(record) && record.owner === shell.claimer.id) {
     const finished = await ask<'ref-updated' | 'ref-unstored'>(state, { type: 'ref-finish', record })
     if (finished.type === 'ref-updated') return finished
   }
-  let inline: { blocks: InlineBlock[] } | undefined
   const best = bestRef(shell.core.refs, record.id)
   const last = replicaChange === undefined ? best : await replicaChange.onProposal(record, best)
-  await state.claims.hold(record, last, added, (claims) => {
-    // Voters take the factor of inline claims from the record.
-    if (
-      isMarked &&
-      added !== undefined &&
-      claims.replicas === record.replicas &&
-      canInline(shell, added.blocks)
-    )
-      inline = { blocks: claimInline(shell, claims, added.blocks) }
-    return inline !== undefined
-  })
-  return await ask<'ref-updated'>(state, { type: 'ref-propose', record, ...inline })
+  await state.claims.hold(record, last, added)
+  return await ask<'ref-updated'>(state, { type: 'ref-propose', record })
 }
 
 export function renewRef(state: State, { owner, name }: RefName): Promise<RefResult> {

@@ -6,6 +6,7 @@ import { systemRuntime } from '@cairn/blocks'
 import {
   bestRef,
   createCommitPauses,
+  distancesOf,
   type RefAction,
   type RefRecord,
   refId,
@@ -22,9 +23,9 @@ import type { NodeRefs, RefName } from '../shell/subsystems.ts'
 import { handOverRoots } from './collector-handover.ts'
 import { servePauses } from './commit-pauses.ts'
 import { createDirectUploads } from './direct-uploads.ts'
-import { admitInline, canInline, reportSpace } from './inline-commit.ts'
 import { latestNames, namesIn, recordsIn } from './listing.ts'
-import { createBucketLogs, withClosedLog } from './open-logs.ts'
+import { createBucketLogs, listFolded, withLogFolded } from './open-logs.ts'
+import { admitInline, reportSpace } from './payload-space.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims } from './ref-claims.ts'
 import { checkClaims, claimForks, claimKnownForks, collectorsOf, collectRef, finalEntry } from './ref-gc.ts'
@@ -76,32 +77,32 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
   let timer: NodeJS.Timeout | undefined
   return {
     logs: createBucketLogs(state),
-    pauses: createCommitPauses(systemRuntime),
+    pauses: createCommitPauses(systemRuntime, () => distancesOf(shell().core).slackMs()),
     async get(ref, { latest = false, leavesLog = false } = {}) {
       const found = await getRef(state, ref, latest)
-      return leavesLog ? found : await withClosedLog(state, found, latest)
+      return leavesLog ? found : await withLogFolded(state, found, latest)
     },
     set: (name, request, by = shell(), updateOptions = {}) =>
       setRef(state, name, { request, by, means: updateOptions }),
     draft: async (want) => draftView(await draftOf(state, want)),
     propose: (bytes, name, updateOptions = {}) => proposeRef(state, bytes, { name, means: updateOptions }),
-    async list(owner, { latest = false } = {}) {
+    async list(owner, { latest = false, checkpoints = false } = {}) {
       const list = () => ask<'refs-listed'>(state, { type: 'ref-list', owner })
-      if (!latest) return namesIn(shell(), await list())
+      const names = async () => namesIn(shell(), await list())
+      if (!latest) return await (checkpoints ? listFolded(state, names, (all) => all) : names())
       return await latestNames({ ...shell(), refs: { get: (ref) => getRef(state, ref, true) } }, list)
     },
-    async records() {
-      const listed = await ask<'refs-listed'>(state, { type: 'ref-list', owner: undefined })
-      return { records: recordsIn(shell(), listed), responders: listed.responders }
+    records() {
+      const list = async () => {
+        const listed = await ask<'refs-listed'>(state, { type: 'ref-list', owner: undefined })
+        return { records: recordsIn(shell(), listed), responders: listed.responders }
+      }
+      return listFolded(state, list, ({ records }) => records)
     },
     local(ref) {
       const record = bestRef(shell().core.refs, refId(ref, shell().crypto.sha256))
       if (record !== undefined && !views.has(record)) views.set(record, recordView(shell(), record))
       return record && views.get(record)
-    },
-    canInline(blocks) {
-      reportSpace(shell(), files)
-      return canInline(shell(), blocks)
     },
     admit(message) {
       reportSpace(shell(), files)

@@ -20,6 +20,7 @@ const INHERITED_MAX = 1_000_000
 /** Blocks per batch sent to holders that lack them. Each has at most 2 MiB. */
 const SEND_BLOCKS = 8
 
+type ClaimTerms = Pick<Holding, 'kind' | 'id' | 'sequence' | 'live' | 'replicas' | 'alone'>
 type GetBlock = (cid: CID) => Promise<Uint8Array>
 /** Resolves to undefined for an unreadable block that may be left out. */
 type FindBlock = (cid: CID) => Promise<Uint8Array | undefined>
@@ -66,7 +67,7 @@ export async function claimTrees(shell: TreeClaimsDeps, holding: Holding): Promi
 /** Claims blocks, except those on which an upload has made the same claim. */
 export function batchWriter(
   shell: TreeClaimsDeps,
-  holding: Holding,
+  holding: ClaimTerms,
   added: Pick<Added, 'ack' | 'onStored' | 'graceful' | 'reserve'>,
   find: FindBlock = (cid) => shell.reads.get(cid)
 ): BatchWriter {
@@ -106,7 +107,7 @@ export function batchWriter(
  */
 async function claimLocally(
   shell: TreeClaimsDeps,
-  holding: Holding,
+  holding: ClaimTerms,
   blocks: readonly Pending[]
 ): Promise<Pending[]> {
   const { store, changed, during } = shell

@@ -1,6 +1,7 @@
 /**
  * RPC on a lane, for the requests that every S3 write and read makes. It costs far less CPU than a libp2p
- * stream. While the lane is not open or is silent, requests take the control connection.
+ * stream. While the lane is not open or is silent, requests take the control connection. Between sites the
+ * lane is itself a stream of that connection, and stays open, so that no request waits for a handshake.
  */
 import { CairnError, type PeerId } from '@cairn/core'
 import type { ByteChannel } from '../channels/channel.ts'
@@ -17,6 +18,7 @@ const SILENT_MS = 1_000
 
 interface CallLane extends Lane {
   repliedMs: number
+  readonly isSmall: boolean
 }
 
 export interface Calls {
@@ -25,18 +27,21 @@ export interface Calls {
   close(): void
 }
 
-export function createCalls(options: LaneOptions & { fallback: Rpc['ask'] }): Calls {
+export function createCalls(
+  options: LaneOptions & { fallback: Rpc['ask']; isDistant(peer: PeerId): boolean }
+): Calls {
   const lanes = new Map<PeerId, CallLane | 'opening'>()
   const closing = new AbortController()
   const stop = (lane: Lane) => lane.channel.abort(new CairnError('UNREACHABLE', 'this node is stopping'))
   const open = (peer: PeerId): void => {
     const forget = () => void lanes.delete(peer)
     lanes.set(peer, 'opening')
+    const isSmall = options.isDistant(peer)
     // The request that goes the other way reports why the peer is unreachable.
-    openLane(peer, options, { signal: closing.signal, isPush: false }).then((lane) => {
+    openLane(peer, options, { signal: closing.signal, isPush: false, isSmall }).then((lane) => {
       if (closing.signal.aborted) stop(lane)
       if (lane.channel.gone.aborted) return forget()
-      lanes.set(peer, Object.assign(lane, { repliedMs: 0 }))
+      lanes.set(peer, Object.assign(lane, { repliedMs: 0, isSmall }))
       lane.channel.gone.addEventListener('abort', forget)
     }, forget)
   }
@@ -44,7 +49,7 @@ export function createCalls(options: LaneOptions & { fallback: Rpc['ask'] }): Ca
     call(peer, subject, content) {
       const lane = lanes.get(peer)
       if (lane === undefined && !closing.signal.aborted) open(peer)
-      return typeof lane === 'object' && !isSilent(lane)
+      return typeof lane === 'object' && (lane.isSmall || !isSilent(lane))
         ? callOn(lane, subject, content)
         : options.fallback(peer, subject, content)
     },

@@ -52,6 +52,8 @@ import type { Transport, TransportOptions } from './transport-types.ts'
 
 const BULK_STALL_MS = 10_000
 const CONTROL_STALL_MS = 10_000
+/** A handshake's round trip from which the latency of calls matters more than their CPU time, ms. */
+const DISTANT_MS = 20
 const HANDSHAKE_MS = 5_000
 
 /** @throws CairnError PORT_IN_USE, BAD_CONFIG */
@@ -167,7 +169,11 @@ function createComponents(
   }
   const bulk = createBulk({ ...lanes, isConstrained: (peer) => isConstrained(uplink, peer) })
   const rpc = createRpc({ connection, responderOf })
-  const calls = createCalls({ ...lanes, fallback: rpc.ask })
+  const calls = createCalls({
+    ...lanes,
+    fallback: rpc.ask,
+    isDistant: (peer) => isConstrained(uplink, peer) && (links.rttMs(peer) ?? 0) >= DISTANT_MS
+  })
   const lan = createLan({
     listen: options.listen,
     // LAN discovery may reveal private addresses, because its queries are local.

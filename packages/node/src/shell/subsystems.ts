@@ -3,6 +3,7 @@
 import type { Ack, Mirror as MirrorView } from '@cairn/blocks'
 import type {
   BlockKey,
+  BucketLog,
   CairnError,
   Change,
   CommitPauses,
@@ -191,6 +192,8 @@ export interface RefUpdateOptions {
   added?: Added | undefined
   /** The update obeys the bucket's own rules, so it may move or remove a bucket with versions or locks. */
   bucket?: boolean
+  /** The update comes from the commit path, which alone may set, move or drop the mark of a log. */
+  foldsLog?: boolean
   /** The update maintains a claim group, whose root nobody else may change. */
   claimGroup?: boolean
   /** The forks of an internal ref have been merged, so the update may resolve them. */
@@ -201,31 +204,30 @@ export interface RefUpdateOptions {
   onProgress?: OnWork | undefined
 }
 
-export interface LogCloser {
-  /** Resolves once a record contains all acknowledged writes to the bucket. @throws TOO_FEW_REPLICAS */
-  close(name: string): Promise<void>
-  /** Closes every log of which this node has a replica. */
-  closeAll(): Promise<void>
-  hasLogs(): boolean
-}
+export type AttachedLog = Pick<
+  BucketLog<RefRecordView, never, never>,
+  'checkpoint' | 'seal' | 'seemsFolded' | 'readClosed' | 'closeAll' | 'hasLogs'
+>
 
 /** What names need of the logs of buckets, and give to them. */
-export interface BucketLogs extends Pick<LogCloser, 'close' | 'closeAll'> {
-  attach(closer: LogCloser): void
+export interface BucketLogs {
+  attach(log: AttachedLog): void
+  /** Never resolves without a shared key. */
+  readonly attached: Promise<AttachedLog>
+  /** Closes every log of which this node has a replica. */
+  closeAll(): Promise<void>
   /** Tries to close this node's logs, so that it leaves roots that contain all writes. Then calls `end`. */
   stop(end: () => Promise<void>): Promise<void>
   readonly journal: RefFiles['logs'] &
     Pick<RefFiles, 'logBlocks' | 'releaseBlocks'> & {
       hasSpace(): boolean
-      /** Whether every online node is known to have space. */
-      haveAllSpace(): boolean
     }
 }
 
 export interface NodeRefs {
   readonly logs: BucketLogs
   readonly pauses: CommitPauses
-  /** Closes the log of a busy bucket first, so that the root has all objects, unless `leavesLog` is set. */
+  /** Checkpoints a bucket's log first, so that the root has all objects, unless `leavesLog` is set. */
   get(
     ref: { owner: PeerId; name: string },
     options?: { latest?: boolean; leavesLog?: boolean }
@@ -242,13 +244,12 @@ export interface NodeRefs {
   ): Promise<RefUpdate>
   draft(want: RefWant): Promise<RefDraft>
   propose(record: Uint8Array, name?: string, means?: RefUpdateOptions): Promise<RefOutcome>
-  list(owner?: PeerId, options?: { latest?: boolean }): Promise<RefRecordView[]>
+  /** With `checkpoints`, the roots of buckets include the entries of their logs, as for `get`. */
+  list(owner?: PeerId, options?: { latest?: boolean; checkpoints?: boolean }): Promise<RefRecordView[]>
   /** The records of all names, removed ones included, and the nodes that listed theirs in full. */
   records(): Promise<{ records: RefRecord[]; responders: PeerId[] }>
   /** The latest committed record in this node's memory. */
   local(ref: RefName): RefRecordView | undefined
-  /** Whether an update that adds these blocks can be an inline commit now. */
-  canInline(blocks: readonly Pending[]): boolean
   /** Whether the core may see a peer's inline proposal. */
   admit(message: Message & { type: 'ref-inline' }): boolean
   /** Writes a record with the same value and the next configuration of voters. */

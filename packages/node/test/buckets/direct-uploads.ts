@@ -157,7 +157,12 @@ direct(
     const mayGoOn = Promise.withResolvers<void>()
     const late = upload(node, content, () => mayGoOn.promise)
     await targetOf(node)
-    await node.buckets.change(BUCKET, [{ key: 'old' }])
+    // One more root with the old object, so that its tombstones outrank both uploads.
+    await commit(node, 'between', await upload(node, randomBytes(20_000)))
+    await refs.get({ owner: shellOf(node).claimer.id, name: BUCKET }, { latest: true })
+    await node.buckets.change(BUCKET, [{ key: 'old' }, { key: 'between' }])
+    const isReleased = async () => (await store.heads(keys)).every((head) => head?.claims[0]?.live !== true)
+    await eventually(isReleased, 'the claims on the old object end')
     const other = await upload(node, randomBytes(20_000))
     await commit(node, 'other', other)
     await node.buckets.change(BUCKET, [{ key: 'other' }])

@@ -85,12 +85,11 @@ function cluster() {
         refs: {
           get: async () => ref,
           set,
-          canInline: () => false,
           local: () => ref,
           logs: NO_LOGS,
           pauses: createCommitPauses(systemRuntime)
         },
-        transport: { ask }
+        transport: { call: ask }
       }
     } as unknown as Shell
     return createCommitter(shell, {

@@ -1,12 +1,13 @@
 // limit: 300 s
-/** The log of a busy bucket on real nodes: what readers see, also after a crash. */
+/** The log of a bucket on real nodes: what readers see, also after a crash. */
 import { randomBytes } from 'node:crypto'
 import { cpSync } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
 import { getObject } from '@cairn/blocks'
-import { CairnError } from '@cairn/core'
+import { CairnError, type PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import type { StoredObject } from '../../src/api/buckets.ts'
 import type { CairnNode } from '../../src/api/node.ts'
 import { markAt, refOf, withBucket, writeIntoLog } from '../support/bucket-log.ts'
 import { quiet } from '../support/cost.ts'
@@ -39,10 +40,24 @@ logs(
     for (const node of nodes) await assertReadable(node, objects)
 
     const last = [...(await writeIntoLog(at(1))).keys()].at(-1) as string
+    const { id } = markAt(at(1)) ?? {}
     const root = (await shellOf(at(0)).refs.get(refOf(at(0)), { latest: true }))?.root
     assert.ok(root && (await getObject(root, last, (cid) => at(0).get(cid))))
+    const { key: _, ...object } = (await at(2).buckets.get('b', last)) as StoredObject
+    await at(2).buckets.change('b', [{ key: 'copy', object }, { key: last }])
+    assert.not.ok(await at(2).buckets.create('b'))
     await quiet(nodes)
     await assertConsistent(at(0))
+    assert.is(markAt(at(1))?.id, id, 'reads, copies and collection leave the log open')
+
+    const { sequence = 0 } = (await at(0).refs.get(refOf(at(0)), { latest: true })) ?? {}
+    await shellOf(at(0)).refs.set(
+      'b',
+      { root: 'same', keep: 1, ifSequence: sequence },
+      shellOf(at(0)).claimer
+    )
+    assert.is(markAt(at(0)), undefined)
+    await assertReadable(at(1), objects)
   })
 )
 
@@ -63,6 +78,18 @@ logs(
   scoped(async (use) => {
     const net = use(await withBucket(3))
     const objects = await writeIntoLog(net.at(0), 100_000)
+    // As between sites, so that these writes are pipelined.
+    for (const { core } of net.nodes.map(shellOf)) {
+      core.uplink.isLocal = (peer) => peer !== 'distant'
+      const trip = { probe: undefined, lastMs: 10, usualMs: 10, shortestMs: 10 }
+      core.membership.probing.roundTrips.byPeer.set('distant' as PeerId, trip)
+    }
+    const more = Array.from(
+      { length: 24 },
+      (_, i) => [`${i}`, randomBytes(i % 5 === 0 ? 100_000 : 100)] as const
+    )
+    await Promise.all(more.map(([key, content], i) => putObjects(net.at(i % 3), 'b', { [key]: content })))
+    for (const [key, content] of more) objects.set(key, content)
     const others = [0, 1, 2].filter((i) => net.at(i).id !== markAt(net.at(0))?.members[0])
     await crashAndRestart(net, others)
     await assertReadable(net.at(others[0] as number), objects)
@@ -108,6 +135,17 @@ logs(
     assert.is(markAt(net.at(0)), undefined)
     reads.get = get
     await assertReadable(net.at(0), objects)
+  })
+)
+
+logs(
+  'a closing claims the payloads again that it does not find on a quorum',
+  scoped(async (use) => {
+    const net = use(await withBucket(2)) // one sealed replica is enough to close
+    const objects = await writeIntoLog(net.at(0))
+    await shellOf(net.at(0)).refs.logs.closeAll()
+    assert.is(markAt(net.at(0)), undefined)
+    await assertReadable(net.at(1), objects)
   })
 )
 

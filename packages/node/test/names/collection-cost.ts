@@ -7,7 +7,6 @@ import { cidOf, type TreeEntry } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
-import { markAt } from '../support/bucket-log.ts'
 import { type Cost, costOf, excessCost, quiet } from '../support/cost.ts'
 import { assertConsistent } from '../support/fsck.ts'
 import { eventually, type Nodes, openNodes, shellOf } from '../support/nodes.ts'
@@ -46,7 +45,6 @@ cost(
     }
     const costsAt = async (stored: number, count: number) => {
       await loadObjects(net.at(0), 'b', stored, count)
-      await eventually(async () => markAt(net.at(0)) === undefined, 'the bucket has no log')
       await quiet(net.nodes)
       const key = keyAt(count / 2)
       await restart()

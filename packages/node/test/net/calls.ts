@@ -48,6 +48,7 @@ calls('a lane that takes requests and answers none is bypassed, and then closed'
   const { call, close } = createCalls({
     open: async () => channel as unknown as ScheduledChannel,
     isReporting: () => false,
+    isDistant: () => false,
     onFetchProgress() {},
     rejected() {},
     stallMs: 200,

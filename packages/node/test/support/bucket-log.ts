@@ -6,7 +6,7 @@ import { eventually, type Nodes, openNodes, shellOf } from './nodes.ts'
 import { putObjects } from './objects.ts'
 
 /** `refs.logs` for a hand-made shell that opens no log. */
-export const NO_LOGS = { attach() {}, journal: { replayed: [], setLive() {} } }
+export const NO_LOGS = { attach() {}, journal: { replayed: [], setLive() {}, hasSpace: () => false } }
 
 export const refOf = (node: CairnNode) => ({ owner: shellOf(node).claimer.id, name: 'b' })
 export const markAt = (node: CairnNode) => logMarkOf(shellOf(node).refs.local(refOf(node))?.metadata ?? {})

@@ -1,4 +1,6 @@
 /** The cluster-wide cost of an operation, including the work that it defers. */
+import { runTask } from '@cairn/blocks'
+import { logMarkOf } from '@cairn/core'
 import type { Counters } from '../../src/api/counters.ts'
 import type { CairnNode } from '../../src/api/node.ts'
 import type { Shell } from '../../src/shell/shell.ts'
@@ -78,6 +80,17 @@ const STEPS: Record<string, (shell: Shell, node: CairnNode, all: readonly Shell[
     await uploads.sweep()
     await drained()
     return uploads.held().puts === 0 && transport.flow().transfers === 0
+  },
+  async checkpoints({ id, core, refs }) {
+    for (const { entry } of core.refs.table.stored.values()) {
+      const { name = '', metadata = [] } = entry.best?.record ?? {}
+      const mark = logMarkOf(metadata)
+      const log = mark?.members[0] === id ? await refs.logs.attached : undefined
+      if (mark === undefined || log === undefined || log.seemsFolded(mark)) continue
+      await runTask(log.checkpoint(name))
+      return false
+    }
+    return true
   },
   async 'replication of names'({ core }, _, all) {
     return [...core.refs.table.stored].every(([id, { entry }]) =>

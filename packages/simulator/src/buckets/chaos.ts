@@ -7,7 +7,7 @@ import { LAN, LOSSY } from '../engine/network.ts'
 import type { BucketKind } from './content.ts'
 import { backupsOf, endFaults, type Faults, injectFaults } from './faults.ts'
 import { createHistory, formatOperation, type History, UNKNOWN, violationOf } from './history.ts'
-import { type BucketWorld, untilLogsEnd } from './hosts.ts'
+import { type BucketWorld, untilLogsRest } from './hosts.ts'
 import { type BucketCommand, PARTS_PREFIX } from './model.ts'
 import { type BucketSetup, startBuckets } from './setup.ts'
 import { runClient } from './workload.ts'
@@ -24,6 +24,9 @@ const LIMIT_MS = 600_000
 const KINDS: readonly BucketKind[] = ['plain', 'plain', 'large', 'encrypted', 'encrypted']
 /** Delays that reorder messages, without loss. */
 const JITTER = { delayMsMin: 1, delayMsMax: 15, loss: 0, duplication: 0.01 }
+/** Lines on which writes are pipelined: 20 Mbit/s, and the slowest that Cairn supports. */
+const SITES = { link: { ...JITTER, delayMsMin: 10, delayMsMax: 60 }, line: { up: 2_500, queueMs: 200 } }
+const SLOWEST = { link: { ...JITTER, delayMsMin: 250, delayMsMax: 350 }, line: { up: 32, queueMs: 2_000 } }
 
 const LAST_COMMANDS: readonly BucketCommand[] = [
   { type: 'list', prefix: '' },
@@ -44,7 +47,7 @@ export interface BucketOutcome {
   log(): string[]
 }
 
-function drawSetup(seed: number): Required<Omit<BucketSetup, 'version'>> {
+function drawSetup(seed: number): Required<Omit<BucketSetup, 'version' | 'limits'>> {
   const random = seeded(seed * 104_729 + 11)
   // Small networks are the most common, and the cheapest to simulate.
   const nodes = SIZES[pick(random, SIZES.length)] as number
@@ -53,10 +56,12 @@ function drawSetup(seed: number): Required<Omit<BucketSetup, 'version'>> {
     ...{ seed, nodes, kind, standby: Math.min(pick(random, 3), NODES_MAX - nodes) },
     keyless:
       kind === 'encrypted' ? [...Array(nodes).keys()].filter((node) => node > 1 && random() < 0.4) : [],
-    storage: (['inline', 'inline', 'upload'] as const)[pick(random, 12)] ?? 'none',
+    storage: pick(random, 12) < 2 ? 'upload' : 'none',
     link: [LAN, JITTER, JITTER, LOSSY][pick(random, 4)] ?? LAN,
     config: { replicas: 2 + pick(random, 2) },
-    hasLogs: pick(random, 5) > 0
+    hasLogs: pick(random, 5) > 0,
+    line: undefined,
+    ...[SITES, SITES, SITES, SLOWEST][pick(random, 8)]
   }
 }
 
@@ -78,7 +83,7 @@ export async function playBuckets(seed: number): Promise<BucketOutcome> {
     faults.log.push(`${cluster.nowMs} ms: end of the faults`)
     endFaults(world)
     const names = histories.map(({ name }) => name)
-    return (yield* recovery(world, histories)) || (yield* untilLogsEnd(world, names))
+    return (yield* recovery(world, histories)) || (yield* untilLogsRest(world, names))
   }
   const unavailable = (await runToEnd(world, run(), LIMIT_MS)) ?? 'an operation never ended'
   const violation = histories.map((history) => violationOf(history, world.proposed)).find(Boolean)

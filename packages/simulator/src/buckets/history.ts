@@ -107,7 +107,9 @@ function* onNode(world: BucketWorld, host: Host, name: string, operation: Bucket
       })
       return 'ok'
   }
-  const found = yield* host.log.read(name)
+  // Some listings read the root, as a library of 0.3.0 does.
+  const readsRoot = command.type === 'list' && command.prefix === 'dir/'
+  const found = yield* readsRoot ? host.readRoot(name) : host.log.read(name)
   if (found?.root === undefined) throw noSuchBucket(name)
   const version = { ...found, root: found.root }
   if (command.type === 'get') {

@@ -10,6 +10,8 @@ import {
   compareRefs,
   createBucketLeader,
   createClientWriter,
+  distancesOf,
+  type LogRequest,
   leaderView,
   logMarkOf,
   NO_VERSION,
@@ -21,7 +23,7 @@ import {
 import { SHARED } from '../cluster/refs.ts'
 import { nodeOf, peerOf } from '../engine/simulation.ts'
 import type { BucketKind, Cid, Request, Tree } from './content.ts'
-import { bestRecord, createLog, type LogOptions, replicasOn, type SimulatedLog } from './log.ts'
+import { bestRecord, type Changes, createLog, type LogOptions, replicasOn, type SimulatedLog } from './log.ts'
 import { createRegister, type SimulatedRef } from './register.ts'
 import { ANSWER_MS, call, type Endpoint, NO_ANSWER } from './rpc.ts'
 import { compute, createProcess, type World } from './world.ts'
@@ -30,7 +32,7 @@ import { compute, createProcess, type World } from './world.ts'
 const CLIENT_TIMEOUT_MS = 2_000
 /** Nodes that a client tries. */
 const CLIENT_NODES = 3
-/** Time within which the logs of idle buckets must end, ms. */
+/** Time within which the logs of idle buckets must come to rest, ms. */
 const IDLE_MS_MAX = 60_000
 const POLL_MS = 500
 
@@ -41,6 +43,8 @@ export interface BucketWorld extends World, LogOptions {
   /** The nodes that lack the key of an encrypted bucket. */
   readonly keyless: ReadonlySet<number>
   readonly hosts: Map<number, Host>
+  /** Observes the requests between nodes. */
+  onRequest?(from: number, to: number, request: LogRequest<Changes> | { readonly type: 'forward' }): void
 }
 
 /** One run of a node. */
@@ -48,6 +52,8 @@ export interface Host extends Endpoint {
   readonly ports: { runtime: Runtime; register: BucketRegister<SimulatedRef, Tree> }
   readonly log: SimulatedLog
   readonly leader: BucketLeader<Request>
+  /** A record whose root has all acknowledged writes. */
+  readRoot(name: string): Task<SimulatedRef | undefined>
   /** @throws WRONG_SECRET */
   requireKey(): void
 }
@@ -63,22 +69,28 @@ export function hostAt(world: BucketWorld, node: number): Host {
   return host
 }
 
-/** Waits until no running member has a log of these idle buckets. Returns what remains, or ''. */
-export function* untilLogsEnd(world: BucketWorld, names: readonly string[]): Task<string> {
+/** Waits until these idle buckets have only working, empty logs. Returns what else remains, or ''. */
+export function* untilLogsRest(world: BucketWorld, names: readonly string[]): Task<string> {
   const { cluster } = world
   const clock = createProcess(world)
   for (const untilMs = cluster.nowMs + IDLE_MS_MAX; ; yield* sleep(clock, POLL_MS)) {
     const running = [...world.members].filter((node) => cluster.nodes[node]?.up)
-    const nodes = running.filter(
-      (node) => replicasOn(cluster, node).length > 0 || hostAt(world, node).log.hasLogs()
-    )
     // A node that is no learner may have an old record.
-    const marked = names.filter((name) => {
+    const marks = names.flatMap((name) => {
       const records = running.flatMap((node) => bestRecord(cluster, node, name) ?? [])
-      return logMarkOf(records.sort(compareRefs).at(-1)?.metadata ?? []) !== undefined
+      return logMarkOf(records.sort(compareRefs).at(-1)?.metadata ?? []) ?? []
     })
-    if (nodes.length + marked.length === 0) return ''
-    if (cluster.nowMs >= untilMs) return `idle logs remain: on the nodes [${nodes}], in the refs [${marked}]`
+    const nodes = running.filter((node) =>
+      replicasOn(cluster, node).some(({ id }) => !marks.some((mark) => mark.id === id))
+    )
+    const restless = marks.filter((mark) =>
+      mark.members
+        .map(nodeOf)
+        .some((node, i) => (running.includes(node) ? !hostAt(world, node).log.seemsFolded(mark) : i === 0))
+    )
+    if (nodes.length + restless.length === 0) return ''
+    if (cluster.nowMs >= untilMs)
+      return `the nodes [${nodes}] have obsolete replicas, and ${restless.length} logs do not rest`
   }
 }
 
@@ -92,9 +104,14 @@ function createHost(world: BucketWorld, node: number): Host {
     const other = hostAt(world, nodeOf(peer))
     return call({ node, process }, other, ANSWER_MS, () => serve(other))
   }
+  const query = <const T>(peer: string, answer: (other: Host) => T) =>
+    ask(peer, (other) => compute(other.process, Promise.resolve<T>(answer(other))))
   const log = createLog(node, process, world, {
     register,
-    call: (peer, request) => ask(peer, (other) => other.log.serve(peerOf(node), request)),
+    call(peer, request) {
+      world.onRequest?.(node, nodeOf(peer), request)
+      return ask(peer, (other) => other.log.serve(peerOf(node), request))
+    },
     *prepare({ root }, requests) {
       requireKey()
       const prepared = yield* compute(process, world.content.prepare(root, requests, process.nowMs()))
@@ -109,13 +126,26 @@ function createHost(world: BucketWorld, node: number): Host {
     ...ports,
     view: leaderView(world.cluster.cores[node] as Core, SHARED),
     transport: {
-      forward: (peer, message) => ask(peer, (other) => other.leader.serve(message)),
-      ping: (peer) => ask(peer, (other) => compute(other.process, Promise.resolve('reachable' as const)))
+      forward(peer, message) {
+        world.onRequest?.(node, nodeOf(peer), { type: 'forward' })
+        return ask(peer, function* ({ leader }) {
+          return leader.declines() ? ('outdated' as const) : yield* leader.serve(message)
+        })
+      },
+      ping: (peer) => query(peer, ({ leader }) => (leader.declines() ? 'outdated' : 'reachable')),
+      commitMs: (peer) =>
+        query(peer, (other) =>
+          distancesOf(world.cluster.cores[other.node as number] as Core).commitMs('observed')
+        )
     },
     committer: log.committer,
     isLocal: (request) => world.kind === 'encrypted' && !REQUEST_TRAITS.isRemoval(request)
   })
-  return { node, process, ports, log, leader, requireKey }
+  function* readRoot(name: string) {
+    yield* log.checkpoint(name)
+    return yield* register.read(name)
+  }
+  return { node, process, ports, log, readRoot, leader, requireKey }
 }
 
 /** @param onCreation called when a write is about to create the bucket */

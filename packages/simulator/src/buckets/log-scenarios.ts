@@ -1,10 +1,18 @@
 /** Directed scenarios of the bucket log. Each plays one seed, and returns the violated guarantee, if any. */
-import { type Core, logMarkOf, type RefResult, reconfigurationOf, suspend, type Task } from '@cairn/core'
+import {
+  type Core,
+  logMarkOf,
+  pick,
+  type RefResult,
+  reconfigurationOf,
+  suspend,
+  type Task
+} from '@cairn/core'
 import { SHARED, setRef } from '../cluster/refs.ts'
 import { cut, heal, partition } from '../engine/network.ts'
 import { feed, kill, peerOf, stall } from '../engine/simulation.ts'
 import { createHistory, UNKNOWN } from './history.ts'
-import { hostAt, untilLogsEnd } from './hosts.ts'
+import { hostAt, untilLogsRest } from './hosts.ts'
 import { leaveNetwork } from './leave.ts'
 import { bestRecord, LOG_LIMITS, replicasOn } from './log.ts'
 import { ANSWER_MS } from './rpc.ts'
@@ -18,7 +26,7 @@ import {
   writeThrough
 } from './scenarios.ts'
 import type { BucketSetup } from './setup.ts'
-import { damageState, startNode } from './state-loss.ts'
+import { damageState, emptySnapshot, restoreSnapshot, startNode } from './state-loss.ts'
 import { runAll } from './world.ts'
 
 /** More sessions with long ids than the deduplication table holds. */
@@ -29,7 +37,7 @@ const STALLED_MS = 20_000
 const ENTRIES_MAX = 25
 
 /** Starts with an open log, whose only entry changes `a` from 2 to 3. */
-function playWithLog(
+export function playWithLog(
   setup: Omit<BucketSetup, 'nodes'> & { nodes?: number },
   scenario: (stage: Stage) => Task<string>
 ): Promise<string | undefined> {
@@ -66,11 +74,14 @@ function* commitSame({ world: { cluster }, wait }: Stage, node: number, recover 
   yield* wait(0)
 }
 
-/** A member loses its last entry, and catches up on the ref. */
+/** A member loses its last entry, and catches up on the ref. The closing that it starts stalls. */
 function* damageMember(stage: Stage, node: number): Task<void> {
+  stage.world.foldMs = STALLED_MS
   damageState(stage.world, node, [])
   startNode(stage.world, node)
   yield* until(stage, () => !(stage.world.cluster.cores[node] as Core).refs.voter.isBehind)
+  yield* stage.wait(LOG_LIMITS.checkpointMs)
+  stage.world.foldMs = 0
 }
 
 /**
@@ -182,7 +193,7 @@ export function batchAcrossLogs(seed: number): Promise<string | undefined> {
       while ((yield* get(stage, leader)) !== '4') yield* wait(100)
       world.foldMs = 0
       stall(world.cluster, sender, CUT_WAIT_MS_MAX)
-      yield* wait(LOG_LIMITS.checkpointMs)
+      yield* wait(seed % 2 === 0 ? 2 * LOG_LIMITS.checkpointMs : 0)
       yield* hostAt(world, other).log.readClosed(NAME)
       for (const value of ['5', '6']) yield* write(leader, { key: 'a', value })
     }
@@ -263,7 +274,7 @@ export function votersChange(seed: number): Promise<string | undefined> {
 }
 
 /**
- * An idle bucket has no log, and no node stores a replica. That holds too if the leader dies, if another node
+ * An idle log is folded, and no obsolete replica remains. That holds too if the leader dies, if another node
  * closes its log, or if it crashes before it has proposed the record that opens one.
  */
 export function idleBucket(seed: number): Promise<string | undefined> {
@@ -276,12 +287,13 @@ export function idleBucket(seed: number): Promise<string | undefined> {
       startNode(world, leader)
     }
     if (seed % 4 === 1) {
-      const failure = yield* untilLogsEnd(world, [NAME])
+      yield* hostAt(world, leader).log.readClosed(NAME)
+      const failure = yield* untilLogsRest(world, [NAME])
       if (failure !== '') return failure
       yield* runAll([write(leader, { key: 'a', value: '4' }), crashWhileOpening()])
     } else if (seed % 4 === 2) yield* hostAt(world, other).log.readClosed(NAME)
     else if (seed % 4 === 3) kill(cluster, leader)
-    return (yield* untilLogsEnd(world, [NAME])) || (yield* readThrough(stage, [other]))
+    return (yield* untilLogsRest(world, [NAME])) || (yield* readThrough(stage, [other]))
   })
 }
 
@@ -314,7 +326,7 @@ export function fullLog(seed: number): Promise<string | undefined> {
     fillDisks(stage, seed % 2 === 1 ? nodes : nodes.slice(1))
     // The members of a leader with space refuse this entry, but the closing may contain it.
     yield* write(leader, { key: 'b', value: '4' })
-    const failure = yield* untilLogsEnd(world, [NAME])
+    const failure = yield* untilLogsRest(world, [NAME])
     fillDisks(stage, nodes)
     if ((yield* write(leader, { key: 'b', value: '5' })) !== 'FULL')
       return 'a full cluster did not refuse a put'
@@ -340,12 +352,12 @@ export function longCut(seed: number): Promise<string | undefined> {
     function* serve(): Task<void> {
       for (const untilMs = cluster.nowMs + 1.5 * ANSWER_MS; failure === '' && cluster.nowMs < untilMs; ) {
         failure = (yield* writeThrough(stage, serving, limitMs)) || (yield* readThrough(stage, serving))
-        yield* wait(LOG_LIMITS.idleMs - 500)
+        yield* wait(2 * LOG_LIMITS.checkpointMs)
       }
       heal(cluster.network)
     }
     yield* runAll([serve(), write(leader, { key: 'a', value: 'f' })])
-    return failure || (yield* untilLogsEnd(world, [NAME])) || (yield* readThrough(stage, nodes))
+    return failure || (yield* untilLogsRest(world, [NAME])) || (yield* readThrough(stage, nodes))
   })
 }
 
@@ -368,5 +380,65 @@ export function logRecovery(seed: number): Promise<string | undefined> {
     return (
       (yield* readThrough(stage, [survivor])) || (yield* writeThrough(stage, [survivor], LOSS_WAIT_MS_MAX))
     )
+  })
+}
+
+/** A member of an idle log loses its replica and catches up. The bucket must then survive its leader. */
+export function wipedIdleMember(seed: number): Promise<string | undefined> {
+  return playWithLog({ seed }, function* (stage) {
+    const { world, wait } = stage
+    const [leader = 0, member = 0, other = 0] = stage.nodes
+    yield* wait(LOSS_WAIT_MS_MAX)
+    restoreSnapshot(world.cluster, member, emptySnapshot())
+    startNode(world, member)
+    yield* wait(CUT_WAIT_MS_MAX)
+    kill(world.cluster, leader)
+    return yield* readThrough(stage, [other, member])
+  })
+}
+
+/**
+ * Batches of one node overtake each other between sites, and the leader dies or is cut off among them. Each
+ * must take effect once, and get its own outcome.
+ */
+export function interruptedPipeline(seed: number): Promise<string | undefined> {
+  const link = { delayMsMin: 10, delayMsMax: 60, loss: 0, duplication: 0 }
+  return playWithLog({ seed, nodes: 3 + (seed & 2), link, line: { up: 2_500 } }, function* (stage) {
+    const { world, write, wait } = stage
+    const [leader = 0, sender = 0, other = 0] = stage.nodes
+    const results = [yield* write(sender, { key: 'b' })]
+    function* client(i: number): Task<void> {
+      yield* wait(10 * i)
+      results.push(yield* write(sender, { key: 'b', value: `${10 + i}`, ifNoneMatch: '*' }))
+      results.push(yield* write(sender, i % 2 === 0 ? { key: 'b' } : { key: 'a', value: `${20 + i}` }))
+      yield* stage.history.perform(other, { type: 'list', prefix: '' })
+    }
+    function* interrupt(): Task<void> {
+      yield* wait(pick(world.random, 300))
+      if (seed % 2 === 0) kill(world.cluster, leader)
+      else partition(world.cluster.network, [[leader]])
+    }
+    yield* runAll([...[0, 1, 2, 3, 4, 5].map(client), interrupt()])
+    return results.includes(UNKNOWN) ? `the writes give ${results}` : yield* readThrough(stage, [other])
+  })
+}
+
+/** An entry in flight is lost with its leader. No refusal that it has caused may have been answered. */
+export function refusalInPipeline(seed: number): Promise<string | undefined> {
+  const link = { delayMsMin: 20, delayMsMax: 20, loss: 0, duplication: 0 }
+  return playWithLog({ seed, link, line: { up: 2_500 } }, function* (stage) {
+    const { world, history, wait } = stage
+    const [leader = 0, ...others] = stage.nodes
+    const create = (value: string) =>
+      history.perform(leader, { type: 'write', changes: [{ key: 'b', value, ifNoneMatch: '*' }] }, 150)
+    partition(world.cluster.network, [[leader]])
+    yield* create('4')
+    heal(world.cluster.network)
+    yield* create('5')
+    kill(world.cluster, leader)
+    for (const node of others) startNode(world, node) // so that the delayed entry reaches none
+    yield* wait(LOSS_WAIT_MS_MAX)
+    const value = yield* history.perform(others[0] as number, { type: 'get', key: 'b' })
+    return value === UNKNOWN ? 'the bucket cannot be read' : ''
   })
 }

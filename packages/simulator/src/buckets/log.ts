@@ -39,21 +39,25 @@ type Ports = LogCommitPorts<SimulatedRef, Request, Tree, Changes>
 
 /** Time of a sync, at most, ms. */
 const SYNC_MS = 4
-/** So small that one burst of the clients opens a log and reaches a checkpoint. */
+/** So small that one burst of the clients reaches a checkpoint. */
 export const LOG_LIMITS = {
-  busyCommits: 1,
-  idleMs: 2_500,
+  idleLogs: 4,
   abandonedMs: 5_000,
   checkpointMs: 1_000,
   checkpointBytes: 300_000
 }
 /** Each change counts as this many bytes, so that replies have several pages. */
 const CHANGE_BYTES = 100_000
+/** One in this many entries has a payload that goes to the store. */
+const LARGE_EVERY = 8
 const NO_SPACE = new CairnError('FULL', 'this node has too little space for a bucket log')
 
 export interface LogOptions extends RegisterOptions {
-  /** Whether busy buckets open logs. */
+  /** Whether buckets have logs. */
   readonly hasLogs: boolean
+  /** Whether objects travel with their entries. */
+  hasPayloads: boolean
+  readonly limits: typeof LOG_LIMITS
   readonly logAudit: LogAudit
   /** The time that a fold takes, ms. */
   foldMs: number
@@ -77,10 +81,9 @@ export function createLog(
   const { cluster } = process.world
   const { content, hasLogs, logAudit, onEntry } = options
   const core = cluster.cores[node] as Core
-  const mayLog = () => hasLogs && core.refs.inline.hasSpace
   return createBucketLog<SimulatedRef, Request, Tree, Changes>({
     ...parts,
-    ...{ runtime: process, traits: REQUEST_TRAITS, limits: LOG_LIMITS },
+    ...{ runtime: process, traits: REQUEST_TRAITS, limits: options.limits },
     view: logView(core, SHARED, () => cluster.nowMs),
     storage: storageOf(node, process, logAudit),
     changes: {
@@ -94,7 +97,9 @@ export function createLog(
     },
     holdersOf(changes) {
       const holders = actingHolders(core.holders, pick(process.random, SLOTS), core.config.replicas)
-      return changes.some(({ object }) => object !== undefined) ? logAudit.onPlacement(changes, holders) : []
+      return options.hasPayloads && changes.some(({ object }) => object !== undefined)
+        ? logAudit.onPlacement(changes, holders)
+        : []
     },
     isStopped: () => false,
     horizonMs: () => 0,
@@ -103,17 +108,17 @@ export function createLog(
       if (!CairnError.is(error) || error.code === 'INTERNAL') throw error
     },
     isLoggable: (_, requests) =>
-      compute(process, Promise.resolve(mayLog() && requests.every(({ length }) => length < 4))),
+      compute(process, Promise.resolve(hasLogs && requests.every(({ length }) => length < 4))),
     *decide(ref, requests) {
       const decided = yield* compute(process, content.decide(ref, requests, process.nowMs()))
       onEntry(requests.filter((_, i) => typeof decided.refused[i] !== 'object'))
       if (decided.update !== undefined) logAudit.onDecision(decided.update, ref)
       return decided
     },
-    *fold({ root, metadata }, entries, isLastInDoubt) {
+    *fold({ root, metadata }, entries, inDoubt) {
       const { quorum = 0 } = logMarkOf(metadata) ?? {}
-      for (const entry of entries)
-        logAudit.onFold(entry.changes, isLastInDoubt && entry === entries.at(-1) ? 1 : quorum)
+      for (const [i, entry] of entries.entries())
+        logAudit.onFold(entry.changes, i >= entries.length - inDoubt ? 1 : quorum)
       yield* sleep(process, options.foldMs)
       return yield* compute(process, content.fold(root, entries))
     }
@@ -129,47 +134,54 @@ function storageOf(node: number, process: Process, audit: LogAudit): LogStorage<
     const others = (disk.logs ?? []).filter((one) => one.id !== id)
     disk.logs = replica === undefined ? others : [...others, replica]
   }
+  const hasSpace = () => (cluster.cores[node] as Core).refs.inline.hasSpace
   function* allocate(): Task<void> {
     yield* sync()
-    if (!(cluster.cores[node] as Core).refs.inline.hasSpace) throw NO_SPACE
+    if (!hasSpace()) throw NO_SPACE
   }
-  /** By replica: the state of the last write in this run. */
-  const writes = new Map<string, 'running' | 'failed' | 'done'>()
-  function* write({ name, id, namedBy, lineage, folded, entries }: StoredReplica<Changes>): Task<void> {
-    const copy = { name, id, namedBy, lineage, folded, entries: [...entries] }
-    writes.set(id, 'running')
-    try {
-      yield* allocate()
-      save(id, { ...copy, isTorn: true })
-      yield* sleep(process, 1)
-      save(id, copy)
-      writes.set(id, 'done')
-    } catch (error) {
-      writes.set(id, 'failed')
-      throw error
-    }
-  }
+  const onDisk = (id: string) => replicasOn(cluster, node).find((one) => one.id === id)
+  /** The replicas whose last entry has large payloads that are still being written. */
+  const tearing = new Set<string>()
+  const discarded = new Set<string>()
+  const appended = new Map<string, Changes>()
+  /** The write-ahead log keeps the order of its records. */
+  let syncedMs = 0
   return {
+    hasSpace,
     stored: replicasOn(cluster, node),
-    create: write,
-    *append(replica, { changes }) {
-      audit.onAppend(changes, replica.id, lastIndex(replica))
-      yield* write(replica)
+    *create({ name, id, namedBy, lineage }) {
+      yield* allocate()
+      if (!discarded.has(id)) save(id, { name, id, namedBy, lineage, folded: 0, entries: [] })
+    },
+    *append({ name, id, namedBy, lineage, folded, entries }, { changes }) {
+      const copy = { name, id, namedBy, lineage, folded, entries: [...entries] }
+      const index = lastIndex(copy)
+      const isLarge = index % LARGE_EVERY === 2
+      audit.onAppend(changes, id, index)
+      appended.set(`${id} ${index}`, changes)
+      if (isLarge) tearing.add(id)
+      syncedMs = Math.max(syncedMs, process.nowMs() + 1 + pick(process.random, SYNC_MS))
+      yield* sleep(process, syncedMs - process.nowMs())
+      const before = onDisk(id)
+      if (!hasSpace() || before === undefined || lastIndex(before) !== index - 1) throw NO_SPACE
+      if (isLarge) {
+        save(id, { ...copy, isTorn: true })
+        yield* sleep(process, 1)
+        tearing.delete(id)
+      }
+      if (!discarded.has(id)) save(id, copy)
       audit.onDurable(changes, peerOf(node))
     },
-    *isDurable({ id }) {
-      while (writes.get(id) === 'running') yield* sync()
-      return (
-        writes.get(id) !== 'failed' && !replicasOn(cluster, node).some((one) => one.id === id && one.isTorn)
-      )
-    },
+    mayTear: ({ id }) => tearing.has(id),
+    isDurable: ({ id }) => compute(process, Promise.resolve(onDisk(id)?.isTorn !== true)),
     *store(_, { changes }) {
       yield* allocate()
       audit.onDurable(changes, peerOf(node))
     },
-    release: ({ folded, entries }, index) => audit.onRelease(entries[index - folded - 1]?.changes ?? []),
+    release: ({ id }, index) => audit.onRelease(appended.get(`${id} ${index}`) ?? []),
     *discard({ id }) {
       yield* sync()
+      discarded.add(id)
       save(id, undefined)
     }
   }

@@ -1,13 +1,8 @@
 /** A bucket's ref on a simulated node: quorum reads, and updates that each bring one block. */
 import {
   type BucketRegister,
-  blockKey,
   CairnError,
   type Core,
-  fromHex,
-  INLINE_MARK,
-  type InlineBlock,
-  mayInline,
   noQuorum,
   type RefRecord,
   type RefResult,
@@ -23,22 +18,12 @@ import {
 import { freshKeys, put } from '../cluster/cluster.ts'
 import { proposeAt, readRefAt, SHARED, setRef } from '../cluster/refs.ts'
 import { hash256 } from '../engine/hash.ts'
-import { feed } from '../engine/simulation.ts'
 import type { Cid, Content, Tree } from './content.ts'
 import type { Process } from './world.ts'
 
 /** Attempts of a quorum read, as in the node. */
 const READ_ATTEMPTS_MAX = 5
 const BLOCK_BYTES = 4_096
-const INLINE_BYTES = new Uint8Array(8)
-
-export function inlineBlockOf({ hash }: RefRecord): InlineBlock {
-  return {
-    key: blockKey(Uint8Array.of(0x12, 32, ...fromHex(hash))),
-    bytes: INLINE_BYTES,
-    proof: INLINE_BYTES
-  }
-}
 
 export interface SimulatedRef
   extends Pick<RefRecord, 'epoch' | 'sequence' | 'hash' | 'predecessors' | 'lifetimeMs'> {
@@ -48,11 +33,8 @@ export interface SimulatedRef
 
 export interface RegisterOptions {
   readonly content: Content
-  /**
-   * How an update's block is stored: by an upload before the vote, or with the proposal where the core allows
-   * that. `none` is the cheapest to simulate.
-   */
-  readonly storage: 'none' | 'upload' | 'inline'
+  /** Whether an update's block is uploaded before the vote. `none` is cheaper to simulate. */
+  readonly storage: 'none' | 'upload'
   onProposal(tree: Tree): void
 }
 
@@ -106,12 +88,6 @@ export function createRegister(
     if (block === undefined || block.receipts.length >= block.needed) return
     throw new CairnError(block.reason?.includes('full') ? 'FULL' : 'TOO_FEW_REPLICAS', `${block.reason}`)
   }
-  function canInline(): boolean {
-    if (storage !== 'inline') return false
-    if (mayInline(cluster.cores[node] as Core, [{ bytes: INLINE_BYTES }])) return true
-    feed(cluster, node, { type: 'ref-probe' })
-    return false
-  }
   return {
     *read(name) {
       for (let attempts = 0; attempts < READ_ATTEMPTS_MAX; attempts++) {
@@ -121,18 +97,15 @@ export function createRegister(
       throw noQuorum(name, 'its latest state is unknown')
     },
     *swap(name, { from, to, metadata, reserve }) {
-      const { [INLINE_MARK]: _, ...unmarked } = metadata
-      const isInline = typeof to !== 'string' && from !== undefined && !reserve && canInline()
-      const mark = isInline ? { [INLINE_MARK]: `${from.sequence + 1}` } : {}
       if (typeof to !== 'string') {
-        if (storage !== 'none' && !isInline) yield* storeBlock(reserve)
+        if (storage !== 'none') yield* storeBlock(reserve)
         onProposal(to)
       }
       const result = yield* update({
         name,
         root: to === 'removed' ? undefined : (to === 'same' ? from : to)?.root?.bytes,
         ifSequence: from?.sequence ?? 0,
-        metadata: Object.entries({ ...unmarked, ...mark }).map(([key, value]) => ({ key, value }))
+        metadata: Object.entries(metadata).map(([key, value]) => ({ key, value }))
       })
       if (result.type !== 'acknowledged') throw refFailure(name, result, toHex)
       return viewOf(content, result.record)

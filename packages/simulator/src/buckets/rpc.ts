@@ -3,7 +3,7 @@
  * when the link is back, possibly long after its sender has given up.
  */
 import { CairnError, enqueue, pick, startTask, suspend, type Task } from '@cairn/core'
-import { delayMs, reaches } from '../engine/network.ts'
+import { delayMs, queueingMs, reaches } from '../engine/network.ts'
 import type { Process, World } from './world.ts'
 
 /** The node's timeout for a response, ms. */
@@ -12,6 +12,8 @@ export const ANSWER_MS = 60_000
 const RETRANSMIT_MS = 1_500
 /** The chance that a connection breaks instead of retransmitting once more. */
 const BREAK_CHANCE = 0.05
+/** A client is at the site of its node. */
+const CLIENT_DELAY_MS_MAX = 15
 
 export interface Endpoint {
   /** Undefined for a client, which reaches every node. */
@@ -53,8 +55,14 @@ export function call<T>(from: Endpoint, to: Endpoint, timeoutMs: number, serve: 
 function transmit(world: World, from: Endpoint, to: Endpoint, arrive: () => void): void {
   const { cluster, random } = world
   const { network, queue } = cluster
-  const isCut = from.node !== undefined && to.node !== undefined && !reaches(network, from.node, to.node)
-  if (!isCut && random() >= network.link.loss) enqueue(queue, cluster.nowMs + delayMs(network), arrive)
+  const [a, b] = [from.node, to.node]
+  const isBetweenNodes = a !== undefined && b !== undefined
+  const isCut = isBetweenNodes && !reaches(network, a, b)
+  const tripMs = () =>
+    isBetweenNodes
+      ? delayMs(network) + queueingMs(network, a, b, cluster.nowMs)
+      : Math.min(CLIENT_DELAY_MS_MAX, delayMs(network))
+  if (!isCut && random() >= network.link.loss) enqueue(queue, cluster.nowMs + tripMs(), arrive)
   else if (!isCut || random() >= BREAK_CHANCE) {
     const afterMs = pick(random, isCut ? 2 * RETRANSMIT_MS : RETRANSMIT_MS / 4)
     enqueue(queue, cluster.nowMs + afterMs, () => transmit(world, from, to, arrive))

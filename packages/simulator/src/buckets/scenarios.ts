@@ -13,14 +13,15 @@ import { type BucketRun, type BucketSetup, REPAIR_DELAY_MS, startBuckets } from 
 import { createProcess, runAll, runToEnd } from './world.ts'
 
 export const NAME = 'photos'
-const LIMIT_MS = 1_200_000
+const LIMIT_MS = 7_200_000
 /** The longest wait that one cut link may cause, and the longest outage after two losses, ms. */
 export const CUT_WAIT_MS_MAX = 5_000
 export const LOSS_WAIT_MS_MAX = 10_000
 /** More client commits than the deduplication table has sessions. */
 const EVICTING_COMMITS = 40
 
-const storageOf = (seed: number) => (seed % 2 === 0 ? 'inline' : 'upload')
+/** Even seeds write entries, and odd ones records. */
+const routeOf = (seed: number) => ({ storage: 'upload', hasLogs: seed % 2 === 0 }) as const
 
 export interface Stage {
   readonly world: BucketRun
@@ -135,7 +136,7 @@ export function fullCluster(seed: number): Promise<string | undefined> {
 
 /** Two of five nodes are destroyed. The others must serve the bucket again within ten seconds. */
 export function twoNodesLost(seed: number): Promise<string | undefined> {
-  return play({ seed, nodes: 5, storage: storageOf(seed) }, function* (stage) {
+  return play({ seed, nodes: 5, ...routeOf(seed) }, function* (stage) {
     const before = yield* writeThrough(stage, stage.nodes, CUT_WAIT_MS_MAX)
     const survivors = [...stage.nodes]
     for (const at of [seed % 3, (seed >> 2) % 4])
@@ -146,7 +147,7 @@ export function twoNodesLost(seed: number): Promise<string | undefined> {
 
 /** One link of the leader is cut, in one direction or both. No write may wait more than five seconds. */
 export function oneCutLink(seed: number): Promise<string | undefined> {
-  return play({ seed, nodes: 3 + ((seed >> 1) % 3), storage: storageOf(seed) }, function* (stage) {
+  return play({ seed, nodes: 3 + ((seed >> 1) % 3), ...routeOf(seed) }, function* (stage) {
     const { cluster, random } = stage.world
     const [leader = 0, ...others] = stage.nodes
     const other = others[pick(random, others.length)] as number
@@ -199,7 +200,7 @@ export function minorityBucket(seed: number): Promise<string | undefined> {
 
 /** Two of three nodes are down. Many queued writes must fail within seconds, and never take effect. */
 export function lostQuorum(seed: number): Promise<string | undefined> {
-  return play({ seed, nodes: 3 }, function* ({ world, nodes, write, wait }) {
+  return play({ seed, nodes: 3, hasLogs: seed % 2 === 0 }, function* ({ world, nodes, write, wait }) {
     const { cluster, proposed } = world
     const survivor = nodes[(seed - 1) % nodes.length] as number
     yield* write(survivor, { key: 'a', value: '1' })
@@ -251,11 +252,14 @@ export function outdatedCache(seed: number): Promise<string | undefined> {
  * The leader is cut off and misses a write. It must not refuse a conditional put by the version that it has.
  */
 export function isolatedLeader(seed: number): Promise<string | undefined> {
-  return play({ seed, nodes: 3 }, function* ({ world, nodes: [leader = 0, other = 0], write }) {
-    yield* write(leader, { key: 'a', value: '1' })
-    partition(world.cluster.network, [[leader]])
-    const result = yield* write(other, { key: 'a', value: '2' })
-    yield* write(leader, { key: 'a', value: '3', ifMatch: '2' })
-    return result === 'ok' ? '' : `a write of the majority gives ${result}`
-  })
+  return play(
+    { seed, nodes: 3, hasLogs: seed % 2 === 0 },
+    function* ({ world, nodes: [leader = 0, other = 0], write }) {
+      yield* write(leader, { key: 'a', value: '1' })
+      partition(world.cluster.network, [[leader]])
+      const result = yield* write(other, { key: 'a', value: '2' })
+      yield* write(leader, { key: 'a', value: '3', ifMatch: '2' })
+      return result === 'ok' ? '' : `a write of the majority gives ${result}`
+    }
+  )
 }

@@ -1,18 +1,19 @@
 /** Start of a simulated private network that serves buckets. */
-import { type Config, isInline, seeded } from '@cairn/core'
+import { type Config, seeded } from '@cairn/core'
 import { simulateCluster } from '../cluster/cluster.ts'
 import { reconfigure } from '../cluster/refs.ts'
 import type { Cluster } from '../cluster/state.ts'
-import { LAN, type Link } from '../engine/network.ts'
+import { LAN, type Line, type Link, setLine } from '../engine/network.ts'
 import { feed, peerOf, runTo } from '../engine/simulation.ts'
 import { type BucketKind, createContent, type Request } from './content.ts'
 import type { BucketWorld } from './hosts.ts'
+import { LOG_LIMITS } from './log.ts'
 import { createLogAudit } from './log-audit.ts'
-import { inlineBlockOf } from './register.ts'
 
 export const REPAIR_DELAY_MS = 3_000
 /** Time for the first nodes to find each other, ms. */
 const SETTLE_MS = 2_000
+const SETTLE_TRIPS = 60
 /** Without blocks, their anti-entropy and collection only cost time. */
 const NO_BLOCKS = {
   ...{ compareIntervalMs: 20_000, compareChangedMs: 20_000, compareIdleMs: 20_000 },
@@ -30,6 +31,9 @@ export interface BucketSetup {
   /** By default a bucket that is not encrypted gets logs. */
   readonly hasLogs?: boolean
   readonly link?: Link
+  /** Puts each node at a site of its own, behind such a line. */
+  readonly line?: Line | undefined
+  readonly limits?: Partial<typeof LOG_LIMITS>
   readonly config?: Partial<Config>
   /** The version that the nodes gossip, if not this one. */
   readonly version?: string
@@ -45,12 +49,12 @@ export function boot(cluster: Cluster, node: number): void {
 }
 
 export async function startBuckets(setup: BucketSetup): Promise<BucketRun> {
-  const { seed, nodes, standby = 0, kind = 'plain', storage = 'none', link = LAN } = setup
+  const { seed, nodes, standby = 0, kind = 'plain', storage = 'none', link = LAN, line } = setup
   const config = { repairDelayMs: REPAIR_DELAY_MS, ...(storage === 'none' && NO_BLOCKS), ...setup.config }
   const cluster = simulateCluster({
     seed,
     nodes: nodes + standby,
-    link: LAN,
+    link: line === undefined ? LAN : { ...link, loss: 0 },
     config,
     directory: true,
     version: () => setup.version
@@ -58,11 +62,10 @@ export async function startBuckets(setup: BucketSetup): Promise<BucketRun> {
   cluster.refs.onRef = (node, action) => {
     if (action.type === 'renew-ref') reconfigure(cluster, node, action)
   }
-  cluster.refs.onHold = (_node, record, propose, isOwn) =>
-    propose(isOwn && isInline(record) ? [inlineBlockOf(record)] : undefined)
+  if (line !== undefined) for (const node of cluster.nodes.keys()) setLine(cluster.network, node, line)
   for (const node of cluster.nodes.keys()) boot(cluster, node)
   for (let node = 1; node < nodes; node++) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
-  runTo(cluster, SETTLE_MS)
+  runTo(cluster, SETTLE_MS + (line === undefined ? 0 : SETTLE_TRIPS * link.delayMsMax))
   cluster.network.link = link
   const logAudit = createLogAudit()
   cluster.refs.onSigned = logAudit.onRecord
@@ -73,9 +76,10 @@ export async function startBuckets(setup: BucketSetup): Promise<BucketRun> {
   return {
     ...{ cluster, random: seeded(seed * 7_919 + 3), computing: [], ids: 0 },
     ...{ kind, content: await createContent(kind), storage, proposed },
-    ...{ hasLogs: kind !== 'encrypted' && setup.hasLogs !== false, logAudit, foldMs: 0 },
+    ...{ hasLogs: kind !== 'encrypted' && setup.hasLogs !== false, logAudit, foldMs: 0, hasPayloads: true },
     members: new Set(Array(nodes).keys()),
     keyless: new Set(setup.keyless),
+    limits: { ...LOG_LIMITS, ...setup.limits },
     hosts: new Map(),
     onProposal: ({ requests }) => onEntry(requests),
     onEntry

@@ -2,7 +2,6 @@
 
 import {
   DIRECTORY_NAME,
-  type InlineBlock,
   isInline,
   newRefWriter,
   onRefWriter,
@@ -112,7 +111,7 @@ type RefRequest = { type: 'ref-draft'; want: RefWant } | { type: 'ref-read'; id:
 function ask<T extends RefAction['type']>(
   cluster: Cluster,
   node: number,
-  event: RefRequest | { type: 'ref-propose' | 'ref-finish'; record: RefRecord; blocks?: InlineBlock[] },
+  event: RefRequest | { type: 'ref-propose' | 'ref-finish'; record: RefRecord },
   done: (action: RefAction & { type: T }) => void
 ): void {
   const request = cluster.nextId++
@@ -176,8 +175,7 @@ export function proposeAt(
   { record, isOwn, isCommitted = false }: { record: RefRecord; isOwn: boolean; isCommitted?: boolean },
   done: (action: RefAction & { type: 'ref-updated' }) => void
 ): void {
-  const propose = (blocks?: InlineBlock[]): void =>
-    ask(cluster, node, { type: 'ref-propose', record, ...(blocks && { blocks }) }, done)
+  const propose = (): void => ask(cluster, node, { type: 'ref-propose', record }, done)
   const hold = (): void => cluster.refs.onHold(node, record, propose, isOwn)
   if (isCommitted) propose()
   else if (isOwn || !isInline(record)) hold()

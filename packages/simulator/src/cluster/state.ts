@@ -9,7 +9,6 @@ import {
   enqueue,
   type FaultKind,
   type HeldClaim,
-  type InlineBlock,
   type KeptMirror,
   type Message,
   type Core as NodeCore,
@@ -216,7 +215,7 @@ export interface RefWorld {
    * Writes a record's claims, then calls `propose` to start the vote. If the writer has signed the record
    * itself, it may pass the blocks instead.
    */
-  onHold: (node: number, record: RefRecord, propose: (blocks?: InlineBlock[]) => void, isOwn: boolean) => void
+  onHold: (node: number, record: RefRecord, propose: () => void, isOwn: boolean) => void
   /** A mutant: the disk acknowledges a write several seconds before it is durable. */
   syncsLate: boolean
 }

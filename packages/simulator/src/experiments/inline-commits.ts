@@ -1,7 +1,8 @@
 /**
- * Durability experiment for inline commits on 3 to 9 nodes. Writers race while links are cut and nodes crash,
- * often in the middle of their own commit. No record may be committed before its blocks are durable, no lost
- * proposal may block the name, and in the end every committed block is on all its holders.
+ * Durability experiment for the inline proposals of 0.3.0, on 3 to 9 nodes. Their proposers reach some voters
+ * and give up, while other writers race, links are cut and nodes crash. No record may be committed before its
+ * blocks are durable, no lost proposal may block the name, and in the end every committed block is on all
+ * its holders.
  */
 import {
   actingHolders,
@@ -11,7 +12,6 @@ import {
   INLINE_MARK,
   isInline,
   majorityOf,
-  mayInline,
   pick,
   type RefRecord,
   type RefResult,
@@ -26,7 +26,7 @@ import { SHARED, setRef } from '../cluster/refs.ts'
 import { type Cluster, diskOf, joinOthers, later } from '../cluster/state.ts'
 import { hash256 } from '../engine/hash.ts'
 import { cut, heal, LAN, LOSSY, partition, reaches } from '../engine/network.ts'
-import { feed, kill, nodeOf, restart, runTo } from '../engine/simulation.ts'
+import { feed, kill, nodeOf, peerOf, restart, runTo } from '../engine/simulation.ts'
 
 const NAME = { owner: SHARED, name: 'bucket' }
 const ID = refId(NAME, hash256)
@@ -53,15 +53,14 @@ export function startInlineWorld(seed: number, nodes: number): InlineWorld {
   }
   cluster.refs.onHold = (node, record, propose, isOwn) => {
     const keys = keysOf(world, record)
-    const blocks = keys.map((key) => ({ key, bytes: BYTES, proof: PROOF }))
-    if (isOwn && isInline(record)) propose(blocks)
+    if (isOwn && isInline(record)) later(cluster, node, 0, () => proposeInline(world, node, record))
     else if (isOwn || keys.every((key) => isReadable(cluster, node, key)))
       storeFirst(cluster, node, keys, propose)
   }
   for (let node = 0; node < nodes; node++) boot(cluster, node)
   runTo(cluster, 5_000)
   for (let i = 0; i < 3; i++) {
-    writeInline(world, 0, () => undefined)
+    write(world, 0, false)
     runTo(cluster, cluster.nowMs + 1_000)
   }
   return world
@@ -77,16 +76,41 @@ export function keysOf({ blocksOf }: InlineWorld, { root }: Pick<RefRecord, 'roo
   return blocksOf.get(toHex(root ?? new Uint8Array())) ?? []
 }
 
-/** Commits a new root with two new blocks, inline if the node may. */
-export function writeInline(world: InlineWorld, node: number, done: (result: RefResult) => void): void {
+/** Delivers the proposal as 0.3.0 sends it, to the voters that the node reaches. */
+function proposeInline(world: InlineWorld, node: number, record: RefRecord): void {
+  const { cluster } = world
+  const { refs, holders } = cluster.cores[node] as Cluster['cores'][0]
+  const best = refs.table.stored.get(ID)?.entry.best
+  const receipts = [...(best?.receipts.values() ?? [])].map(({ bytes }) => bytes)
+  const chain = best === undefined ? [] : [{ record: best.record.bytes, receipts }]
+  for (const voter of record.voters[0] ?? []) {
+    const blocks = keysOf(world, record).map((key) => {
+      const isHolder = actingHolders(holders, slotOf(key), record.replicas).includes(voter)
+      return { key, bytes: BYTES, proof: PROOF, isHolder }
+    })
+    const proposal = { token: 0, record: record.bytes, receipts: [], chain, blocks }
+    if (cluster.nodes[nodeOf(voter)]?.up && reaches(cluster.network, node, nodeOf(voter)))
+      feed(cluster, nodeOf(voter), {
+        type: 'message',
+        from: peerOf(nodeOf(voter) === node ? (node + 1) % cluster.nodes.length : node), // never itself
+        message: { type: 'ref-inline', ...proposal }
+      })
+  }
+}
+
+/** Proposes a new root with two new blocks. An inline proposal has no result. */
+export function write(
+  world: InlineWorld,
+  node: number,
+  isMarked: boolean,
+  done = (_: RefResult) => {}
+): void {
   const { cluster } = world
   const core = cluster.cores[node] as Cluster['cores'][0]
   const root = toUtf8(`root ${cluster.nextId++}`)
   world.blocksOf.set(toHex(root), freshKeys(cluster, 2))
   const ifSequence = bestRef(core.refs, ID)?.sequence ?? 0
-  const isAllowed = mayInline(core, [{ bytes: BYTES }])
-  if (!isAllowed) feed(cluster, node, { type: 'ref-probe' })
-  const metadata = isAllowed ? [{ key: INLINE_MARK, value: `${ifSequence + 1}` }] : []
+  const metadata = isMarked ? [{ key: INLINE_MARK, value: `${ifSequence + 1}` }] : []
   setRef(cluster, node, { ...NAME, root, ifSequence, metadata, settle: true, keep: 0 }, done)
 }
 
@@ -146,7 +170,7 @@ export function inlineCommits(seed: number): string | undefined {
     if (choice === 0) partition(network, [[node, other]])
     else if (choice === 1) cut(network, node, other)
     else if (choice > 7) heal(network)
-    if (cluster.nodes[node]?.up) writeInline(world, node, () => undefined)
+    if (cluster.nodes[node]?.up) write(world, node, pick(random, 2) === 0)
     else revive(node)
     const victim = choice === 2 ? other : node
     const crash = () => cluster.nodes[victim]?.up && kill(cluster, victim)
@@ -159,7 +183,7 @@ export function inlineCommits(seed: number): string | undefined {
   runTo(cluster, cluster.nowMs + 40_000)
   let isWritable = false
   for (let tries = 0; tries < 4 && !isWritable; tries++) {
-    writeInline(world, 0, ({ type }) => {
+    write(world, 0, false, ({ type }) => {
       isWritable = type === 'acknowledged'
     })
     runTo(cluster, cluster.nowMs + 10_000)

@@ -46,7 +46,7 @@ export const BUCKET_MUTANTS = [
     name: "a deposed leader's batches are not fenced",
     experiment: 'pausedLeader',
     file: 'core/src/buckets/dedup.ts',
-    find: "if (last !== undefined && last.serial > serial) return { type: 'expired' }",
+    find: "if (serial < oldestSerial(last)) return { type: 'expired' }",
     put: ''
   },
   {
@@ -54,7 +54,7 @@ export const BUCKET_MUTANTS = [
     experiment: 'delayedBatch',
     seed: 2,
     file: 'core/src/buckets/commit.ts',
-    find: ' && !hasCopies',
+    find: ' || hasCopies',
     put: ''
   },
   {

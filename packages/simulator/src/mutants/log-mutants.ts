@@ -4,10 +4,13 @@ import {
   deposedLogLeader,
   entryOnLeaderAlone,
   entryOnOneMember,
+  interruptedPipeline,
   longCut,
   refChangedByOthers,
+  refusalInPipeline,
   slowFolds,
-  supersededOpening
+  supersededOpening,
+  wipedIdleMember
 } from '../buckets/log-scenarios.ts'
 
 export const LOG_EXPERIMENTS = {
@@ -15,7 +18,10 @@ export const LOG_EXPERIMENTS = {
   deposedLogLeader,
   entryOnLeaderAlone,
   entryOnOneMember,
+  interruptedPipeline,
   longCut,
+  refusalInPipeline,
+  wipedIdleMember,
   refChangedByOthers,
   slowFolds,
   supersededOpening
@@ -25,7 +31,7 @@ export const LOG_MUTANTS = [
   {
     name: 'the leader of a log answers reads without a quorum',
     experiment: 'deposedLogLeader',
-    file: 'core/src/buckets/log/leader.ts',
+    file: 'core/src/buckets/log/calls.ts',
     find: 'if (quorum <= 0) return true',
     put: 'if (quorum <= 1) return true'
   },
@@ -34,24 +40,24 @@ export const LOG_MUTANTS = [
     experiment: 'deposedLogLeader',
     seed: 3,
     file: 'core/src/buckets/log/leader.ts',
-    find: 'if (stored.length < quorum) return false',
-    put: 'if (stored.length < 1) return false'
+    find: 'copies >= leader.mark.quorum',
+    put: 'copies >= 1'
   },
   {
-    name: 'a sealed replica accepts entries',
+    name: 'a seal does not stop a replica',
     experiment: 'deposedLogLeader',
     seed: 2,
     file: 'core/src/buckets/log/replicas.ts',
-    find: 'replica === undefined || replica.isSealed',
-    put: 'replica === undefined'
+    find: 'if (replica !== undefined) seal(replica)',
+    put: ''
   },
   {
     name: 'a restart unseals a replica',
     experiment: 'deposedLogLeader',
     seed: 4,
     file: 'core/src/buckets/log/replicas.ts',
-    find: 'isSealed: true,',
-    put: 'isSealed: false,'
+    find: 'isSealed: true,\n      durable: undefined,',
+    put: 'isSealed: false, durable: lastIndex(stored),'
   },
   {
     name: 'a log is closed from too few replicas',
@@ -72,8 +78,8 @@ export const LOG_MUTANTS = [
     name: 'a log answers reads before its opening is final',
     experiment: 'supersededOpening',
     file: 'core/src/buckets/log/bucket-log.ts',
-    find: '?.record === undefined) yield* afterTransition(state, name)',
-    put: '?.record === undefined) yield* []'
+    find: 'yield* afterTransition(state, request.name)',
+    put: 'return pageOf(state.ports.changes, { folded: 0, entries: [] }, 0)'
   },
   {
     name: 'a closing forgets the deduplication table of the entries',
@@ -86,7 +92,7 @@ export const LOG_MUTANTS = [
     name: 'a checkpoint forgets the deduplication table of the entries',
     experiment: 'batchAcrossLogs',
     seed: 2,
-    file: 'core/src/buckets/log/leader.ts',
+    file: 'core/src/buckets/log/checkpoints.ts',
     find: '...metadataAfter(from.metadata, entries)',
     put: '...from.metadata'
   },
@@ -101,36 +107,57 @@ export const LOG_MUTANTS = [
     name: 'an entry ignores the horizon of the checkpoint in flight',
     experiment: 'slowFolds',
     file: 'core/src/buckets/log/commits.ts',
-    find: '{ ...record?.metadata, [LOG_MARK]: formatLogMark(mark) }',
-    put: '{ ...record?.metadata }'
+    find: '{ ...record.metadata, [LOG_MARK]: formatLogMark(mark) }',
+    put: '{ ...record.metadata }'
   },
   {
     name: 'a checkpoint drops the entries that were appended meanwhile',
     experiment: 'slowFolds',
-    file: 'core/src/buckets/log/leader.ts',
+    file: 'core/src/buckets/log/checkpoints.ts',
     find: 'leader.entries.slice(entries.length)',
     put: '[]'
   },
   {
     name: 'a member releases a payload that a holder lacks',
     experiment: 'longCut',
-    file: 'core/src/buckets/log/replicas.ts',
-    find: 'if (isOnHolders) storage',
-    put: 'storage'
+    file: 'core/src/buckets/log/leader.ts',
+    find: ' && lacking.size === 0',
+    put: ''
   },
   {
     name: 'a seal returns an entry whose payloads are not durable',
     experiment: 'entryOnLeaderAlone',
     file: 'core/src/buckets/log/replicas.ts',
-    find: 'isDurable ? entries : entries.slice(0, -1)',
-    put: 'entries'
+    find: ' - Number(isTorn)',
+    put: ''
   },
   {
     name: 'a closing relies on the payloads of an uncommitted entry',
     experiment: 'entryOnLeaderAlone',
     seed: 2,
     file: 'core/src/buckets/log/closing.ts',
-    find: 'complete.length < quorum',
-    put: 'false'
+    find: 'entries.length - onQuorum',
+    put: '0'
+  },
+  {
+    name: 'a refusal does not wait for the entries before it',
+    experiment: 'refusalInPipeline',
+    file: 'core/src/buckets/log/commits.ts',
+    find: 'isCommitted(leader, index)',
+    put: 'isCommitted(leader, needsCommit ? index : 0)'
+  },
+  {
+    name: 'deduplication forgets a batch when the next of its pipeline commits',
+    experiment: 'interruptedPipeline',
+    file: 'core/src/buckets/dedup.ts',
+    find: 'at(serial - 1 - i)',
+    put: 'undefined'
+  },
+  {
+    name: 'an idle log stays open although a member has lost its replica',
+    experiment: 'wipedIdleMember',
+    file: 'core/src/buckets/log/sweep.ts',
+    find: 'if (hasRestarted)',
+    put: 'if (false)'
   }
 ] as const

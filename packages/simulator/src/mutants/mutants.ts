@@ -74,7 +74,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'an inline record is finished without its blocks',
     seed: 2,
     experiment: 'inlineCommits',
-    file: 'core/src/refs/inline-finish.ts',
+    file: 'core/src/refs/legacy/inline-finish.ts',
     find: 'const wait = {',
     put: 'return propose(refs, context, { request, record }); const wait = {'
   },

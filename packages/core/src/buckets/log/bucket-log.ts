@@ -1,28 +1,52 @@
-/** Entry point of the bucket log: reads, the answers to other nodes, and the closing of idle logs. */
+/** Entry point of the bucket log: its operations on one node, and that node's answers to the others. */
 import type { PeerId } from '../../base/block.ts'
-import { sleep, type Task } from '../../base/task.ts'
-import { logMarkOf } from '../../refs/rules/log-mark.ts'
-import { compareRefs } from '../../refs/rules/record.ts'
-import { noSuchBucket } from '../batch.ts'
-import { type BatchCommitter, createBatchCommitter } from '../commit.ts'
-import { isSwapConflict } from '../compare-and-swap.ts'
-import { DEDUP_KEY, readDedup } from '../dedup.ts'
+import type { Task } from '../../base/task.ts'
+import type { LogMark } from '../../refs/rules/log-mark.ts'
+import { type CommitReply, noSuchBucket } from '../batch.ts'
+import type { BatchCommitter } from '../commit.ts'
 import type { BucketRecord } from '../ports.ts'
-import { type LogCommitPorts, loggedCommitPorts } from './commits.ts'
-import { confirm } from './leader.ts'
-import { ACCEPTED, type LoggedBucket, type LogReply, type LogRequest, REFUSED } from './ports.ts'
-import { createLogReader } from './reader.ts'
-import { pageOf, type Replica } from './replicas.ts'
-import { afterTransition, close, createLogState, inBackground, type LogState, stopLeading } from './state.ts'
+import { accepting, QUORUM_MS } from './calls.ts'
+import { checkpointNow } from './checkpoints.ts'
+import { sealLog } from './closing.ts'
+import { createLogCommit, type LogCommitPorts } from './commits.ts'
+import { ACCEPTED, type LoggedBucket, type LogReply, type LogRequest, lastIndex, REFUSED } from './ports.ts'
+import { createLogReader, markOf } from './reader.ts'
+import { pageOf } from './replicas.ts'
+import {
+  afterTransition,
+  close,
+  countFailure,
+  createLogState,
+  inBackground,
+  type LogState,
+  leaderOf,
+  stopLeading
+} from './state.ts'
+import { endLog, sweepLogs } from './sweep.ts'
+
+/** Serial requests of a checkpoint that waits for another: each stores blocks and then votes. */
+const CHECKPOINT_REQUESTS = 4
 
 export interface BucketLog<Ref extends BucketRecord, Request, Changes> {
-  readonly committer: BatchCommitter<Request>
+  readonly committer: BatchCommitter<Request, CommitReply>
   /** Linearizable read. It leaves a working log open. @throws TOO_FEW_REPLICAS */
   read(name: string): Task<LoggedBucket<Ref, Changes> | undefined>
-  /** Linearizable read of a record that contains the whole bucket. @throws TOO_FEW_REPLICAS */
+  /** Linearizable read of a record that any update may follow. @throws TOO_FEW_REPLICAS */
   readClosed(name: string): Task<Ref | undefined>
+  /**
+   * Ends once a final record contains all acknowledged writes. It leaves a working log open, with at least
+   * this collection horizon. @throws TOO_FEW_REPLICAS
+   */
+  checkpoint(name: string, horizon?: number): Task<void>
+  /**
+   * Seals the log. Returns true if it has no entries after the mark's, so that any successor of that record
+   * may drop the mark. @throws TOO_FEW_REPLICAS
+   */
+  seal(name: string, mark: LogMark): Task<boolean>
+  /** Whether this node is a member that has no entry after the mark's. It may have missed some. */
+  seemsFolded(mark: LogMark): boolean
   serve(from: PeerId, request: LogRequest<Changes>): Task<LogReply<Changes>>
-  /** Closes every log of which this node has a replica. @throws TOO_FEW_REPLICAS */
+  /** Closes every log of which this node has a replica, the latest first. @throws TOO_FEW_REPLICAS */
   closeAll(): Task<void>
   hasLogs(): boolean
 }
@@ -30,129 +54,89 @@ export interface BucketLog<Ref extends BucketRecord, Request, Changes> {
 export function createBucketLog<Ref extends BucketRecord, Request, Update, Changes>(
   ports: LogCommitPorts<Ref, Request, Update, Changes>
 ): BucketLog<Ref, Request, Changes> {
-  const state = createLogState<Ref, Update, Changes>({
+  const { view } = ports
+  const state: LogState<Ref, Update, Changes> = createLogState<Ref, Update, Changes>({
     ...ports,
-    call: (peer, request) => (peer === ports.view.self ? serve(peer, request) : ports.call(peer, request))
+    call: (peer, request) => (peer === view.self ? serve(state, request) : ports.call(peer, request))
   })
   const { replicas } = state
-  const readOpen = createLogReader(state.ports, replicas)
-  let isSweeping = false
-
-  function* sweepWhileNeeded(): Task<void> {
-    isSweeping = true
-    do {
-      yield* sleep(ports.runtime, ports.limits.idleMs / 2)
-      sweep(state)
-    } while (replicas.all.size > 0 && !ports.isStopped())
-    isSweeping = false
-  }
-  function* serve(from: PeerId, request: LogRequest<Changes>): Task<LogReply<Changes>> {
-    if (request.type === 'read') return yield* serveRead(state, from, request)
-    if (request.type === 'seal') return yield* replicas.seal(request)
-    if (request.type === 'store') {
-      yield* ports.storage.store(request.name, request.entry)
-      return ACCEPTED
-    }
-    if (request.type !== 'open') return yield* replicas.append(request)
-    if (!isSweeping) inBackground(state, request.name, sweepWhileNeeded())
-    return yield* replicas.open(request)
-  }
-  function* read(name: string): Task<LoggedBucket<Ref, Changes> | undefined> {
-    const known = ports.known(name)
-    const first = yield* readOpen(name, known)
-    if (typeof first === 'object') return first
-    const ref = yield* ports.register.read(name)
-    if (ref?.root === undefined || logMarkOf(ref.metadata) === undefined) return ref
-    const isNewer = known === undefined || compareRefs(ref, known) > 0
-    const second = isNewer && first !== 'silent' ? yield* readOpen(name, ref) : undefined
-    return typeof second === 'object' ? second : yield* close(state, name)
-  }
-  if (replicas.all.size > 0) inBackground(state, '', sweepWhileNeeded())
+  const read = createLogReader(state)
+  inBackground(state, '', sweepLogs(state))
 
   return {
     read,
-    serve,
+    serve: (_, request) => serve(state, request),
     readClosed: (name) => close(state, name),
-    hasLogs: () => replicas.all.size + state.leaders.size > 0,
+    *checkpoint(name, horizon = 0) {
+      const version = yield* read(name)
+      const mark = markOf(version)
+      if (mark === undefined || (!version?.log?.entries.length && mark.horizon >= horizon)) return
+      const request = { type: 'checkpoint', name, id: mark.id, horizon } as const
+      const leader = view.isUpgraded() ? mark.members.slice(0, 1) : []
+      const timeoutMs = QUORUM_MS + CHECKPOINT_REQUESTS * view.slackMs()
+      const [done] = yield* accepting(state.ports, leader, request, { quorum: 1, timeoutMs })
+      if (done === undefined) yield* close(state, name, mark.id)
+    },
+    *seal(name, mark) {
+      stopLeading(state, name, mark.id)
+      return (yield* sealLog(state.ports, name, mark, false))?.entries.length === 0
+    },
+    seemsFolded({ id, folded }) {
+      const replica = replicas.all.get(id)
+      return replica?.isSealed === false && lastIndex(replica) === folded
+    },
+    hasLogs: () => replicas.all.size > 0,
     *closeAll() {
-      for (const replica of [...replicas.all.values()]) yield* endReplica(state, replica)
+      for (const replica of [...replicas.all.values()].sort((a, b) => b.usedMs - a.usedMs || 0))
+        yield* endLog(state, replica)
     },
     committer: {
-      ...createBatchCommitter(loggedCommitPorts(state, ports, read)),
+      commit: createLogCommit(state, ports),
       *version(name) {
         const ref = yield* read(name)
         if (ref?.root === undefined) throw noSuchBucket(name)
-        if (ref.log === undefined) return ref
-        // The leader may not know yet that its checkpoint is final, and admits no base above its record.
-        const { floor } = readDedup(ref.metadata[DEDUP_KEY], ref)
-        return { epoch: ref.epoch, sequence: Math.max(floor, ref.sequence - 1) }
+        return ref
       }
     }
   }
 }
 
-function* serveRead<Ref extends BucketRecord, Changes>(
+function* serve<Ref extends BucketRecord, Changes>(
   state: LogState<Ref, unknown, Changes>,
-  from: PeerId,
-  { name, id, after, isUnsealed }: LogRequest<Changes> & { type: 'read' }
+  request: LogRequest<Changes>
 ): Task<LogReply<Changes>> {
-  const { ports, leaders, replicas } = state
-  // The reader's record may be committed but not final, and a settlement could still supersede that opening.
-  if (leaders.get(name)?.record === undefined) yield* afterTransition(state, name)
-  const leader = leaders.get(name)
-  const unsealed = isUnsealed ? [from] : []
-  if (replicas.all.get(id)?.isSealed === false) unsealed.push(ports.view.self)
-  if (leader?.mark.id === id && (yield* confirm(ports, leader, unsealed)))
-    return pageOf(ports.changes, { folded: leader.mark.folded, entries: leader.entries }, after)
-  yield* afterTransition(state, name) // so that the reader need not compete with it
-  return REFUSED
-}
-
-function leads<Ref extends BucketRecord, Changes>(
-  { leaders }: LogState<Ref, unknown, Changes>,
-  { name, id }: Replica<Changes>
-): boolean {
-  return leaders.get(name)?.mark.id === id
-}
-
-function sweep<Ref extends BucketRecord, Changes>(state: LogState<Ref, unknown, Changes>): void {
-  const { runtime, limits } = state.ports
-  for (const replica of [...state.replicas.all.values()]) {
-    const isLeader = leads(state, replica)
-    if (isLeader && state.transitions.has(replica.name)) continue
-    if (runtime.nowMs() >= replica.usedMs + (isLeader ? limits.idleMs : limits.abandonedMs))
-      inBackground(state, replica.name, endReplica(state, replica))
-  }
-}
-
-/** Closes the replica's log, and discards the replica once no record can name it any more. */
-function* endReplica<Ref extends BucketRecord, Changes>(
-  state: LogState<Ref, unknown, Changes>,
-  replica: Replica<Changes>
-): Task<void> {
   const { ports, replicas } = state
-  const { name, id, namedBy } = replica
-  const isNamed = (ref: Ref | undefined) => ref?.root !== undefined && logMarkOf(ref.metadata)?.id === id
-  replica.usedMs = Number.POSITIVE_INFINITY
-  try {
-    let ref = yield* ports.register.read(name)
-    if (isNamed(ref)) ref = yield* close(state, name)
-    else if (ref?.root !== undefined && compareRefs(ref, namedBy) < 0) {
-      // The leader has not committed the opening. An empty commit fences it.
-      ref = yield* ports.register.swap(name, {
-        from: ref,
-        to: 'same',
-        metadata: ref.metadata,
-        reserve: false
-      })
-    }
-    const isFolded = ref?.metadata[DEDUP_KEY] === replica.entries.at(-1)?.dedup
-    if (ref === undefined || compareRefs(ref, namedBy) < 0 || isNamed(ref)) return
-    if (leads(state, replica)) stopLeading(state, name)
-    yield* replicas.discard(replica, isFolded)
-  } catch (error) {
-    if (!isSwapConflict(error)) throw error // otherwise the next sweep finds the other member's fence
-  } finally {
-    replica.usedMs = ports.runtime.nowMs()
+  const { name, id } = request
+  switch (request.type) {
+    case 'open':
+      return yield* replicas.open(request)
+    case 'store':
+      yield* ports.storage.store(name, request.entry)
+      return ACCEPTED
+    case 'seal':
+      if (stopLeading(state, name, id)) countFailure(state, name)
+      return yield* replicas.seal(request)
+    case 'read':
+    case 'checkpoint':
+      return yield* serveAsLeader(state, request)
+    default:
+      return yield* replicas.append(request)
   }
+}
+
+function* serveAsLeader<Ref extends BucketRecord, Changes>(
+  state: LogState<Ref, unknown, Changes>,
+  request: LogRequest<Changes> & { type: 'read' | 'checkpoint' }
+): Task<LogReply<Changes>> {
+  // A settlement may supersede an opening until it is final, and a reader need not compete with a closing.
+  if (leaderOf(state, request) === undefined) yield* afterTransition(state, request.name)
+  const leader = leaderOf(state, request)
+  if (leader === undefined) return REFUSED
+  if (request.type === 'checkpoint')
+    return (yield* checkpointNow(state, leader, request.horizon)) ? ACCEPTED : REFUSED
+  const { folded } = leader.mark
+  const entries = leader.entries.slice(0, leader.committed - folded)
+  const page = pageOf(state.ports.changes, { folded, entries }, request.after)
+  // Only a closing needs the tables, which grow with the number of writing nodes.
+  return { ...page, entries: page.entries.map(({ changes }) => ({ changes, dedup: '' })) }
 }

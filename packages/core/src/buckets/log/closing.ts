@@ -10,8 +10,8 @@ import { fromRefName, refNameArgument } from '../../refs/rules/name.ts'
 import { compareAndSwap } from '../compare-and-swap.ts'
 import { DEDUP_KEY } from '../dedup.ts'
 import type { BucketMetadata, BucketRecord, LiveBucket } from '../ports.ts'
-import { gather, STRAGGLER_MS } from './calls.ts'
-import type { LogEntry, LogPorts } from './ports.ts'
+import { gather, QUORUM_MS, STRAGGLER_MS } from './calls.ts'
+import { type LogEntry, type LogPorts, PIPELINE_ENTRIES_MAX } from './ports.ts'
 
 interface SealReply<Changes> {
   readonly isIntact: boolean
@@ -19,10 +19,14 @@ interface SealReply<Changes> {
   readonly entries: LogEntry<Changes>[] | undefined
 }
 
-/** Linearizable read of a record that contains the whole bucket. @throws TOO_FEW_REPLICAS */
+/**
+ * Linearizable read of a record without a log. @throws TOO_FEW_REPLICAS
+ * @param id closes only this log, so the record may name a later one
+ */
 export function* readClosed<Ref extends BucketRecord, Update, Changes>(
   ports: LogPorts<Ref, Update, Changes>,
-  name: string
+  name: string,
+  id?: string
 ): Task<Ref | undefined> {
   const { runtime, register } = ports
   const { ref } = yield* compareAndSwap<Ref | undefined, { ref: Ref | undefined }>(runtime, {
@@ -31,11 +35,11 @@ export function* readClosed<Ref extends BucketRecord, Update, Changes>(
     freesSpace: () => true, // the entries have been acknowledged, so a full cluster must take their index
     *attempt({ ref, full }) {
       const mark = ref?.root === undefined ? undefined : logMarkOf(ref.metadata)
-      if (ref === undefined || mark === undefined) return { ref }
+      if (ref === undefined || mark === undefined || mark.id !== (id ?? mark.id)) return { ref }
       const log = yield* sealLog(ports, name, mark, ref.epoch > mark.epoch)
       if (log === undefined) return undefined
-      const { entries, isLastInDoubt } = log
-      const to = yield* ports.fold(ref as LiveBucket<Ref>, entries, isLastInDoubt)
+      const { entries, inDoubt } = log
+      const to = entries.length === 0 ? 'same' : yield* ports.fold(ref as LiveBucket<Ref>, entries, inDoubt)
       const { [LOG_MARK]: _, ...metadata } = metadataAfter(ref.metadata, entries)
       return { ref: yield* register.swap(name, { from: ref, to, metadata, reserve: full !== undefined }) }
     }
@@ -55,12 +59,12 @@ export function metadataAfter(
  * The entries after the mark's, which include every committed one. Undefined if the mark is outdated.
  * @param isRecovery the missing members are lost for good
  */
-function* sealLog<Ref extends BucketRecord, Update, Changes>(
+export function* sealLog<Ref extends BucketRecord, Update, Changes>(
   ports: LogPorts<Ref, Update, Changes>,
   name: string,
   { id, folded, members, quorum }: LogMark,
   isRecovery: boolean
-): Task<{ entries: LogEntry<Changes>[]; isLastInDoubt: boolean } | undefined> {
+): Task<{ entries: LogEntry<Changes>[]; inDoubt: number } | undefined> {
   // If too many members have lost state, the bucket continues from what they have left.
   const isEnough = (answers: ReadonlyMap<PeerId, SealReply<Changes>>): boolean =>
     answers.size === members.length ||
@@ -78,7 +82,8 @@ function* sealLog<Ref extends BucketRecord, Update, Changes>(
   const answers = yield* gather(ports.runtime, members, {
     call,
     isEnough,
-    stragglerMs: isRecovery ? STRAGGLER_MS : 0
+    stragglerMs: isRecovery ? STRAGGLER_MS + ports.view.slackMs() : 0,
+    timeoutMs: QUORUM_MS + ports.view.slackMs(ports.limits.checkpointBytes)
   })
   if (!isEnough(answers) && !isRecovery) {
     const message = `the latest writes to ${fromRefName(name)} are on nodes that do not answer`
@@ -90,8 +95,7 @@ function* sealLog<Ref extends BucketRecord, Update, Changes>(
   const replicas = [...answers.values()].map(({ entries }) => entries)
   if (replicas.includes(undefined) && !isRecovery) return undefined
   const entries = replicas.reduce<LogEntry<Changes>[]>((a, b = []) => (b.length > a.length ? b : a), [])
-  const complete = [...answers.values()].filter(
-    (one) => one.isIntact && one.entries?.length === entries.length
-  )
-  return { entries, isLastInDoubt: complete.length < quorum }
+  const lengths = [...answers.values()].map((one) => (one.isIntact ? (one.entries?.length ?? 0) : 0))
+  const onQuorum = lengths.sort((a, b) => b - a)[quorum - 1] ?? 0
+  return { entries, inDoubt: Math.min(PIPELINE_ENTRIES_MAX, entries.length - onQuorum) }
 }

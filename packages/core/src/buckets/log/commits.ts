@@ -1,22 +1,45 @@
 /**
- * The ports of group commit (`../commit.ts`) over a bucket log. While this node leads the log, a swap appends
- * an entry. Whatever an entry cannot express closes the log first, and is then committed as a record.
+ * The two routes of a group commit (`../commit.ts`). While this node leads the bucket's log, the group is an
+ * entry. Otherwise any log is closed, and the group is a record, which opens a log for a plain bucket.
  */
 import { CairnError } from '../../base/errors.ts'
 import type { Task } from '../../base/task.ts'
 import { formatLogMark, LOG_MARK } from '../../refs/rules/log-mark.ts'
-import type { CommitPorts } from '../commit.ts'
-import { DEDUP_KEY, readDedup } from '../dedup.ts'
+import type { CommitReply, WriteBatch } from '../batch.ts'
+import {
+  type BatchCommitter,
+  type CommitPorts,
+  createBatchCommitter,
+  decideGroup,
+  type GroupDecision
+} from '../commit.ts'
+import { writeDedup } from '../dedup.ts'
 import type { BucketProposal, BucketRecord, LiveBucket, PreparedCommit } from '../ports.ts'
-import { afterCommit, NO_ACTIVITY } from './activity.ts'
-import { append, type Leader, mustClose, openLog, startCheckpoint, versionOf } from './leader.ts'
-import { type LogEntry, type LoggedBucket, type LogPorts, lastIndex } from './ports.ts'
-import { close, inBackground, type LogState, stopLeading, transition } from './state.ts'
+import { confirm } from './calls.ts'
+import { checkpointIfDue } from './checkpoints.ts'
+import { append, createLeader, isCommitted, type Leader, lastSent, openLog } from './leader.ts'
+import { type LoggedBucket, type LogPorts, PIPELINE_ENTRIES_MAX } from './ports.ts'
+import {
+  close,
+  countFailure,
+  inBackground,
+  isBackingOff,
+  type LogState,
+  leaderOf,
+  stopLeading,
+  transition
+} from './state.ts'
+
+/** Unfolded entries, in checkpoints, at which the log takes no more. */
+const BACKLOG_CHECKPOINTS_MAX = 8
+/** Sessions that the leader of one log remembers. Each start of a node adds one. */
+const SESSIONS_MAX = 1_024
+const NEEDS_RECORD = new CairnError('REF_STALE', 'the write needs a record', { hint: 'retry the write' })
 
 export interface LogCommitPorts<Ref extends BucketRecord, Request, Update, Changes>
   extends LogPorts<Ref, Update, Changes>,
     Pick<CommitPorts<Ref, Request, Update>, 'prepare' | 'traits'> {
-  /** Whether an entry can express what the requests do to this bucket. */
+  /** Whether this kind of bucket has a log, and an entry can express the requests. */
   isLoggable(ref: LiveBucket<LoggedBucket<Ref, Changes>>, requests: readonly Request[]): Task<boolean>
   /** Like `prepare`, but builds no root. Undefined if the result needs a record after all. */
   decide(
@@ -25,131 +48,136 @@ export interface LogCommitPorts<Ref extends BucketRecord, Request, Update, Chang
   ): Task<PreparedCommit<Changes> | undefined>
 }
 
-type Commit<Update, Changes> =
-  | { readonly tree: Update; readonly isLoggable: boolean }
-  | { readonly changes: Changes }
-
-/** @param read a linearizable read that leaves the log open */
-export function loggedCommitPorts<Ref extends BucketRecord, Request, Update, Changes>(
+/** A commit of a bucket must not start before the previous one has ended or has called `onOrdered`. */
+export function createLogCommit<Ref extends BucketRecord, Request, Update, Changes>(
   state: LogState<Ref, Update, Changes>,
-  ports: LogCommitPorts<Ref, Request, Update, Changes>,
-  read: (name: string) => Task<LoggedBucket<Ref, Changes> | undefined>
-): CommitPorts<LoggedBucket<Ref, Changes>, Request, Commit<Update, Changes>> {
+  ports: LogCommitPorts<Ref, Request, Update, Changes>
+): BatchCommitter<Request, CommitReply>['commit'] {
+  const records = createBatchCommitter(recordPorts(state, ports))
+
+  /** Undefined if the group needs a record. */
+  function* commitEntry(
+    leader: Leader<Ref, Changes>,
+    batches: readonly WriteBatch<Request>[],
+    onOrdered: (() => void) | undefined
+  ): Task<CommitReply[] | undefined> {
+    const { name, mark } = leader
+    yield* isCommitted(leader, lastSent(leader) + 1 - PIPELINE_ENTRIES_MAX)
+    const decision = takesEntries(ports, leader) ? yield* decideEntry(ports, leader, batches) : undefined
+    if (decision === undefined || leaderOf(state, { name }) !== leader) return undefined
+    const { update = ports.changes.empty, table, needsCommit, newBatches } = decision
+    if (needsCommit) {
+      const requests = newBatches.flatMap(({ callers }) => callers)
+      const bytes = requests.reduce((sum, request) => sum + ports.traits.inlinedBytes(request), 0)
+      leader.dedup = table
+      inBackground(
+        state,
+        name,
+        append(state.ports, leader, { changes: update, dedup: writeDedup(table) }, bytes)
+      )
+    }
+    const index = lastSent(leader)
+    leader.changed.notify()
+    checkpointIfDue(state, leader)
+    onOrdered?.()
+    const isOpen = needsCommit || (yield* confirm(state.ports, name, mark))
+    if (isOpen && (yield* isCommitted(leader, index))) return decision.repliesAt(table.version)
+    if (stopLeading(state, name, mark.id)) countFailure(state, name)
+    return batches.map(() => 'interrupted')
+  }
+
+  return function* (name, batches, maySucceed, onOrdered) {
+    const leader = leaderOf(state, { name })
+    if (leader !== undefined) {
+      const replies = yield* commitEntry(leader, batches, onOrdered)
+      if (replies !== undefined) return replies
+      yield* isCommitted(leader, lastSent(leader)) // the closing would interrupt the entries in flight
+    }
+    return yield* records.commit(name, batches, maySucceed)
+  }
+}
+
+function takesEntries<Ref extends BucketRecord, Changes>(
+  { view, limits, storage, known }: LogPorts<Ref, unknown, Changes>,
+  { name, record, mark, active, bytes, dedup, hasFailed, isCheckpointing }: Leader<Ref, Changes>
+): boolean {
+  const isOvertaken = (known(name)?.sequence ?? 0) > record.sequence + Number(isCheckpointing)
+  const isLong =
+    bytes > BACKLOG_CHECKPOINTS_MAX * limits.checkpointBytes || dedup.entries.length > SESSIONS_MAX
+  const hasQuorum = [...active.keys()].filter(view.isOnline).length >= mark.quorum
+  return hasQuorum && !hasFailed && !isOvertaken && !isLong && storage.hasSpace()
+}
+
+/** Decides the group after all entries, including those in flight. Undefined if it needs a record. */
+function* decideEntry<Ref extends BucketRecord, Request, Changes>(
+  ports: LogCommitPorts<Ref, Request, unknown, Changes>,
+  leader: Leader<Ref, Changes>,
+  batches: readonly WriteBatch<Request>[]
+): Task<GroupDecision<Request, Changes> | undefined> {
+  const { name, record, mark, entries, dedup } = leader
+  const { epoch } = record
+  // The entry must obey the horizon of a checkpoint that is still in flight.
+  const metadata = { ...record.metadata, [LOG_MARK]: formatLogMark(mark) }
+  const latest = { ...record, metadata, log: { name, id: mark.id, folded: mark.folded, entries } }
+  // A sender may learn of that checkpoint before the leader does.
+  const bases = batches.flatMap(({ base }) => (base.epoch === epoch ? base.sequence : []))
+  const before = { ...dedup, version: { epoch, sequence: Math.max(record.sequence, ...bases) } }
+  leader.isDeciding = true
+  try {
+    return yield* decideGroup(ports.traits, { name, batches, before }, function* (requests) {
+      const decided = (yield* ports.isLoggable(latest, requests)) && (yield* ports.decide(latest, requests))
+      if (!decided) throw NEEDS_RECORD
+      return decided
+    })
+  } catch (error) {
+    // This state may be outdated. The record is decided on the latest, and reports an error that remains.
+    if (CairnError.is(error)) return undefined
+    throw error
+  } finally {
+    leader.isDeciding = false
+  }
+}
+
+function recordPorts<Ref extends BucketRecord, Request, Update, Changes>(
+  state: LogState<Ref, Update, Changes>,
+  ports: LogCommitPorts<Ref, Request, Update, Changes>
+): CommitPorts<Ref, Request, { tree: Update; isLoggable: boolean }> {
+  const { runtime, traits, register, view, storage } = ports
   return {
-    runtime: ports.runtime,
-    traits: ports.traits,
+    ...{ runtime, traits },
     register: {
-      *read(name) {
-        const leader = state.leaders.has(name) ? leaderAt(state, yield* read(name)) : undefined
-        return leader === undefined ? yield* close(state, name) : latestOf(leader)
-      },
-      swap(name, { from, to, ...rest }) {
-        if (from?.log !== undefined) {
-          const changes = typeof to === 'object' && 'changes' in to ? to.changes : ports.changes.empty
-          return commitEntry(state, name, from, { changes, dedup: rest.metadata[DEDUP_KEY] ?? '' })
-        }
-        if (typeof to === 'string') return ports.register.swap(name, { from, to, ...rest })
-        if (!('tree' in to)) throw new RangeError('an entry needs an open log')
-        return commitTree(state, name, { from, to: to.tree, ...rest }, to.isLoggable && !rest.reserve)
+      read: (name) => close(state, name),
+      swap(name, { to, ...rest }) {
+        if (typeof to === 'string') return register.swap(name, { to, ...rest })
+        const proposal = { to: to.tree, ...rest }
+        const opens = to.isLoggable && !rest.reserve && storage.hasSpace() && view.isUpgraded()
+        return opens && !isBackingOff(state, name)
+          ? transition(state, name, () => commitOpening(state, name, proposal))
+          : register.swap(name, proposal)
       }
     },
     *prepare(ref, requests) {
       const isLoggable = yield* ports.isLoggable(ref, requests)
-      if (ref.log === undefined) {
-        const { refused, update } = yield* ports.prepare(ref, requests)
-        return { refused, update: update === undefined ? undefined : { tree: update, isLoggable } }
-      }
-      const decided = isLoggable ? yield* ports.decide(ref, requests) : undefined
-      const { refused, update } = decided ?? retryClosed(state, ref.log.name)
-      return { refused, update: update === undefined ? undefined : { changes: update } }
+      const { refused, update } = yield* ports.prepare(ref, requests)
+      return { refused, update: update === undefined ? undefined : { tree: update, isLoggable } }
     }
   }
 }
 
-function latestOf<Ref extends BucketRecord, Changes>({ name, record, mark, entries }: Leader<Ref, Changes>) {
-  // The next entry must obey the horizon of a checkpoint that is still in flight.
-  const metadata = { ...record?.metadata, [LOG_MARK]: formatLogMark(mark) }
-  return versionOf(name, { ...(record as Ref), metadata }, mark, entries)
-}
-
-/** The leader, if it is on this node and the version is its latest. */
-function leaderAt<Ref extends BucketRecord, Changes>(
-  { leaders }: LogState<Ref, unknown, Changes>,
-  version: LoggedBucket<Ref, Changes> | undefined
-) {
-  if (version?.log === undefined) return undefined
-  const { log } = version
-  const leader = leaders.get(log.name)
-  if (leader?.record === undefined || leader.mark.id !== log.id) return undefined
-  // Only a checkpoint in flight may be ahead. After more records the leader would admit no new base.
-  if (version.sequence > leader.record.sequence + 1) return undefined
-  return lastIndex(log) === leader.mark.folded + leader.entries.length ? leader : undefined
-}
-
-/** Makes the commit start again with a read, which closes the log. */
-function retryClosed<Ref extends BucketRecord, Changes>(
-  state: LogState<Ref, unknown, Changes>,
-  name: string
-): never {
-  stopLeading(state, name)
-  throw new CairnError('REF_STALE', 'the log of the bucket has ended', { hint: 'retry the write' })
-}
-
-function* commitEntry<Ref extends BucketRecord, Changes>(
-  state: LogState<Ref, unknown, Changes>,
-  name: string,
-  from: LoggedBucket<Ref, Changes>,
-  entry: LogEntry<Changes>
-): Task<LoggedBucket<Ref, Changes>> {
-  const { ports, leaders } = state
-  const leader = leaderAt(state, from)
-  // A table that has evicted a session of this log admits no batch until there is a later record.
-  const isTableFull = readDedup(entry.dedup, from).floor > from.sequence
-  if (leader === undefined || isTableFull || mustClose(ports, leader)) return retryClosed(state, name)
-  if (!(yield* append(ports, leader, entry))) return retryClosed(state, name)
-  const isCurrent = () => leaders.get(name) === leader
-  if (isCurrent())
-    startCheckpoint(ports, leader, () => isCurrent() && inBackground(state, name, close(state, name)))
-  return latestOf(leader)
-}
-
-/** Commits a record, which opens a log if the bucket is busy. */
-function* commitTree<Ref extends BucketRecord, Update, Changes>(
-  state: LogState<Ref, Update, Changes>,
-  name: string,
-  proposal: BucketProposal<Ref, Update>,
-  isLoggable: boolean
-): Task<LoggedBucket<Ref, Changes>> {
-  const { ports, activities, transitions } = state
-  const { runtime, limits, register } = ports
-  const nowMs = runtime.nowMs()
-  const activity = afterCommit(activities.get(name) ?? NO_ACTIVITY, isLoggable, nowMs, limits.idleMs)
-  activities.set(name, activity)
-  const isDue =
-    activity.commits >= limits.busyCommits && nowMs >= activity.holdUntilMs && !transitions.has(name)
-  const leader = isDue && proposal.from !== undefined ? yield* openLog(ports, name, proposal.from) : undefined
-  if (leader === undefined) return yield* register.swap(name, proposal)
-  return yield* transition(state, name, () => commitOpening(state, leader, proposal))
-}
-
 function* commitOpening<Ref extends BucketRecord, Update, Changes>(
   state: LogState<Ref, Update, Changes>,
-  leader: Leader<Ref, Changes>,
+  name: string,
   proposal: BucketProposal<Ref, Update>
-): Task<LoggedBucket<Ref, Changes>> {
-  const { name } = leader
-  const { register, view } = state.ports
-  state.leaders.set(name, leader)
+): Task<Ref> {
+  const { register, runtime } = state.ports
+  const mark = yield* openLog(state.ports, name, proposal.from as Ref)
   try {
-    if (leader.active.length < leader.mark.quorum || leader.active[0] !== view.self) {
-      stopLeading(state, name)
-      return yield* register.swap(name, proposal)
-    }
-    const metadata = { ...proposal.metadata, [LOG_MARK]: formatLogMark(leader.mark) }
-    leader.record = (yield* register.swap(name, { ...proposal, metadata })) as LiveBucket<Ref>
-    return latestOf(leader)
-  } catch (error) {
-    stopLeading(state, name)
-    throw error
+    if (mark === undefined) return yield* register.swap(name, proposal)
+    const metadata = { ...proposal.metadata, [LOG_MARK]: formatLogMark(mark) }
+    const record = (yield* register.swap(name, { ...proposal, metadata })) as LiveBucket<Ref>
+    state.leaders.set(name, createLeader(name, record, mark, runtime.nowMs()))
+    return record
+  } finally {
+    if (!state.leaders.has(name)) countFailure(state, name)
   }
 }

@@ -1,8 +1,11 @@
 /** Messages and ports of the bucket log. `Changes` are the key changes of one commit. */
 import type { PeerId } from '../../base/block.ts'
 import type { Runtime, Task } from '../../base/task.ts'
+import type { LogMark } from '../../refs/rules/log-mark.ts'
+import type { RefRecord } from '../../refs/rules/record.ts'
 import type { Eligibility } from '../../refs/voter-state.ts'
 import type { RefVersion } from '../dedup.ts'
+import type { Distances } from '../distances.ts'
 import type { BucketRecord, BucketRegister, LiveBucket } from '../ports.ts'
 
 export interface LogEntry<Changes> {
@@ -25,28 +28,33 @@ export interface OpenLog<Changes> extends LogTail<Changes> {
   readonly id: string
 }
 
-/** A request may be lost or delayed, but never arrives twice. */
+/** What a member may drop. */
+export interface Trim {
+  /** The last entry that a final record contains. */
+  readonly folded: number
+  /** Entries whose payloads are durable on all their holders. */
+  readonly onHolders: readonly number[]
+}
+
+/** A request may be lost, delayed or overtaken, but never arrives twice. */
 export type LogRequest<Changes> = { readonly name: string; readonly id: string } & (
   | { readonly type: 'open'; readonly namedBy: RefVersion }
-  | {
-      readonly type: 'append'
-      readonly index: number
-      readonly folded: number
-      readonly entry: LogEntry<Changes>
-      /** The payloads of the previous entry are durable on all their holders. */
-      readonly isOnHolders: boolean
-    }
+  | ({ readonly type: 'append'; readonly index: number; readonly entry: LogEntry<Changes> } & Trim)
+  /** Takes the place of the next append when the log falls idle. */
+  | ({ readonly type: 'trim' } & Trim)
+  /** Asks the leader for a record with all committed entries, and with at least this collection horizon. */
+  | { readonly type: 'checkpoint'; readonly horizon: number }
   /** For a holder of some of the entry's payloads that is no member. */
   | { readonly type: 'store'; readonly entry: LogEntry<Changes> }
   | { readonly type: 'confirm' }
-  | { readonly type: 'read'; readonly after: number; readonly isUnsealed: boolean }
+  | { readonly type: 'read'; readonly after: number }
   | { readonly type: 'seal'; readonly after: number }
 )
 
 export type LogReply<Changes> =
   | { readonly type: 'refused' }
   | { readonly type: 'accepted' }
-  /** The next entries after the requested index, if that is not below `folded`, on the way to `last`. */
+  /** The next entries after the requested index, or after a higher `folded`, on the way to `last`. */
   | {
       readonly type: 'entries'
       readonly folded: number
@@ -66,19 +74,22 @@ export interface StoredReplica<Changes> extends LogTail<Changes> {
 }
 
 export interface LogStorage<Changes> {
+  hasSpace(): boolean
   /** The replicas of earlier runs. */
   readonly stored: readonly StoredReplica<Changes>[]
   /** Ends once the replica is durable. The storage may read it again at any time, to compact itself. */
   create(replica: StoredReplica<Changes>): Task<void>
   /** Ends once the replica's last entry is durable. @param entry the same, with its payloads */
   append(replica: StoredReplica<Changes>, entry: LogEntry<Changes>): Task<void>
-  /** Waits for the write of the last entry and its payloads. False if that failed or a crash has cut it. */
+  /** Whether a crash could leave the last entry without its payloads. The next entry then waits. */
+  mayTear(replica: StoredReplica<Changes>): boolean
+  /** For a replica of an earlier run: false if its last entry is torn. */
   isDurable(replica: StoredReplica<Changes>): Task<boolean>
   /** Ends once the payloads are durable. */
   store(name: string, entry: LogEntry<Changes>): Task<void>
   /** Drops those payloads of an entry of which this node is no holder. Without this it keeps them. */
   release(replica: StoredReplica<Changes>, index: number): void
-  /** @param isFolded false if the last entry may have been dropped */
+  /** @param isFolded false if entries may have been dropped */
   discard(replica: StoredReplica<Changes>, isFolded: boolean): Task<void>
 }
 
@@ -89,13 +100,22 @@ export interface LogTraits<Changes> {
   withoutPayloads(changes: Changes): Changes
 }
 
+/** A log, with the latest record that this node stores. */
+export interface NamedLog {
+  readonly record: Pick<RefRecord, 'name' | 'epoch' | 'electorate'>
+  readonly mark: LogMark
+}
+
 /** This node's state in the ref protocol. */
-export interface LogView {
-  /** What to add to timeouts because the nodes are far apart. */
-  slackMs?(): number
+export interface LogView extends Distances {
   readonly self: PeerId
   isOnline(peer: PeerId): boolean
-  /** The online voters of the name, and the size of a majority of all its voters. */
+  /** Whether a voter can be a member of a new log. */
+  mayJoin(peer: PeerId): boolean
+  /** False while a node may run 0.3.0, whose readers expect the leader to confirm the log for them. */
+  isUpgraded(): boolean
+  namedLogs(): readonly NamedLog[]
+  /** The voters that may join, and the size of a majority of all its voters. */
   voters(name: string): { online: readonly PeerId[]; quorum: number }
   eligibility(name: string): Eligibility
   /** Changes whenever the node has caught up after a loss of state. */
@@ -126,27 +146,26 @@ export interface LogPorts<Ref extends BucketRecord, Update, Changes> {
   call(peer: PeerId, request: LogRequest<Changes>): Task<LogReply<Changes>>
   /**
    * Builds the root that contains the entries.
-   * @param isLastInDoubt the blocks of the last entry may be on too few nodes
+   * @param inDoubt the number of last entries whose payloads may be on too few nodes
    */
-  fold(
-    ref: LiveBucket<Ref>,
-    entries: readonly LogEntry<Changes>[],
-    isLastInDoubt: boolean
-  ): Task<Update | 'same'>
+  fold(ref: LiveBucket<Ref>, entries: readonly LogEntry<Changes>[], inDoubt: number): Task<Update | 'same'>
 }
 
 export const LOG_LIMITS = {
-  /** Commits without an idle time between them that open a log. An occasional write needs none. */
-  busyCommits: 4,
-  /** The leader closes a log that has had no entry for this long, ms. */
-  idleMs: 2_000,
-  /** Any other member closes it after this long, ms. */
+  /** Idle logs of which a node stays a member. */
+  idleLogs: 512,
+  /** Time that another node gets to finish a checkpoint, an opening or a closing, ms. */
   abandonedMs: 6_000,
   /** A checkpoint is due after this time, ms, or with this many bytes of entries. */
   checkpointMs: 2_000,
   checkpointBytes: 512 * 1024
 }
 export type LogLimits = typeof LOG_LIMITS
+
+/** Uncommitted entries of a log: two nodes' pipelines. Further batches share the next entry. */
+export const PIPELINE_ENTRIES_MAX = 64
+/** Unanswered entries at which a member is dropped. */
+export const LAG_ENTRIES_MAX = 2 * PIPELINE_ENTRIES_MAX
 
 export const REFUSED = { type: 'refused' } as const
 

@@ -1,76 +1,105 @@
-/** Linearizable read of a bucket whose log is open: the leader says how many entries are committed. */
+/**
+ * Linearizable read of a bucket. The leader of its log says which entries are committed, while other members
+ * confirm that the log is open. If either fails, the reader closes the log.
+ */
+import type { PeerId } from '../../base/block.ts'
 import { createLru } from '../../base/lru.ts'
-import type { Task } from '../../base/task.ts'
+import { startTask, suspend, type Task } from '../../base/task.ts'
 import { type LogMark, logMarkOf } from '../../refs/rules/log-mark.ts'
 import type { BucketRecord } from '../ports.ts'
-import { gather } from './calls.ts'
-import { versionOf } from './leader.ts'
-import { type LogEntry, type LoggedBucket, type LogPorts, type LogTail, lastIndex } from './ports.ts'
-import type { Replicas } from './replicas.ts'
+import { confirm } from './calls.ts'
+import { type LoggedBucket, type LogTail, lastIndex } from './ports.ts'
+import { close, type LogState } from './state.ts'
 
 /** Wait for the leader, ms. As long as a forwarded write waits for it. */
 const LEADER_MS = 1_500
-/** Buckets whose last version is cached, at up to a few MiB each. */
+/** Allowance for the entries of a reply on a slow line: those of a few seconds, bytes. */
+const REPLY_BYTES = 64 * 1024
+/** Logs whose entries are cached, at up to a few MiB each. */
 const CACHED_MAX = 16
 
-/**
- * Returns undefined if the record has no log, is outdated, or its leader is offline or does not confirm the
- * log. `silent`: the leader has not answered.
- */
-export type LogReader<Ref, Changes> = (
-  name: string,
-  record: Ref | undefined
-) => Task<LoggedBucket<Ref, Changes> | 'silent' | undefined>
+export const markOf = (record: BucketRecord | undefined): LogMark | undefined =>
+  record?.root === undefined ? undefined : logMarkOf(record.metadata)
 
+/** The function returns undefined for a name that has never existed. @throws TOO_FEW_REPLICAS */
 export function createLogReader<Ref extends BucketRecord, Changes>(
-  ports: LogPorts<Ref, unknown, Changes>,
-  replicas: Replicas<Changes>
-): LogReader<Ref, Changes> {
-  const cached = createLru<string, LoggedBucket<Ref, Changes>>({ max: CACHED_MAX })
+  state: LogState<Ref, unknown, Changes>
+): (name: string) => Task<LoggedBucket<Ref, Changes> | undefined> {
+  const { ports, replicas } = state
+  const { runtime, view, register } = ports
+  const cached = createLru<string, LogTail<Changes>>({ max: CACHED_MAX })
 
-  function* committedEntries(
+  /** The committed entries after the mark's, or after a later checkpoint. Undefined if the leader refuses. */
+  function* committedTail(
     name: string,
-    { id, folded, members }: LogMark
-  ): Task<LogEntry<Changes>[] | 'refused'> {
-    const [replica, last] = [replicas.all.get(id), cached.get(name)?.log]
-    const after = (tail: LogTail<Changes> | undefined) =>
-      tail !== undefined && tail.folded <= folded ? tail.entries.slice(folded - tail.folded) : []
-    const [own, copied] = [after(replica), after(last?.id === id ? last : undefined)]
-    const entries = own.length >= copied.length ? own : copied
-    for (let end: number | undefined; end === undefined || entries.length < end; ) {
-      const request = { type: 'read', name, id, after: folded + entries.length } as const
-      const reply = yield* ports.call(members[0] as LogMark['members'][0], {
-        ...request,
-        isUnsealed: replica?.isSealed === false
-      })
-      if (reply.type !== 'entries' || reply.folded > folded) return 'refused'
-      end ??= reply.last - folded
-      entries.push(...reply.entries)
-      entries.length = Math.min(entries.length, end)
+    { id, members, ...mark }: LogMark
+  ): Task<LogTail<Changes> | undefined> {
+    let tail: LogTail<Changes> = { folded: mark.folded, entries: [] }
+    for (const known of [replicas.all.get(id), cached.get(id)])
+      if (known !== undefined && lastIndex(known) > lastIndex(tail)) tail = known
+    let [folded, entries] = [tail.folded, [...tail.entries]]
+    for (let last: number | undefined; last === undefined || folded + entries.length < last; ) {
+      const after = folded + entries.length
+      const reply = yield* ports.call(members[0] as PeerId, { type: 'read', name, id, after })
+      if (reply.type !== 'entries') return undefined
+      last ??= reply.last
+      const start = Math.max(folded, reply.folded)
+      entries = [...entries.slice(start - folded), ...reply.entries].slice(0, Math.max(0, last - start))
+      folded = start
     }
-    return entries
+    cached.set(id, { folded, entries })
+    return { folded, entries }
   }
 
-  return function* (name, record) {
-    const mark = record?.root === undefined ? undefined : logMarkOf(record.metadata)
-    if (record === undefined || mark?.epoch !== record.epoch) return undefined
-    const leader = mark.members.slice(0, 1).filter(ports.view.isOnline)
-    const how = {
-      call: () => committedEntries(name, mark),
-      isEnough: () => true,
-      stragglerMs: 0,
-      timeoutMs: LEADER_MS + (ports.view.slackMs?.() ?? 0)
-    }
-    const [entries] = (yield* gather(ports.runtime, leader, how)).values()
-    if (leader.length === 0 || entries === 'refused') return undefined
-    if (entries === undefined) return 'silent'
-    const last = cached.get(name)
-    const isSame =
-      last?.sequence === record.sequence &&
-      last.log?.id === mark.id &&
-      lastIndex(last.log) === mark.folded + entries.length
-    const version = isSame ? last : versionOf(name, record, mark, entries)
-    cached.set(name, version)
-    return version
+  function confirmedTail(name: string, mark: LogMark): Task<LogTail<Changes> | undefined> {
+    return suspend((resolve) => {
+      let tail: LogTail<Changes> | undefined
+      let waiting = 2
+      const onPart = (hasSucceeded: boolean): void => {
+        if (waiting === 0) return
+        waiting = hasSucceeded ? waiting - 1 : 0
+        if (waiting > 0) return
+        cancel()
+        resolve(hasSucceeded ? tail : undefined)
+      }
+      const fail = () => onPart(false)
+      const onTail = (found: typeof tail): void => {
+        tail = found
+        onPart(found !== undefined)
+      }
+      const cancel = runtime.after(LEADER_MS + view.slackMs(REPLY_BYTES), fail)
+      startTask(committedTail(name, mark), onTail, fail)
+      startTask(confirm(ports, name, mark), onPart, fail)
+    })
+  }
+
+  /** Undefined unless the record names a log that is open and working. */
+  function* readOpen(name: string, record: Ref | undefined): Task<LoggedBucket<Ref, Changes> | undefined> {
+    const mark = markOf(record)
+    if (mark === undefined || mark.epoch !== record?.epoch || !view.isOnline(mark.members[0] as PeerId))
+      return undefined
+    const tail = yield* confirmedTail(name, mark)
+    if (tail === undefined) return undefined
+    const { id } = mark
+    const reachesTail = (one: LogMark | undefined) => one?.id === id && one.folded >= tail.folded
+    const known = reachesTail(mark) ? record : ports.known(name)
+    const base = reachesTail(markOf(known)) ? known : yield* register.read(name)
+    const current = markOf(base)
+    // The log has ended during this read, so its successor's root was current at some time of it.
+    if (base === undefined || current?.id !== id) return base
+    if (!reachesTail(current)) return undefined // a forced recovery has lost the checkpoint
+    const { folded } = current
+    return { ...base, log: { name, id, folded, entries: tail.entries.slice(folded - tail.folded) } }
+  }
+
+  return function* (name) {
+    const known = ports.known(name)
+    const first = yield* readOpen(name, known)
+    if (first !== undefined) return first
+    const record = yield* register.read(name)
+    const id = markOf(record)?.id
+    if (id === undefined) return record
+    const second = id === markOf(known)?.id ? undefined : yield* readOpen(name, record)
+    return second ?? (yield* close(state, name, id))
   }
 }

@@ -2,20 +2,21 @@
 import { createLru, type Lru } from '../../base/lru.ts'
 import { startTask, suspend, type Task } from '../../base/task.ts'
 import type { BucketRecord } from '../ports.ts'
-import { type Activity, afterLog, NO_ACTIVITY } from './activity.ts'
 import { readClosed } from './closing.ts'
 import type { Leader } from './leader.ts'
 import type { LogPorts } from './ports.ts'
 import { createReplicas, type Replicas } from './replicas.ts'
 
-/** Buckets whose recent commits are counted. */
-const ACTIVITIES_MAX = 1_000
+/** Buckets whose failed logs are counted. */
+const FAILING_MAX = 1_000
+/** After this many failures, each within this time of the last, a bucket gets no log for as long. */
+const BACKOFF = { failures: 3, ms: 10_000 }
 
 export interface LogState<Ref extends BucketRecord, Update, Changes> {
   readonly ports: LogPorts<Ref, Update, Changes>
   readonly replicas: Replicas<Changes>
   readonly leaders: Map<string, Leader<Ref, Changes>>
-  readonly activities: Lru<string, Activity>
+  readonly failures: Lru<string, { count: number; untilMs: number }>
   /** The buckets whose log this node is opening or closing, with the tasks that wait for that. */
   readonly transitions: Map<string, (() => void)[]>
 }
@@ -25,18 +26,56 @@ type State<Ref extends BucketRecord, Changes> = LogState<Ref, unknown, Changes>
 export function createLogState<Ref extends BucketRecord, Update, Changes>(
   ports: LogPorts<Ref, Update, Changes>
 ): LogState<Ref, Update, Changes> {
-  const activities = createLru<string, Activity>({ max: ACTIVITIES_MAX })
-  return { ports, replicas: createReplicas(ports), leaders: new Map(), activities, transitions: new Map() }
+  const failures: LogState<Ref, Update, Changes>['failures'] = createLru({ max: FAILING_MAX })
+  return { ports, replicas: createReplicas(ports), leaders: new Map(), failures, transitions: new Map() }
 }
 
+/** The leader of this log, if it is on this node and its own replica is unsealed. */
+export function leaderOf<Ref extends BucketRecord, Changes>(
+  { leaders, replicas }: State<Ref, Changes>,
+  { name, id }: { name: string; id?: string }
+): Leader<Ref, Changes> | undefined {
+  const leader = leaders.get(name)
+  if (leader === undefined || leader.mark.id !== (id ?? leader.mark.id)) return undefined
+  return replicas.all.get(leader.mark.id)?.isSealed === false ? leader : undefined
+}
+
+/** Entries in flight may still commit. Returns false if this node does not lead that log. */
 export function stopLeading<Ref extends BucketRecord, Changes>(
-  { ports, leaders, activities }: State<Ref, Changes>,
+  { leaders }: State<Ref, Changes>,
+  name: string,
+  id?: string
+): boolean {
+  const leader = leaders.get(name)
+  if (leader === undefined || leader.mark.id !== (id ?? leader.mark.id)) return false
+  leaders.delete(name)
+  leader.isDeposed = true
+  leader.changed.notify()
+  return true
+}
+
+function recentFailures<Ref extends BucketRecord, Changes>(
+  { ports, failures }: State<Ref, Changes>,
+  name: string
+): number {
+  const last = failures.get(name)
+  return last !== undefined && ports.runtime.nowMs() < last.untilMs ? last.count : 0
+}
+
+export function countFailure<Ref extends BucketRecord, Changes>(
+  state: State<Ref, Changes>,
   name: string
 ): void {
-  const leader = leaders.get(name)
-  if (leader === undefined) return
-  leaders.delete(name)
-  activities.set(name, afterLog(activities.get(name) ?? NO_ACTIVITY, leader.openedMs, ports.runtime.nowMs()))
+  const untilMs = state.ports.runtime.nowMs() + BACKOFF.ms
+  state.failures.set(name, { count: recentFailures(state, name) + 1, untilMs })
+}
+
+/** Whether logs fail so often, as over a cut link, that records cost less. */
+export function isBackingOff<Ref extends BucketRecord, Changes>(
+  state: State<Ref, Changes>,
+  name: string
+): boolean {
+  return recentFailures(state, name) >= BACKOFF.failures
 }
 
 export function* afterTransition<Ref extends BucketRecord, Changes>(
@@ -63,13 +102,15 @@ export function* transition<Ref extends BucketRecord, Changes, T>(
   }
 }
 
+/** @param id closes only this log */
 export function close<Ref extends BucketRecord, Changes>(
   state: State<Ref, Changes>,
-  name: string
+  name: string,
+  id?: string
 ): Task<Ref | undefined> {
   return transition(state, name, () => {
-    stopLeading(state, name)
-    return readClosed(state.ports, name)
+    stopLeading(state, name, id)
+    return readClosed(state.ports, name, id)
   })
 }
 

@@ -1,11 +1,10 @@
 /**
- * Inline commits: the proposal carries the new root's blocks, so a commit is one round trip and one sync.
+ * Inline commits, which nodes before 0.4.0 propose (`../legacy`): the proposal carries the new root's blocks.
  * Invariant: until an inline record is committed, a vote for it implies that its blocks are durable, in that
  * voter's write-ahead log or on a quorum of their holders.
  */
-import type { BlockKey, PeerId } from '../../base/block.ts'
+import type { BlockKey } from '../../base/block.ts'
 import type { Crypto } from '../../base/crypto.ts'
-import { createLru, type Lru } from '../../base/lru.ts'
 import { claimantOf, type HeldClaim } from '../../claims/claim.ts'
 import type { RefRecord } from './record.ts'
 import { claimSequence } from './retention.ts'
@@ -24,8 +23,6 @@ export const INLINE_MESSAGE_BYTES_MAX = 1024 * 1024
  * heard that they have arrived there, ms. Above the proposer's grace period.
  */
 export const INLINE_HANDOFF_MS = 5_000
-/** Blocks of recent proposals that are cached, so that any voter can finish one, bytes. */
-const RECENT_BYTES_MAX = 2 * 1024 * 1024
 
 /** A block with the proof of the claim that the ref makes at the record's sequence. */
 export interface InlineBlock {
@@ -51,18 +48,6 @@ export type InlineAction =
   /** The record's blocks are durable on their holders. Discard those of which this node is no holder. */
   | { type: 'release-blocks'; hash: string }
 
-/** The distribution of one proposal's blocks to its voters and to their holders. */
-export interface InlineWrite {
-  readonly blocks: readonly InlineBlock[]
-  /** The keys that each holder must store. */
-  readonly placement: ReadonlyMap<PeerId, ReadonlySet<BlockKey>>
-  readonly sent: Set<PeerId>
-  /** The nodes that have logged the blocks that they were sent. */
-  readonly confirmed: Set<PeerId>
-  /** End of the wait for further copies. Undefined until the record is committed. */
-  graceUntilMs: number | undefined
-}
-
 /** A wait for the decision on another node's inline record. */
 export interface InlineWait {
   readonly record: RefRecord
@@ -73,38 +58,23 @@ export interface InlineWait {
 export interface InlineCommits {
   /** Whether this node has ample free space. */
   hasSpace: boolean
-  /** The other nodes that have reported the same. */
-  readonly withSpace: Set<PeerId>
-  readonly probeAtMs: Map<PeerId, number>
-  /** Nodes that missed a grace period, each with the one proposal that tests whether it has caught up. */
-  readonly lagging: Map<PeerId, { token: number; sentMs: number } | undefined>
   /** By request. */
-  readonly writes: Map<number, InlineWrite>
   readonly waits: Map<number, InlineWait>
-  /** By record hash. */
-  readonly recent: Lru<string, readonly InlineBlock[]>
 }
 
 export function createInlineCommits(): InlineCommits {
-  return {
-    hasSpace: false,
-    withSpace: new Set(),
-    probeAtMs: new Map(),
-    lagging: new Map(),
-    writes: new Map(),
-    waits: new Map(),
-    recent: createLru<string, readonly InlineBlock[]>({ max: RECENT_BYTES_MAX, weigh: inlineBytes })
-  }
+  return { hasSpace: false, waits: new Map() }
+}
+
+/** @deprecated Always false: nodes no longer propose inline commits. */
+export function mayInline(_node: unknown, _blocks: readonly { bytes: Uint8Array }[]): boolean {
+  return false
 }
 
 /** Whether the record may have been proposed before its blocks were stored. */
 export function isInline({ metadata, sequence, predecessors }: RefRecord): boolean {
   if (predecessors.length !== 1) return false
   return metadata.some(({ key, value }) => key === INLINE_MARK && value === `${sequence}`)
-}
-
-export function inlineBytes(blocks: readonly { bytes: Uint8Array }[]): number {
-  return blocks.reduce((sum, { bytes }) => sum + bytes.length, 0)
 }
 
 export function toLogged(

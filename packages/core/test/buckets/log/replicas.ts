@@ -20,50 +20,79 @@ function replyOf(task: Task<LogReply<string>>): () => string {
 }
 
 function member(stored: LogStorage<string>['stored'] = []) {
-  const disk = { answerSeal: (_isDurable: boolean) => {}, released: [] as number[] }
+  const disk = { syncs: [] as (() => void)[], released: [] as number[], mayTear: false }
+  const timers: (() => void)[] = []
+  const after = (ms: number, run: () => void) => {
+    if (ms === 0) timers.push(run)
+    return () => {}
+  }
   const done = () => suspend<void>((resolve) => resolve())
   const { open, append, seal } = createReplicas<string>({
-    runtime: { nowMs: () => 0 } as Runtime,
-    view: { eligibility: () => 'counts', lineage: () => '' } as unknown as LogView,
+    runtime: { nowMs: () => 0, after } as Runtime,
+    view: { eligibility: () => 'counts', lineage: () => '', slackMs: () => 0 } as unknown as LogView,
     changes: { bytes: () => 1, empty: '', withoutPayloads: (changes) => changes },
     storage: {
-      ...{ stored, create: done, append: done, store: done, discard: done },
-      isDurable: () => suspend((resolve) => (disk.answerSeal = resolve)),
+      ...{ stored, create: done, store: done, discard: done, hasSpace: () => true },
+      append: () => suspend<void>((resolve) => void disk.syncs.push(resolve)),
+      mayTear: () => disk.mayTear,
+      isDurable: () => suspend((resolve) => resolve(true)),
       release: (_, index) => void disk.released.push(index)
     }
   })
   return {
     disk,
     open: () => replyOf(open({ ...LOG, type: 'open', namedBy: NAMED_BY }))(),
-    append: (index: number, isOnHolders = false) =>
-      replyOf(append({ ...LOG, type: 'append', index, folded: 0, entry: entryOf(index), isOnHolders }))(),
-    seal: () => replyOf(seal({ ...LOG, type: 'seal', after: 0 }))
+    append(index: number, onHolders: number[] = []) {
+      const reply = replyOf(
+        append({ ...LOG, type: 'append', index, folded: 0, entry: entryOf(index), onHolders })
+      )
+      while (timers.length > 0) timers.shift()?.()
+      return reply
+    },
+    seal: () => replyOf(seal({ ...LOG, type: 'seal', after: 0 }))()
   }
 }
 
-replicas('a replica is opened once, and accepts only its next entry', () => {
+replicas('a replica is opened once, and stores and acknowledges entries only in order', () => {
   const { open, append, disk } = member()
-  assert.equal([append(1), open(), open()], ['refused', 'accepted', 'refused'])
-  assert.equal([append(1), append(1), append(3, true)], ['accepted', 'refused', 'refused'])
-  assert.equal([append(2, true), disk.released], ['accepted', [1]])
+  assert.equal([append(1)(), open(), open()], ['refused', 'accepted', 'refused'])
+  const second = append(2, [1])
+  assert.equal([disk.syncs, disk.released], [[], []])
+  const first = append(1)
+  disk.syncs[1]?.()
+  assert.equal([first(), second(), append(1)(), append(1_000)()], ['waits', 'waits', 'refused', 'refused'])
+  disk.syncs[0]?.()
+  assert.equal([first(), second(), disk.released], ['accepted', 'accepted', [1]])
 })
 
-replicas('a seal refuses entries at once, and returns the last one only if it is durable', () => {
-  for (const isDurable of [true, false]) {
-    const { open, append, seal, disk } = member()
-    open()
-    append(1)
-    append(2)
-    const reply = seal()
-    assert.equal([reply(), append(3)], ['waits', 'refused'])
-    disk.answerSeal(isDurable)
-    assert.is(reply(), isDurable ? 'entry 1,entry 2' : 'entry 1')
-  }
+replicas('no entry is written behind one that a crash could tear', () => {
+  const { open, append, disk } = member()
+  open()
+  append(1)
+  disk.mayTear = true
+  append(2)
+  assert.is(disk.syncs.length, 1)
+  disk.mayTear = false
+  disk.syncs[0]?.()
+  assert.is(disk.syncs.length, 2)
+})
+
+replicas('a seal returns the durable entries, and no other is acknowledged afterwards', () => {
+  const { open, append, seal, disk } = member()
+  open()
+  const replies = [append(1), append(2), append(4)]
+  disk.syncs[0]?.()
+  assert.is(seal(), 'entry 1')
+  disk.syncs[1]?.()
+  assert.equal(
+    [...replies, append(3)].map((reply) => reply()),
+    ['accepted', 'refused', 'refused', 'refused']
+  )
 })
 
 replicas('a restart seals a replica', () => {
   const { append } = member([{ ...LOG, namedBy: NAMED_BY, lineage: '', folded: 0, entries: [entryOf(1)] }])
-  assert.is(append(2), 'refused')
+  assert.is(append(2)(), 'refused')
 })
 
 replicas.run()

@@ -1,13 +1,12 @@
 /** The receiver's part of an inline commit: it logs the blocks, and then votes as on any other proposal. */
-import type { PeerId } from '../base/block.ts'
-import { spaceReport } from './inline-support.ts'
-import type { RefMessage } from './messages.ts'
-import { type KnownRef, readEntry, recordsOf } from './rules/entry.ts'
-import { isInline, toLogged, withoutVerification } from './rules/inline.ts'
-import { votersOf } from './rules/update.ts'
-import { type LoopbackContext, mergeRecords, type RefAction, type Refs } from './state.ts'
-import { verifyEntry } from './table.ts'
-import { considerProposal } from './voter.ts'
+import type { PeerId } from '../../base/block.ts'
+import type { RefMessage } from '../messages.ts'
+import { type KnownRef, readEntry, recordsOf } from '../rules/entry.ts'
+import { isInline, toLogged, withoutVerification } from '../rules/inline.ts'
+import { votersOf } from '../rules/update.ts'
+import { type LoopbackContext, mergeRecords, type RefAction, type Refs } from '../state.ts'
+import { verifyEntry } from '../table.ts'
+import { considerProposal } from '../voter.ts'
 
 export function onInline(
   refs: Refs,
@@ -37,7 +36,6 @@ export function onInline(
   const known = entry && recordsOf(entry).find((one) => one.record.hash === record.hash)
   const receipt = known?.receipts.get(table.self)?.bytes
   if (receipt !== undefined) return replyWhenLogged({ type: 'ref-vote', token, receipt })
-  inline.recent.set(record.hash, blocks)
   const voted = considerProposal(refs, context, { from, token, records })
   return [...warning, { ...logged, token: undefined }, ...voted]
 }
@@ -56,4 +54,9 @@ export function onCommitted(
   const entry = { records: [{ record: known.record.bytes, receipts }] }
   const records = readEntry(entry, table.network, withoutVerification(table.crypto), local.entry)
   return [...mergeRecords(refs, context, local, records), ...released]
+}
+
+/** A node of 0.3.0 opens logs and proposes inline only once every node has reported ample space. */
+export function spaceReport({ inline: { hasSpace } }: Refs, to: PeerId): RefAction {
+  return { type: 'send', to, message: { type: 'ref-space', hasSpace, wantsReply: false } }
 }

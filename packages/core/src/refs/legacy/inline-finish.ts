@@ -1,15 +1,14 @@
 /**
- * Completion of another node's inline proposal. Votes may be requested only with the blocks, or once they are
- * stored. The original proposer usually decides it within a moment, so this node first watches the voters.
+ * Completion of another node's inline proposal. Votes may be requested only once its blocks are stored.
+ * The original proposer usually decides it within a moment, so this node first watches the voters.
  */
-import { fitsInline } from './inline-support.ts'
-import { propose } from './proposer.ts'
-import { isFinal } from './rules/finality.ts'
-import type { InlineWait } from './rules/inline.ts'
-import { compareRefs, type RefRecord } from './rules/record.ts'
-import { UPDATES_MAX, type UpdateOutcome, votersOf } from './rules/update.ts'
-import type { LoopbackContext, RefAction, Refs } from './state.ts'
-import { knownRef } from './table.ts'
+import { propose } from '../proposer.ts'
+import { isFinal } from '../rules/finality.ts'
+import type { InlineWait } from '../rules/inline.ts'
+import { compareRefs, type RefRecord } from '../rules/record.ts'
+import { UPDATES_MAX, type UpdateOutcome, votersOf } from '../rules/update.ts'
+import type { LoopbackContext, RefAction, Refs } from '../state.ts'
+import { knownRef } from '../table.ts'
 
 /** Time that the original proposer gets, ms. */
 const WATCH_MS = 500
@@ -37,7 +36,7 @@ export function advanceWait(
 ): RefAction[] {
   const { inline, table } = refs
   const { record, startedMs } = wait
-  const { nowMs, holders } = context
+  const { nowMs } = context
   const best = knownRef(table, record.id)?.entry.best
   if (best !== undefined && compareRefs(best.record, record) >= 0) {
     inline.waits.delete(request)
@@ -58,7 +57,5 @@ export function advanceWait(
     return voters.filter((peer) => peer !== table.self).map((to) => ({ type: 'send', to, message }))
   }
   inline.waits.delete(request)
-  const blocks = inline.recent.get(record.hash)
-  if (blocks === undefined || !fitsInline(refs, holders, blocks)) return [{ type: 'ref-unstored', request }]
-  return propose(refs, context, { type: 'ref-propose', request, record, blocks })
+  return [{ type: 'ref-unstored', request }]
 }

@@ -1,0 +1,55 @@
+/** Distances between nodes, as the commit path needs them for its timeouts, its pipelines and its leaders. */
+import type { PeerId } from '../base/block.ts'
+import { DISTANT_MS, requestSlackMs, roundTripMs } from '../membership/round-trips.ts'
+import type { Membership } from '../membership/state.ts'
+import { SMALL_REQUEST_BYTES, type Uplink, uplinkBytesPerMs } from '../uplink/uplink.ts'
+
+/** The longest supported wait in a router, ms. */
+const ROUTER_QUEUE_MS = 2_000
+/** What a leader sends for one entry: an inlined payload of 16 KiB to four members. */
+const COMMIT_BYTES = 64 * 1024
+
+export interface Distances {
+  /** Whether some node is at another site. */
+  isDistant(): boolean
+  roundTripMs(peer: PeerId): number
+  /** What to add to the timeout of a request that waits behind this many bytes. */
+  slackMs(bytes?: number): number
+  /**
+   * The time that this node would need as a leader to reach a majority of all nodes, without load. The rate
+   * of a line that was never full is only a lower bound, so `least` ignores it.
+   */
+  commitMs(estimate: 'least' | 'observed'): number
+}
+
+export interface Measurements {
+  readonly membership?: Membership
+  readonly uplink?: Uplink
+}
+
+export function distancesOf({ membership, uplink }: Measurements): Distances {
+  if (membership === undefined || uplink === undefined)
+    return { isDistant: () => false, roundTripMs: () => 0, slackMs: () => 0, commitMs: () => 0 }
+  const trips = membership.probing.roundTrips
+  const isDistant = (): boolean => {
+    for (const [peer, { shortestMs = 0 }] of trips.byPeer)
+      if (shortestMs >= DISTANT_MS && !uplink.isLocal(peer)) return true
+    return false
+  }
+  return {
+    isDistant,
+    roundTripMs: (peer) => roundTripMs(trips, peer),
+    slackMs: (bytes = 0) =>
+      requestSlackMs(trips) +
+      (isDistant() ? ROUTER_QUEUE_MS + Math.ceil(bytes / uplinkBytesPerMs(uplink)) : 0),
+    commitMs(estimate) {
+      const others = [...trips.byPeer.values()]
+        .flatMap(({ shortestMs }) => shortestMs ?? [])
+        .sort((a, b) => a - b)
+      const { isMeasured, deliveredBytes } = uplink.bottleneck
+      const hasRate = isMeasured || (estimate === 'observed' && deliveredBytes > SMALL_REQUEST_BYTES)
+      const rate = hasRate ? uplinkBytesPerMs(uplink) : uplink.limitBytesPerSecond / 1_000
+      return Math.round((others[(others.length - 1) >> 1] ?? 0) + COMMIT_BYTES / rate)
+    }
+  }
+}

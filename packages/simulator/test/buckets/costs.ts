@@ -1,0 +1,170 @@
+// limit: 300 s
+// campaign
+import { LOG_LIMITS, type Task } from '@cairn/core'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { logAt, putObject, type Traffic, trafficOf } from '../../src/buckets/costs.ts'
+import { createHistory } from '../../src/buckets/history.ts'
+import { hostAt } from '../../src/buckets/hosts.ts'
+import { NAME, play, type Stage } from '../../src/buckets/scenarios.ts'
+import type { BucketSetup } from '../../src/buckets/setup.ts'
+import { runAll } from '../../src/buckets/world.ts'
+import { freshKeys, put } from '../../src/cluster/cluster.ts'
+import { setLine } from '../../src/engine/network.ts'
+import { sampleOf } from '../support/seeds.ts'
+
+const SMALL = 4_096
+/** Simulated changes are large, so only time starts a checkpoint. */
+const limits = { ...LOG_LIMITS, checkpointBytes: 1e8 }
+
+const costs = suite('costs of bucket requests')
+
+function sites(nodes: number, roundTripMs = 100, up = 2_500) {
+  const link = { delayMsMin: roundTripMs / 2, delayMsMax: roundTripMs / 2, loss: 0, duplication: 0 }
+  return { nodes, link, line: { up, queueMs: 2_000 } }
+}
+
+/** Every node has written once before the steps begin. */
+async function check(setup: Omit<BucketSetup, 'seed'>, steps: (stage: Stage) => Task<void>): Promise<void> {
+  const failure = await play({ seed: 1, limits, ...setup }, function* (stage) {
+    for (const node of stage.nodes) yield* putObject(stage, node, SMALL)
+    yield* steps(stage)
+    return ''
+  })
+  assert.is(failure, undefined)
+}
+
+/** Computing and syncing may add half a round trip of 100 ms. */
+function* within({ world: { cluster } }: Stage, roundTrips: number, work: Task<unknown>): Task<void> {
+  const sinceMs = cluster.nowMs
+  yield* work
+  assert.ok(
+    cluster.nowMs - sinceMs < 100 * roundTrips + 50,
+    `${cluster.nowMs - sinceMs} ms for ${roundTrips}`
+  )
+}
+
+const read = ({ world }: Stage, node: number) => hostAt(world, node).log.read(NAME)
+
+costs('a small PUT takes two round trips and the state of a read one, idle or with sixteen clients', () =>
+  check(sites(5), function* (stage) {
+    const [, origin = 0, reader = 0] = stage.nodes
+    const log = logAt(stage, origin)
+    yield* stage.wait(10_000)
+    assert.is((yield* trafficOf(stage, 0, stage.wait(sampleOf(30_000, 3_600_000)))).messages, 0)
+    yield* within(stage, 1, read(stage, reader))
+    yield* within(stage, 2, putObject(stage, origin, SMALL))
+    yield* within(stage, 1, read(stage, reader))
+    function* client(_: unknown, i: number): Task<void> {
+      yield* stage.wait(13 * i)
+      for (let puts = 0; puts < 12; puts++) yield* within(stage, 2, putObject(stage, origin, SMALL))
+    }
+    yield* runAll(Array.from({ length: 16 }, client))
+    yield* hostAt(stage.world, reader).readRoot(NAME)
+    assert.ok(log)
+    assert.equal(logAt(stage, origin), log)
+  })
+)
+
+costs('a PUT of 200 kB takes four round trips, and a small one without a log three', async () => {
+  await check(sites(5, 100, 12_500), function* (stage) {
+    const [, origin = 0] = stage.nodes
+    for (let i = 0; i < 10; i++) yield* putObject(stage, origin, 200_000) // opens the windows
+    yield* within(stage, 4, putObject(stage, origin, 200_000))
+  })
+  await check({ ...sites(5), hasLogs: false, storage: 'upload' }, (stage) =>
+    within(stage, 3, putObject(stage, stage.nodes[1] as number, SMALL))
+  )
+})
+
+costs('the traffic of a request is bounded by its voters and holders, on 6 nodes and on 30', async () => {
+  const REQUESTS = 120
+  const measured: Record<string, Traffic[]> = { small: [], large: [], read: [] }
+  for (const nodes of [6, 30]) {
+    await check({ nodes }, function* (stage) {
+      const [leader = 0] = stage.nodes
+      const log = logAt(stage, leader)
+      function* each(request: (node: number) => Task<unknown>): Task<void> {
+        for (let i = 0; i < REQUESTS; i++) yield* request(i % nodes)
+        yield* stage.wait(limits.checkpointMs + 500)
+      }
+      measured.small?.push(
+        yield* trafficOf(
+          stage,
+          SMALL,
+          each((node) => putObject(stage, node, SMALL))
+        )
+      )
+      measured.large?.push(
+        yield* trafficOf(
+          stage,
+          100_000,
+          each((node) => putObject(stage, node, 100_000))
+        )
+      )
+      for (const node of stage.nodes) yield* read(stage, node)
+      measured.read?.push(
+        yield* trafficOf(
+          stage,
+          0,
+          each((node) => read(stage, node))
+        )
+      )
+      assert.equal(logAt(stage, leader), log, 'more writers than the deduplication table holds')
+    })
+  }
+  const [few, many] = measured.large as [Traffic, Traffic]
+  assert.ok(many.messages <= 1.25 * few.messages && many.bytes <= 1.25 * few.bytes)
+  assert.ok(many.payloadBytes <= 3 * 100_000 * REQUESTS, 'a large payload goes only to its holders')
+  // On six nodes, the first node and the holders are mostly voters too, which saves some of these requests.
+  for (const { messages, payloadBytes } of measured.small ?? [])
+    assert.ok(
+      messages <= 2 * 8 * REQUESTS && payloadBytes <= 8 * SMALL * REQUESTS,
+      'five voters, three holders'
+    )
+  for (const { messages } of measured.read ?? []) assert.ok(messages <= 2 * 3 * REQUESTS, 'a quorum')
+})
+
+costs('a node closes the logs that were idle longest once it has too many', () =>
+  check({ nodes: 3, limits: { idleLogs: 2 } }, function* (stage) {
+    for (const name of ['second', 'third']) {
+      yield* createHistory(stage.world, name).perform(0, { type: 'create' })
+      yield* putObject(stage, 0, SMALL, name)
+    }
+    yield* stage.wait(10_000)
+    assert.equal(
+      [NAME, 'second', 'third'].map((name) => logAt(stage, 0, name) !== undefined),
+      [false, true, true]
+    )
+  })
+)
+
+/** Writes through each node in turn, beside an upload that fills its line. Returns the logs' leaders. */
+function* leadersDuring(stage: Stage, forMs: number): Task<(number | undefined)[]> {
+  const { cluster } = stage.world
+  const leaders = new Map<string | undefined, number | undefined>()
+  for (const node of stage.nodes) put(cluster, node, freshKeys(cluster, 1))
+  for (const untilMs = cluster.nowMs + forMs; cluster.nowMs < untilMs; yield* stage.wait(forMs / 30)) {
+    for (const node of stage.nodes) {
+      yield* runAll([putObject(stage, node, SMALL), read(stage, node)])
+      const log = logAt(stage, node)
+      leaders.set(log?.id, log?.leader)
+    }
+  }
+  return [...leaders.values()]
+}
+
+costs('a leader behind a much slower line gives way, once', () =>
+  check(sites(3), function* (stage) {
+    setLine(stage.world.cluster.network, stage.nodes[0] as number, { up: 125, down: 500, queueMs: 2_000 })
+    assert.equal(yield* leadersDuring(stage, 400_000), stage.nodes.slice(0, 2))
+  })
+)
+
+costs('one log lasts on full lines of 256 kbit/s, with 600 ms of round trip and 2 s of queue', () =>
+  check({ ...sites(3, 600, 32), storage: 'upload' }, function* (stage) {
+    assert.equal(yield* leadersDuring(stage, 90_000), stage.nodes.slice(0, 1))
+  })
+)
+
+costs.run()
