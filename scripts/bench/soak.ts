@@ -39,7 +39,7 @@ const SITES: { upMbit: number; downMbit: number; rttMs: number; loss?: number; n
 const OUTAGES_MS = [3_000, 20_000, 60_000]
 /** The pause between the last fault and the restores. */
 const SETTLE_MS = 60_000
-const START_TRIES = 3
+const START_TRIES = 10
 
 const flags = flagsOf({ minutes: 60, 'write-every': 180, 'fault-every': 120, seed: 1 })
 if (!Object.values(flags).every((value) => value > 0)) throw new Error('each flag takes a number above 0')

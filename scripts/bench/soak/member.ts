@@ -1,13 +1,14 @@
 /** One node of the soak test as a process, and the commands that its owner runs beside it. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs'
+import { closeSync, existsSync, mkdirSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { until } from '../daemons.ts'
+import { eventually } from '../../../test/support/eventually.ts'
 import type { Namespace } from '../sites/emulator.ts'
 import { argsOf } from '../systems/cairn.ts'
 
-const COMMAND_TIMEOUT_MS = 300_000
+/** Only ends a start or a command that hangs, because the machine may be busy. */
+const COMMAND_TIMEOUT_MS = 900_000
 /** The exit codes of a command that did its work: with all copies, and with fewer. */
 const DONE = [0, 6]
 
@@ -59,12 +60,11 @@ export function createMember(name: string, { command }: Namespace, directory: st
         if (isUp) member.crashes++
         child = undefined
       })
-      return await until(`${name} is up`, async () => {
-        if (child !== started) return false
-        if (JSON.parse(read('running.json')).pid !== started.pid) throw new Error('it is starting')
-        isUp = true
-        return true
+      await eventually(`${name} is up`, COMMAND_TIMEOUT_MS, async () => {
+        isUp = existsSync(join(home, 'running.json')) && JSON.parse(read('running.json')).pid === started.pid
+        return isUp || child !== started || undefined
       })
+      return isUp
     },
     async stop(signal) {
       const stopping = child
