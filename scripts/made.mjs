@@ -11,8 +11,8 @@ const root = fileURLToPath(new URL('..', import.meta.url))
 export const source = join(root, 'packages', 'cli', 'src', 'main.ts')
 export const folder = join(root, 'node_modules', '.cache', 'cairn', 'command')
 const maker = join(root, 'scripts', 'pack', 'command.ts')
-/** Build timeout. Bundling takes a second or two, and ten on a busy machine. */
-const MAKE_MS = 60_000
+/** Build timeout. Bundling takes a second or two, and a minute on an overloaded machine. */
+const MAKE_MS = 180_000
 
 /** Returns a stamp that changes whenever the file is written, or undefined if the file is missing. */
 export function stampOf(path) {

@@ -46,7 +46,11 @@ function compile() {
   if (cachedData === undefined) save(initial)
   // The next run starts with the initial flags. Those that Cairn changes do not affect bytecode.
   const header = Buffer.copyBytesFrom(initial, 0, HEADER_BYTES)
-  process.once('exit', () => save(script.createCachedData().fill(header, 0, HEADER_BYTES)))
+  process.once('exit', () => {
+    // A command such as `s3 --temporary` would double the cache that all the others load.
+    const hasStore = Object.keys(require.cache).some((path) => path.includes('classic-level'))
+    if (kind === 'node' || !hasStore) save(script.createCachedData().fill(header, 0, HEADER_BYTES))
+  })
   return script
 }
 

@@ -11,8 +11,8 @@ import type { PageFile } from './file.ts'
 const ESBUILD = fileURLToPath(new URL('../../../node_modules/esbuild/bin/esbuild', import.meta.url))
 /** Size limit of one asset, bytes. Far above the size budget of the web UI. */
 const FILE_BYTES_MAX = 8 * 1024 * 1024
-/** Build timeout, ms. A build takes a second on a busy machine. */
-const BUILD_MS = 60_000
+/** Build timeout, ms. A build takes a second, and over a minute on an overloaded machine. */
+const BUILD_MS = 300_000
 
 let built: Promise<readonly PageFile[]> | undefined
 
