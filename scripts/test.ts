@@ -8,11 +8,13 @@
  * --changed [--base REV]           the tests that import a file that differs from REV (default HEAD)
  * --core                           core only: its types, its tests and twenty seeds
  * --node PATH                      the Node.js binary that runs the test files
+ * --newer-nodes                    also a part of the tests on Node 24 and 26, as in a release
  * --no-check                       the test files only
  * --no-skips                       a test that skips for lack of a tool or a privilege fails
  */
-import { existsSync, rmSync } from 'node:fs'
-import { availableParallelism } from 'node:os'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { availableParallelism, tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { madeCommand, makeCommand } from './made.mjs'
@@ -21,6 +23,7 @@ import { ALL_CHECKS, CORE_CHECKS, RELEASE_CHECKS, runChecks } from './test/check
 import { batched, type Choice, choose } from './test/choose.ts'
 import { findTests, type TestFile } from './test/find.ts'
 import { killAll, type Owner, processesOf } from './test/leaks.ts'
+import { type NodeRun, onNewerNodes } from './test/newer-nodes.ts'
 import { lastLine, report, slowest, sum } from './test/report.ts'
 import { type Outcome, runFiles } from './test/run.ts'
 import { runJobs, watchCpus } from './test/schedule.ts'
@@ -36,7 +39,7 @@ const EXTENDED_LIMIT_MS = 3_600_000
 const WITH_NODES = ['test/', 'packages/cli/', 'packages/client/']
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const { node, checks, choice, changed, noSkips, filters } = options()
+const { node, checks, choice, changed, newerNodes, noSkips, filters } = options()
 const running = new Set<Owner>()
 const outcomes: Outcome[] = []
 
@@ -56,32 +59,49 @@ const all = findTests(root)
 const unmatched = filters.filter((filter) => !all.some(({ path }) => path.includes(filter)))
 if (unmatched.length > 0) wrong(`no test file has ${unmatched.join(' or ')} in its path`)
 const seen = changed === undefined ? undefined : seers(changedSince(changed, root))
+const named = all.filter(({ path }) => filters.length === 0 || filters.some((part) => path.includes(part)))
 const chosen =
   filters.length > 0
-    ? all.filter(({ path }) => filters.some((part) => path.includes(part)))
+    ? named
     : seen !== undefined
       ? all.filter(({ path }) => seen.has(path))
       : choose(all, choice)
 
+// tsc and esbuild are Go programs. They need less CPU time with fewer garbage collections.
+process.env.GOGC ??= '300'
 if (chosen.some(({ path }) => WITH_NODES.some((folder) => path.startsWith(folder))))
   makeCommand(process.execPath, process.execArgv)
 const bundle = madeCommand()
 if (bundle !== undefined) process.env.TEST_BUNDLE = bundle
 
 if (choice === 'release') process.env.CAIRN_RELEASE = '1'
-const request = filters.length > 0 ? [] : checks
-const exclusive = chosen.filter((file) => file.exclusive)
-const untimed = chosen.filter((file) => file.untimed && !file.exclusive)
-const others = chosen.filter((file) => !file.untimed && !file.exclusive)
+// For what several test files need, such as the packed package. No later run finds it.
+const shared = mkdtempSync(join(tmpdir(), 'cairn-run-'))
+process.env.TEST_RUN_FOLDER = shared
+process.on('exit', () => rmSync(shared, { recursive: true, force: true }))
+
+const filesThat = (test: (file: TestFile) => boolean): NodeRun => ({
+  node,
+  suffix: '',
+  files: chosen.filter(test)
+})
+const exclusive = jobsOf(filesThat((file) => file.exclusive))
+const untimed = filesThat((file) => file.untimed && !file.exclusive)
+const queue = [
+  () => runAll(filters.length > 0 ? [] : checks),
+  ...jobsOf(filesThat((file) => !file.untimed && !file.exclusive)),
+  ...(newerNodes ? onNewerNodes(root, named, choice === 'release') : []).flatMap((run) => jobsOf(run))
+]
 const concurrency = { min: AT_ONCE, max: AT_ONCE_MAX, watchLoad: watchCpus }
-// Files that only compute come last, and use the CPU while the last of the others wait.
+// Files that only compute use the CPU while others wait: throughout a long run, or at the end of a short one.
 if (exclusive.length === 0) {
-  await runJobs([() => runAll(request), ...jobsOf(others), ...jobsOf(untimed)], concurrency)
+  await runJobs([...queue, ...jobsOf(untimed)], concurrency)
 } else {
-  await runJobs([() => runAll(request), ...jobsOf(others)], concurrency)
   const fixed = (count: number) => ({ ...concurrency, min: count, max: count })
   await Promise.all([
-    runJobs(jobsOf(exclusive), fixed(1)),
+    runJobs(exclusive, fixed(choice === 'release' ? 1 : availableParallelism())).then(() =>
+      runJobs(queue, concurrency)
+    ),
     runJobs(jobsOf(untimed, { background: true }), fixed(availableParallelism()))
   ])
 }
@@ -91,12 +111,12 @@ async function runAll(some: typeof ALL_CHECKS): Promise<void> {
   for await (const outcome of runChecks(root, some)) show(outcome)
 }
 
-function jobsOf(files: readonly TestFile[], { background = false } = {}): (() => Promise<void>)[] {
+function jobsOf({ node, suffix, files }: NodeRun, { background = false } = {}): (() => Promise<void>)[] {
   const isExtended = background || choice === 'release'
   return batched(files).map((batch) => async () => {
     const limited = batch.map((file) => (isExtended ? { ...file, limitMs: EXTENDED_LIMIT_MS } : file))
     for await (const outcome of runFiles(limited, { root, node, running, background }))
-      show(noSkips ? withSkipsAsFailures(outcome) : outcome)
+      show({ ...(noSkips ? withSkipsAsFailures(outcome) : outcome), name: outcome.name + suffix })
   })
 }
 
@@ -122,6 +142,7 @@ interface Options {
   choice: Choice
   /** Run only the tests affected by files that differ from this revision. */
   changed: string | undefined
+  newerNodes: boolean
   noSkips: boolean
   filters: string[]
 }
@@ -138,6 +159,7 @@ function options(): Options {
         release: { type: 'boolean', default: false },
         changed: { type: 'boolean', default: false },
         core: { type: 'boolean', default: false },
+        'newer-nodes': { type: 'boolean', default: false },
         'no-skips': { type: 'boolean', default: false }
       },
       allowPositionals: true
@@ -150,6 +172,7 @@ function options(): Options {
       checks: none ? [] : values.release ? RELEASE_CHECKS : values.core ? CORE_CHECKS : ALL_CHECKS,
       choice: (['release', 'all', 'rest', 'core'] as const).find((name) => values[name]) ?? 'quick',
       changed: values.changed ? values.base : undefined,
+      newerNodes: values['newer-nodes'] || values.release,
       noSkips: values['no-skips'],
       filters: positionals
     }

@@ -1,5 +1,6 @@
 /** Seeks and syncs of the store on a modelled spinning disk. They are counts, not timings. */
 // beside others
+// own process
 // limit: 180 s
 import '../scripts/bench/spinning/mount.ts'
 import { suite } from 'uvu'

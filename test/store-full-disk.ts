@@ -1,5 +1,6 @@
 // limit: 240 s
 // beside others
+// own process
 /**
  * Resource exhaustion in the store: no space, inodes or descriptors, a file size limit, a read-only mount.
  * Each gives a typed error. Reads and deletes continue, writes resume automatically, and no acknowledged data

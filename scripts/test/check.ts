@@ -16,14 +16,17 @@ const simulate = (args: string): Check => ({
   args: [...process.execArgv, 'packages/simulator/src/main.ts', ...args.split(' ')]
 })
 
+/** Further checkers would repeat each other's work, on cores that the tests need. */
+const TSC_FLAGS = ['--checkers', '1', '--pretty', 'false']
+
 export const ALL_CHECKS: readonly Check[] = [
   {
     name: 'check: biome ci (fix with `npm run format`)',
     command: 'biome',
     args: ['ci', '--colors=off', '.']
   },
-  { name: 'check: tsc -b', command: 'tsc', args: ['-b', '--pretty', 'false'] },
-  { name: 'check: tsc -p scripts', command: 'tsc', args: ['-p', 'scripts', '--pretty', 'false'] },
+  { name: 'check: tsc -b', command: 'tsc', args: ['-b', ...TSC_FLAGS] },
+  { name: 'check: tsc -p scripts', command: 'tsc', args: ['-p', 'scripts', ...TSC_FLAGS] },
   simulate('--seeds 10 --nodes 7 --threads 1')
 ]
 

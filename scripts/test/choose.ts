@@ -5,10 +5,10 @@
  */
 import type { TestFile } from './find.ts'
 
-/** Directories whose files share processes. Most other files in test/ only start further processes. */
-const SHARING = /^(?:packages\/\w+|test\/(?:client|structure))\//
+/** Directories whose files share processes. */
+const SHARING = /^(?:packages\/\w+|test(?:\/client|\/structure)?)\//
 /** Files in a batch. Larger batches would leave a core idle at the end of a run. */
-const BATCH_FILES_MAX = { quick: 30, long: 8 }
+const BATCH_FILES_MAX = { quick: 40, long: 8, endToEnd: 3 }
 
 export type Choice = 'quick' | 'rest' | 'all' | 'core' | 'release'
 
@@ -21,12 +21,13 @@ export function choose(files: readonly TestFile[], choice: Choice): TestFile[] {
 
 /** Groups the files into batches, those with the highest time limits first. */
 export function batched(files: readonly TestFile[]): TestFile[][] {
-  const groups = Map.groupBy(files, ({ path, quick, ownProcess }) => {
+  const groups = Map.groupBy(files, ({ path, quick, ownProcess, exclusive }) => {
     const directory = SHARING.exec(path)?.[0]
-    return ownProcess || directory === undefined ? path : `${directory} ${quick}`
+    return ownProcess || exclusive || directory === undefined ? path : `${directory} ${quick}`
   })
-  const batches = [...groups.values()].flatMap((group) => {
-    const count = Math.ceil(group.length / BATCH_FILES_MAX[group[0]?.quick ? 'quick' : 'long'])
+  const batches = [...groups].flatMap(([key, group]) => {
+    const kind = group[0]?.quick ? 'quick' : key.startsWith('test/ ') ? 'endToEnd' : 'long'
+    const count = Math.ceil(group.length / BATCH_FILES_MAX[kind])
     return [...Map.groupBy(group, (_, i) => Math.floor((i * count) / group.length)).values()]
   })
   const limitOf = (batch: TestFile[]) => batch.reduce((sum, { limitMs }) => sum + limitMs, 0)

@@ -21,7 +21,7 @@ export interface TestFile {
   limitMs: number
   /** True if the file declares no time limit and is therefore expected to take seconds. */
   quick: boolean
-  /** True if the file needs the machine's cores, so that only files at the lowest priority run beside it. */
+  /** True if the file needs a whole core, which it shares only with files at the lowest priority. */
   exclusive: boolean
   /** True if the file only computes, and therefore passes at any speed. */
   untimed: boolean

@@ -60,11 +60,15 @@ export function killAll(left: readonly Left[]): void {
   }
 }
 
+const allPids = (): number[] => readdirSync('/proc').map(Number).filter(Number.isInteger)
+/** The live processes that are older than every test, so that no scan needs to read them. */
+let older = new Set(process.platform === 'linux' ? allPids() : [])
+
 /** The ids of the test's live processes, on Linux. */
 export function pidsOf(owner: Owner): number[] {
-  return readdirSync('/proc')
-    .map(Number)
-    .filter((pid) => Number.isInteger(pid) && belongs(pid, owner))
+  const pids = allPids()
+  older = new Set(pids.filter((pid) => older.has(pid)))
+  return pids.filter((pid) => !older.has(pid) && belongs(pid, owner))
 }
 
 function fromProc(owner: Owner): Left[] {

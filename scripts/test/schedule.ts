@@ -7,7 +7,7 @@ import { availableParallelism, cpus } from 'node:os'
 /** Longer than the start of a test process, so that each sample includes the load of the last one. */
 const SAMPLE_MS = 2_000
 /** Another job starts if this much of a core was unused. */
-const IDLE_CORES_MIN = 0.4
+const IDLE_CORES_MIN = 0.25
 
 export interface Concurrency {
   /** Jobs that run at once, whatever the load. */

@@ -12,6 +12,7 @@ import * as assert from 'uvu/assert'
 import { seers } from '../../scripts/test/changed.ts'
 import { batched, choose } from '../../scripts/test/choose.ts'
 import { describe, findTests, importsUvu } from '../../scripts/test/find.ts'
+import { onNewerNodes } from '../../scripts/test/newer-nodes.ts'
 import { lastLine, lineOf, report, slowest, sum } from '../../scripts/test/report.ts'
 import { type Outcome, runFiles } from '../../scripts/test/run.ts'
 import { withSkipsAsFailures } from '../../scripts/test/skips.ts'
@@ -61,7 +62,7 @@ const FORMAT = 'packages/cli/test/output/format.ts'
 
 const runner = suite('runner')
 
-runner('a file in test/ runs alone unless it declares otherwise', () => {
+runner('a file in test/ has a core of its own unless it declares otherwise', () => {
   assert.is(describe(root, 'test/detection.ts').exclusive, true)
   assert.is(describe(root, 'test/packaging.ts').exclusive, false)
   assert.is(describe(root, 'packages/core/test/core.ts').exclusive, false)
@@ -90,6 +91,17 @@ runner('the files of a batch share a process, but not their environment', async 
 runner('a file that declares its own process is alone in its batch', () => {
   const own = batched(findTests(root)).filter((batch) => batch.some(({ ownProcess }) => ownProcess))
   assert.equal([...new Set(own.map(({ length }) => length))], [1])
+})
+
+runner('newer versions of Node repeat some of the tests, and more of them in a release', () => {
+  const files = findTests(root)
+  const versionsOf = (path: string, isRelease: boolean) =>
+    onNewerNodes(root, files, isRelease).flatMap((run) =>
+      run.files.some((one) => one.path === path) ? run.suffix : []
+    )
+  assert.equal(versionsOf('packages/blocks/test/memory/v8-tuning.ts', false), [' on Node 24', ' on Node 26'])
+  assert.equal(versionsOf('packages/store/test/maintenance/compact.ts', false), [])
+  assert.equal(versionsOf('packages/store/test/maintenance/compact.ts', true), [' on Node 26'])
 })
 
 runner('the slowest files are listed first, with wall and CPU time', async () => {
