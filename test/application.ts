@@ -2,7 +2,7 @@
 // limit: 480 s
 // beside others
 import { execFile } from 'node:child_process'
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { createServer, type Server } from 'node:http'
 import { tmpdir } from 'node:os'
 import { basename, join, relative } from 'node:path'
@@ -15,12 +15,11 @@ import { type Browser, chromium, type Page } from 'playwright-core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { loneNode } from '../packages/gateway/test/support/lone.ts'
-import { layClient } from '../scripts/pack/client.ts'
-import { layFolder } from '../scripts/pack/folder.ts'
 import { listening } from './client/support/listening.ts'
 import { ROOT } from './structure/tree.ts'
 import { browserHere } from './support/browser.ts'
 import { eventually } from './support/eventually.ts'
+import { packOnce } from './support/packed.ts'
 import { isAsShown, stepsOf } from './support/pages.ts'
 
 const application = suite('application')
@@ -35,8 +34,9 @@ async function inFolder(work: (folder: string) => Promise<void>): Promise<void> 
   const folder = await mkdtemp(join(tmpdir(), 'cairn-application-'))
   try {
     const installed = join(folder, 'node_modules', 'cairn-store')
-    await layFolder({ root: ROOT, folder: installed, withTypes: false })
-    await layClient({ root: ROOT, folder: join(folder, 'node_modules', 'cairn-client'), withTypes: false })
+    const { store, client } = await packOnce(folder)
+    await cp(store.folder, installed, { recursive: true })
+    await cp(client.folder, join(folder, 'node_modules', 'cairn-client'), { recursive: true })
     await symlink(join(ROOT, 'packages/store/node_modules'), join(installed, 'node_modules'))
     for (const [, name = '', text = ''] of PAGE.matchAll(PROGRAM)) await writeFile(join(folder, name), text)
     await work(folder)

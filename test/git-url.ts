@@ -1,14 +1,20 @@
-/** Installation from a git URL: npm builds the package in a fresh temporary clone. */
+/**
+ * Installation from a git URL: npm builds the package in a fresh temporary clone. That installs and compiles
+ * everything again, so CI puts its own build into the clone, and only a release has npm build it.
+ */
 // limit: 480 s
 // beside others
+// campaign
 import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ROOT } from './structure/tree.ts'
+import { sampleOf } from './support/campaign.ts'
 import { envOf, finished, installWithNpm, whileNodeRuns } from './support/installed.ts'
+import { packOnce } from './support/packed.ts'
 
 const AUTHOR = ['-c', 'user.name=a', '-c', 'user.email=a@example.org']
 const HELLO = `import { readFileSync } from 'node:fs'
@@ -18,8 +24,17 @@ const cairn = createClient({ url, token: readFileSync(home + '/token', 'utf8').t
 const { cid } = await cairn.put('hello')
 console.log(await (await cairn.get(cid)).text())`
 
-/** Creates a one-commit repository from the current work tree, including uncommitted changes. */
-function layRepository(folder: string): void {
+/** The parts of the work tree that npm needs, with a build script that copies the packed code. */
+async function layPrebuilt(folder: string): Promise<void> {
+  for (const path of ['package.json', '.gitignore', 'scripts/prepare.mjs', 'packages/cli/bin/cairn.mjs'])
+    cpSync(join(ROOT, path), join(folder, path))
+  const built = JSON.stringify(join((await packOnce(join(folder, '..'))).store.folder, 'dist'))
+  const copy = `import { cpSync } from 'node:fs'\ncpSync(${built}, 'dist', { recursive: true })`
+  writeFileSync(join(folder, 'scripts', 'bootstrap.mjs'), copy)
+}
+
+/** The current work tree, including uncommitted changes. */
+async function laySources(folder: string): Promise<void> {
   const listed = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
     cwd: ROOT
   })
@@ -27,6 +42,9 @@ function layRepository(folder: string): void {
   for (const path of paths.filter((each) => each !== '' && existsSync(join(ROOT, each)))) {
     cpSync(join(ROOT, path), join(folder, path))
   }
+}
+
+function commitAll(folder: string): void {
   const git = (...args: string[]) => execFileSync('git', [...AUTHOR, ...args], { cwd: folder })
   git('init', '--quiet')
   git('add', '--all')
@@ -38,7 +56,8 @@ test('a plain git URL installs the CLI and the library', async () => {
   try {
     const repository = join(folder, 'cairn.git')
     mkdirSync(repository)
-    layRepository(repository)
+    await sampleOf(layPrebuilt, laySources)(repository)
+    commitAll(repository)
     const command = await installWithNpm(folder, `git+file://${repository}`)
     const position = { cwd: folder, env: envOf(folder) }
     const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string }

@@ -1,9 +1,11 @@
 /**
  * The installed package on each supported version of Node, with three nodes: large and small S3 objects, a
- * kill and a repair, and a backup with its restore.
+ * kill and a repair, and a backup with its restore. CI does this on the newest version, and only starts a
+ * node on the others.
  */
 // limit: 600 s
 // beside others
+// campaign
 import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -13,9 +15,10 @@ import { CreateBucketCommand, GetObjectCommand, PutObjectCommand } from '@aws-sd
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ROOT } from './structure/tree.ts'
+import { sampleOf } from './support/campaign.ts'
 import { makeTree, treeOf } from './support/data.ts'
 import { eventually } from './support/eventually.ts'
-import { finished, installWithNpm } from './support/installed.ts'
+import { installWithNpm } from './support/installed.ts'
 import {
   cairn,
   clientOf,
@@ -27,6 +30,7 @@ import {
   type World,
   withNodes
 } from './support/nodes.ts'
+import { packOnce } from './support/packed.ts'
 import { s3ClientOf, WITH_S3 } from './support/s3.ts'
 
 /** The workspace folder that pins each major version. */
@@ -90,15 +94,17 @@ async function exercise(world: World, program: string[], major: string): Promise
   await stop(nodes)
 }
 
+async function startAndStop(world: World, program: string[], major: string): Promise<void> {
+  assert.match((await cairn(['version'], { program })).stdout, `(node ${major}.`)
+  await stop(await world.network(1, { program, flags: WITH_S3 }))
+}
+
 const versions = suite('Node versions')
 
-versions('the installed package serves S3, repairs and restores on Node 22, 24 and 26', async () => {
+versions('the installed package works on Node 22, 24 and 26', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'installed-'))
   try {
-    const pack = [...process.execArgv, join(ROOT, 'scripts', 'pack.ts'), '--out', folder]
-    const packed = await finished(process.execPath, pack, { cwd: ROOT })
-    assert.is(packed.code, 0, packed.stderr)
-    const command = await installWithNpm(folder, packed.stdout.trim())
+    const command = await installWithNpm(folder, (await packOnce(folder)).store.tarball)
     for (const [major, where] of Object.entries(PINNED)) {
       const node = join(
         ROOT,
@@ -110,7 +116,8 @@ versions('the installed package serves S3, repairs and restores on Node 22, 24 a
       )
       if (!existsSync(node)) return console.log(`SKIPPED: no Node ${major} is pinned for this platform`)
       const program = ['env', `CAIRN_CACHE=${join(folder, 'cache')}`, node, command]
-      await withNodes((world) => exercise(world, program, major))()
+      const check = major === '26' ? exercise : sampleOf(startAndStop, exercise)
+      await withNodes((world) => check(world, program, major))()
     }
   } finally {
     await rm(folder, { recursive: true, force: true })

@@ -15,6 +15,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { manifestOf, none, PACKAGES, ROOT } from './structure/tree.ts'
 import { envOf, finished, installWithNpm, whileNodeRuns } from './support/installed.ts'
+import { packOnce, REPOSITORY } from './support/packed.ts'
 
 const run = promisify(execFile)
 /** Buffer size for a package's file list, with headroom. */
@@ -24,7 +25,14 @@ const SHIPPED =
 /** Assets that the code reads at run time. */
 const SHIPPED_ASSET = /^dist\/.+\.(?:html|css|svg|js)$/
 
-async function build(): Promise<void> {
+let compiled: Promise<void> | undefined
+
+function build(): Promise<void> {
+  compiled ??= compile()
+  return compiled
+}
+
+async function compile(): Promise<void> {
   const tsc = join(ROOT, 'node_modules', '.bin', 'tsc')
   await run(tsc, ['-b', '--pretty', 'false'], { cwd: ROOT }).catch(({ stdout }: { stdout: string }) => {
     const [first = ''] = stdout.split('\n')
@@ -32,15 +40,20 @@ async function build(): Promise<void> {
   })
 }
 
-/** The paths that `npm pack` would include. npm's own files go to a temporary directory. */
-async function packed(name: string): Promise<string[]> {
+/** The paths that `npm pack` would include, by package. npm's own files go to a temporary directory. */
+async function packed(): Promise<Map<string, string[]>> {
   const cache = mkdtempSync(join(tmpdir(), 'npm-'))
   try {
     const env = { ...process.env, npm_config_cache: cache, npm_config_update_notifier: 'false' }
-    const options = { cwd: join(ROOT, 'packages', name), env, maxBuffer: OUTPUT_BYTES_MAX }
-    const { stdout } = await run('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], options)
-    const [found] = JSON.parse(stdout) as { files: { path: string }[] }[]
-    return (found?.files ?? []).map(({ path }) => path)
+    const options = { cwd: cache, env, maxBuffer: OUTPUT_BYTES_MAX }
+    const folders = PACKAGES.map((name) => join(ROOT, 'packages', name))
+    const { stdout } = await run(
+      'npm',
+      ['pack', ...folders, '--dry-run', '--json', '--ignore-scripts'],
+      options
+    )
+    const found = JSON.parse(stdout) as { name: string; files: { path: string }[] }[]
+    return new Map(found.map(({ name, files }) => [name, files.map(({ path }) => path)]))
   } finally {
     rmSync(cache, { recursive: true, force: true })
   }
@@ -60,8 +73,9 @@ const packaging = suite('packaging')
 
 packaging('each package ships what its exports name, and no source, test or scratch file', async () => {
   await build()
+  const shipped = await packed()
   for (const name of PACKAGES) {
-    const files = await packed(name)
+    const files = shipped.get(`@cairn/${name}`) ?? []
     assert.ok(files.includes('package.json'), `${name}: npm pack listed nothing`)
     none(
       files.filter((path) => !SHIPPED.test(path) && !SHIPPED_ASSET.test(path)),
@@ -92,7 +106,6 @@ packaging('the compiled CLI runs', async () => {
   assert.match(stdout, /\d+\.\d+\.\d+/)
 })
 
-const REPOSITORY = 'https://example.org/us/cairn.git'
 /** A user's program that depends only on the published package. */
 const HELLO = `import { readFileSync } from 'node:fs'
 import { type CairnNode, createClient, createNode } from 'cairn-store'
@@ -119,12 +132,11 @@ const AS_NODE_20 = `data:text/javascript,${encodeURIComponent(`
 packaging('the published package installs outside the clone, and works as CLI and library', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'installed-'))
   try {
-    const pack = [...process.execArgv, join(ROOT, 'scripts', 'pack.ts')]
-    const { stdout } = await run(process.execPath, [...pack, '--out', folder, '--repository', REPOSITORY])
-    const command = await installWithNpm(folder, stdout.trim())
+    const { store } = await packOnce(folder)
+    const command = await installWithNpm(folder, store.tarball)
     const position = { cwd: folder, env: envOf(folder) }
 
-    const options = JSON.parse(readFileSync(join(folder, 'package', 'package.json'), 'utf8'))
+    const options = JSON.parse(readFileSync(join(store.folder, 'package.json'), 'utf8'))
     assert.is(options.repository.url, `git+${REPOSITORY}`)
     assert.is(options.homepage, 'https://example.org/us/cairn#readme')
     assert.not.match(JSON.stringify(options), /workspace:|@cairn/)

@@ -31,6 +31,7 @@ import { listening } from './client/support/listening.ts'
 import { ROOT } from './structure/tree.ts'
 import { browserHere } from './support/browser.ts'
 import { envOf, finished, installWithNpm } from './support/installed.ts'
+import { packOnce } from './support/packed.ts'
 
 const test = suite('packed client')
 const INSTALLED_BYTES_MAX = 5_000_000
@@ -45,13 +46,12 @@ interface Api {
 }
 
 async function install(): Promise<void> {
-  const pack = [...process.execArgv, join(ROOT, 'scripts', 'pack.ts'), '--out', folder]
-  const store = execFileSync(process.execPath, pack, { stdio: ['ignore', 'pipe', 'inherit'] })
-    .toString()
-    .trim()
-  const client = store.replace('cairn-store-', 'cairn-client-')
+  const { store, client } = await packOnce(folder)
   for (const position of [alone, both]) mkdirSync(position)
-  await Promise.all([installWithNpm(alone, client), installWithNpm(both, client, store)])
+  await Promise.all([
+    installWithNpm(alone, client.tarball),
+    installWithNpm(both, client.tarball, store.tarball)
+  ])
   for (const position of [alone, both]) cpSync(join(ROOT, 'examples'), position, { recursive: true })
   const entryPoints = [join(ROOT, 'test/support/api-tour.ts')]
   await build({ entryPoints, outdir: alone, format: 'esm' })
