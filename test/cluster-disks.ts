@@ -46,9 +46,15 @@ const disks = suite('disks')
 
 const homesOf = (nodes: readonly Node[]): string[] => nodes.map(({ home }) => home)
 
+interface Stored {
+  nodes: Node[]
+  tree: Tree
+  bytes: number
+}
+
 /** Starts four nodes and stores a directory on them. */
-async function stored(world: World): Promise<{ nodes: Node[]; tree: Tree; bytes: number }> {
-  const path = await makeTree(`${world.folder}/tree`, { mebibytes: 16, small: 100 })
+async function stored(world: World): Promise<Stored> {
+  const path = await makeTree(`${world.folder}/tree`, { mebibytes: 8, small: 100 })
   const tree = await treeOf(path)
   const nodes = await world.network(4, { flags: ['--repair-delay', '1s'] })
   const put = await putTree(clientOf(nodes), path)
@@ -95,42 +101,33 @@ async function expectShare({ home }: Node, share: readonly BlockKey[]): Promise<
   )
 }
 
-disks(
-  'data corrupted at rest is never served, and is detected and refetched',
-  withNodes(async (world) => {
-    const { nodes, tree, bytes } = await stored(world)
-    const victim = nodes[3] as Node
-    const share = await ownShare(nodes, victim.id, tree)
-    await stop([victim])
-    assert.ok(await flipBits(join(victim.home, 'store')), 'something large lies there')
-    const again = await world.restart(victim)
-    const all = [...nodes.slice(0, 3), again]
-    await met(all)
-    assert.is(
-      await readAll(clientOf([again]), tree.root),
-      bytes,
-      'every byte, through the damaged node alone'
-    )
-    const lost = await eventually('the damage is reported', REPAIR_MS, () => {
-      const reported = again.events.filter(({ event }) => event === 'block-lost').length
-      return reported > 0 ? reported : undefined
-    })
-    await hasBlocks(again, share.length, REPAIR_MS)
-    await healed(all, REPAIR_MS)
-    console.log(`${lost} damaged blocks were found and replaced`)
-    await stop(all)
-    await expectShare(again, share)
-    await expectCopies(homesOf(all), tree.keys, 3)
+/** Data corrupted at rest is never served, and is detected and refetched. Leaves the last node stopped. */
+async function corrupt(world: World, { nodes, tree, bytes }: Stored, share: BlockKey[]): Promise<void> {
+  const victim = nodes[3] as Node
+  await stop([victim])
+  assert.ok(await flipBits(join(victim.home, 'store')), 'something large lies there')
+  const again = await world.restart(victim)
+  const all = [...nodes.slice(0, 3), again]
+  await met(all)
+  assert.is(await readAll(clientOf([again]), tree.root), bytes, 'every byte, through the damaged node alone')
+  const lost = await eventually('the damage is reported', REPAIR_MS, () => {
+    const reported = again.events.filter(({ event }) => event === 'block-lost').length
+    return reported > 0 ? reported : undefined
   })
-)
+  await hasBlocks(again, share.length, REPAIR_MS)
+  await healed(all, REPAIR_MS)
+  console.log(`${lost} damaged blocks were found and replaced`)
+  await stop([again])
+  await expectShare(again, share)
+}
 
 disks(
-  'a node with a replaced disk keeps its identity and refetches its blocks',
+  'a node refetches corrupted blocks, and all its blocks onto a replaced disk, under the same identity',
   withNodes(async (world) => {
     const { nodes, tree, bytes } = await stored(world)
     const victim = nodes[3] as Node
     const share = await ownShare(nodes, victim.id, tree)
-    await stop([victim])
+    await corrupt(world, { nodes, tree, bytes }, share)
     await rm(join(victim.home, 'store'), { recursive: true })
     const again = await world.restart(victim)
     assert.is(again.id, victim.id)

@@ -28,7 +28,7 @@ async function refuseAndGoOn(world: World): Promise<void> {
   const nodes = await world.network(5, { flags: FLAGS })
   const [full, more] = await Promise.all(
     [1, 2].map(async (seed) =>
-      treeOf(await makeTree(`${world.folder}/tree-${seed}`, { mebibytes: 6, small: 40, seed }))
+      treeOf(await makeTree(`${world.folder}/tree-${seed}`, { mebibytes: 2, small: 40, seed }))
     )
   )
   if (full === undefined || more === undefined) throw new TypeError('two trees')

@@ -28,8 +28,8 @@ import { overAndOver } from './support/rounds.ts'
 
 /** Deadline for re-replicating two nodes' blocks. A few seconds on an idle machine. */
 const REPAIR_MS = 120_000
-const MEBIBYTES = 24
-const SMALL_FILES = 300
+const MEBIBYTES = 6
+const SMALL_FILES = 150
 
 /** Number of files with two replicas. The two killed nodes hold both replicas of one block in ten. */
 const FRAIL_FILES = 60

@@ -33,7 +33,7 @@ async function lieAndRepair(world: World, disk: Disk): Promise<void> {
   run('sync')
   const liar = await world.restart(honest, { flags: FLAGS, before: LIE })
   await met([...nodes, liar])
-  const tree = await treeOf(await makeTree(`${world.folder}/tree`, { mebibytes: 12, small: 60 }))
+  const tree = await treeOf(await makeTree(`${world.folder}/tree`, { mebibytes: 6, small: 60 }))
   const put = await putTree(clientOf(nodes), tree.path)
   assert.is(put.replicas, 3)
   const share = keysToHold(await clientOf(nodes).peers(), liar.id, { keys: tree.keys, n: 3 })

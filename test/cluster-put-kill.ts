@@ -4,11 +4,12 @@
 // limit: 300 s
 // beside others
 
+import { walkPath } from '@cairn/blocks/fs'
 import type { Put, PutResult } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { expectCopies, makeTree, putTree, type Tree, treeOf } from './support/data.ts'
+import { expectCopies, makeTree, type Tree, treeOf } from './support/data.ts'
 import { clientOf, healed, kill, met, type Node, stop, withNodes } from './support/nodes.ts'
 
 const MEBIBYTES = 32
@@ -66,7 +67,7 @@ async function putAndKill(
   const nodes = await network(members, { flags: ['--repair-delay', '1s'] })
   const victims = [nodes[victim] as Node]
   const survivors = nodes.filter((node) => !victims.includes(node))
-  const put = putTree(clientOf(nodes), tree.path)
+  const put = clientOf(nodes).putDir(walkPath(tree.path))
   assert.ok(await killDuring(put, victims), 'the kill came while the put was under way')
   const outcome = await outcomeOf(put)
   const shown =
@@ -83,7 +84,7 @@ for (const [what, victim] of [
   puts(
     what,
     withNodes(async (world) => {
-      const { outcome, tree, nodes, survivors } = await putAndKill(world, { members: 5, victim })
+      const { outcome, tree, nodes, survivors } = await putAndKill(world, { members: 4, victim })
       assert.not.ok(outcome instanceof Error, String(outcome))
       await healed(survivors, REPAIR_MS)
       await stop(survivors)

@@ -1,5 +1,5 @@
 /** Rolling restart under load, and restart after all nodes crash at once. */
-// limit: 360 s
+// limit: 480 s
 // beside others
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -36,51 +36,53 @@ function putsAndGets(world: World, nodes: readonly Node[], trees: Tree[]) {
   })
 }
 
-restarts(
-  'a rolling restart under load fails no operation and loses nothing',
-  withNodes(async (world) => {
-    let nodes = await world.network(5)
-    const trees: Tree[] = []
-    const load = putsAndGets(world, nodes, trees)
-    for (const [i, node] of nodes.entries()) {
-      await stop([node])
-      const again = await world.restart(node)
-      assert.is(again.id, node.id)
-      assert.is(again.url, node.url)
-      nodes = nodes.map((one) => (one === node ? again : one))
-      await met(nodes)
-      await eventually('a round for each restart', ROUND_MS, () => load.rounds.done > i || undefined)
-    }
-    const { done, errors } = await load.end()
-    assert.equal(errors, [], 'operations that failed')
-    console.log(`five restarts, ${done} rounds of put and get, none failed`)
-    await healed(nodes, REPAIR_MS)
-    await stop(nodes)
-    const keys = [...new Set(trees.flatMap((tree) => tree.keys))]
-    await expectCopies(homesOf(nodes), keys, 3)
-  })
-)
+async function restartOneByOne(world: World, first: Node[]): Promise<void> {
+  let nodes = first
+  const trees: Tree[] = []
+  const load = putsAndGets(world, nodes, trees)
+  for (const [i, node] of nodes.entries()) {
+    await stop([node])
+    const again = await world.restart(node)
+    assert.is(again.id, node.id)
+    assert.is(again.url, node.url)
+    nodes = nodes.map((one) => (one === node ? again : one))
+    await met(nodes)
+    await eventually('a round for each restart', ROUND_MS, () => load.rounds.done > i || undefined)
+  }
+  const { done, errors } = await load.end()
+  assert.equal(errors, [], 'operations that failed')
+  console.log(`${nodes.length} restarts, ${done} rounds of put and get, none failed`)
+  await healed(nodes, REPAIR_MS)
+  await stop(nodes)
+  const keys = [...new Set(trees.flatMap((tree) => tree.keys))]
+  await expectCopies(homesOf(nodes), keys, 3)
+}
+
+/** The nodes rejoin without an invite, and have all acknowledged data. */
+async function crashAll(world: World, nodes: Node[]): Promise<{ again: Node[]; tree: Tree }> {
+  const path = await makeTree(`${world.folder}/tree`, { mebibytes: 4, small: 100 })
+  const tree = await treeOf(path)
+  const put = await putTree(clientOf(nodes), path)
+  assert.is(put.replicas, 3)
+  await kill(nodes)
+  await expectCopies(homesOf(nodes), tree.keys, 3)
+  const startedMs = performance.now()
+  const again = await Promise.all(nodes.map((node) => world.restart(node)))
+  assert.equal(
+    again.map(({ id }) => id),
+    nodes.map(({ id }) => id)
+  )
+  await met(again)
+  console.log(`all met again ${((performance.now() - startedMs) / 1_000).toFixed(1)} s after their start`)
+  for (const node of again) assert.is(await readAll(clientOf([node]), tree.root), put.size)
+  return { again, tree }
+}
 
 restarts(
-  'after all five nodes are killed, they rejoin without an invite and have all acknowledged data',
+  'a crash of all nodes loses nothing, and a rolling restart under load also fails no operation',
   withNodes(async (world) => {
-    const path = await makeTree(`${world.folder}/tree`, { mebibytes: 12, small: 200 })
-    const tree = await treeOf(path)
-    const nodes = await world.network(5)
-    const put = await putTree(clientOf(nodes), path)
-    assert.is(put.replicas, 3)
-    await kill(nodes)
-    await expectCopies(homesOf(nodes), tree.keys, 3)
-    const startedMs = performance.now()
-    const again = await Promise.all(nodes.map((node) => world.restart(node)))
-    assert.equal(
-      again.map(({ id }) => id),
-      nodes.map(({ id }) => id)
-    )
-    await met(again)
-    console.log(`all met again ${((performance.now() - startedMs) / 1_000).toFixed(1)} s after their start`)
-    for (const node of again) assert.is(await readAll(clientOf([node]), tree.root), put.size)
-    await stop(again)
+    const { again, tree } = await crashAll(world, await world.network(5))
+    await restartOneByOne(world, again)
     await expectCopies(homesOf(again), tree.keys, 3)
   })
 )

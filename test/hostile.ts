@@ -1,7 +1,7 @@
 /**
  * Resource limits against hostile peers. A test peer attacks a real node over loopback; the test measures the
- * cost to the node and checks that it keeps serving others. It runs alone, because the node's rate limits
- * assume that it has a CPU core.
+ * cost to the node and checks that it keeps serving others. It has a CPU core of its own, which the node's
+ * rate limits assume.
  */
 // limit: 300 s
 import { readFileSync } from 'node:fs'

@@ -5,12 +5,11 @@
 // limit: 300 s
 // beside others
 import { join } from 'node:path'
-import type { NodeStatus, PeerInfo } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { heldIn, makeTree, type Tree, treeOf } from './support/data.ts'
 import { eventually } from './support/eventually.ts'
-import { cairn, type Node, stop, withNodes } from './support/nodes.ts'
+import { cairn, clientOf, type Node, stop, withNodes } from './support/nodes.ts'
 
 const RULES = ['ageing=1m', 'round=10s', 'lease-least=1m', 'lease-most=1m'].flatMap((rule) => [
   '--rule',
@@ -22,10 +21,12 @@ const GONE_MS = 150_000
 /** Blocks that a put stores in addition to its tree: the digest record. */
 const RECORDS_MAX = 1
 
+const POLL_MS = 1_000
+
 const ask = (node: Node, ...args: string[]) => cairn([...args, '--home', node.home])
 
 async function blocksOn(node: Node): Promise<number> {
-  return (JSON.parse((await ask(node, 'status', '--json')).stdout) as NodeStatus).usage.blocks
+  return (await clientOf([node]).node()).usage.blocks
 }
 
 const leases = suite('leases')
@@ -40,9 +41,8 @@ leases(
     const joined = (name: string) => world.start(name, { join: invite, flags: ['--local'] })
     const [second, third] = await Promise.all([joined('second'), joined('third')])
     await eventually('all have a seat', SEATS_MS, async (report) => {
-      const lines = (await ask(first, 'peers', '--json')).stdout.trim().split('\n')
-      report(lines.join())
-      const peers = lines.map((line) => JSON.parse(line) as PeerInfo)
+      const peers = await clientOf([first]).peers()
+      report(JSON.stringify(peers))
       return peers.length === 3 && peers.every(({ seat }) => seat !== undefined) ? true : undefined
     })
     const put = async (by: Node, seed: number): Promise<Tree> => {
@@ -56,11 +56,16 @@ leases(
     const [stays, goes] = [await put(first, 1), await put(third, 2)]
     await stop([third])
     const own = new Set(stays.keys)
-    await eventually('the data of the third node is collected', GONE_MS, async (report) => {
-      const now = await Promise.all([first, second].map(blocksOn))
-      report(`${now} blocks, of which ${own.size} stay`)
-      return now.every((blocks) => blocks <= own.size + RECORDS_MAX) ? true : undefined
-    })
+    await eventually(
+      'the data of the third node is collected',
+      GONE_MS,
+      async (report) => {
+        const now = await Promise.all([first, second].map(blocksOn))
+        report(`${now} blocks, of which ${own.size} stay`)
+        return now.every((blocks) => blocks <= own.size + RECORDS_MAX) ? true : undefined
+      },
+      POLL_MS
+    )
     await stop([first, second])
     for (const node of [first, second]) {
       const held = await heldIn(node.home, [...stays.keys, ...goes.keys])

@@ -1,13 +1,15 @@
-/** Uploads and downloads 1 GiB while each node stays below 300 MB of peak memory. */
+/** Uploads and downloads more than the 300 MB of peak memory that each node may use. */
 // limit: 600 s
+// campaign
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { sampleOf } from './support/campaign.ts'
 import { someBytes } from './support/data.ts'
 import { clientOf, type Node, withNodes } from './support/nodes.ts'
 import { PEAK_BYTES_MAX, peakBytes } from './support/peak.ts'
 
 const MIB = 1024 * 1024
-const SIZE_MIB = 1_024
+const SIZE_MIB = sampleOf(384, 1_024)
 /** Three, so that with three copies every byte passes through every node. */
 const NODES = 3
 

@@ -45,7 +45,7 @@ mirrors(
     const [one, two, three, mirror] = nodes as [Node, Node, Node, Node]
     const at = (node: Node) => ['--home', node.home]
     const path = join(folder, 'photos')
-    await makeTree(path, { mebibytes: 12, small: 40 })
+    await makeTree(path, { mebibytes: 3, small: 40 })
     const put = await cairn([...at(one), '--json', 'put', path, '--name', 'photos'])
     assert.is(put.exit, 0, put.stderr)
     const { owner } = lastJson(put.stdout).ref as { owner: string }

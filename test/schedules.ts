@@ -1,8 +1,8 @@
 /**
  * Seeded fault schedules on five real nodes: kills, clean stops, pauses and wiped disks, two at a time,
  * during continuous puts. Afterwards every acknowledged file is intact and has three replicas.
- * `CAIRN_SEEDS=200` runs 200 seeds and `17-17` runs one. Up to four networks run in parallel. Their nodes
- * keep two cores busy, so no other test runs beside this one.
+ * `CAIRN_SEEDS=200` runs 200 seeds and `17-17` runs one. A release runs four networks in parallel. Their
+ * nodes keep two cores busy, so no other test then runs beside this one.
  */
 // limit: 480 s
 // campaign
@@ -38,9 +38,9 @@ const FAULT_MS = 5_000
 /** Deadline for convergence after the last fault: one minute, doubled for the parallel networks. */
 const HEAL_MS = 120_000
 /** Number of parallel networks. */
-const LANES = 4
+const LANES = sampleOf(1, 4)
 /** Interval between puts. The test is about faults, not load. */
-const PUT_GAP_MS = 250
+const PUT_GAP_MS = 100
 /** Polling interval while a network heals. */
 const POLL_MS = 500
 const FILE_BYTES = 20_000

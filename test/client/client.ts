@@ -5,7 +5,7 @@ import { createClient, type NodeEvent, type Progress } from '@cairn/client'
 import { CairnError, concat } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { clientOf, failureOf, randomBytes, until, withWorld } from './support/world.ts'
+import { BARE, clientOf, failureOf, randomBytes, until, withWorld } from './support/world.ts'
 
 const client = suite('client')
 const MIB = 1024 * 1024
@@ -57,7 +57,7 @@ client(
     for (const hash of ['sha2-256', 'sha2-512', 'blake3'] as const) {
       for (const size of [0, 1, MIB, MIB + 1, 20 * MIB + 5]) {
         const bytes = randomBytes(size, size + 1)
-        const put = await cairn.put(bytes, { hash })
+        const put = await cairn.put(bytes, { hash, ...(size > 2 * MIB && BARE) })
         const got = await cairn.get(put.cid)
         assert.is(got.size, size)
         assert.ok(Buffer.from(await got.bytes()).equals(bytes), `${hash} ${size}`)
@@ -72,7 +72,7 @@ client(
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
     const bytes = randomBytes(9 * MIB + 7)
-    const { cid } = await cairn.put(bytes)
+    const { cid } = await cairn.put(bytes, BARE)
     const requested: string[] = []
     const get = node.get
     node.get = (cid, options) => {
@@ -234,7 +234,7 @@ client(
     )
     for (const key of [...node.blocks.keys()].slice(10, 15)) node.blocks.delete(key)
     node.calls.length = 0
-    await cairn.put(bytes)
+    await cairn.put(bytes, BARE)
     const sent = node.calls.filter((call) => call.startsWith('put')).map((call) => Number(call.slice(4)))
     assert.is(
       sent.reduce((sum, count) => sum + count, 0),
@@ -247,7 +247,7 @@ client(
   'a put of new data checks only a few blocks for existence',
   withWorld(async (world) => {
     const { node, url } = await world.node()
-    await clientOf([[url, node]]).put(randomBytes(128 * MIB))
+    await clientOf([[url, node]]).put(randomBytes(128 * MIB), BARE)
     const kept = node.calls.filter((call) => call.startsWith('keep')).length
     const sent = node.calls.filter((call) => call.startsWith('put')).length
     assert.ok(sent >= 16 && kept <= sent / 2, `${kept} asked, ${sent} sent`)
@@ -265,7 +265,7 @@ client(
     }
     const { cid } = await cairn.put(reusing())
     const got = await (await cairn.get(cid)).bytes()
-    assert.ok(got.every((byte, at) => byte === Math.floor(at / MIB)))
+    assert.ok(Buffer.concat(Array.from({ length: 20 }, (_, i) => Buffer.alloc(MIB, i))).equals(got))
   })
 )
 

@@ -5,7 +5,7 @@ import { createClient } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Fault } from './support/proxy.ts'
-import { clientOf, failureOf, randomBytes, until, withWorld } from './support/world.ts'
+import { BARE, clientOf, failureOf, randomBytes, until, withWorld } from './support/world.ts'
 
 const fetching = suite('createFetchBlock')
 const MIB = 1024 * 1024
@@ -62,8 +62,8 @@ for (const { name, fault, code, message } of FAULTS) {
     withWorld(async (world) => {
       const [one, two] = [await world.node(), await world.node()]
       const bytes = randomBytes(6 * MIB)
-      const { cid } = await clientOf([[one.url, one.node]]).put(bytes)
-      await clientOf([[two.url, two.node]]).put(bytes)
+      const { cid } = await clientOf([[one.url, one.node]]).put(bytes, BARE)
+      await clientOf([[two.url, two.node]]).put(bytes, BARE)
       const bad = await world.proxy(one.url, fault())
       const cairn = clientOf(
         [
@@ -160,7 +160,7 @@ fetching(
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const bytes = randomBytes(3 * MIB)
-    const { cid } = await clientOf([[url, node]]).put(bytes)
+    const { cid } = await clientOf([[url, node]]).put(bytes, BARE)
     const bad = await world.proxy(url, { type: 'endless' })
     const got = await clientOf([[bad.url, node]]).get(cid)
     assert.ok(Buffer.from(await got.bytes()).equals(bytes))
@@ -172,8 +172,8 @@ fetching(
   withWorld(async (world) => {
     const [one, two] = [await world.node(), await world.node()]
     const bytes = randomBytes(30 * MIB)
-    const { cid } = await clientOf([[one.url, one.node]]).put(bytes)
-    await clientOf([[two.url, two.node]]).put(bytes)
+    const { cid } = await clientOf([[one.url, one.node]]).put(bytes, BARE)
+    await clientOf([[two.url, two.node]]).put(bytes, BARE)
     const keys = [...one.node.blocks.keys()]
     for (const at of [0, 3, 4, 17, 29]) one.node.blocks.delete(keys[at] as never)
     const got = await clientOf([
@@ -189,7 +189,7 @@ fetching(
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
-    const { cid } = await cairn.put(randomBytes(30 * MIB))
+    const { cid } = await cairn.put(randomBytes(30 * MIB), BARE)
     node.blocks.delete([...node.blocks.keys()][20] as never)
     const error = await failureOf((await cairn.get(cid)).bytes())
     assert.is(error.code, 'NO_PROVIDER')
@@ -252,7 +252,7 @@ fetching(
   withWorld(async (world) => {
     const { node, url } = await world.node()
     const cairn = clientOf([[url, node]])
-    const { cid } = await cairn.put(randomBytes(80 * MIB))
+    const { cid } = await cairn.put(randomBytes(80 * MIB), BARE)
     let requested = 0
     const get = node.get
     node.get = (...args) => {

@@ -9,7 +9,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Nodes, openNodes } from '../../packages/node/test/support/nodes.ts'
 import { eventually } from '../support/eventually.ts'
-import { randomBytes } from './support/world.ts'
+import { BARE, randomBytes } from './support/world.ts'
 
 const MIB = 1024 * 1024
 /** Far longer than cancellation takes, and far shorter than the 15 s after which a put stops retrying. */
@@ -22,7 +22,6 @@ const SOCKET_BYTES = 8 * MIB
 const FILE_MIB = 64
 /** Allowance for the claims that accompany a few blocks, and for the roots. */
 const CLAIMS_BYTES = 20_000
-const BARE = { digests: [] }
 
 const flow = suite('flow')
 

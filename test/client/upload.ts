@@ -4,7 +4,7 @@ import { keyOf } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { clientOf, failureOf, randomBytes, until, withWorld } from './support/world.ts'
+import { BARE, clientOf, failureOf, randomBytes, until, withWorld } from './support/world.ts'
 
 const uploading = suite('upload')
 const MIB = 1024 * 1024
@@ -27,7 +27,7 @@ for (const type of ['cut', 'page', 'flip'] as const) {
         [bad.url, one.node],
         [two.url, two.node]
       ])
-      const { cid, blocks } = await cairn.put(bytes)
+      const { cid, blocks } = await cairn.put(bytes, BARE)
       assert.is(blocks, 41)
       assert.ok(bad.done > 0)
       assert.ok(two.node.blocks.has(keyOf(cid)))
@@ -99,11 +99,14 @@ uploading(
       await until(() => one.node.blocks.size >= 20)
       await one.close()
     }
-    const error = await failureOf(cairn.put(source(lose)))
+    const error = await failureOf(cairn.put(source(lose), BARE))
     assert.is(error.code, 'TOO_FEW_REPLICAS')
     assert.match(error.hint ?? '', /same put again/)
     assert.not.ok(two.node.calls.includes('finish'))
-    const { cid } = await cairn.put(source(async () => {}))
+    const { cid } = await cairn.put(
+      source(async () => {}),
+      BARE
+    )
     assert.ok(two.node.blocks.has(keyOf(cid)))
   })
 )

@@ -29,6 +29,7 @@ const OUTPUT = process.env.CAIRN_OUTPUT
 
 /** With fewer machines each operation has fewer voters, and a long run needs less CPU time. */
 const MACHINES = Number(process.env.CAIRN_MACHINES ?? 6)
+const CLIENTS_PER_MACHINE = Number(process.env.CAIRN_CLIENTS ?? (FAULTS > 0 ? 2 : sampleOf(1, 2)))
 const FIRST_NODES = 4
 const SHORT_RUN: readonly Round[] = [
   ['link', 'join'],
@@ -128,7 +129,7 @@ linearizability(
     const check = buildChecker(world.folder)
     await hub(MACHINES, async (network) => {
       const cluster = await startCluster(world, network, FIRST_NODES)
-      const workload = startWorkload(cluster, seeded(SEED + 1))
+      const workload = startWorkload(cluster, seeded(SEED + 1), CLIENTS_PER_MACHINE)
       const run: Run = { cluster, workload, faults: [], events: [] }
       const { history } = workload
       try {

@@ -9,7 +9,6 @@ import { type Cluster, encrypts, endpointOf, members, SETTLE_MS } from './cluste
 import type { Call, Operation, OperationType } from './history.ts'
 import { perform } from './requests.ts'
 
-const CLIENTS_PER_MACHINE = Number(process.env.CAIRN_CLIENTS ?? 2)
 /** A client sends bursts of requests, so that they overlap although the load is light. */
 const BURST_MAX = 10
 const PAUSE_MS_MAX = 500
@@ -73,7 +72,7 @@ export interface Workload {
   readBack(): Promise<void>
 }
 
-export function startWorkload(cluster: Cluster, random: Random): Workload {
+export function startWorkload(cluster: Cluster, random: Random, clientsPerMachine: number): Workload {
   const history: Operation[] = []
   const failures: Operation[] = []
   const buckets: Bucket[] = []
@@ -150,7 +149,7 @@ export function startWorkload(cluster: Cluster, random: Random): Workload {
     }
   }
   const clients = cluster.hub.machines.flatMap((_, via) =>
-    Array.from({ length: CLIENTS_PER_MACHINE }, () => client(via))
+    Array.from({ length: clientsPerMachine }, () => client(via))
   )
 
   return {

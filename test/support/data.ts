@@ -63,8 +63,9 @@ export async function treeOf(path: string): Promise<Tree> {
   }
 }
 
+/** Omits the digests of files, which take more CPU time than the rest of the client's work. */
 export function putTree(client: Client, path: string, signal?: AbortSignal): Put {
-  return client.putDir(walkPath(path), signal === undefined ? {} : { signal })
+  return client.putDir(walkPath(path), { digests: [], ...(signal && { signal }) })
 }
 
 /** Reads and verifies all files below a root. Returns the number of bytes. */

@@ -41,6 +41,7 @@ interface Sandbox {
   running: { stop(): Promise<void> }[]
   /** True if a node was started in the background. */
   isDetached: boolean
+  hasCluster: boolean
 }
 
 async function withSandbox(use: (sandbox: Sandbox) => Promise<void>): Promise<void> {
@@ -53,7 +54,8 @@ async function withSandbox(use: (sandbox: Sandbox) => Promise<void>): Promise<vo
     state: '',
     ports: new Map(),
     running: [],
-    isDetached: false
+    isDetached: false,
+    hasCluster: false
   }
   try {
     await mkdir(join(folder, 'bin'))
@@ -67,7 +69,7 @@ async function withSandbox(use: (sandbox: Sandbox) => Promise<void>): Promise<vo
   } finally {
     for (const one of sandbox.running) await one.stop()
     if (sandbox.isDetached) await run(sandbox, '', 'cairn stop')
-    await run(sandbox, '', 'cairn cluster stop --wipe')
+    if (sandbox.hasCluster) await run(sandbox, '', 'cairn cluster stop --wipe')
     await rm(folder, { recursive: true, force: true })
   }
 }
@@ -148,6 +150,7 @@ async function take(sandbox: Sandbox, step: Step): Promise<void> {
   const { machine, command, shown, line } = step
   if (FOREGROUND.test(command)) return stay(sandbox, machine, command)
   sandbox.isDetached ||= /\bcairn start -d\b/.test(command)
+  sandbox.hasCluster ||= /\bcluster start\b/.test(command)
   const startedMs = performance.now()
   for (;;) {
     const { exit, printed } = await run(sandbox, machine, command)

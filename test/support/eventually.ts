@@ -5,8 +5,8 @@ import { setTimeout as wait } from 'node:timers/promises'
 const POLL_MS = 50
 /** Interval for checks that make every node work, or start a process. */
 export const SLOW_POLL_MS = 300
-/** In a long wait, a pause is three times as long as the check, up to this limit. */
-const PAUSE_MS_MAX = 1_000
+/** In a long wait, a pause is ten times as long as the check, up to this limit. */
+const PAUSE_MS_MAX = 2_000
 
 /**
  * Polls until `check` returns a value. The last text passed to `report` appears in the timeout error.
@@ -32,6 +32,6 @@ export async function eventually<T>(
     }
     const [checkMs, waitedMs] = [performance.now() - checkedMs, checkedMs - startedMs]
     const leftMs = limitMs - waitedMs - checkMs
-    await wait(Math.max(pollMs, Math.min(3 * checkMs, waitedMs / 2, leftMs, PAUSE_MS_MAX)))
+    await wait(Math.max(pollMs, Math.min(10 * checkMs, waitedMs / 3, leftMs, PAUSE_MS_MAX)))
   }
 }

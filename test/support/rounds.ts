@@ -1,8 +1,11 @@
 /**
- * Background load for fault tests: repeats an operation and collects its errors. Runs at a 50% duty cycle, so
+ * Background load for fault tests: repeats an operation and collects its errors. Runs at a 25% duty cycle, so
  * that failures come from the faults and not from CPU starvation.
  */
 import { setTimeout as rest } from 'node:timers/promises'
+
+/** A round that takes longer has mostly waited. */
+const REST_MS_MAX = 3_000
 
 export interface Rounds {
   /** Number of successful rounds. */
@@ -23,7 +26,7 @@ export function overAndOver(round: (i: number) => Promise<void>): { rounds: Roun
       } catch (error) {
         rounds.errors.push(error instanceof Error ? `${error.name}: ${error.message}` : String(error))
       }
-      if (!over) await rest(performance.now() - startMs)
+      if (!over) await rest(Math.min(3 * (performance.now() - startMs), REST_MS_MAX))
     }
   })()
   return {

@@ -8,6 +8,9 @@ import { type Lone, loneNode } from '../../../packages/gateway/test/support/lone
 import { someBytes } from '../../support/data.ts'
 import { type BadProxy, type Fault, startProxy } from './proxy.ts'
 
+/** Options of a put without the digests of its file, which take most of the CPU time of a large one. */
+export const BARE = { digests: [] }
+
 export interface World {
   /** A node and its url. */
   node(options?: Partial<ServeOptions>): Promise<{ node: Lone; url: string; close: () => Promise<void> }>

@@ -237,19 +237,7 @@ cluster('in the foreground, no process outlives a killed CLI', async () => {
   await inForeground(({ main }) => process.kill(main, 'SIGKILL'))
 })
 
-cluster('with --s3 every node reports its endpoint, also after a restart or add', async () => {
-  const use = async (run: Run): Promise<void> => {
-    ok(await run('cluster', 'kill', '2'))
-    assert.match(ok(await run('cluster', 'start')).stdout, / S3\n/)
-    ok(await run('cluster', 'add'))
-    const now = jsonLines(ok(await run('cluster', 'status', '--json')).stdout)[0]?.nodes as Node[]
-    assert.is(now.length, 3)
-    for (const { s3 } of now) assert.match(await (await fetch(`${s3}/photos`)).text(), 'AccessDenied')
-  }
-  await withCluster(2, use, ['--s3'])
-})
-
-cluster('a restarted node uses the ports of the cluster', async () => {
+cluster('a restarted node keeps its ports, and with --s3 every node reports its endpoint', async () => {
   const use = async (run: Run, nodes: Node[]): Promise<void> => {
     ok(await run('cluster', 'kill', '2'))
     const back = jsonLines(ok(await run('cluster', 'start', '--json')).stdout)[0]?.nodes as Node[]
@@ -257,11 +245,17 @@ cluster('a restarted node uses the ports of the cluster', async () => {
       [node?.url, node?.s3].map((url) => new URL(url ?? '').port)
     )
     assert.equal(ports, [
-      ['27402', '27481'],
-      ['27402', '27481']
+      ['17402', '17481'],
+      ['17402', '17481']
     ])
+    ok(await run('cluster', 'kill', '2'))
+    assert.match(ok(await run('cluster', 'start')).stdout, / S3\n/)
+    ok(await run('cluster', 'add'))
+    const now = jsonLines(ok(await run('cluster', 'status', '--json')).stdout)[0]?.nodes as Node[]
+    assert.is(now.length, 3)
+    for (const { s3 } of now) assert.match(await (await fetch(`${s3}/photos`)).text(), 'AccessDenied')
   }
-  await withCluster(2, use, ['--s3', '--port', '27401', '--s3-port', '27480'])
+  await withCluster(2, use, ['--s3', '--port', '17401', '--s3-port', '17480'])
 })
 
 cluster.run()

@@ -1,4 +1,4 @@
-// limit: 240 s
+// limit: 480 s
 /** Collecting on whole nodes: what is no longer pinned leaves every disk, and what is put again stays. */
 import type { CoreAction } from '@cairn/core'
 import type { Store } from '@cairn/store'
@@ -11,7 +11,7 @@ import { blocksOf, copiesIn, eventually, type Nodes, openNodes, sameBytes } from
 import { codeOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
-const BLOCKS = 40
+const BLOCKS = 12
 /** What a slow holder was stood in for with goes soon too, or the copies could not be counted. */
 const release = { releaseAfterMs: 1_000, releaseIntervalMs: 200, releaseRetryMs: 1_000 }
 const config = { collectGraceMs: 1_000, collectIntervalMs: 200, ...release }

@@ -1,5 +1,6 @@
 // limit: 180 s
 /** Damaged copies: nobody is given one, each is found, told of, made good, and remembered. */
+import { setTimeout as wait } from 'node:timers/promises'
 import { type Block, keyOf } from '@cairn/blocks'
 import { CairnError, seeded } from '@cairn/core'
 import { suite } from 'uvu'
@@ -11,6 +12,8 @@ import { scoped } from '../support/scope.ts'
 
 /** Bits turned in all, on two disks. */
 const FLIPS = 1_000
+/** Without a pause the readers would take the CPU from the repair that they wait for. */
+const READ_PAUSE_MS = 100
 /** What a slow holder was stood in for with goes soon. */
 const release = { releaseAfterMs: 1_000, releaseIntervalMs: 200, releaseRetryMs: 1_000 }
 
@@ -36,6 +39,7 @@ damage(
           assert.ok(sameBytes(await node.get(cid), bytes), `${cid}`)
           reads++
         }
+        await wait(READ_PAUSE_MS)
       }
     }
     const readers = net.nodes.map(read)

@@ -1,7 +1,7 @@
 /** An admitted peer that writes raw bytes as fast as it can, and never reads. */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { setTimeout as wait } from 'node:timers/promises'
+import { setImmediate, setTimeout as wait } from 'node:timers/promises'
 import { type Member, type Rumour, signMetadata } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
 import * as assert from 'uvu/assert'
@@ -10,6 +10,9 @@ import { type Network, parseInvite } from '../../src/home/network.ts'
 import { CONTROL_PROTOCOL } from '../../src/net/control.ts'
 import type { TestPeer } from './peers.ts'
 import { openRaw } from './raw.ts'
+
+/** A million small frames fit into the send window, and the timer that ends a flood must run meanwhile. */
+const FRAMES_PER_TURN = 256
 
 export interface Intruder extends AsyncDisposable {
   /** A fresh connection, admitted for control frames. */
@@ -60,6 +63,7 @@ export async function flood(
       if (!stream.send(Buffer.concat([length, frame]))) {
         await Promise.race([once(stream as never, 'drain'), wait(500)])
       }
+      if (sent % FRAMES_PER_TURN === 0) await setImmediate()
     }
     connection.abort(new Error('enough')) // closing would wait until the node has read it all
   }

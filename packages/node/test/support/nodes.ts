@@ -125,8 +125,7 @@ export function blocksOf(count: number, bytes = 10_000): Block[] {
 
 /** Copies on all disks, of all blocks. */
 export async function copiesIn({ nodes }: Nodes): Promise<number> {
-  const usages = await Promise.all(nodes.map(async (node) => (await node.status()).usage.blocks))
-  return usages.reduce((sum, blocks) => sum + blocks, 0)
+  return nodes.reduce((sum, node) => sum + node.stored().blocks, 0)
 }
 
 export const sameBytes = (a: Uint8Array, b: Uint8Array) => Buffer.compare(a, b) === 0

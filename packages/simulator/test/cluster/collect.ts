@@ -4,6 +4,7 @@
  * and a year is twenty times that.
  */
 // limit: 180 s
+// campaign
 import { actingHolders, type BlockKey, type Core, slotOf } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -28,6 +29,7 @@ import {
   runUntil,
   simulateCluster
 } from '../../src/index.ts'
+import { sampleOf } from '../support/seeds.ts'
 
 const FORGET_MS = 30_000
 const YEAR_MS = 20 * FORGET_MS
@@ -110,7 +112,7 @@ const collecting = suite('garbage collection with offline members')
 collecting(
   'with permanent tombstones, a member back after a year collects exactly the removed blocks',
   () => {
-    for (let seed = 1; seed <= 2; seed++) {
+    for (let seed = 1; seed <= sampleOf(1, 2); seed++) {
       const five = start(seed)
       const [live, over] = [retain(five, 0), retain(five, 1)]
       const brings = over.keys.filter((key) => diskOf(five, AWAY).blocks.has(key))
@@ -168,7 +170,7 @@ collecting('permanent tombstones survive the replacement of all members that wro
 })
 
 collecting('blocks that only an offline member has are replicated when it returns', () => {
-  for (let seed = 5; seed <= 6; seed++) {
+  for (let seed = 5; seed <= sampleOf(5, 6); seed++) {
     const five = start(seed)
     partition(five.network, [[AWAY]])
     const keys = freshKeys(five, BLOCKS)
@@ -184,7 +186,7 @@ collecting('blocks that only an offline member has are replicated when it return
 })
 
 collecting('removal frees space when every disk is full, and puts resume', () => {
-  for (let seed = 15; seed <= 18; seed++) {
+  for (let seed = 15; seed <= sampleOf(15, 18); seed++) {
     const five = start(seed)
     const [live, over] = [retain(five, 0), retain(five, 1)]
     for (const node of five.cores.keys()) {
@@ -261,7 +263,7 @@ function awayForLess(seed: number, bug?: 'dropped at once'): { left: BlockKey[];
 }
 
 collecting('tombstones outlast a short absence, and then expire everywhere', () => {
-  for (let seed = 8; seed <= 11; seed++) {
+  for (let seed = 8; seed <= sampleOf(8, 11); seed++) {
     const { left, cluster } = awayForLess(seed)
     assert.equal(left, [], `seed ${seed}: a short absence resurrects nothing`)
     assert.ok(endsKnown(cluster) > 0)

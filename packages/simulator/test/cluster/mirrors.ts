@@ -1,4 +1,5 @@
 // limit: 120 s
+// campaign
 import { type BlockKey, isMirrorClaim, type Mirror, refId, slotOf } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -25,9 +26,10 @@ import {
   setRef,
   simulateCluster
 } from '../../src/index.ts'
+import { sampleOf } from '../support/seeds.ts'
 
 const NAME = 'photos'
-const SEEDS = [1, 2]
+const SEEDS = sampleOf([1], [1, 2])
 const OWNER = peerOf(0)
 const ID = refId({ owner: OWNER, name: NAME }, hash256)
 /** Short delays, so that replicas are released within the test. */

@@ -1,4 +1,5 @@
 // limit: 180 s
+// campaign
 import { DIRECTORY_NAME } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -18,6 +19,7 @@ import {
   startNetwork,
   write
 } from '../../src/experiments/directory.ts'
+import { sampleOf } from '../support/seeds.ts'
 
 const pass = (cluster: Cluster, ms: number) => runTo(cluster, cluster.nowMs + ms)
 const directoryAt = ({ cores }: Cluster, node: number) =>
@@ -31,7 +33,7 @@ test('rosters that differ by many joins and removals fork a name only without th
 })
 
 test('no name is created twice or denied while nodes join, fail and are cut off', () => {
-  for (const seed of [1, 2]) assert.is(directoryChurn(seed), undefined, `seed ${seed}`)
+  for (const seed of sampleOf([1], [1, 2])) assert.is(directoryChurn(seed), undefined, `seed ${seed}`)
 })
 
 test('names, also removed ones, outlive all nodes that created them', () => {

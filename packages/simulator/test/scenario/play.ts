@@ -4,7 +4,7 @@ import type { BlockKey } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { copiesOf, drawScenario, LAN, play } from '../../src/index.ts'
-import { seedsOr } from '../support/seeds.ts'
+import { sampleOf, seedsOr } from '../support/seeds.ts'
 
 /** Seeds of a run; `CAIRN_SEEDS=1000` for more, `CAIRN_SEEDS=17-17` for one. `npm run simulate` has more. */
 const [FIRST, LAST] = seedsOr(3, 8)
@@ -24,8 +24,8 @@ playing(`all invariants hold under random faults, seeds ${FIRST} to ${LAST}`, ()
   assert.is(broken.length, 0, `${broken.length} seeds break:\n${broken.slice(0, 5).join('\n\n')}`)
 })
 
-playing('all invariants hold for an hour on twelve nodes', () => {
-  assert.is(play(drawScenario({ seed: 1, nodes: 12, minutes: 60 })).broken, undefined)
+playing('all invariants hold in a long run on twelve nodes', () => {
+  assert.is(play(drawScenario({ seed: 1, nodes: 12, minutes: sampleOf(15, 60) })).broken, undefined)
 })
 
 playing('regression seeds from twenty thousand simulated days pass', () => {
