@@ -17,6 +17,7 @@ import { CONFIG, peer } from '../support/data.ts'
 
 const lateness = suite('fetch timeouts')
 const requested: TransferTiming = {
+  id: 0,
   from: peer(1),
   purpose: 'read',
   startedMs: 1_000,
