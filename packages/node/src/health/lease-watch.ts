@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { isLeaseRenewed, mayHaveLostLease, siblingRoundMs } from '@cairn/core'
 import { attempt } from '../base/errors.ts'
 import { readIfExists, writeAtomically } from '../base/files.ts'
-import { serialQueueByKey } from '../base/serial-queue.ts'
+import { serialQueue } from '../base/serial-queue.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { LossCheck } from './loss-check.ts'
 
@@ -32,23 +32,27 @@ export function withLeaseWatch(
   const rules = shell.network.genesis?.rules
   if (rules === undefined) return losses
   const path = join(shell.home.path, CONTACT_FILE)
-  const [serial, everyMs] = [serialQueueByKey(), siblingRoundMs(rules)]
+  const [serial, everyMs] = [serialQueue(), siblingRoundMs(rules)]
   let isMarked = false
+  let saved: { contact: Contact | undefined } | undefined
   const update = async (): Promise<void> => {
     shell.usable()
-    const last = await readContact(path)
+    saved ??= { contact: await readContact(path) }
+    const last = saved.contact
     const now = { atMs: Date.now(), siblings: siblings.signers().length }
     const inContact = isLeaseRenewed(shell.core)
     const isInDoubt = last?.siblings !== now.siblings || mayHaveLostLease(rules, last.atMs, now.atMs)
     // A check without contact may miss names, so another one follows when the contact is back.
     if (isInDoubt && (inContact || !isMarked)) await losses.mark()
     isMarked = isInDoubt && !inContact
-    if (inContact && (isInDoubt || now.atMs - last.atMs >= everyMs / 2))
+    if (inContact && (isInDoubt || now.atMs - last.atMs >= everyMs / 2)) {
       await writeAtomically(path, `1 ${now.atMs} ${now.siblings}\n`)
+      saved.contact = now
+    }
   }
   const check = () =>
     attempt(shell, 'cannot save the state of the lease', async () => {
-      await shell.during(serial(path, update))
+      await shell.during(serial(update))
       return true
     })
   const timer = setInterval(check, everyMs).unref()

@@ -1,5 +1,12 @@
 /** The node's side of `loss-check.ts`: the roots that it walks, and the commands that give up only copies. */
-import { DAMAGE_ACCEPTED, DAMAGED_MARK, isClaimGroupName, isTrashName, PIN_MARK } from '@cairn/core'
+import {
+  DAMAGE_ACCEPTED,
+  DAMAGED_MARK,
+  isClaimGroupName,
+  isTrashName,
+  lowestReplicas,
+  PIN_MARK
+} from '@cairn/core'
 import type { NodeDisks } from '../api/disks.ts'
 import type { CairnNode } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -26,7 +33,7 @@ export function lossCheckOf(shell: SingleCopiesDeps, listRefs: () => Promise<Ref
 }
 
 export function withLossMarks(
-  shell: Parameters<typeof forgetNode>[0] & Pick<Shell, 'network'>,
+  shell: Parameters<typeof forgetNode>[0] & Pick<Shell, 'network' | 'refs'>,
   disks: NodeDisks,
   { mark }: LossCheck
 ): Pick<CairnNode, 'disks' | 'forget'> {
@@ -34,14 +41,14 @@ export function withLossMarks(
     if (dropsCopies) await mark()
     return await change()
   }
-  const hasOfflineCopies = (): boolean =>
-    (shell.network.replicas === 1 || listedNodes(shell).length === 1) &&
-    disks.list().some(({ state }) => state === 'missing' || state === 'failed')
+  const hasOfflineCopies = async (): Promise<boolean> =>
+    disks.list().some(({ state }) => state === 'missing' || state === 'failed') &&
+    (listedNodes(shell).length === 1 || lowestReplicas(shell.network.replicas, await shell.refs.list()) === 1)
   return {
     disks: {
       list: disks.list,
-      add: (disk) => markingIf(hasOfflineCopies(), () => disks.add(disk)),
-      drain: (path, options) => markingIf(hasOfflineCopies(), () => disks.drain(path, options))
+      add: async (disk) => markingIf(await hasOfflineCopies(), () => disks.add(disk)),
+      drain: async (path, options) => markingIf(await hasOfflineCopies(), () => disks.drain(path, options))
     },
     forget: (id) => markingIf(shell.network.replicas === 1, () => forgetNode(shell, id))
   }
