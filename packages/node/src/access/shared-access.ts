@@ -1,14 +1,26 @@
 /** Wiring of a private network's shared tokens and sign-in codes to a running node. */
-import { bool, struct, text } from '@cairn/core'
+import { bool, KEYS_BUCKET, type PeerId, struct, text } from '@cairn/core'
 import { peersOf } from '../health/peer-list.ts'
 import { sealingSecrets } from '../home/gatekeeper.ts'
 import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type CredentialStoreOptions, createCredentialStore, isInMajority } from './credential-store.ts'
-import type { SharedAccess } from './registry.ts'
+import type { VersionedAccess } from './token-view.ts'
 
 type SharedAccessDeps = QueryDeps &
-  Pick<Shell, 'home' | 'network' | 'privateNetwork' | 'crypto' | 'store' | 'reads' | 'events'>
+  Pick<
+    Shell,
+    | 'home'
+    | 'network'
+    | 'privateNetwork'
+    | 'id'
+    | 'refs'
+    | 'claimer'
+    | 'crypto'
+    | 'store'
+    | 'reads'
+    | 'events'
+  >
 
 /** A code has up to 64 characters of UTF-8. The wait is long, because a timeout wastes the code. */
 const USE_CODE = {
@@ -22,13 +34,19 @@ const USE_CODE = {
 export function sharedAccessOf(
   shell: SharedAccessDeps,
   options: CredentialStoreOptions
-): SharedAccess | undefined {
+): VersionedAccess | undefined {
   const { privateNetwork, network } = shell
   const { secret } = network
   if (privateNetwork === undefined || secret === undefined) return undefined
   return {
     store: createCredentialStore({ ...options, isInMajority: () => isInMajority(peersOf(shell)) }),
     secret: () => sealingSecrets(privateNetwork.gatekeeper, secret)[0] as string,
+    localVersion() {
+      const ref = shell.refs.local({ owner: shell.claimer.id, name: KEYS_BUCKET })
+      const isOnline = (id: PeerId) => shell.core.holders.standing.get(id)?.online
+      const voters = ref?.electorate.map(({ peer }) => peer) ?? []
+      return voters.includes(shell.id) && voters.every(isOnline) ? `${ref?.root}` : undefined
+    },
     shareCodes(codes) {
       serveQuery(shell, USE_CODE, ({ code }) => codes.use(code) !== undefined)
       return async (code) =>

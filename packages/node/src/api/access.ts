@@ -74,7 +74,8 @@ export interface CredentialRegistry {
 
 /**
  * The tokens and origins that are added here are valid on this node only. On an embedded node, `list`, `find`
- * and `remove` also cover the restricted tokens of its private network.
+ * and `remove` also cover the restricted tokens of its private network. The first calls may lack a token that
+ * another node created; `node.client.tokens` always consults a quorum.
  */
 export interface Access {
   readonly tokens: {
