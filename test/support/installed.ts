@@ -35,11 +35,11 @@ export function envOf(folder: string, path = process.env.PATH): NodeJS.ProcessEn
   return cleanEnv({ ...home, PATH: path ?? '' })
 }
 
-/** Installs tarballs with npm, keeping its cache in the folder. Returns the path of the CLI. */
-export async function installWithNpm(folder: string, ...tarballs: string[]): Promise<string> {
+/** Runs `npm install` on tarballs and flags, with its cache in the folder. Returns the path of the CLI. */
+export async function installWithNpm(folder: string, ...args: string[]): Promise<string> {
   writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n')
   const flags = ['--no-audit', '--no-fund', '--no-update-notifier', '--cache', join(folder, 'npm')]
-  const { code, stderr } = await finished('npm', ['install', ...tarballs, ...flags], {
+  const { code, stderr } = await finished('npm', ['install', ...args, ...flags], {
     cwd: folder,
     env: envOf(folder)
   })

@@ -45,6 +45,8 @@ export interface StartOptions {
   main?: string
   /** The command line of an installed CLI, which then runs instead of the sources. */
   program?: readonly string[]
+  /** Replaces `READY_MS`. */
+  readyMs?: number
 }
 
 export interface Node {
@@ -138,7 +140,7 @@ async function start(home: string, options: StartOptions, started: (child: Child
   finished.then((why) => {
     end = why
   })
-  const ready = await eventually(`the node of ${home} answers`, READY_MS, () => {
+  const ready = await eventually(`the node of ${home} answers`, options.readyMs ?? READY_MS, () => {
     if (end !== undefined) throw new Error(`the node ended by ${end}:\n${lastOf(received)}`)
     return output.find(({ event }) => event === 'ready')
   }).catch((error: Error) => {

@@ -8,7 +8,7 @@ import { clientOf, met, type Node, type World } from './nodes.ts'
 import { unpack } from './tar.ts'
 
 /** `COMMIT.tar.gz` is the data directory of `cairn cluster start 3`; `COMMIT.txt` lists its contents. */
-const FIXTURES = join(ROOT, 'test', 'fixtures', 'released')
+export const FIXTURES = join(ROOT, 'test', 'fixtures', 'released')
 /** The ports that the release used may be taken. */
 const FLAGS = ['--listen', '127.0.0.1:0', '--repair-delay', '1s']
 
@@ -25,8 +25,8 @@ export interface Release {
   contents: Map<string, Content>
 }
 
-/** Starts the current code on a copy of a release's cluster. */
-export async function startRelease(world: World, commit: string, more: string[] = []): Promise<Release> {
+/** Copies a release's cluster into the test's directory, and reads its manifest. */
+export async function unpackRelease(world: World, commit: string): Promise<Omit<Release, 'nodes'>> {
   await unpack(join(FIXTURES, `${commit}.tar.gz`), world.folder)
   const manifest = await readFile(join(FIXTURES, `${commit}.txt`), 'utf8')
   const sections = new Map(
@@ -36,6 +36,12 @@ export async function startRelease(world: World, commit: string, more: string[] 
     })
   )
   const contents = new Map([...sections].filter(([, [first = '']]) => /^[0-9a-f]{64} {2}/.test(first)))
+  return { home: join(world.folder, 'home'), sections, contents }
+}
+
+/** Starts the current code on a copy of a release's cluster. */
+export async function startRelease(world: World, commit: string, more: string[] = []): Promise<Release> {
+  const unpacked = await unpackRelease(world, commit)
   // As in `cairn cluster start`, the nodes rejoin with an invite of the first.
   const flags = [...FLAGS, ...more]
   const first = await world.start(join('home', 'cluster', 'n1'), { flags })
@@ -43,7 +49,7 @@ export async function startRelease(world: World, commit: string, more: string[] 
   const others = ['n2', 'n3'].map((name) => world.start(join('home', 'cluster', name), options))
   const nodes: Release['nodes'] = [first, ...(await Promise.all(others))]
   await met(nodes)
-  return { home: join(world.folder, 'home'), nodes, sections, contents }
+  return { ...unpacked, nodes }
 }
 
 /** Reads every byte below a name or a CID. */
