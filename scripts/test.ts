@@ -19,7 +19,7 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { madeCommand, makeCommand } from './made.mjs'
 import { changedSince, seers } from './test/changed.ts'
-import { ALL_CHECKS, CORE_CHECKS, RELEASE_CHECKS, runChecks } from './test/check.ts'
+import { ALL_CHECKS, ARM64_CHECK, CORE_CHECKS, RELEASE_CHECKS, runChecks } from './test/check.ts'
 import { batched, type Choice, choose } from './test/choose.ts'
 import { findTests, type TestFile } from './test/find.ts'
 import { killAll, type Owner, processesOf } from './test/leaks.ts'
@@ -105,6 +105,7 @@ if (exclusive.length === 0) {
     runJobs(jobsOf(untimed, { background: true }), fixed(availableParallelism()))
   ])
 }
+if (checks === RELEASE_CHECKS && filters.length === 0) await runAll([ARM64_CHECK])
 finish()
 
 async function runAll(some: typeof ALL_CHECKS): Promise<void> {

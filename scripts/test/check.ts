@@ -42,6 +42,13 @@ export const RELEASE_CHECKS: readonly Check[] = [
   simulate('--ci --seeds 60')
 ]
 
+/** It needs idle cores, because an emulated node must finish its handshakes in the usual time. */
+export const ARM64_CHECK: Check = {
+  name: 'check: emulated ARM64',
+  command: 'node',
+  args: [...process.execArgv, 'scripts/arm64-check.ts']
+}
+
 export async function* runChecks(root: string, checks: readonly Check[]): AsyncGenerator<Outcome> {
   for (const { name, command, args } of checks) {
     const startedMs = performance.now()
