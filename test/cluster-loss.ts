@@ -11,7 +11,7 @@ import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { expectCopies, makeTree, putTree, readAll, treeOf } from './support/data.ts'
-import { eventually } from './support/eventually.ts'
+import { eventually, SLOW_POLL_MS } from './support/eventually.ts'
 import {
   cairn,
   clientOf,
@@ -97,6 +97,19 @@ async function unreadable(nodes: readonly Node[], cids: readonly CID[]): Promise
   return new Set(gone.flat())
 }
 
+/** Waits until nothing is left to repair, and every node reports this many lost blocks. */
+async function repaired(nodes: readonly Node[], lost: number): Promise<void> {
+  const expected = lost > 0 ? 'lost' : 'healthy'
+  for (const node of nodes) {
+    const check = async (report: (seen: string) => void) => {
+      const { verdict, reason, repairing, byCopies } = await clientOf([node]).status()
+      report(`${verdict}, with ${byCopies[0]} lost: ${reason}`)
+      return (verdict === expected && repairing.blocks === 0 && byCopies[0] === lost) || undefined
+    }
+    await eventually(`${node.name} reports ${lost} lost blocks`, REPAIR_MS, check, SLOW_POLL_MS)
+  }
+}
+
 async function loseTwo(nodes: readonly Node[], pair: readonly number[], path: string): Promise<Node[]> {
   const tree = await treeOf(path)
   const put = await putTree(clientOf(nodes), path)
@@ -116,7 +129,7 @@ async function loseTwo(nodes: readonly Node[], pair: readonly number[], path: st
   const killedMs = performance.now()
   await met(survivors)
   const detectedS = (performance.now() - killedMs) / 1_000
-  await healed(survivors, REPAIR_MS)
+  await repaired(survivors, toBeLost.size)
   const healedS = (performance.now() - killedMs) / 1_000
   const lost = await unreadable(survivors, frail)
   assert.equal([...lost].sort(), [...toBeLost].sort(), 'what was said would be lost, and nothing else')
