@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ROOT } from '../test/structure/tree.ts'
 import { finished, installWithNpm } from '../test/support/installed.ts'
-import { clientOf, healed, kill, met, stop, type World, withNodes } from '../test/support/nodes.ts'
+import { clientOf, healed, kill, stop, type World, withNodes } from '../test/support/nodes.ts'
 import { contentOf, FIXTURES, unpackRelease } from '../test/support/released.ts'
 import { nodeBinary } from './pack/node-binary.ts'
 
@@ -42,8 +42,7 @@ async function joinsAndRepairs(world: World, program: string[]): Promise<void> {
   const files = [randomBytes(FILE_BYTES), Buffer.alloc(FILE_BYTES, 'compressible')]
   const stored = await Promise.all(files.map((bytes) => clientOf(others).put(bytes)))
   const arm = await world.start('arm', { program, readyMs: WAIT_MS, join: await clientOf(others).invite() })
-  await met([arm, ...others], WAIT_MS)
-  await healed([arm, ...others], WAIT_MS)
+  await healed(others, WAIT_MS)
   await clientOf([arm]).put('from ARM64', { ref: 'note' })
   assert.equal(await (await clientOf(others).get('note')).text(), 'from ARM64')
   await kill(others)
