@@ -109,6 +109,7 @@ router('homes store for each other through a relay, also after its restart and a
       random.renumber()
       await expectPaths(third, server, sites)
       await healthy(second)
+      await expectPaths(second, server, sites)
 
       const tree = await treeOf(await makeTree(join(world.folder, 'tree'), { mebibytes: 3, small: 50 }))
       const put = await ask(second, 'put', tree.path, '--name', 'tree')

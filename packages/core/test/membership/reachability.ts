@@ -3,9 +3,12 @@ import {
   createMembership,
   type Gossip,
   isBehindNat,
+  MEMBER_LIMITS,
   type Member,
-  type MembershipAction
+  type MembershipAction,
+  siteOf
 } from '@cairn/core'
+import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -134,6 +137,19 @@ reach('a death that a member behind NAT reports is only a suspicion', () => {
   assert.is(self.member('c')?.state, 'suspect')
   self.receive('b', { type: 'news', rumours: [death] })
   assert.is(self.member('c')?.state, 'dead')
+})
+
+reach('a site is named after an IPv4 address or an IPv6 /64, and any host gives a valid zone or none', () => {
+  const siteAt = (host: string) => siteOf({ addresses: ['/ip4/10.0.0.2/tcp/1', `${host}/p2p-circuit`] })
+  assert.equal(
+    ['/ip4/11.0.0.2', '/ip6/2a00:1:2:3:4:5:6:7', '/ip6/2a00:1:2:3::9', '/p2p/relay', ''].map(siteAt),
+    ['site 11.0.0.2', 'site 2a00:1:2:3', 'site 2a00:1:2:3', undefined, undefined]
+  )
+  const isValid = (ip: string) => {
+    const site = siteAt(`/ip6/${ip}`) ?? ''
+    return site.length <= MEMBER_LIMITS.zoneChars && /^[\w .:]*$/.test(site)
+  }
+  fc.assert(fc.property(fc.oneof(fc.ipV6(), fc.string({ unit: 'binary' })), isValid), { seed: 1 })
 })
 
 reach('looks for another address only if dial-backs fail', () => {

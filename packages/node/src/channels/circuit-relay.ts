@@ -64,7 +64,7 @@ function circuitAddressOf({ remoteAddr, remotePeer }: Connection): Multiaddr {
 }
 
 export interface RelayClient {
-  /** Makes or renews a reservation. @throws if the relay refuses; a TimeoutError if it is silent */
+  /** Makes or renews a reservation. @throws if the relay refuses or is silent */
   reserve(relay: Connection): Promise<void>
   /** Connects to a peer that has a reservation, with Noise from end to end. */
   dial(relay: Connection, peer: string): Promise<Connection>

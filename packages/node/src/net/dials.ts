@@ -1,6 +1,6 @@
 /** Outbound connections: to an address, to a known peer on demand, or to test reachability. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CairnError, type DialRoute, isError, type PeerId } from '@cairn/core'
+import { CairnError, type DialRoute, type PeerId } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import {
@@ -66,10 +66,14 @@ export async function dialAny(
     return expected
   }
   let failure = new CairnError('UNREACHABLE', 'no address that can be dialled')
-  for (const { peer: id, addresses } of groupByPeer(texts, undefined)) {
+  for (const { peer, addresses } of groupByPeer(texts, undefined)) {
+    // A seed is dialled again and again. From behind NAT, the second connection would replace the first.
+    const id = peer ?? (state.isBehindNat?.() ? state.seedPeers.get(`${addresses}`) : undefined)
     if (id !== undefined && state.peers.get(id)?.connections.control.some(isOpen)) return id
     try {
-      return idOf(await connect(state, addresses, 'control'))
+      const found = idOf(await connect(state, addresses, 'control'))
+      state.seedPeers.set(`${addresses}`, found)
+      return found
     } catch (cause) {
       const error = dialError(cause, addresses)
       if (failure.code === 'UNREACHABLE' || error.code !== 'UNREACHABLE') failure = error
@@ -149,14 +153,15 @@ export function tryDirect(state: LinkState, id: PeerId, found?: readonly string[
 
 /** Makes or renews a reservation. Returns whether it was granted. */
 export async function reserve(state: LinkState, relay: PeerId): Promise<boolean> {
-  let connection: Connection | undefined
+  const connection = await connectToRelay(state, relay).catch(() => undefined)
+  if (connection === undefined) return false
+  const deadline = AbortSignal.timeout(state.timeoutFactor * DIAL_MS)
   try {
-    connection = await connectToRelay(state, relay)
     await state.relayClient.reserve(connection)
     return true
-  } catch (cause) {
+  } catch {
     // A restarted router drops the packets of earlier connections without notice.
-    if (isError(cause, 'TimeoutError')) connection?.abort(cause)
+    if (deadline.aborted) connection.abort(deadline.reason)
     return false
   }
 }

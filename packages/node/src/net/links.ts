@@ -3,7 +3,7 @@
  * nothing until the handshake admits them (`admission.ts`). A peer is connected while it has at least one
  * admitted connection.
  */
-import type { CairnError, PeerId } from '@cairn/core'
+import { type CairnError, createLru, GOSSIP_LIMITS, type PeerId } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
 import { serialQueue } from '../base/serial-queue.ts'
 import { createHostLimit } from '../channels/host-limit.ts'
@@ -98,6 +98,7 @@ export function createLinks(options: LinkOptions): Links {
     handshakeMs: timeoutFactor * handshakeMs,
     peers: new Map(),
     dials: new Map(),
+    seedPeers: createLru({ max: GOSSIP_LIMITS.candidates }),
     admitted: new WeakMap(),
     handshakes: new WeakMap(),
     refusals: createPeerCache(),

@@ -64,6 +64,8 @@ export interface LinkOptions {
   privateAdmission?: PrivateAdmission | undefined
   gate: DialPolicy
   relayClient: RelayClient
+  /** Whether this node has found that it cannot be dialled. */
+  isBehindNat?: (() => boolean) | undefined
   /** The core's `dialRoutes`. Without it, peers are dialled directly. */
   routesTo?: ((peer: PeerId, addresses?: readonly string[]) => DialRoute[] | undefined) | undefined
   /** Called after joining a permissionless network, before the connection is admitted. */
@@ -81,6 +83,8 @@ export interface LinkState extends LinkOptions {
   peers: Map<PeerId, Peer>
   /** Dials in progress that the membership protocol requested. */
   dials: Map<PeerId, Promise<Connection>>
+  /** The peer that last answered at each configured address. */
+  seedPeers: Lru<string, PeerId>
   admitted: WeakMap<Connection, Admitted>
   /** Handshakes started by either side, at most one per connection. */
   handshakes: WeakMap<Connection, Promise<Admitted>>

@@ -28,7 +28,7 @@ export interface TransportEvents extends LinkEvents {
   fetchProgress?: LaneOptions['onFetchProgress']
 }
 
-export interface TransportOptions {
+export interface TransportOptions extends Pick<LinkOptions, 'routesTo' | 'isBehindNat'> {
   privateKey: Ed25519PrivateKey
   listen: readonly string[]
   /** Addresses to advertise instead of those in `listen`. Port 0 stands for the listening port. */
@@ -50,9 +50,6 @@ export interface TransportOptions {
   limits?: Partial<TransportLimits>
   /** Timeout multiplier for connection setup. Default 1. */
   timeoutFactor?: number | undefined
-  routesTo?: LinkOptions['routesTo']
-  /** Whether this node has found that it cannot be dialled. */
-  isBehindNat?: () => boolean
   /** The account of relayed bytes. */
   egress?: RelayServerOptions['egress']
   on: TransportEvents

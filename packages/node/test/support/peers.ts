@@ -23,7 +23,7 @@ export interface TestPeer extends AsyncDisposable {
   blocks: Map<BlockKey, OutEntry>
 }
 
-export interface TestPeerOptions extends Pick<TransportOptions, 'routesTo' | 'egress'> {
+export interface TestPeerOptions extends Pick<TransportOptions, 'routesTo' | 'isBehindNat' | 'egress'> {
   mdns?: boolean
   local?: boolean
   listen?: string[]
