@@ -46,6 +46,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   ],
   blocks: [
     'memory',
+    'zstd',
     'hashing',
     'text',
     'dag',

@@ -1,6 +1,6 @@
 /**
- * Block hashing in worker threads shared by the whole process. Blocks in shared memory (`buffers.ts`) are
- * hashed in place, others from a copy. `subtle.digest` copies more: 3.3 ms of CPU per MiB against 2.8,
+ * The block threads, which hash and compress for the whole process. Blocks in shared memory (`buffers.ts`)
+ * are read in place, others from a copy. `subtle.digest` copies more: 3.3 ms of CPU per MiB against 2.8,
  * without SHA instructions.
  */
 
@@ -8,6 +8,8 @@ import { hash } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
 import { copyInto } from '../memory/copy.ts'
+import { zstdInline } from '../zstd/inline.ts'
+import type { ZstdJob } from '../zstd/jobs.ts'
 import { blockBuffers, isShared, SHARED_BYTES_MIN } from './buffers.ts'
 import { HashPool } from './pool.ts'
 import { SimdBatchQueue } from './simd-batch.ts'
@@ -39,10 +41,14 @@ interface Job {
   resolve(digest: string): void
 }
 
-/** Threads of one priority, and their queue. */
+/** Threads of one priority, and their queues. */
 interface Pool {
   threads: HashPool
   waiting: SimdBatchQueue<Job>
+  /** Batches that are being hashed. */
+  hashing: number
+  /** The callers' memory limits bound it. */
+  zstd: { job: ZstdJob; resolve(lengths: number[] | undefined): void }[]
 }
 
 interface Pools {
@@ -54,7 +60,7 @@ interface Pools {
 
 /** Created on first use. */
 let pools: Pools | undefined
-/** Set when a thread fails to start or exits. The event loop then does all hashing. */
+/** Set when a thread fails to start or exits. The event loop then does all the work. */
 let broken = false
 
 /**
@@ -64,8 +70,7 @@ let broken = false
  */
 export function hashOffThread(name: HashName, bytes: Uint8Array, isRead = false): Promise<string> {
   if (broken || bytes.length > BLOCK_BYTES_MAX) return Promise.resolve(hash(name, bytes))
-  pools ??= createPools()
-  const pool = isRead && pools.reads.waiting.length < READS_WAITING_MAX ? pools.reads : pools.others
+  const pool = poolFor(isRead)
   if (pool.waiting.length >= WAITING_MAX) {
     throw new CairnError('BUSY', `${WAITING_MAX} blocks are already waiting to be hashed`, {
       hint: 'send fewer blocks at once'
@@ -87,6 +92,23 @@ export async function sha256Soon(bytes: Uint8Array, isRead = false): Promise<str
     : await hashOffThread('sha256', bytes, isRead)
 }
 
+/** Runs a job whose output is shared memory. @param isRead as in `hashOffThread` */
+export async function zstdOffThread(job: ZstdJob, isRead: boolean): Promise<number[]> {
+  if (broken) return zstdInline(job)
+  const pool = poolFor(isRead)
+  const lengths = await new Promise<number[] | undefined>((resolve) => {
+    pool.zstd.push({ job, resolve })
+    dispatch(pool)
+  })
+  return lengths ?? zstdInline(job)
+}
+
+function poolFor(isRead: boolean): Pool {
+  pools ??= createPools()
+  const { reads, others } = pools
+  return isRead && reads.waiting.length + reads.zstd.length < READS_WAITING_MAX ? reads : others
+}
+
 /** The batch size of a thread, or 1 before the pools exist. */
 export function batchBlocks(): number {
   return pools?.simd?.lanes.width ?? 1
@@ -96,7 +118,12 @@ function createPools(): Pools {
   const simd = chooseLanes()
   const poolOf = (threadsMax: number, niceIncrement: number): Pool => {
     const waiting = new SimdBatchQueue<Job>(simd?.lanes.width ?? 1, () => dispatch(pool))
-    const pool: Pool = { threads: new HashPool(threadsMax, { niceIncrement, simd }), waiting }
+    const pool: Pool = {
+      threads: new HashPool(threadsMax, { niceIncrement, simd }),
+      waiting,
+      hashing: 0,
+      zstd: []
+    }
     return pool
   }
   return {
@@ -106,15 +133,27 @@ function createPools(): Pools {
   }
 }
 
+/** Serves both queues in turn. */
 function dispatch(pool: Pool): void {
-  const { threads, waiting } = pool
-  while (waiting.isDue) {
-    // A partial batch costs as much as a full one, and may fill up while a thread is busy.
-    if (!waiting.isComplete && threads.isBusy) return
+  const { threads, waiting, zstd } = pool
+  // A partial batch costs as much as a full one, and may fill up while another is being hashed.
+  const isHashDue = (): boolean => waiting.isComplete || (waiting.isDue && pool.hashing === 0)
+  while (isHashDue() || zstd.length > 0) {
     const thread = threads.leastBusy()
-    if (thread.pending === BATCHES_PER_THREAD) return
-    void runBatch(pool, thread, waiting.take())
+    if (thread.pending >= BATCHES_PER_THREAD) return
+    if (isHashDue()) void runBatch(pool, thread, waiting.take())
+    const next = zstd.shift()
+    if (next !== undefined) void runZstd(pool, threads.leastBusy(), next)
   }
+}
+
+async function runZstd(pool: Pool, thread: HashWorker, { job, resolve }: Pool['zstd'][0]): Promise<void> {
+  const input = isShared(job.input.buffer) ? job.input : copyOf(job.input)
+  const lengths = await thread.run({ ...job, input }).catch(() => undefined) // then the event loop runs it
+  broken ||= lengths === undefined
+  if (input !== job.input) blockBuffers.give(input)
+  resolve(lengths)
+  dispatch(pool)
 }
 
 async function runBatch(pool: Pool, thread: HashWorker, jobs: readonly Job[]): Promise<void> {
@@ -122,7 +161,9 @@ async function runBatch(pool: Pool, thread: HashWorker, jobs: readonly Job[]): P
     name,
     bytes: isShared(bytes.buffer) ? bytes : copyOf(bytes)
   }))
+  pool.hashing++
   const digests = await thread.run({ blocks }).catch(() => undefined) // then the event loop hashes instead
+  pool.hashing--
   broken ||= digests === undefined
   for (const [i, { name, bytes, resolve }] of jobs.entries()) {
     const shared = (blocks[i] as BlockJob).bytes

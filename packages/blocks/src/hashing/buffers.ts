@@ -10,8 +10,8 @@ export const SHARED_BYTES_MIN = 64 * 1024
 const PAGE_BYTES = 4_096
 
 export const blockBuffers = createBuffers({
-  // the chunk size of other tools, Cairn's chunk size with encryption overhead, and the largest block
-  sizes: [256 * 1024, 1024 * 1024 + PAGE_BYTES, 2 * 1024 * 1024],
+  // the third is Cairn's chunk size with encryption overhead, and the last is the largest block
+  sizes: [256 * 1024, 512 * 1024, 1024 * 1024 + PAGE_BYTES, 2 * 1024 * 1024],
   bytesMin: SHARED_BYTES_MIN,
   keptBytesMax: 32 * 1024 * 1024,
   // not from Buffer's pool, where a long-lived block would retain its neighbours

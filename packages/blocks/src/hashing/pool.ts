@@ -14,10 +14,6 @@ export class HashPool {
     this.#options = options
   }
 
-  get isBusy(): boolean {
-    return this.#threads.some(({ pending }) => pending > 0)
-  }
-
   /** The thread at this index, which is below the pool's size. */
   thread(index: number): HashWorker {
     const known = this.#threads[index]

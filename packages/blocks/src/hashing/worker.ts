@@ -1,10 +1,13 @@
 /**
- * The hashing thread behind block hashes, S3 checksums and file digests. Jobs are answered in order. A busy
- * thread keeps the process alive and an idle one does not; a thread that ends rejects all its jobs.
+ * The thread behind block hashes, compression, S3 checksums and file digests. Jobs are answered in order. A
+ * busy thread keeps the process alive and an idle one does not; a thread that ends rejects all its jobs.
  */
 import { Worker } from 'node:worker_threads'
-import { CairnError } from '@cairn/core'
+import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
 import { limitYoungGeneration } from '#young'
+import { isWholeFrame, zstdCodec } from '../zstd/codec.ts'
+import { USES_HANDLES } from '../zstd/inline.ts'
+import { type ZstdJob, zstdRunner } from '../zstd/jobs.ts'
 import { crcBy } from './crc.ts'
 import { hashBeside, type SimdVariant } from './simd-sha256.ts'
 import { type Job, jobRunner, sumFactory } from './worker-main.ts'
@@ -17,7 +20,7 @@ export interface HashWorkerOptions {
 
 export class HashWorker {
   readonly #worker: Worker
-  readonly #jobs: PromiseWithResolvers<string[]>[] = []
+  readonly #jobs: PromiseWithResolvers<unknown[]>[] = []
   #failure: CairnError | undefined
 
   constructor(options: HashWorkerOptions = {}) {
@@ -27,9 +30,9 @@ export class HashWorker {
       workerData: options.simd?.lanes
     })
     worker.once('online', limitYoungGeneration)
-    worker.on('message', (digests: string[]) => {
+    worker.on('message', (answer: unknown[]) => {
       if (this.#failure !== undefined) return // stay referenced until `close` has finished
-      this.#jobs.shift()?.resolve(digests)
+      this.#jobs.shift()?.resolve(answer)
       if (this.#jobs.length === 0) worker.unref()
     })
     worker.on('error', (cause) => this.#fail(cause))
@@ -48,10 +51,12 @@ export class HashWorker {
   }
 
   /** Bytes in shared memory are read in place, and must not change meanwhile. @throws CairnError INTERNAL */
-  run(job: Job): Promise<string[]> {
+  run(job: Job): Promise<string[]>
+  run(job: ZstdJob): Promise<number[]>
+  run(job: Job | ZstdJob): Promise<unknown[]> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure)
     this.#worker.postMessage(job)
-    const answer = Promise.withResolvers<string[]>()
+    const answer = Promise.withResolvers<unknown[]>()
     if (this.#jobs.push(answer) === 1) this.#worker.ref()
     return answer.promise
   }
@@ -75,6 +80,8 @@ function sourceOf({ niceIncrement = 0, simd }: HashWorkerOptions): string {
   return `((threads, crypto, zlib, os) => {
     if (${isNicer}) os.setPriority(0, Math.min(19, os.getPriority(0) + ${niceIncrement}))
     const run = (${jobRunner})(crypto, (${sumFactory})(crypto, zlib, ${crcBy}), ${multi})
-    threads.parentPort.on('message', (job) => threads.parentPort.postMessage(run(job)))
+    const codec = (${zstdCodec})(zlib, ${isWholeFrame}, ${USES_HANDLES})
+    const runZstd = (${zstdRunner})(codec, ${BLOCK_BYTES_MAX})
+    threads.parentPort.on('message', (job) => threads.parentPort.postMessage((job.zstd ? runZstd : run)(job)))
   })(${modules})`
 }

@@ -28,6 +28,7 @@ import {
   type TreeEntry,
   walk
 } from '../../src/index.ts'
+import { zstd } from '../../src/zstd/inline.ts'
 import { bytesOf, letters, listed, noise, rejects } from '../support/dag.ts'
 import { putCompressed, putEncrypted } from '../support/encrypted.ts'
 
@@ -108,14 +109,14 @@ test('blocks are compressed and padded, and a small file takes one', async () =>
 test('another frame of the same leaf gets another key', async () => {
   const bytes = letters(50_000)
   const leaf = { cid: cidOf(bytes), bytes }
-  const compress = zlib.zstdCompressSync
+  const { compress } = zstd
   const encrypt = () => encryptBlock(SECRET, compressedText(leaf), newScratch())
   const usual = await encrypt()
-  const checksum = { [zlib.constants.ZSTD_c_checksumFlag]: 1 }
-  zlib.zstdCompressSync = (input, options) =>
-    compress(input, { ...options, params: { ...options?.params, ...checksum } })
+  const params = { [zlib.constants.ZSTD_c_compressionLevel]: 6, [zlib.constants.ZSTD_c_checksumFlag]: 1 }
+  zstd.compress = (input, output) =>
+    zlib.zstdCompressSync(input, { params, pledgedSrcSize: input.length }).copy(output)
   const other = await encrypt().finally(() => {
-    zlib.zstdCompressSync = compress
+    zstd.compress = compress
   })
   assert.is(other.block.bytes.length, usual.block.bytes.length)
   assert.not.equal(other.access.subarray(32), usual.access.subarray(32))

@@ -100,23 +100,27 @@ async function receive(
     const reason = 'this node is leaving' // so that the sender tries another node at once
     return { items: pushed.map(({ key }) => ({ key, outcome: 'refused', reason })) }
   }
-  const verified: Entry[] = []
+  const claimed: Entry[] = []
   const readClaim = peerClaimReader(shell)
   const refused = new Map<BlockKey, string>()
-  for (const { key, bytes, uncompressedSize, proofs } of pushed) {
+  for (const { key, bytes, uncompressedSize, proofs, verified } of pushed) {
     try {
       const claims = proofs.map((proof) => readClaim(key, proof))
       if (claims.length === 0) throw new Error('a block without a claim')
-      verified.push(bytes === undefined ? { key, claims } : { key, bytes, uncompressedSize, claims })
+      claimed.push(
+        bytes === undefined
+          ? { key, claims }
+          : { key, bytes, uncompressedSize, claims, verified, isFinal: true }
+      )
     } catch (error) {
       refused.set(key, asCairnError(error).message)
     }
   }
   if (refused.size > 0)
     shell.log('warn', `${shell.nameOf(from)} sent ${counted(refused.size, 'block')} without a valid claim`)
-  const admission = shell.quotas && (await shell.quotas.admit(verified))
+  const admission = shell.quotas && (await shell.quotas.admit(claimed))
   for (const [key, why] of admission?.refused ?? []) refused.set(key, why)
-  const entries = verified.filter(({ key }) => !refused.has(key))
+  const entries = claimed.filter(({ key }) => !refused.has(key))
   const stored =
     entries.length === 0
       ? { items: [] }

@@ -1,19 +1,25 @@
 /**
- * Compression of a put's blocks on the node where they enter the network. Holders verify and store the frames
- * as they are, so a block is compressed once however many replicas it has.
+ * Compression of a put's blocks on the node where they enter the network. Holders store each block in the
+ * form in which it arrives, so compression is attempted once however many replicas there are.
  */
-import { type Compressed, compress, isWorthCompressing } from '@cairn/store'
+import { createLru } from '@cairn/core'
+import { type Compressed, type Compressor, createCompressor } from '@cairn/store'
 import type { Pending } from '../shell/subsystems.ts'
 
-/** Adds the compressed form to the blocks that are worth it. */
-export async function compressAll(
-  blocks: readonly Pending[]
-): Promise<(Pending & { compressed?: Compressed | undefined })[]> {
-  const result: (Pending & { compressed?: Compressed | undefined })[] = [...blocks]
-  const compressing = blocks.flatMap((block, i) => {
-    if (block.bytes === undefined || !isWorthCompressing(block.bytes)) return []
-    return compress(block.bytes).then((compressed) => result.splice(i, 1, { ...block, compressed }))
-  })
-  await Promise.all(compressing)
-  return result
+/** Uploads whose backoff is remembered. The direct uploads to one name count as one. */
+const UPLOADS_MAX = 1_024
+
+type CompressedPending = Pending & { compressed?: Compressed }
+
+/** Adds the compressed form to the blocks that are worth it. The caller returns it to `blockBuffers`. */
+export type UploadCompressor = (upload: string, blocks: readonly Pending[]) => Promise<CompressedPending[]>
+
+export function createUploadCompressor(): UploadCompressor {
+  const compressors = createLru<string, Compressor>({ max: UPLOADS_MAX })
+  return async (upload, blocks) => {
+    const compressor = compressors.get(upload) ?? createCompressor()
+    compressors.set(upload, compressor)
+    const frames = await compressor(blocks.map(({ bytes }) => bytes))
+    return blocks.map((block, i) => (frames[i] === undefined ? block : { ...block, compressed: frames[i] }))
+  }
 }

@@ -22,7 +22,7 @@ export async function fetchForwarded(
     try {
       const block = await reads.forwarded(entry.key, forwarder, abort.signal)
       leftBytes -= block.uncompressedSize ?? block.bytes.length
-      if (leftBytes >= 0) return { ...entry, ...block }
+      if (leftBytes >= 0) return { ...entry, ...block, verified: true }
       blockBuffers.give(block.bytes)
       stop() // the writer has understated the size, for which memory was reserved
     } catch (error) {

@@ -33,8 +33,10 @@ type ReadsDeps = ClaimCheckDeps &
 
 interface Waiting {
   cid: CID
-  /** Set for a forwarded write, which takes the block as it is stored. Other readers get it uncompressed. */
+  /** Set for a forwarded write. */
   forwarder: PeerId | undefined
+  /** It takes the block in the form in which it arrives. Other readers get it uncompressed. */
+  isReplica: boolean
   resolve(block: StoredBytes): void
   reject(error: unknown): void
 }
@@ -131,7 +133,8 @@ export function createReads(shell: () => ReadsDeps): Reads {
     get: async (cid, signal, ref, asItIs = false) =>
       (await readBlock(state, cid, { key: keyOf(cid), ref }, { signal, asItIs })).bytes,
     forwarded: (key, forwarder, signal) =>
-      readBlock(state, cidOfKey(key, 'raw'), { key, forwarder }, { signal, asItIs: false }),
+      readBlock(state, cidOfKey(key, 'raw'), { key, forwarder }, { signal, isReplica: true }),
+    replica: (cid, signal) => readBlock(state, cid, { key: keyOf(cid) }, { signal, isReplica: true }),
     fetch: (action) => startTransfer(state, action),
     cancel: (transfer) => state.transfers.get(transfer)?.abort(NOT_WANTED),
     over({ key, found, tried }) {
@@ -165,7 +168,11 @@ async function readBlock(
   state: State,
   cid: CID,
   wanted: Wanted,
-  { signal, asItIs }: { signal: AbortSignal | undefined; asItIs: boolean }
+  {
+    signal,
+    asItIs,
+    isReplica = false
+  }: { signal: AbortSignal | undefined; asItIs?: boolean; isReplica?: boolean }
 ): Promise<StoredBytes> {
   signal?.throwIfAborted()
   state.shell().usable()
@@ -175,7 +182,7 @@ async function readBlock(
   signal?.throwIfAborted() // it may have been aborted meanwhile, before there was a listener
   state.shell().usable()
   const { promise, resolve, reject } = Promise.withResolvers<StoredBytes>()
-  const reader = { cid, forwarder, resolve, reject }
+  const reader = { cid, forwarder, isReplica, resolve, reject }
   const readers = state.waiting.get(key) ?? new Set()
   // A forwarded write asks only one node, which is not enough for another reader.
   const isWanted = [...readers].some((other) => other.forwarder === undefined)
@@ -210,7 +217,7 @@ function deliver({ waiting }: State, key: BlockKey, bytes: Uint8Array, stored: S
   const readers = waiting.get(key) ?? new Set()
   waiting.delete(key)
   for (const reader of readers) {
-    const block = reader.forwarder === undefined ? { bytes } : stored
+    const block = reader.isReplica ? stored : { bytes }
     blockBuffers.share(block.bytes)
     reader.resolve(block)
   }
@@ -302,7 +309,7 @@ async function acceptBlock(state: State, action: Fetch, result: FetchedBlock): P
   if (claims.length === 0) return report('failed', 'it came without a claim')
   const item = await state.store({
     transfer,
-    entry: { key, bytes, uncompressedSize, claims, verified: true }
+    entry: { key, bytes, uncompressedSize, claims, verified: true, isFinal: true }
   })
   blockBuffers.give(bytes)
   if (item.outcome !== 'held') return report('failed', item.reason)

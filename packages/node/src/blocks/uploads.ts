@@ -19,7 +19,7 @@ import {
   UPLOAD_LIVE,
   UPLOAD_TOMBSTONE_SEQUENCE
 } from '@cairn/core'
-import type { Compressed, Entry } from '@cairn/store'
+import { blockBuffers, type Compressed, type Entry } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import type { HeldReceipt, Outcome } from '../api/node.ts'
 import { asCairnError } from '../base/errors.ts'
@@ -29,7 +29,7 @@ import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Claimant, Pending, Uploads } from '../shell/subsystems.ts'
 import { makeClaims } from './claim-versions.ts'
-import { compressAll } from './compression.ts'
+import { createUploadCompressor, type UploadCompressor } from './compression.ts'
 import { announceReserved, type DeleteReserveDeps } from './delete-reserve.ts'
 import { outcomeOf, type PutOutcomeDeps } from './put-outcome.ts'
 import { heldReceipt, receiptFor, receiptItem } from './receipts.ts'
@@ -85,6 +85,7 @@ interface State {
   journal: ReturnType<typeof openUploadJournal>
   puts: Map<number, Put>
   nextPut: number
+  compress: UploadCompressor
 }
 
 export function createUploads(shell: () => UploadsDeps, home: string): Uploads {
@@ -94,7 +95,7 @@ export function createUploads(shell: () => UploadsDeps, home: string): Uploads {
     await putBlocks(state, { upload, blocks: [], keys }, { replicas, ack: 'quorum', claim })
   })
   const puts: State['puts'] = new Map()
-  const state: State = { shell, journal, puts, nextPut: 1 }
+  const state: State = { shell, journal, puts, nextPut: 1, compress: createUploadCompressor() }
   return {
     async adopt(upload) {
       const startedAt = await journal.adopt(upload)
@@ -175,7 +176,7 @@ async function putBlocks(state: State, request: UploadRequest, options: Options)
   const { signal, ack = 'all', graceful = false, reserve = false } = options
   const replicas = replicasOf(shell, request, options)
   const claim = options.claim ?? (await ownClaim(state, upload, { keys, replicas }))
-  const blocks = shell.compression.isOn() ? await compressAll(request.blocks) : request.blocks
+  const blocks = shell.compression.isOn() ? await state.compress(upload, request.blocks) : request.blocks
   signal?.throwIfAborted() // it may have been aborted meanwhile, before there was a listener
   shell.usable() // after the end nobody would settle the put
   const claimants = [claim, ...(options.otherClaims ?? [])]
@@ -289,8 +290,10 @@ function claimOf({ claimer }: Pick<Shell, 'claimer'>, id: string) {
   return { kind: 'upload', id, by: claimer } as const
 }
 
-function release({ users, over, onReleased }: Put): void {
-  if (over && users === 0) onReleased?.()
+function release({ users, over, entries, onReleased }: Put): void {
+  if (!over || users > 0) return
+  for (const { compressed } of entries.values()) if (compressed) blockBuffers.give(compressed.bytes)
+  onReleased?.()
 }
 
 function bytesOf(entries: ReadonlyMap<BlockKey, Entry>): number {
@@ -309,7 +312,7 @@ function claimed(
   const entries = new Map<BlockKey, Sent>()
   for (const [i, key] of keys.entries()) {
     const claims = made.map((byKey) => byKey.get(key) as HeldClaim)
-    entries.set(key, { ...blocks[i], key, claims, proofs: claims.map(({ proof }) => proof) })
+    entries.set(key, { ...blocks[i], key, claims, proofs: claims.map(({ proof }) => proof), isFinal: true })
   }
   return entries
 }

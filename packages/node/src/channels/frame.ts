@@ -54,6 +54,8 @@ export interface OutEntry {
   bytes?: Uint8Array
   /** If present, `bytes` is a zstd frame of a block of this size. */
   uncompressedSize?: number | undefined
+  /** This node has verified the bytes. It is never sent. */
+  verified?: true | undefined
   /** Claim parts, at most 8, at most 4 KiB each. */
   proofs: readonly Uint8Array[]
 }

@@ -12,7 +12,7 @@ import {
   signChange,
   sized
 } from '@cairn/core'
-import type { Entry } from '@cairn/store'
+import { blockSize, type Entry, type StoredBytes } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import { batched } from '../base/batcher.ts'
 import { cidSet } from '../base/cid-set.ts'
@@ -139,7 +139,7 @@ function holder(shell: MirrorWalkDeps, walk: Walk): (root: CID) => Promise<Walke
     (keys) => shell.store.mirroredSizes(keys, claimant),
     BATCHING
   )
-  const store = batched<{ key: BlockKey; bytes: Uint8Array }, undefined>(async (blocks) => {
+  const store = batched<StoredBytes & { key: BlockKey }, undefined>(async (blocks) => {
     await storeAll(shell, walk, blocks)
     return blocks.map(() => undefined)
   }, BATCHING)
@@ -152,10 +152,11 @@ function holder(shell: MirrorWalkDeps, walk: Walk): (root: CID) => Promise<Walke
       sizes.set(key, size)
       if (leaf) return NOTHING
     }
-    const bytes = await shell.reads.get(cid, signal)
-    sizes.set(key, bytes.length)
-    if (size === undefined) await store({ key, bytes })
-    return leaf ? NOTHING : bytes
+    const block = await shell.reads.replica(cid, signal)
+    sizes.set(key, blockSize(block))
+    if (size === undefined) await store({ key, ...block })
+    if (leaf) return NOTHING
+    return block.uncompressedSize === undefined ? block.bytes : await shell.reads.get(cid, signal)
   }
   const options = { readAhead: READ_AHEAD_BLOCKS, skip: (cid: CID) => visited.has(cid) }
   return async (root) => {
@@ -176,7 +177,7 @@ function holder(shell: MirrorWalkDeps, walk: Walk): (root: CID) => Promise<Walke
 async function storeAll(
   shell: MirrorWalkDeps,
   { id, generation }: Walk,
-  blocks: readonly { key: BlockKey; bytes: Uint8Array }[]
+  blocks: readonly (StoredBytes & { key: BlockKey })[]
 ): Promise<void> {
   const { diskBytes, capacity } = shell.store.usage()
   const bytes = blocks.reduce((sum, block) => sum + block.bytes.length, 0)
@@ -194,8 +195,8 @@ async function storeAll(
     { id, generation, live: true },
     blocks.map(({ key }) => key)
   )
-  const entries = blocks.map(({ key, bytes: held }): Entry => {
-    return { key, bytes: held, claims: [claims.get(key) as HeldClaim], verified: true }
+  const entries = blocks.map((block): Entry => {
+    return { ...block, claims: [claims.get(block.key) as HeldClaim], verified: true, isFinal: true }
   })
   await shell.during(shell.store.put(entries))
 }

@@ -48,6 +48,8 @@ export interface Reads {
    * @throws CairnError NO_PROVIDER, BLOCK_CORRUPT
    */
   forwarded(key: BlockKey, forwarder: PeerId, signal: AbortSignal): Promise<StoredBytes>
+  /** Like `get`, but a block from another node keeps the form in which it is stored there. */
+  replica(cid: CID, signal: AbortSignal): Promise<StoredBytes>
   fetch(action: CoreAction & { type: 'fetch-blocks' }): void
   cancel(transfer: number): void
   over(action: CoreAction & { type: 'read-finished' }): void

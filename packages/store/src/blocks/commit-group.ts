@@ -77,7 +77,7 @@ export class CommitGroup {
   /** Stores the positions in the rows, and returns the group's bytes in order. */
   layOut(at: Position, context: { nonce: Uint8Array; durable: number }): GroupLayout {
     const withBlock = this.effects.filter((effect) => effect.bytes !== undefined)
-    const inOrder = [...withBlock.filter((e) => !isLarge(e)), ...withBlock.filter(isLarge)]
+    const inOrder = [...withBlock.filter((e) => !isAligned(e)), ...withBlock.filter(isAligned)]
     const draft = draftOf(this.effects, inOrder, at)
     const { head, body } = recordBytes(draft)
     const { blockOffsets, length, copied } = layOut(inOrder, head + body)
@@ -116,9 +116,14 @@ function proofBytes({ claims }: Effect): number {
   return bytes
 }
 
-/** Compressed blocks are not aligned: their lengths are no whole pages, so they are copied in any case. */
-function isLarge(effect: Effect): boolean {
-  return effect.bytes !== undefined && effect.bytes.length >= LARGE_BLOCK_BYTES && !isCompressed(effect)
+/** A large block is written from its own buffer. */
+function isLarge({ bytes }: Effect): boolean {
+  return bytes !== undefined && bytes.length >= LARGE_BLOCK_BYTES
+}
+
+/** Compressed blocks are not aligned, since the padding would take from their saving. */
+function isAligned(effect: Effect): boolean {
+  return isLarge(effect) && !isCompressed(effect)
 }
 
 function isCompressed({ bytes, after }: Effect): boolean {
@@ -184,7 +189,7 @@ function layOut(
   for (const effect of inOrder) {
     const size = effect.bytes?.length ?? 0
     const head = sectionHeadBytes(isCompressed(effect) ? SHA256_MULTIHASH_BYTES : effect.key.length / 2, size)
-    at += (isLarge(effect) ? padding(at, head) : 0) + head
+    at += (isAligned(effect) ? padding(at, head) : 0) + head
     blockOffsets.push(at)
     at += size
     if (isLarge(effect)) large += size
@@ -203,7 +208,7 @@ function fill(out: Buffer, start: number, inOrder: readonly Effect[]): Buffer[] 
     const bytes = effect.bytes as Uint8Array
     // Every section matches its own CID, so that the segment stays a valid CAR file.
     const multihash = isCompressed(effect) ? sha256Multihash(bytes) : Buffer.from(effect.key, 'hex')
-    if (isLarge(effect)) {
+    if (isAligned(effect)) {
       const head = sectionHeadBytes(multihash.length, bytes.length)
       at = writeFiller(out, at, padding(at + skipped, head))
     }

@@ -2,7 +2,8 @@
 import { blockBuffers } from '@cairn/blocks/hashing'
 import type { BlockKey } from '@cairn/core'
 import type { Entry, StoredBytes } from '../contract/store.ts'
-import { compress, isWorthCompressing, uncompressed } from '../segments/compression.ts'
+import { type Compressed, uncompressed, unpooled } from '../segments/compression.ts'
+import { createCompressor } from '../segments/compressor.ts'
 import {
   isSmallUnverified,
   matchesInWorker,
@@ -22,7 +23,7 @@ export const asVerifiedStored: Decode<StoredBytes> = async (key, stored) =>
 
 export const asBlock: Decode<Uint8Array> = (_key, { bytes, uncompressedSize }) => {
   if (uncompressedSize === undefined) return bytes
-  return uncompressed({ bytes, uncompressedSize }).finally(() => blockBuffers.give(bytes))
+  return uncompressed({ bytes, uncompressedSize }, true).finally(() => blockBuffers.give(bytes))
 }
 
 /** A reader is waiting, so it hashes with priority. */
@@ -32,35 +33,37 @@ export const asVerifiedBlock: Decode<Uint8Array> = async (key, stored) => {
 }
 
 /**
- * Replaces entries of the array: with compression, by compressed ones where that pays; without, by
- * uncompressed ones. Verifies all but the small blocks that stay as they are. Undefined if there is nothing
- * to wait for. @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE, BUSY
+ * Replaces entries of the array: with compression, by compressed ones where the sender has not decided and it
+ * pays; without, by uncompressed ones. Verifies all but the small blocks that stay as they are. Undefined if
+ * there is nothing to wait for. @throws CairnError BLOCK_CORRUPT, BLOCK_TOO_LARGE, BUSY
  */
 export function toStoredForm(entries: Entry[], isCompressing: boolean): Promise<unknown> | undefined {
   const verifying = verifyLarge(entries)
-  const conversions: Promise<unknown>[] = []
+  if (!entries.some(isCompressing ? isUndecided : isCompressed)) return verifying
+  return Promise.all([verifying, isCompressing ? compressEntries(entries) : decompressEntries(entries)])
+}
+
+const isCompressed = (entry: Entry): entry is Entry & Compressed =>
+  entry.bytes !== undefined && entry.uncompressedSize !== undefined
+
+const isUndecided = ({ bytes, uncompressedSize, isFinal }: Entry): boolean =>
+  bytes !== undefined && uncompressedSize === undefined && !isFinal
+
+async function compressEntries(entries: Entry[]): Promise<void> {
+  const frames = await createCompressor()(entries.map((one) => (isUndecided(one) ? one.bytes : undefined)))
   for (const [i, entry] of entries.entries()) {
-    const converted = isCompressing ? compressedEntry(entry) : uncompressedEntry(entry)
-    if (converted !== undefined) conversions.push(converted.then((one) => entries.splice(i, 1, one)))
+    const frame = frames[i]
+    if (frame === undefined) continue
+    if (isSmallUnverified(entry)) verifyBytes(entry.key, entry.bytes)
+    entries[i] = { ...entry, ...unpooled(frame), verified: true }
   }
-  return conversions.length === 0 ? verifying : Promise.all([verifying, ...conversions])
 }
 
-function compressedEntry(entry: Entry): Promise<Entry> | undefined {
-  const { bytes, uncompressedSize } = entry
-  if (bytes === undefined || uncompressedSize !== undefined || !isWorthCompressing(bytes)) return undefined
-  return compress(bytes).then((compressed) => {
-    if (isSmallUnverified(entry)) verifyBytes(entry.key, bytes)
-    return { ...entry, ...compressed, verified: true }
+async function decompressEntries(entries: Entry[]): Promise<void> {
+  const converting = entries.map(async (entry, i) => {
+    if (!isCompressed(entry)) return
+    const bytes = (await uncompressed(entry)) ?? throwBadFrame(entry.key)
+    entries[i] = { ...entry, bytes, uncompressedSize: undefined }
   })
-}
-
-function uncompressedEntry(entry: Entry): Promise<Entry> | undefined {
-  const { key, bytes, uncompressedSize } = entry
-  if (bytes === undefined || uncompressedSize === undefined) return undefined
-  return uncompressed({ bytes, uncompressedSize }).then((block) => ({
-    ...entry,
-    bytes: block ?? throwBadFrame(key),
-    uncompressedSize: undefined
-  }))
+  await Promise.all(converting)
 }

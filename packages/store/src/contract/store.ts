@@ -36,7 +36,9 @@ export interface Entry extends Pick<StoredBytes, 'uncompressedSize'> {
   bytes?: Uint8Array
   claims: readonly HeldClaim[]
   /** The caller has just verified the bytes against the key, so they are not hashed again. */
-  verified?: true
+  verified?: true | undefined
+  /** The sender has decided whether to compress the block, so the store does not try. */
+  isFinal?: true
   /** The block is part of a delete. If all entries of a put are, a full store uses its reserve for them. */
   reserve?: true
   /** Age of the tombstones among the claims, as reported by other nodes, ms. Default 0. */

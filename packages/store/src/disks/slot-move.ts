@@ -4,7 +4,8 @@
  * rows on the other. Claims are a CRDT, so strays are merged into their slot's disk by the same steps.
  */
 import type { BlockKey } from '@cairn/core'
-import type { Entry } from '../contract/store.ts'
+import type { Entry, Store, StoredBytes } from '../contract/store.ts'
+import { matchesStored } from '../segments/verify.ts'
 import { type Disk, DiskRefusal, type DiskSet } from './disk-set.ts'
 import type { RowSize } from './volume.ts'
 
@@ -125,14 +126,26 @@ async function copyRows({ set, from, to, written }: Route, rows: readonly RowSiz
     for (const [i, key] of held.entries()) if (!heads[i] || !(await store.verified(key))) keys.push(key)
     return keys
   })
-  const blocks = await set.call(from, (store) => store.getMany(lacking))
+  const blocks = await set.call(from, (store) => readIntact(store, lacking))
   const bytesOf = new Map(lacking.map((key, i) => [key, blocks[i]]))
   const claimed = await set.call(from, (store) => store.claimEntries(rows.map(({ key }) => key)))
   const entries = claimed.flatMap((entry): Entry[] => {
     if (entry === undefined || !bytesOf.has(entry.key)) return entry === undefined ? [] : [entry]
-    const bytes = bytesOf.get(entry.key)
-    return bytes === undefined ? [] : [{ ...entry, bytes, verified: true }]
+    const block = bytesOf.get(entry.key)
+    return block === undefined ? [] : [{ ...block, ...entry, verified: true, isFinal: true }]
   })
   await set.call(to, (store) => store.put(entries))
   written.add(to)
+}
+
+/** Verified blocks in their stored form. `get` reports a corrupt one. */
+async function readIntact(store: Store, keys: readonly BlockKey[]): Promise<(StoredBytes | undefined)[]> {
+  const blocks = await store.read(keys)
+  const verifying = keys.map(async (key, i) => {
+    const block = blocks[i]
+    if (block !== undefined && (await matchesStored(key, block))) return block
+    const bytes = await store.get(key)
+    return bytes && { bytes }
+  })
+  return await Promise.all(verifying)
 }

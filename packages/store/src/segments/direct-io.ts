@@ -85,13 +85,15 @@ function alignedPages(buffers: readonly Buffer[], slab: Buffer): Buffer[] {
     from = to
   }
   for (const bytes of buffers) {
-    if (to % ALIGN_BYTES === 0 && isPaged(bytes)) {
+    const pages = bytes.subarray(0, bytes.length - (bytes.length % ALIGN_BYTES))
+    const isInPlace = to % ALIGN_BYTES === 0 && pages.length > 0 && isPaged(pages)
+    if (isInPlace) {
       flushSlab()
-      pieces.push(bytes)
-    } else {
-      copyInto(slab, bytes, to)
-      to += bytes.length
+      pieces.push(pages)
     }
+    const rest = isInPlace ? bytes.subarray(pages.length) : bytes
+    copyInto(slab, rest, to)
+    to += rest.length
   }
   flushSlab()
   return pieces

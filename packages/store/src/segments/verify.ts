@@ -53,7 +53,7 @@ export async function verifiedBlock(
   isRead = false
 ): Promise<Uint8Array | undefined> {
   const bytes =
-    uncompressedSize === undefined ? stored : await uncompressed({ bytes: stored, uncompressedSize })
+    uncompressedSize === undefined ? stored : await uncompressed({ bytes: stored, uncompressedSize }, isRead)
   return bytes !== undefined && (await matchesInWorker(key, bytes, isRead)) ? bytes : undefined
 }
 

@@ -4,12 +4,8 @@ import { BLOCK_BYTES_MAX, seeded } from '@cairn/core'
 import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import {
-  type Compressed,
-  compress,
-  isWorthCompressing,
-  uncompressed
-} from '../../src/segments/compression.ts'
+import { type Compressed, compress, uncompressed } from '../../src/segments/compression.ts'
+import { isWorthCompressing } from '../../src/segments/compression-probe.ts'
 import { verifiedBlock } from '../../src/segments/verify.ts'
 import { sampleBlock } from '../conformance/samples.ts'
 

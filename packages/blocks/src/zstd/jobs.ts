@@ -1,0 +1,36 @@
+/** Zstandard jobs of the store, which run on the event loop or in a hashing thread. */
+import type { ZstdCodec } from './codec.ts'
+
+/**
+ * `compress` takes blocks that lie end to end, and writes each frame at its block's offset in `output`.
+ * The answer has the length of each result, or 0 for a block that does not shrink or a damaged frame.
+ */
+export type ZstdJob = { input: Uint8Array; output: Uint8Array } & (
+  | { zstd: 'compress'; lengths: readonly number[] }
+  | { zstd: 'decompress' }
+)
+
+/** Threads run this function's source text, so all its dependencies are parameters. */
+export function zstdRunner(codec: ZstdCodec, blockBytesMax: number): (job: ZstdJob) => number[] {
+  let scratch: Buffer | undefined
+  /** Node marks its zstd as experimental, and a frame may become the only copy, so it is read back. */
+  const compress = (bytes: Uint8Array, output: Buffer): number => {
+    scratch ??= Buffer.allocUnsafeSlow(blockBytesMax + blockBytesMax / 128) // enough for the longest frame
+    const length = codec.compress(bytes, scratch) ?? bytes.length
+    if (length >= bytes.length) return 0
+    const frame = scratch.subarray(0, length)
+    if (!codec.decompress(frame, output) || !output.equals(bytes)) return 0
+    output.fill(frame, 0, length) // see `memory/copy.ts`
+    return length
+  }
+  return (job) => {
+    const { input, output } = job
+    if (job.zstd === 'decompress') return [codec.decompress(input, output) ? output.length : 0]
+    let end = 0
+    return job.lengths.map((length) => {
+      const at = end
+      end += length
+      return compress(input.subarray(at, end), Buffer.from(output.buffer, output.byteOffset + at, length))
+    })
+  }
+}
