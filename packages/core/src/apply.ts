@@ -94,7 +94,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'stored':
       cancelDeletion(core.gc, event.keys)
       recordStored(core.auditing.holding, event.keys)
-      onWritten(reconciler, event.keys)
+      onWritten(reconciler, event.keys, dataMs)
       return event.keys.flatMap((key) => onWantStored(fetches, key))
     case 'summaries':
       onSummaries(reconciler, holders, event.summaries, dataMs, event.scheme)

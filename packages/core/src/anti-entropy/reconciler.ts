@@ -33,6 +33,7 @@ import {
 import { dueFor, nextPeer, nextRoundAt, recordRoundEnd } from './scheduler.ts'
 import { convertSummary } from './scheme.ts'
 import { createLocalSummaries, type Peer, peerOf, type Reconciler, setSummary } from './state.ts'
+import { endPostponement, postponedUntilMs, recordWrites } from './write-burst.ts'
 
 export function createReconciler(
   self: PeerId,
@@ -41,7 +42,8 @@ export function createReconciler(
   nowMs: number
 ): Reconciler {
   const maps = { peers: new Map(), surplusPartitions: new Map(), knownActing: new Map() }
-  const lately = { recent: new Map(), shrunk: new Map(), unsummarized: new Set<number>() }
+  const burst = { blocks: 0, endsMs: nowMs, limitMs: nowMs }
+  const lately = { burst, recent: new Map(), shrunk: new Map(), unsummarized: new Set<number>() }
   const counters = { version: 0, viewVersion: -1, nextRound: 1 }
   const lists = { ...createLocalSummaries(), listings: createListings() }
   const schedule = { nextRoundMs: nowMs, lastRoundMs: nowMs - config.compareIntervalMs }
@@ -60,8 +62,9 @@ export function createReconciler(
   }
 }
 
-export function onWritten({ unsummarized }: Reconciler, keys: readonly BlockKey[]): void {
-  for (const key of keys) unsummarized.add(slotOf(key))
+export function onWritten(state: Reconciler, keys: readonly BlockKey[], nowMs: number): void {
+  for (const key of keys) state.unsummarized.add(slotOf(key))
+  recordWrites(state, keys.length, nowMs)
 }
 
 /** Applies the store's summaries of changed slots. */
@@ -124,6 +127,7 @@ function recordChanged(state: Reconciler, peer: Peer, partition: Partition, fing
  * After the loss of a replica, discards the record that we hold everything that peers have of the partition.
  */
 export function invalidateCoverage(state: Reconciler, partition: Partition): void {
+  endPostponement(state)
   for (const peer of state.peers.values()) {
     peer.covered.delete(partition)
     peer.listed.delete(partition)
@@ -171,6 +175,7 @@ export function onView(state: Reconciler, holders: Holders): void {
   if (state.viewVersion === holders.version) return
   state.viewVersion = holders.version
   state.recent.clear()
+  endPostponement(state)
   bumpVersion(state)
   for (const peer of state.peers.values()) peer.shares = false
   for (const [partition, value] of state.mine) updateOwnership(state, holders, partition, value)
@@ -202,6 +207,7 @@ export function reconcileRestart(state: Reconciler, id: PeerId): void {
   peer.comparedMs = Number.NEGATIVE_INFINITY
   peer.offerDueMs = Number.NEGATIVE_INFINITY
   peer.unheeded = 0
+  endPostponement(state)
   bumpVersion(state)
 }
 
@@ -227,7 +233,7 @@ export function reconcileTick(
     if (peer.toList.size + peer.listing.size === 0) continue
     actions.push(...requestListings(state, peer, { canRepair: canRepair(peer.id), nowMs }))
   }
-  if (nowMs < nextRoundAt(state)) return actions
+  if (nowMs < roundDueMs(state)) return actions
   state.lastRoundMs = nowMs
   state.partitionsRead = 0
   const partners = partnersOf(state, holders)
@@ -364,8 +370,12 @@ function endRound(state: Reconciler, peer: Peer): void {
   state.nextRoundMs = Math.min(state.nextRoundMs, Math.max(earliestMs, dueFor(state, peer)))
 }
 
+function roundDueMs(state: Reconciler): number {
+  return Math.max(nextRoundAt(state), postponedUntilMs(state))
+}
+
 export function reconcileDeadline(state: Reconciler): number {
-  let next = nextRoundAt(state)
+  let next = roundDueMs(state)
   for (const peer of state.peers.values()) next = Math.min(next, listingDeadline(peer))
   return next
 }

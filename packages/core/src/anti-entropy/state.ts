@@ -237,6 +237,8 @@ export interface Reconciler extends LocalSummaries {
   readonly recent: Map<Partition, number>
   /** Slots that were written since their last summary, whose fingerprints are therefore outdated. */
   readonly unsummarized: Set<number>
+  /** The latest run of writes: its size, its end unless more follow, and how long it may postpone rounds. */
+  readonly burst: { blocks: number; endsMs: number; limitMs: number }
   /** Partitions whose local block count recently fell, and when. */
   readonly shrunk: Map<Partition, number>
   /** The last known acting holders of each local partition, used to detect new holders. */

@@ -90,7 +90,7 @@ function withNewBlock() {
 
 rounds('does not list a large slot whose pending summary explains the difference', () => {
   const { nodes, key, block, fromMs } = withNewBlock()
-  onWritten(second(nodes).state, [key])
+  onWritten(second(nodes).state, [key], 0)
   let { traffic, nowMs } = compareFor(nodes, 50, { fromMs })
   while (!types(traffic.messages).includes('slots'))
     nowMs = compareFor(nodes, 50, { fromMs: nowMs, traffic }).nowMs
@@ -101,7 +101,7 @@ rounds('does not list a large slot whose pending summary explains the difference
 
 rounds('repairs a slot whose summary is always pending', () => {
   const { nodes, key, fromMs } = withNewBlock()
-  onWritten(second(nodes).state, [keyIn(7, 0)])
+  onWritten(second(nodes).state, [keyIn(7, 0)], 0)
   compareFor(nodes, CONFIG.compareIdleMs + 1_000, { fromMs })
   assert.ok(second(nodes).store.has(key))
 })

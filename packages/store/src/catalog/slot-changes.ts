@@ -186,13 +186,16 @@ export class SlotChanges {
 
   #advance(limit: number): Dirty[] {
     const dirty: Dirty[] = []
-    for (; this.#next < SLOTS && dirty.length < limit; this.#next++) {
-      const [slot, bits] = [this.#next, this.#changed[this.#next] as number]
+    const changed = this.#changed
+    let slot = this.#next
+    for (; slot < SLOTS && dirty.length < limit; slot++) {
+      const bits = changed[slot] as number
       if (bits === 0) continue
-      this.#changed[slot] = 0
+      changed[slot] = 0
       dirty.push({ slot, bits, keys: this.#removeKeys(slot) })
       this.#passed = slot + 1
     }
+    this.#next = slot
     return dirty
   }
 
