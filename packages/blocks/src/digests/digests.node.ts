@@ -19,7 +19,7 @@ const PIECE_BYTES = 1024 * 1024
 /** The number of pieces: enough for each thread to work on some while the next are copied. */
 const PIECES = 8
 /** Maximum files that end in one piece, and the delay before a partial piece is flushed, ms. */
-const ENDS_MAX = 64
+const ENDS_MAX = 256
 const FLUSH_MS = 10
 /** Size limits for inline hashing, per file and in total. Starting a thread takes about 30 ms. */
 const INLINE_BYTES_MAX = 64 * 1024
@@ -141,6 +141,7 @@ class ThreadDigester implements Digester {
   }
 
   updateNow(bytes: Uint8Array): boolean {
+    if ((this.#current?.length ?? 0) + bytes.length > PIECE_BYTES) this.#submit()
     const piece = this.#current?.piece ?? this.#busy.indexOf(false)
     if (this.#failure !== undefined || piece < 0) return false
     this.#current ??= { piece, length: 0, ends: [] }

@@ -3,7 +3,7 @@
  * equal blocks. Files are opened one at a time, on demand.
  */
 import { type BigIntStats, constants, type Dirent, lstatSync, statSync } from 'node:fs'
-import { lstat, readdir, readlink, stat } from 'node:fs/promises'
+import { lstat, readlink, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { type Attributes, DIRECTORY_MODE_BITS, PERMISSIONS } from '../dag/attributes.ts'
@@ -11,6 +11,7 @@ import { compareBytes } from '../dag/hamt.ts'
 import { textOfName } from '../text/raw-names.ts'
 import type { TreeEntry } from '../tree/directory.ts'
 import type { Root } from '../tree/file.ts'
+import { type DirectoryCalls, directoryCalls } from './directory-calls.ts'
 import { onDisk } from './error.ts'
 import { diskPath } from './path.ts'
 import { contentOf, contentSync, doubleBuffer, type Memory, type ReadFileOptions } from './read-file.ts'
@@ -36,7 +37,7 @@ export interface WalkPathOptions {
    */
   reuse?: boolean
   /**
-   * Read small files synchronously, blocking the event loop. Six times cheaper, for otherwise idle processes.
+   * Read directories and small files synchronously. Six times cheaper, for otherwise idle processes.
    */
   atOnce?: boolean
   /** Called for each skipped entry: hidden files, sockets, pipes and devices. */
@@ -55,7 +56,7 @@ export interface WalkPathOptions {
   onRead?: (path: readonly string[], stats: BigIntStats, openedMs: number) => void
 }
 
-type Walk = WalkPathOptions & { memory: Memory }
+type Walk = WalkPathOptions & { memory: Memory; calls: DirectoryCalls }
 
 /**
  * Walks the tree at `path`, whose own entry has an empty path. `path` itself is followed if it is a symlink;
@@ -67,15 +68,15 @@ export async function* walkPath(
   options: WalkPathOptions = {}
 ): AsyncGenerator<TreeEntry, void> {
   const memory = options.reuse === true ? doubleBuffer() : Buffer.allocUnsafeSlow
+  const walk = { ...options, memory, calls: directoryCalls(options.atOnce) }
   const root = textOfName(Buffer.from(path))
   const stats = await onDisk(path, () => stat(diskPath(root), { bigint: true }))
   if (stats.isFile()) {
     const size = Number(stats.size)
-    const file = fileAt(root, [], 0, { ...options, memory })
+    const file = fileAt(root, [], 0, walk)
     yield { size, ...(needsStats(options) ? await withStats(file, root, options) : file) }
   } else if (stats.isDirectory()) {
-    const readOptions = { ...options, memory }
-    yield* walkDirectory(root, [], await onDisk(path, () => list(root, [], readOptions)), readOptions)
+    yield* walkDirectory(root, [], await onDisk(path, () => list(root, [], walk)), walk)
     await checkStillMounted(root, stats, options)
   } else {
     throw new CairnError('BAD_NAME', `${path} is neither a file nor a directory`, {
@@ -107,11 +108,11 @@ interface Listed {
 /** A directory's entries, sorted by the bytes of their names. */
 async function list(directory: string, path: readonly string[], options: Walk): Promise<Listed> {
   const fsPath = diskPath(directory)
-  const entries = await readdir(fsPath, { encoding: 'buffer', withFileTypes: true })
+  const entries = await options.calls.readdir(fsPath, { encoding: 'buffer', withFileTypes: true })
   entries.sort((a, b) => compareBytes(a.name, b.name))
   const ignores = await options.ignores?.(path, directory)
   if (options.preserve !== true) return { entries, ignores }
-  return { entries, ignores, attributes: attributesOf(await stat(fsPath, { bigint: true })) }
+  return { entries, ignores, attributes: attributesOf(await options.calls.stat(fsPath, { bigint: true })) }
 }
 
 async function* walkDirectory(

@@ -1,7 +1,8 @@
 /** Low-level file output: positional reads and writes, detection of sparse regions, and attributes. */
-import { type FileHandle, lstat, lutimes } from 'node:fs/promises'
+import type { FileHandle } from 'node:fs/promises'
 import { BLOCK_BYTES_MAX } from '@cairn/core'
 import type { Attributes } from '../dag/attributes.ts'
+import { directoryCalls } from './directory-calls.ts'
 import { onDisk } from './error.ts'
 import { setMode } from './mode.ts'
 import { diskPath } from './path.ts'
@@ -32,12 +33,16 @@ export function isZeros(bytes: Uint8Array): boolean {
 const ZEROS = Buffer.alloc(BLOCK_BYTES_MAX)
 
 /** Sets mode and time. A symlink has a time but no mode, and some disks keep no modes. */
-export async function setAttributes(path: string, { mode, mtime }: Attributes = {}): Promise<void> {
+export async function setAttributes(
+  path: string,
+  { mode, mtime }: Attributes = {},
+  { lstat, chmod, lutimes } = directoryCalls()
+): Promise<void> {
   if (mode === undefined && mtime === undefined) return
   const fsPath = diskPath(path)
   await onDisk(path, async () => {
     const isLink = (await lstat(fsPath)).isSymbolicLink()
-    if (mode !== undefined && !isLink) await setMode(fsPath, mode)
+    if (mode !== undefined && !isLink) await setMode(fsPath, mode, chmod)
     if (mtime !== undefined) await lutimes(fsPath, timeText(mtime), timeText(mtime))
   })
 }

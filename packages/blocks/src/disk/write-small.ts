@@ -2,16 +2,25 @@
  * Synchronous write of a small file, which is cheaper than thread pool calls. It writes a temporary file and
  * renames it, so the final name never holds partial content.
  */
-import { closeSync, constants, futimesSync, lstatSync, openSync, renameSync, writeSync } from 'node:fs'
+import {
+  closeSync,
+  constants,
+  ftruncateSync,
+  futimesSync,
+  lstatSync,
+  openSync,
+  renameSync,
+  writeSync
+} from 'node:fs'
 import { isError } from '@cairn/core'
 import type { Attributes } from '../dag/attributes.ts'
 import { diskError } from './error.ts'
 import { setModeOfNew } from './mode.ts'
 import { diskPath } from './path.ts'
-import { timeText } from './write-file.ts'
+import { isZeros, timeText } from './write-file.ts'
 
 /** The same limit as for synchronous reads. */
-export const SMALL_BYTES = 64 * 1024
+export const SMALL_BYTES = 512 * 1024
 const NEW = constants.O_WRONLY | constants.O_CREAT | constants.O_EXCL | constants.O_NOFOLLOW
 
 /** Whether nothing is at `path`, not even a symlink. */
@@ -37,8 +46,10 @@ export function writeSmall(
   try {
     const file = openSync(fsPath, NEW, mode === undefined ? 0o666 : 0o600)
     try {
-      for (let done = 0; done < bytes.length; )
-        done += writeSync(file, bytes, done, bytes.length - done, done)
+      if (isZeros(bytes)) ftruncateSync(file, bytes.length)
+      else
+        for (let done = 0; done < bytes.length; )
+          done += writeSync(file, bytes, done, bytes.length - done, done)
       if (mode !== undefined) setModeOfNew(file, mode)
       if (mtime !== undefined) futimesSync(file, timeText(mtime), timeText(mtime))
     } finally {

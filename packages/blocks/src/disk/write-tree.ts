@@ -7,7 +7,7 @@
  * the CID and file name, so a rerun fetches only the missing blocks. An existing file is kept if it is
  * identical; otherwise it is FILE_EXISTS, unless `overwrite` is set.
  */
-import { type FileHandle, mkdir, readdir, readlink, symlink, unlink } from 'node:fs/promises'
+import { type FileHandle, readdir, readlink, symlink, unlink } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { CairnError, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -16,6 +16,7 @@ import { type Attributes, PERMISSIONS } from '../dag/attributes.ts'
 import { bytesAt, CODECS, type GetBlock, isInlined } from '../dag/cid.ts'
 import { type FilePart, readParts } from '../dag/read-file.ts'
 import { type WalkEntry, type WalkOptions, walk } from '../tree/walk.ts'
+import { type DirectoryCalls, directoryCalls } from './directory-calls.ts'
 import { diskError, onDisk } from './error.ts'
 import { partName, unsafeName } from './file-names.ts'
 import { diskPath } from './path.ts'
@@ -97,7 +98,7 @@ export async function writeTree(
     throw error
   }
   // the deepest first: a change inside a directory changes its time, and its mode may forbid changes
-  for (const { path, attributes } of job.deferred.reverse()) await setAttributes(path, attributes)
+  for (const { path, attributes } of job.deferred.reverse()) await setAttributes(path, attributes, job.calls)
   job.skipped.check()
   return job.written
 }
@@ -155,7 +156,10 @@ interface Job {
   readonly getBlock: GetBlock
   readonly target: string
   readonly options: WriteTreeOptions
+  readonly calls: DirectoryCalls
   readonly running: Set<Promise<void>>
+  /** The running writes that are not synchronous. */
+  runningLarge: number
   runningBytes: number
   /** Called when a running write ends. */
   onWriteEnd: () => void
@@ -177,7 +181,9 @@ function startJob(getBlock: GetBlock, target: string, options: WriteTreeOptions)
     getBlock,
     target,
     options,
+    calls: directoryCalls(options.atOnce),
     running: new Set(),
+    runningLarge: 0,
     runningBytes: 0,
     onWriteEnd() {},
     deferred: [],
@@ -224,7 +230,7 @@ async function makeDirectory(job: Job, path: string, stored: Attributes | undefi
   let attributes = stored
   try {
     // A private directory is private from the start, also if the restore fails.
-    await mkdir(diskPath(path), ((stored?.mode ?? PERMISSIONS) & PERMISSIONS) | OWNER_ACCESS)
+    await job.calls.mkdir(diskPath(path), ((stored?.mode ?? PERMISSIONS) & PERMISSIONS) | OWNER_ACCESS)
   } catch (cause) {
     // This checks the target itself too: an earlier tree may have left a symlink there, which would lead
     // outside.
@@ -255,16 +261,21 @@ async function startFile(job: Job, path: string, entry: FileEntry): Promise<void
   const bytes = Math.min(entry.size, FILE_BYTES_COUNTED)
   const { running } = job
   const { onUnreadable } = job.options
-  // At their limit, small files wait until half have ended, so that their blocks share requests.
-  const smallLimit = CONCURRENT_SMALL_FILES / (running.size < CONCURRENT_SMALL_FILES ? 1 : 2)
-  const limit = isSmall(job, entry) ? smallLimit : CONCURRENT_FILES
-  while (running.size >= limit || (running.size > 0 && job.runningBytes + bytes > CONCURRENT_BYTES)) {
+  const large = isSmall(job, entry) ? 0 : 1
+  const isFull = (share: number): boolean =>
+    job.runningLarge + large > CONCURRENT_FILES ||
+    running.size >= share * CONCURRENT_SMALL_FILES ||
+    (running.size > 0 && job.runningBytes + bytes > share * CONCURRENT_BYTES)
+  // At a limit, small files wait until half have ended, so that their blocks share requests.
+  const share = large === 0 && isFull(1) ? 1 / 2 : 1
+  while (isFull(share)) {
     await new Promise<void>((resolve) => {
       job.onWriteEnd = resolve
     })
   }
   if (job.failure !== undefined) throw job.failure.error
   job.runningBytes += bytes
+  job.runningLarge += large
   const task: Promise<void> = writeFile(job, path, entry)
     .catch((cause: unknown) => {
       if (entry.path.length > 0 && CairnError.is(cause, 'BAD_NAME')) leaveOut(job, entry, cause)
@@ -275,6 +286,7 @@ async function startFile(job: Job, path: string, entry: FileEntry): Promise<void
     .finally(() => {
       running.delete(task)
       job.runningBytes -= bytes
+      job.runningLarge -= large
       job.onWriteEnd()
     })
   running.add(task)

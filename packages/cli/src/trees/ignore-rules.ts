@@ -2,6 +2,7 @@
  * Ignore rules from `--exclude` and `.cairnignore` files, with git's semantics: the last matching pattern
  * wins, deeper files override shallower ones, and the command line overrides all.
  */
+import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
 import type { Ignore, Options } from 'ignore'
@@ -28,7 +29,9 @@ export function ignoring(
   let lines: string[] = []
   for (const argument of exclude) if (!argument.startsWith('!')) unmatched.add(argument)
   return async (path, onDisk) => {
-    const text = await ifExists(readText(join(onDisk, IGNORE_FILE)))
+    const file = join(onDisk, IGNORE_FILE)
+    // Few directories have one, and a failed open costs a trip to the thread pool and an error.
+    const text = statSync(file, { throwIfNoEntry: false }) && (await ifExists(readText(file)))
     above = above.filter(({ depth }) => depth < path.length)
     if (text === undefined && above.length + exclude.length === 0) return () => false
     const { default: ignore } = await import('ignore') // lazy: most commands do not need it
