@@ -26,8 +26,11 @@ export const OFF_THREAD_BYTES_MIN = 64 * 1024
 
 /** One thread would leave half of two cores unused. A third would compete with the event loop. */
 const THREADS_MAX = 2
-/** Added to the threads' nice value, so that the event loop never waits for a core. */
-const NICE_INCREMENT = 10
+/**
+ * Added to the threads' nice value, so that the event loop comes first. It leaves them half the share of
+ * another program. With a tenth, uploads nearly stop on a busy machine.
+ */
+const NICE_INCREMENT = 3
 /** Batches queued per thread, so that it stays busy when the event loop is late. */
 const BATCHES_PER_THREAD = 2
 /** Foreground reads use a full-priority thread while fewer than this many are queued for it. */

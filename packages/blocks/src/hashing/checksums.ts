@@ -4,7 +4,6 @@
  */
 import { createHash } from 'node:crypto'
 import zlib from 'node:zlib'
-import { OFF_THREAD_BYTES_MIN } from './block-hash.ts'
 import { CRC32, CRC32C, CRC64NVME, type CrcProgram, crcBy, crcProgram } from './crc.ts'
 import { HashPool } from './pool.ts'
 import type { HashWorker } from './worker.ts'
@@ -14,8 +13,11 @@ export type { Sum, SumName }
 
 /** The running checksum of one file. It must be ended exactly once, even on failure. */
 export interface RunningSum {
-  /** Bytes in shared memory are read where they are: they must not change until the promise resolves. */
-  add(bytes: Uint8Array): Promise<void>
+  /**
+   * Bytes in shared memory are read where they are: they must not change until the promise resolves.
+   * @param isLast nothing follows, which saves `end` a message to the thread
+   */
+  add(bytes: Uint8Array, isLast?: boolean): Promise<void>
   /** The checksum, in hex. */
   end(): Promise<string>
 }
@@ -34,6 +36,9 @@ export function createSum(name: SumName): Sum {
   return startSum({ name, program: programOf(name) })
 }
 
+/** Up to this size, a checksum costs the event loop little more than a message to a thread and back. */
+const INLINE_BYTES_MAX = 128 * 1024
+
 const threads = new HashPool(2)
 let lastStream = 0
 
@@ -43,20 +48,23 @@ export function openSum(name: SumName = 'md5'): RunningSum {
   let inline: Sum | undefined
   let thread: HashWorker | undefined
   let isClosed = false
+  let digests: Promise<string[]> | undefined
   return {
-    async add(bytes) {
+    async add(bytes, isLast = false) {
       if (isClosed) return // the upload was abandoned while more data arrived
-      if (thread === undefined && bytes.length < OFF_THREAD_BYTES_MIN) inline ??= createSum(name)
+      if (thread === undefined && bytes.length <= INLINE_BYTES_MAX) inline ??= createSum(name)
       if (inline !== undefined) return inline.update(bytes)
       const algorithms = thread === undefined ? [{ name, program: programOf(name) }] : undefined
       thread ??= threads.thread(name === 'md5' ? 0 : 1)
-      await thread.run({ stream, algorithms, bytes, ends: [] })
+      const running = thread.run({ stream, algorithms, bytes, ends: isLast ? [bytes.length] : [], isLast })
+      if (isLast) digests = running
+      await running
     },
     async end() {
       isClosed = true
       if (thread === undefined) return (inline ?? createSum(name)).digest()
-      const [digest] = await thread.run({ stream, bytes: new Uint8Array(), ends: [0], isLast: true })
-      return digest as string
+      digests ??= thread.run({ stream, bytes: new Uint8Array(), ends: [0], isLast: true })
+      return (await digests)[0] as string
     }
   }
 }

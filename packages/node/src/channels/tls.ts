@@ -116,6 +116,23 @@ function isEphemeral(info: EphemeralKeyInfo | object | null): boolean {
   return info !== null && 'name' in info && info.name !== undefined
 }
 
+/** Splits long parts and joins short ones: each write costs a system call, and wakes the peer. */
+function* slicesOf(chunk: readonly Uint8Array[]): Generator<{ parts: Uint8Array[]; bytes: number }> {
+  let slice = { parts: [] as Uint8Array[], bytes: 0 }
+  for (const whole of chunk) {
+    for (let from = 0; from < whole.length; from += SLICE_BYTES) {
+      const part = whole.subarray(from, from + SLICE_BYTES)
+      if (slice.bytes + part.length > SLICE_BYTES) {
+        yield slice
+        slice = { parts: [], bytes: 0 }
+      }
+      slice.parts.push(part)
+      slice.bytes += part.length
+    }
+  }
+  if (slice.bytes > 0) yield slice
+}
+
 function socketWire(socket: TLSSocket, events: WireEvents): Wire {
   let sentBytes = 0
   let wake: (() => void) | undefined
@@ -129,7 +146,7 @@ function socketWire(socket: TLSSocket, events: WireEvents): Wire {
     wake?.()
   })
   /** Uses the write callback, because `drain` does not fire below the socket's high-water mark. */
-  const writeSlice = (slice: Uint8Array, limitMs: number): Promise<boolean> =>
+  const writeSlice = (slice: readonly Uint8Array[], limitMs: number): Promise<boolean> =>
     new Promise((resolve) => {
       const finish = (isWritten: boolean): void => {
         clearTimeout(timer)
@@ -138,7 +155,9 @@ function socketWire(socket: TLSSocket, events: WireEvents): Wire {
       }
       const timer = setTimeout(() => finish(false), limitMs)
       wake = () => finish(true)
-      socket.write(slice, wake)
+      socket.cork()
+      for (const [i, part] of slice.entries()) socket.write(part, i === slice.length - 1 ? wake : undefined)
+      socket.uncork()
     })
 
   return {
@@ -146,14 +165,11 @@ function socketWire(socket: TLSSocket, events: WireEvents): Wire {
       return sentBytes
     },
     async write(chunk, stallMs) {
-      for (const part of chunk) {
-        for (let from = 0; from < part.length; from += SLICE_BYTES) {
-          const slice = part.subarray(from, from + SLICE_BYTES)
-          if (!(await writeSlice(slice, stallMs))) return false
-          // checked here, because `closed` comes in a later turn, which a sender in a loop would never reach
-          if (socket.destroyed) throw problem ?? new Error('the socket is closed')
-          sentBytes += slice.length
-        }
+      for (const { parts, bytes } of slicesOf(chunk)) {
+        if (!(await writeSlice(parts, stallMs))) return false
+        // checked here, because `closed` comes in a later turn, which a sender in a loop would never reach
+        if (socket.destroyed) throw problem ?? new Error('the socket is closed')
+        sentBytes += bytes
       }
       return true
     },

@@ -24,9 +24,10 @@ export function chunkFile(source: ByteSource, { memory, reuse, onChunk }: ChunkO
   async function* leaves(): AsyncGenerator<Block> {
     const sum = openSum()
     const sha256 = async (bytes: Uint8Array): Promise<string> => {
-      if (bytes.length === CHUNK_BYTES) memory.grow()
+      const isLast = bytes.length < CHUNK_BYTES
+      if (!isLast) memory.grow()
       const hashing = sha256Soon(bytes)
-      const [digest] = await Promise.all([hashing, sum.add(bytes), onChunk?.(bytes, hashing)])
+      const [digest] = await Promise.all([hashing, sum.add(bytes, isLast), onChunk?.(bytes, hashing)])
       return digest
     }
     try {

@@ -1,6 +1,6 @@
 /**
  * Batching of one-block files into a shared upload. A claim update costs one signature and a write one sync
- * regardless of the block count, so files that arrive during an upload share the next one.
+ * regardless of the block count, so files that arrive while several are in flight share the next upload.
  */
 import { type Block, createGroupCommit, type GroupCommit } from '@cairn/blocks'
 import { omitUndefined } from '@cairn/core'
@@ -10,6 +10,8 @@ import type { OpenUpload } from '../shell/subsystems.ts'
 /** Limits of one shared upload. */
 const BLOCKS_MAX = 256
 const BYTES_MAX = 8 * 1024 * 1024
+/** While fewer files are being stored, the next does not wait for their round trip. */
+const UNBATCHED_MAX = 4
 
 type FileOptions = Pick<PutFileOptions, 'replicas' | 'ack' | 'bucket'>
 export type Release = OpenUpload['end']
@@ -24,17 +26,39 @@ export function grouped(store: StoreBlocks): (block: Block, options: FileOptions
     const key = `${replicas} ${ack} ${bucket?.id} ${bucket?.sequence}`
     const queue =
       queues.get(key) ??
-      createGroupCommit<Block, Release>({
-        fit: batchLength,
-        async commit(blocks) {
-          const release = await store(blocks, omitUndefined({ replicas, ack, bucket }))
-          return blocks.map(shared(blocks.length, release))
-        },
-        onIdle: () => queues.delete(key)
-      })
+      createQueue(
+        (blocks) => store(blocks, omitUndefined({ replicas, ack, bucket })),
+        () => queues.delete(key)
+      )
     queues.set(key, queue)
     return queue.add(block)
   }
+}
+
+function createQueue(store: (blocks: readonly Block[]) => Promise<Release>, onIdle: () => void) {
+  let storing = 0
+  let startNext: (() => void) | undefined
+  const queue: GroupCommit<Block, Release> = createGroupCommit({
+    fit: batchLength,
+    concurrent: true,
+    linger() {
+      if (storing < UNBATCHED_MAX) return undefined
+      return new Promise((resolve) => {
+        startNext = resolve
+      })
+    },
+    async commit(blocks) {
+      storing += blocks.length
+      try {
+        return blocks.map(shared(blocks.length, await store(blocks)))
+      } finally {
+        storing -= blocks.length
+        if (storing < UNBATCHED_MAX) startNext?.()
+        if (storing === 0 && queue.isIdle()) onIdle()
+      }
+    }
+  })
+  return queue
 }
 
 function batchLength(waiting: readonly Block[]): number {
