@@ -5,12 +5,12 @@ import { decompress as decompressPortably } from './zstd.web.ts'
 
 const hasZstd = 'zstdCompressSync' in zlib
 /** The size of the output affects zstd's frames, and so the CIDs of encrypted blocks. It must not change. */
-const SPARE_OUTPUT_BYTES = 64
+const EXTRA_OUTPUT_BYTES = 64
 
 /** One frame. Undefined if this runtime cannot compress. */
 export function compress(bytes: Uint8Array): Uint8Array | undefined {
   if (!hasZstd) return undefined
-  const output = Buffer.allocUnsafe(bytes.length + SPARE_OUTPUT_BYTES)
+  const output = Buffer.allocUnsafe(bytes.length + EXTRA_OUTPUT_BYTES)
   const length = zstd.compress(bytes, output)
   return length === undefined ? undefined : output.subarray(0, length)
 }

@@ -5,7 +5,7 @@
 import { Worker } from 'node:worker_threads'
 import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
 import { limitYoungGeneration } from '#young'
-import { isWholeFrame, zstdCodec } from '../zstd/codec.ts'
+import { isSingleFrame, zstdCodec } from '../zstd/codec.ts'
 import { USES_HANDLES } from '../zstd/inline.ts'
 import { type ZstdJob, zstdRunner } from '../zstd/jobs.ts'
 import { crcBy } from './crc.ts'
@@ -80,7 +80,7 @@ function sourceOf({ niceIncrement = 0, simd }: HashWorkerOptions): string {
   return `((threads, crypto, zlib, os) => {
     if (${isNicer}) os.setPriority(0, Math.min(19, os.getPriority(0) + ${niceIncrement}))
     const run = (${jobRunner})(crypto, (${sumFactory})(crypto, zlib, ${crcBy}), ${multi})
-    const codec = (${zstdCodec})(zlib, ${isWholeFrame}, ${USES_HANDLES})
+    const codec = (${zstdCodec})(zlib, ${isSingleFrame}, ${USES_HANDLES})
     const runZstd = (${zstdRunner})(codec, ${BLOCK_BYTES_MAX})
     threads.parentPort.on('message', (job) => threads.parentPort.postMessage((job.zstd ? runZstd : run)(job)))
   })(${modules})`

@@ -25,7 +25,11 @@ type Stream = Zlib.ZstdCompress & {
  * Threads run this function's source text, so all its dependencies are parameters.
  * @param usesHandles only for a version of Node that was tested, since a wrong call would end the process
  */
-export function zstdCodec(zlib: typeof Zlib, isWhole: typeof isWholeFrame, usesHandles: boolean): ZstdCodec {
+export function zstdCodec(
+  zlib: typeof Zlib,
+  isSingle: typeof isSingleFrame,
+  usesHandles: boolean
+): ZstdCodec {
   /** Level 6 saves 6% more than 3 of source code. On large blocks it takes three times as long. */
   const levelFor = ({ length }: Uint8Array): number => (length < 64 * 1024 ? 6 : 3)
   const streams = new Map<number | 'decoder', Stream>()
@@ -59,7 +63,7 @@ export function zstdCodec(zlib: typeof Zlib, isWhole: typeof isWholeFrame, usesH
     decompress(frame, output) {
       const params = { [zlib.constants.ZSTD_d_windowLogMax]: 21 } // the largest block has 2 MiB
       const open = () => zlib.createZstdDecompress({ params })
-      if (isWhole(frame) && runStream('decoder', open, frame, output) !== undefined) return true
+      if (isSingle(frame) && runStream('decoder', open, frame, output) !== undefined) return true
       const { length } = output
       const chunkSize = length + zlib.constants.Z_MIN_CHUNK
       try {
@@ -79,7 +83,7 @@ export function zstdCodec(zlib: typeof Zlib, isWhole: typeof isWholeFrame, usesH
  * Whether the headers describe exactly one frame. Node does not report where a frame ends, and a decoder that
  * has stopped within one would misread the next.
  */
-export function isWholeFrame(bytes: Uint8Array): boolean {
+export function isSingleFrame(bytes: Uint8Array): boolean {
   const uint24 = (at: number) => (bytes[at] ?? 0) | ((bytes[at + 1] ?? 0) << 8) | ((bytes[at + 2] ?? 0) << 16)
   const descriptor = bytes[4] ?? 0
   const hasDictionaryOrChecksum = (descriptor & 7) !== 0

@@ -5,7 +5,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { compress } from '../../src/encryption/zstd.node.ts'
 import { paged } from '../../src/hashing/buffers.ts'
-import { isWholeFrame, zstdCodec } from '../../src/zstd/codec.ts'
+import { isSingleFrame, zstdCodec } from '../../src/zstd/codec.ts'
 import { USES_HANDLES } from '../../src/zstd/inline.ts'
 
 const test = suite('zstd codec')
@@ -26,21 +26,21 @@ test('frames are those of a fresh context, on which encrypted CIDs depend', () =
     const { length } = bytes
     const params = { [zlib.constants.ZSTD_c_compressionLevel]: length < 65_536 ? 6 : 3 }
     const fresh = zlib.zstdCompressSync(bytes, { params, pledgedSrcSize: length, chunkSize: length + 64 })
-    return fresh.equals(compress(bytes) as Uint8Array) && isWholeFrame(fresh)
+    return fresh.equals(compress(bytes) as Uint8Array) && isSingleFrame(fresh)
   })
   fc.assert(property, { seed: 1, numRuns: 60 })
 })
 
 for (const usesHandles of [USES_HANDLES, false]) {
   test(`no bad frame or short output affects the next block (handles: ${usesHandles})`, () => {
-    const codec = zstdCodec(zlib, isWholeFrame, usesHandles)
+    const codec = zstdCodec(zlib, isSingleFrame, usesHandles)
     const property = fc.property(slices(3_000), fc.nat(), (bytes, seed) => {
       const [space, output] = [Buffer.alloc(4_000), Buffer.alloc(bytes.length)]
       assert.is(codec.compress(bytes, space.subarray(0, 8)), undefined)
       const frame = space.subarray(0, codec.compress(bytes, space))
       const cut = frame.subarray(0, 1 + (seed % (frame.length - 1)))
       const flipped = frame.map((byte, i) => (i === seed % 12 ? byte ^ (1 << (seed % 7)) : byte))
-      assert.not(isWholeFrame(cut))
+      assert.not(isSingleFrame(cut))
       for (const bad of [
         () => codec.decompress(cut, output),
         () => codec.decompress(flipped, output),
@@ -64,7 +64,7 @@ test('any number of blocks takes one context per level and one to decompress, al
       return Reflect.get(target, name)
     }
   })
-  const codec = zstdCodec(watched, isWholeFrame, USES_HANDLES)
+  const codec = zstdCodec(watched, isSingleFrame, USES_HANDLES)
   const [space, output] = [paged(2 ** 20), paged(2 ** 20)]
   for (const length of [600, 300_000, 20_000, 2 ** 20, 600]) {
     const frame = space.subarray(0, codec.compress(DATA.subarray(0, length), space))

@@ -119,9 +119,9 @@ function isEphemeral(info: EphemeralKeyInfo | object | null): boolean {
 /** Splits long parts and joins short ones: each write costs a system call, and wakes the peer. */
 function* slicesOf(chunk: readonly Uint8Array[]): Generator<{ parts: Uint8Array[]; bytes: number }> {
   let slice = { parts: [] as Uint8Array[], bytes: 0 }
-  for (const whole of chunk) {
-    for (let from = 0; from < whole.length; from += SLICE_BYTES) {
-      const part = whole.subarray(from, from + SLICE_BYTES)
+  for (const bytes of chunk) {
+    for (let from = 0; from < bytes.length; from += SLICE_BYTES) {
+      const part = bytes.subarray(from, from + SLICE_BYTES)
       if (slice.bytes + part.length > SLICE_BYTES) {
         yield slice
         slice = { parts: [], bytes: 0 }

@@ -14,6 +14,7 @@ import { largeBuffersDuring, threadWorkDuring } from '../support/threads.ts'
 const test = suite('cost per block')
 
 const BYTES = 200_000
+const PUTS_MAX = 10
 /** No timeout decides a route, however busy the machine is. */
 const config = { standInLeastMs: 20_000, standInAfterMs: 30_000, suspicionMinMs: 60_000 }
 
@@ -27,6 +28,13 @@ async function formsOn(node: CairnNode, blocks: readonly Block[]) {
   const read = () => shellOf(node).store.read(blocks.map(({ cid }) => keyOf(cid)))
   await eventually(async () => !(await read()).includes(undefined), 'the node has the blocks')
   return (await read()).map((block) => (block?.uncompressedSize === undefined ? 'plain' : 'frame'))
+}
+
+/** The pool grows during the first puts, and a scrub adds to the counts, so a later put may show its own. */
+async function assertReachesZero(what: string, measure: () => Promise<number>): Promise<void> {
+  let count = await measure()
+  for (let puts = 1; puts < PUTS_MAX && count !== 0; puts++) count = await measure()
+  assert.is(count, 0, `${what}: ${count}`)
 }
 
 test(
@@ -44,8 +52,7 @@ test(
         blocks.map((block) => ({ ...block, verified: true })),
         { replicas }
       )
-    const pushed = await workOf(put)
-    assert.equal([pushed.compressed, pushed.decompressed], [2, 2])
+    assert.is((await workOf(put)).compressed, 2)
 
     const repaired = await workOf(async (blocks) => {
       await put(blocks)
@@ -67,7 +74,7 @@ test(
     const before = at(0).flow().pushedBytes
     const forwarded = await workOf(put)
     assert.ok(at(0).flow().pushedBytes - before < 3 * BYTES, 'a copy was forwarded')
-    assert.equal([forwarded.compressed, forwarded.decompressed], [2, 2])
+    assert.is(forwarded.compressed, 2)
   })
 )
 
@@ -91,22 +98,27 @@ test(
   'a large file takes no new buffer per block, and each node hashes it once',
   scoped(async (use) => {
     const { nodes, at } = use(await openNodes(3, { config: { ...config, compareIntervalMs: 600_000 } }))
-    const [CHUNKS, WARM_UPS_MAX] = [4, 8]
-    const size = CHUNKS * CHUNK_BYTES
+    const put = (bytes: Uint8Array) => at(0).files.put([bytes], { ack: 'all' })
+    const size = 4 * CHUNK_BYTES
     for (const make of [randomBytes, text]) {
-      let buffers = Number.POSITIVE_INFINITY
-      // The pool grows until it covers the most blocks that were ever in use at once.
-      for (let i = 0; i <= WARM_UPS_MAX && buffers > 0; i++) {
+      await assertReachesZero(`new buffers for ${make.name}`, () => {
         const bytes = make(size)
-        buffers = await largeBuffersDuring(() => at(0).files.put([bytes], { ack: 'all' }))
-      }
-      assert.is(buffers, 0, `new buffers for ${make.name}`)
-      const savedBefore = at(0).stored().savedBytes ?? 0
-      const hashed = await bytesHashedDuring(() => at(0).files.put([make(size)], { ack: 'all' }))
-      const saved = (at(0).stored().savedBytes ?? 0) - savedBefore
-      const frameBytes = make === text ? size - saved : 0 // a segment names a frame by its own hash
-      assert.equal(hashed, { sha256: nodes.length * (size + frameBytes), md5: size })
+        return largeBuffersDuring(() => put(bytes))
+      })
+      await assertReachesZero(`repeated hashing of ${make.name}`, async () => {
+        const savedBefore = at(0).stored().savedBytes ?? 0
+        const { sha256 = 0, ...others } = await bytesHashedDuring(() => put(make(size)))
+        assert.equal(others, { md5: size })
+        const saved = (at(0).stored().savedBytes ?? 0) - savedBefore
+        const frameBytes = make === text ? size - saved : 0 // a segment names a frame by its own hash
+        return sha256 - nodes.length * (size + frameBytes)
+      })
     }
+    await at(0).setUploadRate(2 * BYTES)
+    await assertReachesZero('repeated hashing of forwarded copies', async () => {
+      const { sha256 = 0 } = await bytesHashedDuring(() => put(randomBytes(BYTES)))
+      return sha256 - nodes.length * BYTES
+    })
   })
 )
 

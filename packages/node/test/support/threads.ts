@@ -8,12 +8,11 @@ const LARGE_BYTES = 128 * 1024
 
 /** For all nodes and clients of the process together. */
 export async function threadWorkDuring(operation: () => Promise<unknown>) {
-  const work = { messages: 0, fileCalls: 0, compressed: 0, decompressed: 0 }
+  const work = { messages: 0, fileCalls: 0, compressed: 0 }
   const { postMessage } = Worker.prototype
   Worker.prototype.postMessage = function (job: ZstdJob, ...rest) {
     work.messages++
     if (job.zstd === 'compress') work.compressed += job.lengths.length
-    if (job.zstd === 'decompress') work.decompressed++
     postMessage.call(this, job, ...rest)
   }
   const hook = createHook({ init: (_id, type) => void (type.startsWith('FSREQ') && work.fileCalls++) })

@@ -86,12 +86,12 @@ function alignedPages(buffers: readonly Buffer[], slab: Buffer): Buffer[] {
   }
   for (const bytes of buffers) {
     const pages = bytes.subarray(0, bytes.length - (bytes.length % ALIGN_BYTES))
-    const isInPlace = to % ALIGN_BYTES === 0 && pages.length > 0 && isPaged(pages)
-    if (isInPlace) {
+    const isAligned = to % ALIGN_BYTES === 0 && pages.length > 0 && isPaged(pages)
+    if (isAligned) {
       flushSlab()
       pieces.push(pages)
     }
-    const rest = isInPlace ? bytes.subarray(pages.length) : bytes
+    const rest = isAligned ? bytes.subarray(pages.length) : bytes
     copyInto(slab, rest, to)
     to += rest.length
   }

@@ -1,15 +1,16 @@
 /** In a backup or restore of small files, requests, syncs and calls to other threads are per batch. */
 // limit: 300 s
 // own process
+// beside others
 import { randomBytes } from 'node:crypto'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { countsDuring } from '../../node/test/support/cost.ts'
-import { threadWorkDuring } from '../../node/test/support/threads.ts'
-import { inScope, type Scope } from './support/scope.ts'
+import { inScope, type Scope } from '../packages/cli/test/support/scope.ts'
+import { countsDuring } from '../packages/node/test/support/cost.ts'
+import { threadWorkDuring } from '../packages/node/test/support/threads.ts'
 
 const test = suite('batches of small files')
 
