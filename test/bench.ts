@@ -27,9 +27,11 @@ bench('every workload runs against Cairn', async () => {
     '--json'
   ]
   const { stdout } = await promisify(execFile)(process.execPath, [...process.execArgv, BENCH, ...small])
-  const { samples } = JSON.parse(stdout) as Results
+  const { samples, largePuts } = JSON.parse(stdout) as Results
   assert.is(new Set(samples.map(({ workload }) => workload)).size, 10)
   assert.ok(samples.every(({ value }) => value > 0))
+  assert.is(largePuts.map(({ data }) => data).join(), 'mix,text,executable,database,media,random')
+  for (const { floor } of largePuts) assert.ok(floor.hashing > 0 && floor.encryption > 0 && floor['I/O'] > 0)
 })
 
 bench('tables show medians and ranges, and mark the best system of each row', () => {
@@ -39,7 +41,10 @@ bench('tables show medians and ranges, and mark the best system of each row', ()
     ...of('A', unit, 9, 1, 2),
     ...of('B', unit, 3)
   ])
-  const results = { machine: 'm', rounds: 3, seconds: 1, systems: [], missing: ['C'], samples }
+  const floor = { hashing: 5, encryption: 2, 'I/O': 3, compression: 0 }
+  const largePuts = [{ data: 'random', mbPerSecond: 90, cpuMs: 15, floor }]
+  const results = { machine: 'm', rounds: 3, seconds: 1, systems: [], missing: ['C'], samples, largePuts }
+  assert.match(pageOf(results), '| random | 90 MB/s | 15.0 | 10.0 | 1.5 | 5.0 | 2.0 | 3.0 | 0.0 |')
   assert.match(pageOf(results), '| in ms | **2 ms** (1–9) | 3 ms (3–3) |')
   assert.match(pageOf(results), 'not measured: C.')
   const readme = withHeadline('a\n<!-- benchmark: begin -->\nSTALE\n<!-- benchmark: end -->\nz', results)

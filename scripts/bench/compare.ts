@@ -7,9 +7,10 @@ import { availableParallelism, cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createDaemons, until } from './daemons.ts'
 import { flagsOf } from './flags.ts'
+import { largePuts } from './large-puts.ts'
 import { isIsolated } from './network.ts'
 import { pageOf, type Results, type Sample, withHeadline } from './report.ts'
-import { send } from './s3-client.ts'
+import { type Endpoint, send } from './s3-client.ts'
 import { cairn } from './systems/cairn.ts'
 import { garage } from './systems/garage.ts'
 import { kubo } from './systems/kubo.ts'
@@ -39,26 +40,32 @@ const chosen = flags.only?.toLowerCase().split(',')
 const cores = `${availableParallelism()} cores of ${cpus()[0]?.model.trim()}`
 const machine = `${cores}, Node.js ${process.versions.node}`
 const { rounds, seconds } = flags
-const results: Results = { machine, rounds, seconds, systems: [], missing: [], samples: [] }
+const results: Results = { machine, rounds, seconds, systems: [], missing: [], samples: [], largePuts: [] }
 
 const scratch = await mkdtemp(join(tmpdir(), 'cairn-bench-'))
 const daemons = createDaemons(scratch)
+/** Cairn's S3 nodes are a group of their own, so that their CPU time can be told apart. */
+const own = createDaemons(scratch)
+const idle = async () => void (await Promise.all([daemons.idle(), own.idle()]))
+let ownEndpoint: Endpoint | undefined
 try {
   const contenders = await startAll()
   for (let i = 0; i <= rounds; i++) {
     const warmUp = { seconds: seconds * WARM_UP_FACTOR, idle: async () => {} }
-    const round = { ...flags, scratch, idle: daemons.idle, ...(i === 0 ? warmUp : {}) }
+    const round = { ...flags, scratch, idle, ...(i === 0 ? warmUp : {}) }
     for (const { system, through, measure } of contenders) {
       console.error(`${i === 0 ? 'warm-up' : `round ${i} of ${rounds}`}: ${system}, ${through}`)
       for await (const figure of measure(round))
         if (i > 0) results.samples.push({ system, through, ...figure })
     }
   }
+  if (ownEndpoint !== undefined)
+    for await (const row of largePuts(ownEndpoint, own, { ...flags, scratch })) results.largePuts.push(row)
 } catch (error) {
   console.error((await readFile(join(scratch, 'daemons.log'), 'utf8')).split('\n').slice(-20).join('\n'))
   throw error
 } finally {
-  await daemons.close()
+  await Promise.all([daemons.close(), own.close()])
   await rm(scratch, { recursive: true })
 }
 
@@ -85,7 +92,8 @@ async function startAll(): Promise<Contender[]> {
     const directory = join(scratch, name)
     await mkdir(directory)
     if (startS3 !== undefined) {
-      const endpoint = await startS3(directory, daemons)
+      const endpoint = await startS3(directory, name === cairn.name ? own : daemons)
+      if (name === cairn.name) ownEndpoint = endpoint
       await until(`${name} accepts objects`, () => send(endpoint, 'PUT', 'first', Buffer.alloc(4_096)))
       contenders.push({ system: name, through: 's3', measure: (round) => s3Round(endpoint, round) })
     }

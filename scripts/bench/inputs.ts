@@ -1,9 +1,10 @@
-/** Benchmark input: files of incompressible bytes. */
+/** Benchmark input: files on disk. */
 import { randomFillSync } from 'node:crypto'
 import { mkdir, open, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { fillWithData, MIB } from './data.ts'
 
-export const MIB = 1024 * 1024
+export { MIB }
 
 export async function writeRandom(path: string, mib: number): Promise<void> {
   const file = await open(path, 'w')
@@ -19,5 +20,5 @@ export async function writeRandom(path: string, mib: number): Promise<void> {
 export async function writeSmall(path: string, count: number): Promise<void> {
   await mkdir(path)
   const bytes = Buffer.alloc(4_096)
-  for (let i = 0; i < count; i++) await writeFile(join(path, `${i}`), randomFillSync(bytes))
+  for (let i = 0; i < count; i++) await writeFile(join(path, `${i}`), fillWithData(bytes))
 }

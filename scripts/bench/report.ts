@@ -1,5 +1,6 @@
 /** Markdown output of the comparison: the benchmarks page and the README's headline table. */
 import { readFileSync } from 'node:fs'
+import type { LargePuts } from './large-puts.ts'
 import { median } from './statistics.ts'
 import type { Figure } from './workloads.ts'
 
@@ -16,6 +17,7 @@ export interface Results {
   /** Systems that are not installed. */
   missing: string[]
   samples: Sample[]
+  largePuts: LargePuts[]
 }
 
 const HEADLINE = /(<!-- benchmark: begin -->\n)[\s\S]*?(<!-- benchmark: end -->)/
@@ -43,11 +45,18 @@ function tableOf(results: Results, through: Sample['through'], ranges: boolean):
   return [row(['workload', ...systems]), row(['---', ...systems.map(() => '---:')]), ...rows].join('\n')
 }
 
+function largePutRow({ data, mbPerSecond, cpuMs, floor }: LargePuts): string {
+  const steps = [floor.hashing, floor.encryption, floor['I/O'], floor.compression]
+  const floorMs = steps.reduce((sum, ms) => sum + ms)
+  const times = [cpuMs, floorMs, cpuMs / floorMs, ...steps].map((value) => value.toFixed(1))
+  return row([data, `${number(mbPerSecond)} MB/s`, ...times])
+}
+
 /** @throws Error if the README lacks the markers */
 export function withHeadline(readme: string, results: Results): string {
   if (!HEADLINE.test(readme)) throw new Error('the README has no `<!-- benchmark: begin -->` and `end` lines')
   const caption =
-    `S3 on three nodes, warm servers, medians of ${results.rounds} rounds on one machine ` +
+    `S3 on three nodes, mixed data, warm servers, medians of ${results.rounds} rounds on one machine ` +
     `(${results.machine}). ` +
     'Garage and SeaweedFS do not sync by default; Cairn and MinIO do. ' +
     '[Method and ranges](docs/benchmarks.md).'
@@ -60,6 +69,7 @@ export function pageOf(results: Results): string {
   const parts: Record<string, string | number> = {
     ...{ machine, rounds, seconds, absent },
     s3: tableOf(results, 's3', true),
+    largePuts: results.largePuts.map(largePutRow).join('\n'),
     cli: tableOf(results, 'cli', true),
     systems: systems
       .map(({ name, version, acknowledgement }) => row([name, version, acknowledgement]))

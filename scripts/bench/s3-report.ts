@@ -7,6 +7,8 @@ export interface Workload {
   readonly method: 'PUT' | 'GET' | 'HEAD' | 'DELETE' | 'mixed'
   readonly bytes: number
   readonly clients: number
+  /** The first requests after the servers' start. */
+  readonly isCold?: true
 }
 
 export interface Sample {
@@ -32,8 +34,9 @@ const figure = (value: number): string => Number(value.toPrecision(3)).toLocaleS
 const medianOf = ({ samples }: Results, workload: Workload, field: keyof Sample): number =>
   median((samples.get(workload) ?? []).map((sample) => sample[field]))
 
-export function labelOf({ method, bytes, clients }: Workload): string {
-  return `${method} ${sizeOf(bytes)}, ${clients === 1 ? '1 client' : `${clients} clients`}`
+export function labelOf({ method, bytes, clients, isCold }: Workload): string {
+  const label = `${method} ${sizeOf(bytes)}, ${clients === 1 ? '1 client' : `${clients} clients`}`
+  return isCold ? `${label}, just started` : label
 }
 
 export function tableOf(workloads: readonly Workload[], all: readonly Results[]): string {
@@ -92,7 +95,9 @@ function curvesOf(workloads: readonly Workload[], all: readonly Results[]): stri
   const { width, height } = PANEL
   const panels = ['PUT', 'GET'].flatMap((method, row) =>
     [true, false].map((isAlone, column) => {
-      const points = workloads.filter((one) => one.method === method && (one.clients === 1) === isAlone)
+      const points = workloads.filter(
+        (one) => !one.isCold && one.method === method && (one.clients === 1) === isAlone
+      )
       return `<g transform="translate(${column * width} ${row * height})">\n${panelOf(points, all)}\n</g>`
     })
   )
@@ -113,10 +118,11 @@ export async function writeManual(
       '[other benchmarks](benchmarks.md#method). ' +
       `Machine: ${cpus().length} cores of ${cpus()[0]?.model.trim()}, Node.js ${process.versions.node}. ` +
       `Each cell is ${rounds === 1 ? 'one round' : `the median of ${rounds} rounds`} of ${seconds} s ` +
-      'on warm servers. ' +
+      'on warm servers, except in the first row. ' +
       'MinIO writes half as many bytes as Cairn.',
     '![Latency and request rate of PUT and GET by object size](s3-by-size.svg)',
     'CPU is that of all three servers per request, until they are idle again. ' +
+      'The client shares their cores, which narrows the differences between rates. ' +
       'Memory is the peak of the largest one. ' +
       'The mixed workload has 45% GET, 30% HEAD, 15% PUT and 10% DELETE.',
     tableOf(workloads, all)

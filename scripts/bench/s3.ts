@@ -2,13 +2,14 @@
  * S3 on three warm nodes, beside three MinIO nodes in the same run: PUT and GET from 1 KiB to 64 MiB with one
  * and with many clients, then HEAD, DELETE and a mix. Server CPU is counted until the servers are idle again,
  * so it includes deferred work. `--docs` writes the results and their curves into the manual.
- * `--uncompressed` compares with Cairn without compression instead.
+ * `--uncompressed` compares with Cairn without compression instead, and `--data` takes one kind of data.
  */
-import { randomBytes, randomFillSync, randomUUID } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createDaemons, type Daemons, until } from './daemons.ts'
+import { fillWithData, KINDS } from './data.ts'
 import { flagsOf } from './flags.ts'
 import { type Endpoint, send } from './s3-client.ts'
 import { labelOf, type Results, type Sample, tableOf, type Workload, writeManual } from './s3-report.ts'
@@ -21,6 +22,7 @@ const flags = flagsOf({
   seconds: 2,
   rounds: 3,
   kib: undefined,
+  data: undefined,
   only: undefined,
   uncompressed: false,
   docs: false
@@ -32,8 +34,8 @@ const SIZES = (flags.kib?.split(',').map(Number) ?? Array.from({ length: 9 }, (_
 const SMALL_BYTES = 4 * KIB
 /** Node.js needs some thousand requests to compile the hot code. */
 const WARM_UP_SECONDS = 5
-/** Every this many bytes of an object are new, so that no server can deduplicate it. */
-const UNIQUE_BYTES = 16 * KIB
+const DATA = KINDS.filter((kind) => flags.data === undefined || kind === flags.data)
+if (DATA.length === 0) throw new Error(`--data takes one of ${KINDS}, not ${flags.data}`)
 /** Shares of the mixed workload, as in MinIO's `warp mixed`. */
 const MIX = [
   ...Array(9).fill('GET'),
@@ -44,6 +46,8 @@ const MIX = [
 ] as const
 
 const manyClients = (bytes: number): number => (bytes < 1_024 * KIB ? 32 : bytes < 16_384 * KIB ? 16 : 6)
+/** Measured once, before the warm-up: a short test on new servers sees this rate, and not the warm one. */
+const COLD: Workload = { method: 'PUT', bytes: 64 * KIB, clients: 32, isCold: true }
 const WORKLOADS: readonly Workload[] = [
   ...SIZES.flatMap((bytes) =>
     (['PUT', 'GET'] as const).flatMap((method) =>
@@ -56,6 +60,7 @@ const WORKLOADS: readonly Workload[] = [
     clients: 32
   }))
 ]
+const ROWS = [COLD, ...WORKLOADS]
 
 interface Contender extends Results {
   endpoint: Endpoint
@@ -72,6 +77,7 @@ try {
     if (flags.only === undefined || flags.only.toLowerCase() === system.name.toLowerCase())
       contenders.push(await start(system))
   for (const contender of contenders) {
+    contender.samples.get(COLD)?.push(await measure(contender, COLD))
     console.error(`warm-up: ${contender.name}`)
     for (const method of ['PUT', 'GET'] as const)
       for (const clients of [32, 1])
@@ -84,8 +90,8 @@ try {
         console.error(`round ${round}: ${contender.name}, ${labelOf(workload)}`)
         contender.samples.get(workload)?.push(await measure(contender, workload))
       }
-  console.log(tableOf(WORKLOADS, contenders))
-  if (flags.docs) await writeManual(WORKLOADS, contenders, flags)
+  console.log(tableOf(ROWS, contenders))
+  if (flags.docs) await writeManual(ROWS, contenders, flags)
 } finally {
   await Promise.all(started.map((daemons) => daemons.close()))
   await rm(scratch, { recursive: true })
@@ -100,7 +106,7 @@ async function start({ name, startS3 }: System): Promise<Contender> {
   try {
     const endpoint = await startS3(directory, daemons)
     await until(`${name} accepts objects`, () => send(endpoint, 'PUT', 'first', Buffer.alloc(SMALL_BYTES)))
-    return { name, endpoint, daemons, keys: new Map(), samples: new Map(WORKLOADS.map((each) => [each, []])) }
+    return { name, endpoint, daemons, keys: new Map(), samples: new Map(ROWS.map((each) => [each, []])) }
   } catch (error) {
     console.error(await readFile(join(directory, 'daemons.log'), 'utf8'))
     throw error
@@ -129,14 +135,13 @@ async function closedLoop(
   bySize.set(bytes, keys)
   const latencies: number[] = []
   const bodies = Array.from({ length: clients }, () =>
-    randomBytes(method === 'PUT' || method === 'mixed' ? bytes : 0)
+    Buffer.alloc(method === 'PUT' || method === 'mixed' ? bytes : 0)
   )
   const operation = async (body: Buffer): Promise<void> => {
     const verb = method === 'mixed' ? MIX[Math.floor(Math.random() * MIX.length)] : method
     if (verb === 'PUT') {
       const key = randomUUID()
-      for (let at = 0; at < bytes; at += UNIQUE_BYTES) randomFillSync(body, at, 16)
-      await send(endpoint, verb, key, body)
+      await send(endpoint, verb, key, fillWithData(body, DATA))
       keys.push(key)
     } else if (verb === 'DELETE') await send(endpoint, verb, keys.pop() as string)
     else {

@@ -1,9 +1,10 @@
-/** The workloads of the comparison. Each call is one round against one system, with fresh random data. */
-import { randomBytes, randomUUID } from 'node:crypto'
-import { rm } from 'node:fs/promises'
+/** The workloads of the comparison. Each call is one round against one system, with new mixed data. */
+import { randomUUID } from 'node:crypto'
+import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { run } from './daemons.ts'
-import { MIB, writeRandom, writeSmall } from './inputs.ts'
+import { fillWithData, MIB } from './data.ts'
+import { writeSmall } from './inputs.ts'
 import { type Endpoint, send } from './s3-client.ts'
 import { median } from './statistics.ts'
 import type { Cli } from './system.ts'
@@ -27,6 +28,8 @@ export interface Round {
   /** Waits until all servers are idle. */
   idle(): Promise<void>
 }
+
+const dataOf = (bytes: number): Buffer => fillWithData(Buffer.allocUnsafe(bytes))
 
 async function secondsOf(work: () => Promise<unknown>): Promise<number> {
   const startedMs = performance.now()
@@ -61,12 +64,12 @@ export async function* s3Round(endpoint: Endpoint, { mib, seconds, idle }: Round
   }
   await idle()
   for (const clients of [1, CLIENTS])
-    yield await load('PUT 4 KiB', clients, seconds, () => put(randomBytes(SMALL_BYTES)))
+    yield await load('PUT 4 KiB', clients, seconds, () => put(dataOf(SMALL_BYTES)))
   await idle()
   const getAny = () => get(Math.floor(Math.random() * keys.length), SMALL_BYTES)
   for (const clients of [1, CLIENTS]) yield await load('GET 4 KiB', clients, seconds, getAny)
 
-  const large = randomBytes(mib * MIB)
+  const large = dataOf(mib * MIB)
   for (const method of ['PUT', 'GET']) {
     await idle()
     const took = await secondsOf(() => (method === 'PUT' ? put(large) : get(-1, large.length)))
@@ -77,7 +80,7 @@ export async function* s3Round(endpoint: Endpoint, { mib, seconds, idle }: Round
 export async function* cliRound(cli: Cli, { mib, files, scratch, idle }: Round): AsyncGenerator<Figure> {
   const [source, copy] = [join(scratch, 'source'), join(scratch, 'copy')]
   const inputs = {
-    [`one file of ${mib} MiB`]: () => writeRandom(source, mib),
+    [`one file of ${mib} MiB`]: () => writeFile(source, dataOf(mib * MIB)),
     [`${files} files of 4 KiB`]: () => writeSmall(source, files)
   }
   for (const [input, write] of Object.entries(inputs)) {
