@@ -98,6 +98,8 @@ export interface SharedName {
 export interface InliningRefs extends Refs {
   /** The ref that `set` would update. Undefined unless it belongs to the network. */
   sharedName(name: string, options: Pick<RefSetOptions, 'hide' | 'signal'>): Promise<SharedName | undefined>
+  /** The key of a private network, unless the client has its own. */
+  sharedOwner?(signal: AbortSignal | undefined): Promise<PeerId | undefined>
   /** The owner of a new name. */
   creator?(signal: AbortSignal | undefined): Promise<PeerId>
   /**

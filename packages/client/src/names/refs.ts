@@ -35,6 +35,8 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): InliningRefs 
   const none = { firstId: undefined, network: undefined }
   const context: RefContext = { nodes, key, seen: new Map(), olderNodes: new Set(), ...none }
   const owner = async (signal?: AbortSignal): Promise<PeerId> => key?.id ?? firstId(context, signal)
+  const sharedOwner = async (signal?: AbortSignal) =>
+    key === undefined ? (await networkInfo(context, signal)).owner : undefined
   const get: Refs['get'] = async (typed, options = {}) => {
     const name = toRefName(typed)
     if (options.owner !== undefined) return readOf(context, { owner: options.owner as PeerId, name }, options)
@@ -56,7 +58,7 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): InliningRefs 
     set,
     rm: (name, options) => set(name, undefined, options),
     async createInline(typed, tree, { hide: _, ...options }) {
-      const { owner } = key === undefined ? await networkInfo(context, options.signal) : {}
+      const owner = await sharedOwner(options.signal)
       return owner && createInline(context, owner, { name: toRefName(typed), options, tree })
     },
     async sharedName(typed, { signal }) {
@@ -64,6 +66,7 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): InliningRefs 
       const owner = key === undefined ? await ownerToSet(context, name, signal) : 'self'
       return owner === 'self' ? undefined : { owner, name }
     },
+    sharedOwner,
     creator: async (signal) =>
       key?.id ?? (await networkInfo(context, signal)).owner ?? firstId(context, signal),
     list: (options = {}) => listOfAll(() => listRefs(context, options)),

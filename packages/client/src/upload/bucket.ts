@@ -2,29 +2,20 @@
  * Key-value API over a name. Any number of programs may write concurrently: each write commits separately,
  * and none overwrites another key's change.
  */
-import {
-  type BucketQuota,
-  type BucketUsage,
-  bucketOver,
-  checkNotLost,
-  getObject,
-  listedEntries,
-  parseCid,
-  readNode,
-  type StoredObject
-} from '@cairn/blocks'
+import { type BucketQuota, type BucketUsage, checkNotLost } from '@cairn/blocks'
 import { CairnError, omitUndefined, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { type GetOptions, type Got, getFile } from '../download/get.ts'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { type Encryption, secretFor } from '../encryption/encryption.ts'
-import type { InliningRefs, Ref, Refs } from '../names/refs.ts'
+import type { InliningRefs } from '../names/refs.ts'
 import { type List, listOf } from '../nodes/list.ts'
 import { jsonPost, type Nodes } from '../nodes/nodes.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Signalled } from '../nodes/types.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
+import { createBucketReads } from './bucket-reads.ts'
 import type { BucketKind, EncryptedBucket } from './encrypted-bucket.ts'
 import { digestedBlocks } from './file-digests.ts'
 import { asPut, type Put, type PutResult, putOf, startPut } from './put.ts'
@@ -135,8 +126,7 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
   const change = async (body: object, signal: AbortSignal | undefined, below = ''): Promise<void> => {
     await nodes.anyJson(jsonPost(path + below, body, signal))
   }
-  const blockOf = (signal?: AbortSignal) => (cid: CID) => fetchBlock(cid, { signal })
-  const rootOf = (signal?: AbortSignal) => latestRoot(deps.refs, typed, signal)
+  const reads = createBucketReads(deps, typed)
   const { secrets } = encryption
   // Writes must not fall back to a stale root: it may be of an earlier, unencrypted bucket.
   const latest = () => undefinedIfNotFound(deps.refs.get(typed, { latest: true }))
@@ -147,26 +137,11 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
     )
     return opened
   }
-  /** The bucket's tree. If a directory was put under the name, its files are the values. */
-  const contents = async (signal?: AbortSignal) => {
-    const root = await rootOf(signal)
-    if (root === undefined) return undefined
-    const get = blockOf(signal)
-    const first = await get(root)
-    if (readNode(root, first).type === 'bucket')
-      return { root, get, infoOf: (one: StoredObject): KeyInfo => one }
-    const overlay = bucketOver({ cid: root, name: typed, modifiedMs: 0 }, first)
-    return {
-      root: overlay.cid,
-      get: async (cid: CID) => (cid.equals(overlay.cid) ? overlay.bytes : await get(cid)),
-      infoOf: ({ key, cid, size }: StoredObject): KeyInfo => ({ key, cid, size })
-    }
-  }
-  const info = async (key: string, signal?: AbortSignal): Promise<KeyInfo | undefined> => {
-    const found = await contents(signal)
-    const object = found && (await getObject(found.root, key, found.get))
-    return object && found.infoOf(object)
-  }
+  /** Never cached: if the bucket was just re-created as encrypted, a put would upload plain bytes. */
+  const kind = async (signal?: AbortSignal): Promise<BucketKind> =>
+    (await reads.isPlain(signal))
+      ? { exists: true, secret: undefined }
+      : await (await encryptedBucket()).kind()
   const putValue = (
     key: string,
     source: Source,
@@ -185,10 +160,9 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
     const file = { type: 'file', path: [], content: pieces } as const
     let secret: Uint8Array | undefined
     const blocks = async function* (): UploadBlocks {
-      const { kind, file: encrypted } = await encryptedBucket()
-      secret = await secretToPut(encryption, await kind())
+      secret = await secretToPut(encryption, await kind(options.signal))
       const plain = digestedBlocks([file], { names: [], expected: etagCapture, rootName: key })
-      return yield* secret === undefined ? plain : encrypted(secret, plain)
+      return yield* secret === undefined ? plain : (await encryptedBucket()).file(secret, plain)
     }
     const condition = omitUndefined({ ifMatch, ifNoneMatch })
     const upload = startPut(
@@ -208,20 +182,14 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
       upload.progress
     )
   }
-  const list = ({ signal, after, limit = Infinity, ...options }: ListOptions & { delimiter?: string } = {}) =>
+  const list = ({ signal, limit = Infinity, ...options }: ListOptions & { delimiter?: string } = {}) =>
     listOf(async function* () {
       if (!(limit >= 1 && limit === Math.floor(limit)))
         throw new RangeError('limit must be a positive integer')
-      const found = await contents(signal)
-      if (found === undefined) return
-      let count = 0
-      for await (const entry of listedEntries(found.root, found.get, {
-        ...options,
-        ...omitUndefined({ after })
-      })) {
-        yield 'key' in entry ? found.infoOf(entry) : entry
-        if (++count === limit) return
-      }
+      yield* reads.list(
+        omitUndefined({ ...options, limit: Number.isSafeInteger(limit) ? limit : undefined }),
+        signal
+      )
     })
   return {
     async create({ encrypt, signal } = {}) {
@@ -240,9 +208,9 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
         signal,
         only === undefined ? '/settings' : `/settings?only=${only}`
       ),
-    info: (key, { signal } = {}) => info(key, signal),
+    info: (key, { signal } = {}) => reads.info(key, signal),
     async get(key, options = {}) {
-      const found = await info(key, options.signal)
+      const found = await reads.info(key, options.signal)
       return (
         found &&
         getFile(fetchBlock, checkNotLost(found).cid, { ...options, type: found.type, etag: found.etag })
@@ -250,25 +218,13 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
     },
     put: (key, source, options = {}) => asPut(() => putValue(key, source, options)),
     rm: async (key, { signal, ...condition } = {}) => {
-      const { kind, change: changeEncrypted } = await encryptedBucket()
-      const { secret } = await kind()
+      const { secret } = await kind(signal)
       const removed = { key, ...condition }
       // without a bucket there is no such key either
       await undefinedIfNotFound(
-        secret === undefined ? change(removed, signal) : changeEncrypted([removed], secret)
+        secret === undefined ? change(removed, signal) : (await encryptedBucket()).change([removed], secret)
       )
     },
     list: list as Bucket['list'] // without a delimiter there are no common prefixes
   }
-}
-
-/** The root according to a quorum, or the last known root if there is no quorum. */
-async function latestRoot(refs: Refs, name: string, signal?: AbortSignal): Promise<CID | undefined> {
-  const read = (latest: boolean): Promise<Ref | undefined> =>
-    undefinedIfNotFound(refs.get(name, { latest, signal }))
-  const found = await read(true).catch((error: unknown) => {
-    if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return read(false)
-    throw error
-  })
-  return found?.root && parseCid(found.root)
 }

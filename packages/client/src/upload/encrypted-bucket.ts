@@ -97,14 +97,6 @@ export async function secretAt(
   return (await openPart(secrets, root, bytes))?.secret
 }
 
-/** Never cached: if the bucket was just re-created as encrypted, a put would upload plain bytes. */
-function kindOf(deps: EncryptedBucketDeps): () => Promise<BucketKind> {
-  return async () => {
-    const root = (await deps.latest())?.root
-    return { exists: root !== undefined, secret: root && (await secretAt(deps, root)) }
-  }
-}
-
 /** Progress is counted in the file's own bytes. */
 async function* encryptedFile(secret: Uint8Array, blocks: UploadBlocks): UploadBlocks {
   let fileBytes = 0
@@ -153,7 +145,10 @@ export function createEncryptedBucket(deps: EncryptedBucketDeps, name: string): 
     ([first]) => promiseTask(emptyEncryptedBucket((first as Write[number]).secret))
   )
   return {
-    kind: kindOf(deps),
+    async kind() {
+      const root = (await deps.latest())?.root
+      return { exists: root !== undefined, secret: root && (await secretAt(deps, root)) }
+    },
     file: encryptedFile,
     create: async (secret) => await runTask(writer.create(await emptyEncryptedBucket(secret))),
     async change(changes, secret) {

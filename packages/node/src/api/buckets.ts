@@ -67,6 +67,8 @@ export interface Bucket {
 export interface OpenBucket {
   /** The file API for an encrypted bucket. Undefined for a plain one. */
   readonly encrypted: Files | undefined
+  /** The name holds a directory or file, and has never been written as a bucket. */
+  readonly isDirectory?: boolean
   /** When the bucket got its first objects, ms since 1970. Lifecycle rules count no age before it. */
   readonly sinceMs?: number | undefined
   /** For `Files.put`. Undefined in a public network. */

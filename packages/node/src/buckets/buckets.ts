@@ -162,6 +162,7 @@ export function createBuckets(
         encrypted: tree.secret && createFiles(shell, tree.secret),
         uploadTarget: () => (known ? undefined : knownBuckets.confirmedTarget(ref)),
         sinceMs: sinceOf(ref.metadata) ?? (await tree.get(SETTINGS_KEY))?.modifiedMs,
+        isDirectory: tree.isOverBase && !tree.root.equals(ref.root),
         async settings() {
           const root = `${ref.root}`
           const settings = settingsByRoot.get(root) ?? decodeSettings(await tree.get(SETTINGS_KEY))

@@ -4,6 +4,7 @@ import { BUCKET_ROUTES } from './buckets.ts'
 import { MIRROR_ROUTES } from './mirrors.ts'
 import { NAME_ROUTES } from './names.ts'
 import { NODE_ROUTES } from './node.ts'
+import { OBJECTS_ROUTE } from './objects.ts'
 import { PEER_ROUTES } from './peers.ts'
 import { PIN_ROUTES } from './pins.ts'
 import { STATUS_ROUTES } from './status.ts'
@@ -28,6 +29,7 @@ export const SHARED_ROUTES = [
   ...NAME_ROUTES,
   ...MIRROR_ROUTES,
   ...BUCKET_ROUTES,
+  OBJECTS_ROUTE,
   ...TRASH_ROUTES,
   ...ACCESS_ROUTES
 ]

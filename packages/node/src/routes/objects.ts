@@ -1,0 +1,64 @@
+/**
+ * Reads of a bucket's keys, by the same path as S3. Only a plain bucket of a private network is read here.
+ * A client reads any other from its signed root, because it does not trust the node, or holds the key itself.
+ */
+import { CairnError, fromRefName } from '@cairn/core'
+import * as z from 'zod'
+import type { OpenBucket } from '../api/index.ts'
+import { isHidden } from './bucket-access.ts'
+import { type NodeContext, route } from './route.ts'
+import { cid, flag, number, text } from './schemas.ts'
+
+/** Entries per response, as in S3. */
+const PAGE_MAX = 1_000
+
+const entry = z.union([
+  z.looseObject({ key: text, cid, size: number, etag: text, modifiedMs: number }),
+  z.object({ prefix: text })
+])
+
+export const OBJECTS_ROUTE = route('objects', 'GET /v1/buckets/:name/objects', {
+  summary: 'Looks up a key of a plain bucket in a private network, or lists its keys.',
+  access: 'read',
+  query: z.object({
+    key: text.exactOptional().describe('returns only this key'),
+    prefix: text.exactOptional(),
+    delimiter: text.exactOptional(),
+    after: text.exactOptional(),
+    limit: text
+      .regex(/^\d+$/, 'must be a number')
+      .exactOptional()
+      .describe(`at most ${PAGE_MAX} are returned`)
+  }),
+  response: z.object({
+    kind: z
+      .enum(['plain', 'encrypted', 'other'])
+      .describe('unless it is plain, read the name and its blocks'),
+    entries: z.array(entry).optional(),
+    more: flag.optional()
+  }),
+  async run({ node, params, query: { key, limit = PAGE_MAX, ...range } }) {
+    const bucket = await openPlain(node, fromRefName(params.name))
+    if (typeof bucket === 'string') return { kind: bucket }
+    if (key !== undefined) return { kind: 'plain', entries: [(await bucket.get(key)) ?? []].flat() }
+    if (Number(limit) === 0) return { kind: 'plain', entries: [] }
+    return { kind: 'plain', ...(await bucket.page({ ...range, limit: Math.min(Number(limit), PAGE_MAX) })) }
+  }
+})
+
+/** The keys of an encrypted bucket stay secret, even if this node can decrypt them. */
+async function openPlain(
+  node: NodeContext['node'],
+  name: string
+): Promise<OpenBucket | 'encrypted' | 'other'> {
+  if (node.network.owner === undefined || isHidden(name)) return 'other'
+  try {
+    const bucket = await node.buckets.snapshot(name)
+    if (bucket.encrypted !== undefined) return 'encrypted'
+    return bucket.isDirectory === true ? 'other' : bucket
+  } catch (error) {
+    if (CairnError.is(error, 'WRONG_SECRET')) return 'encrypted'
+    if (CairnError.is(error, 'NOT_FOUND')) return 'other'
+    throw error
+  }
+}
