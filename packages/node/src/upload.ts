@@ -1,20 +1,20 @@
 /** The public `Upload` interface: a client's upload, which spans several requests. */
 import type { Pin, Upload } from './api/node.ts'
-import { type ClaimExistingDeps, claimExistingBlocks } from './blocks/claim-existing.ts'
-import { endUpload, type FilesDeps } from './files/files.ts'
+import { claimExistingBlocks } from './blocks/claim-existing.ts'
+import { type ProtectionDeps, protectionOf } from './blocks/protection.ts'
+import type { UploadsDeps } from './blocks/uploads.ts'
 import type { Pins } from './names/pins.ts'
 import type { Shell } from './shell/shell.ts'
 
-type UploadDeps = ClaimExistingDeps & FilesDeps & Pick<Shell, 'events'>
+type UploadDeps = UploadsDeps & ProtectionDeps & Pick<Shell, 'reads' | 'events'>
 
 export function uploadOf(shell: UploadDeps, pins: Pins, id: string): Upload {
-  const uploads = shell.refs.uploads.clients
+  const { claimFor, put, end } = protectionOf(shell).clientUpload(id)
   return {
     id,
-    claimFor: (name, options = {}) => uploads.begin(id, name, options),
-    put: (blocks, options = {}) =>
-      uploads.putOf(id)?.(blocks, options) ?? shell.uploads.put(id, blocks, options),
-    keep: (cids, options) => claimExistingBlocks(shell, id, { cids, options }, uploads.putOf(id)),
+    claimFor,
+    put: (blocks, options = {}) => put(blocks, options),
+    keep: (cids, options) => claimExistingBlocks(shell, id, { cids, options }, put),
     async finish(root, details) {
       await shell.reads.get(root) // never pin a root that no node has
       const replicas = details.replicas ?? shell.network.replicas
@@ -36,6 +36,6 @@ export function uploadOf(shell: UploadDeps, pins: Pins, id: string): Upload {
       shell.events.emit({ type: 'pin', root, removed: false, atMs: Date.now() })
       return pin
     },
-    end: async () => void (await Promise.all([uploads.end(id), endUpload(shell, id)]))
+    end
   }
 }

@@ -3,21 +3,18 @@ import { keyOf } from '@cairn/blocks'
 import { actingHolders, type BlockKey, slotOf } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Outcome, PutOptions } from '../api/node.ts'
-import type { Shell } from '../shell/shell.ts'
 import type { OpenUpload } from '../shell/subsystems.ts'
 import { replicasOf, type UploadsDeps } from './uploads.ts'
-
-export type ClaimExistingDeps = UploadsDeps & Pick<Shell, 'uploads'>
 
 /**
  * A block that this node should hold and lacks must be uploaded anyway, so no peer is asked about it. Most
  * uploads are new, and claiming all their blocks first would be wasted work on every holder.
  */
 export async function claimExistingBlocks(
-  shell: ClaimExistingDeps,
+  shell: UploadsDeps,
   upload: string,
   { cids, options = {} }: { cids: readonly CID[]; options?: PutOptions | undefined },
-  put: OpenUpload['put'] = (blocks, putOptions) => shell.uploads.put(upload, blocks, putOptions)
+  put: OpenUpload['put']
 ): Promise<Outcome> {
   const blocks = cids.map((cid) => ({ cid }))
   const keys = cids.map((cid) => keyOf(cid))

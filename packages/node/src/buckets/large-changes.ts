@@ -4,13 +4,13 @@
  */
 import { cidOf, REQUEST_TRAITS } from '@cairn/blocks'
 import { BATCH_BYTES_MAX } from '@cairn/core'
-import { type FilesDeps, openOwnUpload } from '../files/files.ts'
+import { type ProtectionDeps, protectionOf } from '../blocks/protection.ts'
 import { inlineLimit } from '../files/inline.ts'
 import type { Shell } from '../shell/shell.ts'
 import { checkChanges } from './codec.ts'
 import type { Committer } from './committer.ts'
 
-type LargeChangesDeps = FilesDeps & Pick<Shell, 'claimer'>
+type LargeChangesDeps = ProtectionDeps & Pick<Shell, 'claimer' | 'network'>
 
 type Change = Committer['change']
 
@@ -22,7 +22,7 @@ export function withLargeChanges(shell: LargeChangesDeps, change: Change): Chang
     if (areSmall && REQUEST_TRAITS.inlinedBytes(changes) <= BATCH_BYTES_MAX)
       return await change(name, changes)
     checkChanges(changes)
-    const upload = openOwnUpload(shell)
+    const upload = protectionOf(shell).openUpload()
     const blocks = changes.flatMap(({ bytes }) =>
       bytes === undefined ? [] : { cid: cidOf(bytes), bytes, verified: true as const }
     )

@@ -1,6 +1,5 @@
 /** In-process file API: stores a byte stream as blocks on their holders, and reads verified bytes back. */
 
-import { randomBytes } from 'node:crypto'
 import {
   type Block,
   CHUNK_BYTES,
@@ -19,11 +18,9 @@ import { createUploadWindow, type UploadWindow } from '@cairn/client/parts'
 import { blockBuffers } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import type { FileOptions, Files, PutFileOptions, StoredFile } from '../api/files.ts'
-import { asCairnError } from '../base/errors.ts'
-import { holdDownload } from '../blocks/download-holds.ts'
+import { type ProtectionDeps, protectionOf } from '../blocks/protection.ts'
 import { checkServed } from '../blocks/serving-policy.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { OpenUpload } from '../shell/subsystems.ts'
 import { putInBatches } from './batches.ts'
 import { borrowLeaves } from './borrowed-leaves.ts'
 import { chunkFile } from './chunking.ts'
@@ -31,12 +28,8 @@ import { inlinedFile, inlineLimit, readIfInlinable } from './inline.ts'
 import { acquireMemoryShare, type MemoryShare } from './memory-share.ts'
 import { grouped, type Release, type StoreBlocks } from './small-files.ts'
 
-export type FilesDeps = Pick<
-  Shell,
-  'home' | 'secrets' | 'core' | 'store' | 'network' | 'uploads' | 'reads' | 'refs' | 'during' | 'log'
->
+export type FilesDeps = ProtectionDeps & Pick<Shell, 'home' | 'network' | 'secrets' | 'reads'>
 
-const UPLOAD_ID_BYTES = 16
 /** Never decrypts in place, because other readers may share the encrypted block. */
 const MEMORY = { take: blockBuffers.take, give: blockBuffers.give, has: () => false }
 
@@ -44,19 +37,6 @@ const MEMORY = { take: blockBuffers.take, give: blockBuffers.give, has: () => fa
 const INITIAL_WINDOW_BYTES = 9 * CHUNK_BYTES
 /** The window of each node, for its plain and its encrypted files. */
 const windows = new WeakMap<FilesDeps, UploadWindow>()
-
-/** Ends an upload. Its claims are released in the background. */
-export async function endUpload(shell: FilesDeps, id: string): Promise<void> {
-  await shell.uploads.finish(id)
-  const swept = shell.during(shell.uploads.sweep())
-  void swept.catch((error: unknown) => shell.log('warn', asCairnError(error).message))
-}
-
-/** Starts an upload with claims of its own. */
-export function openOwnUpload(shell: FilesDeps): OpenUpload {
-  const id = randomBytes(UPLOAD_ID_BYTES).toString('hex')
-  return { put: (blocks, options) => shell.uploads.put(id, blocks, options), end: () => endUpload(shell, id) }
-}
 
 function uploadedFile({ cid, size }: Root, end: Release, { bucket }: PutFileOptions) {
   let isCommitted = false
@@ -75,9 +55,10 @@ interface StoreFileOptions extends PutFileOptions {
 export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
   const window = windows.get(shell) ?? createUploadWindow(INITIAL_WINDOW_BYTES)
   windows.set(shell, window)
+  const protection = protectionOf(shell)
   /** Starts an upload, which claims its blocks until it is released. */
   const openUpload = ({ bucket, ...options }: PutFileOptions) => {
-    const upload = bucket === undefined ? openOwnUpload(shell) : shell.refs.uploads.open(bucket)
+    const upload = protection.openUpload(bucket)
     const put = (blocks: readonly Block[]) =>
       upload.put(
         blocks.map((block) => ({ ...block, verified: true as const })),
@@ -180,7 +161,7 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
       return { ...uploadedFile(root, release, {}), md5: new Uint8Array() }
     },
     async *get(cid, { range, signal, reuse = false, readAhead = READ_AHEAD_BLOCKS } = {}) {
-      const release = holdDownload(shell, cid)
+      const release = protection.hold(cid)
       const getBlock = (of: CID) => plainBlock(of, signal)
       const leaves = reuse ? borrowLeaves(getBlock) : undefined
       try {
@@ -196,7 +177,7 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
     },
     getLeaf: (cid, signal) =>
       cid.code === CODECS.raw && !isInlined(cid) && !isEncrypted(cid) ? plainBlock(cid, signal) : undefined,
-    hold: (root) => holdDownload(shell, root)
+    hold: protection.hold
   }
   return files
 }

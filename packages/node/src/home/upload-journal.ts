@@ -1,17 +1,15 @@
 /**
- * Journal of the claims made for each upload, one file per upload, so that they can be ended when a ref takes
- * over or the upload is abandoned. It is not synced: a power cut may leak claims but loses no data.
+ * Uploads with claims of their own, each a file of the claim journal. The claims end when a ref takes over or
+ * the upload is abandoned.
  */
-import { open, rename, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { BlockKey } from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
-import { unlessHung, withDiskReserve } from '../base/disk-reserve.ts'
-import { errnoOf, makeDirectory, readdirIfExists } from '../base/files.ts'
+import { unlessHung } from '../base/disk-reserve.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 import { openAbandonedUploads } from './abandoned-uploads.ts'
-import { appendKeys, BATCH_KEYS, readKeys } from './key-journal.ts'
+import { BATCH_KEYS, KEY_ROWS, openClaimJournal } from './claim-journal.ts'
 
 /** A sweep pauses after each full batch for as long as the batch took, up to this time, ms. An estimate. */
 const PAUSE_MS_MAX = 250
@@ -50,46 +48,39 @@ export type EndBatch = (
 export function openUploadJournal(home: string, end: EndBatch): UploadJournal {
   const directory = join(home, 'uploads')
   const abandoned = openAbandonedUploads(home)
-  const heads = new Map<string, { begun: number; recordedMs: number }>()
-  const pathOf = (upload: string) => join(directory, upload + OPEN_SUFFIX)
-  const namesIn = async () => (await readdirIfExists(directory)).sort()
+  const journal = openClaimJournal(directory, KEY_ROWS)
+  /** The start times of this run's open uploads. */
+  const starts = new Map<string, number>()
   let last = 0
   /** Serializes journal operations, so that an append never races with a rename. */
   const serial = serialQueue()
   const serialUnlessHung = <T>(work: () => Promise<T>): Promise<T> =>
     unlessHung(directory, () => serial(work))
 
-  const begin = async (upload: string, replicas: number): Promise<number> => {
-    const path = pathOf(upload)
-    const known = await headOf(path)
-    if (known !== undefined) return known.begun
-    await makeDirectory(directory)
-    last = Math.max(last + 1, Date.now())
-    const head = Buffer.alloc(HEAD_BYTES)
-    head.writeDoubleBE(last)
-    head[HEAD_BYTES - 1] = replicas
-    await withDiskReserve(path, () => writeFile(path, head, { mode: 0o600 }))
-    return last
+  const headOf = async (file: string) => {
+    const head = await journal.header(file, HEAD_BYTES)
+    return head && { begun: head.readDoubleBE(), replicas: head[HEAD_BYTES - 1] as number }
   }
+  const startOf = async (upload: string) => starts.get(upload) ?? (await headOf(upload + OPEN_SUFFIX))?.begun
   const finish = async (upload: string): Promise<void> => {
-    const begun = heads.get(upload)?.begun ?? (await headOf(pathOf(upload)))?.begun
-    heads.delete(upload)
+    const begun = await startOf(upload)
+    starts.delete(upload)
     if (begun === undefined) return // it is on another node, or already finished
-    await rename(pathOf(upload), join(directory, `${upload}.${begun}.ending`)).catch(unlessGone)
+    await journal.rename(upload + OPEN_SUFFIX, `${upload}.${begun}.ending`)
   }
   const discard = async (upload: string): Promise<void> => {
     await abandoned.add(upload) // first, so that a crash in between only distrusts the claims
     await finish(upload)
+    await journal.remove(upload + OPEN_SUFFIX) // a failed first write leaves a file without a header
   }
   const sharedSweep = coalesce(async () => {
     let sincePause = 0
     let resumedMs = performance.now()
-    for (const name of await namesIn()) {
+    for (const name of await journal.files()) {
       const [, upload = ''] = ENDING.exec(name) ?? []
       if (upload === '') continue
-      const path = join(directory, name)
-      const head = await headOf(path)
-      for await (const keys of head === undefined ? [] : readKeys(path, HEAD_BYTES)) {
+      const head = await headOf(name)
+      for (const keys of await journal.read(name, HEAD_BYTES)) {
         const { begun = 0, replicas = 1 } = head ?? {}
         await end(upload, keys, { begun, replicas })
         sincePause += keys.length
@@ -98,37 +89,38 @@ export function openUploadJournal(home: string, end: EndBatch): UploadJournal {
         await wait(Math.min(PAUSE_MS_MAX, performance.now() - resumedMs))
         resumedMs = performance.now()
       }
-      await rm(path, { force: true })
+      await journal.remove(name)
     }
   })
   return {
     record: (upload, keys, replicas) =>
       serialUnlessHung(async () => {
-        const begun = heads.get(upload)?.begun ?? (await begin(upload, replicas))
-        heads.set(upload, { begun, recordedMs: performance.now() })
-        await withDiskReserve(directory, () => appendKeys(pathOf(upload), keys))
+        const begun = (await startOf(upload)) ?? Math.max(last + 1, Date.now())
+        last = Math.max(last, begun)
+        const head = Buffer.alloc(HEAD_BYTES)
+        head.writeDoubleBE(begun)
+        head[HEAD_BYTES - 1] = replicas
+        await journal.append(upload + OPEN_SUFFIX, keys, head)
+        starts.set(upload, begun)
         return begun
       }),
     adopt: (upload) =>
       serialUnlessHung(async () => {
         if (await abandoned.has(upload)) return undefined
-        const begun = heads.get(upload)?.begun ?? (await headOf(pathOf(upload)))?.begun
-        heads.delete(upload)
-        await rm(pathOf(upload), { force: true })
+        const begun = await startOf(upload)
+        starts.delete(upload)
+        await journal.remove(upload + OPEN_SUFFIX)
         return begun
       }),
     finish: (upload) => serialUnlessHung(() => finish(upload)),
     discard: (upload) => serialUnlessHung(() => discard(upload)),
     async abandon(idleMs) {
       const finished: string[] = []
-      for (const name of await namesIn()) {
+      for (const name of await journal.files()) {
         const upload = OPEN.exec(name)?.[1]
         if (upload === undefined) continue
         const isOver = await serial(async () => {
-          const { recordedMs } = heads.get(upload) ?? {}
-          const restedMs =
-            recordedMs === undefined ? await ageOf(pathOf(upload)) : performance.now() - recordedMs
-          if (restedMs < idleMs) return false
+          if ((await journal.idleMs(name)) < idleMs) return false
           await discard(upload)
           return true
         })
@@ -139,50 +131,13 @@ export function openUploadJournal(home: string, end: EndBatch): UploadJournal {
     list: () =>
       serialUnlessHung(async () => {
         const uploads: { upload: string; begun: number }[] = []
-        for (const name of await namesIn()) {
+        for (const name of await journal.files()) {
           const upload = (OPEN.exec(name) ?? ENDING.exec(name))?.[1]
-          const head = upload && (await headOf(join(directory, name)))
+          const head = upload && (await headOf(name))
           if (head) uploads.push({ upload, begun: head.begun })
         }
         return uploads
       }),
     sweep: () => sharedSweep('')
   }
-}
-
-/**
- * The age of a file from an earlier run, ms, by the wall clock. A modification time in the future is reset to
- * now.
- */
-export async function ageOf(path: string): Promise<number> {
-  const nowMs = Date.now()
-  try {
-    const { mtimeMs } = await stat(path)
-    if (mtimeMs > nowMs) await utimes(path, nowMs / 1_000, nowMs / 1_000)
-    return Math.max(0, nowMs - mtimeMs)
-  } catch (error) {
-    unlessGone(error)
-    return 0 // it was just finished
-  }
-}
-
-export function unlessGone(error: unknown): void {
-  if (errnoOf(error) !== 'ENOENT') throw error
-}
-
-async function headOf(path: string): Promise<{ begun: number; replicas: number } | undefined> {
-  const head = Buffer.alloc(HEAD_BYTES)
-  try {
-    const file = await open(path)
-    try {
-      const { bytesRead } = await file.read(head, 0, HEAD_BYTES, 0)
-      if (bytesRead < HEAD_BYTES) return undefined
-    } finally {
-      await file.close()
-    }
-  } catch (error) {
-    unlessGone(error)
-    return undefined
-  }
-  return { begun: head.readDoubleBE(), replicas: head[HEAD_BYTES - 1] as number }
 }

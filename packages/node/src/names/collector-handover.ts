@@ -20,7 +20,7 @@ import {
   varint
 } from '@cairn/core'
 import { withinByKey } from '../base/within.ts'
-import { BATCH_KEYS } from '../home/key-journal.ts'
+import { BATCH_KEYS } from '../home/claim-journal.ts'
 import { serveQuery } from '../shell/queries.ts'
 import { finalEntry, raiseHorizon } from './ref-gc.ts'
 import type { State } from './ref-state.ts'

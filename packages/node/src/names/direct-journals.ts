@@ -3,15 +3,13 @@
  * The journal of a committed upload is deleted. Any other becomes due, and its claims are then ended.
  */
 import { randomBytes } from 'node:crypto'
-import { rename } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type BlockKey, toHex, toUtf8 } from '@cairn/core'
+import { type BlockKey, toUtf8 } from '@cairn/core'
 import type { UploadTarget } from '../api/files.ts'
-import { unlessHung, withDiskReserve } from '../base/disk-reserve.ts'
-import { readdirIfExists } from '../base/files.ts'
+import { unlessHung } from '../base/disk-reserve.ts'
 import { serialQueue } from '../base/serial-queue.ts'
-import { appendKeys, createKeys, readFirstRow, readKeys, removeKeys } from '../home/key-journal.ts'
-import { ageOf, OPEN_SUFFIX, unlessGone } from '../home/upload-journal.ts'
+import { KEY_ROWS, openClaimJournal } from '../home/claim-journal.ts'
+import { OPEN_SUFFIX } from '../home/upload-journal.ts'
 
 /** A journal's name: the ref's id, the sequence, a random id, a client's upload id and N, and the kind. */
 const JOURNAL = /^([0-9a-f]{64})\.(\d+)\.[0-9a-f]+(?:\.([0-9a-f]{32})\.(\d+))?\.(direct|resumable|closed)$/
@@ -28,7 +26,7 @@ export interface DirectJournal {
 }
 
 export interface StoredJournal extends ClaimsOfRef {
-  readonly path: string
+  readonly file: string
   /** The journals of clients are `resumable`, and then `closed`. Their first row is the ref's name. */
   readonly kind: 'direct' | 'resumable' | 'closed'
   /** Empty and 0 for the kind `direct`. */
@@ -43,6 +41,9 @@ export interface DirectJournals {
   openResumable(target: UploadTarget, upload: string): DirectJournal
   list(): Promise<StoredJournal[]>
   due(idleMs: number): Promise<StoredJournal[]>
+  /** The name is undefined if the journal has none, or was cut short before its first key. */
+  read(journal: StoredJournal): Promise<{ name: string | undefined; batches: Iterable<BlockKey[]> }>
+  remove(file: string): Promise<void>
   /** Ends the delay of the closed journals. */
   skipDelays(): void
 }
@@ -55,46 +56,38 @@ export interface JournalTiming {
 
 export function openDirectJournals(home: string, { delayMs, onDue }: JournalTiming): DirectJournals {
   const directory = join(home, 'uploads')
-  /** This run's journals that are not due, by path. */
+  /** This run's journals that are not due, by file. */
   const active = new Map<string, 'open' | 'closed'>()
-  /** The last write to each of this run's resumable journals, by the monotonic clock. */
-  const writtenMs = new Map<string, number>()
+  const stored = openClaimJournal(directory, KEY_ROWS)
   const newStem = ({ id, sequence }: ClaimsOfRef) =>
-    join(directory, `${id}.${sequence}.${randomBytes(RANDOM_ID_BYTES).toString('hex')}`)
+    `${id}.${sequence}.${randomBytes(RANDOM_ID_BYTES).toString('hex')}`
 
-  const journalAt = (path: string, closedPath: string, header: readonly BlockKey[] = []): DirectJournal => {
-    const isResumable = path !== closedPath
+  const journalAt = (file: string, closedFile: string, header?: Uint8Array): DirectJournal => {
+    const isResumable = file !== closedFile
     const serial = serialQueue()
     const run = (work: () => Promise<void>) => unlessHung(directory, () => serial(work))
     let isEmpty = true
     return {
       record: (keys) =>
         run(async () => {
-          if (isResumable) writtenMs.set(path, performance.now())
-          else active.set(path, 'open')
-          await withDiskReserve(directory, () =>
-            isEmpty ? createKeys(path, [...header, ...keys]) : appendKeys(path, keys)
-          )
+          if (!isResumable) active.set(file, 'open')
+          await stored.append(file, keys, header)
           isEmpty = false
         }),
       clear: () =>
         run(async () => {
           isEmpty = true
-          await removeKeys(path).finally(() => {
-            active.delete(path)
-            writtenMs.delete(path)
-          })
+          await stored.remove(file).finally(() => active.delete(file))
         }),
       close: () =>
         run(async () => {
-          if (isEmpty) return void active.delete(path)
-          active.set(closedPath, 'closed')
+          if (isEmpty) return void active.delete(file)
+          active.set(closedFile, 'closed')
           setTimeout(() => {
-            active.delete(closedPath)
+            active.delete(closedFile)
             onDue()
           }, delayMs()).unref()
-          if (isResumable) await rename(path, closedPath).catch(unlessGone)
-          writtenMs.delete(path)
+          if (isResumable) await stored.rename(file, closedFile)
         })
     }
   }
@@ -103,43 +96,42 @@ export function openDirectJournals(home: string, { delayMs, onDue }: JournalTimi
       const [, id, sequence, upload = '', replicas = 0, kind] = JOURNAL.exec(file) ?? []
       if (id === undefined) return []
       const numbers = { sequence: Number(sequence), replicas: Number(replicas) }
-      return { path: join(directory, file), id, upload, kind: kind as StoredJournal['kind'], ...numbers }
+      return { file, id, upload, kind: kind as StoredJournal['kind'], ...numbers }
     })
 
   return {
     open(target) {
-      const path = `${newStem(target)}.direct`
-      return journalAt(path, path)
+      const file = `${newStem(target)}.direct`
+      return journalAt(file, file)
     },
     openResumable(target, upload) {
       const stem = `${newStem(target)}.${upload}.${target.replicas}`
-      return journalAt(`${stem}.resumable`, `${stem}.closed`, [toHex(toUtf8(target.name)) as BlockKey])
+      const name = toUtf8(target.name)
+      return journalAt(`${stem}.resumable`, `${stem}.closed`, Uint8Array.of(name.length, ...name))
     },
-    list: async () => parse(await readdirIfExists(directory)),
+    list: async () => parse(await stored.files()),
     async due(idleMs) {
-      const files = await readdirIfExists(directory)
+      const files = await stored.files()
       const journals = parse(files)
       const claimsOf = ({ id, sequence }: ClaimsOfRef) => `${id} ${sequence}`
       // Uploads of one sequence make the same claims, so ending those of one would undo the others.
       const inUse = new Set<string>()
       for (const journal of journals.filter(({ kind }) => kind === 'resumable')) {
-        const atMs = writtenMs.get(journal.path)
-        const ageMs = atMs === undefined ? await ageOf(journal.path) : performance.now() - atMs
+        const ageMs = await stored.idleMs(journal.file)
         // After a restart, an upload continues under claims of its own.
         if (ageMs < idleMs || files.includes(journal.upload + OPEN_SUFFIX)) inUse.add(claimsOf(journal))
-        else writtenMs.delete(journal.path)
       }
-      return journals.filter((journal) => !active.has(journal.path) && !inUse.has(claimsOf(journal)))
+      return journals.filter((journal) => !active.has(journal.file) && !inUse.has(claimsOf(journal)))
     },
+    async read({ file, kind }) {
+      const nameBytes = kind === 'direct' ? undefined : (await stored.header(file, 1))?.[0]
+      if (nameBytes === undefined) return { name: undefined, batches: await stored.read(file) }
+      const header = await stored.header(file, 1 + nameBytes)
+      return { name: header?.subarray(1).toString(), batches: await stored.read(file, 1 + nameBytes) }
+    },
+    remove: stored.remove,
     skipDelays() {
-      for (const [path, status] of active) if (status === 'closed') active.delete(path)
+      for (const [file, status] of active) if (status === 'closed') active.delete(file)
     }
   }
-}
-
-/** The name is undefined if the journal has none, or was cut short before its first key. */
-export async function readJournal({ path, kind }: StoredJournal) {
-  if (kind === 'direct') return { name: undefined, batches: readKeys(path) }
-  const row = await readFirstRow(path)
-  return { name: row?.toString(), batches: row === undefined ? [] : readKeys(path, 1 + row.length) }
 }

@@ -8,11 +8,10 @@ import { horizonWindowMs } from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
 import { holdUpload } from '../blocks/download-holds.ts'
 import { uploadIdleMsOf } from '../blocks/uploads.ts'
-import { removeKeys } from '../home/key-journal.ts'
 import type { DirectUploads } from '../shell/subsystems.ts'
 import { createClientUploads } from './client-uploads.ts'
 import { handOverUpload, serveHandovers } from './collector-handover.ts'
-import { openDirectJournals, readJournal, type StoredJournal } from './direct-journals.ts'
+import { type DirectJournals, openDirectJournals, type StoredJournal } from './direct-journals.ts'
 import { fenceUpload } from './ref-gc.ts'
 import { background, type State } from './ref-state.ts'
 import { putDirectly } from './upload-targets.ts'
@@ -29,7 +28,7 @@ export function createDirectUploads(state: State, home: string): DirectUploads {
     const failures = new Map<string, unknown>()
     for (const journal of await journals.due(uploadIdleMsOf(state.shell()))) {
       if (failures.has(journal.id)) continue
-      await sweepJournal(state, journal).catch((error) => failures.set(journal.id, error))
+      await sweepJournal(state, journals, journal).catch((error) => failures.set(journal.id, error))
     }
     for (const error of failures.values()) throw error
   })
@@ -69,13 +68,13 @@ export function createDirectUploads(state: State, home: string): DirectUploads {
   }
 }
 
-async function sweepJournal(state: State, journal: StoredJournal): Promise<void> {
-  const { id, sequence, upload, path } = journal
-  const { name, batches } = await readJournal(journal)
+async function sweepJournal(state: State, journals: DirectJournals, journal: StoredJournal): Promise<void> {
+  const { id, sequence, upload, file } = journal
+  const { name, batches } = await journals.read(journal)
   // The collector knows no name that has never existed.
   if (name !== undefined) await fenceUpload(state, { name, sequence })
-  for await (const keys of batches) if (!(await handOverUpload(state, { id, sequence, keys }))) return
-  await removeKeys(path)
+  for (const keys of batches) if (!(await handOverUpload(state, { id, sequence, keys }))) return
+  await journals.remove(file)
   if (journal.kind === 'resumable')
     state.shell().log('warn', `deleting the blocks of a put that never finished (upload ${upload})`)
 }

@@ -21,7 +21,7 @@ import type { CID } from 'multiformats/cid'
 import type { OnWork, Pin, PinRequest, PinSelector } from '../api/node.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
-import { uploadIdleMsOf } from '../blocks/uploads.ts'
+import { protectionOf } from '../blocks/protection.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import { createClaimGroups } from './claim-groups.ts'
 import { ownRefs } from './own-refs.ts'
@@ -101,23 +101,13 @@ export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] =
       const everyMs = Math.min(SCAN_MS, uploadIdleMs, uploadIdleFullMs)
       const sweepStates = createStateSweeper(state, SCANS_PER_SWEEP * everyMs)
       timer = setInterval(() => {
-        background(shell, endUploads(shell))
+        background(shell, protectionOf(shell).sweep())
         background(shell, sweepStates())
       }, everyMs)
       timer.unref()
     },
     stop: () => clearInterval(timer)
   }
-}
-
-/** Ends the claims of finished and abandoned uploads. */
-async function endUploads(shell: PinsDeps): Promise<void> {
-  const { uploads, refs, log } = shell
-  background(shell, refs.uploads.sweep())
-  for (const id of await uploads.abandon(uploadIdleMsOf(shell))) {
-    log('warn', `deleting the blocks of a put that never finished (upload ${id})`)
-  }
-  await uploads.sweep()
 }
 
 /** Whether this node knows no pin of the root, which is the usual case. */
