@@ -67,9 +67,9 @@ export async function applyEntries(
   const tree = openTree(root, getBlock)
   const { node: top } = await locate(tree, LEVEL_MAX, () => true)
   const edits = entries.map((entry): Edit => {
-    const { key, link, facts } = entry
+    const { key, link, value } = entry
     const named = { name: nameOfKey(key), cid: link.cid, size: link.size }
-    return { key, entry: isRemoved(entry) ? undefined : { key, link: named, facts } }
+    return { key, entry: isRemoved(entry) ? undefined : { key, link: named, value } }
   })
   return await applyEdits(tree, top, edits)
 }

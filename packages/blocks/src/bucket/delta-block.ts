@@ -26,7 +26,7 @@ export interface DeltaBlock {
   /** Of a log: the previous root. Of a manifest: the tree. */
   readonly below?: Link | undefined
   /**
-   * Of a log or leaf: objects, and deletions, whose `facts` are empty. Of an index: the leaves, each with its
+   * Of a log or leaf: objects, and deletions, whose `value` is empty. Of an index: the leaves, each with its
    * first key and its filter. Of a manifest: the runs, newest first, each with its statistics.
    */
   readonly entries: readonly NodeEntry[]
@@ -40,10 +40,10 @@ export function encodeDelta({ kind, below, entries, folding = 0, cursor = '' }: 
   if (folding > 0) head.varint(FIELDS.folding, folding).bytes(FIELDS.cursor, utf8.encode(cursor))
   const extension = [head.end()]
   const links = below === undefined ? [] : [below]
-  for (const { key, link, facts } of entries) {
+  for (const { key, link, value } of entries) {
     const text = utf8.encode(key)
-    extension.push(fieldOf(FIELDS.key, text.length), text, fieldOf(FIELDS.attributes, facts.length), facts)
-    if (facts.length > 0) links.push(link.name === '' ? link : { ...link, name: '' })
+    extension.push(fieldOf(FIELDS.key, text.length), text, fieldOf(FIELDS.attributes, value.length), value)
+    if (value.length > 0) links.push(link.name === '' ? link : { ...link, name: '' })
   }
   const bytes = encodeBucketPart(links, concat(extension))
   return { cid: cidOf(bytes, { codec: 'dag-pb' }), bytes }
@@ -103,7 +103,7 @@ function deltaOf(links: readonly Link[], extension: Uint8Array): DeltaBlock {
     if (kind !== 'manifest' && i > 0 && compareKeys(keys[i - 1] as string, key) >= 0)
       badDag("a bucket's delta is not sorted")
     const attributes = allAttributes[i] as Uint8Array
-    return { key, link: attributes.length === 0 ? NO_LINK : nextLink(), facts: attributes }
+    return { key, link: attributes.length === 0 ? NO_LINK : nextLink(), value: attributes }
   })
   if (used !== links.length) badDag("a bucket's delta has too many links")
   return { kind, below, entries, folding, cursor }

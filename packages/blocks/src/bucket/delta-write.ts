@@ -55,24 +55,24 @@ export async function writeBucket(
   root: CID,
   changes: readonly ObjectChange[],
   getBlock: GetBlock,
-  { pace, limits = MERGE_LIMITS }: WriteOptions
+  { pace: mode, limits = MERGE_LIMITS }: WriteOptions
 ): Promise<Written> {
   const top = { cid: root, bytes: await getBlock(root) }
   if (!isDeltaBlock(top)) {
     const node = decodeTreeNode(root, top.bytes)
     // A tree of one node costs no more than a delta. An overlay is flattened first.
-    if (pace === 'fold' || node.level === 0 || hasBase(node)) {
+    if (mode === 'fold' || node.level === 0 || hasBase(node)) {
       const changed = await applyChanges(root, changes, getBlock)
       return { root: changed.root, blocks: changed.blocks, hasFolded: true }
     }
   }
-  if (pace === 'defer' && changes.length === 0) return { root, blocks: [], hasFolded: false }
+  if (mode === 'defer' && changes.length === 0) return { root, blocks: [], hasFolded: false }
   const layers = await openLayers(top, getBlock)
   const log: DeltaBlock = { kind: 'log', below: linkTo(top), entries: entriesOfChanges(changes) }
   const logs = [log, ...layers.logs]
   const volumes = logs.map(({ entries }) => volumeOf(entries))
-  if (pace === 'fold' || !fitsInLogs(volumes, limits))
-    return await compact({ ...layers, logs }, totalOf(volumes), getBlock, { pace, limits })
+  if (mode === 'fold' || !fitsInLogs(volumes, limits))
+    return await compact({ ...layers, logs }, totalOf(volumes), getBlock, { pace: mode, limits })
   const block = encodeDelta(log)
   return { root: block.cid, blocks: [block], hasFolded: false }
 }
@@ -109,7 +109,7 @@ async function compact(
   { logs, manifest, tree }: Layers,
   added: Volume,
   getStored: GetBlock,
-  { pace, limits }: Required<WriteOptions>
+  { pace: mode, limits }: Required<WriteOptions>
 ): Promise<Written> {
   let { entries: runs = [], folding = 0, cursor = '' } = manifest ?? {}
   let created: Block[] = []
@@ -128,7 +128,7 @@ async function compact(
   let treeTop: Block = { cid: tree, bytes: await getStored(tree) }
   const { level, entries } = decodeTreeNode(tree, treeTop.bytes)
   const objects = objectsBelow(level, entries.length)
-  if (folding === 0 && (pace === 'fold' || isFoldDue(runs.map(volumeOfRun), objects, limits))) {
+  if (folding === 0 && (mode === 'fold' || isFoldDue(runs.map(volumeOfRun), objects, limits))) {
     folding = runs.length
     cursor = ''
   }
@@ -203,17 +203,17 @@ async function buildRun(
   }
   const index = leaves.map((entries): NodeEntry => {
     const keys = entries.map(({ key }) => key)
-    return { key: keys[0] as string, link: add('leaf', entries), facts: filterOf(keys) }
+    return { key: keys[0] as string, link: add('leaf', entries), value: filterOf(keys) }
   })
   const link = index.length === 1 ? (index[0] as NodeEntry).link : add('index', index)
   const { count, bytes, removals } = totalOf(leaves.map(volumeOf))
   const totals = new Fields().varint(1, count).varint(2, bytes).varint(3, removals).end()
-  return { run: { key: '', link, facts: totals }, blocks }
+  return { run: { key: '', link, value: totals }, blocks }
 }
 
-function volumeOfRun({ facts }: NodeEntry): Volume {
+function volumeOfRun({ value: totals }: NodeEntry): Volume {
   const numbers: number[] = []
-  eachField(facts, (field, value) => {
+  eachField(totals, (field, value) => {
     if (typeof value === 'number') numbers[field] = value
   })
   const [, count = 0, bytes = 0, removals = 0] = numbers
@@ -225,8 +225,8 @@ function volumeOf(entries: readonly NodeEntry[]): Volume {
   return { count: entries.length, bytes, removals: entries.filter(isRemoved).length }
 }
 
-function bytesOf({ key, facts }: NodeEntry): number {
-  return ENTRY_BYTES + key.length + facts.length
+function bytesOf({ key, value }: NodeEntry): number {
+  return ENTRY_BYTES + key.length + value.length
 }
 
 function sizeOf(entries: readonly NodeEntry[]): number {

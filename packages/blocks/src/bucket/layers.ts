@@ -79,7 +79,7 @@ export async function findInDeltas(
     const at = countBefore(entries, isNotAfter) - 1
     let entry = entries[at]
     if (entry !== undefined && kind === 'index') {
-      if (!mayContain(entry.facts, hash)) continue
+      if (!mayContain(entry.value, hash)) continue
       const leaf = await leafAt(entries, at, getBlock)
       entry = leaf[countBefore(leaf, isNotAfter) - 1]
     }

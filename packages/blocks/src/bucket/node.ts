@@ -37,11 +37,11 @@ export interface NodeEntry {
    */
   readonly link: Link
   /** The object's metadata, for `decodeObjectAttributes`. Empty for a child node. */
-  readonly facts: Uint8Array
+  readonly value: Uint8Array
 }
 
 export function entryFor(key: string, cid: CID, size: number, attributes: Uint8Array = NO_BYTES): NodeEntry {
-  return { key, link: { name: nameOfKey(key), cid: cid.bytes, size }, facts: attributes }
+  return { key, link: { name: nameOfKey(key), cid: cid.bytes, size }, value: attributes }
 }
 
 export interface TreeNode {
@@ -59,7 +59,7 @@ export function inOrderOfLinks(entries: readonly NodeEntry[]): NodeEntry[] {
 export function nodeBlock({ level, entries }: TreeNode): Block {
   const named = inOrderOfLinks(entries)
   const extension = [new Fields().varint(1, level).end()]
-  if (level === 0) for (const { facts } of named) extension.push(fieldOf(2, facts.length), facts)
+  if (level === 0) for (const { value } of named) extension.push(fieldOf(2, value.length), value)
   const links = named.map(({ link }) => link)
   const bytes = encodeBucketPart(links, concat(extension))
   return { cid: cidOf(bytes, { codec: 'dag-pb' }), bytes }
@@ -90,10 +90,10 @@ export function decodeTreeNode(cid: CID, bytes: Uint8Array): TreeNode {
 }
 
 /** @throws CairnError BAD_DAG */
-function treeNodeOf({ links, about }: { links: readonly Link[]; about: Uint8Array }): TreeNode {
+function treeNodeOf({ links, about: extension }: { links: readonly Link[]; about: Uint8Array }): TreeNode {
   let level = -1
   const attributes: Uint8Array[] = []
-  eachField(about, (field, value) => {
+  eachField(extension, (field, value) => {
     if (field === 1 && typeof value === 'number') level = value
     else if (field === 2 && typeof value !== 'number') attributes.push(value)
     else if (field === ENCRYPTED_FIELD) throw noKey()
@@ -103,7 +103,7 @@ function treeNodeOf({ links, about }: { links: readonly Link[]; about: Uint8Arra
     badDag('a bucket node whose objects and metadata do not match')
   if (level > 0 && links.length === 0) badDag('an empty inner node of a bucket')
   const entries = links.map((link, i): NodeEntry => {
-    return { key: keyOfName(link.name), link, facts: attributes[i] ?? NO_BYTES }
+    return { key: keyOfName(link.name), link, value: attributes[i] ?? NO_BYTES }
   })
   return { level, entries: entries.sort((a, b) => compareKeys(a.key, b.key)) }
 }
@@ -200,7 +200,7 @@ export class NodeChunker {
   add(entry: NodeEntry): TreeNode | undefined {
     const done = this.startsNode(entry.key) ? this.end() : undefined
     this.#entries.push(entry)
-    this.#bytes += 2 * entry.key.length + entry.facts.length
+    this.#bytes += 2 * entry.key.length + entry.value.length
     return done
   }
 

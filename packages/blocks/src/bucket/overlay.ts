@@ -83,8 +83,8 @@ export function isBaseEntry({ key }: NodeEntry): boolean {
 }
 
 /** True if the entry deletes its key from the base, or from the layers below a delta. */
-export function isRemoved({ facts }: NodeEntry): boolean {
-  return facts.length === 0
+export function isRemoved({ value }: NodeEntry): boolean {
+  return value.length === 0
 }
 
 export function removedEntry(key: string): NodeEntry {
@@ -98,8 +98,8 @@ export async function baseOf(position: NodePosition, getBlock: GetBlock): Promis
   const node = nodeAt(position, bytes)
   if (!hasBase(node)) return undefined
   if (node.level > 0) return baseOf(childPosition(position, node, 0), getBlock)
-  const { link, facts } = node.entries[0] as NodeEntry
-  const { modifiedMs, metadata: { name = '', digests } = {} } = decodeObjectAttributes(facts)
+  const { link, value } = node.entries[0] as NodeEntry
+  const { modifiedMs, metadata: { name = '', digests } = {} } = decodeObjectAttributes(value)
   return { cid: cidOfLink(link), name, modifiedMs, digests: recordCids(digests)[0] }
 }
 

@@ -310,6 +310,6 @@ function childPositions(position: NodePosition, node: TreeNode): NodePosition[] 
   return node.level === 0 ? [] : node.entries.map((_, i) => childPosition(position, node, i))
 }
 
-export function objectOf({ key, link, facts }: NodeEntry): StoredObject {
-  return { key, cid: cidOfLink(link), size: link.size, ...decodeObjectAttributes(facts) }
+export function objectOf({ key, link, value }: NodeEntry): StoredObject {
+  return { key, cid: cidOfLink(link), size: link.size, ...decodeObjectAttributes(value) }
 }

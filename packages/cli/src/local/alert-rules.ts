@@ -40,7 +40,7 @@ export interface Notice {
 export type ActiveAlerts = Record<string, { sinceMs: number; told: boolean; who?: string | undefined }>
 
 interface Condition {
-  about: string
+  subject: string
   delayMs: number
   text: string
   who?: string
@@ -51,19 +51,19 @@ export function noticesDue(active: ActiveAlerts, seen: NodeSnapshot, nowMs: numb
   const { status } = seen
   const now = conditionsIn(seen, active)
   const due: Notice[] = []
-  for (const { about, delayMs, text, who } of now) {
-    active[about] ??= { sinceMs: nowMs, told: false, who }
-    const known = active[about]
+  for (const { subject, delayMs, text, who } of now) {
+    active[subject] ??= { sinceMs: nowMs, told: false, who }
+    const known = active[subject]
     known.sinceMs = Math.min(known.sinceMs, nowMs) // the clock may have been ahead then
     if (known.told || nowMs - known.sinceMs < delayMs) continue
     known.told = true
-    due.push({ about, isOver: false, text })
+    due.push({ about: subject, isOver: false, text })
   }
-  for (const [subject, { told, who }] of Object.entries(active)) {
-    if (now.some((one) => one.about === subject)) continue
+  for (const [subject, { told: isNotified, who }] of Object.entries(active)) {
+    if (now.some((one) => one.subject === subject)) continue
     delete active[subject]
     const hasEscalated = subject === 'data' && status.verdict === 'lost'
-    if (told && !hasEscalated)
+    if (isNotified && !hasEscalated)
       due.push({ about: subject, isOver: true, text: resolvedText(subject, who, seen) })
   }
   return due
@@ -80,38 +80,38 @@ function conditionsIn(
     nameProblems.flatMap((one) => (one.problem === problem ? [one.message] : []))
   if (verdict === 'lost')
     found.push({
-      about: 'data lost',
+      subject: 'data lost',
       delayMs: 0,
       text: [`data is lost: ${reason}`, ...linesOf('lost')].join('\n')
     })
   for (const problem of ['no-quorum', 'fork'] as const) {
     const lines = linesOf(problem)
     if (lines.length > 0)
-      found.push({ about: `names ${problem}`, delayMs: NAMES_LAST_MS, text: lines.join('\n') })
+      found.push({ subject: `names ${problem}`, delayMs: NAMES_LAST_MS, text: lines.join('\n') })
   }
   if (verdict === 'at-risk' && (nameProblems.length === 0 || (byCopies[1] ?? 0) > 0)) {
-    found.push({ about: 'data', delayMs: RISK_DELAY_MS, text: `data is at risk: ${reason}` })
+    found.push({ subject: 'data', delayMs: RISK_DELAY_MS, text: `data is at risk: ${reason}` })
   }
   const { diskBytes, capacity, full, readOnly } = usage
   const share = known.disk === undefined ? FULL_SHARE : DISK_FULL_SHARE
-  if (readOnly) found.push({ about: 'disk fails', delayMs: 0, text: 'the disk no longer accepts writes' })
+  if (readOnly) found.push({ subject: 'disk fails', delayMs: 0, text: 'the disk no longer accepts writes' })
   const disks = (status.disks ?? []).filter(({ state }) => state !== 'drained')
   for (const { path, state, problem } of disks) {
     // The rules for the whole node cover a single disk that is full or read-only.
     const isOwn = disks.length > 1 || state === 'missing' || state === 'failed'
     if (problem !== undefined && isOwn)
-      found.push({ about: `disk at ${path}`, delayMs: 0, text: problem, who: path })
+      found.push({ subject: `disk at ${path}`, delayMs: 0, text: problem, who: path })
   }
   const available = Math.min(capacity, diskBytes + freeBytes)
   if (full || diskBytes >= share * available) {
     const text = `the disk is nearly full: ${size(diskBytes)} of ${size(available)}`
-    found.push({ about: 'disk', delayMs: 0, text })
+    found.push({ subject: 'disk', delayMs: 0, text })
   }
   for (const { id, name, state, self } of peers) {
     if (self || state !== 'dead') continue
     const who = name ?? id
     found.push({
-      about: `member ${id}`,
+      subject: `member ${id}`,
       delayMs: OFFLINE_DELAY_MS,
       text: `${who} has been offline for a day`,
       who
@@ -119,11 +119,11 @@ function conditionsIn(
   }
   for (const { name, error } of overdue) {
     const text = overdueText(name, error)
-    found.push({ about: `backup ${name}`, delayMs: OVERDUE_DELAY_MS, text, who: name })
+    found.push({ subject: `backup ${name}`, delayMs: OVERDUE_DELAY_MS, text, who: name })
   }
   for (const { name, unread } of incomplete) {
     found.push({
-      about: `incomplete ${name}`,
+      subject: `incomplete ${name}`,
       delayMs: 0,
       text: incompleteText(name, { count: unread }),
       who: name

@@ -135,7 +135,7 @@ export function differingParts(
  * 32 bits of a fingerprint. Each round uses different bits, so a collision in one round is resolved in the
  * next.
  */
-export function markOf(fingerprint: string, round: number): number {
+export function shortFingerprint(fingerprint: string, round: number): number {
   const at = 2 * (round % (FINGERPRINT_BYTES - 3))
   return Number.parseInt(fingerprint.slice(at, at + 8), 16)
 }

@@ -5,11 +5,11 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { NO_FINGERPRINT } from '../claims/fingerprint.ts'
 import { differingRanges } from '../claims/range-sums.ts'
 import { partitionOf } from '../placement/partition.ts'
-import { keyMark } from './key-marks.ts'
+import { keyDigest } from './key-digests.ts'
 import {
   type CompareAction,
   claimNotices,
-  KEY_MARK_BYTES,
+  KEY_DIGEST_BYTES,
   type Listed,
   type Lists,
   type MessageOf,
@@ -104,15 +104,15 @@ function withoutPeerKeys(
 ): Listed[] {
   const { have } = request
   if (have === undefined || request.after !== undefined) return entries
-  const marks = new Set<string>()
-  for (let at = 0; at < have.length; at += KEY_MARK_BYTES) {
-    marks.add(toHex(have.subarray(at, at + KEY_MARK_BYTES)))
+  const digests = new Set<string>()
+  for (let at = 0; at < have.length; at += KEY_DIGEST_BYTES) {
+    digests.add(toHex(have.subarray(at, at + KEY_DIGEST_BYTES)))
   }
-  const rest = entries.filter((one) => !marks.has(toHex(keyMark(one, nonce))))
+  const rest = entries.filter((one) => !digests.has(toHex(keyDigest(one, nonce))))
   const partition = partitionOf(request)
   const peer = peers.get(to)
   const theirs = peer?.differing.get(partition)
-  if (entries.length - rest.length === marks.size && theirs !== undefined) {
+  if (entries.length - rest.length === digests.size && theirs !== undefined) {
     peer?.covered.set(partition, theirs.fingerprint)
     peer?.toList.delete(partition)
   }

@@ -8,7 +8,7 @@ import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { createTokens } from '../base/store-requests.ts'
 import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
-import { requestDelta } from './key-marks.ts'
+import { requestDelta } from './key-digests.ts'
 import { sendPages } from './list-server.ts'
 import { isListedElsewhere, keysInFlight, keysOnPage, rangeSumsFor, recordListing } from './listing-budget.ts'
 import {
@@ -35,7 +35,7 @@ const LISTED_MS = 5_000
  * fingerprint; otherwise a full listing follows. An estimate of a long repair.
  */
 const AHEAD_MS = 600_000
-/** A member sends marks of its own keys only if the peer has at least this many and it lacks at most half. */
+/** A member sends digests of its keys only if the peer has at least this many and it lacks at most half. */
 const DELTA_MIN_KEYS = 4
 export function createListings(tokens = createTokens()): Listings {
   return { served: new Map(), own: new Map(), lookups: new Map(), tokens }
@@ -88,7 +88,7 @@ export function requestListings(
   const actions: CompareAction[] = []
   for (;;) {
     const slots: SlotRequest[] = []
-    const withMarks: SlotRequest[] = []
+    const withDigests: SlotRequest[] = []
     const ranged: RangeRequest[] = []
     let count = 0
     for (const [partition, { offered, blocks }] of peer.toList) {
@@ -105,8 +105,8 @@ export function requestListings(
       const progress = { missing: false, behind: false, untilMs: nowMs + LISTING_TIMEOUT_MS }
       const own = mine.get(partition)?.blocks ?? 0
       peer.listing.set(partition, { offered, blocks, byRange, isAhead: own > blocks, ...none, ...progress })
-      const sendsMarks = own > 0 && own < LIMITS.pageKeys && blocks >= DELTA_MIN_KEYS && 2 * own >= blocks
-      const requests = sendsMarks ? withMarks : slots
+      const sendsDigests = own > 0 && own < LIMITS.pageKeys && blocks >= DELTA_MIN_KEYS && 2 * own >= blocks
+      const requests = sendsDigests ? withDigests : slots
       if (byRange) ranged.push({ ...fromPartition(partition), sums })
       else requests.push({ ...fromPartition(partition), after: undefined, have: undefined })
     }
@@ -117,10 +117,10 @@ export function requestListings(
     if (slots.length > 0) {
       actions.push({ type: 'send', to: peer.id, message: { type: 'list', nonce: 0, slots } })
     }
-    if (withMarks.length === 0) continue
+    if (withDigests.length === 0) continue
     const token = listings.tokens.next++
-    listings.own.set(token, { to: peer.id, slots: withMarks })
-    actions.push({ type: 'list-slots', token, slots: withMarks, limit: LIMITS.pageKeys })
+    listings.own.set(token, { to: peer.id, slots: withDigests })
+    actions.push({ type: 'list-slots', token, slots: withDigests, limit: LIMITS.pageKeys })
   }
 }
 

@@ -33,8 +33,8 @@ export const PARTS = 16
 export const PART_SLOTS = GROUP_SLOTS / PARTS
 export const PARTS_BYTES = PARTS * GROUP_DIGEST_BYTES
 
-/** Size of a key mark, which represents a key and its claims in a list request. */
-export const KEY_MARK_BYTES = 8
+/** Size of a key digest, which represents a key and its claims in a list request. */
+export const KEY_DIGEST_BYTES = 8
 
 const summary = struct({
   slot: u16,
@@ -52,8 +52,8 @@ const slotRequest = struct({
   slot: u16,
   replicas: replicasCodec,
   after: optional(blockKeyCodec),
-  /** Marks of the requester's keys, which the reply omits. See `keyMark`. */
-  have: optional(bytes(LIMITS.pageKeys * KEY_MARK_BYTES))
+  /** Digests of the requester's keys, which the reply omits. See `keyDigest`. */
+  have: optional(bytes(LIMITS.pageKeys * KEY_DIGEST_BYTES))
 })
 export type SlotRequest = Decoded<typeof slotRequest>
 
@@ -71,7 +71,7 @@ const page = struct({
 })
 export type Page = Decoded<typeof page>
 
-/** 32 bits of a slot's fingerprint, selected by `markOf`. */
+/** 32 bits of a slot's fingerprint, selected by `shortFingerprint`. */
 const mark = struct({ slot: u16, replicas: replicasCodec, mark: u32 })
 
 const opening = { round: varint, root: hex(FINGERPRINT_BYTES), known: optional(hex(FINGERPRINT_BYTES)) }
@@ -114,7 +114,7 @@ export const COMPARE_MESSAGES = {
     answer: bool,
     complete: bool
   }),
-  /** Requests the keys of these slots. `nonce` selects the key bytes used for marks. */
+  /** Requests the keys of these slots. `nonce` selects the key bytes used for digests. */
   list: tagged(24, { nonce: varint, slots: list(slotRequest, LIMITS.slotsListed) }),
   /** One page per slot: the keys after `after`, and a `next` cursor if more remain. */
   listing: tagged(25, pages),

@@ -24,8 +24,8 @@ import {
   forgetKnown,
   markDiffering,
   onGroups,
-  onMarks,
   onParts,
+  onShortFingerprints,
   onSlots,
   queueMissing,
   recordShrunk
@@ -318,7 +318,7 @@ export function onCompareMessage(
     case 'parts':
       return onParts({ state, holders, peer, nowMs }, message)
     case 'marks':
-      return onMarks({ state, holders, peer, nowMs }, message)
+      return onShortFingerprints({ state, holders, peer, nowMs }, message)
     case 'slots': {
       const actions = onSlots({ state, holders, peer, nowMs }, message)
       if (actions === undefined) return []

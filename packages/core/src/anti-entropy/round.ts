@@ -1,6 +1,6 @@
 /**
  * One anti-entropy round: the descent from two differing roots through 256 groups, 16 parts per group and
- * 32-bit slot marks to the fingerprints of the differing slots. Each difference costs about 300 bytes
+ * short fingerprints to the full ones of the differing slots. Each difference costs about 300 bytes
  * regardless of the number of blocks, and both members learn of it. While nothing changes, the next round is
  * two short messages.
  */
@@ -17,10 +17,10 @@ import {
   digestsWith,
   fitting,
   isSameGroup,
-  markOf,
   partDigests,
   rootOf,
   sharedIn,
+  shortFingerprint,
   summariesIn
 } from './hash-tree.ts'
 import { queueList, wasListed } from './listing.ts'
@@ -35,15 +35,15 @@ const KNOWN_MS = 30_000
 /**
  * How long the member with more blocks waits for the other's list request, ms. An estimate, above one round.
  */
-const MORE_MS = 1_000
+const LISTING_WAIT_MS = 1_000
 /**
  * Time for a tombstone to reach the other holders before their extra blocks are listed, ms. A loaded machine
  * reports its changes two seconds late.
  */
-const ENDING_MS = 3_000
+const TOMBSTONE_DELAY_MS = 3_000
 /** The same during a mass deletion, when the holders summarise their changes only every eight seconds. */
-const MASS_ENDING_MS = 15_000
-const MASS_ENDING_PARTITIONS = 1_024
+const MASS_DELETION_DELAY_MS = 15_000
+const MASS_DELETION_PARTITIONS = 1_024
 
 export interface RoundContext {
   state: Reconciler
@@ -81,7 +81,7 @@ export function onGroups(context: RoundContext, message: MessageOf<'groups'>): C
   return [{ type: 'send', to: peer.id, message: { type: 'parts', round: round.id, from, groups } }]
 }
 
-/** Handles the peer's part hashes: replies with marks of the shared slots in the differing parts. */
+/** Handles the peer's part hashes: replies with short fingerprints of the slots in the differing parts. */
 export function onParts(context: RoundContext, message: MessageOf<'parts'>): CompareAction[] {
   const { state, holders, peer } = context
   const { answering } = peer
@@ -98,7 +98,7 @@ export function onParts(context: RoundContext, message: MessageOf<'parts'>): Com
   answering.touched.clear()
   const { summaries, ...listed } = summariesIn(state, holders, { self: state.self, peer: peer.id, spans })
   const marks = summaries.map(({ slot, replicas, fingerprint }) => {
-    return { slot, replicas, mark: markOf(fingerprint, message.round) }
+    return { slot, replicas, mark: shortFingerprint(fingerprint, message.round) }
   })
   return [{ type: 'send', to: peer.id, message: { type: 'marks', round: message.round, ...listed, marks } }]
 }
@@ -118,8 +118,8 @@ function sameSlots({ from, groups }: MessageOf<'parts'>, spans: readonly Span[])
   }
 }
 
-/** Handles the peer's slot marks: replies with our summaries of the slots that differ. */
-export function onMarks(context: RoundContext, message: MessageOf<'marks'>): CompareAction[] {
+/** Handles the peer's short fingerprints: replies with our summaries of the slots that differ. */
+export function onShortFingerprints(context: RoundContext, message: MessageOf<'marks'>): CompareAction[] {
   const { state, peer, nowMs } = context
   const { round } = peer
   if (round === undefined || message.round !== round.id || round.awaits !== 'marks') return []
@@ -151,7 +151,7 @@ export function onMarks(context: RoundContext, message: MessageOf<'marks'>): Com
   return [{ type: 'send', to: peer.id, message: slots }]
 }
 
-/** Our summaries of the partitions whose marks differ. An empty partition gets a summary without blocks. */
+/** Our summaries of the partitions that differ. An empty partition gets a summary without blocks. */
 function differingIn(context: RoundContext, { round, spans, marks }: MessageOf<'marks'>): SlotSummary[] {
   const { state, holders, peer } = context
   const isIn = inSpans(spans)
@@ -160,7 +160,8 @@ function differingIn(context: RoundContext, { round, spans, marks }: MessageOf<'
   for (const group of new Set(spans.map(({ from }) => groupOf(from)))) {
     for (const value of sharedIn(state, holders, sharing(context, group))) {
       const partition = partitionOf(value)
-      if (isIn(value.slot) && theirs.get(partition) !== markOf(value.fingerprint, round)) differ.push(value)
+      if (isIn(value.slot) && theirs.get(partition) !== shortFingerprint(value.fingerprint, round))
+        differ.push(value)
       theirs.delete(partition)
     }
   }
@@ -266,7 +267,7 @@ export function queueMissing({ state, holders, peer, nowMs }: RoundContext, thei
     peer.listed.get(partition)?.fingerprint !== fingerprint
   ) {
     if (peer.listed.size >= LIMITS.placesPerMember) peer.listed.clear()
-    peer.listed.set(partition, { fingerprint, untilMs: nowMs + MORE_MS })
+    peer.listed.set(partition, { fingerprint, untilMs: nowMs + LISTING_WAIT_MS })
     return
   }
   const isEnding = nowMs < (state.shrunk.get(partition) ?? Number.NEGATIVE_INFINITY) + endingMs(state)
@@ -274,7 +275,7 @@ export function queueMissing({ state, holders, peer, nowMs }: RoundContext, thei
 }
 
 function endingMs({ shrunk }: Pick<Reconciler, 'shrunk'>): number {
-  return shrunk.size < MASS_ENDING_PARTITIONS ? ENDING_MS : MASS_ENDING_MS
+  return shrunk.size < MASS_DELETION_PARTITIONS ? TOMBSTONE_DELAY_MS : MASS_DELETION_DELAY_MS
 }
 
 export function recordShrunk({ shrunk }: Reconciler, partition: Partition, nowMs: number): void {

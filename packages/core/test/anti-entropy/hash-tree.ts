@@ -7,9 +7,9 @@ import {
   differingSpans,
   digestsWith,
   isSameGroup,
-  markOf,
   partDigests,
   sharedIn,
+  shortFingerprint,
   summariesIn
 } from '../../src/anti-entropy/hash-tree.ts'
 import { createLocalSummaries, createPeer, setSummary } from '../../src/anti-entropy/state.ts'
@@ -184,9 +184,15 @@ shared('finds the differing parts of a group and merges adjacent ones', () => {
 
 shared('fingerprints with colliding marks differ in another round', () => {
   const [one, two] = ['ab'.repeat(16), `${'ab'.repeat(15)}cd`]
-  const rounds = Array.from({ length: 13 }, (_, round) => markOf(one, round) === markOf(two, round))
+  const rounds = Array.from(
+    { length: 13 },
+    (_, round) => shortFingerprint(one, round) === shortFingerprint(two, round)
+  )
   assert.is(rounds.filter((same) => !same).length, 1)
-  assert.ok(Number.isInteger(markOf('ff'.repeat(16), 12)) && markOf('ff'.repeat(16), 12) === 2 ** 32 - 1)
+  assert.ok(
+    Number.isInteger(shortFingerprint('ff'.repeat(16), 12)) &&
+      shortFingerprint('ff'.repeat(16), 12) === 2 ** 32 - 1
+  )
 })
 
 shared.run()

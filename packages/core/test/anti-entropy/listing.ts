@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { keyMark } from '../../src/anti-entropy/key-marks.ts'
+import { keyDigest } from '../../src/anti-entropy/key-digests.ts'
 import { serveList } from '../../src/anti-entropy/list-server.ts'
 import {
   createListings,
@@ -319,10 +319,10 @@ listing('marks depend on claims, and another nonce resolves a collision', () => 
   const one = { key: `1220${'ab'.repeat(32)}` as BlockKey, claims: CLAIMS }
   const like = { key: `1220${'ab'.repeat(31)}cd` as BlockKey, claims: CLAIMS }
   const same = (nonce: number, other: typeof one) =>
-    toHex(keyMark(one, nonce)) === toHex(keyMark(other, nonce))
+    toHex(keyDigest(one, nonce)) === toHex(keyDigest(other, nonce))
   assert.ok(same(0, like) && !same(22, like))
   for (let nonce = 0; nonce < 50; nonce++) {
-    assert.is(keyMark(one, nonce).length, 8)
+    assert.is(keyDigest(one, nonce).length, 8)
     assert.not.ok(same(nonce, { ...one, claims: '01'.repeat(8) }))
   }
 })
