@@ -29,8 +29,7 @@ export function addNetwork(root: Command, program: Program): void {
         'Copies are added or dropped in the background; follow this with cairn status. Nodes of older ' +
         'versions keep using the old factor for data written through them.\n\n' +
         'compression: compress new blocks with zstd, on disk and between nodes. Stored blocks stay as they ' +
-        'are. All nodes must be upgraded first, and cannot return to 0.2.0 afterwards. In an open ' +
-        'or public network it applies to this node only.'
+        'are. In an open or public network it applies to this node only.'
     )
     .option('--yes', 'do not ask for confirmation')
     .action(act(program, set, { again: 'run the same command again to resume' }))
