@@ -73,6 +73,7 @@ guard('only these routes answer without the token, and none of them changes anyt
     '/v1/refs/:owner/:name',
     '/v1/mirrors',
     '/v1/buckets',
+    '/v1/buckets/:name/objects',
     '/v1/trash',
     '/v1/nodes/usage',
     '/v1/thumbnails/:cid',

@@ -106,6 +106,7 @@ const SAMPLES: Samples = (reported) => ({
   },
   salvage: { body: { name: 'objects', discardRanges: true } },
   'bucket-usage': { path: { name: 'objects' } },
+  objects: { path: { name: 'objects' } },
   'change-encrypted-object': { path: { name: 'objects' }, body: { request: 'AAAA' }, status: 400 },
   'import-bucket': { path: { name: 'copy' }, body: { source: {} }, status: 400 },
   'bucket-settings': { path: { name: 'objects' } },
