@@ -41,7 +41,7 @@ export const phantoms = (count: number): Rumour[] =>
     const identity = identityFromSeed(randomBytes(32))
     const member: Member = {
       ...{ id: identity.id, incarnation: 0, state: 'alive', addresses: [], capacity: 2 ** 40 },
-      ...{ zone: undefined, name: undefined, full: false, http: undefined, version: '1' }
+      ...{ zone: undefined, name: undefined, full: false, http: undefined, version: '0.4.0+4' }
     }
     return { type: 'metadata', member: signMetadata(member, cryptoOf(identity)) }
   })
