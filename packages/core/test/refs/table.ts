@@ -42,7 +42,7 @@ tables('stored state is loaded with its votes', () => {
   assert.not(checkRefState(bytes, '8'.repeat(32), cryptoOf('anybody')))
 })
 
-tables('two stored states merge in either order: votes, receipts and boot counters', () => {
+tables('two stored states merge in either order: votes, receipts and floors', () => {
   const next = record([first])
   const state = (known: KnownRef[], more: Partial<Ballot>) => {
     const held = ensureRef(table(), first.id, true)
@@ -51,8 +51,8 @@ tables('two stored states merge in either order: votes, receipts and boot counte
     return stateBytes(held)
   }
   const vote = { epoch: 0, sequence: 2, hash: next.hash }
-  const reported = state([voted(next, 'a', 'b')], { floor: 4, boots: new Map([[peer(1), 9]]) })
-  const cast = state([voted(first, 'a', 'b'), voted(next, 'c')], { vote, boots: new Map([[peer(1), 8]]) })
+  const reported = state([voted(next, 'a', 'b')], { floor: 4 })
+  const cast = state([voted(first, 'a', 'b'), voted(next, 'c')], { vote })
   for (const [one, other] of [[reported, cast] as const, [cast, reported] as const]) {
     const joined = table()
     loadRef(joined, joinStates(one, other, { network: NETWORK, crypto: cryptoOf(peer(0)) }))
