@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import type { TestFile } from './find.ts'
 
 const UNDOCUMENTED = [
-  /^packages\/blocks\/test\/(?:hashing|memory)\//,
+  /^packages\/blocks\/test\/(?:hashing|memory|zstd)\//,
   /^packages\/client\/test\/post/,
   /^packages\/node\/test\/channels\/tls\.ts/
 ]
