@@ -94,7 +94,9 @@ export function deposedLogLeader(seed: number): Promise<string | undefined> {
     const [leader = 0, ...others] = nodes
     const [other = 0] = others
     partition(world.cluster.network, [[leader]])
-    yield* write(other, { key: 'a', value: '4' })
+    // During a write, the others would have time to discard their sealed replicas.
+    if (seed % 2 === 0) yield* hostAt(world, other).log.readClosed(NAME)
+    else yield* write(other, { key: 'a', value: '4' })
     if (seed % 4 === 0) for (const node of others) startNode(world, node)
     if (seed % 2 === 0) heal(world.cluster.network)
     yield* seed % 4 === 1 ? get(stage, leader) : write(leader, { key: 'a', value: '5' })

@@ -149,6 +149,7 @@ export const LOG_MUTANTS = [
   {
     name: 'deduplication forgets a batch when the next of its pipeline commits',
     experiment: 'interruptedPipeline',
+    seed: 7,
     file: 'core/src/buckets/dedup.ts',
     find: 'at(serial - 1 - i)',
     put: 'undefined'

@@ -72,7 +72,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'an inline record is finished without its blocks',
-    seed: 2,
+    seed: 3,
     experiment: 'inlineCommits',
     file: 'core/src/refs/legacy/inline-finish.ts',
     find: 'const wait = {',
