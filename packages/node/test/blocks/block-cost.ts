@@ -1,7 +1,9 @@
 /** The work per block of a put, on every path by which it reaches a node. */
 // limit: 300 s
 // own process
+
 import { randomBytes } from 'node:crypto'
+import { Readable } from 'node:stream'
 import { type Block, CHUNK_BYTES, cidOf, keyOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -98,7 +100,7 @@ test(
   'a large file takes no new buffer per block, and each node hashes it once',
   scoped(async (use) => {
     const { nodes, at } = use(await openNodes(3, { config: { ...config, compareIntervalMs: 600_000 } }))
-    const put = (bytes: Uint8Array) => at(0).files.put([bytes], { ack: 'all' })
+    const put = (bytes: Uint8Array) => at(0).files.put(Readable.from([bytes]), { ack: 'all' })
     const size = 4 * CHUNK_BYTES
     for (const make of [randomBytes, text]) {
       await assertReachesZero(`new buffers for ${make.name}`, () => {

@@ -250,7 +250,7 @@ frame(
 )
 
 frame(
-  'a control frame above 64 KiB ends its stream, and bulk does not pass on a control connection',
+  'a control frame above 64 KiB ends its stream, and control does not pass on a bulk connection',
   scoped(async (use) => {
     const network = newNetwork({ open: true })
     const server = use(await openPeer(network))
@@ -260,8 +260,9 @@ frame(
     stream.send(Uint8Array.of(0, 1, 0, 1))
     await until(() => server.rejections.length === 1, 'the frame is refused')
     assert.is(server.rejections[0]?.error.code, 'BAD_MESSAGE')
-    const wrong = await connection.newStream(BULK_PROTOCOL)
-    await until(() => wrong.status !== 'open', 'bulk on a control connection is refused')
+    const bulk = await use(await openRaw()).enter(server, network, 'bulk')
+    const wrong = await bulk.newStream('/cairn/control/1')
+    await until(() => wrong.status !== 'open', 'control on a bulk connection is refused')
   })
 )
 
