@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { assertConsistent } from '../packages/node/test/support/fsck.ts'
 import { clientOf, type Node, withNodes } from './support/nodes.ts'
-import { PEAK_BYTES_MAX, peakBytes } from './support/peak.ts'
+import { PEAK_BYTES_MAX, peakBytes, publishedProgram } from './support/peak.ts'
 
 const FILES = 50_000
 
@@ -29,7 +29,7 @@ memory(
   `${FILES} small files are put, removed and collected in a node of under 300 MB`,
   withNodes(async ({ start }) => {
     if (process.platform !== 'linux') return console.log('SKIPPED: peak memory is read from /proc')
-    const node = await start('n1')
+    const node = await start('n1', { program: publishedProgram() })
     const client = clientOf([node])
     const { cid } = await client.putDir(files(), { digests: [] })
     await expectModest(node, 'after the put')

@@ -1,5 +1,6 @@
 /** Peak resident memory of a process (VmHWM in /proc). */
 import { readFile } from 'node:fs/promises'
+import { madeCommand, makeCommand } from '../../scripts/made.mjs'
 
 /** Memory limit of a node, regardless of how much data passes through it. */
 export const PEAK_BYTES_MAX = 300e6
@@ -7,4 +8,12 @@ export const PEAK_BYTES_MAX = 300e6
 export async function peakBytes(pid: number | 'self'): Promise<number> {
   const status = await readFile(`/proc/${pid}/status`, 'utf8')
   return 1_024 * Number(/VmHWM:\s+(\d+) kB/.exec(status)?.[1])
+}
+
+/** The CLI in the format of the package. A clone's single script starts sooner, but takes more memory. */
+export function publishedProgram(): string[] {
+  makeCommand(process.execPath, process.execArgv, 'modules')
+  const entry = madeCommand('modules')
+  if (entry === undefined) throw new Error('the CLI could not be bundled')
+  return [process.execPath, entry]
 }

@@ -2,11 +2,12 @@
  * Compression of a sequence of blocks, such as an upload, with backoff. The probe can be wrong about a whole
  * file. After a few attempts that save nothing, blocks that look no better are therefore only sampled.
  */
+import { OFF_THREAD_BYTES_MIN } from '@cairn/blocks/hashing'
 import { type Compressed, compressTogether } from './compression.ts'
 import { REDUNDANCY_MIN, redundancyOf } from './compression-probe.ts'
 
-/** Small blocks share a job up to this size, which takes a thread about 10 ms. */
-const JOB_BYTES = 512 * 1024
+/** Small blocks share a job that stays on the event loop. Starting the threads for them would cost 30 MB. */
+const JOB_BYTES = OFF_THREAD_BYTES_MIN - 1
 /** Consecutive attempts without a saving that start the backoff, and the blocks per attempt from then on. */
 const MISSES_MAX = 3
 const SAMPLE_EVERY = 16
