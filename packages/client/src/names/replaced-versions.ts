@@ -123,7 +123,7 @@ export async function retainReplaced(
  * still retains its previous root, so it costs nothing for a new name.
  */
 export function retainingRefs(deps: RetentionDependencies & { refs: InliningRefs }): Refs {
-  const { createInline: _, creator: __, sharedName: ___, ...refs } = deps.refs
+  const { createInline: _1, creator: _2, sharedName: _3, sharedOwner: _4, ...refs } = deps.refs
   return {
     ...refs,
     async set(name, root, options = {}) {

@@ -90,13 +90,16 @@ export function createBucketReads({ nodes, refs, reader }: ReadDeps, name: strin
       const object = await getObject(found.root, key, found.get)
       return object && found.infoOf(object)
     },
-    async *list(options, signal) {
+    async *list({ limit = Infinity, ...range }, signal) {
+      if (!(limit >= 1 && limit === Math.floor(limit)))
+        throw new RangeError('limit must be a positive integer')
+      const options = Number.isSafeInteger(limit) ? { ...range, limit } : range
       const found = await open(options, signal)
       if (found.root === undefined) return yield* found.entries
       let count = 0
       for await (const entry of listedEntries(found.root, found.get, options)) {
         yield 'key' in entry ? found.infoOf(entry) : entry
-        if (++count === options.limit) return
+        if (++count === limit) return
       }
     }
   }

@@ -3,7 +3,7 @@
  * and none overwrites another key's change.
  */
 import { type BucketQuota, type BucketUsage, checkNotLost } from '@cairn/blocks'
-import { CairnError, omitUndefined, toRefName } from '@cairn/core'
+import { omitUndefined, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { type GetOptions, type Got, getFile } from '../download/get.ts'
@@ -15,8 +15,8 @@ import { jsonPost, type Nodes } from '../nodes/nodes.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Signalled } from '../nodes/types.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
-import { createBucketReads } from './bucket-reads.ts'
-import type { BucketKind, EncryptedBucket } from './encrypted-bucket.ts'
+import type { BucketReads } from './bucket-reads.ts'
+import type { EncryptedBucket } from './encrypted-bucket.ts'
 import { digestedBlocks } from './file-digests.ts'
 import { asPut, type Put, type PutResult, putOf, startPut } from './put.ts'
 import { bytesOf, type Source } from './source.ts'
@@ -104,20 +104,6 @@ export interface BucketDependencies extends UploadDependencies {
   reader: Pick<DecryptingReader, 'fetchBlock' | 'plaintextCid'>
 }
 
-/** The key that encrypts a new value. A new bucket follows the client's default. @throws BAD_REQUEST */
-async function secretToPut(
-  encryption: Encryption,
-  { exists, secret }: BucketKind
-): Promise<Uint8Array | undefined> {
-  if (!exists) return await secretFor(encryption)()
-  if (secret === undefined && encryption.byDefault !== false && (await encryption.isPublicNetwork())) {
-    throw new CairnError('BAD_REQUEST', 'the bucket is not encrypted, so anyone could read this value', {
-      hint: 'use an encrypted bucket, or pass { encrypt: false } to createClient'
-    })
-  }
-  return secret
-}
-
 export function createBucket(deps: BucketDependencies, typed: string): Bucket {
   const { nodes, encryption } = deps
   const { fetchBlock } = deps.reader
@@ -126,7 +112,11 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
   const change = async (body: object, signal: AbortSignal | undefined, below = ''): Promise<void> => {
     await nodes.anyJson(jsonPost(path + below, body, signal))
   }
-  const reads = createBucketReads(deps, typed)
+  let loaded: Promise<BucketReads> | undefined
+  const reads = (): Promise<BucketReads> => {
+    loaded ??= import('./bucket-reads.ts').then((module) => module.createBucketReads(deps, typed))
+    return loaded
+  }
   const { secrets } = encryption
   // Writes must not fall back to a stale root: it may be of an earlier, unencrypted bucket.
   const latest = () => undefinedIfNotFound(deps.refs.get(typed, { latest: true }))
@@ -138,10 +128,8 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
     return opened
   }
   /** Never cached: if the bucket was just re-created as encrypted, a put would upload plain bytes. */
-  const kind = async (signal?: AbortSignal): Promise<BucketKind> =>
-    (await reads.isPlain(signal))
-      ? { exists: true, secret: undefined }
-      : await (await encryptedBucket()).kind()
+  const unlessPlain = async (signal?: AbortSignal): Promise<EncryptedBucket | undefined> =>
+    (await (await reads()).isPlain(signal)) ? undefined : await encryptedBucket()
   const putValue = (
     key: string,
     source: Source,
@@ -160,7 +148,7 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
     const file = { type: 'file', path: [], content: pieces } as const
     let secret: Uint8Array | undefined
     const blocks = async function* (): UploadBlocks {
-      secret = await secretToPut(encryption, await kind(options.signal))
+      secret = await (await unlessPlain(options.signal))?.secretToPut(encryption)
       const plain = digestedBlocks([file], { names: [], expected: etagCapture, rootName: key })
       return yield* secret === undefined ? plain : (await encryptedBucket()).file(secret, plain)
     }
@@ -182,14 +170,9 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
       upload.progress
     )
   }
-  const list = ({ signal, limit = Infinity, ...options }: ListOptions & { delimiter?: string } = {}) =>
+  const list = ({ signal, ...options }: ListOptions & { delimiter?: string } = {}) =>
     listOf(async function* () {
-      if (!(limit >= 1 && limit === Math.floor(limit)))
-        throw new RangeError('limit must be a positive integer')
-      yield* reads.list(
-        omitUndefined({ ...options, limit: Number.isSafeInteger(limit) ? limit : undefined }),
-        signal
-      )
+      yield* (await reads()).list(omitUndefined(options), signal)
     })
   return {
     async create({ encrypt, signal } = {}) {
@@ -208,9 +191,9 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
         signal,
         only === undefined ? '/settings' : `/settings?only=${only}`
       ),
-    info: (key, { signal } = {}) => reads.info(key, signal),
+    info: async (key, { signal } = {}) => (await reads()).info(key, signal),
     async get(key, options = {}) {
-      const found = await reads.info(key, options.signal)
+      const found = await (await reads()).info(key, options.signal)
       return (
         found &&
         getFile(fetchBlock, checkNotLost(found).cid, { ...options, type: found.type, etag: found.etag })
@@ -218,7 +201,7 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
     },
     put: (key, source, options = {}) => asPut(() => putValue(key, source, options)),
     rm: async (key, { signal, ...condition } = {}) => {
-      const { secret } = await kind(signal)
+      const { secret } = (await (await unlessPlain(signal))?.kind()) ?? {}
       const removed = { key, ...condition }
       // without a bucket there is no such key either
       await undefinedIfNotFound(

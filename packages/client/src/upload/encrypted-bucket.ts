@@ -44,6 +44,7 @@ import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
+import { type Encryption, secretFor } from '../encryption/encryption.ts'
 import { askAny, jsonPost, type Nodes } from '../nodes/nodes.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 
@@ -72,6 +73,7 @@ export interface BucketKind {
 export interface EncryptedBucket {
   /** @throws WRONG_SECRET */
   kind(): Promise<BucketKind>
+  secretToPut(encryption: Encryption): Promise<Uint8Array | undefined>
   file(secret: Uint8Array, blocks: UploadBlocks): UploadBlocks
   /** Returns false if there is a bucket already. */
   create(secret: Uint8Array): Promise<boolean>
@@ -95,6 +97,20 @@ export async function secretAt(
     })
   }
   return (await openPart(secrets, root, bytes))?.secret
+}
+
+/** The key that encrypts a new value. A new bucket follows the client's default. @throws BAD_REQUEST */
+async function secretToPut(
+  encryption: Encryption,
+  { exists, secret }: BucketKind
+): Promise<Uint8Array | undefined> {
+  if (!exists) return await secretFor(encryption)()
+  if (secret === undefined && encryption.byDefault !== false && (await encryption.isPublicNetwork())) {
+    throw new CairnError('BAD_REQUEST', 'the bucket is not encrypted, so anyone could read this value', {
+      hint: 'use an encrypted bucket, or pass { encrypt: false } to createClient'
+    })
+  }
+  return secret
 }
 
 /** Progress is counted in the file's own bytes. */
@@ -144,11 +160,13 @@ export function createEncryptedBucket(deps: EncryptedBucketDeps, name: string): 
     },
     ([first]) => promiseTask(emptyEncryptedBucket((first as Write[number]).secret))
   )
+  const kind = async (): Promise<BucketKind> => {
+    const root = (await deps.latest())?.root
+    return { exists: root !== undefined, secret: root && (await secretAt(deps, root)) }
+  }
   return {
-    async kind() {
-      const root = (await deps.latest())?.root
-      return { exists: root !== undefined, secret: root && (await secretAt(deps, root)) }
-    },
+    kind,
+    secretToPut: async (encryption) => await secretToPut(encryption, await kind()),
     file: encryptedFile,
     create: async (secret) => await runTask(writer.create(await emptyEncryptedBucket(secret))),
     async change(changes, secret) {
