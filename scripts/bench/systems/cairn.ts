@@ -7,9 +7,10 @@ import { type Daemons, freePorts, run, until } from '../daemons.ts'
 import { send } from '../s3-client.ts'
 import { type System, versionIn } from '../system.ts'
 
-const command = madeCommand('modules')
+let command: string | undefined
 
 export function argsOf(...args: string[]): string[] {
+  command ??= madeCommand('modules')
   if (command === undefined) throw new Error('the CLI is not built: start this with `npm run bench`')
   return [command, ...args]
 }
