@@ -10,7 +10,7 @@ import type { Links } from './links.ts'
 import { connectionLost, type LinkEvents } from './peers.ts'
 
 export const BULK_PROTOCOL = '/cairn/bulk/1'
-/** The bulk protocol on the control connection, for small requests. It has its own limit of streams. */
+/** The bulk protocol on the control connection, for small requests. */
 export const SMALL_BULK_PROTOCOL = '/cairn/small-bulk/1'
 export const PROTOCOLS: Record<Role, string> = { control: CONTROL_PROTOCOL, bulk: BULK_PROTOCOL }
 
