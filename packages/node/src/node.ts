@@ -32,6 +32,7 @@ import { transportEvents } from './events.ts'
 import { serveCompression, shareCompression } from './health/compression.ts'
 import { serveRoster } from './health/expel.ts'
 import { serveForget, shareForgotten } from './health/forget.ts'
+import { recordFirstContact } from './health/lease-watch.ts'
 import { serveNameStatus } from './health/name-status.ts'
 import { serveNodeUsage } from './health/node-usage.ts'
 import { serveReachability } from './health/reachability.ts'
@@ -254,6 +255,7 @@ async function start(
   await home.saveSettings({ ...settings, listen: stableListen(settings.listen, transport.ports()) })
   if (known === undefined && !joins) await compression.merge(NEW_NETWORK)
   if (known === undefined) await home.saveNetwork(network)
+  await recordFirstContact({ home, network })
 
   shell = runningShell({
     egress: egressOf({ home, settings, log, ending }),

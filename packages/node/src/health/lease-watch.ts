@@ -24,6 +24,16 @@ async function readContact(path: string): Promise<Contact | undefined> {
   return atMs === undefined ? undefined : { atMs: Number(atMs), siblings: Number(siblings) }
 }
 
+function writeContact(path: string, { atMs, siblings }: Contact): Promise<void> {
+  return writeAtomically(path, `1 ${atMs} ${siblings}\n`)
+}
+
+/** A new node has had no lease to lose, whereas a missing file would count as a gap of unknown length. */
+export async function recordFirstContact({ network, home }: Pick<Shell, 'network' | 'home'>): Promise<void> {
+  if (network.genesis !== undefined && home.identity.isNew)
+    await writeContact(join(home.path, CONTACT_FILE), { atMs: Date.now(), siblings: 0 })
+}
+
 export function withLeaseWatch(
   shell: Pick<Shell, 'network' | 'home' | 'core' | 'during' | 'log' | 'usable'>,
   losses: LossCheck,
@@ -46,7 +56,7 @@ export function withLeaseWatch(
     if (isInDoubt && (inContact || !isMarked)) await losses.mark()
     isMarked = isInDoubt && !inContact
     if (inContact && (isInDoubt || now.atMs - last.atMs >= everyMs / 2)) {
-      await writeAtomically(path, `1 ${now.atMs} ${now.siblings}\n`)
+      await writeContact(path, now)
       saved.contact = now
     }
   }

@@ -32,6 +32,8 @@ const verified = createLru<string, true>({ max: VERIFIED_SIGNATURES_MAX })
 export interface Identity {
   readonly id: PeerId
   readonly privateKey: Ed25519PrivateKey
+  /** The key was generated in this run, so it owns no data yet. */
+  readonly isNew?: true
 }
 
 /** Reads the node's key, or creates it if it is missing. @throws CairnError BAD_CONFIG */
@@ -43,7 +45,7 @@ export async function openIdentity(path: string): Promise<Identity> {
   }
   const privateKey = await generateKeyPair('Ed25519')
   await writeAtomically(path, privateKeyToProtobuf(privateKey))
-  return identityOf(privateKey)
+  return { ...identityOf(privateKey), isNew: true }
 }
 
 /** The identity in a file, or undefined when there is none. @throws CairnError BAD_CONFIG */

@@ -53,10 +53,13 @@ test(
 )
 
 test(
-  'the last contact is not read again for each status',
+  'a new node has no lease to check, and the last contact is not read again for each status',
   scoped(async (use) => {
     const net = use(await openNodes(1, { create: { open: true, replicas: 1, rules: TESTNET_RULES } }))
+    const contact = () => readFile(join(net.home(0), 'last-contact'), 'utf8')
+    const first = await contact()
     await reaches(net.at(0), 'healthy')
+    assert.is(await contact(), first, 'a check would have saved a later contact')
     await replaceWithFolder(join(net.home(0), 'last-contact'))
     assert.is((await net.at(0).status()).verdict, 'healthy')
   })
