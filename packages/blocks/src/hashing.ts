@@ -15,5 +15,5 @@ export { CRCS, createSum, openSum, type RunningSum, type Sum, type SumName } fro
 export { type CrcKind, joinCrcs } from './hashing/crc.ts'
 export { chooseLanes, createLanes, hashBeside, hasShaInstructions } from './hashing/simd-sha256.ts'
 export { type LeavesOptions, leavesAhead } from './tree/leaf-pipeline.ts'
-export { zstdInline } from './zstd/inline.ts'
+export { zstd, zstdInline } from './zstd/inline.ts'
 export type { ZstdJob } from './zstd/jobs.ts'

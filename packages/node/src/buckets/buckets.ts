@@ -47,7 +47,7 @@ import { startTrashSweeps } from './trash-sweep.ts'
 import { type BucketRef, createBucketTrees, sinceOf, timesOf } from './trees.ts'
 import { countedUsage, createUsageCounter } from './usage.ts'
 
-type BucketsDeps = SalvageDeps & Pick<Shell, 'recordForeground'>
+type BucketsDeps = SalvageDeps & Pick<Shell, 'recordForeground' | 'compression'>
 
 /**
  * Minimum interval between reads that several callers share, ms. Each costs this node and another a message,

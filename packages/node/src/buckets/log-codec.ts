@@ -28,12 +28,11 @@ import {
 import { CID } from 'multiformats/cid'
 import { payloadCid } from '../base/payload-cid.ts'
 import { MESSAGE_BYTES_MAX } from '../net/rpc.ts'
+import { type Payload, receivedPayload } from './payload-compression.ts'
 
-export interface LoggedChange extends ObjectChange {
+export interface LoggedChange extends Omit<ObjectChange, 'bytes'>, Payload {
   /** The claim on the file's blocks, unless the bucket retained them already. */
   readonly claim?: { readonly sequence: number; readonly replicas: number } | undefined
-  /** The file, if it is stored with the entry. */
-  readonly bytes?: Uint8Array | undefined
 }
 export type Changes = readonly LoggedChange[]
 
@@ -103,13 +102,13 @@ function entryMessage(
 ): Decoded<typeof entryCodec> {
   return {
     dedup,
-    changes: changes.map(({ key, object, claim, bytes }) => {
-      const isOmitted = bytes !== undefined && isKnown?.(bytes) === true
+    changes: changes.map(({ key, object, claim, bytes, frame }) => {
+      const isOmitted = bytes !== undefined && frame === undefined && isKnown?.(bytes) === true
       return {
         key,
         object: object && encodedObject(object),
         claim,
-        bytes: isOmitted ? undefined : bytes,
+        bytes: isOmitted ? undefined : (frame ?? bytes),
         isOmitted
       }
     })
@@ -128,7 +127,8 @@ function changeOf(
 ): LoggedChange {
   if (encoded === undefined) return { key }
   const cid = CID.decode(encoded.cid)
-  const bytes = payload.isOmitted ? find?.(cid) : payload.bytes
+  const received = receivedPayload(payload.isOmitted ? find?.(cid) : payload.bytes, encoded.size)
+  const { bytes } = received
   if (bytes === undefined ? payload.isOmitted : !payloadCid(bytes).equals(cid))
     throw new CairnError(
       'BLOCK_CORRUPT',
@@ -136,7 +136,7 @@ function changeOf(
     )
   const object = { cid, size: encoded.size, ...decodeObjectAttributes(encoded.attributes) }
   encodedObjects.set(object, encoded)
-  return { key, object, claim, bytes }
+  return { key, object, claim, ...received }
 }
 
 export const CHANGE_TRAITS: LogTraits<Changes> = {

@@ -22,15 +22,17 @@ import {
 } from '@cairn/core'
 import { INLINE_FILE_BYTES_MAX } from '../api/files.ts'
 import { batchWriter, type TreeClaimsDeps } from '../names/tree-claims.ts'
+import type { Shell } from '../shell/shell.ts'
 import type { Pending } from '../shell/subsystems.ts'
 import type { Request } from './batch.ts'
 import { blocksOf, type Update } from './bucket-refs.ts'
 import { claimsOfFiles } from './file-claims.ts'
 import { CHANGE_TRAITS, type Changes, type LoggedChange } from './log-codec.ts'
 import { abandonFiles, type LogStorageDeps } from './log-storage.ts'
+import { withFrames } from './payload-compression.ts'
 import type { BucketRef, BucketTrees } from './trees.ts'
 
-export type EntryDeps = LogStorageDeps & TreeClaimsDeps
+export type EntryDeps = LogStorageDeps & TreeClaimsDeps & Pick<Shell, 'compression'>
 
 /** An entry with its payloads, bytes. It fits into an RPC, also at the end of a page of entries. */
 const ENTRY_BYTES_MAX = 700 * 1024
@@ -91,7 +93,8 @@ export async function decide(
   const stored = added.filter(({ bytes }) => bytes === undefined)
   const { files = [] } = await claimsOfFiles(shell, { ref, tree, accepted, added: stored })
   if (files.length > 0) await claimStored(shell, { name: ref.name, ...own }, files)
-  return { refused, update: logged.length === 0 ? undefined : logged }
+  if (logged.length === 0) return { refused, update: undefined }
+  return { refused, update: shell.compression.isOn() ? await withFrames(logged) : logged }
 }
 
 /** Claims blocks for the bucket that no direct upload has, such as those of a copy. */

@@ -18,6 +18,7 @@ import {
   slotOf,
   unsignedClaim
 } from '@cairn/core'
+import { storeEntryOf } from '../home/block-backlog.ts'
 import type { Shell } from '../shell/shell.ts'
 import { abandonClaims, type FileClaimsDeps } from './file-claims.ts'
 import { io } from './io.ts'
@@ -52,9 +53,7 @@ export function createLogStorage(shell: LogStorageDeps): LogStorage<Changes> {
     if (!journal.hasSpace()) throw new CairnError('FULL', 'this node has too little space for a bucket log')
   }
   const store = async (blocks: readonly LoggedBlock[]): Promise<void> => {
-    await shell.store.put(
-      blocks.map(({ key, bytes, claim }) => ({ key, bytes, claims: [claim], verified: true }))
-    )
+    await shell.store.put(blocks.map(storeEntryOf))
     shell.changed()
     shell.dispatch({ type: 'stored', keys: blocks.map(({ key }) => key) })
   }
@@ -133,12 +132,13 @@ function payloadsOf(shell: LogStorageDeps, name: string, { changes }: LogEntry<C
   } as const
   let held: LoggedBlock['claim'] | undefined
   return changes.flatMap((change) => {
-    const { object, claim, bytes } = change
+    const { object, claim, bytes, frame } = change
     if (object === undefined || claim === undefined || bytes === undefined) return []
     held ??= unsignedClaim({ ...claimant, ...claim }, crypto.sha256) // the payloads of an entry share one
     return {
       key: keyOf(object.cid),
       bytes,
+      stored: frame ?? bytes,
       claim: held,
       isHolder: holdersOf(shell, change).includes(shell.id)
     }

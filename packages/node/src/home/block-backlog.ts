@@ -4,7 +4,7 @@
  * the store has synced it or its holders have it, and the log retains whatever is in the backlog.
  */
 import { type BlockKey, CairnError, INLINE_HANDOFF_MS, type LoggedBlock } from '@cairn/core'
-import type { Store } from '@cairn/store'
+import type { Entry, Store } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 
@@ -41,6 +41,12 @@ export interface BacklogEvents {
   log(level: 'error', text: string): void
 }
 
+export function storeEntryOf({ key, bytes, stored, claim }: LoggedBlock): Entry {
+  if (stored === undefined) return { key, bytes, claims: [claim], verified: true }
+  const uncompressedSize = stored.length < bytes.length ? bytes.length : undefined
+  return { key, bytes: stored, uncompressedSize, claims: [claim], verified: true, isFinal: true }
+}
+
 export function createBlockBacklog(store: Pick<Store, 'put'>, on: BacklogEvents): BlockBacklog {
   const byKey = new Map<BlockKey, Set<Item>>()
   /** The items of other holders, by record. */
@@ -61,7 +67,7 @@ export function createBlockBacklog(store: Pick<Store, 'put'>, on: BacklogEvents)
   }
   const write = async (batch: readonly Item[]): Promise<void> => {
     try {
-      await store.put(batch.map(({ key, bytes, claim }) => ({ key, bytes, claims: [claim], verified: true })))
+      await store.put(batch.map(storeEntryOf))
     } catch (error) {
       const isFirstFailure = retryAtMs === 0 && !CairnError.is(error, 'FULL')
       if (isFirstFailure)
@@ -93,8 +99,8 @@ export function createBlockBacklog(store: Pick<Store, 'put'>, on: BacklogEvents)
   return {
     add(hash, blocks) {
       const loggedMs = performance.now()
-      for (const { key, bytes: content, claim, isHolder } of blocks) {
-        const item = { key, bytes: content, claim, isHolder, hash, loggedMs }
+      for (const { key, bytes: content, stored, claim, isHolder } of blocks) {
+        const item = { key, bytes: content, stored, claim, isHolder, hash, loggedMs }
         byKey.set(key, (byKey.get(key) ?? new Set()).add(item))
         bytes += content.length
         if (!isHolder && foreign.get(hash)?.push(item) === undefined) foreign.set(hash, [item])

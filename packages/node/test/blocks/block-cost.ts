@@ -5,11 +5,14 @@
 import { randomBytes } from 'node:crypto'
 import { Readable } from 'node:stream'
 import { type Block, CHUNK_BYTES, cidOf, keyOf } from '@cairn/blocks'
+import { zstd } from '@cairn/blocks/hashing'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
+import { withBucket, writeIntoLog } from '../support/bucket-log.ts'
 import { bytesHashedDuring } from '../support/hashed-bytes.ts'
 import { eventually, openNodes, shellOf } from '../support/nodes.ts'
+import { putObjects } from '../support/objects.ts'
 import { scoped } from '../support/scope.ts'
 import { largeBuffersDuring, threadWorkDuring } from '../support/threads.ts'
 
@@ -77,6 +80,43 @@ test(
     const forwarded = await workOf(put)
     assert.ok(at(0).flow().pushedBytes - before < 3 * BYTES, 'a copy was forwarded')
     assert.is(forwarded.compressed, 2)
+  })
+)
+
+test(
+  'compression is attempted once for an object that travels in the log of its bucket',
+  scoped(async (use) => {
+    const { nodes, at } = use(await withBucket(3))
+    await writeIntoLog(at(0))
+    const sizes = [6_002, 100_002, 50_002] as const
+    const { compress } = zstd
+    let attempts = 0
+    zstd.compress = (bytes, output) => {
+      if (sizes.some((size) => size === bytes.length)) attempts++
+      return compress(bytes, output)
+    }
+    try {
+      for (const origin of nodes) {
+        const objects = {
+          a: text(sizes[0]),
+          b: text(sizes[1]),
+          c: Buffer.from(misleading().subarray(0, sizes[2]))
+        }
+        const { compressed } = await threadWorkDuring(() => putObjects(origin, 'b', objects))
+        attempts += compressed
+        const blocks = Object.values(objects).map(blockOf)
+        for (const node of nodes) {
+          await eventually(
+            async () => `${await formsOn(node, blocks)}` === 'frame,frame,plain',
+            'they are stored'
+          )
+          for (const { cid, bytes } of blocks) assert.is(Buffer.compare(await node.get(cid), bytes), 0)
+        }
+      }
+    } finally {
+      zstd.compress = compress
+    }
+    assert.is(attempts, nodes.length * sizes.length)
   })
 )
 

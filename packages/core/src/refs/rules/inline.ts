@@ -34,6 +34,8 @@ export interface InlineBlock {
 export interface LoggedBlock {
   readonly key: BlockKey
   readonly bytes: Uint8Array
+  /** The form to store, if the sender has chosen one: the same bytes, or a shorter zstd frame. */
+  readonly stored?: Uint8Array | undefined
   readonly claim: HeldClaim
   /** If so, the block goes on to the store. Otherwise it waits for `release-blocks`. */
   readonly isHolder: boolean
