@@ -34,14 +34,14 @@ const DIAL_TIMEOUT_MIN_MS = 4_000
 
 /** @throws RangeError for an invalid configuration, CairnError BAD_CONFIG for invalid node metadata */
 export function createCore(options: CoreOptions, nowMs: number): Core {
-  const { id, crypto, life, random } = options
+  const { id, crypto, life, random, uplink = createUplink() } = options
   const { network } = options.refs ?? { network: NO_NETWORK }
   const config = configure(options.config)
   const isPublic = options.seats !== undefined
   const isAttested = (peer: PeerId): boolean => rounds?.seats.attested.has(peer) === true
-  const membership = createMembership({ ...options, config, isPublic, isVouched: isAttested }, nowMs)
+  const isLocal = (peer: PeerId): boolean => uplink.isLocal(peer)
+  const membership = createMembership({ ...options, config, isPublic, isLocal, isVouched: isAttested }, nowMs)
   const { roundTrips } = membership.probing
-  roundTrips.isLocal = (peer) => uplink.isLocal(peer)
   const ownRecord = ownMember(membership)
   const { seats, founds = false } = options
   const dialTimeoutMs = Math.max(DIAL_TIMEOUT_MIN_MS, DIAL_TIMEOUT_PROBES * config.probeTimeoutMs)
@@ -50,19 +50,17 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   if (founds) membership.persistDueMs = nowMs // otherwise it would have no seat after a restart
   const holders = createHolders(config.repairDelayMs, rounds && seatingFor(rounds, [ownRecord], nowMs))
   applyMember(holders, ownRecord, nowMs)
-  const reconciler = createReconciler(id, config, crypto.sha256, nowMs)
+  const reconciler = createReconciler(id, config, crypto.sha256, nowMs, (peer) => isDistant(roundTrips, peer))
   updateScheme(reconciler, ownRecord)
-  reconciler.isDistant = (peer) => isDistant(roundTrips, peer)
   const { tokens } = reconciler.listings
   const stored = options.refs ?? { network: NO_NETWORK, boot: 1, start: life, states: [] }
   const hasRoster = !isPublic && options.refs?.shared !== undefined
   const refs = createRefs({ ...stored, hasRoster }, { self: id, crypto, replicas: config.replicas }, nowMs)
   if (refs.roster !== undefined) updateRoster(refs.roster, ownRecord)
   const idle = { afterMs: config.auditIdleAfterMs, intervalMs: config.auditIdleIntervalMs }
-  const { uplink = createUplink() } = options
   const lines: Lines = {
     uplink,
-    roundTripMs: (peer) => roundTripMs(membership.probing.roundTrips, peer),
+    roundTripMs: (peer) => roundTripMs(roundTrips, peer),
     needsRelay: (from, to) => needsRelay(membership, from, to),
     relayTo: (peer) => relayTo(membership, peer)
   }

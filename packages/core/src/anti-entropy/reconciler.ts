@@ -39,7 +39,8 @@ export function createReconciler(
   self: PeerId,
   config: DataConfig,
   sha256: Crypto['sha256'],
-  nowMs: number
+  nowMs: number,
+  isDistant: Reconciler['isDistant'] = () => false
 ): Reconciler {
   const maps = { peers: new Map(), surplusPartitions: new Map(), knownActing: new Map() }
   const burst = { blocks: 0, endsMs: nowMs, limitMs: nowMs }
@@ -50,7 +51,7 @@ export function createReconciler(
   const scheme = { scheme: 'sorted' as const, sortedOnly: new Set([self]), unconverted: new Set<Partition>() }
   return {
     self,
-    isDistant: () => false,
+    isDistant,
     config,
     sha256,
     ...scheme,

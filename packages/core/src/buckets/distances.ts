@@ -1,11 +1,9 @@
 /** Distances between nodes, as the commit path needs them for its timeouts, its pipelines and its leaders. */
 import type { PeerId } from '../base/block.ts'
-import { DISTANT_MS, requestSlackMs, roundTripMs } from '../membership/round-trips.ts'
+import { isDistant, ROUTER_QUEUE_MS, requestSlackMs, roundTripMs } from '../membership/round-trips.ts'
 import type { Membership } from '../membership/state.ts'
 import { SMALL_REQUEST_BYTES, type Uplink, uplinkBytesPerMs } from '../uplink/uplink.ts'
 
-/** The longest supported wait in a router, ms. */
-const ROUTER_QUEUE_MS = 2_000
 /** What a leader sends for one entry: an inlined payload of 16 KiB to four members. */
 const COMMIT_BYTES = 64 * 1024
 
@@ -31,17 +29,16 @@ export function distancesOf({ membership, uplink }: Measurements): Distances {
   if (membership === undefined || uplink === undefined)
     return { isDistant: () => false, roundTripMs: () => 0, slackMs: () => 0, commitMs: () => 0 }
   const trips = membership.probing.roundTrips
-  const isDistant = (): boolean => {
-    for (const [peer, { shortestMs = 0 }] of trips.byPeer)
-      if (shortestMs >= DISTANT_MS && !uplink.isLocal(peer)) return true
+  const isAnyDistant = (): boolean => {
+    for (const peer of trips.byPeer.keys()) if (isDistant(trips, peer)) return true
     return false
   }
   return {
-    isDistant,
+    isDistant: isAnyDistant,
     roundTripMs: (peer) => roundTripMs(trips, peer),
     slackMs: (bytes = 0) =>
       requestSlackMs(trips) +
-      (isDistant() ? ROUTER_QUEUE_MS + Math.ceil(bytes / uplinkBytesPerMs(uplink)) : 0),
+      (isAnyDistant() ? ROUTER_QUEUE_MS + Math.ceil(bytes / uplinkBytesPerMs(uplink)) : 0),
     commitMs(estimate) {
       const others = [...trips.byPeer.values()]
         .flatMap(({ shortestMs }) => shortestMs ?? [])

@@ -11,11 +11,18 @@ import { pick, type Random, shuffle } from '../base/random.ts'
 import { accuse, lowerLocalHealth, piggyback } from './gossip.ts'
 import { isOnline } from './member.ts'
 import { isSmall, neighboursOf } from './neighbours.ts'
-import { createRoundTrips, isDistant, recordAck, recordProbe, roundTripMs } from './round-trips.ts'
+import {
+  createRoundTrips,
+  isDistant,
+  ROUTER_QUEUE_MS,
+  recordAck,
+  recordProbe,
+  roundTripMs
+} from './round-trips.ts'
 import { type Membership, onlineCount, type Probe, type Probing, probeSoon, send } from './state.ts'
 import { digestOf, draw, sampleIds } from './table.ts'
 
-export function createProbing(random: Random, nowMs: number): Probing {
+export function createProbing(random: Random, nowMs: number, isLocal?: (peer: PeerId) => boolean): Probing {
   return {
     seq: pick(random, 2 ** 32), // so that acks for an earlier run are ignored
     ring: [],
@@ -24,7 +31,7 @@ export function createProbing(random: Random, nowMs: number): Probing {
     retryDueMs: nowMs,
     probes: new Map(),
     relays: new Map(),
-    roundTrips: createRoundTrips(),
+    roundTrips: createRoundTrips(isLocal),
     urgent: new Set()
   }
 }
@@ -163,9 +170,6 @@ function nextTarget(state: Membership): PeerId | undefined {
   }
   return undefined
 }
-
-/** The queue that may form at any moment on the way to another site, ms. */
-const ROUTER_QUEUE_MS = 2_000
 
 function startProbe(state: Membership, target: PeerId, nowMs: number): void {
   const { probing, config } = state

@@ -5,6 +5,8 @@ import type { PeerId } from '../base/block.ts'
 const ROUND_TRIP_MS_MAX = 4_000
 /** A member that has never answered faster is at another site, ms. */
 export const DISTANT_MS = 8
+/** The queue that may form at any moment on the way to another site, ms. */
+export const ROUTER_QUEUE_MS = 2_000
 const SMOOTHING = 1 / 4
 /** The fixed timeouts of requests allow for this round trip, ms. */
 const ASSUMED_MS = 150
@@ -27,8 +29,8 @@ export interface RoundTrips {
   typicalMs: number | undefined
 }
 
-export function createRoundTrips(): RoundTrips {
-  return { isLocal: () => true, byPeer: new Map(), typicalMs: undefined }
+export function createRoundTrips(isLocal: RoundTrips['isLocal'] = () => true): RoundTrips {
+  return { isLocal, byPeer: new Map(), typicalMs: undefined }
 }
 
 export function recordProbe(trips: RoundTrips, to: PeerId, seq: number, nowMs: number): void {

@@ -108,6 +108,8 @@ export interface MembershipOptions {
   isPublic?: boolean
   /** Whether a public network's witnesses vouch for a member. False by default. */
   isVouched?: (id: PeerId) => boolean
+  /** Whether a member runs on this machine. True by default. */
+  isLocal?: (id: PeerId) => boolean
   /** Whether this member was undialable in its previous run. */
   isHidden?: boolean
   /** The stored protocol level of a private network. */
@@ -135,7 +137,7 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     suspicions: new Map(),
     connected: new Set(),
     paths: new Map(),
-    probing: createProbing(random, nowMs),
+    probing: createProbing(random, nowMs, options.isLocal),
     exchange: { dueMs: nowMs, size: 0 },
     joining: createJoining(nowMs + config.lookAfterMs),
     reach: createReach(metadata, { isHidden, host: options.externalHost }, nowMs),
