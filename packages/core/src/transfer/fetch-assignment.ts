@@ -55,7 +55,6 @@ function assignRepairs(fetches: Fetches, holders: Holders, pass: AssignmentPass)
   if (fetches.repairing > LIMITS.repairWindow - LIMITS.fetchKeys) return
   if (fetches.repairingBytes > (LIMITS.repairWindowBytes * 3) / 4) return
   const { throttle } = fetches
-  const isScheduled = isLineBound(fetches, pass.nowMs)
   let skipped = 0
   for (const sameRank of fetches.wants.ready) {
     for (const want of sameRank) {
@@ -66,7 +65,9 @@ function assignRepairs(fetches: Fetches, holders: Holders, pass: AssignmentPass)
         return
       }
       const replicas = knownReplicasOf(fetches, holders, want, pass.nowMs)
-      const windowBytes = isScheduled ? LIMITS.repairWindowBytes : windowFor(throttle, replicas, pass.nowMs)
+      const windowBytes = isLineBound(fetches, pass.nowMs, want.sources)
+        ? LIMITS.repairWindowBytes
+        : windowFor(throttle, replicas, pass.nowMs)
       if (fetches.repairingBytes >= windowBytes) {
         if (pass.nowMs < throttle.pausedUntilMs)
           fetches.wakeMs = Math.min(fetches.wakeMs, throttle.pausedUntilMs)

@@ -67,10 +67,19 @@ function recordArrival({ loads }: Fetches, from: PeerId, bytes: number, nowMs: n
   return nowMs > arrival.firstMs + PERIOD_MS
 }
 
-/** Whether slow lines limit what arrives. The senders' schedulers then ration repair, and disks are idle. */
-export function isLineBound(fetches: Fetches, nowMs: number): boolean {
-  const rates = [...fetches.loads.keys()].flatMap((peer) => slowRateOf(fetches, peer, nowMs) ?? [])
-  return rates.length > 0 && Math.max(...rates) < FAST_BYTES_PER_MS
+/** Whether slow lines limit what these peers send. Their schedulers then ration repair, and disks idle. */
+export function isLineBound(
+  fetches: Fetches,
+  nowMs: number,
+  sources: Iterable<PeerId> = fetches.loads.keys()
+): boolean {
+  let isSlow = false
+  for (const peer of sources) {
+    const rate = slowRateOf(fetches, peer, nowMs)
+    if (rate !== undefined && rate >= FAST_BYTES_PER_MS) return false
+    isSlow ||= rate !== undefined
+  }
+  return isSlow
 }
 
 /** The present rate of all blocks that arrive slowly. */
