@@ -31,8 +31,8 @@ import { isBypassed } from './write-timeouts.ts'
 const LOOKAHEAD_MS = 300
 /** Recipients at full speed that share the uplink, so that it stays busy while one pauses or connects. */
 const PARALLEL_RECIPIENTS = 2.5
-/** Small blocks travel in transfers of at least this size, because each costs a sync, bytes. */
-const TRANSFER_BYTES_MIN = 256 * 1024
+/** Small blocks share transfers, because each costs a sync. A full one is no small request, bytes. */
+const TRANSFER_BYTES_MIN = SMALL_REQUEST_BYTES + 1
 /** A smaller block is sent directly, because a request to fetch it is not much smaller, bytes. */
 const FORWARDED_BYTES_MIN = 512
 /** A put of this size is never forwarded, and a small one only behind a backlog that takes longer. */

@@ -5,8 +5,8 @@ import { type Bottleneck, createBottleneck, type SendState } from './congestion-
 import { createPacer, type Pacer } from './pacer.ts'
 import { createPathDelay, type PathDelay } from './path-delay.ts'
 
-/** Up to this size, a request overtakes larger ones: an inlined payload with its tree blocks, bytes. */
-export const SMALL_REQUEST_BYTES = 160 * 1024
+/** Up to this size, a request overtakes larger ones: a tenth of a second at 20 Mbit/s, bytes. */
+export const SMALL_REQUEST_BYTES = 256 * 1024
 
 export type SendPriority = 'small' | 'large' | 'repair'
 
