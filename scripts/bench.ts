@@ -33,6 +33,7 @@ if (Object.hasOwn(BENCHMARKS, name)) {
   const command = [process.execPath, ...process.execArgv, script, ...args]
   const [program = '', ...operands] = ISOLATED.includes(name) ? isolated(command) : command
   const child = spawn(program, operands, { stdio: 'inherit' })
+  for (const signal of ['SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill(signal))
   const [code] = await once(child, 'exit')
   process.exitCode = code ?? 1
 } else {
