@@ -38,7 +38,7 @@ export type SendOutcome = 'held' | 'absent' | 'full' | 'refused' | 'failed'
 
 /** Grace period of a graceful put, ms. */
 const GRACE_MS = 1_000
-/** A copy that needs more time on its line than this and a round trip is not awaited in that period, ms. */
+/** A peer whose backlog takes longer than this and a round trip is not awaited in that period, ms. */
 const PROMPT_MS = 50
 /** A slower transfer makes no progress, or a hostile holder could delay a put for ever. */
 const TRICKLE_BYTES_PER_MS = BYTES_PER_MS_MIN / 32
@@ -241,11 +241,15 @@ function reevaluatePut(writes: Writes, holders: Holders, put: Put, nowMs: number
 
 /** The members whose receipts are expected soon enough to wait for them in a grace period. */
 function awaitedPeers({ transfers, lagging, lines }: Writes, put: Put): PeerId[] {
-  const isPrompt = ({ to, bytes, forwarder }: Transfer): boolean => {
+  const isPrompt = ({ to, forwarder }: Transfer): boolean => {
     if (!isConstrained(lines.uplink, to)) return true
-    return (
-      forwarder === undefined && bytes / pathBytesPerMs(lines.uplink, to) <= PROMPT_MS + lines.roundTripMs(to)
-    )
+    if (forwarder !== undefined) return false
+    let spareBytes = pathBytesPerMs(lines.uplink, to) * (PROMPT_MS + lines.roundTripMs(to))
+    for (const other of transfers.values()) {
+      if (other.to === to) spareBytes -= other.bytes
+      if (spareBytes < 0) return false
+    }
+    return true
   }
   const running = [...put.transfers].map((id) => transfers.get(id) as Transfer)
   return running.filter((transfer) => !lagging.has(transfer.to) && isPrompt(transfer)).map(({ to }) => to)

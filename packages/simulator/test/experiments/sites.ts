@@ -183,6 +183,22 @@ sites('a slow site does not slow a quorum of the others, and catches up', () => 
   assertEfficient(measure(cluster, [startUpload(cluster, 0, 24, S3)]))
 })
 
+sites('concurrent small puts do not queue for the copies of a slow site', () => {
+  const cluster = simulateSites({ lines: [HOME, HOME, [1, 4]] })
+  const count = 200
+  const keys = freshKeys(cluster, count)
+  let settled = 0
+  const putNext = () =>
+    keys.length > 0 && put(cluster, 0, keys.splice(0, 1), { ...S3, size: 50_000, onSettled })
+  const onSettled = (): void => {
+    settled++
+    later(cluster, 0, 1, putNext)
+  }
+  times(6, putNext)
+  const tookMs = runUntil(cluster, 60_000, () => settled === count, 100) ?? Number.NaN
+  assert.ok(tookMs < 10_000, `${tookMs} ms, and the slow downlink needs 20 s`)
+})
+
 sites('small blocks neither wait for a very slow site, nor does anti-entropy fill its line', () => {
   const cluster = simulateSites({ lines: [...homes(3), [0.256, 1]] })
   const before = suspicions(cluster)
