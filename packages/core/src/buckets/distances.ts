@@ -2,7 +2,7 @@
 import type { PeerId } from '../base/block.ts'
 import { isDistant, ROUTER_QUEUE_MS, requestSlackMs, roundTripMs } from '../membership/round-trips.ts'
 import type { Membership } from '../membership/state.ts'
-import { SMALL_REQUEST_BYTES, type Uplink, uplinkBytesPerMs } from '../uplink/uplink.ts'
+import { type Uplink, uplinkBytesPerMs } from '../uplink/uplink.ts'
 
 /** What a leader sends for one entry: an inlined payload of 16 KiB to four members. */
 const COMMIT_BYTES = 64 * 1024
@@ -11,13 +11,12 @@ export interface Distances {
   /** Whether some node is at another site. */
   isDistant(): boolean
   roundTripMs(peer: PeerId): number
+  /** The round trip without queues. */
+  shortestMs(peer: PeerId): number
   /** What to add to the timeout of a request that waits behind this many bytes. */
   slackMs(bytes?: number): number
-  /**
-   * The time that this node would need as a leader to reach a majority of all nodes, without load. The rate
-   * of a line that was never full is only a lower bound, so `least` ignores it.
-   */
-  commitMs(estimate: 'least' | 'observed'): number
+  /** The time that this node would need as a leader to reach a majority of all nodes, without load. */
+  commitMs(probedBytesPerMs: number): number
 }
 
 export interface Measurements {
@@ -27,7 +26,13 @@ export interface Measurements {
 
 export function distancesOf({ membership, uplink }: Measurements): Distances {
   if (membership === undefined || uplink === undefined)
-    return { isDistant: () => false, roundTripMs: () => 0, slackMs: () => 0, commitMs: () => 0 }
+    return {
+      isDistant: () => false,
+      roundTripMs: () => 0,
+      shortestMs: () => 0,
+      slackMs: () => 0,
+      commitMs: () => 0
+    }
   const trips = membership.probing.roundTrips
   const isAnyDistant = (): boolean => {
     for (const peer of trips.byPeer.keys()) if (isDistant(trips, peer)) return true
@@ -36,16 +41,18 @@ export function distancesOf({ membership, uplink }: Measurements): Distances {
   return {
     isDistant: isAnyDistant,
     roundTripMs: (peer) => roundTripMs(trips, peer),
+    shortestMs: (peer) => trips.byPeer.get(peer)?.shortestMs ?? roundTripMs(trips, peer),
     slackMs: (bytes = 0) =>
       requestSlackMs(trips) +
       (isAnyDistant() ? ROUTER_QUEUE_MS + Math.ceil(bytes / uplinkBytesPerMs(uplink)) : 0),
-    commitMs(estimate) {
+    commitMs(probedBytesPerMs) {
       const others = [...trips.byPeer.values()]
         .flatMap(({ shortestMs }) => shortestMs ?? [])
         .sort((a, b) => a - b)
-      const { isMeasured, deliveredBytes } = uplink.bottleneck
-      const hasRate = isMeasured || (estimate === 'observed' && deliveredBytes > SMALL_REQUEST_BYTES)
-      const rate = hasRate ? uplinkBytesPerMs(uplink) : uplink.limitBytesPerSecond / 1_000
+      const rate = Math.max(
+        uplinkBytesPerMs(uplink),
+        Math.min(probedBytesPerMs, uplink.limitBytesPerSecond / 1_000)
+      )
       return Math.round((others[(others.length - 1) >> 1] ?? 0) + COMMIT_BYTES / rate)
     }
   }

@@ -28,8 +28,13 @@ export interface BatchTransport<Request> {
   /** `unsendable`: the batch does not fit into a message, so nothing was sent. */
   forward(peer: PeerId, message: ForwardedBatch<Request>): Task<BatchReply | 'outdated' | 'unsendable'>
   ping(peer: PeerId): Task<'reachable' | 'outdated'>
-  /** The node's observed `commitMs` (`distances.ts`). Undefined if it does not report one. */
-  commitMs?(peer: PeerId): Task<number | undefined>
+  /** For `slow-leader.ts`. Absent where each node leads only its own buckets. */
+  readonly timing?: {
+    /** Undefined if the node does not report its commit time. */
+    commitMs(peer: PeerId): Task<number | undefined>
+    /** Sends a request that the node answers at once, without the padding. */
+    echo(peer: PeerId, paddingBytes: number): Task<void>
+  }
 }
 
 /** `silent`: a message may or may not have arrived. */

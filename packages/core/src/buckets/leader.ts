@@ -90,6 +90,8 @@ export interface BucketLeader<Request> {
   serve(message: ForwardedBatch<Request>): Task<BatchReply>
   /** If so, the transport answers batches and pings with `outdated`, and their senders take the next node. */
   declines(): boolean
+  /** Answers `timing.commitMs` of another node. */
+  commitMs(): Task<number>
 }
 
 /** The serials of one bucket's batches. They are consecutive while any is in flight. */
@@ -105,7 +107,7 @@ export function createBucketLeader<Request>(ports: LeaderPorts<Request>): Bucket
   /** Inlined bytes in flight, behind which a ping may have to wait. */
   let sendingBytes = 0
   const forwarder = createForwarder(runtime, ports.transport, () => view.slackMs(sendingBytes))
-  const isSlow = createSlownessCheck(runtime, view, ports.transport)
+  const { isSlow, commitMs } = createSlownessCheck(runtime, view, ports.transport)
   /** Only buckets with work in flight have a queue. */
   const queues = new Map<string, WriteQueue<Request>>()
   const versions = createLru<string, RefVersion>({ max: VERSIONS_MAX })
@@ -221,6 +223,7 @@ export function createBucketLeader<Request>(ports: LeaderPorts<Request>): Bucket
       return yield* queueOf(name).write(request)
     },
     declines: isSlow,
+    commitMs,
     serve: ({ name, batch, relay }) => (relay ? deliver(name, batch, false) : commitHere(name, batch))
   }
 }

@@ -4,9 +4,10 @@
  * times exclude load, and the verdict has hysteresis and a minimum duration, so leadership does not flap.
  */
 import type { PeerId } from '../base/block.ts'
-import { type Runtime, startTask } from '../base/task.ts'
+import { type Runtime, startTask, type Task } from '../base/task.ts'
 import type { Distances } from './distances.ts'
 import type { BatchTransport } from './forwarding.ts'
+import { probeBytesPerMs } from './packet-pair.ts'
 
 /** A node declines above the first multiple of the others' time, and leads again below the second. */
 const FACTORS = { decline: 2, resume: 1.5 }
@@ -17,39 +18,66 @@ const COMPARE_MS = 30_000
 const DECLINE_MS = 300_000
 /** The nodes that are compared: all voters of a small network, and a sample of a large one. */
 const SAMPLE_NODES = 4
+/** The nodes to which the uplink is probed, and how long the result is used, ms. */
+const PROBE = { nodes: 2, lifetimeMs: 1_800_000 }
 
-type View = Pick<Distances, 'commitMs' | 'isDistant'> & { readonly self: PeerId; online(): readonly PeerId[] }
+type View = Pick<Distances, 'commitMs' | 'isDistant' | 'shortestMs'> & {
+  readonly self: PeerId
+  online(): readonly PeerId[]
+}
 
-/** Returns a function that gives the verdict, and renews it in the background when that is due. */
+export interface SlownessCheck {
+  /** Gives the verdict, and renews it in the background when that is due. */
+  isSlow(): boolean
+  /** This node's commit time. @throws if a probe is not answered */
+  commitMs(): Task<number>
+}
+
 export function createSlownessCheck(
-  runtime: Pick<Runtime, 'nowMs'>,
+  { nowMs }: Pick<Runtime, 'nowMs'>,
   view: View,
-  { commitMs }: Pick<BatchTransport<unknown>, 'commitMs'>
-): () => boolean {
+  { timing }: Pick<BatchTransport<unknown>, 'timing'>
+): SlownessCheck {
   let isSlow = false
   let dueMs = Number.NEGATIVE_INFINITY
-
-  function compare(ask: NonNullable<typeof commitMs>): void {
-    const limitMs = (view.commitMs('least') - MARGIN_MS) / (isSlow ? FACTORS.resume : FACTORS.decline)
-    const others = view
+  let probed = { bytesPerMs: Number.POSITIVE_INFINITY, untilMs: Number.NEGATIVE_INFINITY }
+  const sample = (count: number) =>
+    view
       .online()
       .filter((peer) => peer !== view.self)
-      .slice(0, SAMPLE_NODES)
+      .slice(0, count)
+
+  function* commitMs(): Task<number> {
+    if (timing !== undefined && nowMs() >= probed.untilMs) {
+      const bytesPerMs = yield* probeBytesPerMs({ ...view, ...timing, nowMs }, sample(PROBE.nodes))
+      probed = { bytesPerMs, untilMs: nowMs() + PROBE.lifetimeMs }
+    }
+    return view.commitMs(probed.bytesPerMs)
+  }
+  function compare(ask: NonNullable<typeof timing>['commitMs'], ownMs: number): void {
+    const limitMs = (ownMs - MARGIN_MS) / (isSlow ? FACTORS.resume : FACTORS.decline)
+    const others = sample(SAMPLE_NODES)
     let [waiting, faster] = [others.length, 0]
     const onAnswer = (ms: number | undefined): void => {
       if (ms !== undefined && ms < limitMs) faster++
       if (--waiting > 0) return
       isSlow = 2 * faster > others.length + 1
-      if (isSlow) dueMs = runtime.nowMs() + DECLINE_MS
+      if (isSlow) dueMs = nowMs() + DECLINE_MS
     }
-    if (limitMs <= 0 || others.length === 0 || !view.isDistant()) isSlow = false
-    else for (const peer of others) startTask(ask(peer), onAnswer, () => onAnswer(undefined))
+    for (const peer of others) startTask(ask(peer), onAnswer, () => onAnswer(undefined))
   }
-  return () => {
-    if (commitMs !== undefined && runtime.nowMs() >= dueMs) {
-      dueMs = runtime.nowMs() + COMPARE_MS
-      compare(commitMs)
+  const resume = (): void => {
+    isSlow = false
+  }
+  return {
+    commitMs,
+    isSlow() {
+      if (timing === undefined || nowMs() < dueMs) return isSlow
+      dueMs = nowMs() + COMPARE_MS
+      // It takes two other nodes to form a majority without this one.
+      if (!view.isDistant() || sample(2).length < 2) resume()
+      else startTask(commitMs(), (ownMs) => compare(timing.commitMs, ownMs), resume)
+      return isSlow
     }
-    return isSlow
   }
 }

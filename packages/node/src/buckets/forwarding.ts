@@ -5,7 +5,6 @@ import {
   type BucketLeader,
   CairnError,
   decode,
-  distancesOf,
   encode,
   type PeerId,
   varint
@@ -24,13 +23,14 @@ export type ForwardingDeps = Pick<
 
 const SUBJECT = 'bucket batch/3'
 const COMMIT_TIME = 'commit time'
+const ECHO = 'echo'
 const UNSUPPORTED = new Uint8Array()
 const PING = Uint8Array.of(0)
 
 export function createBatchTransport(
   shell: ForwardingDeps,
   payloads: ForwardedPayloads,
-  leader: () => Pick<BucketLeader<Request>, 'serve' | 'declines'>
+  leader: () => Pick<BucketLeader<Request>, 'serve' | 'declines' | 'commitMs'>
 ): BatchTransport<Request> {
   const onBatch = async (from: PeerId, content: Uint8Array) => {
     if (leader().declines()) return UNSUPPORTED
@@ -47,15 +47,23 @@ export function createBatchTransport(
   // Without a shared key, the batch would change this node's own bucket of that name.
   if (shell.claimer.shared) {
     shell.rpcHandlers.set(SUBJECT, onBatch)
-    shell.rpcHandlers.set(COMMIT_TIME, async () =>
-      encode(varint, distancesOf(shell.core).commitMs('observed'))
-    )
+    shell.rpcHandlers.set(COMMIT_TIME, async () => encode(varint, await runTask(leader().commitMs())))
+    shell.rpcHandlers.set(ECHO, async () => PING)
   }
   const call = (peer: PeerId, content: Uint8Array) =>
     shell.transport.call(peer, SUBJECT, content).catch((error: unknown) => {
       if (!CairnError.is(error, 'UNREACHABLE')) shell.log('warn', `${shell.nameOf(peer)}: ${error}`)
       throw error
     })
+  const timing = {
+    *commitMs(peer: PeerId) {
+      const answer = yield* promiseTask(shell.transport.call(peer, COMMIT_TIME, PING))
+      return answer && decode(varint, answer)
+    },
+    *echo(peer: PeerId, paddingBytes: number) {
+      yield* promiseTask(shell.transport.call(peer, ECHO, new Uint8Array(PING.length + paddingBytes)))
+    }
+  }
   return {
     *forward(peer, { name, batch, relay }) {
       const content = encodeBatch(name, batch, relay)
@@ -63,11 +71,7 @@ export function createBatchTransport(
       const answer = yield* promiseTask(payloads.whileSending(batch, call(peer, content)))
       return answer === undefined ? 'outdated' : decodeReply(answer)
     },
-    *commitMs(peer) {
-      if (!shell.claimer.shared) return undefined
-      const answer = yield* promiseTask(shell.transport.call(peer, COMMIT_TIME, PING))
-      return answer && decode(varint, answer)
-    },
+    ...(shell.claimer.shared && { timing }),
     *ping(peer) {
       return (yield* promiseTask(call(peer, PING))) === undefined ? 'outdated' : 'reachable'
     }

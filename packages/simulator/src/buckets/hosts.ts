@@ -10,7 +10,6 @@ import {
   compareRefs,
   createBucketLeader,
   createClientWriter,
-  distancesOf,
   type LogRequest,
   leaderView,
   logMarkOf,
@@ -133,10 +132,14 @@ function createHost(world: BucketWorld, node: number): Host {
         })
       },
       ping: (peer) => query(peer, ({ leader }) => (leader.declines() ? 'outdated' : 'reachable')),
-      commitMs: (peer) =>
-        query(peer, (other) =>
-          distancesOf(world.cluster.cores[other.node as number] as Core).commitMs('observed')
-        )
+      timing: {
+        commitMs: (peer) => ask(peer, ({ leader }) => leader.commitMs()),
+        *echo(peer, paddingBytes) {
+          const bytesPerMs = world.cluster.network.rates[node] ?? Number.POSITIVE_INFINITY
+          yield* sleep(process, Math.round(paddingBytes / bytesPerMs))
+          yield* query(peer, () => undefined)
+        }
+      }
     },
     committer: log.committer,
     isLocal: (request) => world.kind === 'encrypted' && !REQUEST_TRAITS.isRemoval(request)

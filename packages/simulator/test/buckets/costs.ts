@@ -140,10 +140,10 @@ costs('a node closes the logs that were idle longest once it has too many', () =
 )
 
 /** Writes through each node in turn, beside an upload that fills its line. Returns the logs' leaders. */
-function* leadersDuring(stage: Stage, forMs: number): Task<(number | undefined)[]> {
+function* leadersDuring(stage: Stage, forMs: number, isFull = true): Task<(number | undefined)[]> {
   const { cluster } = stage.world
   const leaders = new Map<string | undefined, number | undefined>()
-  for (const node of stage.nodes) put(cluster, node, freshKeys(cluster, 1))
+  for (const node of isFull ? stage.nodes : []) put(cluster, node, freshKeys(cluster, 1))
   for (const untilMs = cluster.nowMs + forMs; cluster.nowMs < untilMs; yield* stage.wait(forMs / 30)) {
     for (const node of stage.nodes) {
       yield* runAll([putObject(stage, node, SMALL), read(stage, node)])
@@ -154,12 +154,19 @@ function* leadersDuring(stage: Stage, forMs: number): Task<(number | undefined)[
   return [...leaders.values()]
 }
 
-costs('a leader behind a much slower line gives way, once', () =>
-  check(sites(3), function* (stage) {
-    setLine(stage.world.cluster.network, stage.nodes[0] as number, { up: 125, down: 500, queueMs: 2_000 })
-    assert.equal(yield* leadersDuring(stage, 400_000), stage.nodes.slice(0, 2))
-  })
-)
+for (const isFull of [true, false])
+  costs(
+    `a leader behind a much slower line gives way once, if the lines are ${isFull ? 'full' : 'idle'}`,
+    async () => {
+      const failure = await play({ seed: 1, limits, ...sites(3) }, function* (stage) {
+        setLine(stage.world.cluster.network, stage.nodes[0] as number, { up: 125, down: 500, queueMs: 2_000 })
+        yield* putObject(stage, stage.nodes[0] as number, SMALL)
+        assert.equal(yield* leadersDuring(stage, 400_000, isFull), stage.nodes.slice(0, 2))
+        return ''
+      })
+      assert.is(failure, undefined)
+    }
+  )
 
 costs('one log lasts on full lines of 256 kbit/s, with 600 ms of round trip and 2 s of queue', () =>
   check({ ...sites(3, 600, 32), storage: 'upload' }, function* (stage) {

@@ -1,0 +1,41 @@
+/**
+ * Packet-pair estimate of this node's uplink (Keshav 1991), which needs no upload to have filled it. A padded
+ * request follows an empty one. Both meet the same queues, so the gap between their replies is the time that
+ * the padding takes on the line.
+ */
+import type { PeerId } from '../base/block.ts'
+import { type Runtime, startTask, type Task } from '../base/task.ts'
+
+/** It fits into TCP's initial window, bytes. */
+const PADDING_BYTES = 12_000
+/** Pairs for each peer, of which the median counts. */
+const PAIRS = 3
+/** On a new connection, TCP's pacing spreads the padding over this share of a round trip. */
+const PACING_SHARE = 1 / 3
+
+export interface PairPorts extends Pick<Runtime, 'nowMs'> {
+  shortestMs(peer: PeerId): number
+  echo(peer: PeerId, paddingBytes: number): Task<void>
+}
+
+/** The best rate to any of the peers, because a downlink may be the slower. Infinite if none shows a limit. */
+export function* probeBytesPerMs(ports: PairPorts, peers: readonly PeerId[]): Task<number> {
+  let leastMs = Number.POSITIVE_INFINITY
+  for (const peer of peers) {
+    const gaps: number[] = []
+    while (gaps.length < PAIRS) gaps.push(yield* gapMs(ports, peer))
+    leastMs = Math.min(leastMs, gaps.sort((a, b) => a - b)[PAIRS >> 1] as number)
+    if (leastMs <= 0) return Number.POSITIVE_INFINITY
+  }
+  return PADDING_BYTES / leastMs
+}
+
+function* gapMs({ echo, nowMs, shortestMs }: PairPorts, peer: PeerId): Task<number> {
+  let firstMs = Number.POSITIVE_INFINITY
+  const onFirst = (): void => {
+    firstMs = nowMs()
+  }
+  startTask(echo(peer, 0), onFirst, () => {}) // without its reply, the pair shows no gap
+  yield* echo(peer, PADDING_BYTES)
+  return Math.max(0, nowMs() - firstMs - PACING_SHARE * shortestMs(peer))
+}
