@@ -205,6 +205,7 @@ async function start(
     bulkPort: options.bulkPort,
     routesTo: (peer, at) => shell && dialRoutes(shell.core.membership, peer, at),
     isBehindNat: () => shell?.core.membership.reach.isHidden === true,
+    shortestRttMs: (peer) => shell?.core.membership.probing.roundTrips.byPeer.get(peer)?.shortestMs,
     egress: () => shell?.egress,
     on: {
       ...on,

@@ -18,8 +18,9 @@ const SILENT_MS = 1_000
 
 interface CallLane extends Lane {
   repliedMs: number
-  readonly isSmall: boolean
 }
+
+type Lanes = Map<PeerId, CallLane | 'opening'>
 
 export interface Calls {
   /** Like `Rpc.ask`. */
@@ -30,32 +31,34 @@ export interface Calls {
 export function createCalls(
   options: LaneOptions & { fallback: Rpc['ask']; isDistant(peer: PeerId): boolean }
 ): Calls {
-  const lanes = new Map<PeerId, CallLane | 'opening'>()
+  /** A peer may need both kinds in turn, because the first measurements overstate its distance. */
+  const [near, distant]: [Lanes, Lanes] = [new Map(), new Map()]
   const closing = new AbortController()
   const stop = (lane: Lane) => lane.channel.abort(new CairnError('UNREACHABLE', 'this node is stopping'))
-  const open = (peer: PeerId): void => {
+  const open = (lanes: Lanes, peer: PeerId): void => {
     const forget = () => void lanes.delete(peer)
     lanes.set(peer, 'opening')
-    const isSmall = options.isDistant(peer)
+    const isSmall = lanes === distant
     // The request that goes the other way reports why the peer is unreachable.
     openLane(peer, options, { signal: closing.signal, isPush: false, isSmall }).then((lane) => {
       if (closing.signal.aborted) stop(lane)
       if (lane.channel.gone.aborted) return forget()
-      lanes.set(peer, Object.assign(lane, { repliedMs: 0, isSmall }))
+      lanes.set(peer, Object.assign(lane, { repliedMs: 0 }))
       lane.channel.gone.addEventListener('abort', forget)
     }, forget)
   }
   return {
     call(peer, subject, content) {
+      const lanes = options.isDistant(peer) ? distant : near
       const lane = lanes.get(peer)
-      if (lane === undefined && !closing.signal.aborted) open(peer)
-      return typeof lane === 'object' && (lane.isSmall || !isSilent(lane))
+      if (lane === undefined && !closing.signal.aborted) open(lanes, peer)
+      return typeof lane === 'object' && (lanes === distant || !isSilent(lane))
         ? callOn(lane, subject, content)
         : options.fallback(peer, subject, content)
     },
     close() {
       closing.abort()
-      for (const lane of [...lanes.values()]) if (lane !== 'opening') stop(lane)
+      for (const lane of [...near.values(), ...distant.values()]) if (lane !== 'opening') stop(lane)
     }
   }
 }

@@ -29,6 +29,8 @@ export interface TransportEvents extends LinkEvents {
 }
 
 export interface TransportOptions extends Pick<LinkOptions, 'routesTo' | 'isBehindNat'> {
+  /** From probes. A handshake takes longer, even in a LAN. */
+  shortestRttMs?(peer: PeerId): number | undefined
   privateKey: Ed25519PrivateKey
   listen: readonly string[]
   /** Addresses to advertise instead of those in `listen`. Port 0 stands for the listening port. */

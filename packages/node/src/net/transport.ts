@@ -173,7 +173,8 @@ function createComponents(
   const calls = createCalls({
     ...lanes,
     fallback: rpc.ask,
-    isDistant: (peer) => isConstrained(uplink, peer) && (links.rttMs(peer) ?? 0) >= DISTANT_MS
+    isDistant: (peer) =>
+      isConstrained(uplink, peer) && (options.shortestRttMs?.(peer) ?? links.rttMs(peer) ?? 0) >= DISTANT_MS
   })
   const lan = createLan({
     listen: options.listen,

@@ -64,4 +64,21 @@ calls('a lane that takes requests and answers none is bypassed, and then closed'
   assert.equal([codes[0], codes[1]], ['resolved', 'UNREACHABLE'])
 })
 
+calls('a peer that turns out to be near gets a lane outside the control connection', async () => {
+  const opened: (boolean | undefined)[] = []
+  const distances = [true, true, false, false]
+  const { call, close } = createCalls({
+    open: (_, { isSmall }) => new Promise(() => opened.push(isSmall)),
+    isReporting: () => false,
+    isDistant: () => distances.shift() === true,
+    onFetchProgress() {},
+    rejected() {},
+    stallMs: 200,
+    fallback: async () => ONE
+  })
+  for (const _ of [...distances]) await call('peer' as PeerId, 'echo', ONE)
+  close()
+  assert.equal(opened, [true, false])
+})
+
 calls.run()
