@@ -50,7 +50,7 @@ export interface Outcome {
 
 export interface Pin {
   /** The shared key of a private network; elsewhere the node that made the pin. */
-  owner: PeerId
+  owner?: PeerId
   root: CID
   upload: string
   name?: string | undefined

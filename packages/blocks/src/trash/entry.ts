@@ -10,7 +10,7 @@ const FORMAT = '1'
 export interface TrashEntry {
   id: string
   /** The owner of the ref that stores the entry. */
-  owner: PeerId
+  owner?: PeerId
   /** The name whose files were deleted or moved. */
   name: string
   /** The tree of a move has no content: each object names its new key in the metadata `to`. */

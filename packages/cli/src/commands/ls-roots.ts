@@ -19,7 +19,7 @@ import { leaseStatus, lostRootTest } from '../trees/losses.ts'
 interface RootRow {
   kind: 'name' | 'pin'
   name: string | undefined
-  owner: string
+  owner?: string
   sequence?: number
   root: Pin['root']
   bytes: number | undefined

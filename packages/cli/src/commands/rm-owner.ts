@@ -36,7 +36,13 @@ export async function checkBucketOwner(
   })
 }
 
-function notOwner({ owner, name = 'the pin' }: { owner: string; name?: string | undefined }): CairnError {
+function notOwner({
+  owner = 'another node',
+  name = 'the pin'
+}: {
+  owner?: string
+  name?: string | undefined
+}): CairnError {
   return new CairnError('UNAUTHORIZED', `${safe(name)} belongs to ${owner}; only its owner can remove it`, {
     hint: 'run the command on that node, or add --key NAME if the key is yours'
   })

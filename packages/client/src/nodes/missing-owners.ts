@@ -15,7 +15,7 @@ export async function infoOf(nodes: Nodes, node: NodeAt, signal: Signal): Promis
 }
 
 /** Completes an item that a node has made itself. By default that is the node that is asked first. */
-export async function withOwner<T extends { owner: PeerId }>(
+export async function withOwner<T extends { owner?: PeerId }>(
   nodes: Nodes,
   item: T,
   { node = nodes.ranked()[0] as NodeAt, signal }: { node?: NodeAt; signal?: Signal } = {}
