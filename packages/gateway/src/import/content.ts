@@ -49,7 +49,7 @@ export async function storeContent(job: Job, snapshot: OpenBucket, version: Sour
     }
   }
   const files = snapshot.encrypted ?? job.files
-  const file = await files.put(bytes(), { carried: true, bucket: snapshot.uploadTarget?.() })
+  const file = await files.put(bytes(), { inline: true, bucket: snapshot.uploadTarget?.() })
   try {
     const md5 = Buffer.from(file.md5).toString('hex')
     const isEtagRight = (parts ? `${parts.digest()}-${partSizes?.length}` : md5) === version.etag

@@ -87,7 +87,7 @@ export async function createMultipartUpload(request: S3Request): Promise<void> {
     [UPLOAD_ID_HEADER]: id,
     ...omitUndefined({ [INITIATOR_HEADER]: request.signed.accessKeyId })
   }
-  await withStoredFile(s3, s3.files.put(nothing(), { signal, carried: true }), async (file) => {
+  await withStoredFile(s3, s3.files.put(nothing(), { signal, inline: true }), async (file) => {
     const object = objectOf(
       file,
       { ...attributes, headers: { ...attributes.headers, ...sums, ...origin } },
@@ -172,7 +172,7 @@ export async function uploadPartCopy(request: S3Request): Promise<void> {
       ? nothing()
       : s3.files.get(source.cid, { ...COPY_READ, ...omitUndefined({ range }), signal })
   const sums = openChecksums([algorithm])
-  const storing = s3.files.put(bytes, { ...(await putOptionsOf(request)), beside: sums.add })
+  const storing = s3.files.put(bytes, { ...(await putOptionsOf(request)), onChunk: sums.add })
   storing.catch(sums.giveUp)
   const part = await withStoredFile(s3, storing, async (file) => {
     const { of } = await sums.end()

@@ -91,8 +91,8 @@ async function commitObject(
 export async function storeBody(request: S3Request, body: Body): Promise<StoredFile> {
   const { s3 } = request
   const storing = s3.files.put(body.bytes, {
-    carried: (body.length ?? 0) <= INLINE_FILE_BYTES_MAX,
-    beside: body.add,
+    inline: (body.length ?? 0) <= INLINE_FILE_BYTES_MAX,
+    onChunk: body.add,
     ...(await putOptionsOf(request))
   })
   const file = await storing.catch((error) => {

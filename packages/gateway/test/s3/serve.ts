@@ -26,11 +26,11 @@ function hollowFiles(onQuarter: () => void): Files {
   }
   return {
     ...memory,
-    async put(source, { beside } = {}) {
+    async put(source, { onChunk } = {}) {
       let size = 0
       for await (const part of source) {
         size = advance(size, part.length)
-        await beside?.(part)
+        await onChunk?.(part)
       }
       return { ...(await memory.put(nothing())), size }
     },

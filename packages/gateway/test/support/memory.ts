@@ -45,11 +45,11 @@ export function createMemoryFiles(): MemoryFiles {
   }
   return {
     held: () => held,
-    async put(source, { beside } = {}) {
+    async put(source, { onChunk } = {}) {
       const parts: Uint8Array[] = []
       for await (const part of source) parts.push(Uint8Array.from(part))
       const bytes = Buffer.concat(parts)
-      await beside?.(bytes)
+      await onChunk?.(bytes)
       return retain(bytes, createHash('md5').update(bytes).digest())
     },
     join: async (parts) => retain(Buffer.concat(parts.map(({ cid }) => bytesOf(cid))), new Uint8Array(0)),

@@ -32,13 +32,19 @@ export interface PutFileOptions extends FileOptions {
    */
   bucket?: UploadTarget | undefined
   /** Returns the bytes of a small file instead of storing it, to be inlined in a bucket commit. */
-  carried?: boolean
+  inline?: boolean | undefined
   /**
    * Receives the file's bytes in order, for checksumming on other threads. `put` awaits each promise, and
    * does not modify a piece before then. `sha256` is that of the piece, in hex.
    */
-  beside?: (bytes: Uint8Array, sha256?: Promise<string>) => Promise<unknown>
+  onChunk?: ChunkConsumer | undefined
+  /** @deprecated Use `inline`. */
+  carried?: boolean
+  /** @deprecated Use `onChunk`. */
+  beside?: ChunkConsumer
 }
+
+type ChunkConsumer = (bytes: Uint8Array, sha256?: Promise<string>) => Promise<unknown>
 
 /** Size limit of a file that is inlined in a bucket commit, bytes. */
 export const INLINE_FILE_BYTES_MAX = 128 * 1024

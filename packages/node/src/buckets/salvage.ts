@@ -155,7 +155,7 @@ async function rebuildBucket(
 ): Promise<{ losses: Losses; after: BucketRef }> {
   const { shell, scan } = job
   const { remains, secret, usesHistory } = await openRemains(job, ref)
-  const empty = secret && (await createFiles(shell, secret).put(noBytes(), { carried: true }))
+  const empty = secret && (await createFiles(shell, secret).put(noBytes(), { inline: true }))
   try {
     const { root, nodes, marks, losses, isNew } = await salvageBucket(ref.root, remains, {
       metadata: ref.metadata,

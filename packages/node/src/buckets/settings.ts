@@ -35,7 +35,7 @@ export async function updateSettings(
     const attributes = encodeSettings(next, Date.now())
     if (![undefined, rulesMarkOf(current)].includes(rulesMarkOf(next))) await countUsage(name)
     const { cid, size, bytes, release } = await (snapshot.encrypted ?? plainFiles).put(noBytes(), {
-      carried: true
+      inline: true
     })
     const condition = entry === undefined ? { ifNoneMatch: '*' } : { ifMatch: entry.etag }
     try {

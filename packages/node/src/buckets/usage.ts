@@ -38,7 +38,7 @@ export function createUsageCounter(buckets: Pick<Buckets, 'snapshot' | 'change'>
   const scans = createLru<string, Promise<BucketUsage>>({ max: SCANS_MAX })
   const step = async (name: string, { encrypted }: OpenBucket): Promise<unknown> => {
     if (encrypted === undefined) return await buckets.change(name, [{ key: USAGE_KEY }])
-    const { cid, size, bytes, release } = await encrypted.put(noBytes(), { carried: true })
+    const { cid, size, bytes, release } = await encrypted.put(noBytes(), { inline: true })
     const object = { cid, size, etag: NO_ETAG, modifiedMs: 0 }
     return await buckets
       .change(name, [{ key: USAGE_KEY, object, ...omitUndefined({ bytes }) }])

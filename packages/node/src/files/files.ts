@@ -105,7 +105,7 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
     const second = await blocks.next()
     if (second.done !== true) return await storeLarge([first, second.value], blocks, options)
     const { cid, size } = second.value
-    if (options.carried !== true || first.bytes.length > inlineLimit(shell))
+    if (options.inline !== true || first.bytes.length > inlineLimit(shell))
       return uploadedFile(second.value, await storeSmall(first, options), options)
     const bytes = new Uint8Array(first.bytes) // long-lived, so copied out of the pool
     releaseBuffers([first])
@@ -127,12 +127,11 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
 
   const putAny: Files['put'] = async (source, options = {}) => {
     const memory = acquireMemoryShare()
-    const { beside } = options
     // On a slow line, chunks that are read ahead only lengthen the client's wait for its response.
     const maxHashing = () => Math.min(memory.maxHashing(), Math.ceil(window.batchBytes() / CHUNK_BYTES))
     const { blocks: plain, md5 } = chunkFile(source, {
       memory: { grow: memory.grow, maxHashing },
-      onChunk: beside,
+      onChunk: options.onChunk,
       reuse: secret !== undefined
     })
     const blocks = secret === undefined ? plain : sealFile(secret, plain)
@@ -148,8 +147,9 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
   }
 
   const files: Files = {
-    async put(source, options = {}) {
-      if (options.carried !== true || secret !== undefined) return await putAny(source, options)
+    async put(source, { carried: inline, beside: onChunk, ...rest } = {}) {
+      const options = { inline, onChunk, ...rest }
+      if (options.inline !== true || secret !== undefined) return await putAny(source, options)
       const read = await readIfInlinable(source, inlineLimit(shell))
       return await ('complete' in read ? inlinedFile(read.complete, options) : putAny(read.longer, options))
     },

@@ -45,10 +45,10 @@ async function* joined(
 /** The file is not stored yet: the caller passes its bytes to the bucket commit. */
 export async function inlinedFile(
   bytes: Uint8Array,
-  { beside }: Pick<PutFileOptions, 'beside'>
+  { onChunk }: Pick<PutFileOptions, 'onChunk'>
 ): Promise<StoredFile> {
   const cid = payloadCid(bytes)
-  await beside?.(bytes, Promise.resolve(toHex(cid.multihash.digest)))
+  await onChunk?.(bytes, Promise.resolve(toHex(cid.multihash.digest)))
   const md5 = hash('md5', bytes, 'buffer')
   return { cid, size: bytes.length, md5, bytes, release: async () => {} }
 }

@@ -19,7 +19,7 @@ async function* textOf(text: string): AsyncGenerator<Uint8Array> {
 async function put(node: CairnNode, texts: Readonly<Record<string, string>>): Promise<void> {
   const all = Object.entries(texts).map(async ([key, text]) => {
     // as S3 puts small objects: the file comes with the change
-    const { cid, size, md5, bytes, release } = await node.files.put(textOf(text), { carried: key !== 'c' })
+    const { cid, size, md5, bytes, release } = await node.files.put(textOf(text), { inline: key !== 'c' })
     const object = { cid, size, etag: Buffer.from(md5).toString('hex'), modifiedMs: 1 }
     await node.buckets.change('photos', [{ key, object, ...(bytes && { bytes }) }])
     await release()

@@ -28,7 +28,7 @@ async function bucketOn(node: CairnNode, settings: BucketSettings, encrypt = fal
   const startMs = Date.now()
   const files = (await buckets.encrypted('b')) ?? node.files
   const put = async (key: string, atMs: number, more: Partial<ObjectAttributes> & { size?: number } = {}) => {
-    const { cid, size, bytes } = await files.put(bytesOf(more.size ?? 1), { carried: true })
+    const { cid, size, bytes } = await files.put(bytesOf(more.size ?? 1), { inline: true })
     const object = { cid, size, etag: '0'.repeat(32), modifiedMs: startMs + atMs, ...more }
     await buckets.change('b', [{ key, object, ...(bytes && { bytes }) }])
   }

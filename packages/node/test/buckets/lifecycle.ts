@@ -16,7 +16,7 @@ async function put(node: CairnNode, key: string, content: Uint8Array) {
   const source = (async function* () {
     yield content
   })()
-  const { cid, size, bytes, release } = await node.files.put(source, { carried: true })
+  const { cid, size, bytes, release } = await node.files.put(source, { inline: true })
   const object = { cid, size, etag: '0'.repeat(32), modifiedMs: 1 }
   await node.buckets.change('b', [{ key, object, ...(bytes && { bytes }) }]).finally(release)
   return cid

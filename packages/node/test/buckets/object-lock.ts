@@ -24,7 +24,7 @@ async function put(
   const source = (async function* () {
     yield Buffer.from(text)
   })()
-  const { cid, size, bytes, release } = await files.put(source, { carried: true })
+  const { cid, size, bytes, release } = await files.put(source, { inline: true })
   const object = { cid, size, etag: 'ab'.repeat(16), modifiedMs: Date.now(), ...more }
   return await node.buckets.change(name, [{ key, object, ...omitUndefined({ bytes }) }]).finally(release)
 }

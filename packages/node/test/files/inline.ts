@@ -34,7 +34,7 @@ short('small files are returned whole, with their checksums', async () => {
     const read = await readIfInlinable(sourceOf(bytes, 1_000).pieces, INLINE_FILE_BYTES_MAX)
     assert.ok('complete' in read, `${length} bytes are short`)
     const beside: Uint8Array[] = []
-    const file = await inlinedFile(read.complete, { beside: async (part) => beside.push(part) })
+    const file = await inlinedFile(read.complete, { onChunk: async (part) => beside.push(part) })
     assert.equal(file.bytes, bytes)
     assert.equal(Buffer.concat(beside), Buffer.from(bytes))
     assert.equal(`${file.cid}`, `${cidOf(bytes)}`)

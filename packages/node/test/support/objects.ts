@@ -30,7 +30,7 @@ export async function putObjects(
 ): Promise<void> {
   const files = await Promise.all(
     Object.entries(objects).map(async ([key, content]) => {
-      return { key, ...(await node.files.put(once(content), { carried: true })) }
+      return { key, ...(await node.files.put(once(content), { inline: true })) }
     })
   )
   const changes = files.map(({ key, cid, size, md5, bytes }) => {
