@@ -49,7 +49,7 @@ console.log(
   `${availableParallelism()} cores of ${cpus()[0]?.model.trim()}, Node.js ${process.versions.node}\n`
 )
 console.log(`${tableOf('bytes added on disk', sizes, 1e6, 'MB')}\n`)
-console.log(`Ranges are over ${flags.seeds} seeds, after their mean.\n`)
+if (flags.seeds > 1) console.log(`Ranges are over ${flags.seeds} seeds, after their mean.\n`)
 console.log(tableOf('time', times, 1_000, 's'))
 
 async function measure(input: Input, scratch: string, daemons: Daemons): Promise<void> {
