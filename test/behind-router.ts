@@ -104,6 +104,18 @@ router('homes store for each other through a relay, also after its restart and a
       assert.match(stdout, `! ${server.name} is the only relay`)
 
       await kill([server])
+      const advice = await eventually(
+        'the doctor finds the other homes cut off',
+        REPAIR_MS,
+        async (report) => {
+          const { stdout } = await ask(third, 'doctor')
+          report(stdout)
+          return stdout.includes(`node ${second.name} is behind a router`) ? stdout : undefined
+        },
+        POLL_MS
+      )
+      assert.match(advice, `may only seem offline: start ${server.name}`)
+      assert.not.match(advice, `forget ${second.name}`)
       const again = await world.restart(server)
       await expectPaths(second, server, sites)
       random.renumber()

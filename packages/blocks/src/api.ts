@@ -277,6 +277,8 @@ export interface Connectivity {
   message: string
   /** Present if nodes behind different routers have fewer than two relays between them. */
   warning?: string | undefined
+  /** With `warning`: the one relay on which they depend, if there is one. */
+  onlyRelay?: PeerId | undefined
 }
 
 export interface ScrubResult {

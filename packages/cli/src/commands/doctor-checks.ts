@@ -1,6 +1,6 @@
 /** The checks of `cairn doctor` on the machine and the network. What an older node omits is not judged. */
 import type { DiskStatus, Outlook } from '@cairn/blocks'
-import type { NodeStatus, PeerInfo, Safety } from '@cairn/client'
+import type { NodeStatus, PeerInfo } from '@cairn/client'
 import { quotaText, seatText } from '@cairn/core'
 import { count, duration, plural, size } from '../output/format.ts'
 
@@ -30,14 +30,17 @@ export function machineChecks(outlook: Outlook, disks: readonly DiskStatus[] = [
 
 /** For a private network. In a public one, nodes come and go, and the operator cannot start them. */
 export function networkChecks(
-  peers: readonly Pick<PeerInfo, 'id' | 'name' | 'state'>[],
-  { verdict, reason }: Pick<Safety, 'verdict' | 'reason'>
+  peers: readonly Pick<PeerInfo, 'id' | 'name' | 'state' | 'relays'>[],
+  { verdict, reason, connection }: Pick<NodeStatus, 'verdict' | 'reason' | 'connection'>
 ): Check[] {
   const nodes = peers.filter(({ state }) => state !== 'left')
-  const offline = nodes.flatMap(({ id, name = id, state }): Check[] => {
+  const offline = nodes.flatMap(({ id, name = id, state, relays }): Check[] => {
     if (state !== 'dead') return []
     const target = nodes.some((one) => one.id !== id && one.name === name && one.state === 'dead') ? id : name
-    const message = `node ${name} is offline: start it, or if it is lost for good, run cairn forget ${target}`
+    const message =
+      relays !== undefined && connection?.type === 'outbound'
+        ? `node ${name} is behind a router, and cannot be reached without a relay`
+        : `node ${name} is offline: start it, or if it is lost for good, run cairn forget ${target}`
     return [{ check: 'nodes', ok: false, message }]
   })
   const online: Check = {

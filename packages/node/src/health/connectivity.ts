@@ -1,6 +1,15 @@
 /** How this node is connected, and the network's dependence on relays, for `status` and `doctor`. */
 import type { Connectivity } from '@cairn/blocks'
-import { isBehindNat, isOnline, type Member, members, onlineRelaysOf, siteOf } from '@cairn/core'
+import {
+  isBehindNat,
+  isOnline,
+  LEVEL_0_4,
+  type Member,
+  members,
+  onlineRelaysOf,
+  peerLevel,
+  siteOf
+} from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
 
 type Ports = Pick<Shell, 'core' | 'nameOf'>
@@ -10,7 +19,7 @@ export function connectivityOf(shell: Ports): Connectivity {
   const [own, ...others] = members(membership) as [Member, ...Member[]]
   const warning = relayWarning(shell, own, others)
   const relays = onlineRelaysOf(membership, own)
-  const described = (type: Connectivity['type'], message: string) => ({ type, relays, message, warning })
+  const described = (type: Connectivity['type'], message: string) => ({ type, relays, message, ...warning })
   if (relays.length > 0)
     return described(
       'relayed',
@@ -45,15 +54,31 @@ export function logConnectivity(shell: Ports & Pick<Shell, 'events'>): void {
 }
 
 /** Relays matter only between two sites behind NAT. Offline nodes count: they may only lack a relay. */
-function relayWarning({ core, nameOf }: Ports, own: Member, others: readonly Member[]): string | undefined {
+function relayWarning(
+  shell: Ports,
+  own: Member,
+  others: readonly Member[]
+): Pick<Connectivity, 'warning' | 'onlyRelay'> {
+  const { core, nameOf } = shell
   const hidden = [own, ...others].filter((one) => one.state !== 'left' && isBehindNat(one))
   const online = hidden.filter(({ state }) => isOnline(state))
-  if (online.length === 0 || new Set(hidden.map((one) => siteOf(one) ?? one.id)).size < 2) return undefined
+  if (online.length === 0 || new Set(hidden.map((one) => siteOf(one) ?? one.id)).size < 2) return {}
   const [first, second] = new Set(online.flatMap((one) => onlineRelaysOf(core.membership, one)))
-  if (second !== undefined) return undefined
-  return first === undefined
-    ? 'no relay is available, so nodes behind different routers cannot connect: ' +
-        'start a node with an open port, or raise its --lend limit'
-    : `${nameOf(first)} is the only relay, and nodes behind different routers cannot connect without it: ` +
+  if (second !== undefined) return {}
+  const warning =
+    first === undefined
+      ? 'no relay is available, so nodes behind different routers cannot connect, and may only seem ' +
+        `offline: ${remedyFor(shell, others)}`
+      : `${nameOf(first)} is the only relay, and nodes behind different routers cannot connect without it: ` +
         'add a second node with an open port'
+  return { warning, onlyRelay: first }
+}
+
+function remedyFor({ core, nameOf }: Ports, others: readonly Member[]): string {
+  const stopped = others.find((one) => one.state === 'dead' && !isBehindNat(one))
+  if (stopped !== undefined) return `start ${nameOf(stopped.id)}, or another node with an open port`
+  const isOld = ({ id, state }: Member) => isOnline(state) && peerLevel(core, id) < LEVEL_0_4
+  return others.some(isOld)
+    ? 'upgrade the remaining nodes'
+    : 'start a node with an open port, or raise its --lend limit'
 }

@@ -82,7 +82,8 @@ const status = shapeOf<NodeStatus>()(
         type: z.enum(['direct', 'relayed', 'outbound', 'unknown']),
         relays: z.array(peer),
         message: text,
-        warning: text.optional()
+        warning: text.optional(),
+        onlyRelay: peer.optional()
       })
       .optional(),
     forecast: z.object(forecast).optional(),

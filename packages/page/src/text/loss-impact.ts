@@ -7,6 +7,11 @@ export interface Loss {
   text: string
 }
 
+export const LOSS_OF_RELAY: Loss = {
+  tone: 'warn',
+  text: 'Without it, the nodes behind routers could not connect.'
+}
+
 /** The argument is the network's status without that node. */
 export function lossOf({
   byCopies,

@@ -7,6 +7,7 @@ import { api } from '../state/api.ts'
 import { losses } from '../state/loss-impact.ts'
 import { client, isOwner, peers, status } from '../state/state.ts'
 import { runTask } from '../state/tasks.ts'
+import { LOSS_OF_RELAY } from '../text/loss-impact.ts'
 import { ago } from '../text/times.ts'
 import { useLoaded } from './action.tsx'
 import { ActivityLog } from './activity.tsx'
@@ -99,7 +100,9 @@ function NodeRow({ peer, usage }: { peer: PeerInfo; usage: Usage | undefined }) 
   ]
   // The what-if results are valid only while the network is healthy.
   const isHealthy = status.value?.verdict === 'healthy'
-  const loss = state === 'alive' && isHealthy ? losses.value.get(peer.id) : undefined
+  const copies = state === 'alive' && isHealthy ? losses.value.get(peer.id) : undefined
+  const isOnlyRelay = status.value?.connection?.onlyRelay === peer.id
+  const loss = isOnlyRelay && copies?.tone !== 'bad' ? LOSS_OF_RELAY : copies
   return (
     <li class={`card ${state}`}>
       <div class="entry">
