@@ -88,7 +88,9 @@ const { entry, files, metafile } =
 mkdirSync(code, { recursive: true })
 for (const { name, contents } of files) write(join(code, name), contents)
 const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { version: string }
-write(join(folder, 'package.json'), JSON.stringify({ type: 'module', version }))
+if (format === 'modules') write(join(code, 'command.js'), `import './${entry}'\n`)
+const imports = { '#command': './dist/code/command.js' }
+write(join(folder, 'package.json'), JSON.stringify({ type: 'module', version, imports }))
 const inside = Object.keys(metafile.inputs).filter((path) => path.startsWith('packages/'))
 const sources = [...new Set([...CONTEXT, ...inside])].filter((path) => !path.includes(':'))
 const stamps = Object.fromEntries(sources.map((path) => [path, stampOf(path)]))
