@@ -14,13 +14,15 @@ export interface Encryption {
 /** Resolves with the secret to encrypt with, or undefined for an unencrypted put. */
 export type SecretOf = () => Promise<Uint8Array | undefined>
 
+const SECRET_HINT = 'pass `secrets: [secretOf(phrase)]` to createClient or createNode'
+
 /** @throws CairnError BAD_REQUEST if encryption is required but there is no secret */
 export function secretFor(encryption: Encryption, requested = encryption.byDefault): SecretOf {
   const [secret] = encryption.secrets
   if (requested === false) return async () => undefined
   if (requested === true && secret === undefined) {
     throw new CairnError('BAD_REQUEST', 'there is no secret to encrypt with', {
-      hint: 'pass one to createClient in `secrets`, and keep it safe: without it the data is lost'
+      hint: `${SECRET_HINT}, and keep the phrase safe: without it the data is lost`
     })
   }
   if (requested === true) return async () => secret
@@ -28,7 +30,7 @@ export function secretFor(encryption: Encryption, requested = encryption.byDefau
     if (!(await encryption.isPublicNetwork())) return undefined
     if (secret !== undefined) return secret
     throw new CairnError('BAD_REQUEST', 'anyone could read this: there is no secret to encrypt it with', {
-      hint: 'pass one to createClient in `secrets`, and keep it safe; or pass { encrypt: false }'
+      hint: `${SECRET_HINT}; outside a bucket, { encrypt: false } stores readable data`
     })
   }
 }

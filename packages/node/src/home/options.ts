@@ -65,7 +65,12 @@ const options = z.strictObject({
     .optional(),
   zone: label.optional(),
   name: label.optional(),
-  secrets: z.union([z.array(secret), z.custom<() => Promise<Uint8Array[]>>(isFunction)]).optional(),
+  secrets: z
+    .union(
+      [z.array(secret), z.custom<() => Promise<Uint8Array[]>>(isFunction)],
+      `a list of keys of ${SECRET_BYTES} bytes, such as [secretOf(phrase)]`
+    )
+    .optional(),
   config: z.record(z.string(), z.number()).optional(),
   tuneV8: z.boolean().optional()
 }) satisfies z.ZodType<NodeOptions>
