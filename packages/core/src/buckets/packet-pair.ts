@@ -18,7 +18,7 @@ export interface PairPorts extends Pick<Runtime, 'nowMs'> {
   echo(peer: PeerId, paddingBytes: number): Task<void>
 }
 
-/** The best rate to any of the peers, because a downlink may be the slower. Infinite if none shows a limit. */
+/** The best rate to any peer, because a downlink may be the slower. Infinite if none shows a limit. */
 export function* probeBytesPerMs(ports: PairPorts, peers: readonly PeerId[]): Task<number> {
   let leastMs = Number.POSITIVE_INFINITY
   for (const peer of peers) {

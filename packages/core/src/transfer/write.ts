@@ -244,10 +244,10 @@ function awaitedPeers({ transfers, lagging, lines }: Writes, put: Put): PeerId[]
   const isPrompt = ({ to, forwarder }: Transfer): boolean => {
     if (!isConstrained(lines.uplink, to)) return true
     if (forwarder !== undefined) return false
-    let spareBytes = pathBytesPerMs(lines.uplink, to) * (PROMPT_MS + lines.roundTripMs(to))
+    let leftBytes = pathBytesPerMs(lines.uplink, to) * (PROMPT_MS + lines.roundTripMs(to))
     for (const other of transfers.values()) {
-      if (other.to === to) spareBytes -= other.bytes
-      if (spareBytes < 0) return false
+      if (other.to === to) leftBytes -= other.bytes
+      if (leftBytes < 0) return false
     }
     return true
   }
