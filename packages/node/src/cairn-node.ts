@@ -299,7 +299,16 @@ function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Siblings): Cai
 }
 
 type Health = ApiPart<
-  'status' | 'statusOf' | 'proofOf' | 'scrub' | 'scrubNetwork' | 'gc' | 'fsck' | 'disks' | 'forget'
+  | 'connection'
+  | 'status'
+  | 'statusOf'
+  | 'proofOf'
+  | 'scrub'
+  | 'scrubNetwork'
+  | 'gc'
+  | 'fsck'
+  | 'disks'
+  | 'forget'
 >
 
 function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Folds['foldAll']): Health {
@@ -313,6 +322,7 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
   const safety = createSafetyReporter(shell, losses)
   const lost = (texts: readonly string[] | undefined) => texts && selectNodes(texts, members(core.membership))
   return {
+    connection: () => connectivityOf(shell),
     async status({ without, foretell } = {}) {
       await shell.summariesDelivered() // otherwise a put from a moment ago would not be counted
       const [report, quota] = await Promise.all([

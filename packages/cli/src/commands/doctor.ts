@@ -58,7 +58,10 @@ export interface Diagnosis {
 }
 
 /** Derives advice from the peers' connection attempts. */
-export function diagnose({ seen, ports, told }: Outlook, connection?: NodeStatus['connection']): Diagnosis {
+export function diagnose(
+  { seen, ports, told: advertised }: Outlook,
+  connection?: NodeStatus['connection']
+): Diagnosis {
   const reaching = seen.filter(({ reached }) => reached.length > 0)
   const port = ports[0] ?? 4001
   if (seen.length === 0) {
@@ -75,7 +78,7 @@ export function diagnose({ seen, ports, told }: Outlook, connection?: NodeStatus
     const some = `${reaching.length} of ${plural(seen.length, 'node')} reached it by a new connection`
     return { isReached: true, advice: [some] }
   }
-  if (told.length > 0 && isLoopbackOnly(told)) {
+  if (isLoopbackOnly(advertised)) {
     const how = 'restart it: cairn stop; cairn start --listen 0.0.0.0:4001'
     return { isReached: false, advice: ['this node listens on loopback only', how] }
   }

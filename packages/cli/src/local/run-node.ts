@@ -15,7 +15,9 @@ import { isAlive, removeRunning, writeRunning } from '../session/home.ts'
 import { secretsOf } from '../session/secret.ts'
 import { rememberServing, type ServingSettings } from '../session/serving.ts'
 import type { Receivers } from './alert-delivery.ts'
+import { isDetached } from './background.ts'
 import { runScheduler } from './backup-scheduler.ts'
+import { connectionSummary } from './connection-summary.ts'
 import { recordMount, refuseUnmounted } from './mount-check.ts'
 import { publicSummary } from './public-summary.ts'
 import { reportS3 } from './run-s3.ts'
@@ -92,6 +94,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       const offer = await publicSummary(node, {
         invites: plan.create?.rules !== undefined || plan.advertise !== undefined
       })
+      if (plan.join !== undefined && isDetached()) offer.push(...(await connectionSummary(node)))
       await writeRunning(plan.home, {
         pid: process.pid,
         url: api.url,

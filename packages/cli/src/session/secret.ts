@@ -91,7 +91,7 @@ export async function needSecret(home: string, out: Output): Promise<void> {
   const { isNew } = await ownSecret(home)
   if (!isNew) return
   out.warn(
-    'created a new encryption key. If you lose it, your encrypted data ' +
-      'is lost too.\n  Write down its 24-word recovery phrase: cairn key phrase'
+    'created a new encryption key. Write down its 24-word recovery phrase: cairn key phrase\n' +
+      '  If you lose it, your encrypted data is lost too.'
   )
 }

@@ -3,6 +3,7 @@
 import type {
   Ack,
   Block,
+  Connectivity,
   DagStatus,
   FsckProgress,
   FsckReport,
@@ -310,6 +311,8 @@ export interface CairnNode {
   stored(): Usage
   /** Storage usage of this node and, in a private network, of the other online nodes. */
   nodeUsages(): Promise<NodeUsage[]>
+  /** How other nodes connect to this one. It asks nobody. */
+  connection(): Connectivity
   /** In a public network: this node's seat and quota. It asks nobody, so only `status` has the usage. */
   standing(): { seat: SeatProspect; quota: OwnerQuota } | undefined
   /**
