@@ -41,7 +41,6 @@ async function bucketWith(keys: string[], onRetain = async (_: EditedBucket): Pr
     return {
       ...update,
       id: '',
-      owner: '' as TrashEntry['owner'],
       name: '',
       encrypted: false,
       createdMs: 0,

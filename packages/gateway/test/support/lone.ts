@@ -157,6 +157,7 @@ export function loneNode({
       drain: async () => Promise.reject(new CairnError('NOT_FOUND', 'this node has no disks'))
     },
     links: { has: () => false, list: () => [], add: async () => {}, remove: async () => {} },
+    connection: () => ({ type: 'unknown', relays: [], message: 'alone' }),
     standing: () => undefined,
     checkQuota: async () => ({ neededBytes: 0, overheadBytes: 0 }),
     nodeUsages: async () => [],
