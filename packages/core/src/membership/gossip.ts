@@ -23,6 +23,7 @@ import {
 } from './member.ts'
 import { isBehindNat } from './nat-record.ts'
 import { isNeighbour, isSmall } from './neighbours.ts'
+import { refutationSlackMs } from './round-trips.ts'
 import { dropRumoursOf, enqueueRumour, type Rumour, retransmitLimit, takeRumours } from './rumour.ts'
 import { isAuthentic, signMetadata } from './signed-metadata.ts'
 import {
@@ -156,7 +157,8 @@ export function accuse(state: Membership, rumour: Omit<Accusation, 'type'>, nowM
   const online = onlineCount(state)
   let suspicion = state.suspicions.get(id)
   if (suspicion === undefined) {
-    suspicion = suspect(incarnation, accuser, online, { nowMs, config: state.config })
+    const startMs = nowMs + refutationSlackMs(state.probing.roundTrips, id)
+    suspicion = suspect(incarnation, accuser, online, { nowMs: startMs, config: state.config })
     state.suspicions.set(id, suspicion)
     if (member.state === 'alive') updateMember(state, { ...member, state: 'suspect' }, nowMs)
     // Only a few members probe it now. They confirm or clear the accusation within a second.

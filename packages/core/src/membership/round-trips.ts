@@ -67,3 +67,8 @@ export function isDistant({ byPeer, isLocal }: RoundTrips, peer: PeerId): boolea
 export function requestSlackMs({ typicalMs = 0 }: RoundTrips): number {
   return Math.round(REQUEST_ROUND_TRIPS * Math.max(0, typicalMs - ASSUMED_MS))
 }
+
+/** What to add to a suspicion, because the accusation and its refutation may each wait in a router. */
+export function refutationSlackMs(trips: RoundTrips, peer: PeerId): number {
+  return isDistant(trips, peer) ? 2 * ROUTER_QUEUE_MS + requestSlackMs(trips) : 0
+}

@@ -5,6 +5,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { freshKeys, put } from '../../src/cluster/cluster.ts'
 import { later } from '../../src/cluster/state.ts'
+import { stall } from '../../src/engine/simulation.ts'
 import {
   bytesPerMsOf,
   CHUNK_BYTES,
@@ -216,6 +217,15 @@ sites('a slow uplink is avoided as a forwarder, and a reader uses the other hold
   const upload = startUpload(cluster, 0, 80)
   assertEfficient(measure(cluster, [upload]), 0.7)
   assertReadOnce(cluster, upload, 30)
+})
+
+sites('a site that stalls for eight seconds stays a member, and a lost one is declared dead', () => {
+  const cluster = simulateSites({ lines: homes(5) })
+  stall(cluster, 1, 8_000)
+  runTo(cluster, cluster.nowMs + 20_000)
+  assert.equal(cluster.deaths, [])
+  kill(cluster, 1)
+  assert.ok(runUntil(cluster, 15_000, () => cluster.deaths.length > 0, 100))
 })
 
 const FAULTS: Record<string, (cluster: Cluster, node: number) => void> = {
