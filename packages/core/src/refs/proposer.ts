@@ -217,14 +217,14 @@ function isReconfigurationDue(
   if (id === directory?.id || (owner !== table.self && owner !== gc.shared)) return false
   // A removed name stays in the directory, and its voters decide whether it exists.
   if (root === undefined && (directory === undefined || !isListed(record))) return false
-  const isPin = owner !== table.self && metadata.some(({ key }) => key === PIN_MARK)
+  const isPin = metadata.some(({ key }) => key === PIN_MARK)
   // There may be thousands of pins. None is reconfigured for a mere restart, or if that would restart its
   // lifetime.
-  if (isPin && lifetimeMs > 0) return false
+  if (isPin && owner !== table.self && lifetimeMs > 0) return false
   if (soleVoterOf(record) !== undefined) return false
   // A reconfiguration restarts a lifetime, so such a name gets one only when it has too few voters online.
   const isNeeded =
-    roster === undefined || lifetimeMs > 0 || metadata.some(({ key }) => key === PIN_MARK)
+    roster === undefined || lifetimeMs > 0 || isPin
       ? mayHaveMoreVoters(holders, record, isPin)
       : needsReconfiguration({ holders, roster }, record, Math.max(record.replicas, table.replicas))
   if (!isNeeded) return false

@@ -202,6 +202,20 @@ updating('one node reconfigures a pin after the repair delay, unless the pin exp
   assert.equal(renewed(), ['pin-0'])
 })
 
+updating("a node's own pins, as in a public network, also wait for the repair delay", () => {
+  const at = world(5)
+  const metadata = [{ key: PIN_MARK, value: '1' }]
+  const pin = draftOf(at, 0, { owner: peer(0), name: 'pin', root: Uint8Array.of(1), metadata }) as RefRecord
+  assert.is(propose(at, 0, pin), 'acknowledged')
+  become(at.holders, Number(pin.electorate.find((id) => id !== peer(0))?.slice(5)), { state: 'dead' })
+  const isRenewed = () => at.reported.some(({ type }) => type === 'renew-ref')
+  tick(at, 5_000)
+  assert.not(isRenewed())
+  removeExpiredMembers(at.holders, 60_000)
+  tick(at, 5_000)
+  assert.ok(isRenewed())
+})
+
 updating('one node reconfigures a shared name as soon as a voter is dead', () => {
   const at = world(5)
   const name = draftOf(at, 0, { owner: SHARED, name: 'photos', root: Uint8Array.of(1) }) as RefRecord
