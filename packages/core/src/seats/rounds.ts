@@ -24,13 +24,27 @@ const RESYNC_MIN_UNSEATED = 4
 const RESYNC_SEATS_DIVISOR = 8
 /** Interval between bootstrap ticks, ms. */
 const BOOTSTRAP_TICK_MS = 200
+/** An elder that is offline for less than this, or than a round, stays one, ms. It covers a reboot. */
+const ELDER_GRACE_MS = 300_000
+/** Delay before changed member records apply to the seating, whose computation visits all seats. */
+const REVIEW = { ms: 1_000, msPerSeat: 20 }
 
-/** The seating in this member's view, in which it is always either seated or a newcomer. */
-export function seatingFor({ seats, self }: Rounds, members: readonly Member[], nowMs: number): Seating {
+/**
+ * The seating in this member's view, in which it is always either seated or a newcomer. Ages and absences are
+ * those at the start of the round, so that a member that restarts during it agrees with the others.
+ */
+export function seatingFor(rounds: Rounds, members: readonly Member[], nowMs: number): Seating {
+  const { seats, self, leaseExpiry } = rounds
   const known = new Map(members.map((member) => [member.id, member]))
   const capacityOf = (id: PeerId) => known.get(id)?.capacity ?? 0
-  const isUp = (id: PeerId) => isOnline(known.get(id)?.state ?? 'dead')
-  const seating = seatingOf(seats, { capacityOf, isOnline: isUp }, nowMs)
+  const { lengthMs, leftMs } = roundAt(seats, nowMs)
+  // The oldest member's weight doubles exactly at such a start, which rounding must not decide.
+  const startMs = nowMs + leftMs - lengthMs + 1
+  const graceMs = Math.min(ELDER_GRACE_MS, lengthMs)
+  const isUp = (id: PeerId) =>
+    isOnline(known.get(id)?.state ?? 'dead') ||
+    startMs < (leaseExpiry.leases.offline.get(id)?.sinceMs ?? Number.NEGATIVE_INFINITY) + graceMs
+  const seating = seatingOf(seats, { capacityOf, isOnline: isUp }, startMs)
   for (const [id, member] of seating.members) {
     // At most one of N replicas is placed on undialable members of 0.3.0, which use no relay.
     if (known.get(id)?.zone === BEHIND_ROUTER) seating.members.set(id, { ...member, zone: BEHIND_ROUTER })
@@ -45,6 +59,8 @@ export function observeMember(rounds: Rounds, member: Member, nowMs: number): vo
   const { id, addresses, state } = member
   const { seats, leaseExpiry, reached } = rounds
   reached.delete(id) // its address may have changed
+  if (state === 'alive' && seats.seated.has(id))
+    rounds.reviewMs = Math.min(rounds.reviewMs, nowMs + REVIEW.ms + REVIEW.msPerSeat * seats.seated.size)
   observeNat(rounds, member)
   meet(
     seats,
@@ -66,7 +82,8 @@ export function ownLeaseMs({ seats, self }: Rounds, nowMs: number): number {
   return leaseMs(seats.rules, nowMs - (knownSinceMs(seats, self) ?? nowMs))
 }
 
-export function forgetMember({ seats }: Rounds, id: PeerId): void {
+export function forgetMember({ seats, unreached }: Rounds, id: PeerId): void {
+  unreached.delete(id)
   forget(seats, id)
 }
 
@@ -75,7 +92,7 @@ export function roundsDeadline(rounds: Rounds): number {
   const isBusy = bootstrap !== undefined || toDial.length > 0
   const isReady = vouchers.length > 0 && toDial.length === 0 && dialling.size === 0
   const dueMs = Math.min(endMs, isBusy ? nextMs : endMs, isReady ? announceMs : endMs, reports.forwardAtMs)
-  return Math.min(dueMs, expiryDeadline(leaseExpiry), ...dialling.values())
+  return Math.min(dueMs, rounds.reviewMs, expiryDeadline(leaseExpiry), ...dialling.values())
 }
 
 export function roundsTick(rounds: Rounds, context: SeatContext, nowMs: number): SeatAction[] {
@@ -97,6 +114,7 @@ export function roundsTick(rounds: Rounds, context: SeatContext, nowMs: number):
     actions.push(...publishVouchers(rounds, context, others, nowMs))
   }
   if (isRoundOver) actions.push(...beginRound(rounds, context, nowMs))
+  if (nowMs >= rounds.reviewMs) applySeating(rounds, context, nowMs)
   const neighbours = () => context.neighbours() ?? others()
   actions.push(...forwardReports(rounds.reports, { neighbours, random: rounds.random }, nowMs))
   if (nowMs >= expiryDeadline(rounds.leaseExpiry)) {
@@ -174,6 +192,7 @@ function advanceBootstrap(
 
 /** Applies the seating only if it changed. Otherwise every round would restart placement and anti-entropy. */
 function applySeating(rounds: Rounds, { holders, members }: SeatContext, nowMs: number): void {
+  rounds.reviewMs = Number.POSITIVE_INFINITY
   const seating = seatingFor(rounds, members(), nowMs)
   if (!isSameSeating(holders.seating, seating)) seatMembers(holders, seating, members(), nowMs)
 }

@@ -33,6 +33,8 @@ export interface Rounds {
   wasAttested: boolean
   /** The ranges at which members were recently reached, with an expiry. */
   readonly reached: Map<PeerId, { readonly range: string; readonly untilMs: number }>
+  /** Vouched members whose last dial failed. */
+  readonly unreached: Set<PeerId>
   /** When each member's `ask-seats` was last answered. */
   readonly answered: Map<PeerId, number>
   /** This round's vouchers, held until `announceMs` so that the other members have begun the round too. */
@@ -44,6 +46,8 @@ export interface Rounds {
   nextMs: number
   gapMs: number
   endMs: number
+  /** When the seating is computed again within the round, because a member's record has arrived. */
+  reviewMs: number
   /** The dial timeout, ms. */
   readonly reachMs: number
 }
@@ -81,11 +85,13 @@ export function createRounds(
     toDial: [],
     dialling: new Map(),
     reached: new Map(),
+    unreached: new Set<PeerId>(),
     answered: new Map(),
     vouchers: [],
     announceMs: nowMs,
     wasAttested: false,
     nextMs: nowMs,
+    reviewMs: Number.POSITIVE_INFINITY,
     gapMs: DIAL_INTERVAL_MS
   }
   const leaseExpiry = createLeaseExpiry(rules, nowMs)

@@ -25,6 +25,13 @@ export function onReached(
   nowMs: number
 ): void {
   if (!rounds.dialling.delete(peer)) return
+  const { unreached, seats } = rounds
+  if (address !== undefined || !seats.attested.has(peer)) unreached.delete(peer)
+  else if (!unreached.has(peer) && isTrustworthy(context, peer)) {
+    // It may be restarting, which must not cost it its seat.
+    unreached.add(peer)
+    return
+  }
   const range = address !== undefined && isTrustworthy(context, peer) ? rangeOf(address) : undefined
   const untilMs = nowMs + rounds.seats.rules.roundMs * DIAL_REUSE_FRACTION
   if (range !== undefined) rounds.reached.set(peer, { range, untilMs })

@@ -82,6 +82,42 @@ seats('a network restores its seats after a complete shutdown', () => {
   assert.ok(runUntil(cluster, MINUTE_MS, isComplete))
 })
 
+seats('a restart at any time of a round changes no elder, and all members agree soon after it', () => {
+  const nodes = 6
+  const rules = { ...RULES, ageingMs: 3 * MINUTE_MS, roundMs: MINUTE_MS }
+  const link = { ...LAN, delayMsMin: 20, delayMsMax: 200 }
+  const cluster = simulateCluster({ seed: 3, nodes, link, seats: rules })
+  const kept = new Map<number, KeptMember[]>()
+  const { observe } = cluster.options
+  cluster.options.observe = (node: number, action: CoreAction, atMs: number) => {
+    if (action.type === 'persist-members') kept.set(node, action.members)
+    observe(node, action, atMs)
+  }
+  for (let node = 1; node < nodes; node++) {
+    runTo(cluster, 2_000 * node)
+    feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
+  }
+  const viewOf = (node: number) => {
+    const { members = [], elders = [] } = cluster.cores[node]?.holders.seating ?? {}
+    return {
+      members: [...members].map(([id, { weight }]) => `${id} ${weight}`).sort(),
+      elders: [...elders].sort()
+    }
+  }
+  for (let minute = 6; minute < 14; minute++) {
+    const node = minute % 2
+    runTo(cluster, minute * MINUTE_MS - (minute % 4 < 2 ? 15_000 : -1_000))
+    kill(cluster, node)
+    runTo(cluster, cluster.nowMs + 20_000)
+    assert.ok(viewOf(nodes - 1).elders.includes(peerOf(node)), `minute ${minute}`)
+    restart(cluster, node)
+    feed(cluster, node, { type: 'remember', members: kept.get(node) ?? [] })
+    joinOthers(cluster, node)
+    runTo(cluster, cluster.nowMs + 15_000)
+    for (let other = 1; other < nodes; other++) assert.equal(viewOf(other), viewOf(0), `minute ${minute}`)
+  }
+})
+
 seats('a lone founder keeps its seat across a restart, and does not bootstrap from a newcomer', () => {
   const cluster = simulateCluster({ seed: 5, nodes: 2, link: LAN, seats: RULES })
   const kept: KeptMember[][] = []
