@@ -86,6 +86,12 @@ recovery(
     for (let at = 0; at < FILES; at += 15)
       await Promise.all(keys.slice(at, at + 15).map((key) => bucket.put(key, key)))
     await healed(nodes, 120_000)
+    // A survivor that stood in for a slow holder has surplus copies, with which a name would lose nothing.
+    for (const { home } of nodes.slice(0, 2)) {
+      const collected = await cairn(['--home', home, 'gc', '--now'])
+      assert.is(collected.exit, 0, collected.stderr)
+    }
+    await healed(nodes, 120_000)
     await kill(lost)
     const dead = async () => (await client.peers()).filter(({ state }) => state === 'dead').length
     await eventually('three are reported dead', 60_000, async () => (await dead()) === 3 || undefined)
@@ -94,7 +100,8 @@ recovery(
     assert.is(done.exit, 7, done.stderr)
     const rows = done.stdout.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line)]))
     const damageOf = (name: string): Damage => rows.find((row) => row.name === name)?.damage
-    for (const name of ['photos', 'plain', 'secret']) assert.ok(damageOf(name).blocks > 0, name)
+    for (const name of ['photos', 'plain', 'secret'])
+      assert.ok(damageOf(name)?.blocks > 0, `${name}: ${done.stdout}`)
     const { verdict, nameProblems = [] } = await client.status()
     assert.equal([verdict, ...new Set(nameProblems.map(({ problem }) => problem))], ['lost', 'lost'])
     assert.is((await run('recover', '--yes')).exit, 0, 'no loss is new')

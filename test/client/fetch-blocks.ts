@@ -204,15 +204,15 @@ fetching(
     const blocks = Array.from({ length: 64 }, (_, i) => Uint8Array.of(i, 1, 2))
     for (const bytes of blocks) await node.upload('x').put([{ cid: cidOf(bytes), bytes }])
     const way = await world.proxy(url, { type: 'none' })
-    const cairn = clientOf([[way.url, node]])
+    // Direct reads size their requests by measured times.
+    const cairn = clientOf([[way.url, node]], { direct: false })
     const got = await Promise.all(blocks.map((bytes) => cairn.getBlock(cidOf(bytes))))
     assert.equal(
       got.map(([first]) => first),
       blocks.map(([first]) => first)
     )
-    // Four concurrent requests, after at most five slow-start requests of 1, 2, 4, 8 and 16 blocks.
     const requests = way.paths.filter((path) => path.startsWith('/v1/blocks')).length
-    assert.ok(requests <= 9, `${requests} requests`)
+    assert.ok(requests <= 4, `${requests} requests`)
   })
 )
 
