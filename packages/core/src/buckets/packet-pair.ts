@@ -1,7 +1,7 @@
 /**
- * Packet-pair estimate of this node's uplink (Keshav 1991), which needs no upload to have filled it. A padded
- * request follows an empty one. Both meet the same queues, so the gap between their replies is the time that
- * the padding takes on the line.
+ * Packet-pair estimate of this node's uplink, which needs no upload to have filled it. A padded request
+ * follows an empty one. Both meet the same queues, so the gap between their replies is the time that the
+ * padding takes on the line.
  */
 import type { PeerId } from '../base/block.ts'
 import { type Runtime, startTask, type Task } from '../base/task.ts'
