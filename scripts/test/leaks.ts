@@ -30,9 +30,16 @@ export function processesOf(owner: Owner): Left[] {
   return process.platform === 'linux' ? fromProc(owner) : fromPs(owner)
 }
 
-/** True if the main thread is runnable or waits for the disk. An open handle leaves it asleep instead. */
+/**
+ * True if a thread is runnable or waits for the disk. An open handle leaves all asleep. Before it exits, the
+ * main thread sleeps until V8's threads have finished, which takes long at a low priority.
+ */
 export function isWorking(pid: number): boolean {
-  return ['R', 'D'].includes(statOf(pid)[0] ?? '')
+  try {
+    return readdirSync(`/proc/${pid}/task`).some((id) => ['R', 'D'].includes(statOf(Number(id))[0] ?? ''))
+  } catch (error) {
+    return absent(error, false)
+  }
 }
 
 export function describeLeft({ pid, command, ports }: Left): string {

@@ -192,9 +192,11 @@ async function runOn(
     end.ports = alive.find(({ pid }) => pid === owner.pid)?.ports ?? []
     killAll(alive)
   }
-  const stopIfAsleep = (): void => {
+  // The threads are not read at one instant, so one sample can miss work that passes between them.
+  const stopIfAsleep = (wasAsleep = false): void => {
     if (isWorking(owner.pid)) linger = setTimeout(stopIfAsleep, LINGER_STEP_MS)
-    else stop('linger')
+    else if (wasAsleep) stop('linger')
+    else linger = setTimeout(stopIfAsleep, SETTLE_STEP_MS, true)
   }
   const ended = Promise.withResolvers<number>()
   worker.output = ''
