@@ -6,6 +6,7 @@
 
 import type { PeerId } from '../base/block.ts'
 import { toHex, toUtf8 } from '../base/bytes.ts'
+import { createLru, type Lru } from '../base/lru.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
 import {
   type ListContext as AntiEntropyContext,
@@ -38,6 +39,8 @@ const QUIET_ROUNDS = 3
 const SKIPPED_MAX = 16
 /** Refs sent or requested per round. The next round finds the rest. */
 const ROUND_MAX = 64
+/** A ref that a peer keeps leaving out of its list is exchanged at doubling intervals, up to these rounds. */
+const UNLISTED = { roundsMax: 16, refsMax: 16_384 }
 /** Concurrent handovers, and their timeout, ms. */
 const HANDOVERS_MAX = 64
 const HANDOVER_MS = 10_000
@@ -63,12 +66,23 @@ export interface AntiEntropy extends Listings {
   settled: { table: number; view: number } | undefined
   /** Cache of the refs shared with each peer, valid for these versions. */
   readonly shared: Map<PeerId, { table: number; view: number; ids: string[]; digest: string }>
+  /** The rounds in which a peer has not listed one version of a ref. */
+  readonly unlisted: Lru<string, number>
 }
 
 export function createAntiEntropy(nowMs: number): AntiEntropy {
   const none = { handovers: new Map(), listings: new Map(), verified: new Map(), shared: new Map() }
   const quiet = { table: -1, view: -1, rounds: 0 }
-  return { roundAtMs: nowMs + REF_COMPARE_MS, quiet, nextPeer: 0, nextToken: 1, settled: undefined, ...none }
+  const unlisted = createLru<string, number>({ max: UNLISTED.refsMax })
+  return {
+    roundAtMs: nowMs + REF_COMPARE_MS,
+    quiet,
+    unlisted,
+    nextPeer: 0,
+    nextToken: 1,
+    settled: undefined,
+    ...none
+  }
 }
 
 export function antiEntropyDeadline({ roundAtMs }: AntiEntropy): number {
@@ -173,7 +187,7 @@ export function onAntiEntropyMessage(
     case 'ref-next':
       return [{ type: 'send', to: from, message: pageAfter(table, shared().ids, message.after) }]
     case 'ref-page':
-      return onPage(table, shared().ids, from, message)
+      return onPage(antiEntropy, table, { from, ids: shared().ids }, message)
     case 'ref-want':
       return message.ids.slice(0, ROUND_MAX).flatMap((id) => pushEntry(table, from, id))
     case 'ref-push-ack':
@@ -208,27 +222,41 @@ function pageAfter(table: RefTable, ids: readonly string[], after: string | unde
 /**
  * Exchanges the refs that are missing or differ on either side. This includes refs that only one side
  * considers shared: after a partition a node may have an old record that names none of the current voters.
+ * Those differ for as long as the placements do, so their exchange backs off.
  */
 function onPage(
+  { unlisted }: AntiEntropy,
   table: RefTable,
-  ids: readonly string[],
-  from: PeerId,
+  { from, ids }: { from: PeerId; ids: readonly string[] },
   { after, items, last }: RefMessage & { type: 'ref-page' }
 ): AntiEntropyAction[] {
   const theirs = new Map(items.map(({ id, digest }) => [id, digest]))
   const upTo = last ? undefined : items.at(-1)?.id
   const ours = ids.filter((id) => (after === undefined || id > after) && (upTo === undefined || id <= upTo))
-  const differs = (id: string) => {
+  const isDue = (id: string): boolean => {
     const local = table.stored.get(id)
-    return local === undefined || digestOf(table, local) !== theirs.get(id)
+    if (local === undefined) return true
+    const digest = digestOf(table, local)
+    const key = `${from} ${id} ${digest}`
+    if (theirs.has(id)) {
+      unlisted.delete(key)
+      return digest !== theirs.get(id)
+    }
+    const rounds = unlisted.get(key) ?? 0
+    unlisted.set(key, rounds + 1)
+    return isPowerOfTwo(rounds) || rounds % UNLISTED.roundsMax === 0
   }
-  const differing = [...new Set([...theirs.keys(), ...ours])].filter(differs).slice(0, ROUND_MAX)
+  const differing: string[] = []
+  for (const id of new Set([...theirs.keys(), ...ours]))
+    if (differing.length < ROUND_MAX && isDue(id)) differing.push(id)
   const actions: AntiEntropyAction[] = differing.flatMap((id) => pushEntry(table, from, id))
   if (differing.length > 0)
     actions.push({ type: 'send', to: from, message: { type: 'ref-want', ids: differing } })
   if (upTo !== undefined) actions.push({ type: 'send', to: from, message: { type: 'ref-next', after: upTo } })
   return actions
 }
+
+const isPowerOfTwo = (n: number): boolean => (n & (n - 1)) === 0
 
 function pushEntry(table: RefTable, to: PeerId, id: string): AntiEntropyAction[] {
   const local = table.stored.get(id)

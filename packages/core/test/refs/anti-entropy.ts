@@ -288,4 +288,16 @@ spreading('a listing times out on silent nodes, and names them', () => {
   assert.equal(listed?.type === 'refs-listed' && listed.silent.sort(), [peer(1), peer(2)])
 })
 
+spreading('refs that a peer never lists are exchanged ever more rarely, and hide no others', () => {
+  const { spread, table } = member(0, ...Array.from({ length: 70 }, (_, i) => named(`n${i}`)))
+  const page = { type: 'ref-page' as const, after: undefined, items: [], last: true }
+  const wanted = Array.from({ length: 32 }, () =>
+    sends(onAntiEntropyMessage(spread, table, contextAt(0), peer(1), page)).flatMap(({ message }) =>
+      message.type === 'ref-want' ? message.ids : []
+    )
+  ).flat()
+  assert.is(new Set(wanted).size, 70, 'more than one round takes')
+  assert.is(wanted.length, 6 * 70)
+})
+
 spreading.run()
