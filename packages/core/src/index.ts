@@ -143,6 +143,7 @@ export {
   peerLevel
 } from './membership/protocol-level.ts'
 export { RESERVATION_RENEWAL_MS } from './membership/relays.ts'
+export { shortestRoundTripMs } from './membership/round-trips.ts'
 export { type DialRoute, dialRoutes, onlineRelaysOf, relayTo } from './membership/routes.ts'
 export { type Rumour, rumourCodec } from './membership/rumour.ts'
 export { hasSigned, metadataStatement, signMetadata } from './membership/signed-metadata.ts'

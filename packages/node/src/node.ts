@@ -12,7 +12,8 @@ import {
   DEFAULTS,
   dialRoutes,
   isError,
-  LEVEL_MAX
+  LEVEL_MAX,
+  shortestRoundTripMs
 } from '@cairn/core'
 import { type AccessSync, startAccessSync } from './access/access-sync.ts'
 import type { CairnNode, NodeEvent } from './api/node.ts'
@@ -205,7 +206,7 @@ async function start(
     bulkPort: options.bulkPort,
     routesTo: (peer, at) => shell && dialRoutes(shell.core.membership, peer, at),
     isBehindNat: () => shell?.core.membership.reach.isHidden === true,
-    shortestRttMs: (peer) => shell?.core.membership.probing.roundTrips.byPeer.get(peer)?.shortestMs,
+    shortestRttMs: (peer) => shell && shortestRoundTripMs(shell.core.membership.probing.roundTrips, peer),
     egress: () => shell?.egress,
     on: {
       ...on,

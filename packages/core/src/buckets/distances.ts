@@ -1,6 +1,12 @@
 /** Distances between nodes, as the commit path needs them for its timeouts, its pipelines and its leaders. */
 import type { PeerId } from '../base/block.ts'
-import { isDistant, ROUTER_QUEUE_MS, requestSlackMs, roundTripMs } from '../membership/round-trips.ts'
+import {
+  isDistant,
+  ROUTER_QUEUE_MS,
+  requestSlackMs,
+  roundTripMs,
+  shortestRoundTripMs
+} from '../membership/round-trips.ts'
 import type { Membership } from '../membership/state.ts'
 import { type Uplink, uplinkBytesPerMs } from '../uplink/uplink.ts'
 
@@ -41,7 +47,7 @@ export function distancesOf({ membership, uplink }: Measurements): Distances {
   return {
     isDistant: isAnyDistant,
     roundTripMs: (peer) => roundTripMs(trips, peer),
-    shortestMs: (peer) => trips.byPeer.get(peer)?.shortestMs ?? roundTripMs(trips, peer),
+    shortestMs: (peer) => shortestRoundTripMs(trips, peer) ?? roundTripMs(trips, peer),
     slackMs: (bytes = 0) =>
       requestSlackMs(trips) +
       (isAnyDistant() ? ROUTER_QUEUE_MS + Math.ceil(bytes / uplinkBytesPerMs(uplink)) : 0),

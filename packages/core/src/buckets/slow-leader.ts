@@ -4,10 +4,10 @@
  * times exclude load, and the verdict has hysteresis and a minimum duration, so leadership does not flap.
  */
 import type { PeerId } from '../base/block.ts'
-import { type Runtime, startTask, type Task } from '../base/task.ts'
+import { type Runtime, startTask, suspend, type Task } from '../base/task.ts'
 import type { Distances } from './distances.ts'
 import type { BatchTransport } from './forwarding.ts'
-import { probeBytesPerMs } from './packet-pair.ts'
+import { type PairPorts, probeBytesPerMs } from './packet-pair.ts'
 
 /** A node declines above the first multiple of the others' time, and leads again below the second. */
 const FACTORS = { decline: 2, resume: 1.5 }
@@ -19,7 +19,7 @@ const DECLINE_MS = 300_000
 /** The nodes that are compared: all voters of a small network, and a sample of a large one. */
 const SAMPLE_NODES = 4
 /** The nodes to which the uplink is probed, and how long the result is used, ms. */
-const PROBE = { nodes: 2, lifetimeMs: 1_800_000 }
+const PROBE = { nodes: 2, lifetimeMs: 120_000 }
 
 type View = Pick<Distances, 'commitMs' | 'isDistant' | 'shortestMs'> & {
   readonly self: PeerId
@@ -41,17 +41,27 @@ export function createSlownessCheck(
   let isSlow = false
   let dueMs = Number.NEGATIVE_INFINITY
   let probed = { bytesPerMs: Number.POSITIVE_INFINITY, untilMs: Number.NEGATIVE_INFINITY }
+  /** The callers that wait for the probe in progress. */
+  const waiters: { resolve(): void; reject(error: unknown): void }[] = []
   const sample = (count: number) =>
     view
       .online()
       .filter((peer) => peer !== view.self)
       .slice(0, count)
 
+  const probe = (ports: PairPorts) =>
+    suspend<void>((resolve, reject) => {
+      if (waiters.push({ resolve, reject }) > 1) return
+      const onRate = (bytesPerMs: number): void => {
+        probed = { bytesPerMs, untilMs: nowMs() + PROBE.lifetimeMs }
+        for (const waiter of waiters.splice(0)) waiter.resolve()
+      }
+      startTask(probeBytesPerMs(ports, sample(PROBE.nodes)), onRate, (error) => {
+        for (const waiter of waiters.splice(0)) waiter.reject(error)
+      })
+    })
   function* commitMs(): Task<number> {
-    if (timing !== undefined && nowMs() >= probed.untilMs) {
-      const bytesPerMs = yield* probeBytesPerMs({ ...view, ...timing, nowMs }, sample(PROBE.nodes))
-      probed = { bytesPerMs, untilMs: nowMs() + PROBE.lifetimeMs }
-    }
+    if (timing !== undefined && nowMs() >= probed.untilMs) yield* probe({ ...view, ...timing, nowMs })
     return view.commitMs(probed.bytesPerMs)
   }
   function compare(ask: NonNullable<typeof timing>['commitMs'], ownMs: number): void {

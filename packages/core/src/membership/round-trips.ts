@@ -59,8 +59,13 @@ export function roundTripMs({ byPeer, typicalMs = 0 }: RoundTrips, peer: PeerId)
   return trip?.lastMs === undefined ? typicalMs : trip.usualMs
 }
 
-export function isDistant({ byPeer, isLocal }: RoundTrips, peer: PeerId): boolean {
-  return (byPeer.get(peer)?.shortestMs ?? 0) >= DISTANT_MS && !isLocal(peer)
+/** The round trip without queues. Undefined until a probe was answered. */
+export function shortestRoundTripMs({ byPeer }: RoundTrips, peer: PeerId): number | undefined {
+  return byPeer.get(peer)?.shortestMs
+}
+
+export function isDistant(trips: RoundTrips, peer: PeerId): boolean {
+  return (shortestRoundTripMs(trips, peer) ?? 0) >= DISTANT_MS && !trips.isLocal(peer)
 }
 
 /** What to add to the timeout of a request between nodes. 0 unless they are far apart. */

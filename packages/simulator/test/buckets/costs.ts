@@ -155,17 +155,11 @@ function* leadersDuring(stage: Stage, forMs: number, isFull = true): Task<(numbe
 }
 
 for (const isFull of [true, false])
-  costs(
-    `a leader behind a much slower line gives way once, if the lines are ${isFull ? 'full' : 'idle'}`,
-    async () => {
-      const failure = await play({ seed: 1, limits, ...sites(3) }, function* (stage) {
-        setLine(stage.world.cluster.network, stage.nodes[0] as number, { up: 125, down: 500, queueMs: 2_000 })
-        yield* putObject(stage, stage.nodes[0] as number, SMALL)
-        assert.equal(yield* leadersDuring(stage, 400_000, isFull), stage.nodes.slice(0, 2))
-        return ''
-      })
-      assert.is(failure, undefined)
-    }
+  costs(`a leader whose line becomes slow gives way once, if the lines are ${isFull ? 'full' : 'idle'}`, () =>
+    check(sites(3), function* (stage) {
+      setLine(stage.world.cluster.network, stage.nodes[0] as number, { up: 125, down: 500, queueMs: 2_000 })
+      assert.equal(yield* leadersDuring(stage, 600_000, isFull), stage.nodes.slice(0, 2))
+    })
   )
 
 costs('one log lasts on full lines of 256 kbit/s, with 600 ms of round trip and 2 s of queue', () =>
