@@ -172,7 +172,11 @@ export async function uploadPartCopy(request: S3Request): Promise<void> {
       ? nothing()
       : s3.files.get(source.cid, { ...COPY_READ, ...omitUndefined({ range }), signal })
   const sums = openChecksums([algorithm])
-  const storing = s3.files.put(bytes, { ...(await putOptionsOf(request)), onChunk: sums.add })
+  const storing = s3.files.put(bytes, {
+    ...(await putOptionsOf(request)),
+    onChunk: sums.add,
+    beside: sums.add
+  })
   storing.catch(sums.giveUp)
   const part = await withStoredFile(s3, storing, async (file) => {
     const { of } = await sums.end()

@@ -90,9 +90,10 @@ async function commitObject(
 /** Stores the body as a file. @throws S3Error BadDigest if it does not match the client's checksum */
 export async function storeBody(request: S3Request, body: Body): Promise<StoredFile> {
   const { s3 } = request
+  const inline = (body.length ?? 0) <= INLINE_FILE_BYTES_MAX
   const storing = s3.files.put(body.bytes, {
-    inline: (body.length ?? 0) <= INLINE_FILE_BYTES_MAX,
-    onChunk: body.add,
+    ...{ inline, onChunk: body.add },
+    ...{ carried: inline, beside: body.add }, // for a program's own `Files` with the names of 0.3.0
     ...(await putOptionsOf(request))
   })
   const file = await storing.catch((error) => {
