@@ -6,6 +6,7 @@
  * - `token`: the admin token of the HTTP API
  * - `cluster/nK`: the same for each node of a local cluster
  */
+import { readFileSync } from 'node:fs'
 import { mkdir, readdir, readFile, readlink, rm } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
@@ -86,13 +87,22 @@ async function readText(path: string): Promise<string | undefined> {
   }
 }
 
-/** True if the process exists, even if it belongs to another user. */
+/** True if the process runs, even if it belongs to another user. */
 export function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0)
-    return true
+    return !isZombie(pid)
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === 'EPERM'
+  }
+}
+
+/** An ended process stays a zombie until its parent reaps it. Its files close with its last thread. */
+function isZombie(pid: number): boolean {
+  try {
+    return /^State:\tZ.*^Threads:\t1$/ms.test(readFileSync(`/proc/${pid}/status`, 'utf8'))
+  } catch {
+    return false // this system has no /proc
   }
 }
 

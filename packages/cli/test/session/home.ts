@@ -48,6 +48,7 @@ home('a killed node is not running, although its parent has not reaped it', asyn
     await untilStat(parent.pid, '(cat)')
     process.kill(pid, 'SIGKILL')
     await untilStat(pid, ') Z ')
+    assert.not.ok(isAlive(pid))
     await inTempFolder(async (folder) => {
       await writeRunning(folder, { pid, url: 'http://127.0.0.1:1', addresses: [] })
       assert.is(await readRunning(folder), undefined)
