@@ -54,6 +54,9 @@ const WIDEN_MIN_MS = 10
 /** Time after which a node that lost its disk has its own refs back through anti-entropy, ms. */
 const OWN_KNOWN_MS = 10_000
 
+/** Time in which a restarted node hears of the online members, also over a slow line, ms. */
+const REJOIN_MS = 5_000
+
 /** Concurrent reads and drafts. */
 const READS_MAX = 1_024
 
@@ -271,19 +274,29 @@ export function quorumReadTick(refs: Refs, context: RefContext, pending: QuorumR
   const { nowMs, holders } = context
   const more =
     pending.widenAtMs !== undefined && nowMs >= pending.widenAtMs ? widen(refs, context, pending) : []
-  if (isLookupOutdated(refs, pending)) more.push(...queryMore(refs, context, pending))
+  if (isLookupOutdated(refs, pending) || awaitsVoters(refs, context, pending))
+    more.push(...queryMore(refs, context, pending))
   if (countSelf(refs, context, pending)) more.push(...tryFinishRead(refs, context, pending, true))
   if (!refs.reads.has(pending.request)) return more
   if (nowMs >= pending.untilMs) {
     const isLate = (peer: PeerId) =>
       !hasAnswered(pending, peer) && holders.standing.get(peer)?.online === true
-    const isPending = pending.own === 'checking' || [...pending.requestedAt.keys()].some(isLate)
+    const isPending =
+      pending.own === 'checking' ||
+      awaitsVoters(refs, context, pending) ||
+      [...pending.requestedAt.keys()].some(isLate)
     const isQuorumPossible = pending.latest && !isQuorum(refs, context, pending) && isPending
     if (!isQuorumPossible || nowMs >= pending.startedMs + QUORUM_TIMEOUT_MS)
       return tryFinishRead(refs, context, pending, false)
     pending.untilMs = nowMs + RECHECK_MS
   }
   return nowMs >= pending.retryAtMs ? [...more, ...retryQueries(refs, context, pending)] : more
+}
+
+/** Whether this node has only just started, and could not ask every voter yet. */
+function awaitsVoters(refs: Refs, context: RefContext, { id, requestedAt }: QuorumRead): boolean {
+  if (!context.isStarting || context.nowMs >= refs.startedMs + REJOIN_MS) return false
+  return currentVoters(refs, context, id).some((peer) => peer !== refs.table.self && !requestedAt.has(peer))
 }
 
 const hasAnswered = ({ responders, abstained }: QuorumRead, peer: PeerId) =>
@@ -386,7 +399,8 @@ function tryFinishRead(refs: Refs, context: RefContext, pending: QuorumRead, may
   // An abstention may be over in a moment, so a read that needs the vote waits as for a missing answer.
   const needsMore = latest && !quorum && pending.want?.recover !== true
   const isDone = (peer: PeerId) => (needsMore ? responders.has(peer) : hasAnswered(pending, peer))
-  const isOwnPending = needsMore && (pending.own === 'checking' || refs.voter.isBehind)
+  const isOwnPending =
+    needsMore && (pending.own === 'checking' || refs.voter.isBehind || awaitsVoters(refs, context, pending))
   const hasAllAnswers = [...requestedAt.keys()].every(isDone) && !isOwnPending
   const local = knownRef(refs.table, id)
   const found =

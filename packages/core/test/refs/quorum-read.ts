@@ -177,4 +177,21 @@ reading('a plain read of a name that a majority does not know waits for no silen
   assert.ok(at.reported.some((one) => one.type === 'ref-read-finished' && one.quorum))
 })
 
+reading('a node that has just started waits a few seconds for voters that it has not heard of', () => {
+  for (const appear of [true, false]) {
+    const at = world(3)
+    set(at, 0, 1)
+    Object.assign(at, { young: true, holders: holdersOf(1), reported: [] })
+    const id = refId({ owner: OWNER, name: 'photos' }, cryptoOf(OWNER).sha256)
+    const ask = { type: 'ref-read', request: 4, id, latest: true } as const
+    const quorums = () => at.reported.flatMap((one) => (one.type === 'ref-read-finished' ? one.quorum : []))
+    perform(at, 0, onRefEvent(at.refs[0] as Refs, contextOf(at), ask))
+    tick(at, 2_000)
+    assert.equal(quorums(), [])
+    if (appear) at.holders = holdersOf(3)
+    for (let i = 0; i < 8; i++) tick(at, 500)
+    assert.equal(quorums(), [appear])
+  }
+})
+
 reading.run()
