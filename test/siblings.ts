@@ -6,8 +6,8 @@ import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import { dagBlocks, keyOf } from '@cairn/blocks'
-import { ownerOfClaim, TESTNET_RULES } from '@cairn/core'
+import { cidOf, dagBlocks, keyOf } from '@cairn/blocks'
+import { hasOnlyGroupClaims, isClaimGroupName, ownerOfClaim, TESTNET_RULES } from '@cairn/core'
 import { serveNode } from '@cairn/gateway'
 import { type CairnNode, createNode, type NodeOptions } from '@cairn/node'
 import { openStore } from '@cairn/store'
@@ -216,6 +216,35 @@ siblings(
     })
   }
 )
+
+siblings('the states of a backup share one claim, and a sibling frees them one by one', async () => {
+  await inWorld(async (world) => {
+    const lost = await world.join('lost')
+    const roots: CID[] = []
+    for (const day of [1, 2, 3]) {
+      const files = ['common', `day ${day}`].map((path) => ({ path, content: path }))
+      const { cid } = await lost.node.client.putDir(files, { ref: { name: 'b', keep: 0 }, encrypt: false })
+      await lost.node.pin(cid, { name: `b@2026-01-0${day}T120000` })
+      roots.push(cid)
+    }
+    const refs = await lost.node.refs.list(lost.node.id)
+    assert.is(refs.filter(({ metadata }) => hasOnlyGroupClaims(metadata)).length, 3)
+    assert.not.ok(
+      refs.some(({ name }) => isClaimGroupName(name)),
+      'the group is hidden'
+    )
+    const phrase = await world.phraseOf(lost)
+    await lost.cairn('key', 'renew')
+    await lost.stop()
+
+    const heir = await world.join('heir')
+    assert.match((await heir.cairn('key', 'recover', phrase)).stderr, 'renewed 1 name and 3 pins')
+    await heir.node.unpin(roots[0] as CID)
+    await heir.cairn('key', 'renew')
+    const blocks = ['common', 'day 1', 'day 2', 'day 3'].map((text) => [cidOf(Buffer.from(text))])
+    assert.equal(await claimedBy(world, heir.node.id, blocks), ['all', 'none', 'all', 'all'])
+  })
+})
 
 siblings('the names of a node that left no key are reported, and can be adopted', async () => {
   await inWorld(async (world) => {

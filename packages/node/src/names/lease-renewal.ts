@@ -9,6 +9,7 @@ import {
   CairnError,
   counted,
   hasOutlived,
+  isClaimGroupName,
   KEYS_BUCKET,
   needsRenewal,
   needsVotersFromSibling,
@@ -134,7 +135,7 @@ async function renewAll(state: State, { keys, offlineOnly }: Round) {
       if (siblings.includes(owner) || owner === shell.id) listed.set(record.id, record.hash)
       try {
         await renewOne(state, context, record, !offlineOnly || keys.includes(owner))
-        renewed[pinOf(ref) === undefined ? 'names' : 'pins']++
+        if (!isClaimGroupName(ref.name)) renewed[pinOf(ref) === undefined ? 'names' : 'pins']++
       } catch (error) {
         if (!CairnError.is(error)) throw error
         shell.usable()

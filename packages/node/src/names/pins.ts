@@ -76,7 +76,12 @@ export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] =
   const ofSiblings = (): PinsState[] =>
     siblings().map((claimer) => {
       const signing = { ...shell, claimer }
-      return { ...state, shell: signing, locations: pinLocations(signing) }
+      return {
+        ...state,
+        shell: signing,
+        locations: pinLocations(signing),
+        groups: createClaimGroups(signing)
+      }
     })
   let timer: NodeJS.Timeout | undefined
   return {
@@ -211,16 +216,19 @@ async function remove(
   { which: selector, onProgress }: { which: PinSelector; onProgress: OnWork | undefined }
 ): Promise<void> {
   const find = async (change: 'of' | 'all') => {
-    const lists = states.map(async ({ shell, locations }) =>
-      (await locations[change](root)).map((located) => ({ ...located, shell }))
+    const lists = states.map(async (state) =>
+      (await state.locations[change](root)).map((located) => ({ ...located, state }))
     )
     return selectPin(root, (await Promise.all(lists)).flat(), selector)
   }
   const known = await find('of')
   const resolved = known.length > 0 ? known : await find('all')
   if (resolved.length === 0) throw noPin(root, states[0].shell.claimer.shared)
-  for (const { name, shell } of resolved) await setPinRef(shell, name, { root: undefined }, onProgress)
-  for (const group of new Set(resolved.map(({ group }) => group))) await leaveGroup(states[0], group)
+  for (const { name, state } of resolved) await setPinRef(state.shell, name, { root: undefined }, onProgress)
+  for (const state of states) {
+    const groups = resolved.filter((one) => one.state === state).map(({ group }) => group)
+    for (const group of new Set(groups)) await leaveGroup(state, group)
+  }
 }
 
 /** @throws CairnError BAD_REQUEST if there are several labels and none is given */

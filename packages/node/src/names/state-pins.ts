@@ -34,9 +34,9 @@ export async function joinGroup(
   request: PinRequest & { name: string }
 ): Promise<Pin | undefined> {
   const { shell } = state
-  if (!shell.claimer.shared || (request.lifetimeMs ?? 0) > 0) return undefined
+  if ((request.lifetimeMs ?? 0) > 0) return undefined
   try {
-    const backup = await backupOf(shell, { root, name: request.name }, () => shell.refs.list())
+    const backup = await backupOf(shell, { root, name: request.name }, () => listRefs(shell))
     const joined = backup === undefined ? undefined : await join(state, root, { ...request, backup })
     if (joined !== undefined) background(shell, endReplacedClaims(shell, joined.name))
     return joined?.pin
@@ -118,13 +118,16 @@ async function endReplacedClaims({ refs, claimer }: StatePinsDeps, name: string)
   )
 }
 
-/** Returns a task that sweeps at most once per interval, and only on the first online node. */
+/** Without a shared key, the other refs are those of strangers. */
+const listRefs = ({ refs, claimer }: StatePinsDeps) => refs.list(claimer.shared ? undefined : claimer.id)
+
+/** Returns a task that sweeps at most once per interval. Of the nodes that share a key, the first does it. */
 export function createStateSweeper(state: PinsState, intervalMs: number): () => Promise<void> {
   const { shell } = state
   let nextMs = 0
   return async () => {
-    if (performance.now() < nextMs || !shell.claimer.shared) return
-    if (otherNodes(shell).online.some((peer) => peer < shell.id)) return
+    if (performance.now() < nextMs) return
+    if (shell.claimer.shared && otherNodes(shell).online.some((peer) => peer < shell.id)) return
     nextMs = Number.POSITIVE_INFINITY
     try {
       await sweep(state)
@@ -134,9 +137,16 @@ export function createStateSweeper(state: PinsState, intervalMs: number): () => 
   }
 }
 
+/** An owner stores its own refs. A listing would ask every node of a public network. */
+function storedRefs({ core, refs, claimer }: StatePinsDeps): RefRecordView[] {
+  return [...core.refs.table.stored.values()].flatMap(({ entry: { best } }) =>
+    best?.record.owner === claimer.id && best.record.root !== undefined ? (refs.local(best.record) ?? []) : []
+  )
+}
+
 async function sweep(state: PinsState): Promise<void> {
   const { shell } = state
-  const all = await shell.refs.list()
+  const all = shell.claimer.shared ? await listRefs(shell) : storedRefs(shell)
   const refs = all.filter(({ owner }) => owner === shell.claimer.id)
   const attempt = (what: string, work: Promise<void>) =>
     work.catch((error: unknown) => {
