@@ -11,9 +11,10 @@ import { ROOT } from './structure/tree.ts'
 const BLOCKS = 20
 const BLOCK_BYTES = 300_000
 const PROGRAM = `
-  import { hashOffThread } from './packages/blocks/src/hashing/block-hash.ts'
+  import { endWarmUp, hashOffThread } from './packages/blocks/src/hashing/block-hash.ts'
   import { enableV8Tuning } from './packages/blocks/src/memory/v8-opt-in.ts'
   enableV8Tuning()
+  endWarmUp()
   const blocks = Array.from({ length: ${BLOCKS} }, (_, i) => Buffer.alloc(${BLOCK_BYTES}, i))
   console.log(String(await Promise.all(blocks.map((bytes) => hashOffThread('sha256', bytes)))))`
 

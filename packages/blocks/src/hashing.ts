@@ -1,5 +1,6 @@
 /** Node-only entry point: hashing and compression in worker threads, and shared block buffers. */
 export {
+  endWarmUp,
   type HashName,
   hashOffThread,
   /** @deprecated Use `hashOffThread`. */

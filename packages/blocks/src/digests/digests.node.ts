@@ -5,9 +5,10 @@
 
 import { availableParallelism } from 'node:os'
 import { CairnError } from '@cairn/core'
-import { HashPool } from '../hashing/pool.ts'
+import type { HashPool } from '../hashing/pool.ts'
 import type { HashWorker } from '../hashing/worker.ts'
 import { copyInto } from '../memory/copy.ts'
+import { acquireThreads, type DigestThreads, releaseThreads, THREADS_MAX } from './digest-threads.ts'
 import { DIGEST_NAMES, type Digester, type DigestName, type Digests } from './digests.ts'
 import { hashing, hashNow, isNative } from './hashing.node.ts'
 
@@ -21,21 +22,19 @@ const PIECES = 8
 /** Maximum files that end in one piece, and the delay before a partial piece is flushed, ms. */
 const ENDS_MAX = 256
 const FLUSH_MS = 10
-/** Size limits for inline hashing, per file and in total. Starting a thread takes about 30 ms. */
-const INLINE_BYTES_MAX = 64 * 1024
+/** Input up to this size needs no ring. */
+const SMALL_BUFFER_BYTES = 64 * 1024
+/** Files within one piece are hashed inline up to this total, which takes less than starting a thread. */
 const INLINE_TOTAL_BYTES_MAX = 2 * 1024 * 1024
 /** Up to this size, hashing a file costs the event loop less than handing it to the threads. */
 const TINY_BYTES_MAX = 2 * 1024
-/** More threads do not help, because the slowest hash is about a third of the work. */
-const THREADS_MAX = 3
 /**
  * Sample size for benchmarking each hash, once, in a millisecond or two. SHA instructions make SHA-256 five
  * times as fast but do not affect MD5.
  */
 const SAMPLE_BYTES = 64 * 1024
 const SAMPLES = 3
-/** Added to the threads' nice value, so that they yield to the event loop. */
-const NICE_INCREMENT = 5
+
 let costs: ReadonlyMap<DigestName, number> | undefined
 
 function measureCosts(): ReadonlyMap<DigestName, number> {
@@ -110,12 +109,11 @@ function inlineDigester(names: readonly DigestName[]): Digester {
 
 class ThreadDigester implements Digester {
   readonly #names: readonly DigestName[]
-  /** The shared ring, allocated lazily. Until then, short input stays in `#few`. */
-  #ring: SharedArrayBuffer | undefined
-  #smallBuffer = new Uint8Array(INLINE_BYTES_MAX)
+  /** Acquired lazily. Until then, short input stays in `#smallBuffer`. */
+  #threads: DigestThreads | undefined
+  #smallBuffer = new Uint8Array(SMALL_BUFFER_BYTES)
   /** Which pieces of the ring are being hashed. */
   readonly #busy = new Array<boolean>(PIECES).fill(false)
-  readonly #pool = new HashPool(THREADS_MAX, { niceIncrement: NICE_INCREMENT })
   #workers: { worker: HashWorker; names: readonly DigestName[] }[] = []
   #failure: Error | undefined
   /** Resolves once a piece is free. */
@@ -133,6 +131,7 @@ class ThreadDigester implements Digester {
 
   async update(bytes: Uint8Array): Promise<void> {
     for (let at = 0; at < bytes.length; ) {
+      if (this.#failure !== undefined) throw this.#failure
       this.#current ??= { piece: await this.#free(), length: 0, ends: [] }
       const part = bytes.subarray(at, at + PIECE_BYTES - this.#current.length)
       this.#append(this.#current, part)
@@ -164,8 +163,12 @@ class ThreadDigester implements Digester {
 
   async close(): Promise<void> {
     clearTimeout(this.#timer)
+    const threads = this.#threads
+    const isReusable =
+      this.#failure === undefined && this.#workers.every(({ worker }) => worker.pending === 0)
     this.#fail(new CairnError('INTERNAL', 'the digester was closed'))
-    await this.#pool.close()
+    this.#threads = undefined // a late update must not write to the next digester's ring
+    if (threads !== undefined) await (isReusable ? releaseThreads(threads) : threads.pool.close())
   }
 
   async #end(): Promise<Digests> {
@@ -188,7 +191,7 @@ class ThreadDigester implements Digester {
   #inline(): Digests | undefined {
     const begin = this.#begin
     const length = (this.#current?.length ?? 0) - (begin ?? 0)
-    const isSmall = length <= INLINE_BYTES_MAX && this.#inlined + length <= INLINE_TOTAL_BYTES_MAX
+    const isSmall = this.#inlined + length <= INLINE_TOTAL_BYTES_MAX
     const isCheaper = length <= TINY_BYTES_MAX || (isSmall && this.#workers.length === 0)
     if (begin === undefined || !isCheaper) return undefined
     this.#inlined += length
@@ -198,27 +201,28 @@ class ThreadDigester implements Digester {
   }
 
   #memory(at: number, length: number): Uint8Array {
-    if (this.#ring === undefined && at + length <= this.#smallBuffer.length)
+    if (this.#threads === undefined && at + length <= this.#smallBuffer.length)
       return this.#smallBuffer.subarray(at, at + length)
-    return new Uint8Array(this.#shared(), at, length)
+    return new Uint8Array(this.#shared().ring, at, length)
   }
 
-  #shared(): SharedArrayBuffer {
-    if (this.#ring !== undefined) return this.#ring
-    this.#ring = new SharedArrayBuffer(PIECES * PIECE_BYTES)
-    new Uint8Array(this.#ring).set(this.#smallBuffer)
+  #shared(): DigestThreads {
+    if (this.#threads !== undefined) return this.#threads
+    if (this.#failure !== undefined) throw this.#failure
+    this.#threads = acquireThreads(PIECES * PIECE_BYTES)
+    new Uint8Array(this.#threads.ring).set(this.#smallBuffer)
     this.#smallBuffer = new Uint8Array()
-    return this.#ring
+    return this.#threads
   }
 
   /** Gives the current piece to the threads. */
   #submit(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined
-    if (this.#current === undefined) return
+    if (this.#current === undefined || this.#failure !== undefined) return
     const { piece, length, ends } = this.#current
     this.#busy[piece] = true
-    void this.#hash(new Uint8Array(this.#shared(), piece * PIECE_BYTES, length), ends).then(() => {
+    void this.#hash(new Uint8Array(this.#shared().ring, piece * PIECE_BYTES, length), ends).then(() => {
       this.#busy[piece] = false
       this.#freed.resolve()
       this.#freed = Promise.withResolvers()
@@ -241,7 +245,7 @@ class ThreadDigester implements Digester {
     try {
       if (this.#failure !== undefined) throw this.#failure
       const isFirst = this.#workers.length === 0
-      if (isFirst) this.#workers = startWorkers(this.#pool, this.#names)
+      if (isFirst) this.#workers = startWorkers(this.#shared().pool, this.#names)
       const job = { stream: 0, bytes, ends: ends.map(({ at }) => at) }
       const answers = await Promise.all(
         this.#workers.map(async ({ worker, names }) => {

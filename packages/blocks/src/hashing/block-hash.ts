@@ -24,6 +24,9 @@ export type HashName = BlockJob['name']
  */
 export const OFF_THREAD_BYTES_MIN = 64 * 1024
 
+/** A process hashes and compresses this much inline, because starting the threads takes longer. */
+const WARM_UP_BYTES = 16 * 1024 * 1024
+
 /** One thread would leave half of two cores unused. A third would compete with the event loop. */
 const THREADS_MAX = 2
 /**
@@ -65,6 +68,20 @@ interface Pools {
 let pools: Pools | undefined
 /** Set when a thread fails to start or exits. The event loop then does all the work. */
 let broken = false
+let inlineBytes = 0
+
+/** From now on the threads do the work. For tests and measurements of the steady state. */
+export function endWarmUp(): void {
+  inlineBytes = WARM_UP_BYTES
+  pools ??= createPools()
+}
+
+/** Counts the bytes towards the warm-up. */
+function runsInline({ length }: Uint8Array): boolean {
+  if (inlineBytes >= WARM_UP_BYTES) return broken
+  inlineBytes += length
+  return true
+}
 
 /**
  * The digest in hex. `bytes` must not change until it resolves.
@@ -72,7 +89,7 @@ let broken = false
  * @throws CairnError BUSY
  */
 export function hashOffThread(name: HashName, bytes: Uint8Array, isRead = false): Promise<string> {
-  if (broken || bytes.length > BLOCK_BYTES_MAX) return Promise.resolve(hash(name, bytes))
+  if (runsInline(bytes) || bytes.length > BLOCK_BYTES_MAX) return Promise.resolve(hash(name, bytes))
   const pool = poolFor(isRead)
   if (pool.waiting.length >= WAITING_MAX) {
     throw new CairnError('BUSY', `${WAITING_MAX} blocks are already waiting to be hashed`, {
@@ -97,7 +114,7 @@ export async function sha256Soon(bytes: Uint8Array, isRead = false): Promise<str
 
 /** Runs a job whose output is shared memory. @param isRead as in `hashOffThread` */
 export async function zstdOffThread(job: ZstdJob, isRead: boolean): Promise<number[]> {
-  if (broken) return zstdInline(job)
+  if (runsInline(job.output)) return zstdInline(job)
   const pool = poolFor(isRead)
   const lengths = await new Promise<number[] | undefined>((resolve) => {
     pool.zstd.push({ job, resolve })

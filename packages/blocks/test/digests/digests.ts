@@ -109,6 +109,27 @@ digests('close rejects pending digests', async () => {
   )
 })
 
+digests('consecutive digesters share their threads, also after an unfinished file', async () => {
+  const bytes = noise(3 * 1024 * 1024)
+  const first = openOnNode(DIGEST_NAMES)
+  await first.update(bytes.subarray(0, -5))
+  const ended = first.end()
+  await first.update(bytes.subarray(0, 5)) // fills the piece, so the threads begin this file
+  await ended
+  await first.close()
+  let started = 0
+  const onWorker = () => started++
+  process.on('worker', onWorker)
+  try {
+    assert.equal(await digestsOf([bytes]), nodeDigests(bytes))
+    assert.equal(await digestsOf([bytes], ['sha1']), { sha1: nodeDigests(bytes).sha1 })
+  } finally {
+    process.off('worker', onWorker)
+  }
+  assert.is(started, 0)
+  assert.is(await first.update(bytes).catch(({ code }) => code), 'INTERNAL')
+})
+
 digests('one call digests a whole file', async () => {
   assert.equal(await digestsOf([new TextEncoder().encode('abc')]), ABC)
   assert.equal(await digestsOf([new TextEncoder().encode('abc')], ['sha1']), { sha1: ABC.sha1 })

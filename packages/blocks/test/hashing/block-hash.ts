@@ -1,8 +1,11 @@
 // own process
 import { hash, randomBytes } from 'node:crypto'
+import { endWarmUp } from '@cairn/blocks/hashing'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { hashOffThread } from '../../src/hashing/block-hash.ts'
+
+endWarmUp()
 
 const hashing = suite('block hashing')
 

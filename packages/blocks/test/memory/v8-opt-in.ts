@@ -15,11 +15,12 @@ function flagsSet(optIn: boolean, version = process.versions.v8): string {
     v8.setFlagsFromString = (flags) => (console.log(flags), set(flags))
     syncBuiltinESMExports()
     const { enableV8Tuning, recordGarbage, setYoung } = await import(${source('index.ts')})
-    const { createLanes, hashOffThread, paged } = await import(${source('hashing.ts')})
+    const { createLanes, endWarmUp, hashOffThread, paged } = await import(${source('hashing.ts')})
     if (${optIn}) enableV8Tuning()
     if (${optIn}) setYoung(2 ** 20)
     recordGarbage(2 ** 26)
     createLanes(4)
+    endWarmUp()
     await hashOffThread('sha256', paged(2 ** 20))`
   const args = [...process.execArgv, '--input-type=module', '--eval', program]
   return execFileSync(process.execPath, args, { encoding: 'utf8' })

@@ -2,6 +2,7 @@
 import crypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
 import { Worker } from 'node:worker_threads'
+import { endWarmUp } from '@cairn/blocks/hashing'
 
 /** Shorter inputs are keys, records and signatures, not payloads. */
 const INPUT_BYTES_MIN = 16 * 1024
@@ -15,6 +16,7 @@ interface HashJob {
 
 /** By algorithm, for all nodes and clients of the process together. */
 export async function bytesHashedDuring(operation: () => Promise<unknown>): Promise<Record<string, number>> {
+  endWarmUp()
   const totals: Record<string, number> = {}
   const count = (name: string, input: unknown): void => {
     if (!ArrayBuffer.isView(input) || input.byteLength < INPUT_BYTES_MIN) return

@@ -2,12 +2,14 @@
 import { createHook } from 'node:async_hooks'
 import { Worker } from 'node:worker_threads'
 import type { ZstdJob } from '@cairn/blocks/hashing'
+import { endWarmUp } from '@cairn/blocks/hashing'
 
 /** More than a socket read. */
 const LARGE_BYTES = 128 * 1024
 
 /** For all nodes and clients of the process together. */
 export async function threadWorkDuring(operation: () => Promise<unknown>) {
+  endWarmUp()
   const work = { messages: 0, fileCalls: 0, compressed: 0 }
   const { postMessage } = Worker.prototype
   Worker.prototype.postMessage = function (job: ZstdJob, ...rest) {
@@ -27,6 +29,7 @@ export async function threadWorkDuring(operation: () => Promise<unknown>) {
 }
 
 export async function largeBuffersDuring(operation: () => Promise<unknown>): Promise<number> {
+  endWarmUp()
   let count = 0
   const counted = <T>(made: T, [first]: unknown[]): T => {
     const isView = (made as Uint8Array).buffer === first

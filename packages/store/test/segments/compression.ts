@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto'
 import { zstdCompressSync } from 'node:zlib'
+import { endWarmUp } from '@cairn/blocks/hashing'
 import { BLOCK_BYTES_MAX, seeded } from '@cairn/core'
 import * as fc from 'fast-check'
 import { suite } from 'uvu'
@@ -8,6 +9,8 @@ import { type Compressed, compress, uncompressed } from '../../src/segments/comp
 import { isWorthCompressing } from '../../src/segments/compression-probe.ts'
 import { verifiedBlock } from '../../src/segments/verify.ts'
 import { sampleBlock } from '../conformance/samples.ts'
+
+endWarmUp()
 
 const compression = suite('compression')
 
