@@ -1,5 +1,6 @@
-/** On three nodes, requests cost the same in a bucket of ten times the size, anti-entropy included. */
+/** On three nodes, requests cost the same in a bucket of many times the size, anti-entropy included. */
 // limit: 600 s
+// campaign
 // beside others
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -8,6 +9,7 @@ import { assertConsistent } from '../packages/node/test/support/fsck.ts'
 import { openNodes } from '../packages/node/test/support/nodes.ts'
 import { loadObjects, putAt, putObjects } from '../packages/node/test/support/objects.ts'
 import { scoped } from '../packages/node/test/support/scope.ts'
+import { sampleOf } from './support/campaign.ts'
 
 const test = suite('cost of a replicated bucket')
 
@@ -30,7 +32,7 @@ test(
       const status = await measure(net, async () => assert.ok((await node.status()).blocks > count))
       return { deletion, write, page, status }
     }
-    const [small, large] = [await costsAt(0, 2_500), await costsAt(2_500, 25_000)]
+    const [small, large] = [await costsAt(0, 2_500), await costsAt(2_500, sampleOf(10_000, 25_000))]
     for (const step of ['deletion', 'write', 'page', 'status'] as const)
       assertScales(small[step], large[step], step)
     await assertConsistent(node)

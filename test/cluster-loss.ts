@@ -10,6 +10,7 @@ import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { overAndOver } from '../packages/node/test/support/rounds.ts'
 import { expectCopies, makeTree, putTree, readAll, treeOf } from './support/data.ts'
 import { eventually, SLOW_POLL_MS } from './support/eventually.ts'
 import {
@@ -24,7 +25,6 @@ import {
   stop,
   withNodes
 } from './support/nodes.ts'
-import { overAndOver } from './support/rounds.ts'
 
 /** Deadline for re-replicating two nodes' blocks. A few seconds on an idle machine. */
 const REPAIR_MS = 120_000

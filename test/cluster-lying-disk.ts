@@ -16,7 +16,7 @@ const REPAIR_MS = 120_000
 const FLAGS = ['--repair-delay', '1s', '--capacity', '100MB']
 /** Every sync reports success and does nothing. With -D the node, not strace, is the child process. */
 const LIE = [
-  ...['strace', '-f', '-qq', '-D', '-o', '/dev/null'],
+  ...['strace', '-f', '--seccomp-bpf', '-qq', '-D', '-o', '/dev/null'],
   ...['-e', 'trace=fdatasync,fsync', '-e', 'inject=fdatasync,fsync:retval=0']
 ]
 

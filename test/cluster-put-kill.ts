@@ -67,7 +67,7 @@ async function putAndKill(
   const nodes = await network(members, { flags: ['--repair-delay', '1s'] })
   const victims = [nodes[victim] as Node]
   const survivors = nodes.filter((node) => !victims.includes(node))
-  const put = clientOf(nodes).putDir(walkPath(tree.path))
+  const put = clientOf(nodes).putDir(walkPath(tree.path), { digests: [] })
   assert.ok(await killDuring(put, victims), 'the kill came while the put was under way')
   const outcome = await outcomeOf(put)
   const shown =

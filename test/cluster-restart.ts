@@ -1,14 +1,16 @@
 /** Rolling restart under load, and restart after all nodes crash at once. */
 // limit: 480 s
+// campaign
 // beside others
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { overAndOver } from '../packages/node/test/support/rounds.ts'
+import { sampleOf } from './support/campaign.ts'
 import { expectCopies, makeTree, putTree, readAll, someBytes, type Tree, treeOf } from './support/data.ts'
 import { eventually } from './support/eventually.ts'
 import { clientOf, healed, kill, met, type Node, stop, type World, withNodes } from './support/nodes.ts'
-import { overAndOver } from './support/rounds.ts'
 
 /** Deadline for blocks on stand-ins to reach their holders. A few seconds on an idle machine. */
 const REPAIR_MS = 120_000
@@ -81,7 +83,7 @@ async function crashAll(world: World, nodes: Node[]): Promise<{ again: Node[]; t
 restarts(
   'a crash of all nodes loses nothing, and a rolling restart under load also fails no operation',
   withNodes(async (world) => {
-    const { again, tree } = await crashAll(world, await world.network(5))
+    const { again, tree } = await crashAll(world, await world.network(sampleOf(4, 5)))
     await restartOneByOne(world, again)
     await expectCopies(homesOf(again), tree.keys, 3)
   })

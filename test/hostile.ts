@@ -4,6 +4,7 @@
  * rate limits assume.
  */
 // limit: 300 s
+// campaign
 import { readFileSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -11,11 +12,12 @@ import { encodeMessage } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { flood, intrude, phantoms } from '../packages/node/test/support/intruder.ts'
+import { sampleOf } from './support/campaign.ts'
 import { clientOf, met, type Node, withNodes } from './support/nodes.ts'
 
 const IS_LINUX = process.platform === 'linux'
 const WHY_NOT = 'SKIPPED: what a node costs is read from /proc, which is Linux'
-const FLOOD_MS = 5_000
+const FLOOD_MS = sampleOf(2_500, 5_000)
 /** Clock ticks per second in `/proc`, the same on every Linux. */
 const TICKS_A_SECOND = 100
 

@@ -1,12 +1,14 @@
-/** 50,000 small files are put, removed and collected, and the node stays below 300 MB. */
+/** Many small files are put, removed and collected, and the node stays below 300 MB. */
 // limit: 600 s
+// campaign
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { assertConsistent } from '../packages/node/test/support/fsck.ts'
+import { sampleOf } from './support/campaign.ts'
 import { clientOf, type Node, withNodes } from './support/nodes.ts'
 import { PEAK_BYTES_MAX, peakBytes, publishedProgram } from './support/peak.ts'
 
-const FILES = 50_000
+const FILES = sampleOf(15_000, 50_000)
 
 const memory = suite('memory of small files')
 

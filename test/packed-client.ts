@@ -3,6 +3,7 @@
  * its types, and the programs in `examples/`.
  */
 // limit: 400 s
+// campaign
 // beside others
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -30,6 +31,7 @@ import * as assert from 'uvu/assert'
 import { listening } from './client/support/listening.ts'
 import { ROOT } from './structure/tree.ts'
 import { browserHere } from './support/browser.ts'
+import { sampleOf } from './support/campaign.ts'
 import { envOf, finished, installWithNpm } from './support/installed.ts'
 import { packOnce } from './support/packed.ts'
 
@@ -122,7 +124,7 @@ const RUNS = [
   { name: 'Node 20 with the browser build', node: node20(), flags: ['--conditions=browser'] },
   { name: 'this Node', node: process.execPath, flags: [] }
 ]
-for (const { name, node, flags } of RUNS) {
+for (const { name, node, flags } of sampleOf(RUNS.slice(0, 1), RUNS)) {
   test(`the whole API works on ${name}`, async () => {
     if (node === undefined) return console.log('SKIPPED: there is no Node 20 on PATH')
     await withNode([], async (api) => {

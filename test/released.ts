@@ -3,6 +3,7 @@
  * update of each name, and loses nothing when a node is killed.
  */
 // limit: 400 s
+// campaign
 // beside others
 import { createHash } from 'node:crypto'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
@@ -19,6 +20,7 @@ import { hasOnlyGroupClaims } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { assertConsistent } from '../packages/node/test/support/fsck.ts'
+import { sampleOf } from './support/campaign.ts'
 import { eventually } from './support/eventually.ts'
 import { cairn, clientOf, healed, kill, type Node, type World, withNodes } from './support/nodes.ts'
 import { contentOf, type Release, startRelease } from './support/released.ts'
@@ -123,7 +125,7 @@ async function exercise(world: World, release: Release, key: S3Key, buckets: str
   await healed(nodes, HEAL_MS)
   await assertConsistent(clientOf([first]))
   await kill([first])
-  for (const node of others) await verify(node)
+  for (const node of sampleOf(others.slice(0, 1), others)) await verify(node)
 }
 
 released(

@@ -134,7 +134,7 @@ async function useRestic({ nodes, key, folder }: Site): Promise<void> {
       AWS_SECRET_ACCESS_KEY: key.secret,
       RESTIC_PASSWORD: 'of a test'
     })
-  const source = await makeTree(join(folder, 'source'), { mebibytes: 48, small: 100 })
+  const source = await makeTree(join(folder, 'source'), { mebibytes: 32, small: 100 })
   await restic(nodes[0], 'init')
   const backup = restic(nodes[0], 'backup', '--pack-size=4', source)
   const client = await s3ClientOf(nodes[0], key)

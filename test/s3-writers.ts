@@ -19,6 +19,7 @@ import type { S3Key } from '@cairn/client'
 import { pick, type Random, seeded } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { restAfter } from '../packages/node/test/support/rounds.ts'
 import { eventually } from './support/eventually.ts'
 import { type Operation, unexplained } from './support/linear.ts'
 import { clientOf, kill, met, type Node, type World, withNodes } from './support/nodes.ts'
@@ -135,11 +136,13 @@ async function write(site: Site, writer: number, random: Random): Promise<void> 
   for (let i = 0; !site.calm; i++) {
     const Key = KEYS[pick(random, KEYS.length)] as string
     const [from, to] = [0, 1].map((more) => site.clients[(writer + i + more) % NODES] as S3Client)
+    const startMs = performance.now()
     const expected = await read(site, from as S3Client, Key)
     if (expected === undefined) continue
     const removes = expected !== '' && pick(random, REMOVED_OF) === 0
     const body = removes ? undefined : `${i} of writer ${writer}`
     await change(site, to as S3Client, { Key, expected, body })
+    await restAfter(startMs)
   }
 }
 

@@ -14,6 +14,7 @@ import { pick, seeded, shuffle } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { overAndOver } from '../packages/node/test/support/rounds.ts'
 import { sampleOf } from './support/campaign.ts'
 import { eventually } from './support/eventually.ts'
 import {
@@ -27,7 +28,6 @@ import {
   type World,
   withNodes
 } from './support/nodes.ts'
-import { overAndOver } from './support/rounds.ts'
 
 const NODES = 5
 /** Concurrent faults. With three replicas, each block then still has a healthy holder. */

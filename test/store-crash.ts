@@ -31,10 +31,10 @@ import { hasStrace } from './support/strace.ts'
 const CHILD = fileURLToPath(new URL('store-child.ts', import.meta.url))
 const CAPACITY_BYTES = 32 * 1024 * 1024
 /** Only this many calls at the start of a recovery are interrupted. */
-const AGAIN_CALLS = 20
+const AGAIN_CALLS = sampleOf(10, 20)
 /** The calls that are checked from the change of the store's format on. */
 const COMPRESSED_CALLS = 10
-const ONE_IN = process.env.CAIRN_PLACES === 'all' ? 1 : sampleOf(10, 1)
+const ONE_IN = process.env.CAIRN_PLACES === 'all' ? 1 : sampleOf(20, 1)
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 
 const crash = suite('a store that is killed')
@@ -261,7 +261,7 @@ if (hasStrace()) {
     })
   )
 
-  for (const kill of KILLS) {
+  for (const kill of sampleOf(KILLS.slice(0, 3), KILLS)) {
     crash(`with SIGKILL at ${kill} keeps what it acknowledged`, () =>
       within(async (path) => {
         const [call = '', nth] = kill.split(':')

@@ -22,6 +22,7 @@ import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { assertConsistent } from '../packages/node/test/support/fsck.ts'
+import { restAfter } from '../packages/node/test/support/rounds.ts'
 import { checkOut } from './support/earlier.ts'
 import { eventually } from './support/eventually.ts'
 import { cairn, clientOf, healed, kill, met, type Node, stop, withNodes } from './support/nodes.ts'
@@ -46,6 +47,7 @@ async function underLoad(nodes: Node[], key: S3Key, acknowledged: string[], step
     const s3 = await s3ClientOf(node, key)
     try {
       for (let after = 0; after < WRITES_PER_STEP; after += done ? 1 : 0) {
+        const startMs = performance.now()
         // A write may fail while the leader changes. It then counts as not acknowledged.
         const written = await eventually(`${node.name} accepts a write`, WAIT_MS, (report) => {
           const Key = crypto.randomUUID()
@@ -55,6 +57,7 @@ async function underLoad(nodes: Node[], key: S3Key, acknowledged: string[], step
           )
         })
         acknowledged.push(written)
+        if (!done) await restAfter(startMs)
       }
     } finally {
       s3.destroy()
@@ -74,11 +77,13 @@ async function updateNameDuring(node: Node, step: Promise<void>): Promise<void> 
     done = true
   })
   while (!done) {
+    const startMs = performance.now()
     const { cid } = await eventually(`${node.name} updates a name`, WAIT_MS, (report) => {
       const put = client.put(crypto.randomUUID(), { ref: { name } })
       return put.catch((error: Error) => void report(error.message))
     })
     assert.is(`${(await client.refs.get(name, { latest: true })).root}`, `${cid}`)
+    await restAfter(startMs)
   }
 }
 

@@ -28,7 +28,7 @@ const UNTIL_MS = Number(process.env.CAIRN_MINUTES ?? Infinity) * 60_000
 const OUTPUT = process.env.CAIRN_OUTPUT
 
 /** With fewer machines each operation has fewer voters, and a long run needs less CPU time. */
-const MACHINES = Number(process.env.CAIRN_MACHINES ?? 6)
+const MACHINES = Number(process.env.CAIRN_MACHINES ?? sampleOf(5, 6))
 const CLIENTS_PER_MACHINE = Number(process.env.CAIRN_CLIENTS ?? (FAULTS > 0 ? 2 : sampleOf(1, 2)))
 const FIRST_NODES = 4
 const SHORT_RUN: readonly Round[] = [

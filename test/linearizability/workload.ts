@@ -4,6 +4,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { pick, type Random } from '@cairn/core'
+import { sampleOf } from '../support/campaign.ts'
 import { eventually } from '../support/eventually.ts'
 import { type Cluster, encrypts, endpointOf, members, SETTLE_MS } from './cluster.ts'
 import type { Call, Operation, OperationType } from './history.ts'
@@ -11,7 +12,7 @@ import { perform } from './requests.ts'
 
 /** A client sends bursts of requests, so that they overlap although the load is light. */
 const BURST_MAX = 10
-const PAUSE_MS_MAX = 500
+const PAUSE_MS_MAX = sampleOf(2_000, 500)
 /** A bucket is then replaced and only read, because the check is exponential in writes of unknown outcome. */
 const UNKNOWN_WRITES_MAX = 8
 /** One burst in this many reads any bucket ever used. */

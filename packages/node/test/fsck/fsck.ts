@@ -10,6 +10,7 @@ import { assertConsistent, completeFsck } from '../support/fsck.ts'
 import { blocksOf, eventually, type Nodes, openNodes, sameBytes, shellOf } from '../support/nodes.ts'
 import { putObjects } from '../support/objects.ts'
 import { codeOf } from '../support/peers.ts'
+import { restAfter } from '../support/rounds.ts'
 import { scoped } from '../support/scope.ts'
 
 const fsck = suite('fsck')
@@ -86,9 +87,11 @@ fsck(
     let isWriting = true
     const write = async (node: CairnNode): Promise<void> => {
       while (isWriting) {
+        const startMs = performance.now()
         await putObjects(node, 'bucket', { same: randomBytes(node === b ? 20_000 : 10) })
         const { cid } = await node.client.put(randomBytes(100))
         await node.unpin(cid)
+        await restAfter(startMs)
       }
     }
     const writers = Promise.all([write(b), write(c)])

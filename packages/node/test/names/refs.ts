@@ -9,6 +9,7 @@ import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
+import { blocksIn } from '../../src/blocks/owners.ts'
 import { cryptoOf, openIdentity } from '../../src/home/identity.ts'
 import { temporary } from '../support/home.ts'
 import { eventually, openNodes } from '../support/nodes.ts'
@@ -141,8 +142,8 @@ async function claimsAt(home: string) {
   })
   try {
     const found = new Map<string, { kind: number; sequence: number }[]>()
-    for (let slot = 0; slot < SLOTS; slot++) {
-      for (const { key, claims } of await store.list(slot, { limit: 100 })) {
+    for await (const heads of blocksIn(store, 0, SLOTS)) {
+      for (const { key, claims } of heads) {
         const kinds = claims.map(({ claimant, sequence }) => {
           return { kind: Number.parseInt(claimant.slice(0, 2), 16), sequence }
         })

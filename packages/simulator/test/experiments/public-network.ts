@@ -1,5 +1,6 @@
 /** `npm run simulate -- --strangers` does the same with 300 members for 90 days. */
 // limit: 180 s
+// campaign
 import { SEAT_RULES } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -11,6 +12,7 @@ import {
   simulatePublicNetwork as runStrangers,
   type World
 } from '../../src/experiments/public-network.ts'
+import { sampleOf } from '../support/seeds.ts'
 
 const SIZE = { seed: 1, days: 27, honest: 80, slots: 64 }
 const quiet = quietNetwork(SIZE)
@@ -46,6 +48,9 @@ for (const planned of PLANNED) {
     assert.is(tryAttack(planned, SIZE, { quiet, isComplete: true }).broken, undefined)
     assert.type(tryAttack(planned, SIZE, { quiet, isComplete: false }).broken, 'string')
   })
+}
+
+for (const planned of sampleOf(PLANNED.slice(0, 2), PLANNED)) {
   strangers(`${planned.name}: also fails from behind NAT`, () => {
     assert.is(tryAttack(planned, { ...SIZE, isBehindNat }, { quiet, isComplete: true }).broken, undefined)
   })

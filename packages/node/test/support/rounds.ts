@@ -7,6 +7,11 @@ import { setTimeout as rest } from 'node:timers/promises'
 /** A round that takes longer has mostly waited. */
 const REST_MS_MAX = 3_000
 
+/** The pause of a load after a round that began at this time. */
+export function restAfter(startMs: number): Promise<void> {
+  return rest(Math.min(3 * (performance.now() - startMs), REST_MS_MAX))
+}
+
 export interface Rounds {
   /** Number of successful rounds. */
   done: number
@@ -26,7 +31,7 @@ export function overAndOver(round: (i: number) => Promise<void>): { rounds: Roun
       } catch (error) {
         rounds.errors.push(error instanceof Error ? `${error.name}: ${error.message}` : String(error))
       }
-      if (!over) await rest(Math.min(3 * (performance.now() - startMs), REST_MS_MAX))
+      if (!over) await restAfter(startMs)
     }
   })()
   return {

@@ -1,17 +1,20 @@
 // limit: 400 s
+// beside others
+// campaign
 /** Bucket requests and freeing cost what they change, on a real node whose reference counts are on disk. */
 import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { cidOf, type TreeEntry } from '@cairn/blocks'
+import type { CairnNode } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { CairnNode } from '../../src/api/node.ts'
-import { type Cost, costOf, excessCost, quiet } from '../support/cost.ts'
-import { assertConsistent } from '../support/fsck.ts'
-import { eventually, type Nodes, openNodes, shellOf } from '../support/nodes.ts'
-import { keyAt, LOAD_OBJECTS, loadObjects, putAt, putObjects } from '../support/objects.ts'
-import { scoped } from '../support/scope.ts'
+import { type Cost, costOf, excessCost, quiet } from '../packages/node/test/support/cost.ts'
+import { assertConsistent } from '../packages/node/test/support/fsck.ts'
+import { eventually, type Nodes, openNodes, shellOf } from '../packages/node/test/support/nodes.ts'
+import { keyAt, LOAD_OBJECTS, loadObjects, putAt, putObjects } from '../packages/node/test/support/objects.ts'
+import { scoped } from '../packages/node/test/support/scope.ts'
+import { sampleOf } from './support/campaign.ts'
 
 const cost = suite('cost of collection')
 const OPTIONS = { create: { open: false, replicas: 1 } }
@@ -32,7 +35,7 @@ function assertSimilar(small: Cost, large: Cost): void {
 }
 
 cost(
-  'a PUT, a DELETE and a page of a listing cost at most 1.5 times as much in a bucket of ten times the size',
+  'a PUT, a DELETE and a page of a listing cost at most 1.5 times as much in a bucket of many times the size',
   scoped(async (use) => {
     const net = use(await openNodes(1, OPTIONS))
     await net.at(0).buckets.create('b')
@@ -58,7 +61,7 @@ cost(
       const write = await costOf(net.nodes, () => putObjects(net.at(0), 'b', { [key]: content }))
       return { page, deletion, write }
     }
-    const [small, large] = [await costsAt(0, 2_500), await costsAt(2_500, 25_000)]
+    const [small, large] = [await costsAt(0, 2_500), await costsAt(2_500, sampleOf(10_000, 25_000))]
     for (const operation of ['page', 'deletion', 'write'] as const) {
       assert.ok(small[operation].blocksRead > 0, operation)
       assert.equal(excessCost(small[operation], large[operation]), [], operation)
