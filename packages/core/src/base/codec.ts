@@ -296,7 +296,8 @@ export function union<C extends { [K in keyof C]: StructCodec<unknown> }>(
 /** Enough for most messages. A page of keys makes the buffer grow a few times. */
 const WRITER_BYTES = 4_096
 const WRITER_GROWTH = 4
-const WRITER_RETAINED_BYTES_MAX = 256 * 1024
+/** Enough for a batch of inlined payloads. Growing again for each would cause full garbage collections. */
+const WRITER_RETAINED_BYTES_MAX = 4 * 1024 * 1024
 
 function reserve(out: Writer, more: number): void {
   const needed = out.length + more

@@ -1,5 +1,7 @@
 /** RPC transport for forwarded batches. Routing and failure detection are in `core/src/buckets`. */
+
 import { promiseTask, runTask } from '@cairn/blocks'
+import { freeNow } from '@cairn/blocks/hashing'
 import {
   type BatchTransport,
   type BucketLeader,
@@ -69,6 +71,7 @@ export function createBatchTransport(
       const content = encodeBatch(name, batch, relay)
       if (content.length > MESSAGE_BYTES_MAX) return 'unsendable'
       const answer = yield* promiseTask(payloads.whileSending(batch, call(peer, content)))
+      freeNow(content)
       return answer === undefined ? 'outdated' : decodeReply(answer)
     },
     ...(shell.claimer.shared && { timing }),

@@ -69,6 +69,7 @@ const requestCodec = struct({
 })
 /** Follows a request whose `onHolders` is not empty. */
 const indexesCodec = list(varint, MESSAGE_BYTES_MAX)
+const requestWithIndexesCodec = struct({ fields: requestCodec, onHolders: indexesCodec })
 const replyCodec = struct({
   type: oneOf(['refused', 'accepted', 'entries'] as const),
   ...{ folded: varint, last: varint, isIntact: bool, entries: entriesCodec }
@@ -157,7 +158,7 @@ export function encodeRequest(
   isKnown: (bytes: Uint8Array) => boolean
 ): Uint8Array {
   const entry = 'entry' in request ? entryMessage(request.entry, isKnown) : undefined
-  const message = encode(requestCodec, {
+  const fields = {
     namedBy: undefined,
     index: request.type === 'checkpoint' ? request.horizon : 0,
     folded: 0,
@@ -166,9 +167,11 @@ export function encodeRequest(
     isOnHolders: false,
     ...request,
     entry
-  })
+  }
   const onHolders = 'onHolders' in request ? [...request.onHolders] : []
-  return onHolders.length === 0 ? message : encode(indexesCodec, onHolders, message)
+  return onHolders.length === 0
+    ? encode(requestCodec, fields)
+    : encode(requestWithIndexesCodec, { fields, onHolders })
 }
 
 /** @throws CairnError BAD_MESSAGE, BLOCK_CORRUPT */

@@ -1,5 +1,7 @@
 /** Adapter of the bucket log (`core/src/buckets/log`) to this node's rules, trees, claims and network. */
+
 import { promiseTask, REQUEST_TRAITS, runTask, systemRuntime } from '@cairn/blocks'
+import { freeNow } from '@cairn/blocks/hashing'
 import {
   type BucketLog,
   type BucketRegister,
@@ -66,6 +68,7 @@ export function createNodeBucketLog(shell: LogDeps, parts: LogParts): NodeBucket
         (bytes) => payloads.senderOf(bytes) === peer
       )
       const answer = yield* promiseTask(shell.transport.call(peer, SUBJECT, content))
+      freeNow(content) // left to the garbage collector, payloads cause full collections
       return answer === undefined ? { type: 'refused' } : decodeReply(answer)
     },
     isStopped: () => !claimer.shared || hasStopped(shell),

@@ -3,6 +3,7 @@
  * stream. While the lane is not open or is silent, requests take the control connection. Between sites the
  * lane is itself a stream of that connection, and stays open, so that no request waits for a handshake.
  */
+import { freeNow } from '@cairn/blocks/hashing'
 import { CairnError, type PeerId } from '@cairn/core'
 import type { ByteChannel } from '../channels/channel.ts'
 import { encodeHeader, type Message, malformed, readContent, reasonOf } from '../channels/frame.ts'
@@ -94,7 +95,10 @@ function callOn(lane: CallLane, subject: string, content: Uint8Array): Promise<U
   })
 }
 
-/** Returns a function that reads the content of a call from the channel, and answers in the background. */
+/**
+ * Returns a function that reads the content of a call from the channel, and answers in the background.
+ * A responder must copy what it retains, as `decode` does.
+ */
 export function callServer(
   channel: ByteChannel,
   from: PeerId,
@@ -116,8 +120,10 @@ export function callServer(
     }
   }
   return async ({ id, subject, size }) => {
-    replyTo(id, subject, await readContent(channel, size))
+    const content = await readContent(channel, size)
+    replyTo(id, subject, content)
       .then(channel.send)
+      .then(() => freeNow(content))
       .catch(channel.abort)
   }
 }
