@@ -20,6 +20,7 @@ import {
   queueCopy,
   type Route,
   startTransfer,
+  type Transfer,
   unansweredBlocks,
   unqueueCopy,
   type WriteAction,
@@ -41,8 +42,11 @@ const DIRECT = { bytes: 16 * 1024, backlogMs: 200 }
 const FORWARD_WINDOW = { ms: 1_000, bytesMin: 2 * 1024 * 1024, bytesMax: 8 * 1024 * 1024 }
 /** A forwarder is slow once it has taken this many times as long as the writer would, plus a margin. */
 const OVERDUE = { factor: 3, marginMs: 1_000 }
-/** How long a slow or failed forwarder is avoided, ms. */
-const AVOID_MS = 120_000
+/**
+ * How long a slow or failed forwarder is avoided, ms. The first time is short, because the recipient may have
+ * been at fault, or the forwarder may only have paused.
+ */
+const AVOID_MS = { first: 2_000, repeated: 120_000 }
 /** A put may be overtaken by smaller ones of this many times its size in all, so none starves. */
 const OVERTAKING_FACTOR = 64
 /** A pass visits every queued block, so passes are spaced to this rate: a few percent of a core. */
@@ -87,10 +91,23 @@ function isScarce({ lines, self }: Writes, to: PeerId): boolean {
 }
 
 /** Takes a copy away from its forwarder, to be sent directly. */
-export function reroute(writes: Writes, put: Put, block: BlockWrite, route: Route, nowMs: number): void {
-  if (route.forwarder !== undefined) writes.avoided.set(route.forwarder, nowMs + AVOID_MS)
+export function reroute(
+  writes: Writes,
+  put: Put,
+  block: BlockWrite,
+  transfer: Transfer,
+  nowMs: number
+): void {
+  avoidForwarder(writes, transfer, nowMs)
   block.isDirect = true
-  queueCopy(writes, put, block, route.to)
+  queueCopy(writes, put, block, transfer.to)
+}
+
+function avoidForwarder({ avoided }: Writes, { forwarder, startedMs }: Transfer, nowMs: number): void {
+  if (forwarder === undefined) return
+  const untilMs = avoided.get(forwarder) ?? Number.NEGATIVE_INFINITY
+  const isRepeated = startedMs >= untilMs && startedMs < untilMs + AVOID_MS.repeated
+  avoided.set(forwarder, Math.max(untilMs, nowMs + (isRepeated ? AVOID_MS.repeated : AVOID_MS.first)))
 }
 
 /** Starts the queued copies whose routes have capacity. */

@@ -228,6 +228,14 @@ sites('a site that stalls for eight seconds stays a member, and a lost one is de
   assert.ok(runUntil(cluster, 15_000, () => cluster.deaths.length > 0, 100))
 })
 
+sites('forwarding resumes after a holder has paused', () => {
+  const cluster = simulateSites({ lines: times(4, () => [8, 40]), roundTripMs: 160 })
+  later(cluster, 0, 11_000, () => stall(cluster, 1, 5_000))
+  measure(cluster, [startUpload(cluster, 0, 24)])
+  cluster.network.sentBytes.fill(0)
+  assertEfficient(measure(cluster, [startUpload(cluster, 0, 24)]))
+})
+
 const FAULTS: Record<string, (cluster: Cluster, node: number) => void> = {
   dies: kill,
   stalls: freeze,
