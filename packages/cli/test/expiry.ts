@@ -13,12 +13,18 @@ import { inScope, type Scope } from './support/scope.ts'
 const test = suite('expiry')
 const POLL_MS = 100
 
+const stayAway = (home: string) =>
+  writeFile(join(home, 'last-contact'), `1 ${Date.now() - TESTNET_RULES.leaseLeastMs} 0\n`)
+
+async function loseLease(home: string): Promise<void> {
+  await stayAway(home)
+  await rm(join(home, 'store'), { recursive: true })
+}
+
 async function afterAbsence(scope: Scope): Promise<void> {
   const { cairn, put, folder } = scope
   const backUp = () => cairn('backup', join(folder, 'tree'), '--name', 'docs')
   const putFile = () => put(join(folder, 'tree/sub/big'), '--name', 'big')
-  const stayAway = (home: string) =>
-    writeFile(join(home, 'last-contact'), `1 ${Date.now() - TESTNET_RULES.leaseLeastMs} 0\n`)
   const verdict = async (): Promise<string> => {
     const status = await scope.node.status()
     return status.reason.includes('checking all') ? await verdict() : status.verdict
@@ -29,10 +35,7 @@ async function afterAbsence(scope: Scope): Promise<void> {
   await scope.restart(stayAway)
   assert.is(await verdict(), 'healthy')
 
-  await scope.restart(async (home) => {
-    await stayAway(home)
-    await rm(join(home, 'store'), { recursive: true })
-  })
+  await scope.restart(loseLease)
   assert.is(await verdict(), 'lost')
   await scope.restart(async () => {})
   assert.is(await verdict(), 'lost', 'after another restart')
@@ -55,6 +58,28 @@ async function afterAbsence(scope: Scope): Promise<void> {
 
 test('after a long absence, lost data shows in status and listings until it is stored again or removed', () =>
   inScope(afterAbsence, { open: true, replicas: 1, rules: TESTNET_RULES }))
+
+async function storeAgain(scope: Scope): Promise<void> {
+  const tree = join(scope.folder, 'tree')
+  const run = async (...args: string[]): Promise<void> => {
+    const { exit, stderr } = await scope.cairn(...args)
+    assert.is(exit, 0, `${args.join(' ')}: ${stderr}`)
+  }
+  const store = async (): Promise<void> => {
+    await run('put', join(tree, 'sub'), '--name', 'same', '--no-encrypt', '--no-cache')
+    await run('backup', tree, '--name', 'docs')
+  }
+  await store()
+  await scope.restart(loseLease)
+  await writeFile(join(tree, 'new.txt'), 'new')
+  await store()
+  await run('ref', 'rm', 'docs') // so that only the claims of the state remain
+  await run('gc', '--now')
+  for (const name of ['docs@latest', 'same']) await run('get', name, '-o', join(scope.folder, name))
+}
+
+test('data that is stored again after an expired lease stays, also without a recovery', () =>
+  inScope(storeAgain, { open: true, replicas: 1, rules: TESTNET_RULES }))
 
 test('a name stops resolving when it leaves the list, and can be used again', () =>
   inScope(async ({ cairn, put, folder, node }) => {

@@ -30,6 +30,8 @@ export interface LossCheckDeps {
 export interface LossCheck {
   /** Call before blocks that may have no other copy are given up. Durable when it resolves. */
   mark(): Promise<void>
+  /** Identifies the latest mark. Undefined if there is none, or if its walk found nothing missing. */
+  doubt(): Promise<number | undefined>
   /** Corrects the verdict of a survey. */
   apply(safety: Safety): Promise<Safety>
 }
@@ -46,6 +48,7 @@ export function createLossCheck({ home, hasLeases, roots, countLost }: LossCheck
   let walking: Promise<void> | undefined
   let resumeMs = 0
   let marks = 0
+  let hasFoundLoss = false
 
   const walk = async (): Promise<void> => {
     const before = marks
@@ -61,6 +64,7 @@ export function createLossCheck({ home, hasLeases, roots, countLost }: LossCheck
     const lostRoots = [...counts].flatMap(([root, lost]) => (lost > 0 ? [root] : []))
     const reason = hasLeases ? expiredText(titles.size) : lostText([...titles])
     finding = blocks === 0 ? undefined : { verdict: 'lost', reason, blocks, lostRoots }
+    hasFoundLoss ||= blocks > 0
     if (blocks === 0) await rm(path, { force: true })
   }
   const refresh = async (): Promise<void> => {
@@ -80,6 +84,7 @@ export function createLossCheck({ home, hasLeases, roots, countLost }: LossCheck
       resumeMs = 0
       await writeAtomically(path, '')
     },
+    doubt: async () => (hasFoundLoss || (await isMarked()) ? marks : undefined),
     async apply(safety) {
       if (!(await isMarked())) return safety
       if (performance.now() >= resumeMs) walking ??= refresh()
