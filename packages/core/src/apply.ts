@@ -59,7 +59,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       )
       return startPut(writes, holders, event, dataMs)
     case 'cancel-put':
-      return cancelPut(writes, event.put)
+      return cancelPut(writes, event.put, dataMs)
     case 'answered':
       return onAnswered(writes, holders, event, dataMs)
     case 'send-progress':

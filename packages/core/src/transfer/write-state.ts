@@ -73,6 +73,8 @@ export interface Writes {
   readonly lines: Lines
   readonly puts: Map<number, Put>
   readonly transfers: Map<number, Transfer>
+  /** The blocks of puts that were cancelled before their result, and until when a repeat is expected. */
+  readonly interrupted: Map<BlockKey, number>
   /** Nodes that missed a grace period and have not answered in one since. Graceful puts do not await them. */
   readonly lagging: Set<PeerId>
   /** Forwarders that failed or were slow, and until when they are avoided. */
@@ -98,6 +100,7 @@ export function createWrites(self: PeerId, config: Writes['config'], lines = loc
     lines,
     puts: new Map(),
     transfers: new Map(),
+    interrupted: new Map(),
     lagging: new Set(),
     avoided: new Map(),
     forwardedMs: new Map(),
@@ -159,8 +162,9 @@ export function unqueueCopy({ queued }: Put, block: BlockWrite, to: PeerId): boo
 export const COPY_UNDER_WAY = 'a put is about to deliver it'
 
 /** Whether a put will bring this block to a peer, so that serving its repair would send the bytes twice. */
-export function isCopyUnderWay({ puts, lines }: Writes, to: PeerId, key: BlockKey): boolean {
+export function isCopyUnderWay({ puts, lines, interrupted }: Writes, to: PeerId, key: BlockKey): boolean {
   if (!isConstrained(lines.uplink, to)) return false
+  if (interrupted.has(key)) return true
   for (const { blocks } of puts.values()) {
     const block = blocks.get(key)
     if (block?.bytes === true && block.attempts.get(to) === 'pending') return true

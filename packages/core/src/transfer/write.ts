@@ -43,6 +43,9 @@ const PROMPT_MS = 50
 /** A slower transfer makes no progress, or a hostile holder could delay a put for ever. */
 const TRICKLE_BYTES_PER_MS = BYTES_PER_MS_MIN / 32
 
+/** Time for a user to repeat an interrupted put before repair takes its blocks, and their limit. */
+const REPEAT = { ms: 30_000, blocksMax: 65_536 }
+
 export interface PutRequest {
   put: number
   ack: Ack
@@ -65,6 +68,7 @@ export function startPut(
   const blocks = new Map<BlockKey, BlockWrite>()
   let totalBytes = 0
   for (const { key, replicas, bytes = false, size = 0 } of request.entries) {
+    if (bytes) writes.interrupted.delete(key)
     totalBytes += size
     const wanted = Math.max(replicas, blocks.get(key)?.wanted ?? 1)
     const none = { attempts: new Map(), failures: [], absent: false, targets: [], targetsVersion: -1 }
@@ -181,9 +185,13 @@ function retargetQueued(writes: Writes, holders: Holders, peer: PeerId, nowMs: n
 }
 
 /** Cancels a put. No further member is asked, and its bytes can be released. */
-export function cancelPut(writes: Writes, id: number): WriteAction[] {
+export function cancelPut(writes: Writes, id: number, nowMs: number): WriteAction[] {
   const put = writes.puts.get(id)
   if (put === undefined) return []
+  for (const key of put.settled ? [] : put.unacknowledged) {
+    if (put.blocks.get(key)?.bytes && writes.interrupted.size < REPEAT.blocksMax)
+      writes.interrupted.set(key, nowMs + REPEAT.ms)
+  }
   const late = [...put.transfers]
   for (const transfer of late) dropTransfer(writes, put, transfer)
   writes.puts.delete(id)
@@ -192,6 +200,10 @@ export function cancelPut(writes: Writes, id: number): WriteAction[] {
 
 /** Starts fallbacks for silent members, retries broken transfers, expires puts and starts queued copies. */
 export function writesTick(writes: Writes, holders: Holders, nowMs: number): WriteAction[] {
+  for (const [key, untilMs] of writes.interrupted) {
+    if (nowMs < untilMs) break
+    writes.interrupted.delete(key)
+  }
   const wasLast = oneIsAwaited(writes)
   const actions = startFallbacks(writes, holders, wasLast, nowMs)
   // After that, a single remaining member may be silent under the shorter timeout for the last one.

@@ -16,6 +16,7 @@ import {
   writesTick
 } from '../../src/transfer/write.ts'
 import { FULL_MARK } from '../../src/transfer/write-quorum.ts'
+import { isCopyUnderWay } from '../../src/transfer/write-state.ts'
 import { become, CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 
 type Send = WriteAction & { type: 'send-blocks' }
@@ -116,7 +117,7 @@ writing('the fallback timeout follows the median response time', () => {
     const put = script()
     const entries = [{ key: put.key, replicas: 3, bytes: true }]
     const items = [{ key: put.key, outcome: 'held' as const }]
-    cancelPut(put.writes, 1)
+    cancelPut(put.writes, 1, 0)
     let sentMs = 10_000
     for (let id = 2; id < 9; id++, sentMs += 10_000) {
       const sends = startPut(put.writes, put.holders, { put: id, ack: 'all', entries }, sentMs) as Send[]
@@ -159,7 +160,7 @@ writing('a silent member is asked last until it replies or the bypass expires', 
   const again = (nowMs: number, replicas = 3) => {
     const entries = [{ key: put.key, replicas, bytes: true }]
     const actions = startPut(put.writes, put.holders, { put: 2, ack: 'all', entries }, nowMs)
-    cancelPut(put.writes, 2)
+    cancelPut(put.writes, 2, 0)
     return actions.flatMap((action) => (action.type === 'send-blocks' ? [action.to] : []))
   }
   assert.equal(again(700), [a, b, other])
@@ -172,7 +173,7 @@ writing('a silent member is asked last until it replies or the bypass expires', 
 writing('a cancelled put ends at once and ignores later events', () => {
   const put = script()
   put.answer(0, 'held')
-  assert.equal(cancelPut(put.writes, 1), [
+  assert.equal(cancelPut(put.writes, 1, 0), [
     { type: 'put-finished', put: 1, late: put.sent.slice(1).map(({ transfer }) => transfer) }
   ])
   put.answer(1, 'held')
@@ -180,7 +181,18 @@ writing('a cancelled put ends at once and ignores later events', () => {
   put.tick(CONFIG.putTimeoutMs)
   assert.equal([put.sent.length, put.ends.length], [3, 0])
   assert.equal([put.writes.puts.size, put.writes.transfers.size], [0, 0])
-  assert.equal(cancelPut(put.writes, 1), [])
+  assert.equal(cancelPut(put.writes, 1, 0), [])
+})
+
+writing('on a slow line, repair leaves the blocks of an interrupted put to its repeat for a while', () => {
+  const { writes, key, tick } = script()
+  writes.lines.uplink.reporting.add(peer(1))
+  writes.lines.uplink.limitBytesPerSecond = 1e6
+  cancelPut(writes, 1, 0)
+  tick(29_000)
+  assert.ok(isCopyUnderWay(writes, peer(1), key))
+  tick(30_000)
+  assert.not.ok(isCopyUnderWay(writes, peer(1), key))
 })
 
 writing('a dead member gets a fallback at once', () => {
