@@ -2,7 +2,7 @@
  * Three homes behind different kinds of NAT, and a server with one open port and almost no space. Needs root,
  * iproute2 and nftables; no packet leaves the namespaces.
  */
-// limit: 300 s
+// limit: 480 s
 // beside others
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -16,8 +16,8 @@ import { cairn, kill, type Node, stop, withNodes } from './support/nodes.ts'
 import { HOME_IP, OUTSIDE_IP, type Site, withRouters } from './support/router.ts'
 
 const REPAIR_MS = 120_000
-/** Two rounds of reachability checks, whose dials time out after 10 s. */
-const NOTICE_MS = 90_000
+/** Half a minute to notice a lost connection, and several rounds of reachability checks of up to 20 s. */
+const NOTICE_MS = 180_000
 /** Each check starts a process. */
 const POLL_MS = 5_000
 

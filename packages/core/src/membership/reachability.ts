@@ -167,8 +167,10 @@ export function recordConnected(state: Membership, peer: PeerId, nowMs: number):
   const { reach, reservations } = state
   reach.intermediaries.delete(peer)
   // The connections to the relays break when the router gets a new address.
-  if (reservations.held.has(peer) || reservations.pending.has(peer) || reservations.failed.has(peer))
+  if (reservations.held.has(peer) || reservations.pending.has(peer) || reservations.failed.has(peer)) {
+    reach.answers.clear() // the requests of this round may have been lost with them
     expediteReach(state, nowMs)
+  }
   if (reach.replies >= DIAL_BACKS) return
   reach.pauseMs = FIRST_ROUND_MS
   if (reach.answers.size === 0) reach.dueMs = Math.min(reach.dueMs, nowMs + CONFIRM_DELAY_MS)
