@@ -47,7 +47,6 @@ async function underLoad(nodes: Node[], key: S3Key, acknowledged: string[], step
     const s3 = await s3ClientOf(node, key)
     try {
       for (let after = 0; after < WRITES_PER_STEP; after += done ? 1 : 0) {
-        const startMs = performance.now()
         // A write may fail while the leader changes. It then counts as not acknowledged.
         const written = await eventually(`${node.name} accepts a write`, WAIT_MS, (report) => {
           const Key = crypto.randomUUID()
@@ -57,7 +56,6 @@ async function underLoad(nodes: Node[], key: S3Key, acknowledged: string[], step
           )
         })
         acknowledged.push(written)
-        if (!done) await restAfter(startMs)
       }
     } finally {
       s3.destroy()

@@ -10,7 +10,6 @@ import { isDeltaBlock } from '@cairn/blocks'
 import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { restAfter } from '../packages/node/test/support/rounds.ts'
 import { checkOut } from './support/earlier.ts'
 import { eventually } from './support/eventually.ts'
 import { cairn, clientOf, kill, type Node, stop, type World, withNodes } from './support/nodes.ts'
@@ -112,11 +111,7 @@ async function whileBusy(node: Node, read: (acknowledged: string[], root: string
     isDone = true
   })
   const writing = async () => {
-    while (!isDone) {
-      const startMs = performance.now()
-      await write()
-      await restAfter(startMs)
-    }
+    while (!isDone) await write()
   }
   await Promise.all([reading, writing()])
 }

@@ -14,6 +14,7 @@ import { temporary } from '../support/home.ts'
 import { blocksOf, uploadOn } from '../support/nodes.ts'
 import { codeOf, openPeer, until } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
+import { createSoleSeat } from '../support/sole-seat.ts'
 
 const PEER = '12D3KooWJzDj6Ly5pmdqNWD3XhGmXZ8nDqZoVfu8KhVFfNSDfjTQ'
 const newPublic = () => newNetwork({ open: true, rules: TESTNET_RULES, replicas: 2 })
@@ -291,8 +292,10 @@ strangers(
     const { path } = use(await temporary())
     const at = { capacity: 64 * 2 ** 20, listen: ['/ip4/127.0.0.1/tcp/0'], local: true }
     const create = { open: true, replicas: 2, rules: TESTNET_RULES }
-    const founder = await createNode({ ...at, home: `${path}/founder`, create })
-    const joiner = await createNode({ ...at, home: `${path}/joiner`, join: founder.invite() })
+    const founder = await createSoleSeat({ ...at, home: `${path}/founder`, create })
+    // On a busy machine the joiner would stand in for the founder, which then fetches those blocks too.
+    const config = { standInLeastMs: 20_000, standInAfterMs: 20_000 }
+    const joiner = await createNode({ ...at, home: `${path}/joiner`, join: founder.invite(), config })
     try {
       const { short } = await uploadOn(joiner).put(blocksOf(3))
       assert.equal([founder.stored().blocks, joiner.stored().blocks], [3, 0])
@@ -312,7 +315,8 @@ strangers(
           (error: Error) => error.message
         )
       assert.match(refusal ?? '', /reserves for owners without a seat is full/)
-      assert.ok(founder.stored().blocks > 10 && founder.stored().blocks < 20)
+      const { blocks } = founder.stored()
+      assert.ok(blocks > 10 && blocks < 20, `${blocks} blocks`)
     } finally {
       await joiner.stop()
       await founder.stop()

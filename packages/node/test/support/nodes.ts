@@ -10,7 +10,6 @@ import type { NodeOptions } from '../../src/api/options.ts'
 import { createNodeWith, type FaultHooks } from '../../src/node.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 import { until } from './peers.ts'
-import { eventually as poll } from './polling.ts'
 
 /** Shortened timeouts, still above the response time of a loaded machine. */
 export const FAST = {
@@ -164,8 +163,11 @@ export async function eventually(
   what: string | (() => string),
   limitMs = 60_000
 ): Promise<void> {
-  await poll(typeof what === 'string' ? what : 'the condition held', limitMs, async (report) => {
-    if (await holds()) return true
-    return typeof what === 'string' ? undefined : void report(what())
-  })
+  const endMs = Date.now() + limitMs
+  while (!(await holds())) {
+    if (Date.now() > endMs) {
+      throw new Error(`not within ${limitMs / 1_000} s: ${typeof what === 'string' ? what : what()}`)
+    }
+    await new Promise((resolve) => setTimeout(resolve, 50))
+  }
 }
