@@ -65,7 +65,8 @@ forks(
     const read = (name: string) => refs.get({ owner: claimer.id, name }, { latest: true })
     const resolve = async (name: string, discarded: readonly { hash: string }[]) => {
       const metadata = resolvingForks((await read(name))?.metadata ?? {}, discarded)
-      return await refs.set(name, { root: 'same', metadata }, claimer)
+      // The returning nodes become voters at the same time, which can split the vote.
+      return await refs.set(name, { root: 'same', metadata, settle: true }, claimer)
     }
     const internal = (await refs.list()).map(({ name }) => name).filter(internalRefKind)
     assert.is(internal.length, 4)

@@ -10,6 +10,7 @@ import { eventually, shellOf } from './nodes.ts'
 export type Cost = Omit<Counters, 'periodicMessagesSent' | 'syncs' | 'requestsSent'>
 
 const QUIET_MS_MAX = 120_000
+const STUCK_MS = 15_000
 
 /**
  * Runs the operation between two quiet states, and returns the work of all nodes in between.
@@ -127,8 +128,15 @@ const STEPS: Record<string, (shell: Shell, node: CairnNode, all: readonly Shell[
   'claims of superseded proposals': async ({ refs }) => (await refs.releaseNow('all')).pending.length === 0,
   async collection({ store, summariesDelivered, dispatch }) {
     await summariesDelivered()
-    if (store.endedTotal().blocks === 0) return true
-    dispatch({ type: 'collect-now' })
+    if (store.endedTotal().blocks === 0) {
+      collectingSinceMs.delete(store)
+      return true
+    }
+    // As in `gc --now`: only a full sweep finds a block again that a download held at its first turn.
+    const sinceMs = collectingSinceMs.get(store) ?? performance.now()
+    const isStuck = performance.now() > sinceMs + STUCK_MS
+    collectingSinceMs.set(store, isStuck ? performance.now() : sinceMs)
+    dispatch({ type: 'collect-now', isStuck })
     return false
   },
   async 'anti-entropy'({ core: { reconciler }, eventsProcessed }, _, all) {
@@ -140,6 +148,7 @@ const STEPS: Record<string, (shell: Shell, node: CairnNode, all: readonly Shell[
   }
 }
 
+const collectingSinceMs = new WeakMap<object, number>()
 const foldedRecords = new WeakSet<object>()
 /** Per core: the last version of its names, and the scan that was next when that was first seen. */
 const scans = new WeakMap<object, { version: number; atMs: number }>()
