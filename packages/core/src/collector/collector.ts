@@ -53,8 +53,10 @@ function* countAndSweep(
   { blocks, index, limits = COLLECTOR_LIMITS, onProgress }: CollectorPorts
 ): Task<void> {
   const roots: BlockLink[] = abandoned.map((key) => ({ key, codec: RAW_CODEC }))
+  // A root that was logged at two sequences waits for the later. Counting for it now would free nothing.
+  const due = released.filter(({ key }) => key !== next?.key)
   // The tombstone of a root means that its tree is finished.
-  for (const some of slices(released, limits.readNodes)) {
+  for (const some of slices(due, limits.readNodes)) {
     const areFinished = yield* blocks.areTombstoned(some.map(({ key }) => key))
     roots.push(...some.filter((_, i) => !areFinished[i]))
   }

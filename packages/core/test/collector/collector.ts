@@ -114,6 +114,13 @@ collector('roots that are released long after they were replaced give each block
   )
 })
 
+collector('a root that a later collection releases again costs nothing until then', () => {
+  const { leaves, tree, collect } = createStore()
+  const [before, after] = [tree(leaves(200)), tree(leaves(199))]
+  const { rowsRead, rowsWritten, tombstones } = collect([before], [after], SMALL, before)
+  assert.equal([rowsRead, rowsWritten, tombstones], [0, 0, []])
+})
+
 collector('an unreadable next root does not stop a collection', () => {
   const { graph, leaf, node, collect } = createStore()
   const [released, next] = [node([leaf('a')]), node([leaf('a'), leaf('b')])]
