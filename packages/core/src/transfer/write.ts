@@ -38,7 +38,7 @@ export type SendOutcome = 'held' | 'absent' | 'full' | 'refused' | 'failed'
 
 /** Grace period of a graceful put, ms. */
 const GRACE_MS = 1_000
-/** A peer whose backlog takes longer than this and a round trip is not awaited in that period, ms. */
+/** A copy is not awaited if it takes longer than this, or its peer's backlog a round trip more, ms. */
 const PROMPT_MS = 50
 /** A slower transfer makes no progress, or a hostile holder could delay a put for ever. */
 const TRICKLE_BYTES_PER_MS = BYTES_PER_MS_MIN / 32
@@ -253,10 +253,11 @@ function reevaluatePut(writes: Writes, holders: Holders, put: Put, nowMs: number
 
 /** The members whose receipts are expected soon enough to wait for them in a grace period. */
 function awaitedPeers({ transfers, lagging, lines }: Writes, put: Put): PeerId[] {
-  const isPrompt = ({ to, forwarder }: Transfer): boolean => {
+  const isPrompt = ({ to, forwarder, bytes }: Transfer): boolean => {
     if (!isConstrained(lines.uplink, to)) return true
-    if (forwarder !== undefined) return false
-    let leftBytes = pathBytesPerMs(lines.uplink, to) * (PROMPT_MS + lines.roundTripMs(to))
+    const bytesPerMs = pathBytesPerMs(lines.uplink, to)
+    if (forwarder !== undefined || bytes > PROMPT_MS * bytesPerMs) return false
+    let leftBytes = bytesPerMs * (PROMPT_MS + lines.roundTripMs(to))
     for (const other of transfers.values()) {
       if (other.to === to) leftBytes -= other.bytes
       if (leftBytes < 0) return false

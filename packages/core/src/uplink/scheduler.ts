@@ -17,6 +17,7 @@ import {
   type QueuedMessage,
   type SendFlow,
   type SendPriority,
+  SMALL_REQUEST_BYTES,
   type Uplink
 } from './uplink.ts'
 import {
@@ -179,6 +180,7 @@ function sendSlice(uplink: Uplink, flow: SendFlow, windowBytes: number, nowMs: n
   const queued = flow.queue[0] as QueuedMessage
   queued.size ??= queued.message.begin()
   const bytes = Math.min(queued.size - queued.writtenBytes, sliceBytesOf(uplink, flow))
+  chargeFlow(uplink, flow, queued, bytes)
   queued.writtenBytes += bytes
   if (queued.writtenBytes === queued.size) {
     flow.queue.shift()
@@ -186,8 +188,6 @@ function sendSlice(uplink: Uplink, flow: SendFlow, windowBytes: number, nowMs: n
   }
   flow.writtenBytes += bytes
   uplink.tokens.bytes -= bytes
-  uplink.virtualTime = Math.max(uplink.virtualTime, flow.virtualTime)
-  flow.virtualTime = uplink.virtualTime + bytes / WEIGHTS[queued.message.priority]
   if (flow.isReported && bytes > 0) {
     const wasAlone = uplink.bottleneck.inFlightBytes < WINDOW_BYTES_MIN
     const onUplink = flow.isLocal ? undefined : recordSend(uplink.bottleneck, bytes, windowBytes, nowMs)
@@ -211,6 +211,20 @@ function sendSlice(uplink: Uplink, flow: SendFlow, windowBytes: number, nowMs: n
     })
   }
   queued.message.write(bytes)
+}
+
+/**
+ * A small message is charged in full with its first slice. So the copies of a put leave one after another,
+ * and its quorum does not wait for the last.
+ */
+function chargeFlow(uplink: Uplink, flow: SendFlow, queued: QueuedMessage, sliceBytes: number): void {
+  const { message, size = 0, writtenBytes } = queued
+  const weight = WEIGHTS[message.priority]
+  const isWhole = message.priority === 'small' && size <= SMALL_REQUEST_BYTES
+  const bytes = isWhole ? size - writtenBytes : sliceBytes
+  const isPaid = isWhole && writtenBytes > 0
+  uplink.virtualTime = Math.max(uplink.virtualTime, flow.virtualTime - (isPaid ? bytes / weight : 0))
+  if (!isPaid) flow.virtualTime = uplink.virtualTime + bytes / weight
 }
 
 /**

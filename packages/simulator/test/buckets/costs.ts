@@ -77,6 +77,14 @@ costs('a PUT of 200 kB takes four round trips, and a small one without a log thr
   )
 })
 
+costs('at 20 Mbit/s, a PUT of 200 kB waits only for the copies of its quorum, of 80 ms each', () =>
+  check(sites(5), function* (stage) {
+    const [, origin = 0] = stage.nodes
+    for (let i = 0; i < 10; i++) yield* putObject(stage, origin, 200_000)
+    for (let i = 0; i < 10; i++) yield* within(stage, 3 + 2 * 0.8, putObject(stage, origin, 200_000))
+  })
+)
+
 costs('the traffic of a request is bounded by its voters and holders, on 6 nodes and on 30', async () => {
   const REQUESTS = 120
   const measured: Record<string, Traffic[]> = { small: [], large: [], read: [] }
