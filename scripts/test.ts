@@ -31,7 +31,7 @@ import { withSkipsAsFailures } from './test/skips.ts'
 
 /** Number of test files that run concurrently. More start while these leave the CPU idle. */
 const AT_ONCE = availableParallelism() + 1
-const AT_ONCE_MAX = AT_ONCE + 2 * availableParallelism()
+const AT_ONCE_MAX = AT_ONCE + availableParallelism()
 /** Time limit of a whole campaign, and of a file that gets only the CPU time that others leave. */
 const EXTENDED_LIMIT_MS = 3_600_000
 

@@ -6,8 +6,8 @@ import { availableParallelism, cpus } from 'node:os'
 
 /** Longer than the start of a test process, so that each sample includes the load of the last one. */
 const SAMPLE_MS = 2_000
-/** Another job starts if this much of a core was unused. */
-const IDLE_CORES_MIN = 0.25
+/** Another job starts if this much of a core was unused. A cluster with less misses its own timeouts. */
+const IDLE_CORES_MIN = 0.5
 
 export interface Concurrency {
   /** Jobs that run at once, whatever the load. */
