@@ -186,7 +186,7 @@ async function resolveForks({ out, signal, ...session }: Session, name: string):
   if (forks.length === 0) {
     throw new CairnError('BAD_REQUEST', `${name} has no fork`, { hint: 'cairn status lists forked names' })
   }
-  const options = { metadata: resolvingForks(metadata, forks), ifSequence: sequence, signal }
+  const options = { metadata: resolvingForks(metadata, forks), ifSequence: sequence, settle: true, signal }
   const resolved = await (root === undefined ? refs.rm(name, options) : refs.set(name, 'same', options))
   out.result(resolved, () => refLine(resolved))
   for (const fork of forks) out.info(`discarded: ${refLine(fork)}`)
