@@ -319,6 +319,7 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
     lossCheckOf(shell, () => chargedRefs(shell, siblings.signers())),
     lifecycle
   )
+  shell.refs.claims.watchLosses(losses.latestLoss)
   const safety = createSafetyReporter(shell, losses)
   const lost = (texts: readonly string[] | undefined) => texts && selectNodes(texts, members(core.membership))
   return {

@@ -35,7 +35,7 @@ export async function recordFirstContact({ network, home }: Pick<Shell, 'network
 }
 
 export function withLeaseWatch(
-  shell: Pick<Shell, 'network' | 'home' | 'core' | 'during' | 'log' | 'usable' | 'refs'>,
+  shell: Pick<Shell, 'network' | 'home' | 'core' | 'during' | 'log' | 'usable'>,
   losses: LossCheck,
   { siblings, closed }: { siblings: { signers(): readonly unknown[] }; closed: Promise<unknown> }
 ): LossCheck {
@@ -67,9 +67,9 @@ export function withLeaseWatch(
     })
   const timer = setInterval(check, everyMs).unref()
   void closed.then(() => clearInterval(timer))
-  shell.refs.claims.watchLease(() => check().then(losses.doubt))
   return {
     ...losses,
+    latestLoss: () => check().then(losses.latestLoss),
     async apply(safety) {
       const isChecked = await check()
       const result = await losses.apply(safety)

@@ -11,6 +11,7 @@ import type { CID } from 'multiformats/cid'
 import type { Safety } from '../api/node.ts'
 import { asCairnError } from '../base/errors.ts'
 import { readIfExists, writeAtomically } from '../base/files.ts'
+import { serialQueue } from '../base/serial-queue.ts'
 
 const MARKER_FILE = 'possible-loss'
 /** How long `status` waits for a walk, ms. After that it reports the previous result. */
@@ -31,7 +32,7 @@ export interface LossCheck {
   /** Call before blocks that may have no other copy are given up. Durable when it resolves. */
   mark(): Promise<void>
   /** Identifies the latest mark. Undefined if there is none, or if its walk found nothing missing. */
-  doubt(): Promise<number | undefined>
+  latestLoss(): Promise<number | undefined>
   /** Corrects the verdict of a survey. */
   apply(safety: Safety): Promise<Safety>
 }
@@ -44,11 +45,14 @@ const COPIES_DROPPED = 'disks or nodes are gone that may have had all copies of 
 export function createLossCheck({ home, hasLeases, roots, countLost }: LossCheckDeps): LossCheck {
   const path = join(home, MARKER_FILE)
   const cause = hasLeases ? OUT_OF_CONTACT : COPIES_DROPPED
+  const serial = serialQueue()
   let finding: Finding | undefined
   let walking: Promise<void> | undefined
   let resumeMs = 0
   let marks = 0
   let hasFoundLoss = false
+  /** Whether the marker file exists. Undefined until it is read. */
+  let hasMarker: boolean | undefined
 
   const walk = async (): Promise<void> => {
     const before = marks
@@ -65,7 +69,9 @@ export function createLossCheck({ home, hasLeases, roots, countLost }: LossCheck
     const reason = hasLeases ? expiredText(titles.size) : lostText([...titles])
     finding = blocks === 0 ? undefined : { verdict: 'lost', reason, blocks, lostRoots }
     hasFoundLoss ||= blocks > 0
-    if (blocks === 0) await rm(path, { force: true })
+    if (blocks > 0) return
+    hasMarker = false
+    await serial(() => rm(path, { force: true }))
   }
   const refresh = async (): Promise<void> => {
     const startedMs = performance.now()
@@ -76,15 +82,20 @@ export function createLossCheck({ home, hasLeases, roots, countLost }: LossCheck
     resumeMs = performance.now() + PAUSE_FACTOR * (performance.now() - startedMs)
     walking = undefined
   }
-  const isMarked = async (): Promise<boolean> => (await readIfExists(path)) !== undefined
+  const isMarked = async (): Promise<boolean> => {
+    const exists = hasMarker ?? (await readIfExists(path)) !== undefined
+    hasMarker ??= exists
+    return hasMarker
+  }
   return {
     async mark() {
       marks++
       finding = undefined
       resumeMs = 0
-      await writeAtomically(path, '')
+      hasMarker = true
+      await serial(() => writeAtomically(path, ''))
     },
-    doubt: async () => (hasFoundLoss || (await isMarked()) ? marks : undefined),
+    latestLoss: async () => (hasFoundLoss || (await isMarked()) ? marks : undefined),
     async apply(safety) {
       if (!(await isMarked())) return safety
       if (performance.now() >= resumeMs) walking ??= refresh()

@@ -49,10 +49,10 @@ export interface RefClaims {
   /** Remembers the earlier roots of a name that another node collects, in case this one takes over. */
   standBy(record: RefRecord): void
   /**
-   * Claims end with their owner's lease. After each new doubt about it, updates claim all blocks again, until
-   * one finds its ref complete.
+   * Claims are lost with their blocks, and end with their owner's lease. After each possible loss, updates
+   * claim all blocks again, until one finds its ref complete.
    */
-  watchLease(doubt: () => Promise<number | undefined>): void
+  watchLosses(latestLoss: () => Promise<number | undefined>): void
   /** Ids of all refs with logged claims of this node. */
   claimed(): Promise<string[]>
   /**
@@ -75,9 +75,9 @@ export function createRefClaims(shell: () => RefClaimsDeps, home: string, end: E
   const checks = new Map<string, { hash: string; count: number }>()
   /** The horizon up to which a due ref has been released, if more roots wait above it. */
   const deferred = new Map<string, number>()
-  /** The doubt about the lease after which each ref was last claimed in full. */
+  /** The possible loss after which each ref was last claimed in full. */
   const reclaimed = new Map<string, number>()
-  let leaseDoubt: (() => Promise<number | undefined>) | undefined
+  let latestLoss: (() => Promise<number | undefined>) | undefined
   let opened = false
   /** Serializes the work per ref, because each step relies on the one before. */
   const serial = serialQueueByKey()
@@ -100,18 +100,18 @@ export function createRefClaims(shell: () => RefClaimsDeps, home: string, end: E
           await batchWriter(shell(), brief, added)(added.blocks)
           return
         }
-        const doubt = await leaseDoubt?.()
-        const mayHaveExpired = doubt !== undefined && doubt !== reclaimed.get(id)
-        const holding = claimsToMake(by, record, last, await claimLog.of(id), mayHaveExpired)
+        const loss = await latestLoss?.()
+        const mayBeLost = loss !== undefined && loss !== reclaimed.get(id)
+        const holding = claimsToMake(by, record, last, await claimLog.of(id), { mayBeLost })
         if (holding === undefined) return
         await claimLog.persist(id, holding.logged)
         due.add(id)
         // No other node has these blocks yet, and the walk of the tree needs them.
         if (added !== undefined) await batchWriter(shell(), holding, added)(added.blocks)
-        if ((await claimTrees(shell(), holding)) === 0 && mayHaveExpired) reclaimed.set(id, doubt)
+        if ((await claimTrees(shell(), holding)) === 0 && mayBeLost) reclaimed.set(id, loss)
       }),
-    watchLease(doubt) {
-      leaseDoubt = doubt
+    watchLosses(source) {
+      latestLoss = source
     },
     renew: (record) =>
       serial(record.id, async () => {

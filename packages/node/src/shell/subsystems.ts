@@ -262,7 +262,7 @@ export interface NodeRefs {
   readonly claims: {
     renew(record: RefRecord): Promise<void>
     claimed(): Promise<string[]>
-    watchLease(doubt: () => Promise<number | undefined>): void
+    watchLosses(latestLoss: () => Promise<number | undefined>): void
     check(best: RefRecord, forks: readonly RefRecord[]): Promise<unknown>
   }
   readonly uploads: DirectUploads

@@ -2,12 +2,12 @@
 /** What is said of how safe the data is while a living member says nothing: never more than is known. */
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Block } from '@cairn/blocks'
+import { type Block, keyOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode, NodeEvent } from '../../src/api/node.ts'
 import { discards, mute } from '../support/liars.ts'
-import { blocksOf, eventsOf, eventually, openNodes, uploadOn } from '../support/nodes.ts'
+import { blocksOf, eventsOf, eventually, openNodes, shellOf, uploadOn } from '../support/nodes.ts'
 import { until } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -219,6 +219,12 @@ safety(
     await verdictIs('lost', /no node has some blocks of file-/)
     await net.at(0).upload('03'.repeat(16)).put(files)
     await verdictIs('healthy', /every block has 1 copy/)
+    for (const [i, { cid }] of files.entries()) await net.at(0).refs.set(`file-${i}`, { root: cid })
+    for (const { cid } of files) {
+      const claims = (await shellOf(net.at(0)).store.stat(keyOf(cid)))?.claims ?? []
+      const kinds = new Set(claims.map(({ claimant }) => claimant.slice(0, 2)))
+      assert.is(kinds.size, 2, 'its name claims it, and not only an upload')
+    }
 
     const other = await net.add()
     await net.gathered()

@@ -97,14 +97,14 @@ export function retainedTrees(record: RetentionFields, claimer: Pick<NameClaimer
 /**
  * The trees to claim before the record is proposed. Undefined if all are claimed already.
  * @param last the latest committed record that is known
- * @param mayHaveExpired whether its claims may have ended with their owner's lease
+ * @param mayBeLost whether its claims may have gone with their blocks, or with their owner's lease
  */
 export function claimsToMake(
   claimer: NameClaimer,
   record: RefRecord,
   last: RefRecord | undefined,
   logged: readonly LoggedRoot[],
-  mayHaveExpired = false
+  { mayBeLost = false } = {}
 ): Holding | undefined {
   // An upload has claimed every block.
   if (adoptedUploads(record, claimer.id).uploads.length > 0) return undefined
@@ -112,8 +112,7 @@ export function claimsToMake(
   const before = last && adoptedUploads(last, claimer.id).uploads.length === 0 ? last : undefined
   const claimed = before === undefined ? [] : claimedTrees(claimer, record, before)
   const roots = retainedTrees(record, claimer)
-  const incomplete =
-    mayHaveExpired && last ? retainedTrees(last, claimer) : incompleteTrees(claimer, record, last)
+  const incomplete = mayBeLost && last ? retainedTrees(last, claimer) : incompleteTrees(claimer, record, last)
   if (roots.every((root) => includesRoot(claimed, root) && !includesRoot(incomplete, root))) return undefined
   // These claims replace those of `before` even if the record loses (`replica-change.ts`).
   const replicas = Math.max(record.replicas, before?.root === undefined ? 0 : before.replicas)
