@@ -95,7 +95,8 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
     }
   }
   emit(apply(core, event, nowMs, dataMs))
-  const isDue = dataMs >= core.restDueMs || scope === 'all' || core.passVersion !== core.holders.version
+  const dueMs = Math.min(core.restDueMs, core.fetches.wakeMs) // the progress of a fetch can start a hedge
+  const isDue = dataMs >= dueMs || scope === 'all' || core.passVersion !== core.holders.version
   if (!isDue && !actions.some(({ type }) => type === 'member')) {
     if (scope === 'comparing' || dataMs >= core.dataDueMs) emit(compareTick(core, dataMs))
     return actions

@@ -9,12 +9,14 @@ import { BYTES_PER_MS_MIN, FAST_BYTES_PER_MS } from '../uplink/uplink.ts'
 import type { Fetches } from './fetch-state.ts'
 import { loadOf, slowRateOf } from './peer-load.ts'
 import type { Transfer } from './transfers.ts'
-import type { Want } from './want-list.ts'
+import { isForwarded, type Want } from './want-list.ts'
 
 /** Arrivals are counted in periods of this length, ms. A longer pause starts a new count. */
 const PERIOD_MS = 1_000
 /** A holder is asked as well if it is this many times as fast. Any is assumed to have the slowest line. */
 const FASTER_FACTOR = 5
+/** The same for an idle holder, while a reader waits. */
+const READER_FACTOR = 3
 
 export interface FetchProgress {
   from: PeerId
@@ -36,6 +38,10 @@ export function onFetchProgress(
   const isRateCurrent = recordArrival(fetches, from, bytes, nowMs)
   const arriving = isRateCurrent ? arrivingBytesPerMs(fetches, nowMs) : Number.POSITIVE_INFINITY
   for (const transfer of transfers) {
+    if (!transfer.silent && delaysReader(fetches, holders, transfer, READER_FACTOR * arriving)) {
+      transfer.silent = true
+      fetches.wakeMs = nowMs
+    }
     if (fastestOtherHolder(fetches, holders, transfer) > FASTER_FACTOR * arriving) continue
     transfer.progressMs = nowMs
     load.lastReplyMs = nowMs
@@ -97,4 +103,29 @@ function fastestOtherHolder({ loads, wants }: Fetches, holders: Holders, { keys,
   for (const peer of want ? actingHolders(holders, slotOf(want.key), want.replicas) : [])
     if (peer !== from) fastest = Math.max(fastest, loads.get(peer)?.bytesPerMs ?? 0)
   return fastest
+}
+
+/**
+ * Whether a reader waits for the transfer, although an idle holder may exceed this rate. One that was never
+ * measured is taken to reach the best rate that this node's line has shown, in either direction.
+ */
+function delaysReader(
+  { self, loads, wants, lines }: Fetches,
+  holders: Holders,
+  { keys }: Transfer,
+  bytesPerMs: number
+): boolean {
+  const rates = [...loads.values()].map((load) => load.bytesPerMs ?? 0)
+  const best = Math.max(lines.uplink.bottleneck.bytesPerMs, ...rates)
+  if (best <= bytesPerMs) return false
+  const isFaster = (peer: PeerId): boolean => {
+    const load = loads.get(peer)
+    return peer !== self && !load?.pending && (load?.bytesPerMs ?? best) > bytesPerMs
+  }
+  return [...keys.keys()].some((key) => {
+    const want = wants.byKey.get(key)
+    if (!want?.read || isForwarded(want)) return false
+    const others = actingHolders(holders, slotOf(key), want.replicas)
+    return others.some((peer) => !want.requestedFrom.has(peer) && isFaster(peer))
+  })
 }

@@ -219,6 +219,19 @@ sites('a slow uplink is avoided as a forwarder, and a reader uses the other hold
   assertReadOnce(cluster, upload, 30)
 })
 
+sites('a read after a put does not wait for the copies that a slow site is passing on', () => {
+  const slowBlockMs = CHUNK_BYTES / bytesPerMsOf(1)
+  for (const seed of [1, 4]) {
+    const lines = [...times(3, () => [8, 40] as const), [1, 4] as const]
+    const cluster = simulateSites({ seed, lines, roundTripMs: 160 })
+    later(cluster, 0, 7_000, () => stall(cluster, 1, 5_000))
+    const upload = startUpload(cluster, 0, 17, S3)
+    finishUploads(cluster, [upload])
+    const { tookMs, failed } = download(cluster, 2, upload.keys)
+    assert.ok(failed === 0 && tookMs < slowBlockMs, `${tookMs} ms`)
+  }
+})
+
 sites('a site that stalls for eight seconds stays a member, and a lost one is declared dead', () => {
   const cluster = simulateSites({ lines: homes(5) })
   stall(cluster, 1, 8_000)
