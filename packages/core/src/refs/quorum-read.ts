@@ -8,16 +8,16 @@ import type { PeerId } from '../base/block.ts'
 import { onlineMembers } from '../placement/holders.ts'
 import { latencyScore, raiseLatency, recordLatency } from '../transfer/peer-load.ts'
 import { recordGap, rtoMs } from '../transfer/rto.ts'
-import { firstConfiguration, nextConfiguration } from './configuration.ts'
-import { draftDirectory, isDirectoryUnknown, isRosterInForce } from './directory.ts'
-import { catchingUp, eligibilityFor } from './eligibility.ts'
+import { firstConfiguration } from './configuration.ts'
+import { isDirectoryUnknown, isRosterInForce } from './directory.ts'
+import { buildDraft, draftAfterRead } from './drafting.ts'
+import { eligibilityFor } from './eligibility.ts'
 import { ABSTAINED, isAbstention, type RefMessage } from './messages.ts'
 import { announce } from './rollback-check.ts'
 import { hasMajorities, isRegistrar, registrarGroups } from './rules/directory.ts'
-import { type Draft, draftRef, maybeAcknowledged, type RefWant } from './rules/draft.ts'
+import { maybeAcknowledged } from './rules/draft.ts'
 import { entryDigest, type RefEntry } from './rules/entry.ts'
-import { isInline } from './rules/inline.ts'
-import { majorityOf, PIN_MARK, refId } from './rules/record.ts'
+import { majorityOf, refId } from './rules/record.ts'
 import { nextRetryMs, QUORUM_TIMEOUT_MS, RECHECK_MS } from './rules/update.ts'
 import {
   mergePeerEntry,
@@ -29,7 +29,6 @@ import {
 } from './state.ts'
 import {
   directoryRecord,
-  electorateOf,
   firstVoters,
   knownRef,
   learnersOf,
@@ -101,34 +100,6 @@ export function startDraft(
     return [{ type: 'ref-drafted', request, draft: buildDraft(refs, context, entry ?? noEntry(id), want) }]
   }
   return startQuorumRead(refs, context, { request, id, latest: true, want })
-}
-
-function buildDraft(
-  refs: Refs,
-  context: RefContext,
-  entry: RefEntry,
-  want: RefWant
-): Draft | { type: 'unknown' } {
-  if (entry.id === refs.directory?.id) return draftDirectory(refs, context, entry, want)
-  const { holders } = context
-  const { network, replicas } = refs.table
-  const { roster } = refs
-  const { id, best, rivals } = entry
-  const before = best?.record.electorate
-  const isPin = (want.metadata ?? best?.record.metadata ?? []).some(({ key }) => key === PIN_MARK)
-  const electorate = (factor: number): PeerId[] => {
-    if (roster === undefined || isPin || want.anew === true) return electorateOf(holders, id, factor, before)
-    const maxReplicas = Math.max(factor, replicas)
-    const view = { holders, roster, behind: catchingUp(refs) }
-    if (want.recover === true) return nextConfiguration(view, id, maxReplicas, [])
-    // A new name starts from the registrars, because the roster still has the nodes that were replaced.
-    const registrars = isRosterInForce(refs) ? undefined : directoryRecord(refs.table)?.electorate
-    const current = before ?? rivals[0]?.record.electorate ?? registrars
-    return current === undefined
-      ? firstConfiguration(roster, id, maxReplicas)
-      : nextConfiguration(view, id, maxReplicas, current)
-  }
-  return draftRef(entry, want, { network, replicas, electorate })
 }
 
 function startQuorumRead(
@@ -399,9 +370,9 @@ function tryFinishRead(refs: Refs, context: RefContext, pending: QuorumRead, may
   // An abstention may be over in a moment, so a read that needs the vote waits as for a missing answer.
   const needsMore = latest && !quorum && pending.want?.recover !== true
   const isDone = (peer: PeerId) => (needsMore ? responders.has(peer) : hasAnswered(pending, peer))
-  const isOwnPending =
+  const expectsMoreVoters =
     needsMore && (pending.own === 'checking' || refs.voter.isBehind || awaitsVoters(refs, context, pending))
-  const hasAllAnswers = [...requestedAt.keys()].every(isDone) && !isOwnPending
+  const hasAllAnswers = [...requestedAt.keys()].every(isDone) && !expectsMoreVoters
   const local = knownRef(refs.table, id)
   const found =
     local?.entry.best !== undefined && [...requestedAt.keys()].some((peer) => hasAnswered(pending, peer))
@@ -434,30 +405,6 @@ function readResult(refs: Refs, context: RefContext, pending: QuorumRead, quorum
     const undecided = latest ? maybeAcknowledged(entry, responders) : []
     return [{ type: 'ref-read-finished', request, entry, quorum, begun: undecided }]
   }
-  if (!mayDraft(refs, context, entry, { want, quorum }))
-    return [{ type: 'ref-drafted', request, draft: { type: 'unknown' } }]
-  const basis = quorum && isAbandoned(entry, responders) ? { ...entry, rivals: [] } : entry
-  return [{ type: 'ref-drafted', request, draft: buildDraft(refs, context, basis, want) }]
-}
-
-/**
- * Whether the only rival is an inline record for which none of a quorum has voted. It is not committed and
- * its blocks may be lost, so the next record competes with it instead of finishing it.
- */
-function isAbandoned({ rivals: [rival, other] }: RefEntry, responders: ReadonlySet<PeerId>): boolean {
-  if (rival === undefined || other !== undefined || !isInline(rival.record)) return false
-  return ![...responders].some((peer) => rival.receipts.has(peer))
-}
-
-/** Refuses a draft that could mistake an existing ref for a new one. */
-function mayDraft(
-  { table }: Refs,
-  { isIsolated }: RefContext,
-  { best, rivals }: RefEntry,
-  { want, quorum }: { want: RefWant; quorum: boolean }
-): boolean {
-  if (want.anew === true) return true
-  if (best === undefined && rivals.length === 0) return quorum && !isIsolated
-  // An isolated node would make itself the only voter. That is only correct if it already was.
-  return !isIsolated || want.recover === true || best?.record.electorate.join() === table.self
+  const draft = draftAfterRead(refs, context, entry, { want, quorum, responders })
+  return [{ type: 'ref-drafted', request, draft }]
 }
