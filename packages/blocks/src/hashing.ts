@@ -2,6 +2,7 @@
 export {
   endWarmUp,
   type HashName,
+  hasBlockThreads,
   hashOffThread,
   /** @deprecated Use `hashOffThread`. */
   hashOffThread as hashAside,

@@ -76,6 +76,11 @@ export function endWarmUp(): void {
   pools ??= createPools()
 }
 
+/** Whether large blocks have started the threads. */
+export function hasBlockThreads(): boolean {
+  return pools !== undefined && !broken
+}
+
 /** Counts the bytes towards the warm-up. */
 function runsInline({ length }: Uint8Array): boolean {
   if (inlineBytes >= WARM_UP_BYTES) return broken

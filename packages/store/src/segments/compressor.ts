@@ -2,12 +2,12 @@
  * Compression of a sequence of blocks, such as an upload, with backoff. The probe can be wrong about a whole
  * file. After a few attempts that save nothing, blocks that look no better are therefore only sampled.
  */
-import { OFF_THREAD_BYTES_MIN } from '@cairn/blocks/hashing'
+import { hasBlockThreads, OFF_THREAD_BYTES_MIN } from '@cairn/blocks/hashing'
 import { type Compressed, compressTogether } from './compression.ts'
 import { REDUNDANCY_MIN, redundancyOf } from './compression-probe.ts'
 
-/** Small blocks share a job that stays on the event loop. Starting the threads for them would cost 30 MB. */
-const JOB_BYTES = OFF_THREAD_BYTES_MIN - 1
+/** Small blocks share a job. It goes to a thread only if those run already, because they take 30 MB. */
+const JOB_BYTES = { inline: OFF_THREAD_BYTES_MIN - 1, inThread: 256 * 1024 }
 /** Consecutive attempts without a saving that start the backoff, and the blocks per attempt from then on. */
 const MISSES_MAX = 3
 const SAMPLE_EVERY = 16
@@ -72,7 +72,7 @@ function jobsOf(blocks: readonly (Uint8Array | undefined)[]): Candidate[][] {
     if (bytes === undefined || redundancy < REDUNDANCY_MIN) continue
     if (bytes.length > freeBytes) {
       jobs.push([])
-      freeBytes = JOB_BYTES
+      freeBytes = hasBlockThreads() ? JOB_BYTES.inThread : JOB_BYTES.inline
     }
     freeBytes -= bytes.length
     jobs.at(-1)?.push({ index, bytes, redundancy })
