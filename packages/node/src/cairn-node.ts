@@ -10,7 +10,6 @@ import {
   leaseHereMs,
   members,
   type PeerId,
-  refId,
   seatHere
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -146,8 +145,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     async get(cid, { signal, ref, lent = false, asItIs = false } = {}) {
       checkServed(shell, cid)
       shell.recordForeground()
-      const refKey = ref && refId(ref, shell.crypto.sha256)
-      const bytes = await shell.reads.get(cid, signal, refKey, asItIs)
+      const bytes = await shell.reads.get(cid, signal, ref, asItIs)
       return lent ? bytes : new Uint8Array(bytes)
     },
     sizes: async (cids) => (await store.heads(cids.map(keyOf))).map((head) => head?.size),

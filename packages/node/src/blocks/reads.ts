@@ -11,6 +11,7 @@ import {
   NOT_WANTED,
   omitUndefined,
   type PeerId,
+  refId,
   type Tried
 } from '@cairn/core'
 import { blockBuffers, type Entry, type StoredBytes, verifiedBlock } from '@cairn/store'
@@ -21,7 +22,7 @@ import { reasonOf } from '../channels/frame.ts'
 import type { FetchedBlock } from '../net/bulk.ts'
 import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Reads } from '../shell/subsystems.ts'
+import type { Reads, RefName } from '../shell/subsystems.ts'
 import { type ClaimCheckDeps, checkedClaims } from './known-claims.ts'
 import { DAMAGED } from './serving-policy.ts'
 import { isOutOfSpace } from './slot-summaries.ts'
@@ -89,7 +90,7 @@ interface Arrival {
 
 interface Wanted {
   key: BlockKey
-  ref?: string | undefined
+  ref?: RefName | undefined
   forwarder?: PeerId
 }
 
@@ -157,10 +158,14 @@ export function createReads(shell: () => ReadsDeps): Reads {
 
 function wantAll(shell: ReadsDeps, blocks: readonly Wanted[]): void {
   const { replicas } = shell.network
-  for (const some of Map.groupBy(blocks, (one) => one.forwarder ?? one.ref).values()) {
+  for (const some of Map.groupBy(
+    blocks,
+    (one) => one.forwarder ?? (one.ref && `${one.ref.owner}/${one.ref.name}`)
+  ).values()) {
     const [{ ref, forwarder }] = some as [Wanted]
+    const id = ref && refId(ref, shell.crypto.sha256)
     const keys = some.map(({ key }) => key)
-    shell.dispatch({ type: 'want', keys, replicas, ...omitUndefined({ ref, forwarder }) })
+    shell.dispatch({ type: 'want', keys, replicas, ...omitUndefined({ ref: id, forwarder }) })
   }
 }
 

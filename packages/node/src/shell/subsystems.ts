@@ -42,7 +42,7 @@ export interface Reads {
    * `asItIs`, a local replica is not verified.
    * @throws CairnError NO_PROVIDER, BLOCK_CORRUPT
    */
-  get(cid: CID, signal?: AbortSignal, ref?: string, asItIs?: boolean): Promise<Uint8Array>
+  get(cid: CID, signal?: AbortSignal, ref?: RefName, asItIs?: boolean): Promise<Uint8Array>
   /**
    * Reads a block of a write from its forwarder: verified, but in the form in which it is stored.
    * @throws CairnError NO_PROVIDER, BLOCK_CORRUPT
