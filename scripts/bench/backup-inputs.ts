@@ -1,7 +1,7 @@
 /** Inputs of the backup benchmark: folders that a seed determines, each with a small change. */
 import { createCipheriv, hash } from 'node:crypto'
-import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { cp, mkdir, readFile, writeFile } from 'node:fs/promises'
+import { basename, join } from 'node:path'
 import { pick, seeded } from '@cairn/core'
 import { run } from './daemons.ts'
 
@@ -14,7 +14,6 @@ export interface Input {
 }
 
 const DUMP_BYTES = 38_400_000
-const SOURCE_FILES = 1_044
 
 function randomBytes(length: number, seed: number | string): Buffer {
   const key = hash('sha256', `${seed}`, 'buffer')
@@ -61,15 +60,12 @@ export const INPUTS: Readonly<Record<string, Input>> = {
     }
   },
   sources: {
-    title: "1,044 source files of Python's library",
+    title: "the source tree of Go's library",
     async write(folder) {
-      const library = await run('python3', ['-c', 'import sysconfig; print(sysconfig.get_path("stdlib"))'])
-      const all = (await readdir(library, { recursive: true }))
-        .filter((path) => /^(?!site-packages).*\.py$/.test(path))
-        .sort()
-      if (all.length < SOURCE_FILES) console.error(`warning: ${library} has only ${all.length} source files`)
-      for (const path of all.slice(0, SOURCE_FILES))
-        await cp(join(library, path), join(folder, path), { dereference: true })
+      const sources = join(await run('go', ['env', 'GOROOT']), 'src')
+      // Only restic takes hidden files by default.
+      const filter = (path: string) => !basename(path).startsWith('.')
+      await cp(sources, folder, { recursive: true, dereference: true, filter })
     }
   },
   small: {

@@ -3,6 +3,7 @@
  * and with many clients, then HEAD, DELETE and a mix. Server CPU is counted until the servers are idle again,
  * so it includes deferred work. `--docs` writes the results and their curves into the manual.
  * `--uncompressed` compares with Cairn without compression instead, and `--data` takes one kind of data.
+ * `--nodes 3,6,12` compares networks of those sizes, with three replicas each.
  */
 import { randomUUID } from 'node:crypto'
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises'
@@ -15,7 +16,7 @@ import { type Endpoint, send } from './s3-client.ts'
 import { labelOf, type Results, type Sample, tableOf, type Workload, writeManual } from './s3-report.ts'
 import { median } from './statistics.ts'
 import type { System } from './system.ts'
-import { cairn, uncompressed } from './systems/cairn.ts'
+import { cairn, cairnOn, uncompressed } from './systems/cairn.ts'
 import { minio } from './systems/minio.ts'
 
 const flags = flagsOf({
@@ -24,6 +25,7 @@ const flags = flagsOf({
   kib: undefined,
   data: undefined,
   only: undefined,
+  nodes: undefined,
   uncompressed: false,
   docs: false
 })
@@ -73,7 +75,8 @@ const scratch = await mkdtemp(join(tmpdir(), 'cairn-bench-'))
 const started: Daemons[] = []
 try {
   const contenders: Contender[] = []
-  for (const system of [cairn, flags.uncompressed ? uncompressed : minio])
+  const bySize = flags.nodes?.split(',').map(Number).map(cairnOn)
+  for (const system of bySize ?? [cairn, flags.uncompressed ? uncompressed : minio])
     if (flags.only === undefined || flags.only.toLowerCase() === system.name.toLowerCase())
       contenders.push(await start(system))
   for (const contender of contenders) {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { createClient } from '@cairn/client'
 import { madeCommand } from '../../made.mjs'
 import { type Daemons, freePorts, run, until } from '../daemons.ts'
-import { send } from '../s3-client.ts'
+import { type Endpoint, send } from '../s3-client.ts'
 import { type System, versionIn } from '../system.ts'
 
 let command: string | undefined
@@ -28,25 +28,28 @@ export async function startNode(home: string, daemons: Daemons, flags: string[],
   })
 }
 
+async function startS3(directory: string, daemons: Daemons, nodes = 3): Promise<Endpoint> {
+  const [port] = await freePorts(1)
+  const first = await startNode(join(directory, '0'), daemons, ['--s3', '--s3-port', `${port}`])
+  const env = { CAIRN_JOIN: await first.invite() }
+  const homes = Array.from({ length: nodes - 1 }, (_, i) => join(directory, `${i + 1}`))
+  await Promise.all(homes.map((home) => startNode(home, daemons, [], env)))
+  const endpoint = await until(`Cairn has ${nodes} nodes and a key`, async () => {
+    const [key] = await first.s3Keys.list()
+    if (key === undefined || (await first.status()).alive < nodes) throw new Error('not yet')
+    return { url: `http://127.0.0.1:${port}`, id: key.id, secret: key.secret }
+  })
+  await until('Cairn creates a bucket', () => send(endpoint, 'PUT', ''))
+  return endpoint
+}
+
 export const cairn: System = {
   name: 'Cairn',
   acknowledgement:
     'Three replicas (one in the CLI rows). The data is synced on every online replica, and the name on a ' +
     'majority. Reads are verified against the content hash.',
   version: async () => versionIn(await cli('--version')),
-  async startS3(directory, daemons) {
-    const [port] = await freePorts(1)
-    const first = await startNode(join(directory, '0'), daemons, ['--s3', '--s3-port', `${port}`])
-    const env = { CAIRN_JOIN: await first.invite() }
-    await Promise.all(['1', '2'].map((name) => startNode(join(directory, name), daemons, [], env)))
-    const endpoint = await until('Cairn has three nodes and a key', async () => {
-      const [key] = await first.s3Keys.list()
-      if (key === undefined || (await first.status()).alive < 3) throw new Error('not yet')
-      return { url: `http://127.0.0.1:${port}`, id: key.id, secret: key.secret }
-    })
-    await until('Cairn creates a bucket', () => send(endpoint, 'PUT', ''))
-    return endpoint
-  },
+  startS3,
   async startCli(home, daemons) {
     await startNode(home, daemons, ['--replicas', '1'])
     return {
@@ -60,8 +63,16 @@ export const uncompressed: System = {
   ...cairn,
   name: 'uncompressed',
   async startS3(directory, daemons) {
-    const endpoint = await (cairn.startS3 as Required<System>['startS3'])(directory, daemons)
+    const endpoint = await startS3(directory, daemons)
     await cli('--home', join(directory, '0'), 'network', 'set', 'compression', 'off')
     return endpoint
+  }
+}
+
+export function cairnOn(nodes: number): System {
+  return {
+    ...cairn,
+    name: `${nodes} nodes`,
+    startS3: (directory, daemons) => startS3(directory, daemons, nodes)
   }
 }
