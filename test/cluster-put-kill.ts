@@ -4,12 +4,11 @@
 // limit: 300 s
 // beside others
 
-import { walkPath } from '@cairn/blocks/fs'
 import type { Put, PutResult } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { expectCopies, makeTree, type Tree, treeOf } from './support/data.ts'
+import { expectCopies, makeTree, putTree, type Tree, treeOf } from './support/data.ts'
 import { clientOf, healed, kill, met, type Node, stop, withNodes } from './support/nodes.ts'
 
 const MEBIBYTES = 32
@@ -67,7 +66,7 @@ async function putAndKill(
   const nodes = await network(members, { flags: ['--repair-delay', '1s'] })
   const victims = [nodes[victim] as Node]
   const survivors = nodes.filter((node) => !victims.includes(node))
-  const put = clientOf(nodes).putDir(walkPath(tree.path), { digests: [] })
+  const put = putTree(clientOf(nodes), tree.path)
   assert.ok(await killDuring(put, victims), 'the kill came while the put was under way')
   const outcome = await outcomeOf(put)
   const shown =

@@ -70,6 +70,23 @@ reach('peers behind the same router delay NAT detection only briefly', () => {
   }
 })
 
+reach('a round starts again when a relay reconnects, because its request may be lost', () => {
+  const self = among(['a'])
+  const requestsUntil = (untilMs: number): number => {
+    let requests = 0
+    while (self.nowMs < untilMs) {
+      const actions = self.runTo(self.nowMs + 100)
+      answer(self, actions, ALL)
+      requests += sent(actions, 'dial-me').length
+    }
+    return requests
+  }
+  assert.is(requestsUntil(5_000), 1)
+  self.state.reservations.pending.add(peer('a'))
+  self.on({ type: 'connected', peer: peer('a') })
+  assert.is(requestsUntil(10_000), 1)
+})
+
 reach('requests dial-backs rarely once sure, and backs off without replies', () => {
   for (const [report, most] of [
     [true, 3],
