@@ -56,6 +56,10 @@ for (const flags of [['--no-preserve'], ['--encrypt', '--owners']]) {
           CHANGES
         )
       }
+      for (const command of ['sums', 'stat', 'status']) {
+        const [byState, byName] = [await cairn(command, 'b@latest'), await cairn(command, 'b')]
+        assert.equal([byState.exit, byState.stdout], [0, byName.stdout], byState.stderr)
+      }
       assert.match(
         (await backUp()).stderr,
         /nothing has changed .* 6 unchanged, 0 removed, 1 skipped; 0 B added/

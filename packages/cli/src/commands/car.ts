@@ -6,6 +6,7 @@ import { writeAtomically } from '../local/atomic-write.ts'
 import { EXIT } from '../output/failure.ts'
 import { size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { resolveState } from '../trees/backup-states.ts'
 
 export function addCar(root: Command, program: Program): void {
   const car = root.command('car').summary('export and import CAR files').helpCommand(false)
@@ -46,7 +47,7 @@ async function exportCar(session: Session, what: string, command: Command): Prom
   const { out, signal } = session
   const write = carOutput(session, command)
   const client = await session.client()
-  const cid = await client.locate(what, { signal })
+  const cid = await client.locate(await resolveState(what, client, signal), { signal })
   const file = await write(await client.car.export(cid, { signal }))
   if (file !== undefined) out.result({ cid, ...file }, () => `${file.path}  ${size(file.size)}`)
 }

@@ -3,6 +3,7 @@ import { DIGEST_NAMES } from '@cairn/blocks'
 import type { Command } from 'commander'
 import { count, safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { resolveState } from '../trees/backup-states.ts'
 import { cidText } from '../trees/dag.ts'
 
 export function addStat(root: Command, program: Program): void {
@@ -15,7 +16,8 @@ export function addStat(root: Command, program: Program): void {
 
 async function stat({ out, signal, ...session }: Session, what: string): Promise<void> {
   const client = await session.client()
-  const { cid, type, size: bytes, digests, status } = await client.stat(what, { signal })
+  const target = await resolveState(what, client, signal)
+  const { cid, type, size: bytes, digests, status } = await client.stat(target, { signal })
   const { blocks, bytes: stored, wanted, byCopies, verdict } = status
   const copies = byCopies.findIndex((blocks) => blocks > 0)
   const replicas = copies < 0 ? 0 : Math.min(copies, wanted)

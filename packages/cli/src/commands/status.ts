@@ -8,6 +8,7 @@ import { count, duration, plural, safe, size, table } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { settledStatus } from '../session/settled-status.ts'
+import { resolveState } from '../trees/backup-states.ts'
 import { backupProblems } from './backup-problems.ts'
 import { scrubText } from './scrub.ts'
 import { reportReadiness } from './status-ready.ts'
@@ -47,7 +48,7 @@ async function status(session: Session, text: string | undefined, command: Comma
     out.result({ ...seen, backupProblems: backups }, () => networkText(out, seen) + lines)
     return EXITS[seen.verdict]
   }
-  const dag = await client.status(text, { signal })
+  const dag = await client.status(await resolveState(text, client, signal), { signal })
   out.result(dag, () => dagText(out, dag))
   return EXITS[dag.verdict]
 }

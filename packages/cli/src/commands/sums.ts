@@ -14,6 +14,7 @@ import { type Command, Option } from 'commander'
 import { operand, plural } from '../output/format.ts'
 import { parseDagPath } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { resolveState } from '../trees/backup-states.ts'
 
 interface SumsFlags {
   algorithm: DigestName[]
@@ -49,7 +50,7 @@ async function sums({ out, signal, ...session }: Session, what: string, command:
   const parsed = parseDagPath(what)
   const rootName = parsed.path.at(-1) ?? parsed.cid
   let missing = 0
-  for await (const file of client.digests(what, { signal })) {
+  for await (const file of client.digests(await resolveState(what, client, signal), { signal })) {
     const path = file.path.length === 0 ? rootName : file.path.join('/')
     const digests = await complete(client, file, { algorithm, compute, signal })
     for (const name of algorithm) {
