@@ -6,7 +6,7 @@ import { type Credentials, isPrivate, isPublic } from '../home/network.ts'
 import type { Admitted, Handshake, HandshakeContext, Role } from './handshake.ts'
 import { wrongSecret } from './handshake-errors.ts'
 import { openHandshake } from './open-handshake.ts'
-import { dropLostConnections, reviewPath } from './paths.ts'
+import { dropLostConnections, dropStaleBulk, reviewPath } from './paths.ts'
 import {
   connectionCount,
   connectionLost,
@@ -92,6 +92,7 @@ function admit(state: LinkState, connection: Connection, result: Admitted): void
     if (state.closed) return
     if (result.role === 'control') reviewPath(state, id)
     if (connectionCount(peer) === 0) state.on.disconnected(id)
+    else if (result.role === 'control') dropStaleBulk(state, peer)
   })
   if (before === 0) state.on.connected(id, [...peer.addresses])
   if (result.role !== 'control') return

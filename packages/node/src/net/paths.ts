@@ -25,6 +25,15 @@ export function dropLostConnections(peer: Peer, fresh: Connection): void {
     if (isRelayed(fresh) || !isRelayed(old)) old.abort(new Error('the peer has connected again'))
 }
 
+/**
+ * Call after a control connection has closed. A router with a new address breaks all connections, but an idle
+ * one would not notice. It would stall the next transfer, and hide the reconnection from membership.
+ */
+export function dropStaleBulk({ isBehindNat }: LinkState, { connections }: Peer): void {
+  if (connections.control.length > 0 || isBehindNat?.() !== true) return
+  for (const bulk of [...connections.bulk]) bulk.abort(new Error('the control connection was lost'))
+}
+
 /** Call after a control connection was added or removed. */
 export function reviewPath(state: LinkState, id: PeerId): void {
   const peer = ensurePeer(state, id)
