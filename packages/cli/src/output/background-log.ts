@@ -18,8 +18,9 @@ export interface BackgroundLog {
 
 /** Whether a descriptor is a file on the file system of `folder`. */
 export function isFileIn(fd: number | undefined, folder: string): fd is number {
-  const file = fd === undefined ? undefined : fstatSync(fd)
-  return file?.isFile() === true && file.dev === statSync(folder).dev
+  // After a plain stat of a pipe, Node 22 does not resolve the symlinks of packages that are imported later.
+  const file = fd === undefined ? undefined : fstatSync(fd, { bigint: true })
+  return file?.isFile() === true && file.dev === statSync(folder, { bigint: true }).dev
 }
 
 export function createBackgroundLog(
