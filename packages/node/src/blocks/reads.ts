@@ -158,10 +158,8 @@ export function createReads(shell: () => ReadsDeps): Reads {
 
 function wantAll(shell: ReadsDeps, blocks: readonly Wanted[]): void {
   const { replicas } = shell.network
-  for (const some of Map.groupBy(
-    blocks,
-    (one) => one.forwarder ?? (one.ref && `${one.ref.owner}/${one.ref.name}`)
-  ).values()) {
+  const sourceOf = ({ forwarder, ref }: Wanted) => forwarder ?? (ref && `${ref.owner}/${ref.name}`)
+  for (const some of Map.groupBy(blocks, sourceOf).values()) {
     const [{ ref, forwarder }] = some as [Wanted]
     const id = ref && refId(ref, shell.crypto.sha256)
     const keys = some.map(({ key }) => key)
