@@ -5,7 +5,7 @@
  * most that segment's data. strace injects the errors into a child process that runs this same file.
  */
 import { execFileSync } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -45,15 +45,18 @@ async function use(name: string): Promise<void> {
   console.log(JSON.stringify(held))
 }
 
-/** Runs the child with every second read of the first segment failing. */
-function onBadSectors(store: string, name: string): boolean[] {
+/** One in `every` reads fails. If only some do, the order of the retries decides which blocks are lost. */
+const CASES = [{ name: 'open', every: 1 }, ...Object.keys(WORKS).map((name) => ({ name, every: 2 }))]
+
+/** Runs the child with reads of the first segment failing. */
+function onBadSectors(store: string, name: string, every: number): boolean[] {
   const path = ['-P', join(store, '00000001.car')]
-  const inject = ['-e', 'trace=pread64', '-e', 'inject=pread64:error=EIO:when=1+2']
+  const inject = ['-e', 'trace=pread64', '-e', `inject=pread64:error=EIO:when=1+${every}`]
   const child = [process.execPath, ...process.execArgv, fileURLToPath(import.meta.url), name, store]
   // One pool thread, because strace counts calls per thread.
   const env = { ...process.env, UV_THREADPOOL_SIZE: '1' }
   return JSON.parse(
-    execFileSync('strace', ['-f', '-qq', '-o', '/dev/null', ...path, ...inject, ...child], {
+    execFileSync('strace', ['-f', '-qq', '-o', `${store}.trace`, ...path, ...inject, ...child], {
       env,
       encoding: 'utf8'
     })
@@ -63,19 +66,20 @@ function onBadSectors(store: string, name: string): boolean[] {
 function tests(): void {
   const sectors = suite('a segment with sectors that cannot be read')
   if (!hasStrace()) console.log('SKIPPED: sectors that cannot be read need strace that may trace')
-  for (const name of hasStrace() ? Object.keys(WORKS) : []) {
-    sectors(`does not prevent the store's ${name}`, async () => {
+  for (const { name, every } of hasStrace() ? CASES : []) {
+    sectors(`does not prevent the store's ${name}, if one read in ${every} fails`, async () => {
       const store = await mkdtemp(join(tmpdir(), 'cairn-sectors-'))
       try {
         const opened = await openStore({ directory: store, capacity: CAPACITY_BYTES })
         for (const block of BLOCKS) await opened.put([{ ...block, claims: [sampleClaim('01')] }])
         await opened.close()
-        const held = onBadSectors(store, name)
+        const held = onBadSectors(store, name, every)
         const elsewhere = held.slice(40).filter((_, i) => name !== 'compact' || i % 4 !== 0)
         assert.ok(elsewhere.every(Boolean), 'what lies in other segments is there')
-        assert.ok(held.slice(0, 20).includes(false), 'not all of the first can be')
+        assert.match(await readFile(`${store}.trace`, 'utf8'), 'INJECTED')
+        if (every === 1) assert.not(held.slice(0, 20).includes(true), 'unreadable blocks count as absent')
       } finally {
-        await rm(store, { recursive: true })
+        for (const path of [store, `${store}.trace`]) await rm(path, { recursive: true, force: true })
       }
     })
   }
