@@ -57,11 +57,16 @@ young('a minor collection is forced every 4 MiB, however small the pieces', asyn
 
 young('the young generation grows to its target size and stays there', () => {
   setYoung(8 * MIB)
-  const made = size()
+  const settledSize = () => {
+    // While a full collection is marking, Node 24 and 26 allocate beyond the capacity until the next one.
+    recordGarbage(4 * MIB)
+    return size()
+  }
+  const made = settledSize()
   assert.ok(made >= 8, `${made} MiB`)
   const kept: object[] = []
   for (let i = 0; i < 1_000_000; i++) kept.push({ i })
-  assert.is(size(), made)
+  assert.is(settledSize(), made)
 })
 
 young('a young generation that shrank while idle grows again under load', async () => {
