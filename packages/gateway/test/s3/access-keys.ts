@@ -53,6 +53,18 @@ keys('a bucket whose root is lost does not prevent a new key', async () => {
   assert.is((await ring.find(id))?.secret, secret)
 })
 
+keys('a key that has not changed is not fetched again after a pause', async () => {
+  const { clock, node, files } = createNetwork()
+  const ring = node()
+  const { id, secret } = await ring.add()
+  await ring.find(id)
+  clock.ms += 60_000
+  files.get = () => {
+    throw new Error('the key was fetched again')
+  }
+  assert.is((await ring.find(id))?.secret, secret)
+})
+
 keys('a key works on every node at once, and stops working soon after removal', async () => {
   const { clock, node, buckets } = createNetwork()
   const [one, other] = [node(), node()]

@@ -78,6 +78,8 @@ export function createCredentialStore(options: CredentialStoreOptions): Credenti
   const has = async (entry: string): Promise<boolean> => (await objectOf(entry)) !== undefined
   // Any entry will do: the read brings the latest version of the whole bucket.
   const confirm = createConfirmation(() => has('begun'), monotonicMs, options.isInMajority)
+  /** Encrypted credentials by CID, so that a lookup in the local copy waits for no other node. */
+  const contents = createLru<string, Uint8Array>({ max: CREDENTIALS_MAX })
   return {
     has,
     confirm,
@@ -86,9 +88,10 @@ export function createCredentialStore(options: CredentialStoreOptions): Credenti
     async read(entry, source) {
       const object = await objectOf(entry, source)
       if (object === undefined) return undefined
-      const parts: Uint8Array[] = []
-      for await (const part of files.get(object.cid)) parts.push(Uint8Array.from(part))
-      return await options.open(Buffer.concat(parts))
+      const id = `${object.cid}`
+      const bytes = (source?.known && contents.get(id)) || (await readAll(files.get(object.cid)))
+      contents.set(id, bytes)
+      return await options.open(bytes)
     },
     async entries(prefix) {
       const page = await buckets
@@ -200,6 +203,12 @@ function createConfirmation(
     if (!isTrusted()) await refreshing
     if (failure !== undefined && (!isTrusted() || !CairnError.is(failure))) throw failure
   }
+}
+
+async function readAll(source: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+  const parts: Uint8Array[] = []
+  for await (const part of source) parts.push(Uint8Array.from(part))
+  return Buffer.concat(parts)
 }
 
 async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
