@@ -3,6 +3,7 @@
  * A bucket without that entry is counted in steps, in key order, while writes continue. Invariant: the
  * counters equal the sum over all entries up to the cursor, or over all entries if there is no cursor.
  */
+import { omitUndefined } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { compareKeys, HIDDEN } from './keys.ts'
 import { NO_ETAG, type ObjectAttributes, type StoredObject } from './object.ts'
@@ -31,6 +32,8 @@ export interface Counters {
   readonly usage: BucketUsage
   /** The last key that is counted. Absent once the count is complete. */
   readonly cursor?: string | undefined
+  /** Keeps empty buckets from sharing their root, because a block takes a limited number of claims. */
+  readonly salt?: string | undefined
 }
 
 export const NO_USAGE: BucketUsage = {
@@ -45,18 +48,19 @@ const FIELDS = ['objects', 'bytes', 'noncurrentObjects', 'noncurrentBytes', 'upl
 
 /** The counters in the entry at `USAGE_KEY`. */
 export function decodeCounters(entry: ObjectAttributes | undefined): Counters | undefined {
-  const { counts, cursor } = entry?.metadata ?? {}
+  const { counts, cursor, salt } = entry?.metadata ?? {}
   if (counts === undefined) return undefined
   const [objects = 0, bytes = 0, noncurrentObjects = 0, noncurrentBytes = 0, uploadBytes = 0] = counts
     .split(' ')
     .map(Number)
-  return { usage: { objects, bytes, noncurrentObjects, noncurrentBytes, uploadBytes }, cursor }
+  const usage = { objects, bytes, noncurrentObjects, noncurrentBytes, uploadBytes }
+  return { usage, cursor, ...omitUndefined({ salt }) }
 }
 
 /** @param emptyFile every entry links to a file */
-export function countersChange({ usage, cursor }: Counters, emptyFile: CID): MadeChange {
+export function countersChange({ usage, cursor, salt }: Counters, emptyFile: CID): MadeChange {
   const counts = FIELDS.map((field) => usage[field]).join(' ')
-  const metadata = cursor === undefined ? { counts } : { counts, cursor }
+  const metadata = { counts, ...omitUndefined({ cursor, salt }) }
   return { key: USAGE_KEY, object: { cid: emptyFile, size: 0, etag: NO_ETAG, modifiedMs: 0, metadata } }
 }
 

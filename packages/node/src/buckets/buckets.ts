@@ -2,6 +2,7 @@
  * Bucket API of a node. A bucket is a network-owned ref that points to a prolly tree of objects. Reads ask a
  * quorum for the ref, so they are linearizable; writes take the commit path (`committer.ts`).
  */
+import { crc32 } from 'node:zlib'
 import {
   applyChanges,
   type Block,
@@ -102,7 +103,7 @@ export function createBuckets(
       return (await refs.list(claimer.id, options)).flatMap((ref) => bucketOf(ref) ?? [])
     },
     async create(typed, { encrypt = shell.network.genesis !== undefined } = {}) {
-      const empty = () => (encrypt ? newEncryptedBucket(shell) : newPlainBucket())
+      const empty = () => (encrypt ? newEncryptedBucket(shell) : newPlainBucket(typed))
       return await committer.create(toRefName(typed), empty, !encrypt)
     },
     async encrypted(typed) {
@@ -206,11 +207,12 @@ interface NewBucket {
   blocks: readonly Block[]
 }
 
-async function newPlainBucket(): Promise<NewBucket> {
+async function newPlainBucket(name: string): Promise<NewBucket> {
+  const salt = crc32(name).toString(16)
   const block = emptyBucket()
   return await applyChanges(
     block.cid,
-    [countersChange({ usage: NO_USAGE }, EMPTY_FILE)],
+    [countersChange({ usage: NO_USAGE, salt }, EMPTY_FILE)],
     async () => block.bytes
   )
 }

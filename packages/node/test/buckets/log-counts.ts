@@ -128,8 +128,34 @@ counts(
     assert.ok(misplaced < 5, `${misplaced} payloads`) // a busy machine may interrupt the log
     const least = await leastCounts(net.nodes, () => put(leader, randomBytes(KIB)))
     assert.equal(least('signaturesMade'), [0, 0, 0, 0, 0, 0])
+    // Half of the nodes lack the root of the last checkpoint.
+    const voters = await membersOf(net)
     await quiet(net.nodes)
+    for (const node of voters) {
+      const { reads } = shellOf(node)
+      const { get } = reads
+      reads.get = () => assert.unreachable('a PUT reads a block before its commit') as never
+      const known = node.buckets.knownPlain?.('b')
+      reads.get = get
+      assert.ok(await known)
+    }
     await assertConsistent(leader)
+  })
+)
+
+counts(
+  'empty buckets share no root, whose claims would grow with their number',
+  scoped(async (use) => {
+    const [node] = use(await withBucket(1)).nodes as [CairnNode]
+    await node.buckets.create('c')
+    const rootOf = async (name: string) =>
+      `${(await node.refs.get({ ...refOf(node), name }, { latest: true }))?.root}`
+    assert.is.not(await rootOf('b'), await rootOf('c'))
+    for (const name of ['b', 'c']) {
+      await putObjects(node, name, { key: randomBytes(1) })
+      await node.buckets.change(name, [{ key: 'key' }])
+    }
+    assert.is.not(await rootOf('b'), await rootOf('c'))
   })
 )
 
