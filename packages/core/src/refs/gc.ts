@@ -56,6 +56,7 @@ interface Progress {
   hash: string
   /** When this node learned the record, in this run. */
   readonly sinceMs: number
+  readonly hasUnretainedRoots: boolean
   /** Progress: nothing yet, unretained roots collected (`kept`), or the current root as well (`expired`). */
   done: 'no' | 'kept' | 'expired'
   busy: boolean
@@ -124,8 +125,9 @@ export function refGcTick(state: RefGc, table: RefTable, context: Context): RefG
     if (entry.forks.length > 0 && isRefCollector(state, table, context, record))
       actions.push(...claimForks(state, record, entry, nowMs))
     const expires = record.lifetimeMs > 0 && record.root !== undefined
-    if (!expires && (record.history.length === 0 || toEnd(record, false).roots.length === 0)) continue
+    if (!expires && record.history.length === 0) continue
     const progress = progressOf(state, id, record, nowMs)
+    if (!expires && (!progress.hasUnretainedRoots || progress.done !== 'no')) continue
     if (record.root === undefined && nowMs < progress.sinceMs + REMOVED_MS) continue
     if (progress.busy || nowMs < progress.retryAtMs || !isRefCollector(state, table, context, record))
       continue
@@ -185,11 +187,21 @@ export function onForksClaimed(state: RefGc, { id, complete }: ForksClaimed, now
   if (!complete) claims.above = undefined
 }
 
-function progressOf(state: RefGc, id: string, { hash }: RefRecord, nowMs: number): Progress {
+function progressOf(state: RefGc, id: string, record: RefRecord, nowMs: number): Progress {
+  const { hash } = record
   const known = state.seen.get(id)
   if (known?.hash === hash) return known
   const { busy = false, queuedMs } = known ?? {}
-  const progress: Progress = { hash, sinceMs: nowMs, done: 'no', busy, queuedMs, retryAtMs: 0 }
+  const hasUnretainedRoots = toEnd(record, false).roots.length > 0
+  const progress: Progress = {
+    hash,
+    sinceMs: nowMs,
+    hasUnretainedRoots,
+    done: 'no',
+    busy,
+    queuedMs,
+    retryAtMs: 0
+  }
   state.seen.set(id, progress)
   return progress
 }
