@@ -88,16 +88,16 @@ const filesThat = (test: (file: TestFile) => boolean): NodeRun => ({
 const exclusive = jobsOf(filesThat((file) => file.exclusive))
 const untimed = filesThat((file) => file.untimed && !file.exclusive)
 const queue = [
-  () => runAll(filters.length > 0 ? [] : checks),
+  () => runAll(filters.length > 0 || checks === RELEASE_CHECKS ? [] : checks),
   ...jobsOf(filesThat((file) => !file.untimed && !file.exclusive)),
   ...(newerNodes ? onNewerNodes(root, named, choice === 'release') : []).flatMap((run) => jobsOf(run))
 ]
 const concurrency = { min: AT_ONCE, max: AT_ONCE_MAX, watchLoad: watchCpus }
+const fixed = (count: number) => ({ ...concurrency, min: count, max: count })
 // Files that only compute use the CPU while others wait: throughout a long run, or at the end of a short one.
 if (exclusive.length === 0) {
   await runJobs([...queue, ...jobsOf(untimed)], concurrency)
 } else {
-  const fixed = (count: number) => ({ ...concurrency, min: count, max: count })
   await Promise.all([
     runJobs(exclusive, fixed(choice === 'release' ? 1 : availableParallelism())).then(() =>
       runJobs(queue, concurrency)
@@ -105,7 +105,13 @@ if (exclusive.length === 0) {
     runJobs(jobsOf(untimed, { background: true }), fixed(availableParallelism()))
   ])
 }
-if (checks === RELEASE_CHECKS && filters.length === 0) await runAll([ARM64_CHECK])
+if (checks === RELEASE_CHECKS && filters.length === 0) {
+  await runAll([ARM64_CHECK])
+  await runJobs(
+    checks.map((check) => () => runAll([check])),
+    fixed(availableParallelism())
+  )
+}
 finish()
 
 async function runAll(some: typeof ALL_CHECKS): Promise<void> {

@@ -37,9 +37,9 @@ export const CORE_CHECKS: readonly Check[] = [
 
 /** The simulator's campaigns. `--ci` plays seeds of one hour, checks determinism and tests every mutant. */
 export const RELEASE_CHECKS: readonly Check[] = [
-  simulate('--buckets --seeds 5000'),
-  simulate('--seeds 50 --nodes 7'),
-  simulate('--ci --seeds 60')
+  simulate('--ci --seeds 60'),
+  ...Array.from({ length: 5 }, (_, i) => simulate(`--buckets --seeds 1000 --first-seed ${1_000 * i + 1}`)),
+  simulate('--seeds 50 --nodes 7')
 ]
 
 /** It needs idle cores, because an emulated node must finish its handshakes in the usual time. */
