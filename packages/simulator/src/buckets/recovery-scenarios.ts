@@ -31,10 +31,11 @@ const LOSSES = ['stopped copy', 'running copy', 'damaged', 'wiped'] as const
 const lossOf = (seed: number) => LOSSES[(seed - 1) % LOSSES.length] as (typeof LOSSES)[number]
 
 /** Takes a backup of a node, and goes on until all others have seen that it has moved on. */
-function* backUp({ world, write, wait }: Stage, node: number, seed: number): Task<RefDisk> {
-  yield* wait(SETTLE_MS)
+function* backUp({ world, wait }: Stage, node: number, seed: number): Task<RefDisk> {
+  yield* wait(4 * SETTLE_MS) // for the last checkpoint
   const snapshot = snapshotOf(world.cluster, node)
-  if (lossOf(seed) === 'running copy') yield* write(node, { key: 'b', value: '1' })
+  // The vote is on another name, because a node that is shown a vote that it has lost needs no mark.
+  if (lossOf(seed) === 'running copy') yield* createHistory(world, 'other').perform(node, { type: 'create' })
   else startNode(world, node)
   yield* wait(SETTLE_MS)
   return snapshot
