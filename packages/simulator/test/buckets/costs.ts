@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert'
 import { logAt, putObject, type Traffic, trafficOf } from '../../src/buckets/costs.ts'
 import { createHistory } from '../../src/buckets/history.ts'
 import { hostAt } from '../../src/buckets/hosts.ts'
+import { ANSWER_MS } from '../../src/buckets/rpc.ts'
 import { NAME, play, type Stage } from '../../src/buckets/scenarios.ts'
 import type { BucketSetup } from '../../src/buckets/setup.ts'
 import { runAll } from '../../src/buckets/world.ts'
@@ -85,53 +86,74 @@ costs('at 20 Mbit/s, a PUT of 200 kB waits only for the copies of its quorum, of
   })
 )
 
-costs('the traffic of a request is bounded by its voters and holders, on 6 nodes and on 30', async () => {
-  const REQUESTS = 120
-  const measured: Record<string, Traffic[]> = { small: [], large: [], read: [] }
-  for (const nodes of [6, 30]) {
-    await check({ nodes }, function* (stage) {
-      const [leader = 0] = stage.nodes
-      const log = logAt(stage, leader)
-      function* each(request: (node: number) => Task<unknown>): Task<void> {
-        for (let i = 0; i < REQUESTS; i++) yield* request(i % nodes)
-        yield* stage.wait(limits.checkpointMs + 500)
-      }
-      measured.small?.push(
-        yield* trafficOf(
-          stage,
-          SMALL,
-          each((node) => putObject(stage, node, SMALL))
-        )
-      )
-      measured.large?.push(
-        yield* trafficOf(
-          stage,
-          100_000,
-          each((node) => putObject(stage, node, 100_000))
-        )
-      )
-      for (const node of stage.nodes) yield* read(stage, node)
-      measured.read?.push(
-        yield* trafficOf(
-          stage,
-          0,
-          each((node) => read(stage, node))
-        )
-      )
-      assert.equal(logAt(stage, leader), log, 'more writers than the deduplication table holds')
-    })
+const REQUESTS = 120
+const LARGE = 100_000
+
+/** The traffic of each kind of request, made through every node in turn, with the checkpoints that follow. */
+async function trafficOn(nodes: number) {
+  const measured = {} as Record<'small' | 'large' | 'read', Traffic>
+  await check({ nodes }, function* (stage) {
+    const [leader = 0] = stage.nodes
+    const log = logAt(stage, leader)
+    function* each(size: number): Task<void> {
+      for (let i = 0; i < REQUESTS; i++)
+        yield* size === 0 ? read(stage, i % nodes) : putObject(stage, i % nodes, size)
+      yield* stage.wait(limits.checkpointMs + 500)
+    }
+    measured.small = yield* trafficOf(stage, SMALL, each(SMALL))
+    measured.large = yield* trafficOf(stage, LARGE, each(LARGE))
+    for (const node of stage.nodes) yield* read(stage, node)
+    measured.read = yield* trafficOf(stage, 0, each(0))
+    assert.equal(logAt(stage, leader), log, 'more writers than the deduplication table holds')
+  })
+  console.log(`${REQUESTS} requests on ${nodes} nodes: ${JSON.stringify(measured)}`)
+  assert.ok(measured.large.payloadBytes <= 3 * LARGE * REQUESTS, 'a large payload goes only to its holders')
+  const { messages, payloadBytes } = measured.small
+  assert.ok(
+    messages <= 2 * 8 * REQUESTS && payloadBytes <= 8 * SMALL * REQUESTS,
+    'five voters, three holders'
+  )
+  assert.ok(measured.read.messages <= 2 * 3 * REQUESTS, 'a quorum')
+  return measured
+}
+
+function assertSimilar(few: Traffic, many: Traffic): void {
+  for (const unit of ['messages', 'bytes'] as const)
+    assert.ok(many[unit] <= 1.25 * few[unit], `${many[unit]} ${unit} against ${few[unit]}`)
+}
+
+costs(
+  'the traffic of a request is bounded by its voters and holders, however many nodes there are',
+  async () => {
+    // On six nodes, the first node and the holders are mostly voters too, which makes small requests cheaper.
+    const [six, thirty] = [await trafficOn(6), await trafficOn(30)]
+    assertSimilar(six.large, thirty.large)
+    for (const nodes of sampleOf([], [120])) {
+      const many = await trafficOn(nodes)
+      for (const kind of ['small', 'large', 'read'] as const) assertSimilar(thirty[kind], many[kind])
+    }
   }
-  const [few, many] = measured.large as [Traffic, Traffic]
-  assert.ok(many.messages <= 1.25 * few.messages && many.bytes <= 1.25 * few.bytes)
-  assert.ok(many.payloadBytes <= 3 * 100_000 * REQUESTS, 'a large payload goes only to its holders')
-  // On six nodes, the first node and the holders are mostly voters too, which saves some of these requests.
-  for (const { messages, payloadBytes } of measured.small ?? [])
+)
+
+costs('idle buckets cost no messages and no timers', () =>
+  check({ nodes: 3 }, function* (stage) {
+    const { queue } = stage.world.cluster
+    // A cancelled timer stays in the queue until it is due.
+    const settle = () => stage.wait(3 * ANSWER_MS)
+    yield* settle()
+    const before = queue.items.length
+    for (let i = 0; i < sampleOf(40, 2 * limits.idleLogs); i++) {
+      yield* createHistory(stage.world, `idle-${i}`).perform(i % 3, { type: 'create' })
+      yield* putObject(stage, i % 3, SMALL, `idle-${i}`)
+    }
+    yield* settle()
+    assert.is((yield* trafficOf(stage, 0, stage.wait(60_000))).messages, 0)
     assert.ok(
-      messages <= 2 * 8 * REQUESTS && payloadBytes <= 8 * SMALL * REQUESTS,
-      'five voters, three holders'
+      queue.items.length <= 2 * before,
+      `${queue.items.length} pending events, and ${before} with one bucket`
     )
-  for (const { messages } of measured.read ?? []) assert.ok(messages <= 2 * 3 * REQUESTS, 'a quorum')
-})
+  })
+)
 
 costs('a node closes the logs that were idle longest once it has too many', () =>
   check({ nodes: 3, limits: { idleLogs: 2 } }, function* (stage) {
