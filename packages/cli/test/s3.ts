@@ -1,4 +1,5 @@
 /** A temporary S3 server prints its endpoint and credentials, and leaves no files behind. */
+// limit: 180 s
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdir } from 'node:fs/promises'

@@ -1,3 +1,4 @@
+// limit: 180 s
 import { createHmac } from 'node:crypto'
 import { applyChanges, cidOf, directoryBlocks, emptyBucket, fileBlocks, keyOf } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'

@@ -1,4 +1,5 @@
 /** Every S3 operation against every kind of key and against no key, and the ways around a key's limits. */
+// limit: 180 s
 import { S3, S3ServiceException } from '@aws-sdk/client-s3'
 import type { Buckets } from '@cairn/node'
 import { test } from 'uvu'

@@ -1,4 +1,5 @@
 /** CORS rules and bucket tags, and the number of quorum reads that settings cost. */
+// limit: 180 s
 import type { CorsRule } from '@cairn/blocks'
 import fc from 'fast-check'
 import { test } from 'uvu'

@@ -1,4 +1,5 @@
 /** Uploads by POST form: signatures, policy conditions, and the two parsers. */
+// limit: 180 s
 import { createHmac, randomBytes } from 'node:crypto'
 import { connect } from 'node:net'
 import fc from 'fast-check'

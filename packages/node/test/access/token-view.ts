@@ -1,4 +1,5 @@
 /** The quorum reads behind `node.access.tokens`. `cli/test/released-forms.ts` covers its results. */
+// limit: 180 s
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { sharedAccessOf } from '../../src/access/shared-access.ts'

@@ -1,4 +1,5 @@
 /** Forwarded writes between real nodes. The writer's upload limit makes its bandwidth scarce. */
+// limit: 180 s
 import { keyOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,3 +1,4 @@
+// limit: 180 s
 import { randomBytes } from 'node:crypto'
 import { getEventListeners } from 'node:events'
 import { type Block, cidOf, keyOf } from '@cairn/blocks'

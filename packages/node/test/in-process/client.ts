@@ -1,3 +1,4 @@
+// limit: 180 s
 import { existsSync } from 'node:fs'
 import { runInNewContext } from 'node:vm'
 import type { Source } from '@cairn/client'

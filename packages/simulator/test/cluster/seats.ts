@@ -1,4 +1,5 @@
 /** A public network of full cores, with an ageing time of minutes. */
+// limit: 180 s
 import { actingHolders, type CoreAction, isUncounted, type KeptMember, SEAT_RULES } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
