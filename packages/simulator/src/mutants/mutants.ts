@@ -214,7 +214,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'a member leaves without handoff',
-    seed: 11,
+    seed: 305,
     file: 'core/src/safety/decommission.ts',
     find: 'silent) < value.replicas) add(left, value)',
     put: 'silent) < 0) add(left, value)'
