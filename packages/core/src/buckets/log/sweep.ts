@@ -101,7 +101,8 @@ function closingDelayMs<Ref extends BucketRecord, Changes>(
   const hasRestarted = members.includes(view.self) && replica?.durable === undefined
   if (hasRestarted) return view.eligibility(name) === 'checking' ? abandonedMs : 0
   const position = electorate.filter(view.isOnline).indexOf(view.self)
-  if (position < 0) return undefined
+  // A replaced voter is sent no later record, so it must ask whether its replica is still needed.
+  if (position < 0) return replica && abandonedMs
   const staggerMs = (position + 1) * STAGGER_MS
   if (isOutdated || !view.isOnline(members[0] as PeerId)) return staggerMs
   if (replica === undefined) return undefined
