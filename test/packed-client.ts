@@ -119,6 +119,15 @@ test('the installed client is small and has no native code', () => {
   )
 })
 
+test('an uncaught error prints its message, and not pages of bundled source', async () => {
+  for (const name of ['cairn-client', 'cairn-store']) {
+    const program = `import { createClient } from '${name}'; createClient({ url: 'nonsense' })`
+    const { stderr } = await finished(process.execPath, ['--input-type=module', '-e', program], { cwd: both })
+    assert.match(stderr, 'not the url of a node')
+    assert.ok(stderr.length < 4_000, `${name} prints ${stderr.length} characters`)
+  }
+})
+
 const RUNS = [
   { name: 'Node 20', node: node20(), flags: [] },
   { name: 'Node 20 with the browser build', node: node20(), flags: ['--conditions=browser'] },

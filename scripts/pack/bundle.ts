@@ -18,6 +18,9 @@ export const INDEXES = ['core', 'blocks', 'client', 'store', 'node', 'gateway']
 /** CommonJS libraries load Node's built-in modules with `require`. */
 const REQUIRE = "const require = process.getBuiltinModule?.('node:module').createRequire(import.meta.url);"
 
+/** For an uncaught error, Node prints the whole line that threw it. */
+const LINE_CHARS = 200
+
 const common: BuildOptions = {
   bundle: true,
   format: 'esm',
@@ -96,6 +99,7 @@ export async function bundle(root: string, folder: string): Promise<string> {
   const built = await Promise.all([
     build({
       ...node,
+      lineLimit: LINE_CHARS,
       entryPoints: {
         cairn: source('cli/src/launch.ts'),
         index: source('cli/src/library.ts'),
@@ -164,6 +168,7 @@ export async function bundleClient(root: string, folder: string): Promise<string
       outdir: join(folder, 'dist', 'code'),
       platform: 'node',
       target: 'node20.18',
+      lineLimit: LINE_CHARS,
       inject: [OLDER_RUNTIMES]
     }),
     bundleForWeb(root, folder)
