@@ -126,5 +126,5 @@ async function removeKey(session: Session, id: string): Promise<void> {
   const { out, signal } = session
   await (await session.client()).s3Keys.rm(id, { signal })
   out.result({ id, removed: true }, () => id)
-  out.info('Other nodes may accept the key for up to ten more seconds.')
+  out.info('Nodes may accept the key for up to ten more seconds.')
 }
