@@ -55,7 +55,7 @@ export function confirm(
   const silent = failureOf(refs, context, update, confirmation)
   if (silent !== undefined) return { outcome: { ...outcome, type: 'too-few', silent }, actions: [] }
   if (context.nowMs < confirmation.queryAtMs) return { outcome: undefined, actions: [] }
-  confirmation.queryAtMs = nextRetryMs(confirmation, PROPOSE_RETRY_MS, context.nowMs)
+  confirmation.queryAtMs = nextRetryMs(confirmation, PROPOSE_RETRY_MS + (context.slackMs ?? 0), context.nowMs)
   const entry = writeEntry({ id: record.id, best: { record, receipts }, rivals: [], forks: [] })
   const message = { type: 'ref-push', token: TOKEN_OFFSET + request, entry } as const
   const unanswered = witnessesOf(update).filter((peer) => !confirmation.answers.has(peer))

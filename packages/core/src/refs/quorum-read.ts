@@ -109,7 +109,7 @@ function startQuorumRead(
 ): RefAction[] {
   const { nowMs } = context
   const times = {
-    retryAtMs: nowMs + READ_RETRY_MS,
+    retryAtMs: nextQueryMs({ ...options, startedMs: nowMs }, context),
     startedMs: nowMs,
     untilMs: nowMs + READ_TIMEOUT_MS + (context.slackMs ?? 0),
     widenAtMs: options.latest ? nowMs + rtoMs(refs.rto, WIDEN_MIN_MS, READ_RETRY_MS) : undefined
@@ -273,11 +273,15 @@ function awaitsVoters(refs: Refs, context: RefContext, { id, requestedAt }: Quor
 const hasAnswered = ({ responders, abstained }: QuorumRead, peer: PeerId) =>
   responders.has(peer) || abstained.has(peer)
 
+/** A quorum read waits until a reply could have arrived, or duplicate replies would fill a slow line. */
+function nextQueryMs(read: Pick<QuorumRead, 'startedMs' | 'latest'>, { nowMs, slackMs = 0 }: RefContext) {
+  return nextRetryMs(read, READ_RETRY_MS + (read.latest ? slackMs : 0), nowMs)
+}
+
 function retryQueries(refs: Refs, context: RefContext, pending: QuorumRead): RefAction[] {
-  const { nowMs } = context
   if (!pending.latest && isQuorum(refs, context, pending)) return tryFinishRead(refs, context, pending, false)
   const { requestedAt, responders } = pending
-  pending.retryAtMs = nextRetryMs(pending, READ_RETRY_MS, nowMs)
+  pending.retryAtMs = nextQueryMs(pending, context)
   const silent = [...requestedAt.keys()].filter((peer) => !responders.has(peer))
   return [...silent.map((to) => queryAction(refs, pending, to)), ...queryMore(refs, context, pending)]
 }

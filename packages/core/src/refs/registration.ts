@@ -112,7 +112,7 @@ export function advanceRegistration(
   if (nowMs >= startedMs + (isQuorumPossible ? QUORUM_TIMEOUT_MS : PROPOSE_TIMEOUT_MS)) {
     return end({ type: 'too-few', record, receipts: [], silent })
   }
-  registration.retryAtMs = nextRetryMs(registration, PROPOSE_RETRY_MS, nowMs)
+  registration.retryAtMs = nextRetryMs(registration, PROPOSE_RETRY_MS + (context.slackMs ?? 0), nowMs)
   const message: DirectoryMessage = {
     type: 'ref-register',
     token: request,

@@ -198,4 +198,23 @@ costs('one log lasts on full lines of 256 kbit/s, with 600 ms of round trip and 
   })
 )
 
+costs('on those lines, the creation of a bucket repeats no request whose reply is on its way', () =>
+  check(sites(5, 600, 32), function* ({ world }) {
+    const { options } = world.cluster
+    const { observe } = options
+    const sent: string[] = []
+    options.observe = (node, action, nowMs) => {
+      if (action.type === 'send') {
+        const { to, message } = action
+        if (message.type === 'ref-lookup' || message.type === 'ref-register')
+          sent.push(`${message.token} ${to}`)
+      }
+      observe?.(node, action, nowMs)
+    }
+    assert.is(yield* createHistory(world, 'new').perform(0, { type: 'create' }, ANSWER_MS), 'ok')
+    assert.ok(sent.length > 0)
+    assert.is(sent.length, new Set(sent).size)
+  })
+)
+
 costs.run()
