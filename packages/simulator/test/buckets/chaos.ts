@@ -18,10 +18,6 @@ chaos('are linearizable under random faults, and every node serves afterwards', 
   assert.ok(completed >= 6 * (last - first + 1), `only ${completed} operations completed`)
 })
 
-chaos('leave no replica of a log on a voter that was replaced while it was open', async () => {
-  assert.is((await playBuckets(788)).broken, undefined)
-})
-
 chaos('depend on the seed alone', async () => {
   const [one, two] = [await playBuckets(2), await playBuckets(2)]
   assert.is(one.hash, two.hash)

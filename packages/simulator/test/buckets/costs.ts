@@ -6,9 +6,11 @@ import * as assert from 'uvu/assert'
 import { logAt, putObject, type Traffic, trafficOf } from '../../src/buckets/costs.ts'
 import { createHistory } from '../../src/buckets/history.ts'
 import { hostAt } from '../../src/buckets/hosts.ts'
+import { replicasOn } from '../../src/buckets/log.ts'
 import { ANSWER_MS } from '../../src/buckets/rpc.ts'
 import { NAME, play, type Stage } from '../../src/buckets/scenarios.ts'
 import type { BucketSetup } from '../../src/buckets/setup.ts'
+import { startNode } from '../../src/buckets/state-loss.ts'
 import { runAll } from '../../src/buckets/world.ts'
 import { freshKeys, put } from '../../src/cluster/cluster.ts'
 import { setLine } from '../../src/engine/network.ts'
@@ -165,6 +167,22 @@ costs('a node closes the logs that were idle longest once it has too many', () =
     assert.equal(
       [NAME, 'second', 'third'].map((name) => logAt(stage, 0, name) !== undefined),
       [false, true, true]
+    )
+  })
+)
+
+costs('a voter that is replaced while a log is open discards its replica', () =>
+  check({ nodes: 3, standby: 13 }, function* ({ world, nodes, wait }) {
+    const { cluster } = world
+    yield* wait(60_000)
+    for (let node = nodes.length; node < cluster.nodes.length; node++) {
+      world.members.add(node)
+      startNode(world, node)
+    }
+    yield* wait(60_000)
+    assert.equal(
+      nodes.flatMap((node) => replicasOn(cluster, node)),
+      []
     )
   })
 )
