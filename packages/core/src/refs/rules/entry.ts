@@ -15,6 +15,7 @@ import { compareRefs, isAcknowledged, REF_BYTES_MAX, type RefRecord, readRef } f
 export const RIVALS_MAX = 6
 /** Forks kept per ref. */
 const FORKS_MAX = 3
+const RECORDS_MAX = 1 + RIVALS_MAX + FORKS_MAX
 /** Maximum receipts per record: enough for two electorates of the largest size. */
 const RECEIPTS_MAX = 64
 /** Bytes of an entry in a message. The rest of the message is for its other fields. */
@@ -22,7 +23,7 @@ export const ENTRY_BYTES_MAX = 56 * 1024
 
 const recordsCodec = list(
   struct({ record: bytes(REF_BYTES_MAX), receipts: list(refReceiptBytes, RECEIPTS_MAX) }),
-  1 + RIVALS_MAX + FORKS_MAX
+  RECORDS_MAX
 )
 /** Wire and disk encoding of an entry: its records, each with its receipts. */
 export const refEntryCodec = struct({ records: recordsCodec })
@@ -134,8 +135,10 @@ function classifyRecords(entry: RefEntry, all: readonly KnownRef[], ownVote: str
     for (const voter of receipts.keys()) lastVotes.set(voter, record.hash)
   const support = ({ record: { hash } }: KnownRef): number =>
     [...lastVotes.values()].filter((one) => one === hash).length + (hash === ownVote ? Number.MAX_VALUE : 0)
+  // Without a commit, every settlement also follows the first records, and is refused if one was evicted.
+  const rivalsMax = best === undefined ? RECORDS_MAX : RIVALS_MAX
   // `uncommitted` is sorted by descending rank, and the sort is stable
-  entry.rivals = [...uncommitted].sort((a, b) => support(b) - support(a)).slice(0, RIVALS_MAX)
+  entry.rivals = [...uncommitted].sort((a, b) => support(b) - support(a)).slice(0, rivalsMax)
   entry.rivals.sort((a, b) => compareRefs(a.record, b.record) || byHash(a, b))
   entry.forks = acknowledged.filter((one) => best !== undefined && isFork(one, best)).slice(0, FORKS_MAX)
   for (const one of acknowledged) {

@@ -1,6 +1,7 @@
 import { type RefRecord, seeded, shuffle } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { hasValidAncestry, newBallot } from '../../../src/refs/rules/ballot.ts'
 import {
   ENTRY_BYTES_MAX,
   emptyEntry,
@@ -99,6 +100,14 @@ entries('of too many rivals, those with the most latest votes stay, then the hig
   assert.ok(kept.includes(third.hash), 'a voted for it last')
   assert.not(kept.includes(low.hash), 'what it voted for before')
   assert.ok(kept.includes(all.at(-1)?.hash ?? ''), 'the latest')
+})
+
+entries('a name whose creation has split twice keeps every predecessor of the next settlement', () => {
+  const three = (follows: RefRecord[]) => [1, 2, 3].map((n) => record(follows, { root: Uint8Array.of(n) }))
+  const rivals = [...three([]), ...three(three([]))]
+  const settlement = record(rivals)
+  const entry = entryOf(...[...rivals, settlement].map((one) => voted(one)))
+  assert.ok(hasValidAncestry(newBallot(), entry, { record: settlement, chain: [] }))
 })
 
 entries('the rival that this node voted for is never evicted', () => {
