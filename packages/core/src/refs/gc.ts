@@ -56,7 +56,6 @@ interface Progress {
   hash: string
   /** When this node learned the record, in this run. */
   readonly sinceMs: number
-  readonly hasUnretainedRoots: boolean
   /** Progress: nothing yet, unretained roots collected (`kept`), or the current root as well (`expired`). */
   done: 'no' | 'kept' | 'expired'
   busy: boolean
@@ -125,9 +124,8 @@ export function refGcTick(state: RefGc, table: RefTable, context: Context): RefG
     if (entry.forks.length > 0 && isRefCollector(state, table, context, record))
       actions.push(...claimForks(state, record, entry, nowMs))
     const expires = record.lifetimeMs > 0 && record.root !== undefined
-    if (!expires && record.history.length === 0) continue
+    if (!expires && !mayNeedRelease(state, record)) continue
     const progress = progressOf(state, id, record, nowMs)
-    if (!expires && (!progress.hasUnretainedRoots || progress.done !== 'no')) continue
     if (record.root === undefined && nowMs < progress.sinceMs + REMOVED_MS) continue
     if (progress.busy || nowMs < progress.retryAtMs || !isRefCollector(state, table, context, record))
       continue
@@ -138,6 +136,13 @@ export function refGcTick(state: RefGc, table: RefTable, context: Context): RefG
     due.push({ record, progress, queuedMs: progress.queuedMs })
   }
   return [...actions, ...startDue(state, table, context, due)]
+}
+
+/** The roots of a record with progress are not compared again, which would dominate an idle scan. */
+function mayNeedRelease({ seen }: RefGc, record: RefRecord): boolean {
+  const progress = seen.get(record.id)
+  if (progress?.hash === record.hash) return progress.done === 'no'
+  return record.history.length > 0 && toEnd(record, false).roots.length > 0
 }
 
 interface DueRef {
@@ -187,21 +192,11 @@ export function onForksClaimed(state: RefGc, { id, complete }: ForksClaimed, now
   if (!complete) claims.above = undefined
 }
 
-function progressOf(state: RefGc, id: string, record: RefRecord, nowMs: number): Progress {
-  const { hash } = record
+function progressOf(state: RefGc, id: string, { hash }: RefRecord, nowMs: number): Progress {
   const known = state.seen.get(id)
   if (known?.hash === hash) return known
   const { busy = false, queuedMs } = known ?? {}
-  const hasUnretainedRoots = toEnd(record, false).roots.length > 0
-  const progress: Progress = {
-    hash,
-    sinceMs: nowMs,
-    hasUnretainedRoots,
-    done: 'no',
-    busy,
-    queuedMs,
-    retryAtMs: 0
-  }
+  const progress: Progress = { hash, sinceMs: nowMs, done: 'no', busy, queuedMs, retryAtMs: 0 }
   state.seen.set(id, progress)
   return progress
 }
