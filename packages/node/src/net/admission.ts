@@ -71,7 +71,7 @@ function admit(state: LinkState, connection: Connection, result: Admitted): void
   // the secret was replaced during the handshake
   if (state.privateAdmission?.gatekeeper.admits(id) === false) throw wrongSecret(id)
   const peer = ensurePeer(state, id)
-  if (result.role === 'control') dropLostConnections(peer, connection)
+  if (result.role === 'control') dropLostConnections(state, peer, connection)
   const before = connectionCount(peer)
   if (before >= CONNECTIONS_PER_PEER_MAX) throw new CairnError('BUSY', `${id} has too many connections`)
   const advertised = usableAddresses(result.addresses, connection.remoteAddr)

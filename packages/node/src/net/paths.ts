@@ -6,23 +6,43 @@ import type { ConnectionPath, PeerId } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
 import { relayIn } from '../channels/address.ts'
 import { isPublicAddress } from '../channels/public-addresses.ts'
+import { CONTROL_PROTOCOL } from './control.ts'
 import { bestConnection, ensurePeer, isRelayed, type LinkState, type Peer } from './peers.ts'
 
 /** Connections that open within this time of each other may stem from concurrent dials, ms. */
 const CONCURRENT_MS = 10_000
+/** Time for a connection in doubt to answer, ms: as long as a dial may take. */
+const LIVENESS_MS = 10_000
 /** Time for requests on a relayed connection to finish once there is a direct one, ms. */
 const DRAIN_MS = 10_000
 /** Interval between attempts to replace a relayed connection, ms. Routers seldom change. */
 const DIRECT_RETRY_MS = 300_000
 
-/** Call before a control connection is added. A peer dials only if it has none, or only a relayed one. */
-export function dropLostConnections(peer: Peer, fresh: Connection): void {
+/**
+ * Call before a control connection is added. A peer dials only if it has none, or only a relayed one. Streams
+ * on a lost connection would swallow frames until TCP gives up, while indirect probes keep the peer alive.
+ */
+export function dropLostConnections({ timeoutFactor }: LinkState, peer: Peer, fresh: Connection): void {
   const nowMs = performance.now()
-  const isRedial = peer.isHidden && fresh.direction === 'inbound' && nowMs > peer.admittedMs + CONCURRENT_MS
+  const isRedial = peer.isHidden && nowMs > peer.admittedMs + CONCURRENT_MS
   peer.admittedMs = nowMs
-  if (!isRedial) return
-  for (const old of [...peer.connections.control, ...peer.connections.bulk])
-    if (isRelayed(fresh) || !isRelayed(old)) old.abort(new Error('the peer has connected again'))
+  if (fresh.direction === 'outbound') return
+  const control = peer.connections.control.filter((old) => isRelayed(fresh) || !isRelayed(old))
+  const bulk = [...peer.connections.bulk]
+  const drop = (lost: Connection[]): void => {
+    for (const old of [...lost, ...bulk]) old.abort(new Error('the peer has connected again'))
+  }
+  if (isRedial) drop(control)
+  else for (const old of control) whenSilent(old, timeoutFactor * LIVENESS_MS, () => drop([old]))
+}
+
+/** Opens an empty stream, which takes one round trip. A refusal is an answer too. */
+function whenSilent(connection: Connection, timeoutMs: number, onSilence: () => void): void {
+  const signal = AbortSignal.timeout(timeoutMs)
+  connection
+    .newStream(CONTROL_PROTOCOL, { signal })
+    .then((stream) => stream.close())
+    .catch(() => signal.aborted && onSilence())
 }
 
 /**
