@@ -5,6 +5,7 @@ import type { Command } from 'commander'
 import { safe } from '../output/format.ts'
 import { readHidden } from '../session/hidden-input.ts'
 import { collect } from '../session/parse.ts'
+import { ACCESS_KEY } from '../session/s3-variables.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import {
   CREDENTIAL_COLUMNS,
@@ -127,4 +128,5 @@ async function removeKey(session: Session, id: string): Promise<void> {
   await (await session.client()).s3Keys.rm(id, { signal })
   out.result({ id, removed: true }, () => id)
   out.info('Nodes may accept the key for up to ten more seconds.')
+  out.info(`A node that has it in ${ACCESS_KEY} creates it again at its next start.`)
 }
