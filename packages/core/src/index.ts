@@ -326,6 +326,7 @@ export {
 export * from './refs/siblings.ts'
 export { type RefAction, type RefEvent, unkeptRefs } from './refs/state.ts'
 export { checkRefState, isStoredBy, joinStates, onlineSlotLearners, recordsInState } from './refs/table.ts'
+export { createRefWorklist, refsToVisit } from './refs/worklist.ts'
 export { lowestReplicas, mayHaveLostBlocks } from './safety/absent-nodes.ts'
 export type { AtRiskKey } from './safety/at-risk.ts'
 export type { Departure } from './safety/decommission.ts'

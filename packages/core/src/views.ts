@@ -8,7 +8,7 @@ import { distancesOf } from './buckets/distances.ts'
 import type { LogView, NamedLog } from './buckets/log/ports.ts'
 import { isOnline, type Member } from './membership/member.ts'
 import { isSmall, neighboursOf } from './membership/neighbours.ts'
-import { LEVEL_0_4, networkLevel } from './membership/protocol-level.ts'
+import { LEVEL_0_4, networkLevel, peerLevel } from './membership/protocol-level.ts'
 import { requestSlackMs } from './membership/round-trips.ts'
 import type { KeptMember } from './membership/state.ts'
 import { members } from './membership/swim.ts'
@@ -21,7 +21,7 @@ import { restoreRoster, withRoster } from './refs/roster.ts'
 import { logMarkOf } from './refs/rules/log-mark.ts'
 import { majorityOf, refId } from './refs/rules/record.ts'
 import type { RefContext } from './refs/state.ts'
-import { knownRef } from './refs/table.ts'
+import { changedSince, knownRef } from './refs/table.ts'
 import { atRiskPartitions, type Tally, tally } from './safety/replica-count.ts'
 import type { SurveyContext } from './safety/survey.ts'
 import { absences } from './seats/leases.ts'
@@ -41,6 +41,7 @@ export function refContext({ holders, membership, bornMs }: Core, nowMs: number)
     nowMs,
     isStarting,
     slackMs: requestSlackMs(membership.probing.roundTrips),
+    levelOf: (peer) => peerLevel({ membership }, peer),
     isIsolated: isStarting && onlineMembers(holders).every((id) => id === membership.self)
   }
 }
@@ -54,7 +55,8 @@ export function logView(core: Core, owner: PeerId, nowMs: () => number): LogView
   // A leaving node has resigned before its votes move.
   const mayJoin = (peer: PeerId) =>
     isUp(peer) && refs.roster?.nodes.has(peer) === true && core.holders.standing.get(peer)?.full !== true
-  let open = { version: -1, logs: [] as NamedLog[] }
+  const open = new Map<string, NamedLog>()
+  let version = 0
   return {
     ...distancesOf(core),
     self: table.self,
@@ -66,14 +68,14 @@ export function logView(core: Core, owner: PeerId, nowMs: () => number): LogView
       return { online: voters.filter(mayJoin), quorum: majorityOf(voters) }
     },
     namedLogs() {
-      if (open.version === table.version) return open.logs
-      open = { version: table.version, logs: [] }
-      for (const { entry } of table.stored.values()) {
-        const record = entry.best?.record
+      for (const id of changedSince(table, version) ?? [...open.keys(), ...table.stored.keys()]) {
+        const record = table.stored.get(id)?.entry.best?.record
         const mark = record?.root !== undefined && record.owner === owner && logMarkOf(record.metadata)
-        if (record && mark) open.logs.push({ record, mark })
+        if (record && mark) open.set(id, { record, mark })
+        else open.delete(id)
       }
-      return open.logs
+      version = table.version
+      return [...open.values()]
     },
     eligibility: (name) => eligibilityFor(refs, refContext(core, nowMs()), idOf(name)),
     lineage: () => refs.voter.lineage

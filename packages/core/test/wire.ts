@@ -100,6 +100,11 @@ const refMessages = {
     last: fc.boolean()
   }),
   level: fc.record({ level: fc.nat(255), roster: hex(32), wantsReply: fc.boolean() }),
+  'ref-ranges': fc.record({ digests: some(hex(8)) }),
+  'ref-range-list': fc.record({
+    ranges: some(varint),
+    items: some(fc.record({ id: hex(32), digest: hex(8) }))
+  }),
   'ref-next': fc.record({ after: hex(32) }),
   'ref-want': fc.record({ ids: some(hex(32)) }),
   'ref-mark': fc.record({ history: some(fc.record(mark)), signature: bytes(64), isBehind: fc.boolean() }),

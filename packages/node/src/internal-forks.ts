@@ -3,7 +3,13 @@
  * current state, and only then is the fork resolved, so an interrupted merge loses nothing and is repeated.
  */
 import { trashEntryOf } from '@cairn/blocks'
-import { type InternalRefKind, internalRefKind, resolvingForks } from '@cairn/core'
+import {
+  createRefWorklist,
+  type InternalRefKind,
+  internalRefKind,
+  refsToVisit,
+  resolvingForks
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { mergeCredentialFork } from './access/credential-forks.ts'
 import type { Buckets } from './api/buckets.ts'
@@ -33,9 +39,11 @@ export function startForkMerges(shell: InternalForksDeps, buckets: Buckets): () 
     'replication-factor': (name) => merge(shell, name, (fork) => mergeReplicationFactor(shell, fork)),
     invite: (name) => merge(shell, name) // both sides say that it was used
   }
+  const forked = createRefWorklist()
   const scan = async (): Promise<void> => {
     const failures: unknown[] = []
-    for (const { entry } of shell.core.refs.table.stored.values()) {
+    for (const { entry } of refsToVisit(forked, shell.core.refs.table)) {
+      if (entry.forks.length === 0) forked.ids.delete(entry.id)
       const record = entry.forks.length > 0 ? entry.best?.record : undefined
       if (record?.owner !== shell.claimer.id || !isCollectorOf(shell, record)) continue
       const kind = internalRefKind(record.name)

@@ -15,6 +15,7 @@ import { majorityOf, type RefRecord } from './rules/record.ts'
 import { toEnd } from './rules/retention.ts'
 import { hasOutlived } from './siblings.ts'
 import { onlineSlotLearners, type RefTable } from './table.ts'
+import { createRefWorklist, type RefWorklist, refsToVisit } from './worklist.ts'
 
 /** Interval between scans for claims to end, ms. */
 const SCAN_MS = 2_000
@@ -76,6 +77,7 @@ export interface RefGc {
   /** The key that ends the claims of all refs. Without one, each owner's node ends its own. */
   readonly shared: PeerId | undefined
   readonly seen: Map<string, Progress>
+  readonly worklist: RefWorklist
   readonly polls: Map<number, ExpiryPoll>
   readonly forks: Map<string, ForkClaims>
   /**
@@ -91,6 +93,7 @@ export function createRefGc(shared: PeerId | undefined, nowMs: number): RefGc {
   return {
     shared,
     seen: new Map(),
+    worklist: createRefWorklist(),
     polls: new Map(),
     forks: new Map(),
     clock: undefined,
@@ -117,28 +120,30 @@ export function refGcTick(state: RefGc, table: RefTable, context: Context): RefG
   for (const id of state.forks.keys()) if (!table.stored.get(id)?.entry.forks.length) state.forks.delete(id)
   const actions: RefGcAction[] = []
   const due: DueRef[] = []
-  for (const [id, { entry }] of table.stored) {
-    const { best } = entry
+  for (const { entry } of refsToVisit(state.worklist, table, context.holders.version)) {
+    const { id, best, forks } = entry
     if (best === undefined) continue
     const { record } = best
-    if (entry.forks.length > 0 && isRefCollector(state, table, context, record))
-      actions.push(...claimForks(state, record, entry, nowMs))
+    const isCollector = isRefCollector(state, table, context, record)
+    if (forks.length > 0 && isCollector) actions.push(...claimForks(state, record, entry, nowMs))
     const expires = record.lifetimeMs > 0 && record.root !== undefined
-    if (!expires && !mayNeedRelease(state, record)) continue
-    const progress = progressOf(state, id, record, nowMs)
-    if (record.root === undefined && nowMs < progress.sinceMs + REMOVED_MS) continue
-    if (progress.busy || nowMs < progress.retryAtMs || !isRefCollector(state, table, context, record))
+    const progress =
+      expires || mayNeedRelease(state, record) ? progressOf(state, id, record, nowMs) : undefined
+    if (progress === undefined || !isCollector) {
+      if (forks.length === 0) state.worklist.ids.delete(id)
       continue
+    }
+    if (record.root === undefined && nowMs < progress.sinceMs + REMOVED_MS) continue
+    if (progress.busy || nowMs < progress.retryAtMs) continue
     const needsPoll =
       expires && progress.done === 'kept' && isOver(state, table, best, nowMs) && !isPolled(state, id)
     if (progress.done !== 'no' && !needsPoll) continue
     progress.queuedMs ??= nowMs
     due.push({ record, progress, queuedMs: progress.queuedMs })
   }
-  return [...actions, ...startDue(state, table, context, due)]
+  return due.length === 0 ? actions : [...actions, ...startDue(state, table, context, due)]
 }
 
-/** The roots of a record with progress are not compared again, which would dominate an idle scan. */
 function mayNeedRelease({ seen }: RefGc, record: RefRecord): boolean {
   const progress = seen.get(record.id)
   if (progress?.hash === record.hash) return progress.done === 'no'

@@ -26,9 +26,12 @@ import { historyCodec, markCodec, signedMarkCodec } from './rules/rollback-detec
 
 /** Refs per anti-entropy page, at 40 bytes each. */
 export const REF_PAGE = 1_000
+/** Ranges of ids in anti-entropy: one for each first byte. */
+export const REF_RANGES = 256
 const DIGEST_BYTES = 8
 const id = hex(SHA256_BYTES)
 const digest = hex(DIGEST_BYTES)
+const items = list(struct({ id, digest }), REF_PAGE)
 const known = struct({ record: bytes(REF_BYTES_MAX), receipts: list(refReceiptBytes, 64) })
 
 const REFUSALS = ['not-a-voter', 'stale', 'rival', 'bad-ancestry', 'unproven'] as const
@@ -66,11 +69,11 @@ export const REF_MESSAGES = {
   /** Starts anti-entropy with a digest of the refs that both nodes store. */
   'ref-compare': tagged(87, { digest }),
   /** Answers a digest mismatch with one page of per-ref digests. */
-  'ref-page': tagged(88, {
-    after: optional(id),
-    items: list(struct({ id, digest }), REF_PAGE),
-    last: bool
-  }),
+  'ref-page': tagged(88, { after: optional(id), items, last: bool }),
+  /** From level 4 on, answers a mismatch among many refs with a digest for each range of their ids. */
+  'ref-ranges': tagged(116, { digests: list(digest, REF_RANGES) }),
+  /** Lists the refs in ranges that differ. */
+  'ref-range-list': tagged(117, { ranges: list(varint, REF_RANGES), items }),
   'ref-next': tagged(89, { after: id }),
   'ref-want': tagged(90, { ids: list(id, REF_PAGE) }),
   // Tags 91 and 92 were those of 0.2.0's rollback detection.

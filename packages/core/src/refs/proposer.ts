@@ -29,6 +29,7 @@ import {
 } from './state.ts'
 import { ensureRef, knownRef, mayHaveMoreVoters, onlineLearners, onlineSlotLearners } from './table.ts'
 import { releaseVote, voteAtOnce } from './voter.ts'
+import { refsToVisit } from './worklist.ts'
 
 /** Reconfigurations started per scan. */
 const RENEWALS_MAX = 8
@@ -172,21 +173,19 @@ function pushToLearners(
 
 /** Reconfigurations that are due, among the refs that this node is responsible for. */
 export function dueReconfigurations(refs: Refs, { holders, nowMs }: RefContext): RefAction[] {
-  const { table, updates, settled } = refs
-  const versions = { table: table.version, view: holders.version, roster: refs.roster?.version ?? 0 }
-  const isSameView = settled?.view === versions.view && settled.roster === versions.roster
-  if (isSameView && settled.table === versions.table) return []
+  const { table, updates, roster, toReconfigure } = refs
+  const view = `${holders.version} ${roster?.version} ${roster?.nodes.size}`
   const busy = new Set([...updates.values()].map(({ record }) => record.id))
   const actions: RefAction[] = []
-  let isSettled = busy.size === 0
-  for (const [id, { entry }] of table.stored) {
+  for (const { entry } of refsToVisit(toReconfigure, table, view)) {
+    const { id } = entry
     const record = entry.best?.record ?? abandonedCreation(refs, entry)
     if (record === undefined || busy.has(id)) continue
     if (!isReconfigurationDue(refs, holders, record)) {
       refs.renewals.delete(id)
+      toReconfigure.ids.delete(id)
       continue
     }
-    isSettled = false
     const { atMs, waitMs } = refs.renewals.get(id) ?? { atMs: nowMs, waitMs: RENEW_RETRY_MS }
     if (nowMs < atMs) continue
     const nextWaitMs = Math.min(2 * waitMs, RENEW_RETRY_MAX_MS)
@@ -194,7 +193,6 @@ export function dueReconfigurations(refs: Refs, { holders, nowMs }: RefContext):
     actions.push({ type: 'renew-ref', owner: record.owner, name: record.name })
     if (actions.length === RENEWALS_MAX) break
   }
-  if (isSettled) refs.settled = versions
   return actions
 }
 

@@ -61,6 +61,7 @@ import {
 import { createRefTable, knownRef, loadRef, type RefTable } from './table.ts'
 import { onPropose, onVotePersisted } from './voter.ts'
 import { createVoterState, witnessOf } from './voter-state.ts'
+import { createRefWorklist } from './worklist.ts'
 
 /** Interval between scans for refs that need reconfiguration, ms. */
 const RENEW_POLL_MS = 2_000
@@ -117,7 +118,7 @@ export function createRefs(
     nextToken: 1,
     renewAtMs: nowMs + RENEW_POLL_MS,
     renewals: new Map(),
-    settled: undefined
+    toReconfigure: createRefWorklist()
   }
   for (const state of options.states) loadRef(refs.table, state)
   for (const { entry } of refs.table.stored.values()) {
@@ -273,6 +274,8 @@ function receive(refs: Refs, context: LoopbackContext, from: PeerId, message: Re
     case 'ref-listed':
     case 'ref-push-ack':
     case 'ref-compare':
+    case 'ref-ranges':
+    case 'ref-range-list':
     case 'ref-page':
     case 'ref-next':
     case 'ref-want': {
@@ -352,9 +355,9 @@ export function refsTick(refs: Refs, outer: RefContext): RefAction[] {
 
 function antiEntropyContext(refs: Refs, context: RefContext) {
   const { gc, table } = refs
-  const { holders, nowMs } = context
+  const { nowMs } = context
   const eligibility = () => eligibilityToList(refs, context)
-  return { holders, nowMs, eligibility, isExpired: (known: KnownRef) => isUnlisted(gc, table, known, nowMs) }
+  return { ...context, eligibility, isExpired: (known: KnownRef) => isUnlisted(gc, table, known, nowMs) }
 }
 
 export function refsDeadline(refs: Refs): number {

@@ -30,6 +30,7 @@ import {
   verifyEntry
 } from './table.ts'
 import { type Eligibility, fallBehind, type VoterState } from './voter-state.ts'
+import type { RefWorklist } from './worklist.ts'
 
 /**
  * Write-back delay for learned records, which can be fetched again, ms. By then all receipts have arrived,
@@ -163,8 +164,8 @@ export interface Refs {
   renewAtMs: number
   /** Backoff of pending reconfigurations: the next attempt, and the wait after it. */
   readonly renewals: Map<string, { atMs: number; waitMs: number }>
-  /** The versions at which no ref needed reconfiguration. */
-  settled: { table: number; view: number; roster: number } | undefined
+  /** The refs that may need other voters. */
+  readonly toReconfigure: RefWorklist
 }
 
 /** The rest of the node's state that a step depends on. */
@@ -173,6 +174,8 @@ export interface RefContext {
   nowMs: number
   /** What to add to timeouts because the nodes are far apart. */
   slackMs?: number
+  /** The protocol level of a peer. */
+  levelOf?(peer: PeerId): number
   /** Other nodes exist, but none has been reached since the start. */
   isIsolated: boolean
   /** This node has just started, and may not know all other nodes yet. */

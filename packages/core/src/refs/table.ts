@@ -45,6 +45,9 @@ const CACHED_REFS_MAX = 1_024
 /** Recent record hashes mapped to ref ids. Each record is soon received again. */
 const RECENT_MAX = 4_096
 
+/** Changes that the table remembers: those of many seconds on a busy node. */
+const CHANGES_MAX = 4_096
+
 export interface LocalRef {
   readonly entry: RefEntry
   readonly ballot: Ballot
@@ -73,6 +76,8 @@ export interface RefTable {
   readonly recent: Map<string, string>
   /** Incremented on each change of a carried ref. */
   version: number
+  /** A ring buffer with the id that has changed in each recent version. */
+  readonly changes: string[]
   /** The ids of all carried refs, sorted. Undefined after one was added or dropped. */
   order: readonly string[] | undefined
 }
@@ -81,14 +86,14 @@ export function createRefTable(
   options: Pick<RefTable, 'self' | 'network' | 'crypto' | 'replicas' | 'directoryId'>
 ): RefTable {
   const none = { stored: new Map(), read: new Map(), recent: new Map() }
-  return { ...options, ...none, version: 0, order: undefined }
+  return { ...options, ...none, version: 0, changes: [], order: undefined }
 }
 
 /** Loads a ref from disk. @throws CairnError BAD_MESSAGE if it is damaged */
 export function loadRef(table: RefTable, bytes: Uint8Array): void {
   const local = readState(bytes, table)
   table.stored.set(local.entry.id, local)
-  table.version++
+  recordChange(table, local.entry.id)
   table.order = undefined
 }
 
@@ -209,7 +214,7 @@ export function ensureRef(table: RefTable, id: string, isStored: boolean): Local
   table.read.delete(id)
   local.stored = true
   table.stored.set(id, local)
-  table.version++
+  recordChange(table, id)
   table.order = undefined
   return local
 }
@@ -217,8 +222,26 @@ export function ensureRef(table: RefTable, id: string, isStored: boolean): Local
 /** Stops carrying a ref after its handover. */
 export function dropRef(table: RefTable, id: string): void {
   table.stored.delete(id)
-  table.version++
+  recordChange(table, id)
   table.order = undefined
+}
+
+function recordChange(table: RefTable, id: string): void {
+  table.changes[table.version++ % CHANGES_MAX] = id
+}
+
+/**
+ * The ids of the refs that were added, changed or dropped since a version. Undefined if that is too old, or
+ * if the directory has changed, which decides who stores all others.
+ */
+export function changedSince(
+  { version, changes, directoryId = '' }: RefTable,
+  since: number
+): readonly string[] | undefined {
+  if (version - since > CHANGES_MAX) return undefined
+  const ids = new Set<string>()
+  for (let at = since; at < version; at++) ids.add(changes[at % CHANGES_MAX] as string)
+  return ids.has(directoryId) ? undefined : [...ids]
 }
 
 export function storedIds(table: RefTable): readonly string[] {
@@ -234,7 +257,7 @@ export function applyRecords(table: RefTable, local: LocalRef, records: readonly
     table.recent.set(record.hash, record.id)
     evictOldest(table.recent, RECENT_MAX)
   }
-  if (changed && local.stored) table.version++
+  if (changed && local.stored) recordChange(table, local.entry.id)
   return changed
 }
 

@@ -241,13 +241,17 @@ suiteOfUpkeep(
     learn(record([], { ...old, name: 'purged', root: undefined }))
     for (let i = 0; i < 150; i++) scan() // a removed name is due after five minutes
     collected.clear()
+    const write = (): void => {
+      busy = busy.map((one) => learn(record([one], { ...old, name: one.name })))
+    }
+    write()
     const brief = learn(record([], { name: 'brief', lifetimeMs: 5_000 }))
     learn(record([], { ...old, name: 'replaced' }))
     for (let i = 0; i < 5; i++) {
-      busy = busy.map((one) => learn(record([one], { ...old, name: one.name })))
       scan()
+      write()
     }
-    assert.equal([...collected], [...'abcdef', 'purged', 'brief', 'replaced'])
+    assert.equal([...collected], ['purged', ...'abcdef', 'brief', 'replaced'])
     assert.equal([...polled], [brief.id])
   }
 )

@@ -28,6 +28,8 @@ messages('every message round-trips through its encoding', () => {
     { type: 'ref-push-ack', token: 7 },
     { type: 'ref-compare', digest: '0'.repeat(16) },
     { type: 'ref-page', after: undefined, items: [{ id, digest: '0'.repeat(16) }], last: true },
+    { type: 'ref-ranges', digests: ['0'.repeat(16)] },
+    { type: 'ref-range-list', ranges: [1], items: [{ id, digest: '0'.repeat(16) }] },
     { type: 'ref-next', after: id },
     { type: 'ref-want', ids: [id] },
     { type: 'ref-mark', history: [mark], signature, isBehind: true },

@@ -2,7 +2,7 @@ import type { PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { RefMessage } from '../../src/refs/messages.ts'
-import { bestRef, onRefMessage, refsDeadline } from '../../src/refs/refs.ts'
+import { bestRef, onRefEvent, onRefMessage, refsDeadline } from '../../src/refs/refs.ts'
 import type { Refs } from '../../src/refs/state.ts'
 import { electorateOf } from '../../src/refs/table.ts'
 import { become, peer } from '../support/data.ts'
@@ -60,6 +60,21 @@ suiteOfRefs('no state remains of refs carried elsewhere, or of nodes that have l
   become(at.holders, Number(gone.slice(5)), { state: 'left' })
   tick(at, 2_000)
   assert.not(voter.antiEntropy.shared.has(gone))
+})
+
+suiteOfRefs('a listing waits longer for distant nodes', () => {
+  const at = world(3)
+  const hasEnded = () => at.reported.some(({ type }) => type === 'refs-listed')
+  // Its requests are not delivered.
+  onRefEvent(
+    at.refs[0] as Refs,
+    { ...contextOf(at), slackMs: 10_000 },
+    { type: 'ref-list', request: 1, owner: undefined }
+  )
+  tick(at, 10_000)
+  assert.not(hasEnded())
+  tick(at, 5_000)
+  assert.ok(hasEnded())
 })
 
 suiteOfRefs.run()

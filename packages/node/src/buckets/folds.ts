@@ -6,6 +6,7 @@
 import { FOLD_KEY, IDLE_MS, isDeltaBlock, runTask } from '@cairn/blocks'
 import {
   CairnError,
+  createRefWorklist,
   DEDUP_KEY,
   type Decoded,
   fromRefName,
@@ -13,7 +14,8 @@ import {
   members,
   oneOf,
   onlineSlotLearners,
-  type RefRecord
+  type RefRecord,
+  refsToVisit
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { NodeBuckets } from '../api/buckets.ts'
@@ -82,12 +84,19 @@ export function startFolds(
       if (ref.sequence !== before.sequence + 1 || foldedOf(ref) > foldedOf(before) + 1) return
     }
   }
-  /** The record of each bucket at the last scan, and when to fold it if it stays the latest. */
+  /** The record of each unfolded bucket at the last scan, and when to fold it if it stays the latest. */
   let seen = new Map<string, { hash: string; dueMs: number }>()
+  const folded = new WeakSet<RefRecord>()
+  const worklist = createRefWorklist()
   const scan = async (): Promise<void> => {
     const before = seen
     seen = new Map()
-    for (const record of ledBuckets(shell)) {
+    for (const { entry } of refsToVisit(worklist, shell.core.refs.table, shell.core.holders.version)) {
+      const record = entry.best?.record
+      if (record === undefined || folded.has(record) || !isLedBucket(shell, record)) {
+        worklist.ids.delete(entry.id)
+        continue
+      }
       const { id, hash, name } = record
       const known = before.get(id)
       const state = known?.hash === hash ? known : { hash, dueMs: performance.now() + IDLE_MS / 2 }
@@ -95,7 +104,7 @@ export function startFolds(
       if (performance.now() < state.dueMs) continue
       try {
         await foldIdle(record)
-        state.dueMs = Number.POSITIVE_INFINITY
+        folded.add(record)
       } catch (error) {
         if (hasStopped(shell)) return
         state.dueMs = performance.now() + RETRY_MS
@@ -164,14 +173,14 @@ export function mayWriteDeltas({ core }: Pick<Shell, 'core'>): boolean {
   return 2 * online.filter(({ full }) => full).length < online.length
 }
 
-function ledBuckets({ id, claimer, core }: FoldsDeps): RefRecord[] {
-  const { refs, holders } = core
-  const led: RefRecord[] = []
-  for (const { entry } of refs.table.stored.values()) {
-    const record = entry.best?.record
-    if (record?.root === undefined || record.owner !== claimer.id) continue
-    if (!record.metadata.some(({ key }) => key === DEDUP_KEY)) continue
-    if (onlineSlotLearners(refs.table, holders, record.id)[0] === id) led.push(record)
-  }
-  return led
+function isLedBucket({ id, claimer, core }: FoldsDeps, record: RefRecord): boolean {
+  if (record.root === undefined || record.owner !== claimer.id) return false
+  if (!record.metadata.some(({ key }) => key === DEDUP_KEY)) return false
+  return onlineSlotLearners(core.refs.table, core.holders, record.id)[0] === id
+}
+
+function ledBuckets(shell: FoldsDeps): RefRecord[] {
+  return [...shell.core.refs.table.stored.values()]
+    .flatMap(({ entry }) => entry.best?.record ?? [])
+    .filter((record) => isLedBucket(shell, record))
 }

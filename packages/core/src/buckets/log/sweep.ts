@@ -15,6 +15,8 @@ import type { Replica } from './replicas.ts'
 import { close, inBackground, type LogState, leaderOf, stopLeading } from './state.ts'
 
 const SWEEP_MS = 250
+/** Healthy logs checked per sweep, on average. A request does not wait for that: it closes a broken log. */
+const LOGS_PER_SWEEP = 32
 /** Head start of each voter over the next, so that closings rarely compete, ms. */
 const STAGGER_MS = 1_000
 /** Time for which a log does without a voter that is online, ms. The next log may fail to reach it too. */
@@ -35,6 +37,7 @@ export function* sweepLogs<Ref extends BucketRecord, Changes>(state: State<Ref, 
   const { runtime, limits, isStopped } = state.ports
   const closing = new Set<string>()
   let sinceMs = new Map<string, number>()
+  let skips = 0
   function* end(log: Obsolete): Task<void> {
     closing.add(log.id)
     try {
@@ -46,7 +49,9 @@ export function* sweepLogs<Ref extends BucketRecord, Changes>(state: State<Ref, 
   }
   for (yield* sleep(runtime, SWEEP_MS); !isStopped(); yield* sleep(runtime, SWEEP_MS)) {
     for (const leader of [...state.leaders.values()]) checkpointIfDue(state, leader)
+    if (skips-- > 0) continue
     const [nowMs, obsolete] = [runtime.nowMs(), obsoleteLogs(state)]
+    skips = obsolete.length > 0 ? 0 : Math.floor(state.replicas.all.size / LOGS_PER_SWEEP)
     sinceMs = new Map(obsolete.map(({ id }) => [id, sinceMs.get(id) ?? nowMs]))
     for (const log of obsolete) {
       const isBusy = closing.size >= CLOSINGS_MAX || closing.has(log.id) || state.transitions.has(log.name)
