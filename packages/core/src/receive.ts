@@ -106,6 +106,8 @@ function admit(core: Core, from: PeerId, { type }: Message, nowMs: number): bool
   const member = core.membership.table.known.get(from)?.member
   if (from === core.self || member === undefined || !isOnline(member.state)) return false
   if (!RATE_LIMITED.includes(type)) return true
+  // A listing of many names takes hundreds of pages, and the members of a private network are trusted.
+  if (type === 'ref-list' && core.refs.roster !== undefined) return true
   const second = Math.floor(nowMs / 1_000)
   if (second !== core.requestSecond) core.requestCounts.clear()
   core.requestSecond = second

@@ -13,7 +13,7 @@ import {
   onComparisonMessage,
   startComparison
 } from './comparison.ts'
-import { endListings, type ListAction, type ListContext, type Listings, onListed } from './listing.ts'
+import { type ListAction, type ListContext, type Listings, listingsTick, onListed } from './listing.ts'
 import type { RefMessage } from './messages.ts'
 import { writeEntry } from './rules/entry.ts'
 import { dropRef, isStoredBy, type LocalRef, onlineLearners, type RefTable } from './table.ts'
@@ -84,7 +84,7 @@ export function antiEntropyTick(
     if (context.nowMs >= untilMs) antiEntropy.handovers.delete(token)
   }
   return [
-    ...endListings(antiEntropy, context),
+    ...listingsTick(antiEntropy, context),
     ...handOver(antiEntropy, table, context),
     ...compareWithNext(antiEntropy, table, context)
   ]

@@ -4,6 +4,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { toHex } from '../base/bytes.ts'
+import { DATA_LIMITS } from '../base/limits.ts'
 import { evictOldest } from '../base/lru.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
 import { ABSTAINED, isAbstention, REF_LIST_BYTES_MAX, type RefMessage } from './messages.ts'
@@ -16,12 +17,14 @@ import {
   readEntry
 } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
-import { type LocalRef, type RefTable, storedIds } from './table.ts'
+import { type LocalRef, type RefTable, storedIdsAfter } from './table.ts'
 import type { Eligibility } from './voter-state.ts'
 
 /** Concurrent listings, and the timeout per page, ms. */
 const LISTS_MAX = 64
 const LIST_MS = 2_000
+/** Pages per second from a node that drops excess requests. Two such bursts may fall into one second. */
+const BURST_PAGES_MAX = DATA_LIMITS.questionsPerSecond / 4
 /** Maximum records per page of a listing. */
 const LISTED_MAX = 512
 /**
@@ -61,6 +64,8 @@ interface Listing {
   readonly owner: PeerId | undefined
   readonly records: Map<string, ListedRef & { sequence: number; epoch: number }>
   readonly waiting: Map<PeerId, number>
+  /** The pages of each node since the last tick, and the cursor of a request that waits for the next. */
+  readonly bursts: Map<PeerId, { pages: number; after: string | undefined }>
   readonly responders: PeerId[]
   /** Nodes whose names are listed, but which count in no quorum. */
   readonly abstained: Set<PeerId>
@@ -85,6 +90,8 @@ export interface ListContext {
   isExpired(known: KnownRef): boolean
   /** Whether this node's own names count towards the quorums of a listing. */
   eligibility(): Eligibility
+  /** Whether the peer limits the rate of requests for pages. */
+  limitsPages?(peer: PeerId): boolean
 }
 
 /** Asks every online node for the refs of one owner, or of all owners. */
@@ -94,17 +101,16 @@ export function startListing(
   context: ListContext,
   { request, owner }: { request: number; owner: PeerId | undefined }
 ): ListAction[] {
-  const { holders, nowMs, isExpired } = context
+  const { holders, isExpired } = context
   const records: Listing['records'] = new Map()
   const others = onlineMembers(holders).filter((peer) => peer !== table.self)
   const silent = state.listings.size < LISTS_MAX ? [] : others
-  const queried = silent.length === 0 ? others : []
-  const waiting = new Map(queried.map((peer) => [peer, nowMs + LIST_MS + (context.slackMs ?? 0)]))
   const listing: Listing = {
     request,
     owner,
     records,
-    waiting,
+    waiting: new Map(),
+    bursts: new Map(),
     self: table.self,
     responders: [table.self],
     abstained: new Set(context.eligibility() === 'abstains' ? [table.self] : []),
@@ -119,11 +125,10 @@ export function startListing(
     const { record } = entry.best
     addListed(listing, { ...record, record })
   }
-  if (waiting.size === 0) return [listingResult(listing, context, silent)]
+  if (silent.length === others.length) return [listingResult(listing, context, silent)]
   const token = state.nextToken++
   state.listings.set(token, listing)
-  const message = { type: 'ref-list' as const, token, owner, after: undefined }
-  return others.map((to) => ({ type: 'send', to, message }))
+  return others.map((to) => requestPage(listing, context, to, { token, after: undefined }))
 }
 
 function addListed({ owner, records }: Listing, listingResult: Listed & ListedRef): void {
@@ -157,11 +162,24 @@ function listingResult(listing: Listing, context: ListContext, silent: PeerId[])
   }
 }
 
-/** Ends listings whose remaining nodes have timed out. */
-export function endListings(state: Listings, context: ListContext): ListAction[] {
+function requestPage(
+  listing: Listing,
+  { nowMs, slackMs = 0 }: ListContext,
+  to: PeerId,
+  page: { token: number; after: string | undefined }
+): ListAction {
+  listing.waiting.set(to, nowMs + LIST_MS + slackMs)
+  return { type: 'send', to, message: { type: 'ref-list', owner: listing.owner, ...page } }
+}
+
+/** Call once a second. Resumes throttled listings, and ends those whose remaining nodes have timed out. */
+export function listingsTick(state: Listings, context: ListContext): ListAction[] {
   const { nowMs } = context
   const actions: ListAction[] = []
   for (const [token, listing] of state.listings) {
+    for (const [peer, { after }] of listing.bursts)
+      if (after !== undefined) actions.push(requestPage(listing, context, peer, { token, after }))
+    listing.bursts.clear()
     const silent = [...listing.waiting].filter(([, untilMs]) => untilMs <= nowMs).map(([peer]) => peer)
     if (silent.length < listing.waiting.size) continue
     state.listings.delete(token)
@@ -176,11 +194,10 @@ export function listPage(
   request: RefMessage & { type: 'ref-list' }
 ): RefMessage {
   const { token, owner, after } = request
-  const ids = storedIds(table).filter((id) => after === undefined || id > after)
   const records: { record: Uint8Array; receipts: Uint8Array[] }[] = []
   let size = 0
   let lastId: string | undefined
-  for (const id of ids) {
+  for (const id of storedIdsAfter(table, after)) {
     const { entry } = table.stored.get(id) as LocalRef
     const known = [entry.best && !isExpired(entry.best) ? entry.best : undefined, pendingOf(entry)]
     const batch = known
@@ -223,11 +240,13 @@ export function onListed(
     addListed(listing, { ...listed, bytes: record })
   }
   if (next !== undefined) {
-    listing.waiting.set(from, context.nowMs + LIST_MS + (context.slackMs ?? 0))
-    const message = { type: 'ref-list' as const, token, owner: listing.owner, after: next }
-    return [{ type: 'send', to: from, message }]
+    const pages = (listing.bursts.get(from)?.pages ?? 0) + 1
+    const mustWait = pages >= BURST_PAGES_MAX && context.limitsPages?.(from) === true
+    listing.bursts.set(from, { pages, after: mustWait ? next : undefined })
+    return mustWait ? [] : [requestPage(listing, context, from, { token, after: next })]
   }
   listing.waiting.delete(from)
+  listing.bursts.delete(from)
   listing.responders.push(from)
   if (listing.waiting.size > 0) return []
   state.listings.delete(token)

@@ -6,6 +6,7 @@
 
 import type { PeerId } from '../base/block.ts'
 import { CairnError } from '../base/errors.ts'
+import { LEVEL_0_4 } from '../membership/protocol-level.ts'
 import { forgetLoad } from '../transfer/peer-load.ts'
 import { createRtoEstimator } from '../transfer/rto.ts'
 import { onAdopted, onAdoptionPersisted, onNamed, onNames } from './adoption.ts'
@@ -357,7 +358,14 @@ function antiEntropyContext(refs: Refs, context: RefContext) {
   const { gc, table } = refs
   const { nowMs } = context
   const eligibility = () => eligibilityToList(refs, context)
-  return { ...context, eligibility, isExpired: (known: KnownRef) => isUnlisted(gc, table, known, nowMs) }
+  const limitsPages = (peer: PeerId) =>
+    refs.roster === undefined || (context.levelOf?.(peer) ?? 0) < LEVEL_0_4
+  return {
+    ...context,
+    eligibility,
+    limitsPages,
+    isExpired: (known: KnownRef) => isUnlisted(gc, table, known, nowMs)
+  }
 }
 
 export function refsDeadline(refs: Refs): number {

@@ -1,6 +1,7 @@
 import type { PeerId, RefRecord } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { DATA_LIMITS } from '../../src/base/limits.ts'
 import {
   type AntiEntropyAction,
   antiEntropyDeadline,
@@ -14,6 +15,7 @@ import type { KnownRef } from '../../src/refs/rules/entry.ts'
 import {
   applyRecords,
   createRefTable,
+  dropRef,
   ensureRef,
   onlineLearners,
   type RefTable
@@ -152,8 +154,7 @@ spreading('a long list is sent in pages', () => {
   const records = made(...Array.from({ length: 1_100 }, (_, i) => `n${i}`))
   const [one, other] = [member(0, ...records), member(1, ...records)]
   const last = [...records].sort((a, b) => (a.id < b.id ? -1 : 1)).at(-1) as RefRecord
-  other.table.stored.delete(last.id)
-  other.table.version++
+  dropRef(other.table, last.id)
   talk(one, other, antiEntropyTick(one.spread, one.table, contextAt(REF_COMPARE_MS)))
   assert.ok(other.table.stored.has(last.id))
 })
@@ -278,6 +279,31 @@ spreading('a ref that has expired on every learner is not listed', () => {
   assert.equal(list([]), both)
   assert.equal(list([0]), both, 'one is not enough')
   assert.equal(list([0, 1]), [other.bytes.join()])
+})
+
+spreading('a listing of many pages stays below the rate at which its peer drops requests', () => {
+  const metadata = [...'ab'].map((key) => ({ key, value: 'x'.repeat(500) }))
+  const records = Array.from({ length: 1_500 }, (_, i) => record([], { name: `n${i}`, metadata }))
+  const [{ spread, table }, other] = [member(0), member(1, ...records)]
+  const context = { ...contextAt(0, holdersOf(2)), limitsPages: () => true }
+  const actions: AntiEntropyAction[] = startListing(spread, table, context, { request: 1, owner: undefined })
+  const requestedAtMs: number[] = []
+  while (actions[0]?.type !== 'refs-listed') {
+    const action = actions.shift()
+    if (action?.type === 'send') {
+      requestedAtMs.push(context.nowMs)
+      const page = listPage(other.table, context, action.message as never)
+      actions.push(...onAntiEntropyMessage(spread, table, context, peer(1), page as never))
+    } else {
+      context.nowMs += REF_COMPARE_MS
+      actions.push(...antiEntropyTick(spread, table, context))
+    }
+  }
+  assert.equal([actions[0].records.length, actions[0].silent], [records.length, []])
+  const { questionsPerSecond } = DATA_LIMITS
+  assert.ok(requestedAtMs.length > questionsPerSecond)
+  for (const [i, atMs] of requestedAtMs.slice(questionsPerSecond).entries())
+    assert.ok(atMs > (requestedAtMs[i] as number) + 1_000)
 })
 
 spreading('a listing times out on silent nodes, and names them', () => {

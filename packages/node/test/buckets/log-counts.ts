@@ -159,4 +159,13 @@ counts(
   })
 )
 
+counts(
+  'in a private network, more requests for pages of names are answered than the rate limit allows',
+  scoped(async (use) => {
+    const { buckets } = use(await withBucket(3)).at(1)
+    const lists = await Promise.all(Array.from({ length: 48 }, () => buckets.list({ latest: true })))
+    for (const list of lists) assert.ok(list.some(({ name }) => name === 'b'))
+  })
+)
+
 counts.run()
