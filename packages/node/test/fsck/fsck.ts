@@ -22,7 +22,7 @@ const ownerOf = (node: CairnNode) => node.network.owner as PeerId
 /** Uploads a file of two leaves and a root, which is last. */
 async function uploadFile(node: CairnNode) {
   const content = async function* () {
-    yield randomBytes(CHUNK_BYTES + 1)
+    yield randomBytes(CHUNK_BYTES + 32) // a shorter last leaf could equal that of another file
   }
   const blocks: Block[] = []
   for await (const block of fileBlocks(content())) blocks.push(block)
