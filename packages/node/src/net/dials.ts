@@ -16,6 +16,7 @@ import { acceptsConnections, firstReachable } from './dial-probe.ts'
 import type { Role } from './handshake.ts'
 import {
   bestConnection,
+  DIAL_MS,
   directConnection,
   ensurePeer,
   idOf,
@@ -26,8 +27,6 @@ import {
 } from './peers.ts'
 import { raceRoutes } from './route-race.ts'
 
-/** Timeout for all addresses of one peer, ms. A handshake takes 30 ms, or seconds under load. */
-export const DIAL_MS = 10_000
 /** Time for a peer behind NAT to receive a dial-back request and connect, ms. It takes five round trips. */
 const DIAL_BACK_MS = 3_000
 /** Head start of a route over the next, ms. A relayed connection takes about eight round trips. */

@@ -7,12 +7,10 @@ import type { Connection } from '@libp2p/interface'
 import { relayIn } from '../channels/address.ts'
 import { isPublicAddress } from '../channels/public-addresses.ts'
 import { CONTROL_PROTOCOL } from './control.ts'
-import { bestConnection, ensurePeer, isRelayed, type LinkState, type Peer } from './peers.ts'
+import { bestConnection, DIAL_MS, ensurePeer, isRelayed, type LinkState, type Peer } from './peers.ts'
 
 /** Connections that open within this time of each other may stem from concurrent dials, ms. */
 const CONCURRENT_MS = 10_000
-/** Time for a connection in doubt to answer, ms: as long as a dial may take. */
-const LIVENESS_MS = 10_000
 /** Time for requests on a relayed connection to finish once there is a direct one, ms. */
 const DRAIN_MS = 10_000
 /** Interval between attempts to replace a relayed connection, ms. Routers seldom change. */
@@ -33,7 +31,7 @@ export function dropLostConnections({ timeoutFactor }: LinkState, peer: Peer, fr
     for (const old of [...lost, ...bulk]) old.abort(new Error('the peer has connected again'))
   }
   if (isRedial) drop(control)
-  else for (const old of control) whenSilent(old, timeoutFactor * LIVENESS_MS, () => drop([old]))
+  else for (const old of control) whenSilent(old, timeoutFactor * DIAL_MS, () => drop([old]))
 }
 
 /** Opens an empty stream, which takes one round trip. A refusal is an answer too. */

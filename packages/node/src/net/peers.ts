@@ -20,6 +20,9 @@ import type { Credentials } from '../home/network.ts'
 import type { Admitted, Role } from './handshake.ts'
 import type { PrivateAdmission } from './private-handshake.ts'
 
+/** Timeout for all addresses of one peer, ms. A handshake takes 30 ms, or seconds under load. */
+export const DIAL_MS = 10_000
+
 /** How long a permanent refusal (wrong network, secret or version) is cached, ms. */
 const REFUSED_MS = 5 * 60_000
 const REFUSED_MAX = 1_000

@@ -31,7 +31,6 @@ import { createBulk } from './bulk.ts'
 import { serveBulk, serverBudgets } from './bulk-server.ts'
 import { callServer, createCalls } from './calls.ts'
 import { createControl } from './control.ts'
-import { DIAL_MS } from './dials.ts'
 import { ROLES } from './handshake.ts'
 import { wrongSecret } from './handshake-errors.ts'
 import type { LaneOptions } from './lane.ts'
@@ -44,6 +43,7 @@ import {
   loopbackWarnings,
   portIn
 } from './own-addresses.ts'
+import { DIAL_MS } from './peers.ts'
 import { createRelayServer } from './relay-server.ts'
 import { createRpc, REQUESTS_PER_PEER_MAX, RPC_PROTOCOL } from './rpc.ts'
 import { createChannelScheduler } from './scheduled-channel.ts'
