@@ -79,6 +79,8 @@ export interface RefOptions {
   start: string
   /** The stored state of each ref, without damaged files. */
   states: readonly Uint8Array[]
+  /** The caller has checked `states` for damage, so their signatures are not verified again. */
+  areStatesVerified?: boolean
   /** Ids of refs whose files were damaged. Any has the same effect as `restored`. */
   lost?: readonly string[]
   /** The key that all nodes share, if any. It owns the pins and ends the claims of all refs. */
@@ -121,7 +123,7 @@ export function createRefs(
     renewals: new Map(),
     toReconfigure: createRefWorklist()
   }
-  for (const state of options.states) loadRef(refs.table, state)
+  for (const state of options.states) loadRef(refs.table, state, options.areStatesVerified)
   for (const { entry } of refs.table.stored.values()) {
     const voters = entry.best?.record.electorate ?? []
     if (voters.includes(table.self))

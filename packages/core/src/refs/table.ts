@@ -90,8 +90,9 @@ export function createRefTable(
 }
 
 /** Loads a ref from disk. @throws CairnError BAD_MESSAGE if it is damaged */
-export function loadRef(table: RefTable, bytes: Uint8Array): void {
-  const local = readState(bytes, table)
+export function loadRef(table: RefTable, bytes: Uint8Array, isVerified = false): void {
+  const crypto = isVerified ? { ...table.crypto, verify: () => true } : table.crypto
+  const local = readState(bytes, { network: table.network, crypto })
   table.stored.set(local.entry.id, local)
   recordChange(table, local.entry.id)
   table.order = undefined

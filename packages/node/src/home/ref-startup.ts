@@ -8,7 +8,13 @@ import { join } from 'node:path'
 import { CairnError, type Crypto, checkRefState, joinStates, type RefOptions, START_BYTES } from '@cairn/core'
 import { errnoOf, readIfExists, writeAtomically } from '../base/files.ts'
 import { type Replayed, removeJournals, replayJournals } from './ref-journal.ts'
-import { createRefFileWriter, matchesManifest, readChecksummed, readManifest } from './ref-manifest.ts'
+import {
+  createRefFileWriter,
+  type Manifest,
+  matchesManifest,
+  readChecksummed,
+  readManifest
+} from './ref-manifest.ts'
 
 const NAME = /^([0-9a-f]{64})\.ref(\.damaged)?$/
 export const BOOT_FILE = 'boot'
@@ -34,10 +40,16 @@ export async function loadRefDirectory(directory: string, { network, crypto, log
   }
   const replayed = await replayJournals(directory)
   const voter = await readChecksummed(join(directory, VOTER_FILE))
-  const lost = [...files].flatMap(([id, bytes]) => (checkRefState(bytes, network, crypto) ? [] : [id]))
+  const manifest = await readManifest(directory)
+  // Files are written only with verified records, so their checksum saves four signature checks per name.
+  const isIntact = typeof manifest === 'object' && matchesManifest(manifest, files)
+  const checking = isIntact ? { ...crypto, verify: () => true } : crypto
+  const lost = [...files].flatMap(([id, bytes]) => (checkRefState(bytes, network, checking) ? [] : [id]))
   const damage =
     lost.map((id) => `${id}.ref is damaged, and kept as ${id}.ref.damaged`)[0] ??
-    (voter === 'damaged' ? `${VOTER_FILE} is damaged` : await findDamage(directory, names, files, replayed))
+    (voter === 'damaged'
+      ? `${VOTER_FILE} is damaged`
+      : findDamage({ names, files, manifest, isIntact }, replayed))
   const boot = (await readCount(directory, BOOT_FILE)) + 1
   if (damage !== undefined) {
     await writeAtomically(join(directory, RESTORED_FILE), `${boot}\n`)
@@ -67,19 +79,25 @@ export async function loadRefDirectory(directory: string, { network, crypto, log
     ...{ network, boot, start: randomBytes(START_BYTES).toString('hex'), lost },
     voter: voter === 'damaged' ? undefined : voter,
     restored: damage !== undefined || names.includes(RESTORED_FILE) ? boot : undefined,
-    states: [...new Map([...files, ...merged]).values()]
+    states: [...new Map([...files, ...merged]).values()],
+    areStatesVerified: true
   }
   return { options, replayed, write }
 }
 
-async function findDamage(
-  directory: string,
-  names: readonly string[],
-  files: ReadonlyMap<string, Uint8Array>,
+interface RefDirectory {
+  names: readonly string[]
+  files: ReadonlyMap<string, Uint8Array>
+  manifest: Manifest | 'damaged' | undefined
+  /** Whether the files match the manifest. */
+  isIntact: boolean
+}
+
+function findDamage(
+  { names, files, manifest, isIntact }: RefDirectory,
   { sizes, isDamaged }: Replayed
-): Promise<string | undefined> {
+): string | undefined {
   if (isDamaged) return 'the write-ahead log is damaged'
-  const manifest = await readManifest(directory)
   if (manifest === undefined && !names.includes(VOTER_FILE)) {
     // Written by a version without the manifest, which may not have repaired an earlier damage yet.
     const isUnrepaired = ([, id, suffix]: string[]) => suffix !== undefined && !files.has(id as string)
@@ -89,7 +107,7 @@ async function findDamage(
       ?.concat(' is not repaired yet')
   }
   if (manifest === undefined || manifest === 'damaged') return 'the manifest is missing or damaged'
-  if (!matchesManifest(manifest, files)) return 'a .ref file is missing or has changed'
+  if (!isIntact) return 'a .ref file is missing or has changed'
   const { number = 0, size = 0 } = manifest.journal ?? {}
   return (sizes.get(number) ?? 0) < size ? 'the write-ahead log is missing or truncated' : undefined
 }

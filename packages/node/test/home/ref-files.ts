@@ -20,7 +20,7 @@ import { cryptoOf, openIdentity } from '../../src/home/identity.ts'
 import { openRefFiles, type RefFiles } from '../../src/home/ref-files.ts'
 import { readJournals } from '../../src/home/ref-journal.ts'
 import { temporary } from '../support/home.ts'
-import { eventually, openNodes } from '../support/nodes.ts'
+import { eventually, openNodes, shellOf } from '../support/nodes.ts'
 
 const STATES = 4
 
@@ -204,6 +204,37 @@ async function flip(path: string, at: number): Promise<void> {
   const bytes = await readFile(path)
   await writeFile(path, bytes.with(at, (bytes.at(at) as number) ^ 1))
 }
+
+files('a start verifies the signatures of names only if their files do not match the manifest', async () => {
+  const net = await openNodes(1, { create: { open: false, replicas: 1 } })
+  const NAMES = 20
+  const verifiedAtStart = async (change?: () => Promise<void>): Promise<number> => {
+    await net.stopAll()
+    await change?.()
+    return shellOf(await net.restart(0)).counters.signaturesVerified
+  }
+  try {
+    const { cid } = await net.at(0).client.put('what the names point to')
+    for (let i = 0; i < NAMES; i++) await net.at(0).refs.set(`name-${i}`, { root: cid })
+    assert.ok((await verifiedAtStart()) < NAMES)
+    assert.is((await net.at(0).refs.list(net.at(0).id)).length, NAMES)
+    assert.ok((await verifiedAtStart(() => rm(join(net.home(0), 'refs', 'manifest')))) >= NAMES)
+  } finally {
+    await net[Symbol.asyncDispose]()
+  }
+})
+
+files('a record that still parses but has changed is set aside', async () => {
+  const home = await killed((running) => running.persist(id, second))
+  try {
+    await open(home.path)
+    await flip(join(home.directory, `${id}.ref`), Buffer.from(second).indexOf('photos'))
+    const { options } = await open(home.path)
+    assert.equal([options.states, options.lost], [[], [id]])
+  } finally {
+    await home[Symbol.asyncDispose]()
+  }
+})
 
 const JOURNAL = '00000001.journal'
 const DAMAGES: Record<string, (pathOf: (name: string) => string) => Promise<void>> = {
