@@ -2,7 +2,6 @@
 
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import * as assert from 'uvu/assert'
 import { EXIT } from '../../packages/cli/test/support/internals.ts'
 import { eventually } from '../../packages/node/test/support/nodes.ts'
 import { operatorOf, type Steps } from './operator.ts'
@@ -48,16 +47,7 @@ export const NODE_STEPS: Steps = {
   },
   async 'a node joins and leaves'(operator) {
     const guest = operatorOf(operator, await operator.network.join(), operator.random)
-    await guest.run('leave', { exits: [EXIT.ok, EXIT.underReplicated] })
-    // Beside writers a handover can stall (docs/known-issues.md). Forcing it must lose nothing either.
-    if (guest.trace.at(-1)?.endsWith(`exit ${EXIT.underReplicated}`)) {
-      assert.is(
-        guest.node.peers().find(({ self }) => self)?.state,
-        'leaving',
-        'it stalled, and was not refused'
-      )
-      await guest.run('leave --force', { exits: [EXIT.ok, EXIT.underReplicated] })
-    }
+    await guest.run('leave')
     await guest.node.closed
   },
   async 'a node joins, stops and is removed'(operator) {

@@ -7,8 +7,8 @@ import { onLevelPersisted } from './admission/level-agreement.ts'
 import { restrictRoster } from './admission/roster.ts'
 import { onListed, onListFailed, onLookupResult } from './anti-entropy/listing.ts'
 import {
+  forgetMergedClaims,
   invalidateCoverage,
-  onRepaired,
   onSummaries,
   onWritten,
   reconcileRestart
@@ -119,6 +119,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'lost':
       cancelDeletion(core.gc, [event.key])
       onLost(core.gc, event.key)
+      forgetMergedClaims(reconciler, event.key)
       invalidateCoverage(reconciler, partitionOf({ slot: slotOf(event.key), replicas: event.replicas }))
       repairLost(fetches, holders, event, dataMs)
       recordRemoved(core.auditing.holding, [event.key], dataMs)
@@ -202,7 +203,7 @@ function onWant(
 function onFetchedEvent(core: Core, event: CoreEvent & { type: 'fetched' }, dataMs: number): CoreAction[] {
   const transfer = core.fetches.transfers.get(event.transfer)
   if (transfer?.purpose === 'repair' && event.outcome === 'held') {
-    onRepaired(core.reconciler, event.key)
+    forgetMergedClaims(core.reconciler, event.key)
   }
   const actions = onFetched(core.fetches, event, dataMs)
   if (transfer === undefined || event.outcome !== 'corrupt') return actions

@@ -1,13 +1,16 @@
 // limit: 180 s
 /** Concurrent graceful leaves: every block must keep N replicas on the remaining members. */
 // campaign
-import { type Random, seeded, shuffle } from '@cairn/core'
+import { pick, type Random, seeded, shuffle } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
   beginLeaving,
   type Cluster,
+  claimAgain,
   copiesOf,
+  diskOf,
+  endPut,
   feed,
   freshKeys,
   goOnLeaving,
@@ -15,6 +18,7 @@ import {
   LAN,
   type Leaving,
   LOSSY,
+  type Put,
   peerOf,
   put,
   runTo,
@@ -93,6 +97,65 @@ leaving('a leaving member does not confirm that it is staying', () => {
   // The inquiry ends without it only once it is known to be leaving.
   assert.ok(runUntil(four, 10_000, () => four.inquiries.has(7)) !== undefined)
   assert.not.ok(four.cores[1]?.holders.standing.has(peerOf(2)))
+})
+
+/** Garbage and surplus replicas are deleted at once, as during `gc --now`. */
+const EAGER_GC = { collectGraceMs: 500, collectIntervalMs: 250, releaseAfterMs: 0, releaseIntervalMs: 250 }
+/** After this time without progress, a real node gives up. */
+const STALL_MS = 60_000
+/** The leaving member offers a block under an outdated factor, and a holder trims it before confirming. */
+const OUTDATED_FACTOR_SEEDS = [304, 343, 550]
+/** The new holder has merged the claims once, trimmed the block, and stored it again under other claims. */
+const TRIMMED_CLAIMS_SEEDS = [935, 1175]
+
+/** Adds and ends claims on shared blocks and changes their factors, through the first N nodes. */
+function claimChanger(cluster: Cluster, random: Random) {
+  const blocks = freshKeys(cluster, 30)
+  const live: Put[] = []
+  const keysOf = ({ claims }: Put) => [...claims.keys()]
+  const changeOne = (): void => {
+    const [at, kind, replicas] = [pick(random, live.length), random(), 1 + pick(random, N)]
+    const [earlier, node] = [live[at], pick(random, N)]
+    if (earlier === undefined || kind < 0.35) {
+      const keys = blocks.filter(() => random() < 0.3)
+      live.push(put(cluster, node, keys, { replicas, size: 1_000 }))
+    } else if (kind < 0.75) {
+      live.splice(at, 1)
+      endPut(cluster, node, earlier, keysOf(earlier))
+    } else live[at] = claimAgain(cluster, node, earlier, { keys: keysOf(earlier), live: true, replicas })
+    runTo(cluster, cluster.nowMs + 2_000 * random() ** 3)
+  }
+  return {
+    claimed: () => live.flatMap(({ claims }) => [...claims]),
+    change(times: number): void {
+      for (let i = 0; i < times; i++) changeOne()
+    }
+  }
+}
+
+leaving('a handoff finishes and loses no claim while claims end and replication factors change', () => {
+  const [first, last] = seedsOr(3, 200)
+  const seeds = Array.from({ length: last - first + 1 }, (_, i) => first + i)
+  for (const seed of [...OUTDATED_FACTOR_SEEDS, ...TRIMMED_CLAIMS_SEEDS, ...seeds]) {
+    const four = simulateCluster({ seed, nodes: N + 1, link: LAN, config: EAGER_GC })
+    for (let node = 1; node <= N; node++) feed(four, node, { type: 'join', addresses: [peerOf(0)] })
+    assert.ok(runUntil(four, 60_000, () => four.cores.every((core) => core.holders.placement.size > N)))
+    const random = seeded(seed)
+    const claims = claimChanger(four, random)
+    claims.change(25)
+    const leave = beginLeaving(four, N) as Leaving
+    claims.change(pick(random, 10))
+    const tookMs = runUntil(four, STALL_MS, () => goOnLeaving(four, leave) === 'gone')
+    assert.ok(tookMs !== undefined, `seed ${seed}: the handoff stalls`)
+    kill(four, N)
+    for (const [key, { claimant }] of claims.claimed()) {
+      const stored = copiesOf(four, key).flatMap((node) => diskOf(four, node).blocks.get(key)?.claims ?? [])
+      assert.ok(
+        stored.some((one) => one.claimant === claimant && one.live),
+        `seed ${seed}: ${key} is lost`
+      )
+    }
+  }
 })
 
 leaving.run()

@@ -6,7 +6,7 @@ import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
-import { type Partition, partitionOf } from '../placement/partition.ts'
+import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
 import { queueList, requestListings, wasListed } from './listing.ts'
 import type { CompareAction } from './messages.ts'
 import { areActingHolders, wantsList } from './round.ts'
@@ -35,6 +35,10 @@ export function resetHandoff({ surplusPartitions }: Reconciler, id: PeerId): voi
 
 /** A confirmed partition is offered again after this, ms, in case the member has lost it. An estimate. */
 const SETTLED_MS = 300_000
+/** Offers in a row without a confirmation, after which a handoff has stalled. A healthy one takes four. */
+const STALLED_OFFERS = 5
+/** Idle intervals in which a holder gets an offer, merges our claims, and reports its own at the next. */
+const REFRESH_INTERVALS = 4
 
 /**
  * The surplus partitions to offer to one of their holders. Offers sweep over all partitions, so that those it
@@ -58,12 +62,27 @@ export function offerTo(state: Reconciler, holders: Holders, peer: Peer, nowMs: 
     peer.offered.add(partition)
   }
   const isIdle = peer.offered.size === 0
+  if (isLeaving && !isIdle && peer.unheeded === STALLED_OFFERS) refreshClaims(state, peer, nowMs)
   peer.offered.clear()
   // With nothing to offer, the idle interval suffices: any change starts a round, which checks again.
   const waitMs = Math.min(compareChangedMs * 2 ** peer.unheeded, compareIdleMs)
   peer.offerDueMs = nowMs + (isIdle ? compareIdleMs : waitMs)
   if (!isIdle) peer.unheeded++
   return offer
+}
+
+/**
+ * A leaving member merges no claims, so it may offer a block under an outdated replication factor, to a node
+ * that does not keep it. Once per stall it therefore offers the unfinished partitions to all their holders
+ * again, and merges the claims that they report.
+ */
+function refreshClaims(state: Reconciler, { offered }: Peer, nowMs: number): void {
+  for (const partition of offered) {
+    const settled = state.surplusPartitions.get(partition)?.settled
+    if (settled === undefined || settled.size >= fromPartition(partition).replicas) continue
+    settled.clear()
+    state.refreshUntilMs = nowMs + REFRESH_INTERVALS * state.config.compareIdleMs
+  }
 }
 
 /** Handles an offer of surplus replicas: lists the partitions that we must hold and lack. */

@@ -59,7 +59,8 @@ export function createReconciler(
     ...maps,
     ...lately,
     ...counters,
-    ...schedule
+    ...schedule,
+    refreshUntilMs: Number.NEGATIVE_INFINITY
   }
 }
 
@@ -136,8 +137,11 @@ export function invalidateCoverage(state: Reconciler, partition: Partition): voi
   }
 }
 
-/** A repaired block may arrive with only some of its claims, so those merged earlier no longer count. */
-export function onRepaired(state: Reconciler, key: BlockKey): void {
+/**
+ * Call when a replica is deleted, lost or repaired. Its claims go with it, and it may return with others. A
+ * handoff that was confirmed on the strength of an earlier merge would lose the peer's claims.
+ */
+export function forgetMergedClaims(state: Reconciler, key: BlockKey): void {
   for (const peer of state.peers.values()) peer.claims.delete(key)
 }
 
@@ -203,6 +207,7 @@ export function reconcileRestart(state: Reconciler, id: PeerId): void {
   const peer = state.peers.get(id)
   if (peer === undefined) return
   resetHandoff(state, id)
+  peer.claims.clear() // a leave also changes the incarnation, so its handoff relies on no earlier merge
   peer.agreedVersion = -1
   forgetKnown(peer)
   peer.comparedMs = Number.NEGATIVE_INFINITY

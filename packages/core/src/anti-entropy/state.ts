@@ -233,6 +233,8 @@ export interface Reconciler extends LocalSummaries {
   readonly unconverted: Set<Partition>
   /** Partitions with surplus replicas here. */
   readonly surplusPartitions: Map<Partition, SurplusPartition>
+  /** Until when this member merges claims although it is leaving (`handoff.ts`). */
+  refreshUntilMs: number
   /** Partitions that changed recently under the current placement, and when, oldest first. */
   readonly recent: Map<Partition, number>
   /** Slots that were written since their last summary, whose fingerprints are therefore outdated. */

@@ -18,6 +18,7 @@ import {
   type TakeResult
 } from '../anti-entropy/claim-sync.ts'
 import type { Claimed, ClaimSyncMessage } from '../anti-entropy/messages.ts'
+import { forgetMergedClaims } from '../anti-entropy/reconciler.ts'
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { actingHolders } from '../placement/holders.ts'
@@ -117,8 +118,9 @@ export function gcTick(
   members = Number.POSITIVE_INFINITY
 ): GcAction[] {
   const { holders, reconciler } = deps
-  // A leaving member merges no more claims: each would change blocks that it must then hand over again.
-  const acceptsClaims = holders.standing.get(reconciler.self)?.online === true
+  // A leaving member merges claims only after a stall: each changes a block that it must hand over again.
+  const acceptsClaims =
+    holders.standing.get(reconciler.self)?.online === true || nowMs < reconciler.refreshUntilMs
   return [
     ...surplusTick(state.surplus, deps, nowMs),
     ...(acceptsClaims ? claimSyncTick(state.claiming) : []),
@@ -139,6 +141,7 @@ export function onGcEvent(state: Gc, deps: GcContext, event: GcEvent, nowMs: num
       return onCopiesVerified(surplus, claiming, deps, event, nowMs)
     case 'gone':
       onGone(surplus.releases, event.keys)
+      for (const key of event.keys) forgetMergedClaims(deps.reconciler, key)
       return []
     case 'claims-taken':
       onClaimsTaken(claiming, deps, event, nowMs)

@@ -12,7 +12,7 @@ import {
   type TakeOutcome
 } from '../../src/anti-entropy/claim-sync.ts'
 import type { Claimed } from '../../src/anti-entropy/messages.ts'
-import { createReconciler, onRepaired } from '../../src/anti-entropy/reconciler.ts'
+import { createReconciler, forgetMergedClaims } from '../../src/anti-entropy/reconciler.ts'
 import { peerOf } from '../../src/anti-entropy/state.ts'
 import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
 import type { Register } from '../../src/claims/claim.ts'
@@ -103,7 +103,7 @@ claiming('claims from several responses count as merged if their digest matches,
     onClaimsTaken(state, around, { transfer: i + 1, outcomes }, 0)
     assert.is(claims.get(keyIn(1))?.taken === true, merged === DIGEST)
   }
-  onRepaired(around.reconciler, keyIn(1))
+  forgetMergedClaims(around.reconciler, keyIn(1))
   assert.is(claims.size, 0)
 })
 

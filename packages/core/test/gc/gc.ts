@@ -1,6 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createReconciler } from '../../src/anti-entropy/reconciler.ts'
+import { createReconciler, reconcileRestart } from '../../src/anti-entropy/reconciler.ts'
+import { peerOf } from '../../src/anti-entropy/state.ts'
 import {
   cancelDeletion,
   createGc,
@@ -92,6 +93,16 @@ test('a leaving member merges no claims, so that its handoff stays valid', () =>
   assert.not(takes())
   become(around.holders, 0, { state: 'alive' })
   assert.ok(takes())
+})
+
+test("a peer's claims count as unmerged once the replica is trimmed, or the peer begins to leave", () => {
+  const { state, around } = context()
+  const { claims } = peerOf(around.reconciler, peer(1))
+  for (const key of [keyIn(1), keyIn(2)]) claims.set(key, { digest: 'ff'.repeat(8), taken: true })
+  onGcEvent(state, around, { type: 'gone', keys: [keyIn(1)] }, 0)
+  assert.equal([...claims.keys()], [keyIn(2)])
+  reconcileRestart(around.reconciler, peer(1))
+  assert.is(claims.size, 0)
 })
 
 test.run()
