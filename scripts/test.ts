@@ -19,7 +19,7 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { madeCommand, makeCommand } from './made.mjs'
 import { changedSince, seers } from './test/changed.ts'
-import { ALL_CHECKS, ARM64_CHECK, CORE_CHECKS, RELEASE_CHECKS, runChecks } from './test/check.ts'
+import { ARM64_CHECK, CHECKS, type Check, runChecks } from './test/check.ts'
 import { batched, type Choice, choose } from './test/choose.ts'
 import { findTests, type TestFile } from './test/find.ts'
 import { killAll, type Owner, processesOf } from './test/leaks.ts'
@@ -88,7 +88,7 @@ const filesThat = (test: (file: TestFile) => boolean): NodeRun => ({
 const exclusive = jobsOf(filesThat((file) => file.exclusive))
 const untimed = filesThat((file) => file.untimed && !file.exclusive)
 const queue = [
-  () => runAll(filters.length > 0 || checks === RELEASE_CHECKS ? [] : checks),
+  () => runAll(filters.length > 0 || checks === CHECKS.release ? [] : checks),
   ...jobsOf(filesThat((file) => !file.untimed && !file.exclusive)),
   ...(newerNodes ? onNewerNodes(root, named, choice === 'release') : []).flatMap((run) => jobsOf(run))
 ]
@@ -105,7 +105,7 @@ if (exclusive.length === 0) {
     runJobs(jobsOf(untimed, { background: true }), fixed(availableParallelism()))
   ])
 }
-if (checks === RELEASE_CHECKS && filters.length === 0) {
+if (checks === CHECKS.release && filters.length === 0) {
   await runAll([ARM64_CHECK])
   await runJobs(
     checks.map((check) => () => runAll([check])),
@@ -114,7 +114,7 @@ if (checks === RELEASE_CHECKS && filters.length === 0) {
 }
 finish()
 
-async function runAll(some: typeof ALL_CHECKS): Promise<void> {
+async function runAll(some: readonly Check[]): Promise<void> {
   for await (const outcome of runChecks(root, some)) show(outcome)
 }
 
@@ -145,7 +145,7 @@ function finish(): void {
 
 interface Options {
   node: string
-  checks: typeof ALL_CHECKS
+  checks: readonly Check[]
   choice: Choice
   /** Run only the tests affected by files that differ from this revision. */
   changed: string | undefined
@@ -173,11 +173,11 @@ function options(): Options {
     })
     const path = values.node ?? process.execPath
     if (!existsSync(path)) throw new Error(`no Node at ${path}`)
-    const none = values['no-check'] || values.rest || values.changed
+    const choice = (['release', 'all', 'rest', 'core'] as const).find((name) => values[name]) ?? 'quick'
     return {
       node: path,
-      checks: none ? [] : values.release ? RELEASE_CHECKS : values.core ? CORE_CHECKS : ALL_CHECKS,
-      choice: (['release', 'all', 'rest', 'core'] as const).find((name) => values[name]) ?? 'quick',
+      checks: values['no-check'] || values.changed ? [] : CHECKS[choice],
+      choice,
       changed: values.changed ? values.base : undefined,
       newerNodes: values['newer-nodes'] || values.release,
       noSkips: values['no-skips'],

@@ -1,9 +1,10 @@
 /** Checks other than test files: format, lint, types and simulator seeds. Each counts as one test. */
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
+import type { Choice } from './choose.ts'
 import type { Outcome } from './run.ts'
 
-interface Check {
+export interface Check {
   name: string
   /** A command in `node_modules/.bin`. */
   command: string
@@ -19,28 +20,40 @@ const simulate = (args: string): Check => ({
 /** Further checkers would repeat each other's work, on cores that the tests need. */
 const TSC_FLAGS = ['--checkers', '1', '--pretty', 'false']
 
-export const ALL_CHECKS: readonly Check[] = [
+const QUICK_CHECKS: readonly Check[] = [
   {
     name: 'check: biome ci (fix with `npm run format`)',
     command: 'biome',
     args: ['ci', '--colors=off', '.']
   },
   { name: 'check: tsc -b', command: 'tsc', args: ['-b', ...TSC_FLAGS] },
-  { name: 'check: tsc -p scripts', command: 'tsc', args: ['-p', 'scripts', ...TSC_FLAGS] },
   simulate('--seeds 10 --nodes 7 --threads 1')
 ]
 
-export const CORE_CHECKS: readonly Check[] = [
+/** The types of tests and scripts. Checking them reads all sources a second time. */
+const LONG_CHECKS: readonly Check[] = [
+  { name: 'check: tsc -p scripts', command: 'tsc', args: ['-p', 'scripts', ...TSC_FLAGS] }
+]
+
+const CORE_CHECKS: readonly Check[] = [
   { name: 'check: core types', command: 'tsc', args: ['-b', 'packages/core', '--pretty', 'false'] },
   simulate('--seeds 20 --nodes 7')
 ]
 
 /** The simulator's campaigns. `--ci` plays seeds of one hour, checks determinism and tests every mutant. */
-export const RELEASE_CHECKS: readonly Check[] = [
+const RELEASE_CHECKS: readonly Check[] = [
   simulate('--ci --seeds 60'),
   ...Array.from({ length: 5 }, (_, i) => simulate(`--buckets --seeds 1000 --first-seed ${1_000 * i + 1}`)),
   simulate('--seeds 50 --nodes 7')
 ]
+
+export const CHECKS: Record<Choice, readonly Check[]> = {
+  quick: QUICK_CHECKS,
+  rest: LONG_CHECKS,
+  all: [...QUICK_CHECKS, ...LONG_CHECKS],
+  core: CORE_CHECKS,
+  release: RELEASE_CHECKS
+}
 
 /** It needs idle cores, because an emulated node must finish its handshakes in the usual time. */
 export const ARM64_CHECK: Check = {

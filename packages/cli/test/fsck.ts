@@ -1,3 +1,4 @@
+// limit: 120 s
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { cidOf } from '@cairn/blocks'

@@ -1,3 +1,4 @@
+// limit: 120 s
 import { crc32, deflateSync } from 'node:zlib'
 import { cidOf } from '@cairn/blocks'
 import { suite } from 'uvu'

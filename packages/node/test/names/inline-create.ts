@@ -1,3 +1,4 @@
+// limit: 120 s
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { cidOf, fileBlocks } from '@cairn/blocks'
