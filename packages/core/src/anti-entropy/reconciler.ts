@@ -208,6 +208,8 @@ export function reconcileRestart(state: Reconciler, id: PeerId): void {
   if (peer === undefined) return
   resetHandoff(state, id)
   peer.claims.clear() // a leave also changes the incarnation, so its handoff relies on no earlier merge
+  // A listing by range can postpone the next one for minutes, and so stall that handoff.
+  for (const [partition, { byRange }] of peer.listing) if (byRange) peer.listing.delete(partition)
   peer.agreedVersion = -1
   forgetKnown(peer)
   peer.comparedMs = Number.NEGATIVE_INFINITY

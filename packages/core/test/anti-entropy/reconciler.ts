@@ -2,28 +2,24 @@
 import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { queueList, requestListings } from '../../src/anti-entropy/listing.ts'
 import type { CompareMessage, MessageOf } from '../../src/anti-entropy/messages.ts'
 import {
   invalidateCoverage,
   onCompareMessage,
+  onSummaries,
   reconcileDeadline,
   reconcileForget,
+  reconcileRestart,
   reconcileTick
 } from '../../src/anti-entropy/reconciler.ts'
 import { peerOf, type Reconciler } from '../../src/anti-entropy/state.ts'
 import { DATA_LIMITS } from '../../src/base/limits.ts'
 import { seeded } from '../../src/base/random.ts'
+import { NO_RANGE_SUMS } from '../../src/claims/range-sums.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
-import {
-  compareFor,
-  drop,
-  first,
-  group,
-  type Node,
-  node,
-  retain,
-  type settle
-} from '../support/anti-entropy.ts'
+import { partitionOf } from '../../src/placement/partition.ts'
+import { compareFor, drop, first, group, type Node, node, retain, settle } from '../support/anti-entropy.ts'
 import { become, CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 
 const second = (nodes: readonly Node[]) => nodes[1] as Node
@@ -380,6 +376,27 @@ comparing('expires an unanswered listing, even from a leaving member', () => {
     assert.ok(reconcileDeadline(one.state) > nowMs, `at ${nowMs} nothing is overdue`)
   }
   assert.is(peerOf(one.state, peer(1)).listing.size, 0)
+})
+
+comparing('a listing by range that was in flight when a leave began does not delay the handoff', () => {
+  const [one] = group(2) as [Node]
+  const { state, holders } = one
+  const theirs = { slot: 5, replicas: 3, fingerprint: 'ab'.repeat(16), blocks: 20, bytes: 20 }
+  const own = { ...theirs, fingerprint: 'cd'.repeat(16), blocks: 21, rangeSums: NO_RANGE_SUMS }
+  onSummaries(state, holders, [own], 0)
+  const other = peerOf(state, peer(1))
+  other.differing.set(partitionOf(theirs), theirs)
+  queueList(other, { partition: partitionOf(theirs), blocks: theirs.blocks }, false)
+  const [ranges] = requestListings(state, other, { canRepair: true, nowMs: 0 })
+  assert.ok(ranges?.type === 'send' && ranges.message.type === 'list-ranges')
+
+  become(holders, 1, { state: 'leaving' })
+  reconcileRestart(state, peer(1))
+  const pages = [{ ...theirs, after: undefined, next: undefined, entries: [] }]
+  const traffic = { messages: [], bytes: 0, missing: [], differing: [] }
+  settle([one], one, report(one, 1, { type: 'range-listing', pages }), { nowMs: 0, traffic })
+  report(one, 1, { type: 'offer', summaries: [theirs] })
+  assert.is(other.listing.get(partitionOf(theirs))?.offered, true)
 })
 
 comparing('two members converge from any initial state and become quiescent', () => {
