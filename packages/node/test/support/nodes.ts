@@ -10,6 +10,7 @@ import type { NodeOptions } from '../../src/api/options.ts'
 import { createNodeWith, type FaultHooks } from '../../src/node.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 import { until } from './peers.ts'
+import { reservePort } from './ports.ts'
 
 /** Shortened timeouts, still above the response time of a loaded machine. */
 export const FAST = {
@@ -45,6 +46,12 @@ export function shellOf(node: CairnNode): Shell {
   return shell()
 }
 
+/** A restart reuses the node's port, which another socket may take meanwhile if it is ephemeral. */
+async function stableAddress({ mdns, local }: Partial<NodeOptions>, { create }: Partial<NodeOptions>) {
+  const listensOnAll = mdns === true || (create?.rules !== undefined && local !== true)
+  return listensOnAll ? {} : { listen: [`/ip4/127.0.0.1/tcp/${await reservePort()}`] }
+}
+
 /**
  * @param first the first node's options; all others have its `config`
  * @param hooks apply to every node that is not added as a liar
@@ -67,6 +74,7 @@ export async function openNodes(
         home: home(i),
         capacity: CAPACITY_BYTES,
         config: { ...FAST, ...config },
+        ...(nodes[i] === undefined && (await stableAddress(options, first))),
         ...rest
       },
       {
