@@ -403,5 +403,5 @@ export {
   SMALL_REQUEST_BYTES,
   type Uplink
 } from './uplink/uplink.ts'
-export { isLeaseRenewed, leaseHereMs, logView, seatHere } from './views.ts'
+export { isLeaseRenewed, leaseHereMs, logView, seatHere, storingNodeCount } from './views.ts'
 export * from './wire.ts'

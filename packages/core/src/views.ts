@@ -6,7 +6,7 @@ import type { Reconciler } from './anti-entropy/state.ts'
 import type { PeerId } from './base/block.ts'
 import { distancesOf } from './buckets/distances.ts'
 import type { LogView, NamedLog } from './buckets/log/ports.ts'
-import { isOnline, type Member } from './membership/member.ts'
+import { isOnline, type Member, offersSpace } from './membership/member.ts'
 import { isSmall, neighboursOf } from './membership/neighbours.ts'
 import { LEVEL_0_4, networkLevel, peerLevel } from './membership/protocol-level.ts'
 import { requestSlackMs } from './membership/round-trips.ts'
@@ -89,6 +89,20 @@ export function logView(core: Core, owner: PeerId, nowMs: () => number): LogView
 export function membersKnown(core: Core, nowMs: number): number {
   const { online, dead } = core.membership.table
   return refContext(core, nowMs).isStarting ? Number.POSITIVE_INFINITY : online.length + dead.length
+}
+
+/**
+ * The number of nodes that offer space, online or not. Nodes that are leaving, have left or were forgotten do
+ * not count, nor do those of a public network that have no seat.
+ */
+export function storingNodeCount({ refs: { roster }, rounds, membership: { table } }: Core): number {
+  if (roster !== undefined) return [...roster.nodes.values()].filter((node) => !node.offersNoSpace).length
+  const isStoring = (id: PeerId): boolean => {
+    const member = table.known.get(id)?.member
+    if (member === undefined) return true // a seat from the previous run
+    return offersSpace(member) && member.state !== 'leaving' && member.state !== 'left'
+  }
+  return [...(rounds?.seats.seated ?? table.known).keys()].filter(isStoring).length
 }
 
 export function mirrorContext({ refs, mirrorDirectory, self }: Core, nowMs: number): MirrorContext {

@@ -25,7 +25,7 @@ import { MEMBER_LIMITS as LIMITS } from '../base/limits.ts'
 export interface MemberMetadata {
   /** Multiaddrs under which it can be dialled. */
   addresses: string[]
-  /** Offered storage capacity, bytes. */
+  /** Offered storage capacity, bytes. With 0 it stores no blocks, and also reports itself as full. */
   capacity: number
   /** Its failure domain, such as a rack. A member without one is a zone of its own. */
   zone: string | undefined
@@ -60,6 +60,11 @@ export function supersedes(next: Standing, known: Standing | undefined): boolean
   if (known === undefined) return true
   if (next.incarnation !== known.incarnation) return next.incarnation > known.incarnation
   return RANK[next.state] > RANK[known.state]
+}
+
+/** Whether a member is a storing node. Any other only relays, votes and serves clients. */
+export function offersSpace({ capacity }: Pick<MemberMetadata, 'capacity'>): boolean {
+  return capacity > 0
 }
 
 /** Whether a member in this state takes part: it is probed, counted and sent gossip. */

@@ -24,6 +24,8 @@ export interface KeptMember {
   /** In a private network: its placement weight and zone, which decide the first voters of names. */
   weight?: number | undefined
   zone?: string | undefined
+  /** In a private network: it is not a storing node. */
+  offersNoSpace?: boolean | undefined
 }
 
 export type MembershipAction =

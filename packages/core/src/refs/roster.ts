@@ -6,7 +6,7 @@
 
 import type { PeerId } from '../base/block.ts'
 import { evictOldest } from '../base/lru.ts'
-import type { Member } from '../membership/member.ts'
+import { type Member, offersSpace } from '../membership/member.ts'
 import type { KeptMember } from '../membership/state.ts'
 import { order } from '../placement/placement.ts'
 import { type PlacementMember, weightOf } from '../placement/rendezvous.ts'
@@ -14,8 +14,12 @@ import { type PlacementMember, weightOf } from '../placement/rendezvous.ts'
 /** Limit on roster nodes, and on remembered removals. The largest network that Cairn supports. */
 const ROSTER_MAX = 10_000
 
+interface RosterNode extends PlacementMember {
+  readonly offersNoSpace?: true
+}
+
 export interface NodeRoster {
-  readonly nodes: Map<PeerId, PlacementMember>
+  readonly nodes: Map<PeerId, RosterNode>
   /** Nodes that left or were forgotten. Gossip that they are dead does not put them back on the roster. */
   readonly removed: Set<PeerId>
   /** Incremented on each removal. */
@@ -32,7 +36,7 @@ export function updateRoster(roster: NodeRoster, { id, state, capacity, zone }: 
   else if (state === 'leaving') roster.nodes.delete(id)
   else if (state !== 'dead' || !(roster.removed.has(id) || roster.nodes.has(id))) {
     roster.removed.delete(id)
-    add(roster, { id, weight: weightOf(capacity), zone })
+    add(roster, { id, weight: weightOf(capacity), zone }, offersSpace({ capacity }))
   }
 }
 
@@ -46,8 +50,8 @@ export function removeFromRoster(roster: NodeRoster, id: PeerId): void {
 
 /** Restores the roster of the previous run. Version 0.1.0 stored no weights: those nodes get `ownWeight`. */
 export function restoreRoster(roster: NodeRoster, stored: readonly KeptMember[], ownWeight: number): void {
-  for (const { id, weight = ownWeight, zone } of stored) {
-    if (!roster.nodes.has(id) && !roster.removed.has(id)) add(roster, { id, weight, zone })
+  for (const { id, weight = ownWeight, zone, offersNoSpace } of stored) {
+    if (!roster.nodes.has(id) && !roster.removed.has(id)) add(roster, { id, weight, zone }, !offersNoSpace)
   }
 }
 
@@ -66,6 +70,7 @@ export function rosterOrder({ nodes }: NodeRoster, slot: number): PeerId[] {
   return order(slot, [...nodes.values()])
 }
 
-function add({ nodes }: NodeRoster, node: PlacementMember): void {
-  if (nodes.has(node.id) || nodes.size < ROSTER_MAX) nodes.set(node.id, node)
+function add({ nodes }: NodeRoster, node: PlacementMember, isStoring: boolean): void {
+  if (!nodes.has(node.id) && nodes.size >= ROSTER_MAX) return
+  nodes.set(node.id, isStoring ? node : { ...node, offersNoSpace: true })
 }

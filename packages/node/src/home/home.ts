@@ -84,7 +84,8 @@ const membersFile = z.object({
       tookPartMs: z.number().optional(),
       awayMs: z.number().optional(),
       weight: z.number().optional(),
-      zone: z.string().optional()
+      zone: z.string().optional(),
+      offersNoSpace: z.boolean().optional()
     })
   )
 })
@@ -151,6 +152,7 @@ export interface SavedMember {
   /** For a node of a private network: its placement weight and zone. */
   weight?: number | undefined
   zone?: string | undefined
+  offersNoSpace?: boolean | undefined
 }
 
 /** The content of `running.json`, by which the CLI finds the node's HTTP API. */
