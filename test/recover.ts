@@ -32,7 +32,8 @@ recovery(
     await eventually('both are reported dead', 60_000, async () => (await dead()) === 2 || undefined)
     const unknown = await run('ref', 'get', 'three')
     assert.match(unknown.stderr, '(1 of 3 voters online, 2 needed): cannot tell whether it exists')
-    const problem = /! one: no quorum \(1 of 3 voters online\)\. Start .+ run: cairn recover$/m
+    const problem =
+      /! one: no quorum \(1 of 3 voters online\)\. Start .+ \(offline for .+ Only after .+: cairn recover$/m
     const [status, doctor] = await Promise.all([run('status'), run('doctor')])
     assert.equal([status.exit, doctor.exit], [6, 1])
     for (const { stdout } of [status, doctor]) assert.match(stdout, problem)
@@ -44,11 +45,13 @@ recovery(
       metrics,
       /^cairn_name_problem\{.*name="one".*problem="no-quorum",command="cairn recover"\} 1$/m
     )
-    const shown = await run('recover')
+    const [shown, shownOne] = await Promise.all([run('recover'), run('ref', 'recover', 'one')])
     assert.is.not(shown.exit, 0)
     assert.match(shown.stdout, /\(directory of names\)[\s\S]*one[\s\S]*two/)
     const done = await run('recover', '--yes')
     assert.is(done.exit, 0, done.stderr)
+    for (const { stderr } of [shown, shownOne, done])
+      assert.match(stderr, /bypasses .+ \(offline for \d.+\n.+ may be the one that is cut off[\s\S]+ fork/)
     for (const name of ['one', 'two']) {
       const { root, epoch } = await client.refs.get(name, { latest: true })
       assert.equal([String(root), epoch], [String(cid), 1])

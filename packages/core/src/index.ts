@@ -45,7 +45,7 @@ export * from './base/codec.ts'
 export * from './base/config.ts'
 export * from './base/crypto.ts'
 export * from './base/errors.ts'
-export { counted, grouped, sized } from './base/format.ts'
+export { counted, durationText, grouped, sized } from './base/format.ts'
 export { hintAsCall } from './base/hints.ts'
 export * from './base/limits.ts'
 export { createLru, evictOldest, type Lru, type LruOptions } from './base/lru.ts'
@@ -330,6 +330,7 @@ export { createRefWorklist, refsToVisit } from './refs/worklist.ts'
 export { lowestReplicas, mayHaveLostBlocks } from './safety/absent-nodes.ts'
 export type { AtRiskKey } from './safety/at-risk.ts'
 export type { Departure } from './safety/decommission.ts'
+export { isRecentOutage, type OfflineNode, outageText } from './safety/outage.ts'
 export {
   abstentions,
   blockedByAbstentions,

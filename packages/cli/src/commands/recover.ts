@@ -3,7 +3,7 @@
  * good, and the search for the data that was lost with it. A name that fails does not stop the others.
  */
 import { stat } from '@cairn/blocks'
-import { type Client, type Damage, type Ref, rootsKept } from '@cairn/client'
+import { type Client, type Damage, type PeerInfo, type Ref, rootsKept } from '@cairn/client'
 import {
   CairnError,
   DIRECTORY_NAME,
@@ -16,6 +16,7 @@ import {
 import type { Command } from 'commander'
 import { damageText, dataLost, hasLosses, lostTopText } from '../output/damage.ts'
 import { plural, quoted, safe } from '../output/format.ts'
+import { recoveryRiskText } from '../output/recovery-risk.ts'
 import { acknowledgedBy, refLine } from '../output/refs.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { statesOf } from '../trees/backup-states.ts'
@@ -44,7 +45,8 @@ export function addRecover(root: Command, program: Program): void {
     .command('recover')
     .summary('restore names, buckets and S3 keys whose quorum is lost for good')
     .description(
-      'Lists the names that have no quorum. With --yes, continues each from the latest state that an ' +
+      'Lists the names that have no quorum, and says for how long their voters have been offline. ' +
+        'With --yes, continues each from the latest state that an ' +
         'online node knows, with new voters, and forgets its offline voters. Updates that only those nodes ' +
         'had are missing; if they return, such updates are kept and shown as a fork. It then checks all ' +
         'names for lost blocks, lists the lost keys, and exits with 7 if a loss is new.'
@@ -85,13 +87,14 @@ interface Recovery extends Pick<Session, 'out' | 'signal'> {
 async function recover({ out, signal, ...session }: Session, command: Command): Promise<void> {
   const { yes, ...options } = flagsOf(command)
   const client = await session.firstClient()
-  const [owners, online] = [await client.refs.owners(signal), await onlineNodes(client)]
-  const job: Recovery = { out, signal, client, owners, online, rows: new Map() }
+  const [owners, peers] = [await client.refs.owners(signal), await client.peers()]
+  const job: Recovery = { out, signal, client, owners, online: onlineNodes(peers), rows: new Map() }
   const lost = await withoutQuorum(job)
   for (const { name, owner } of lost.filter((ref) => !owners.includes(ref.owner))) {
     out.warn(`${safe(name)} has no quorum and belongs to ${owner}: run cairn ref recover with that key`)
   }
   const ours = lost.filter(({ owner }) => owners.includes(owner))
+  warnOfRisk(out, ours, peers)
   if (yes) {
     await recoverAll(job, ours)
     await salvageAll(job, options)
@@ -112,8 +115,12 @@ async function recover({ out, signal, ...session }: Session, command: Command): 
   })
 }
 
-async function onlineNodes(client: Client): Promise<Set<string>> {
-  const peers = await client.peers()
+function warnOfRisk(out: Session['out'], refs: readonly Ref[], peers: readonly PeerInfo[]): void {
+  const risk = recoveryRiskText(refs, peers)
+  if (risk !== undefined) out.warn(risk)
+}
+
+function onlineNodes(peers: readonly PeerInfo[]): Set<string> {
   return new Set(peers.filter(({ state }) => state !== 'dead' && state !== 'left').map(({ id }) => id))
 }
 
@@ -287,6 +294,9 @@ export async function recoverRef(
   command: Command
 ): Promise<void> {
   const { yes, ...options } = flagsOf(command)
+  const client = await session.client()
+  const [before, peers] = [await client.refs.get(name, { signal }), await client.peers()]
+  warnOfRisk(out, [before], peers)
   if (!yes) {
     throw new CairnError(
       'BAD_REQUEST',
@@ -296,12 +306,10 @@ export async function recoverRef(
       }
     )
   }
-  const client = await session.client()
-  const before = await client.refs.get(name, { signal })
   const found = await client.refs.set(name, 'same', { recover: true, signal })
   let damage: Damage | undefined
   try {
-    const gone = offlineVoters(before, await onlineNodes(client)).map(({ peer }) => peer)
+    const gone = offlineVoters(before, onlineNodes(peers)).map(({ peer }) => peer)
     const checked = await client.salvage(found, { ...options, gone, signal })
     if (hasLosses(checked)) damage = checked
   } catch (error) {

@@ -4,24 +4,11 @@
  */
 import { sized } from '@cairn/core'
 
-export { counted as plural, grouped as count, sized as size } from '@cairn/core'
+export { counted as plural, durationText as duration, grouped as count, sized as size } from '@cairn/core'
 
 /** `88 MB/s`. */
 export function rate(bytesPerSecond: number): string {
   return `${sized(bytesPerSecond)}/s`
-}
-
-/** `340 ms`, `2.1 s`, `4 min`, `3 h`, `2 d`. */
-export function duration(ms: number): string {
-  if (ms < 1_000) return `${Math.round(ms)} ms`
-  const seconds = ms / 1_000
-  if (seconds < 9.95) return `${seconds.toFixed(1)} s`
-  if (seconds < 99.5) return `${Math.round(seconds)} s`
-  const minutes = seconds / 60
-  if (minutes < 99.5) return `${Math.round(minutes)} min`
-  const hours = minutes / 60
-  if (hours < 47.5) return `${Math.round(hours)} h`
-  return `${Math.round(hours / 24)} d`
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Human-readable formatting of counts and sizes. Machine-readable output uses exact numbers. */
+/** Human-readable formatting of counts, sizes and durations. Machine-readable output uses exact numbers. */
 
 /** `12,944`. */
 export function grouped(n: number): string {
@@ -24,4 +24,17 @@ export function sized(bytes: number): string {
   }
   const text = unit === 0 || value >= 99.95 ? value.toFixed(0) : value.toFixed(1)
   return `${text} ${UNITS[unit]}`
+}
+
+/** `340 ms`, `2.1 s`, `4 min`, `3 h`, `2 d`. */
+export function durationText(ms: number): string {
+  if (ms < 1_000) return `${Math.round(ms)} ms`
+  const seconds = ms / 1_000
+  if (seconds < 9.95) return `${seconds.toFixed(1)} s`
+  if (seconds < 99.5) return `${Math.round(seconds)} s`
+  const minutes = seconds / 60
+  if (minutes < 99.5) return `${Math.round(minutes)} min`
+  const hours = minutes / 60
+  if (hours < 47.5) return `${Math.round(hours)} h`
+  return `${Math.round(hours / 24)} d`
 }

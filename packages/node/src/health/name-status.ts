@@ -18,6 +18,7 @@ import {
   internalRefKind,
   isClaimGroupName,
   isConfirmedProblem,
+  isRecentOutage,
   isStoredBy,
   isTrashName,
   KEYS_BUCKET,
@@ -25,10 +26,12 @@ import {
   members,
   missedMembers,
   oneOf,
+  outageText,
   type PeerId,
   type RefProblem,
   refNameArgument,
   refProblems,
+  stateAgeMs,
   struct,
   text,
   varint
@@ -148,18 +151,28 @@ function missingVotes(
   without: readonly PeerId[]
 ): string {
   const online = onlineNodes(shell).filter((peer) => !without.includes(peer))
-  const [down, behind] = [false, true].map((isOnline) =>
-    offline
-      .filter((peer) => online.includes(peer) === isOnline)
-      .map(shell.nameOf)
-      .join(', ')
-  )
+  const down = offline.filter((peer) => !online.includes(peer))
+  const behind = offline.filter((peer) => online.includes(peer))
   const count = `${voters - offline.length} of ${counted(voters, 'voter')}`
-  if (behind === '') return `(${count} online). Start ${down}, or if lost for good`
+  if (behind.length === 0) return `(${count} online). ${outageAdvice(shell, down, without)}`
   // Any offline node may have a proposal with a vote that the restored nodes have forgotten.
-  const awaited = otherNodes(shell).offline.map(shell.nameOf).join(', ') || down
-  const remedy = awaited === '' ? 'If that does not end' : `Start ${awaited}, or if lost for good`
-  return `(${count} can vote; ${behind} must first catch up with the others). ${remedy}`
+  const others = otherNodes(shell).offline
+  const awaited = others.length > 0 ? others : down
+  const remedy = awaited.length === 0 ? 'If that does not end' : outageAdvice(shell, awaited, without)
+  const names = behind.map(shell.nameOf).join(', ')
+  return `(${count} can vote; ${names} must first catch up with the others). ${remedy}`
+}
+
+/** The advice that precedes the command to recover. A recovery during a mere outage forks the name. */
+function outageAdvice(shell: NameStatusDeps, peers: readonly PeerId[], without: readonly PeerId[]): string {
+  if (without.length > 0) return `Start ${peers.map(shell.nameOf).join(', ')}, or if lost for good`
+  const nodes = peers.map((peer) => ({
+    name: shell.nameOf(peer),
+    goneMs: stateAgeMs(shell.core.membership, peer, performance.now())
+  }))
+  if (!isRecentOutage(nodes)) return `Start ${outageText(nodes)}, or if lost for good`
+  const wait = `Start ${outageText(nodes)}, or check this node's connection; nothing else is needed`
+  return `${wait}. Only after a permanent loss`
 }
 
 export function titleOf(name: string): string {
@@ -171,11 +184,11 @@ export function titleOf(name: string): string {
   return name === COPIES_NAME ? 'the replication factor setting' : fromRefName(name)
 }
 
-/** `cairn recover` covers all names of a private network, and first shows what may be lost. */
+/** `cairn recover` covers all names of a private network. Without `--yes`, both first show what they risk. */
 function remedy({ name, problem }: RefProblem, isPrivate: boolean): string {
   const argument = refNameArgument(name)
   if (problem === 'fork') return `cairn ref resolve ${argument}`
-  return isPrivate ? 'cairn recover' : `cairn ref recover ${argument} --yes`
+  return isPrivate ? 'cairn recover' : `cairn ref recover ${argument}`
 }
 
 /** `no quorum for photos, the S3 keys; unresolved fork in backups` */
