@@ -52,7 +52,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is down, or refuses the token."
       - alert: CairnDiskNearlyFull
-        expr: cairn_store_disk_bytes / cairn_store_capacity_bytes > 0.9
+        expr: cairn_store_disk_bytes / (cairn_store_capacity_bytes > 0) > 0.9
         for: 15m
         labels: { severity: warning }
         annotations:

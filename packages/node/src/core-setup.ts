@@ -8,6 +8,7 @@ import { incarnationOf } from './blocks/surplus-replicas.ts'
 import type { openDisk } from './disk.ts'
 import type { Home, Settings } from './home/home.ts'
 import type { Network } from './home/network.ts'
+import { gossipedCapacity } from './home/no-space.ts'
 import { advertisedAddresses } from './net/joining.ts'
 import type { Transport } from './net/transport-types.ts'
 import { monotonicMs } from './shell/loop.ts'
@@ -30,11 +31,11 @@ export function coreOf(parts: CoreParts): Core {
   const usage = disk.store.usage()
   const metadata: MemberMetadata = {
     addresses: advertisedAddresses(transport),
-    capacity: usage.capacity,
+    capacity: gossipedCapacity(usage, settings.offersNoSpace),
     // In a permissionless network the zone is derived from the addresses, not taken on trust.
     zone: network.genesis === undefined ? settings.zone : undefined,
     name: settings.name,
-    full: isOutOfSpace(usage),
+    full: settings.offersNoSpace || isOutOfSpace(usage),
     http: undefined,
     version: gossipedVersion(network, disk.upgrading !== undefined)
   }

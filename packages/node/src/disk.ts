@@ -13,6 +13,7 @@ import { proverOf } from './home/claim-proofs.ts'
 import { diskCommands, diskSpecs, layoutFile } from './home/disks.ts'
 import type { Settings } from './home/home.ts'
 import type { Network } from './home/network.ts'
+import { disksWithoutSpace, gossipedCapacity } from './home/no-space.ts'
 import { reportLostBlock, reportSalvaged } from './running.ts'
 import type { Shell } from './shell/shell.ts'
 
@@ -76,7 +77,7 @@ export async function openDisk(parts: DiskParts) {
   const changed = (): void => {
     const running = shell()
     if (running === undefined) return
-    const { capacity } = store.usage()
+    const capacity = gossipedCapacity(store.usage(), settings.offersNoSpace)
     advertised ??= running.core.placementRecord.capacity
     if (capacity !== advertised) running.dispatch({ type: 'describe', metadata: { capacity } })
     advertised = capacity
@@ -85,7 +86,7 @@ export async function openDisk(parts: DiskParts) {
   const disks = await openDisks({
     ...(await layoutFile(home)),
     store: shared,
-    capacity: { bytes: settings.capacity, isConfigured: options.capacity !== undefined },
+    capacity: { bytes: settings.capacity, isConfigured: (options.capacity ?? 0) > 0 },
     ...diskSpecs(options),
     onChange: () => queueMicrotask(changed), // not in the middle of a change, or of a step of the core
     onNote: (text) => report('info', text),
@@ -109,7 +110,9 @@ export async function openDisk(parts: DiskParts) {
   }
   const damage = await openDamageLog(home.path, { store, log, besides: selectSurplus })
   ending.add(() => damage.close())
-  if (known !== undefined && disks.created && store.usage().blocks === 0) notes.push(NEW_STORE)
+  const isEmptied = known !== undefined && disks.created && store.usage().blocks === 0
+  if (isEmptied && !settings.offersNoSpace) notes.push(NEW_STORE)
+  const commands = diskCommands(disks, home.path, watchdog)
   const scrubbed: ScrubTarget = {
     heads: (keys) => store.heads(keys),
     usage: () => store.usage(),
@@ -120,7 +123,7 @@ export async function openDisk(parts: DiskParts) {
     store,
     identity: disks.identity,
     upgrading,
-    disks: diskCommands(disks, home.path, watchdog),
+    disks: settings.offersNoSpace ? disksWithoutSpace(commands) : commands,
     damage,
     scrub: scrubOf(scrubbed, () => getShell().usable(), damage.isBesides),
     purge: () => disks.purge(),

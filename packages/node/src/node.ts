@@ -47,6 +47,7 @@ import { cryptoOf, type Identity } from './home/identity.ts'
 import { MEMORY_HOME, memoryHome } from './home/memory.ts'
 import { openMirrorFiles } from './home/mirror-files.ts'
 import { isPublic } from './home/network.ts'
+import { storeWithoutSpace } from './home/no-space.ts'
 import { checkArrays, checkOptions } from './home/options.ts'
 import { openRefFiles } from './home/ref-files.ts'
 import {
@@ -259,6 +260,7 @@ async function start(
   if (known === undefined) await home.saveNetwork(network)
   await recordFirstContact({ home, network })
 
+  const logged = withBacklog(store, backlog)
   shell = runningShell({
     egress: egressOf({ home, settings, log, ending }),
     setUploadRate,
@@ -270,7 +272,7 @@ async function start(
     compression,
     privateNetwork,
     claimer,
-    store: withBacklog(store, backlog),
+    store: settings.offersNoSpace ? storeWithoutSpace(logged) : logged,
     damage,
     scrub,
     savedNames: new Map(members.map(({ id, name }) => [id, name])),

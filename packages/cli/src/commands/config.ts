@@ -89,7 +89,9 @@ async function rememberedSettings(home: string): Promise<{ [Key in keyof Setting
   const [node, network, layout] = await Promise.all(
     ['node.json', 'network.json', 'disks.json'].map((name) => recordIn(join(home, name)))
   )
-  const { listen, advertise, seeds, capacity, lend, zone, name } = node as Settings & { seeds?: string[] }
+  const saved = node as Settings & { seeds?: string[]; offersNoSpace?: boolean }
+  const { listen, advertise, seeds, lend, zone, name } = saved
+  const capacity = saved.offersNoSpace === true ? 0 : saved.capacity
   const { replicas } = network as Settings
   const { disks, indexes } = layout as Layout
   const disk = disks

@@ -111,6 +111,7 @@ function diskCheck({ path, state, problem, diskBytes, capacity }: DiskStatus): C
   if (problem !== undefined) return found(false, problem)
   if (state === 'draining' || state === 'drained') return found(true, `disk ${path} is ${state}`)
   if (state !== 'ok') return found(false, `disk ${path} is ${state}: see cairn status`)
+  if (capacity === 0) return found(true, `disk ${path} offers no space (--capacity 0)`)
   const usage = `disk ${path} uses ${size(diskBytes)} of ${size(capacity)}`
   if (diskBytes < NEARLY_FULL * capacity) return found(true, usage)
   return found(false, `${usage}: add a disk or a node, or raise the capacity`)

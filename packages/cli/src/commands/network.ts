@@ -1,6 +1,6 @@
 /** `cairn network`: show the network, change its replication factor or compression, or export its peers. */
 import { changeCopies } from '@cairn/client'
-import { CairnError } from '@cairn/core'
+import { CairnError, offersSpace } from '@cairn/core'
 import type { Command } from 'commander'
 import { dnsRecords } from '../local/find-network.ts'
 import { plural, safe, size } from '../output/format.ts'
@@ -113,7 +113,7 @@ async function setCompression({ out, signal, ...session }: Session, value: strin
 /** Describes the change in disk usage and fault tolerance. */
 async function costOf(client: Awaited<ReturnType<Session['client']>>, replicas: number): Promise<string> {
   const [{ network }, { bytes }, peers] = await Promise.all([client.node(), client.status(), client.peers()])
-  const alive = peers.filter(({ state }) => state === 'alive')
+  const alive = peers.filter((peer) => peer.state === 'alive' && offersSpace(peer))
   const more = replicas - network.replicas
   const totalCapacity = alive.reduce((sum, { capacity }) => sum + capacity, 0)
   const lines = [

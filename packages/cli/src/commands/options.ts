@@ -109,7 +109,7 @@ export function nodeFlags(command: Command): Command {
     .addOption(
       settable(
         '--capacity <SIZE>',
-        'disk space limit, e.g. 200GB (default: half of the free space)',
+        'disk space limit, e.g. 200GB, or 0 to store nothing (default: half of the free space)',
         parseSize
       )
     )

@@ -92,7 +92,10 @@ export function belowText({ byCopies, bytesByCopies, wanted }: Safety): string {
 
 function networkText(out: Output, seen: NodeStatus): string {
   const { usage } = seen
-  const used = `${size(usage.diskBytes)} of ${size(usage.capacity)}${stateText(usage)}`
+  const used =
+    usage.capacity === 0 && !usage.readOnly
+      ? 'offers no space'
+      : `${size(usage.diskBytes)} of ${size(usage.capacity)}${stateText(usage)}`
   return [
     safetyText(out, seen),
     `  nodes    ${seen.alive} alive${seen.members > seen.alive ? ` of ${seen.members}` : ''}`,

@@ -102,7 +102,8 @@ function conditionsIn(
     if (problem !== undefined && isOwn)
       found.push({ subject: `disk at ${path}`, delayMs: 0, text: problem, who: path })
   }
-  const available = Math.min(capacity, diskBytes + freeBytes)
+  // A node that offers no space still needs some for its votes.
+  const available = Math.min(capacity || Number.POSITIVE_INFINITY, diskBytes + freeBytes)
   if (full || diskBytes >= share * available) {
     const text = `the disk is nearly full: ${size(diskBytes)} of ${size(available)}`
     found.push({ subject: 'disk', delayMs: 0, text })

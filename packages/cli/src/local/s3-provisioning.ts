@@ -2,7 +2,7 @@
  * Provisioning of the S3 key and buckets that the environment requests. It only adds what is missing, so any
  * number of nodes may run it at every start.
  */
-import { CairnError, isOnline } from '@cairn/core'
+import { CairnError, isOnline, offersSpace } from '@cairn/core'
 import { createReadiness, type KeyRing, keyRingOf, type Readiness } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
 import { ACCESS_KEY, BUCKETS, type S3Variables, SECRET_KEY } from '../session/s3-variables.ts'
@@ -35,7 +35,8 @@ export function createProvisioning(
     if (reads.some(({ status }) => status === 'rejected'))
       return `a bucket of ${BUCKETS} is missing or unavailable`
     if (!(await isKeyUsable().catch(() => false))) return `the key of ${ACCESS_KEY} cannot write`
-    return node.peers().some(({ state, full }) => isOnline(state) && !full) ? undefined : 'every node is full'
+    const storing = node.peers().filter(offersSpace)
+    return storing.some(({ state, full }) => isOnline(state) && !full) ? undefined : 'every node is full'
   }
   return {
     keyId: key?.id,

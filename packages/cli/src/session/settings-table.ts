@@ -36,7 +36,7 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
   capacity: {
     type: 'size',
     without: 'half of the free space',
-    about: 'Disk space limit',
+    about: 'Disk space limit; with 0 the node stores no blocks',
     example: '"200GB"'
   },
   disk: {

@@ -141,7 +141,10 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
       return list === undefined ? undefined : parseEgressLimits(list)
     }
   },
-  capacity: textKind('a size such as "200GB"', parseSize),
+  capacity: {
+    kind: 'a size such as "200GB", or 0',
+    read: (value) => (value === 0 ? 0 : typeof value === 'string' ? parseSize(value) : undefined)
+  },
   disk: {
     kind: 'a list of folders such as "/mnt/disk1" or "/mnt/disk1:4TB"',
     read: (value) => texts().read(value)?.map(parseDisk)

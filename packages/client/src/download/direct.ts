@@ -9,6 +9,7 @@ import {
   createHedge,
   createPlacement,
   type Hedge,
+  offersSpace,
   type PeerId,
   type Placement,
   recordFirstReply,
@@ -196,7 +197,7 @@ async function viewOf(node: NodeAt, nodes: Nodes): Promise<View | undefined> {
     const placement = createPlacement({ depth: Math.max(DEPTH, copies) })
     const urls = new Map<PeerId, string>()
     const isLocal = isLoopback(new URL(node.url))
-    for (const member of placementMembers(peers)) placement.add(member)
+    for (const member of placementMembers(peers.filter(offersSpace))) placement.add(member)
     for (const { id, http } of peers) {
       const url = placement.has(id) ? urlOf(http, isLocal) : undefined
       if (url !== undefined) urls.set(id, url)

@@ -6,7 +6,7 @@
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { actingHolders, type Holders } from '../placement/holders.ts'
+import { actingHolders, type Holders, onlineMembers, onlineStoringMembers } from '../placement/holders.ts'
 import type { Copy } from './release.ts'
 import { allUnclaimed, moveToEnd, type Sweep, type UnclaimedBlock } from './sweep.ts'
 
@@ -72,6 +72,19 @@ export function selectRound(state: RoundState, network: Network, nowMs: number):
 
 const NO_PEERS: readonly PeerId[] = []
 
+/**
+ * The holders that must agree: a majority of N, or of the members of a smaller network. Members that offer no
+ * space have no claims to compare, but show that this member is not cut off. If they make up the majority,
+ * all storing members that are online suffice.
+ */
+function quorumOf({ holders, members }: Network, acting: readonly PeerId[], replicas: number): number {
+  const majority = Math.floor(Math.min(replicas, members) / 2) + 1
+  const isEveryStoringMember = acting.length > 0 && acting.length === onlineStoringMembers(holders).length
+  return isEveryStoringMember && onlineMembers(holders).length >= majority
+    ? Math.min(majority, acting.length)
+    : majority
+}
+
 /** Returns whether the block was added to the round. */
 function add(
   { self, config, queried }: RoundState,
@@ -81,7 +94,7 @@ function add(
 ): boolean {
   const acting = actingHolders(holders, slotOf(key), replicas)
   const own = acting.includes(self) ? 1 : 0
-  const needed = Math.floor(Math.min(replicas, members) / 2) + 1 - own
+  const needed = quorumOf({ holders, members }, acting, replicas) - own
   const known = alike !== undefined && nowMs - alike.sinceMs < config.collectTimeoutMs ? alike.ids : NO_PEERS
   const counts = (id: PeerId): boolean => id !== self && acting.includes(id)
   const agreed = known.every(counts) ? known : known.filter(counts)

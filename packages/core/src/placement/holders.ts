@@ -1,12 +1,13 @@
 /**
  * Acting holders of a slot: the preference list combined with member state. A dead member keeps its place for
  * `repairDelayMs`, so that a restart moves no data, unless the slot is down to one replica. A full member
- * keeps its blocks, and the next member in the list acts as an additional holder.
+ * keeps its blocks, and the next member in the list acts as an additional holder. A member that offers no
+ * space is in no block's list.
  */
 import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
-import { isOnline, type Member } from '../membership/member.ts'
+import { isOnline, type Member, offersSpace } from '../membership/member.ts'
 import { type CircuitBreaker, createCircuitBreaker, recordDeath, recordReturn } from './circuit-breaker.ts'
 import { createPlacement, type Placement } from './placement.ts'
 import { type PlacementMember, WEIGHT_QUANTUM_BYTES, weightOf } from './rendezvous.ts'
@@ -15,6 +16,8 @@ import { eldersFirst, type Seating, wouldHold } from './seating.ts'
 interface Standing {
   online: boolean
   full: boolean
+  /** Whether it offers space. */
+  isStoring: boolean
   /** When a dead member loses its place, unless the circuit breaker is open. Undefined while it is alive. */
   vacantAtMs: number | undefined
   /** Its counted capacity, bytes. */
@@ -23,7 +26,10 @@ interface Standing {
 
 export interface Holders {
   readonly repairDelayMs: number
+  /** The preference lists of blocks, over the storing members. */
   readonly placement: Placement
+  /** The same lists with the members that offer no space. They order the voters of names. */
+  readonly everyone: Placement
   /** The seats of a public network. Undefined in other networks, where every live member counts. */
   seating: Seating | undefined
   /** Members without a seat yet, whose replicas are not counted. */
@@ -40,6 +46,8 @@ export interface Holders {
   readonly sharedLists: Map<string, readonly PeerId[]>
   /** Cached result of `onlineMembers`, in order of discovery. */
   online: readonly PeerId[] | undefined
+  /** Cached result of `onlineStoringMembers`. */
+  onlineStoring: readonly PeerId[] | undefined
 }
 
 /**
@@ -51,22 +59,27 @@ const DEPTH = REPLICAS_MAX + LIMITS.standIns
 const SHARING_MEMBERS_MAX = 16
 
 export function createHolders(repairDelayMs: number, seating?: Seating): Holders {
-  const placement = createPlacement({ depth: DEPTH })
-  const none = { standing: new Map(), distrusted: new Set<PeerId>(), cache: new Map(), online: undefined }
-  const newcomers = createPlacement({ depth: 1 })
-  const holders = {
-    repairDelayMs,
-    placement,
-    seating,
-    newcomers,
-    circuitBreaker: createCircuitBreaker(),
-    sharedLists: new Map(),
-    version: 0,
-    ...none
-  }
-  if (seating === undefined) return holders
   const canLead = (id: PeerId) => holders.seating?.elders.has(id) === true && acceptsReplicas(holders, id)
-  return Object.assign(holders, { placement: eldersFirst(placement, canLead) })
+  const createLists = (): Placement => {
+    const lists = createPlacement({ depth: DEPTH })
+    return seating === undefined ? lists : eldersFirst(lists, canLead)
+  }
+  const holders: Holders = {
+    repairDelayMs,
+    placement: createLists(),
+    everyone: createLists(),
+    seating,
+    newcomers: createPlacement({ depth: 1 }),
+    standing: new Map(),
+    circuitBreaker: createCircuitBreaker(),
+    distrusted: new Set(),
+    version: 0,
+    cache: new Map(),
+    sharedLists: new Map(),
+    online: undefined,
+    onlineStoring: undefined
+  }
+  return holders
 }
 
 /**
@@ -90,8 +103,10 @@ export function seatMembers(
 
 /** Applies a membership change. Only this function maps member states to placement. */
 export function applyMember(holders: Holders, member: Member, nowMs: number): void {
-  const { placement, standing, repairDelayMs } = holders
-  const { id, full } = member
+  const { placement, everyone, standing, repairDelayMs } = holders
+  const { id } = member
+  const isStoring = offersSpace(member)
+  const full = member.full || !isStoring
   const before = standing.get(id)
   const online = isOnline(member.state) && member.state !== 'leaving'
   const seated = seatOf(holders, member)
@@ -100,23 +115,35 @@ export function applyMember(holders: Holders, member: Member, nowMs: number): vo
     return
   }
   const capacity = holders.seating === undefined ? member.capacity : seated.weight * WEIGHT_QUANTUM_BYTES
-  if (holders.newcomers.has(id)) holders.newcomers.remove(id)
+  unplace(holders.newcomers, id)
   if (online) {
-    const version = placement.version
-    if (placement.has(id)) placement.update(seated)
-    else placement.add(seated)
-    standing.set(id, { online, full, vacantAtMs: undefined, capacity })
+    const version = placement.version + everyone.version
+    place(everyone, seated)
+    if (isStoring) place(placement, seated)
+    else unplace(placement, id)
+    standing.set(id, { online, full, isStoring, vacantAtMs: undefined, capacity })
     if (before?.online !== true) recordReturn(holders.circuitBreaker, id, onlineCapacity(holders))
-    if (before?.online && before.full === full && placement.version === version) return
+    if (before?.online && before.full === full && placement.version + everyone.version === version) return
   } else if (member.state === 'dead') {
     if (before === undefined || !before.online) return
-    standing.set(id, { online, full, vacantAtMs: nowMs + repairDelayMs, capacity })
+    standing.set(id, { ...before, online, full, vacantAtMs: nowMs + repairDelayMs, capacity })
     recordDeath(holders.circuitBreaker, { id, capacity }, onlineCapacity(holders), nowMs)
-  } else {
-    if (placement.has(id)) placement.remove(id)
-    standing.delete(id)
-  }
+  } else removeMember(holders, id)
   changed(holders)
+}
+
+function place(placement: Placement, member: PlacementMember): void {
+  if (placement.has(member.id)) placement.update(member)
+  else placement.add(member)
+}
+
+function unplace(placement: Placement, id: PeerId): void {
+  if (placement.has(id)) placement.remove(id)
+}
+
+function removeMember({ placement, everyone, newcomers, standing }: Holders, id: PeerId): void {
+  for (const lists of [placement, everyone, newcomers]) unplace(lists, id)
+  standing.delete(id)
 }
 
 /** A member's placement weight and zone. Undefined if it has no seat. */
@@ -125,17 +152,17 @@ function seatOf({ seating }: Holders, { id, capacity, zone }: Member): Placement
 }
 
 /** Places an unseated member among the newcomers, if it is one. No repair delay applies to newcomers. */
-function addNewcomer(holders: Holders, { id, full }: Member, online: boolean): void {
-  const { placement, newcomers, standing, seating } = holders
+function addNewcomer(holders: Holders, { id, full, capacity }: Member, online: boolean): void {
+  const { newcomers, standing, seating } = holders
+  const isStoring = offersSpace({ capacity })
+  const before = standing.get(id)
   const member = online ? seating?.newcomers.get(id) : undefined
-  const isKnown = standing.get(id)?.online === true && standing.get(id)?.full === full
+  const isKnown = before?.online === true && before.full === full && before.isStoring === isStoring
   if (member === undefined ? !standing.has(id) : isKnown && newcomers.has(id)) return
-  if (placement.has(id)) placement.remove(id)
-  if (newcomers.has(id)) newcomers.remove(id)
-  standing.delete(id)
+  removeMember(holders, id)
   if (member !== undefined) {
     newcomers.add(member)
-    standing.set(id, { online, full, vacantAtMs: undefined, capacity: 0 })
+    standing.set(id, { online, full, isStoring, vacantAtMs: undefined, capacity: 0 })
   }
   changed(holders)
 }
@@ -151,8 +178,7 @@ export function removeExpiredMembers(holders: Holders, nowMs: number): void {
   if (nowMs < holders.circuitBreaker.untilMs) return
   for (const [id, { vacantAtMs }] of holders.standing) {
     if (vacantAtMs === undefined || vacantAtMs > nowMs) continue
-    holders.placement.remove(id)
-    holders.standing.delete(id)
+    removeMember(holders, id)
     changed(holders)
   }
 }
@@ -166,10 +192,12 @@ export function vacancyDeadline(holders: Holders): number {
   return Math.max(next, holders.circuitBreaker.untilMs)
 }
 
-/** Time until all dead members have lost their places, ms. 0 if none has one. */
+/** Time until all dead storing members have lost their places, ms. 0 if none has one. */
 export function vacantInMs({ standing, circuitBreaker }: Holders, nowMs: number): number {
   let last = nowMs
-  for (const { vacantAtMs = nowMs } of standing.values()) last = Math.max(last, vacantAtMs)
+  for (const { isStoring, vacantAtMs = nowMs } of standing.values()) {
+    if (isStoring) last = Math.max(last, vacantAtMs)
+  }
   return last === nowMs ? 0 : Math.ceil(Math.max(last, circuitBreaker.untilMs) - nowMs)
 }
 
@@ -178,6 +206,7 @@ function changed(holders: Holders): void {
   holders.cache.clear()
   holders.sharedLists.clear()
   holders.online = undefined
+  holders.onlineStoring = undefined
 }
 
 /** Sets whether a member is distrusted. Its replicas then do not count, and another holder is added. */
@@ -212,6 +241,12 @@ export function onlineMembers(holders: Holders): readonly PeerId[] {
   return holders.online
 }
 
+/** The live members that offer space, including full ones. */
+export function onlineStoringMembers(holders: Holders): readonly PeerId[] {
+  holders.onlineStoring ??= onlineMembers(holders).filter((id) => holders.standing.get(id)?.isStoring)
+  return holders.onlineStoring
+}
+
 /** Whether a member is an acting holder of the slot and has free space to repair it. */
 export function mayFetch(holders: Holders, id: PeerId, slot: number, n: number): boolean {
   const own = holders.standing.get(id)
@@ -242,12 +277,13 @@ function shared({ standing, sharedLists }: Holders, list: readonly PeerId[]): re
 
 /** Adds the newcomer that would be a holder if it had a seat. Its replicas exist to be audited. */
 function withNewcomer(
-  { newcomers, seating, placement }: Holders,
+  { newcomers, seating, placement, standing }: Holders,
   slot: number,
   { n, acting }: { n: number; acting: readonly PeerId[] }
 ): readonly PeerId[] {
   if (seating === undefined || newcomers.size === 0) return acting
   const newcomer = seating.newcomers.get(newcomers.order(slot, 1)[0] as PeerId) as PlacementMember
+  if (standing.get(newcomer.id)?.isStoring !== true) return acting
   const first = placement.size === 0 ? [] : placement.order(slot, n).map((one) => seating.members.get(one))
   return first.length < n || wouldHold(slot, newcomer, first) ? [...acting, newcomer.id] : acting
 }
@@ -298,14 +334,20 @@ export function isWriteTarget(holders: Holders, id: PeerId): boolean {
   return member?.online === true && !member.full && !isUncounted(holders, id)
 }
 
-/** Whether all counted live members are full or read-only. False if there are none. */
+/** Whether all counted storing members that are live are full or read-only. False if there are none. */
 export function isFullEverywhere(holders: Holders): boolean {
-  const online = onlyCounted(holders, onlineMembers(holders))
+  const online = onlyCounted(holders, onlineStoringMembers(holders))
   return online.length > 0 && online.every((id) => holders.standing.get(id)?.full)
 }
 
-/** The live members that a read may ask, including those beyond the first N. */
-export function readOrder({ placement, standing }: Holders, slot: number): PeerId[] {
-  if (placement.size === 0) return []
-  return placement.order(slot, LIMITS.readBreadth).filter((id) => standing.get(id)?.online)
+/**
+ * The live members that a read may ask, including those beyond the first N. Those that offer no space come
+ * last: they have only blocks that they are still handing over.
+ */
+export function readOrder({ placement, everyone, standing }: Holders, slot: number): PeerId[] {
+  const order = placement.order(slot, LIMITS.readBreadth)
+  if (everyone.size > placement.size) {
+    order.push(...everyone.order(slot, LIMITS.readBreadth).filter((id) => !placement.has(id)))
+  }
+  return order.filter((id) => standing.get(id)?.online)
 }

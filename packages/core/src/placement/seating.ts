@@ -81,14 +81,14 @@ export function eldersFirst(placement: Placement, canLead: (id: PeerId) => boole
 
 /** The voters of a slot's names. Elders come first, so that grinding keys for a name does not help. */
 export function votersIn(
-  { placement, seating }: { placement: Placement; seating: Seating | undefined },
+  { everyone, seating }: { everyone: Placement; seating: Seating | undefined },
   slot: number,
   count: number
 ): PeerId[] {
-  if (seating === undefined) return placement.order(slot, count)
+  if (seating === undefined) return everyone.order(slot, count)
   const isElder = (id: PeerId) => seating.elders.has(id)
   const isEnough = (ids: readonly PeerId[]) => ids.filter(isElder).length >= count
-  const order = orderUntil(placement, slot, { count, isEnough })
+  const order = orderUntil(everyone, slot, { count, isEnough })
   return [...order.filter(isElder), ...order.filter((id) => !isElder(id))].slice(0, count)
 }
 

@@ -337,13 +337,13 @@ export function electorateOf(
   before: readonly PeerId[] = []
 ): PeerId[] {
   const voterCount = voterCountFor(replicas)
-  if (holders.placement.size === 0) return []
+  if (holders.everyone.size === 0) return []
   const order = (count: number) => votersIn(holders, refSlot(id), count)
   const online = (count: number) => order(count).filter((peer) => isAlive(holders, peer))
   const nearest = online(voterCount + LIMITS.standIns)
-  const chosen = (nearest.length < voterCount ? online(holders.placement.size) : nearest).slice(0, voterCount)
+  const chosen = (nearest.length < voterCount ? online(holders.everyone.size) : nearest).slice(0, voterCount)
   if (chosen.length === voterCount || chosen.length % 2 === 1) return chosen
-  const offline = [...order(holders.placement.size), ...before].find((peer) => !chosen.includes(peer))
+  const offline = [...order(holders.everyone.size), ...before].find((peer) => !chosen.includes(peer))
   return offline === undefined || chosen.length === 0 ? chosen : [...chosen, offline]
 }
 

@@ -10,7 +10,13 @@ import { type Codec, list, struct, u8, varint } from '../base/codec.ts'
 import type { Config } from '../base/config.ts'
 import { CairnError } from '../base/errors.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
-import { type Holders, isWriteTarget, onlineMembers, vacantInMs } from '../placement/holders.ts'
+import {
+  type Holders,
+  isWriteTarget,
+  onlineMembers,
+  onlineStoringMembers,
+  vacantInMs
+} from '../placement/holders.ts'
 import type { Partition } from '../placement/partition.ts'
 import type { Fetches } from '../transfer/fetch.ts'
 import { arrivingBytesPerMs, isLineBound } from '../transfer/fetch-progress.ts'
@@ -244,7 +250,7 @@ export function safeInMs(
     add(backlog, { blocks: blocks * lacking, bytes: bytes * lacking })
   }
   if (backlog.blocks > 0 && writableNodes < config.replicas) return undefined
-  const online = onlineMembers(holders).length
+  const online = onlineStoringMembers(holders).length
   if (short.some(({ copies }) => copies >= online)) return undefined
   // Each node holds SLOTS * N / nodes slots, and shares each with N - 1 peers.
   const sharing = (SLOTS * config.replicas * (config.replicas - 1)) / Math.max(1, online)

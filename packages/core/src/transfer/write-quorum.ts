@@ -12,7 +12,7 @@ export type Ack = 'all' | 'quorum' | 'one'
 export const FULL_MARK = 'full: '
 
 /** The state of a write to one member. A `broken` transfer is retried if no other member is left. */
-export type AttemptState = 'pending' | 'held' | 'broken' | 'failed'
+export type AttemptState = 'pending' | 'held' | 'broken' | 'full' | 'failed'
 
 export interface BlockWrite {
   key: BlockKey
@@ -56,12 +56,16 @@ export function writeTargets(
   return block.targets
 }
 
-/** The receipts that `ack` requires, capped at the number of write targets. */
+/**
+ * The receipts that `ack` requires, capped at the number of write targets. A member that has answered `full`
+ * is no target, although gossip may not have reported that yet.
+ */
 export function neededFor(holders: Holders, put: PutMode, block: BlockWrite): number {
   const { wanted } = block
   const required = put.ack === 'all' ? wanted : put.ack === 'quorum' ? Math.floor(wanted / 2) + 1 : 1
-  const online = writeTargets(holders, put, block).length
-  return Math.max(1, Math.min(required, online))
+  let targets = 0
+  for (const peer of writeTargets(holders, put, block)) if (block.attempts.get(peer) !== 'full') targets++
+  return Math.max(1, Math.min(required, targets))
 }
 
 /** `done`: there are enough receipts, or no more are possible. `resend`: only a retry can help. */
@@ -70,7 +74,7 @@ export function verdict(holders: Holders, put: PutMode, block: BlockWrite): 'don
   const receipts = countOf(block, 'held')
   if (receipts >= wanted) return 'done'
   // A member that has just joined a public network is still learning the seats.
-  if (holders.placement.size === 0 && holders.seating !== undefined) return 'wait'
+  if (holders.everyone.size === 0 && holders.seating !== undefined) return 'wait'
   if (absent && !put.ends) return 'done' // the bytes must be sent, whatever the others reply
   const isPending = countOf(block, 'pending') > 0
   if (isPending && put.ack === 'all') return 'wait'

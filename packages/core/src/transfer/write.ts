@@ -137,7 +137,7 @@ export function onAnswered(
       reroute(writes, put, block, transfer, nowMs)
       continue
     }
-    block.attempts.set(transfer.to, outcome === 'held' ? 'held' : 'failed')
+    block.attempts.set(transfer.to, outcome === 'held' || outcome === 'full' ? outcome : 'failed')
     if (outcome === 'absent' && !block.bytes) block.absent = true
     else if (outcome !== 'held') block.failures.push(failureOf(transfer.to, reason ?? outcome))
     touched.push(block)

@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert'
 import {
   actingHolders,
   distrust,
+  isFullEverywhere,
   mayFetch,
   onlineMembers,
   readOrder,
@@ -10,6 +11,7 @@ import {
   vacancyDeadline,
   writeOrder
 } from '../../src/placement/holders.ts'
+import { votersIn } from '../../src/placement/seating.ts'
 import { become, holdersOf, peer } from '../support/data.ts'
 
 const SLOT = 4_711
@@ -31,6 +33,25 @@ holding('the acting holders are the first N of the preference list', () => {
         .map((i) => peer(i))
     )
   }
+})
+
+holding('a member that offers no space votes, and is no holder or stand-in', () => {
+  const [three, four] = [holdersOf(3), holdersOf(4)]
+  const voters = votersIn(four, SLOT, 4)
+  become(four, 3, { capacity: 0, full: true })
+  assert.equal(votersIn(four, SLOT, 4).toSorted(), voters.toSorted())
+  for (const dead of [undefined, 0, 1, 2]) {
+    for (const holders of dead === undefined ? [] : [three, four])
+      become(holders, dead ?? 0, { state: 'dead' })
+    for (let slot = 0; slot < 2_000; slot++) {
+      assert.equal(actingHolders(four, slot, 3), actingHolders(three, slot, 3))
+      assert.equal(writeOrder(four, slot, 3), writeOrder(three, slot, 3))
+    }
+    assert.equal(readOrder(four, SLOT), [...readOrder(three, SLOT), peer(3)])
+    assert.not(isFullEverywhere(four))
+  }
+  become(four, 3, {})
+  assert.equal(writeOrder(four, SLOT, 3), [peer(3)])
 })
 
 holding('with two live replicas, a dead holder is replaced after the repair delay', () => {

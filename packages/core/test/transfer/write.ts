@@ -87,6 +87,20 @@ writing('a full, refusing or failing holder gets a fallback at once', () => {
   }
 })
 
+writing('a member that answers full lowers the quorum, as if gossip had reported it', () => {
+  for (const ack of ['all', 'quorum'] as const) {
+    for (const [outcome, needed] of [
+      ['full', 1],
+      ['failed', 2]
+    ] as const) {
+      const put = script(2, { ack })
+      put.answer(0, 'held')
+      put.answer(1, outcome)
+      assert.is(put.block()?.needed, needed)
+    }
+  }
+})
+
 writing('a silent holder gets one fallback, and its late receipt still counts', () => {
   const put = script()
   put.answer(0, 'held')

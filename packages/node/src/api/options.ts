@@ -42,7 +42,10 @@ export interface NodeOptions {
   seeds?: string[] | undefined
   /** The TLS port for block transfers, in addition to `listen`. 0 picks a free port; false opens none. */
   bulkPort?: number | false | undefined
-  /** Disk space that the node may use in `home`, bytes. Default: half of the free space. */
+  /**
+   * Disk space that the node may use in `home`, bytes. Default: half of the free space. With 0 the node
+   * stores no blocks on any disk: it relays, votes and serves clients, and hands over the blocks that it has.
+   */
   capacity?: number | undefined
   /**
    * Disks for the blocks. They are remembered, and one that is left out stays until it is drained. A new

@@ -60,16 +60,18 @@ function isLowOnSpace(usage: Usage): boolean {
   return isOutOfSpace(usage) || usage.diskBytes > SURPLUS_SHARE * usage.capacity
 }
 
-type State = 'writable' | 'full' | 'read-only'
+type State = 'writable' | 'full' | 'read-only' | 'no-space'
 
 const MESSAGES: Record<State, ['info' | 'warn' | 'error', string]> = {
   writable: ['info', 'space is available again: accepting new blocks'],
   full: ['warn', 'full: stored blocks are kept, and new blocks go to other nodes'],
-  'read-only': ['error', 'no disk accepts writes: new blocks go to other nodes; check cairn disk ls']
+  'read-only': ['error', 'no disk accepts writes: new blocks go to other nodes; check cairn disk ls'],
+  'no-space': ['info', 'the disk accepts writes again']
 }
 
 function stateOf({ full, readOnly, diskBytes, capacity }: Usage): State {
   if (readOnly) return 'read-only'
+  if (capacity === 0) return 'no-space'
   return full || diskBytes >= capacity ? 'full' : 'writable'
 }
 

@@ -3,6 +3,7 @@ import {
   deliveryBytesPerSecond,
   directAddressesOf,
   isBehindNat,
+  offersSpace,
   onlineRelaysOf,
   relayTo,
   seatIn,
@@ -11,6 +12,7 @@ import {
 } from '@cairn/core'
 import type { PeerInfo } from '../api/node.ts'
 import { auditOf } from '../blocks/audits.ts'
+import { NO_DISK_CAPACITY } from '../home/no-space.ts'
 import type { Shell } from '../shell/shell.ts'
 import { listedNodes } from './forget.ts'
 
@@ -32,6 +34,8 @@ export function peersOf(shell: PeerListDeps): PeerInfo[] {
     if (!self && transport.hasUntrustedPeers()) member.http = undefined
     return {
       ...member,
+      capacity: member.capacity === NO_DISK_CAPACITY ? 0 : member.capacity,
+      full: member.full && offersSpace(member),
       version: withoutFeatures(member.version),
       addresses: directAddressesOf(member),
       relays: isBehindNat(member) ? onlineRelaysOf(core.membership, member) : undefined,

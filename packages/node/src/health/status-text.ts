@@ -175,10 +175,10 @@ function silentText(shell: StatusTextDeps, silent: readonly PeerId[]): string {
   return `; no answer from ${namesOf(shell, silent)}, so the counts may be incomplete`
 }
 
-/** Nodes whose replicas count. In a public network they need a seat. */
+/** Nodes whose replicas count: they offer space, and in a public network they have a seat. */
 function membersInPlacement({ core: { membership, holders } }: StatusTextDeps): Member[] {
-  const { standing, newcomers } = holders
-  return members(membership).filter(({ id }) => standing.get(id)?.online && !newcomers.has(id))
+  const { standing, placement } = holders
+  return members(membership).filter(({ id }) => standing.get(id)?.online && placement.has(id))
 }
 
 /** If there are fewer zones than copies, losing a zone takes several copies of a block. */

@@ -62,6 +62,7 @@ const settingsFile = z.object({
   seeds: z.array(z.string()).optional(),
   /** Bytes. */
   capacity: z.int().positive(),
+  offersNoSpace: z.boolean().optional(),
   zone: z.string().optional(),
   name: z.string(),
   incarnation: z.int().min(0),
@@ -123,7 +124,10 @@ export interface Settings {
   listen: string[]
   advertise?: string[] | undefined
   seeds?: string[] | undefined
+  /** The size of the store in the data directory, bytes. */
   capacity: number
+  /** It was started with a capacity of 0. Its store keeps its size, for the blocks that it still has. */
+  offersNoSpace?: boolean | undefined
   zone?: string | undefined
   name: string
   incarnation: number

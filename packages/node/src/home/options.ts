@@ -55,7 +55,7 @@ const options = z.strictObject({
     .max(JOIN_MAX)
     .optional(),
   bulkPort: z.union([z.int().min(0).max(PORT_MAX), z.literal(false)]).optional(),
-  capacity: z.int().positive().optional(),
+  capacity: z.int().min(0).optional(),
   disks: z
     .array(z.strictObject({ path: z.string().min(1), capacity: z.int().positive().optional() }))
     .optional(),

@@ -1,6 +1,7 @@
 /** Resolution of startup settings: given options, then stored settings, then defaults. */
 import { isDeepStrictEqual } from 'node:util'
 import { CairnError, counted, omitUndefined } from '@cairn/core'
+import { CAPACITY_MIN } from '@cairn/store'
 import type { NodeOptions } from '../api/options.ts'
 import type { Home, Settings } from './home.ts'
 import { MEMORY_HOME } from './memory.ts'
@@ -17,7 +18,10 @@ export async function resolveSettings(
   const local = options.local ?? saved?.local
   const listensOnAll = options.mdns === true || (isPublic && local !== true)
   const zone = options.zone ?? saved?.zone
-  let capacity = options.capacity ?? saved?.capacity
+  const offersNoSpace = options.capacity === undefined ? saved?.offersNoSpace : options.capacity === 0
+  if (offersNoSpace)
+    notes.push('this node offers no space (--capacity 0): it relays, votes and serves clients')
+  let capacity = offersNoSpace ? (saved?.capacity ?? CAPACITY_MIN) : (options.capacity ?? saved?.capacity)
   if (capacity === undefined) {
     capacity = await defaultCapacity(home.path)
     const notice = `capacity: ${(capacity / 1e9).toFixed(1)} GB, half of what is free on this disk`
@@ -30,6 +34,7 @@ export async function resolveSettings(
       seeds: options.seeds ?? saved?.seeds
     }),
     capacity,
+    ...(offersNoSpace && { offersNoSpace }),
     ...(zone === undefined ? {} : { zone }),
     name: options.name ?? saved?.name ?? nameOf(home.identity.id),
     incarnation: saved?.incarnation ?? 0,

@@ -14,6 +14,6 @@ export function namesOf(shell: PeerNamesDeps, peers: readonly PeerId[]): string 
 /** Live nodes of a permissionless network whose replicas do not count yet, because they have no seat. */
 export function newcomersOf({ core: { membership, holders } }: PeerNamesDeps): PeerId[] {
   if (holders.seating === undefined) return []
-  const unplaced = members(membership).filter(({ id }) => !holders.placement.has(id))
+  const unplaced = members(membership).filter(({ id }) => !holders.everyone.has(id))
   return unplaced.filter(({ state }) => isOnline(state) && state !== 'leaving').map(({ id }) => id)
 }

@@ -90,8 +90,9 @@ function NodeRow({ peer, usage }: { peer: PeerInfo; usage: Usage | undefined }) 
   const { state, self, capacity, zone, full, audit } = peer
   const space =
     usage === undefined ? sized(capacity) : `${sized(usage.diskBytes)} of ${sized(usage.capacity)} used`
+  const offersNoSpace = state === 'alive' && capacity === 0 && !full
   const details = [
-    space,
+    offersNoSpace ? 'offers no space' : space,
     ...(zone === undefined ? [] : [zone]),
     ...connectionOf(peer),
     ...(full ? ['full'] : []),
@@ -112,7 +113,7 @@ function NodeRow({ peer, usage }: { peer: PeerInfo; usage: Usage | undefined }) 
         </div>
         <span class="state">{self ? 'this node' : stateOf(peer)}</span>
       </div>
-      {usage && (
+      {usage && !offersNoSpace && (
         <progress aria-label={`Disk of ${nameOf(peer)}`} value={usage.diskBytes} max={usage.capacity} />
       )}
       <p class="soft small">{details.join(' · ')}</p>

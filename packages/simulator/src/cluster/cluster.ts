@@ -68,7 +68,7 @@ export function simulateCluster(options: ClusterOptions): Cluster {
     create(node, boot, random, nowMs) {
       const id = peerOf(node)
       const capacity = options.capacity?.(node) ?? 2 ** 40
-      const metadata = { ...metadataOf(node), capacity, zone: options.zone?.(node) }
+      const metadata = { ...metadataOf(node), capacity, full: capacity === 0, zone: options.zone?.(node) }
       const role = roleOf(options, node, boot)
       const directory = role === undefined || role === 'outdated' ? undefined : { joined: role === 'joined' }
       metadata.version = options.version?.(node) ?? withFeatures('0.4.0', options.seats && 'fingerprint-sums')

@@ -162,8 +162,9 @@ export function reportChanges(cluster: Cluster, node: number): void {
     const changed = summaries(disk, cluster.cores[node]?.reconciler.scheme)
     if (changed.length > 0)
       feed(cluster, node, { type: 'summaries', summaries: changed, scheme: disk.scheme })
-    const isFull = cluster.cores[node]?.holders.standing.get(peerOf(node))?.full
-    if (isFull && hasCapacity(disk)) feed(cluster, node, { type: 'describe', metadata: { full: false } })
+    const own = cluster.cores[node]?.holders.standing.get(peerOf(node))
+    if (own?.full && own.isStoring && hasCapacity(disk))
+      feed(cluster, node, { type: 'describe', metadata: { full: false } })
   })
 }
 

@@ -256,7 +256,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a refusal counts as a receipt',
     file: 'core/src/transfer/write.ts',
-    find: "block.attempts.set(transfer.to, outcome === 'held' ? 'held' : 'failed')",
+    find: "block.attempts.set(transfer.to, outcome === 'held' || outcome === 'full' ? outcome : 'failed')",
     put: "block.attempts.set(transfer.to, outcome !== 'absent' ? 'held' : 'failed')"
   },
   {
