@@ -330,6 +330,15 @@ export { createRefWorklist, refsToVisit } from './refs/worklist.ts'
 export { lowestReplicas, mayHaveLostBlocks } from './safety/absent-nodes.ts'
 export type { AtRiskKey } from './safety/at-risk.ts'
 export type { Departure } from './safety/decommission.ts'
+export {
+  createLossHistory,
+  LOSS_TOKEN_BYTES,
+  type LossHistory,
+  limitAbsentPeers,
+  lossDigest,
+  lossTokenOf,
+  recordVisit
+} from './safety/loss-token.ts'
 export { isRecentOutage, type OfflineNode, outageText } from './safety/outage.ts'
 export {
   abstentions,

@@ -3,7 +3,7 @@ import type { BlockKey } from '@cairn/core'
 import { blockBuffers, type DisksOptions, openDisks, Watchdog } from '@cairn/store'
 import type { NodeOptions } from './api/options.ts'
 import { registerReserve } from './base/disk-reserve.ts'
-import type { Shutdown } from './base/shutdown.ts'
+import { type Shutdown, withinLimit } from './base/shutdown.ts'
 import { unsignedOwner } from './blocks/claim-versions.ts'
 import { gossipedVersion } from './blocks/fingerprint-scheme.ts'
 import { openDamageLog, type SelectSurplus } from './health/damage-log.ts'
@@ -12,6 +12,7 @@ import { retainedByOthers } from './health/surplus-replicas.ts'
 import { proverOf } from './home/claim-proofs.ts'
 import { diskCommands, diskSpecs, layoutFile } from './home/disks.ts'
 import type { Settings } from './home/home.ts'
+import { openLosses } from './home/loss-history.ts'
 import type { Network } from './home/network.ts'
 import { disksWithoutSpace, gossipedCapacity } from './home/no-space.ts'
 import { reportLostBlock, reportSalvaged } from './running.ts'
@@ -50,6 +51,7 @@ export async function openDisk(parts: DiskParts) {
   const saved: BlockKey[] = []
   /** All damaged blocks. The store counts only those found by the scrub and the monitor, not by reads. */
   let damaged = 0
+  const losses = await openLosses(home, (text) => log('warn', text))
   const shared: DisksOptions['store'] = {
     memory: blockBuffers.take,
     counters: parts.counters,
@@ -58,6 +60,7 @@ export async function openDisk(parts: DiskParts) {
     unsignedOwner: () => shell() && unsignedOwner(getShell()),
     onLost: (...one) => {
       damaged++
+      losses.record()
       const running = shell()
       if (running === undefined) lost.push(one)
       else reportLostBlock(running, ...one)
@@ -93,11 +96,15 @@ export async function openDisk(parts: DiskParts) {
     onCopied: () => report('info', COPIED_STORE),
     onError: (error) => {
       report('error', error.message)
+      losses.record()
       shell()?.changed() // blocks may have been lost
     }
   })
   const { store, upgrading } = disks
   ending.add(() => store.close())
+  const storesState = () => ({ stores: disks.identities, blocks: store.usage().blocks })
+  losses.opened(storesState())
+  ending.add(() => withinLimit(losses.close(storesState())))
   const watchdog = new Watchdog(home.path)
   watchdog.onHang(({ message }) =>
     log('error', `${message}: this node cannot vote or update names meanwhile`)
@@ -125,6 +132,7 @@ export async function openDisk(parts: DiskParts) {
     upgrading,
     disks: settings.offersNoSpace ? disksWithoutSpace(commands) : commands,
     damage,
+    losses,
     scrub: scrubOf(scrubbed, () => getShell().usable(), damage.isBesides),
     purge: () => disks.purge(),
     scrubStatus: () => ({ ...disks.scrubStatus(), lost: damaged }),

@@ -34,6 +34,7 @@ import { serveCompression, shareCompression } from './health/compression.ts'
 import { serveRoster } from './health/expel.ts'
 import { serveForget, shareForgotten } from './health/forget.ts'
 import { recordFirstContact } from './health/lease-watch.ts'
+import { serveLossReports } from './health/loss-token.ts'
 import { serveNameStatus } from './health/name-status.ts'
 import { serveNodeUsage } from './health/node-usage.ts'
 import { serveReachability } from './health/reachability.ts'
@@ -274,6 +275,7 @@ async function start(
     claimer,
     store: settings.offersNoSpace ? storeWithoutSpace(logged) : logged,
     damage,
+    losses: disk.losses,
     scrub,
     savedNames: new Map(members.map(({ id, name }) => [id, name])),
     transport,
@@ -289,6 +291,7 @@ async function start(
   })
   serveReachability(shell)
   serveNameStatus(shell)
+  serveLossReports(shell)
   serveNodeUsage(shell)
   serveForget(shell)
   serveRoster(shell)

@@ -10,6 +10,7 @@ import { dropExpired, listOwned } from './blocks/lease-expiry.ts'
 import { listCopies, trimReplicas, verifyCopies } from './blocks/surplus-replicas.ts'
 import { logConnectivity } from './health/connectivity.ts'
 import { updateForgotten } from './health/forget.ts'
+import { trackVisits } from './health/loss-token.ts'
 import { persistLevel } from './health/protocol-level.ts'
 import { isolationText } from './health/status-text.ts'
 import type { CoreAnswer, Shell } from './shell/shell.ts'
@@ -55,6 +56,7 @@ const HANDLERS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction &
     transport.setAddresses(peer, member.addresses, isBehindNat(member))
     if (peer === shell.id) logConnectivity(shell)
     if (state === was) return
+    trackVisits(shell, member, was)
     if (state === 'dead') transport.disconnect(peer)
     if (state === 'alive') updateForgotten(shell, peer, member.incarnation)
     else if (shell.home.forgotten.has(member)) shell.dispatch({ type: 'ref-forget-nodes', ids: [peer] })
@@ -80,7 +82,10 @@ const HANDLERS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction &
   'log-blocks': ofRefs,
   'release-blocks': ofRefs,
   'ref-unstored': ofRefs,
-  'persist-boot': ofRefs,
+  'persist-boot'(shell, action) {
+    if (action.isBehind) shell.losses.record() // a node that was restored has lost its later blocks too
+    ofRefs(shell, action)
+  },
   'ref-read-finished': ofRefs,
   'ref-drafted': ofRefs,
   'ref-updated': ofRefs,

@@ -48,6 +48,7 @@ export interface ShellParts
     | 'events'
     | 'log'
     | 'damage'
+    | 'losses'
   > {
   scrub: CairnNode['scrub']
   /** The names of the nodes that the last run knew. */

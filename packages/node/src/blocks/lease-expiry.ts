@@ -9,7 +9,7 @@ import type { Shell } from '../shell/shell.ts'
 import { blocksIn, ownerOf } from './owners.ts'
 import { copyOf } from './surplus-replicas.ts'
 
-type LeaseExpiryDeps = Pick<Shell, 'store' | 'dispatch' | 'changed' | 'log'>
+type LeaseExpiryDeps = Pick<Shell, 'store' | 'dispatch' | 'changed' | 'log' | 'losses'>
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 
@@ -49,6 +49,7 @@ export async function dropExpired(
 ): Promise<void> {
   const what = 'cannot delete blocks with expired leases'
   await attempt(shell, what, () => shell.store.letGo(copies))
+  shell.losses.record()
   const owners = new Set(copies.flatMap((copy) => copy.owners)).size
   shell.log('info', `deleted ${counted(copies.length, 'block')} of ${counted(owners, 'node')}: lease expired`)
   shell.dispatch({ type: 'gone', keys: copies.map(({ key }) => key) })

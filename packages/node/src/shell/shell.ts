@@ -11,6 +11,7 @@ import type { Claimer } from '../home/claim-signer.ts'
 import type { CompressionSetting } from '../home/compression.ts'
 import type { Egress } from '../home/egress-limit.ts'
 import type { Home } from '../home/home.ts'
+import type { Losses } from '../home/loss-history.ts'
 import type { Network } from '../home/network.ts'
 import type { SetUploadRate } from '../home/upload-rate.ts'
 import type { LedgerSync } from '../net/ledger-sync.ts'
@@ -58,6 +59,7 @@ export interface Shell {
   readonly quotas: Quotas | undefined
   readonly reads: Reads
   readonly damage: Damage
+  readonly losses: Losses
   readonly clocks: Clocks
   readonly outside: ExternalAddresses
   readonly scrubs: NetworkScrubs

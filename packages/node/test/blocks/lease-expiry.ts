@@ -30,7 +30,14 @@ leaseExpiry('lease expiry spares blocks with other claims, including last-moment
   await store.put([claimed(GONE, 5, { live: false })])
   const reported: CoreEvent[] = []
   const dispatch = (event: CoreEvent) => void reported.push(event)
-  const shell = { store, dispatch, log() {}, changed() {} } as unknown as Shell
+  let losses = 0
+  const shell = {
+    store,
+    dispatch,
+    log() {},
+    changed() {},
+    losses: { record: () => losses++ }
+  } as unknown as Shell
   const requested = { type: 'list-owned', token: 7, fromSlot: 0, slots: SLOTS, limit: 9 } as const
   await listOwned(shell, { ...requested, by: [GONE.id] })
   const [owned] = reported
@@ -43,6 +50,7 @@ leaseExpiry('lease expiry spares blocks with other claims, including last-moment
   assert.is(await store.get(alone.key), undefined)
   assert.ok(await store.get(last.key))
   assert.is(store.usage().blocks, 4)
+  assert.is(losses, 1, 'the loss token changes')
   assert.equal(reported.at(-1), { type: 'gone', keys: owned.copies.map(({ key }) => key) })
 })
 

@@ -55,6 +55,11 @@ export class Disks {
     return this.#context.set.disks.flatMap(({ store }) => store ?? [])
   }
 
+  /** The identities of the open stores. */
+  get identities(): Pick<Identity, 'id' | 'openings'>[] {
+    return this.#stores().map(({ identity }) => identity)
+  }
+
   /** Every store that is open was created by this start. */
   get created(): boolean {
     return this.#stores().length > 0 && this.#stores().every(({ created }) => created)

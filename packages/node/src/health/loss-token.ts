@@ -1,0 +1,119 @@
+/**
+ * The network's loss token (`core/src/safety/loss-token.ts`), which answers "can any copy have been lost
+ * since then?" with one small request to each online node. Read the token before you count or write copies.
+ * While `lossToken` returns the same value, all of them are online.
+ *
+ * The token survives clean restarts, and returns to its earlier value when absent nodes come back with their
+ * stores. It changes with a crash, a wiped or restored node, a corrupt copy, a failed disk, an expired lease,
+ * and while a node is offline, forgotten, expelled or has left.
+ */
+import { randomUUID } from 'node:crypto'
+import {
+  bool,
+  DAMAGE_ACCEPTED,
+  DAMAGED_MARK,
+  type Decoded,
+  hex,
+  isClaimGroupName,
+  isOnline,
+  isStoredBy,
+  LOSS_TOKEN_BYTES,
+  limitAbsentPeers,
+  list,
+  lossDigest,
+  lossTokenOf,
+  type Member,
+  optional,
+  type PeerId,
+  recordVisit,
+  struct,
+  varint
+} from '@cairn/core'
+import { NO_CONTENT, onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
+import type { Shell } from '../shell/shell.ts'
+
+export type LossTokenDeps = QueryDeps & Pick<Shell, 'losses' | 'crypto'>
+
+/** Verified tokens that a node remembers. One is enough for each set of nodes that is often online. */
+export const VERIFIED_TOKENS_MAX = 8
+
+export const tokenCodec = hex(LOSS_TOKEN_BYTES)
+const reportCodec = struct({
+  digest: tokenCodec,
+  verifiedTokens: list(tokenCodec, VERIFIED_TOKENS_MAX),
+  /** Whether a recovery has marked one of the node's names as damaged. */
+  hasDamagedNames: bool,
+  /** Time since the last background walk. An age does not depend on the node's clock. */
+  walkAgeMs: optional(varint)
+})
+const REPORT = { subject: 'loss-report', request: NO_CONTENT, response: reportCodec }
+
+export type LossReport = Decoded<typeof reportCodec>
+
+export interface LossSurvey {
+  /** Undefined if some node is silent. */
+  token: string | undefined
+  silent: PeerId[]
+  /** The reports of this node and, in a private network, of the others. Strangers walk other names. */
+  reports: Map<PeerId, LossReport>
+}
+
+/** Undefined if an online node does not answer, in which case anything may have been lost. */
+export async function lossToken(shell: LossTokenDeps): Promise<string | undefined> {
+  return (await surveyLosses(shell)).token
+}
+
+export async function surveyLosses(shell: LossTokenDeps): Promise<LossSurvey> {
+  const peers = onlineNodes(shell).filter((id) => id !== shell.id)
+  const { answers, silent } = await queryNodes(shell, REPORT, {}, peers)
+  const own = localReport(shell)
+  const digests = new Map([[shell.id, own.digest]])
+  for (const peer of peers) {
+    // An older release has no history. Its incarnation at least shows a restart.
+    const incarnation = shell.core.membership.table.known.get(peer)?.member.incarnation
+    digests.set(peer, answers.get(peer)?.digest ?? `incarnation ${incarnation}`)
+  }
+  const token = silent.length === 0 ? lossTokenOf(digests, shell.crypto.sha256) : undefined
+  return { token, silent, reports: new Map([[shell.id, own], ...(shell.claimer.shared ? answers : [])]) }
+}
+
+export function serveLossReports(shell: LossTokenDeps): void {
+  serveQuery(shell, REPORT, () => {
+    const report = localReport(shell)
+    if (shell.claimer.shared) return report
+    return { digest: report.digest, verifiedTokens: [], hasDamagedNames: false, walkAgeMs: undefined }
+  })
+}
+
+/** Call when a member's state has changed. */
+export function trackVisits(shell: LossTokenDeps, { id, state }: Member, was: Member['state'] | undefined) {
+  const wasOnline = was !== undefined && isOnline(was)
+  if (id === shell.id || isOnline(state) === wasOnline) return
+  if (wasOnline) limitAbsentPeers(shell.losses.history, new Set(onlineNodes(shell)), randomUUID())
+  else recordVisit(shell.losses.history, id)
+}
+
+function localReport(shell: LossTokenDeps): LossReport {
+  const { history, verifiedTokens, walkedMs } = shell.losses
+  const doubts = damagedNames(shell)
+  const ageMs = walkedMs === undefined ? undefined : Date.now() - walkedMs
+  return {
+    digest: lossDigest(history, { online: new Set(onlineNodes(shell)), doubts }, shell.crypto.sha256),
+    verifiedTokens,
+    hasDamagedNames: doubts.length > 0,
+    walkAgeMs: ageMs !== undefined && ageMs >= 0 ? ageMs : undefined
+  }
+}
+
+/** A recovery may find a loss that no event explains. A former voter's record is outdated. */
+function damagedNames({ id: self, core: { refs, holders }, claimer }: LossTokenDeps): string[] {
+  const names: string[] = []
+  for (const { entry } of refs.table.stored.values()) {
+    const record = entry.best?.record
+    if (record?.root === undefined || record.owner !== claimer.id || isClaimGroupName(record.name)) continue
+    const mark = record.metadata.find(({ key }) => key === DAMAGED_MARK)?.value
+    if (mark !== undefined && mark !== DAMAGE_ACCEPTED && isStoredBy(refs.table, holders, record.id, self))
+      names.push(`${record.id} ${record.epoch}`)
+  }
+  return names
+}

@@ -1,0 +1,101 @@
+/**
+ * The node's loss history (`core/src/safety/loss-token.ts`) and the results of its walks. The file is saved
+ * at a clean stop, with the state in which the next start must find the stores. Any other state counts as a
+ * loss: a crash, a wiped or restored store, or a missing file. So no event has to be saved when it happens.
+ */
+import { randomUUID } from 'node:crypto'
+import { join } from 'node:path'
+import { createLossHistory, type LossHistory, type PeerId } from '@cairn/core'
+import { asCairnError } from '../base/errors.ts'
+import { readIfExists, writeAtomically } from '../base/files.ts'
+import { serialQueue } from '../base/serial-queue.ts'
+import type { Home } from './home.ts'
+
+const FILE = 'loss-history.json'
+const VERSION = 1
+
+/** The open stores, and the blocks that they hold together. */
+export interface StoresState {
+  stores: readonly { id: string; openings: number }[]
+  blocks: number
+}
+
+export interface Losses {
+  readonly history: LossHistory
+  /** The loss tokens at which a walk of this node found every block, oldest first. */
+  verifiedTokens: string[]
+  /** The end of the last background walk that this node knows of, in milliseconds since 1970. */
+  walkedMs: number | undefined
+  /** Call when a copy on this node may be gone, or when a block is found to be missing. */
+  record(): void
+  save(): Promise<void>
+  /** Call once the stores are open. */
+  opened(state: StoresState): void
+  /** Call after the last write to the stores. */
+  close(state: StoresState): Promise<void>
+}
+
+interface Saved extends Pick<Losses, 'verifiedTokens' | 'walkedMs'> {
+  v: number
+  expectedStores: string | undefined
+  latestLoss: string | undefined
+  visits: [PeerId, number][]
+  visitCount: number
+}
+
+export async function openLosses(
+  home: Pick<Home, 'path' | 'identity'>,
+  warn: (text: string) => void
+): Promise<Losses> {
+  const path = join(home.path, FILE)
+  const saved = await read(path, warn)
+  const history = saved
+    ? { latestLoss: saved.latestLoss, visits: new Map(saved.visits), visitCount: saved.visitCount }
+    : createLossHistory()
+  const serial = serialQueue()
+  let isClosed = false
+  const write = (expectedStores?: string): Promise<void> => {
+    const { verifiedTokens, walkedMs } = losses
+    const visits = [...history.visits]
+    const state: Saved = { v: VERSION, expectedStores, ...history, visits, verifiedTokens, walkedMs }
+    return serial(() => writeAtomically(path, `${JSON.stringify(state)}\n`)).catch((error: unknown) =>
+      warn(`could not save ${path}: ${asCairnError(error).message}`)
+    )
+  }
+  const losses: Losses = {
+    history,
+    verifiedTokens: saved?.verifiedTokens ?? [],
+    walkedMs: saved?.walkedMs,
+    record() {
+      history.latestLoss = randomUUID()
+    },
+    save: async () => (isClosed ? undefined : await write()),
+    opened(state) {
+      if (!home.identity.isNew && saved?.expectedStores !== describe(state, 0)) losses.record()
+    },
+    close(state) {
+      isClosed = true
+      return write(describe(state, 1))
+    }
+  }
+  return losses
+}
+
+function describe({ stores, blocks }: StoresState, furtherOpenings: number): string {
+  return [blocks, ...stores.map(({ id, openings }) => `${id}:${openings + furtherOpenings}`).sort()].join(' ')
+}
+
+/** An unreadable file counts as missing, and does not prevent startup. */
+async function read(path: string, warn: (text: string) => void): Promise<Saved | undefined> {
+  try {
+    const bytes = await readIfExists(path)
+    if (bytes === undefined) return undefined
+    const saved = JSON.parse(bytes.toString()) as Saved
+    const hasVisits = Array.isArray(saved.visits) && saved.visits.every(Array.isArray)
+    if (saved.v === VERSION && hasVisits && Array.isArray(saved.verifiedTokens)) return saved
+    warn(`${path} has an unknown format: all names will be checked for lost blocks`)
+  } catch (error) {
+    warn(`${path}: ${asCairnError(error).message}: all names will be checked for lost blocks`)
+  }
+  return undefined
+}
