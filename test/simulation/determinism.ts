@@ -1,0 +1,45 @@
+// limit: 300 s
+// own process
+// beside others
+/** A seed determines every message and every byte on the disks, whatever ran before it in the process. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { formNetwork, randomFiles, untilConnected } from './scenario/network.ts'
+import { type Simulation, simulate } from './scenario/simulate.ts'
+
+/** Uses the CLI, S3, the library, the bulk port, worker threads and a restart after a power cut. */
+async function tour(sim: Simulation) {
+  const [server, home] = [sim.host('server'), sim.host('home', { router: sim.router() })]
+  await formNetwork(sim, [
+    [server, '--capacity 32MiB --replicas 2'],
+    [home, '--capacity 32MiB']
+  ])
+  const files = randomFiles(sim, 'photo', 2, 600_000)
+  home.writeFiles('/photos', files)
+  await home.cairn('put /photos --name photos')
+  await home.s3('PUT', '/bkt')
+  await home.s3('PUT', '/bkt/key', { body: 'acknowledged' })
+  home.cutPower()
+  await home.start('start')
+  await untilConnected(sim, [server, home])
+  assert.is(`${(await server.s3('GET', '/bkt/key')).body}`, 'acknowledged')
+  const photo = await (await home.client()).get('photos/photo1')
+  assert.ok(files.photo1?.equals(await photo.bytes()))
+  return sim.digest()
+}
+
+const determinism = suite('determinism')
+
+determinism('two runs of a seed send the same messages and leave the same disks', async () => {
+  assert.equal(await simulate(1, tour), await simulate(1, tour))
+})
+
+determinism('another seed leaves another disk', async () => {
+  const start = async (sim: Simulation): Promise<string> => {
+    await sim.host('alone').start('start --capacity 32MiB')
+    return sim.digest().disks
+  }
+  assert.is.not(await simulate(1, start), await simulate(2, start))
+})
+
+determinism.run()

@@ -1,0 +1,88 @@
+/**
+ * The shipped sources and their libraries, compiled into one function whose parameters shadow Node's
+ * globals. Each call is a fresh instance with module state of its own. No real global is patched.
+ */
+import { isBuiltin } from 'node:module'
+import { fileURLToPath } from 'node:url'
+import { compileFunction } from 'node:vm'
+import type * as client from '@cairn/client'
+import type { CairnNode, NodeOptions } from '@cairn/node'
+import { build, type Plugin } from 'esbuild'
+import { SIMULATED_PACKAGES } from './modules.ts'
+
+const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
+
+/** Where Cairn is installed on a simulated machine. */
+export const INSTALL_DIRECTORY = '/opt/cairn'
+export const MAIN_PATH = `${INSTALL_DIRECTORY}/dist/code/cairn.js`
+
+const GLOBALS = `AbortSignal clearImmediate clearInterval clearTimeout console crypto Date fetch global
+  globalThis performance process require setImmediate setInterval setTimeout simulatedRandom WeakRef`.split(
+  /\s+/
+)
+
+/** Modules are evaluated when an entry point is first called. */
+const ENTRY = `Object.assign(entryPoints, {
+  cli: () => import('./packages/cli/src/main.ts'),
+  library: () => import('./packages/cli/src/library.ts')
+})`
+
+export type Library = typeof client & { createNode(options: NodeOptions): Promise<CairnNode> }
+
+export interface EntryPoints {
+  /** Runs the command in `process.argv`, which ends with `process.exit`. */
+  cli(): Promise<unknown>
+  library(): Promise<Library>
+}
+
+export type Program = (globals: Record<string, unknown>) => EntryPoints
+
+const seams: Plugin = {
+  name: 'seams',
+  setup({ onResolve, onLoad }) {
+    // The web UI is left out: it runs in a browser.
+    onResolve({ filter: /^(?:node:|#built$|[a-z_/-]+$|@achingbrain\/ssdp$)/ }, ({ path, namespace }) => {
+      if (namespace === 'seam') return { path, external: true }
+      const isSeam = isBuiltin(path) || SIMULATED_PACKAGES.includes(path) || path === '#built'
+      return isSeam ? { path, namespace: 'seam' } : undefined
+    })
+    onLoad({ filter: /^/, namespace: 'seam' }, ({ path }) => ({
+      contents:
+        path === '#built' ? 'exports.builtPage = async () => []' : `module.exports = require('${path}')`
+    }))
+  }
+}
+
+async function compile(): Promise<Program> {
+  const { outputFiles } = await build({
+    stdin: { contents: ENTRY, resolveDir: ROOT },
+    absWorkingDir: ROOT,
+    bundle: true,
+    write: false,
+    format: 'esm',
+    platform: 'node',
+    target: 'node22',
+    conditions: ['cairn-src'],
+    logLevel: 'error',
+    plugins: [seams],
+    define: {
+      'Math.random': 'simulatedRandom',
+      'import.meta.url': JSON.stringify(`file://${MAIN_PATH}`),
+      'import.meta.resolve': 'require.resolve'
+    }
+  })
+  const source = `'use strict'; ${outputFiles[0]?.text}`
+  const run = compileFunction(source, ['entryPoints', ...GLOBALS], { filename: 'simulated-cairn.js' })
+  return (globals) => {
+    const entryPoints = {} as EntryPoints
+    run(entryPoints, ...GLOBALS.map((name) => globals[name]))
+    return entryPoints
+  }
+}
+
+let compiled: Promise<Program> | undefined
+
+export function shippedProgram(): Promise<Program> {
+  compiled ??= compile()
+  return compiled
+}

@@ -1,0 +1,112 @@
+/**
+ * The `require` of a simulated process. A module is pure, and then Node's own, or it is simulated. Calling
+ * anything else fails the run, so that no real clock, file or socket is used unnoticed.
+ */
+import { EventEmitter } from 'node:events'
+import { fsOf } from './fs.ts'
+import { httpOf } from './http.ts'
+import { levelOf } from './level.ts'
+import { errnoError, type Process } from './machine.ts'
+import { netOf } from './net.ts'
+import { LOOPBACK } from './routes.ts'
+import { workerThreadsOf, zlibOf } from './threads.ts'
+import { timerPromisesOf, timersOf } from './timers.ts'
+import { tlsOf } from './tls.ts'
+
+const PURE = `assert buffer events path querystring readline readline/promises stream stream/consumers
+  stream/promises string_decoder url util`.split(/\s+/)
+
+export const USER_DIRECTORY = '/user'
+
+/** Packages that the bundle leaves to the simulation. */
+export const SIMULATED_PACKAGES = ['classic-level', 'multicast-dns', '@achingbrain/ssdp', 'supports-color']
+
+const nothing = (): void => {}
+
+function osOf({ machine }: Process) {
+  const interfaceOf = (address: string, netmask: string, bits: number) => [
+    { address, netmask, family: 'IPv4', internal: address === LOOPBACK, cidr: `${address}/${bits}` }
+  ]
+  return {
+    availableParallelism: () => 2,
+    totalmem: () => 2 ** 33,
+    getPriority: () => 0,
+    setPriority: nothing,
+    hostname: () => machine.name,
+    homedir: () => USER_DIRECTORY,
+    userInfo: () => ({ username: 'user', uid: 0, gid: 0, homedir: USER_DIRECTORY }),
+    tmpdir: () => '/tmp',
+    networkInterfaces: () => ({
+      lo: interfaceOf(LOOPBACK, '255.0.0.0', 8),
+      eth0: interfaceOf(machine.address, '255.255.255.0', 24)
+    })
+  }
+}
+
+/** Replaces each function of a built-in module that is not simulated by one that fails the run. */
+function guarded({ machine }: Process, name: string, simulated: object = {}): object {
+  const real = globalThis.process.getBuiltinModule(`node:${name}`)
+  if (real === undefined) throw errnoError('MODULE_NOT_FOUND', name)
+  const entries = Object.entries(Object.getOwnPropertyDescriptors(real)).map(([key, { value }]) => {
+    function refuse(): never {
+      const error = new Error(`${key} of node:${name} is not simulated: add it to test/simulation/machine`)
+      machine.world.scheduler.fail(error)
+      throw error
+    }
+    return [key, typeof value === 'function' ? refuse : value]
+  })
+  return { ...Object.fromEntries(entries), ...simulated }
+}
+
+/** @param shared the modules that are also globals */
+export function requireOf(
+  process: Process,
+  shared: Record<'process' | 'crypto' | 'performance', object>
+): (id: string) => unknown {
+  const { fs, promises } = fsOf(process)
+  const builtIn: Record<string, () => object> = {
+    crypto: () => shared.crypto,
+    'dns/promises': () => ({ lookup: (name: string) => Promise.reject(errnoError('ENOTFOUND', name)) }),
+    fs: () => ({ ...fs, promises: require('node:fs/promises') }),
+    'fs/promises': () => promises,
+    http: () => httpOf(process),
+    module: () => ({ createRequire: () => require }),
+    net: () => netOf(process),
+    os: () => osOf(process),
+    perf_hooks: () => ({
+      performance: shared.performance,
+      // Computation takes no virtual time.
+      monitorEventLoopDelay: () => ({
+        enable: nothing,
+        disable: nothing,
+        reset: nothing,
+        percentile: () => 0
+      })
+    }),
+    sea: () => ({ isSea: () => false }),
+    timers: () => timersOf(process),
+    'timers/promises': () => timerPromisesOf(process),
+    tls: () => tlsOf(process),
+    tty: () => ({ isatty: () => false }),
+    worker_threads: () => workerThreadsOf(process, require),
+    zlib: () => zlibOf(process)
+  }
+  const loaded = new Map<string, unknown>([
+    ['process', shared.process],
+    ['classic-level', levelOf(process)],
+    ['supports-color', {}],
+    // Nothing answers multicast: there is neither mDNS nor UPnP.
+    [
+      'multicast-dns',
+      () => Object.assign(new EventEmitter(), { query: nothing, respond: nothing, destroy: nothing })
+    ],
+    ['@achingbrain/ssdp', () => Promise.reject(errnoError('ENODEV', 'multicast'))]
+  ])
+  function require(id: string): unknown {
+    const name = id.replace(/^node:/, '')
+    if (PURE.includes(name)) return globalThis.process.getBuiltinModule(name)
+    if (!loaded.has(name)) loaded.set(name, guarded(process, name, builtIn[name]?.()))
+    return loaded.get(name)
+  }
+  return require
+}
