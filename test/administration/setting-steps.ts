@@ -60,5 +60,6 @@ export const SETTING_STEPS: Steps = {
     await writers.beside(WRITES, () => retry('ref share busy'), 'busy')
     await writers.beside(WRITES, () => retry('s3 quota versioned --size 1GB'), 'versioned')
     await retry('network set compression on')
+    await retry('network set min-copies majority')
   }
 }

@@ -165,6 +165,7 @@ const CALLS: Calls<Client> = {
   invite: [0, { ...SIGNAL, lifetimeMs: true, once: true }],
   revokeInvites: [0, { ...SIGNAL, force: true }],
   setCompression: [1, SIGNAL],
+  setMinCopies: [1, SIGNAL],
   expel: [1, { ...SIGNAL, force: true }],
   setUploadRate: [1, SIGNAL],
   lending: [0, SIGNAL],

@@ -173,6 +173,7 @@ export {
   applyMember,
   createHolders,
   type Holders,
+  isFullEverywhere,
   isUncounted,
   removeExpiredMembers,
   seatMembers
@@ -387,6 +388,7 @@ export {
   recordHedge,
   recordPrimary
 } from './transfer/hedge.ts'
+export * from './transfer/min-copies.ts'
 export type { FetchPurpose } from './transfer/transfers.ts'
 export type { FetchOutcome, Tried } from './transfer/want-list.ts'
 export type { PutRequest, SendOutcome, SettledBlock } from './transfer/write.ts'

@@ -32,7 +32,6 @@ import { clusterOf } from './fsck/cluster.ts'
 import { createFsck } from './fsck/fsck.ts'
 import { serveFsck } from './fsck/rpc.ts'
 import { checkup } from './health/checkup.ts'
-import { setCompression } from './health/compression.ts'
 import { connectivityOf } from './health/connectivity.ts'
 import { depart } from './health/decommission.ts'
 import { expelNode, revokeInvites } from './health/expel.ts'
@@ -40,6 +39,7 @@ import { listedNodes } from './health/forget.ts'
 import { collectGarbage } from './health/gc.ts'
 import { withLeaseWatch } from './health/lease-watch.ts'
 import { withLocalFaults } from './health/local-faults.ts'
+import { setCompression, setMinCopies } from './health/network-settings.ts'
 import { selectNodes } from './health/node-selectors.ts'
 import { nodeUsages, storedTotals } from './health/node-usage.ts'
 import { peersOf } from './health/peer-list.ts'
@@ -119,6 +119,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     invite: (limits) => createInvite(shell, limits),
     revokeInvites: (options) => revokeInvites(shell, options),
     setCompression: (on) => setCompression(shell, on),
+    setMinCopies: (copies) => setMinCopies(shell, copies),
     expel: (node, options) => expelNode(shell, node, options),
     announceHttp(http) {
       if (transport.hasUntrustedPeers()) return
@@ -174,7 +175,10 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   return face
 }
 
-function networkInfo({ network, claimer, compression }: Shell, siblings: Siblings): CairnNode['network'] {
+function networkInfo(
+  { network, claimer, compression, minCopies }: Shell,
+  siblings: Siblings
+): CairnNode['network'] {
   const info = {
     id: network.id,
     open: network.open,
@@ -183,6 +187,9 @@ function networkInfo({ network, claimer, compression }: Shell, siblings: Sibling
     },
     get compression() {
       return compression.isOn()
+    },
+    get minCopies() {
+      return minCopies.value().copies
     },
     ...(claimer.shared ? { owner: claimer.id } : {}),
     ...(network.genesis && { rules: network.genesis.rules })

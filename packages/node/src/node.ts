@@ -30,24 +30,24 @@ import { resolveNames } from './channels/resolve.ts'
 import { coreOf } from './core-setup.ts'
 import { openDisk } from './disk.ts'
 import { transportEvents } from './events.ts'
-import { serveCompression, shareCompression } from './health/compression.ts'
 import { serveRoster } from './health/expel.ts'
 import { serveForget, shareForgotten } from './health/forget.ts'
 import { recordFirstContact } from './health/lease-watch.ts'
 import { serveLossReports } from './health/loss-token.ts'
 import { serveNameStatus } from './health/name-status.ts'
+import { serveSettings, shareSettings } from './health/network-settings.ts'
 import { serveNodeUsage } from './health/node-usage.ts'
 import { serveReachability } from './health/reachability.ts'
 import { withBacklog } from './home/backlog-store.ts'
 import { createBlockBacklog } from './home/block-backlog.ts'
 import { claimerOf } from './home/claim-signer.ts'
-import { NEW_NETWORK, openCompressionSetting } from './home/compression.ts'
 import { createEgress, type Egress, persistEgress } from './home/egress-limit.ts'
 import { type Home, openHome, type Settings } from './home/home.ts'
 import { cryptoOf, type Identity } from './home/identity.ts'
 import { MEMORY_HOME, memoryHome } from './home/memory.ts'
 import { openMirrorFiles } from './home/mirror-files.ts'
 import { isPublic } from './home/network.ts'
+import { openCompressionSetting, openMinCopiesSetting } from './home/network-settings.ts'
 import { storeWithoutSpace } from './home/no-space.ts'
 import { checkArrays, checkOptions } from './home/options.ts'
 import { openRefFiles } from './home/ref-files.ts'
@@ -164,6 +164,7 @@ async function start(
   }
   const counters = createCounters()
   const compression = await openCompressionSetting(home.path, notices)
+  const minCopies = await openMinCopiesSetting(home.path, notices)
   const disk = await openDisk({
     counters,
     compression,
@@ -217,7 +218,7 @@ async function start(
         privateNetwork?.sync.connected(peer)
         if (shell === undefined) return
         shareForgotten(shell, peer)
-        shareCompression(shell, peer)
+        shareSettings(shell, peer)
         void accessSync?.exchange([peer])
       }
     },
@@ -257,7 +258,7 @@ async function start(
   if (founds && claimer.shared) await home.saveLevel(network.id, LEVEL_MAX)
   const core = coreOf({ options, settings, network, home, transport, disk, crypto, refs: refOptions, founds })
   await home.saveSettings({ ...settings, listen: stableListen(settings.listen, transport.ports()) })
-  if (known === undefined && !joins) await compression.merge(NEW_NETWORK)
+  if (known === undefined && !joins) await Promise.all([compression.initialize(), minCopies.initialize()])
   if (known === undefined) await home.saveNetwork(network)
   await recordFirstContact({ home, network })
 
@@ -271,6 +272,7 @@ async function start(
     home,
     network,
     compression,
+    minCopies,
     privateNetwork,
     claimer,
     store: settings.offersNoSpace ? storeWithoutSpace(logged) : logged,
@@ -295,7 +297,7 @@ async function start(
   serveNodeUsage(shell)
   serveForget(shell)
   serveRoster(shell)
-  const learning = serveCompression(shell)
+  const learning = serveSettings(shell)
   followLedger(shell)
   early.opened(shell.dispatch)
   disk.opened(shell)
@@ -308,7 +310,7 @@ async function start(
   ending.add(() => withinLimit(stopSync()))
   void accessSync.exchange(transport.connectedPeers())
   await startParticipating(shell, ending)
-  if (joins) await withinLimit(learning) // so that the first puts through this node are compressed
+  if (joins) await withinLimit(learning) // so that the first writes through this node obey the settings
   const unfinished = joins ? await awaitHandover(shell) : undefined
   if (unfinished !== undefined) notices.push(unfinished)
   const refusal = known && (await refusalAt(input, shell))

@@ -42,6 +42,7 @@ export interface ShellParts
     | 'setUploadRate'
     | 'network'
     | 'compression'
+    | 'minCopies'
     | 'privateNetwork'
     | 'store'
     | 'transport'

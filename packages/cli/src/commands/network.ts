@@ -1,6 +1,6 @@
-/** `cairn network`: show the network, change its replication factor or compression, or export its peers. */
+/** `cairn network`: show the network, change its settings, or export its peers. */
 import { changeCopies } from '@cairn/client'
-import { CairnError, offersSpace } from '@cairn/core'
+import { CairnError, type MinCopies, offersSpace, REPLICAS_MAX } from '@cairn/core'
 import type { Command } from 'commander'
 import { dnsRecords } from '../local/find-network.ts'
 import { plural, safe, size } from '../output/format.ts'
@@ -9,6 +9,8 @@ import { parseReplicas } from '../session/parse.ts'
 import { formatPeers } from '../session/peers-file.ts'
 import { showRules } from '../session/seat-rules.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+
+type Client = Awaited<ReturnType<Session['client']>>
 
 export function addNetwork(root: Command, program: Program): void {
   const network = root
@@ -21,15 +23,17 @@ export function addNetwork(root: Command, program: Program): void {
     .action(act(program, show))
   network
     .command('set')
-    .argument('<KEY>', 'replicas or compression')
-    .argument('<VALUE>', 'replicas: the number of copies of every block; compression: on or off')
-    .summary('change the replication factor, or turn compression on or off')
+    .argument('<KEY>', 'replicas, min-copies or compression')
+    .argument('<VALUE>', 'replicas: a number; min-copies: a number or majority; compression: on or off')
+    .summary('change the replication factor, the copies that S3 needs, or compression')
     .description(
       'replicas: show the cost and ask for confirmation, then change the factor of every name and pin. ' +
         'Copies are added or dropped in the background; follow this with cairn status. Nodes of older ' +
         'versions keep using the old factor for data written through them.\n\n' +
+        'min-copies: S3 and the file server refuse a write that cannot get this many copies. Deletes are ' +
+        'exempt. A new network needs a majority; with 1, losing one node can lose acknowledged writes.\n\n' +
         'compression: compress new blocks with zstd, on disk and between nodes. Stored blocks stay as they ' +
-        'are. In an open or public network it applies to this node only.'
+        'are.\n\nIn an open or public network, min-copies and compression apply to this node only.'
     )
     .option('--yes', 'do not ask for confirmation')
     .action(act(program, set, { again: 'run the same command again to resume' }))
@@ -48,11 +52,12 @@ async function show(session: Session): Promise<void> {
     const kind = network.rules === undefined ? (network.open ? 'open' : 'private') : 'public'
     const copies = plural(network.replicas, 'copy', 'copies')
     const first = `${network.id}  ${kind}, ${copies} of every block, ${plural(members, 'node')} online`
-    const hint =
-      network.compression === false
-        ? ['compression is off; to save space: cairn network set compression on']
-        : []
-    return [first, ...(network.rules === undefined ? [] : showRules(network.rules)), ...hint].join('\n  ')
+    const lines = [first, ...(network.rules === undefined ? [] : showRules(network.rules))]
+    if (typeof network.minCopies === 'number' && 2 * network.minCopies <= network.replicas)
+      lines.push(`${minCopiesText(network.minCopies)}; for a majority: cairn network set min-copies majority`)
+    if (network.compression === false)
+      lines.push('compression is off; to save space: cairn network set compression on')
+    return lines.join('\n  ')
   })
 }
 
@@ -79,9 +84,10 @@ async function peers({ client, out }: Session, command: Command): Promise<void> 
 async function set(session: Session, key: string, text: string, command: Command): Promise<void> {
   const { out, signal } = session
   if (key === 'compression') return await setCompression(session, text)
+  if (key === 'min-copies') return await setMinCopies(session, text)
   if (key !== 'replicas') {
     throw new CairnError('BAD_REQUEST', `unknown network setting "${safe(key)}"`, {
-      hint: 'cairn network set replicas 2, or compression on · for node settings: cairn config show'
+      hint: 'cairn network set replicas 2, min-copies 1 or compression on · node settings: cairn config show'
     })
   }
   const replicas = parseReplicas(text)
@@ -106,12 +112,38 @@ async function setCompression({ out, signal, ...session }: Session, value: strin
   }
   const client = await session.client()
   await client.setCompression(value === 'on', { signal })
-  const scope = (await client.node()).network.open ? 'on this node' : 'in this network'
+  const scope = await scopeOf(client)
   out.result({ compression: value === 'on' }, () => `compression is ${value} for new data ${scope}`)
 }
 
+async function setMinCopies({ out, signal, ...session }: Session, value: string): Promise<void> {
+  const minCopies = value === 'majority' ? value : Number(value)
+  if (minCopies !== 'majority' && !(/^[1-9]\d*$/.test(value) && minCopies <= REPLICAS_MAX)) {
+    throw new CairnError(
+      'BAD_REQUEST',
+      `min-copies is majority or 1 to ${REPLICAS_MAX}, not "${safe(value)}"`,
+      {
+        hint: 'cairn network set min-copies majority'
+      }
+    )
+  }
+  const client = await session.client()
+  await client.setMinCopies(minCopies, { signal })
+  const scope = await scopeOf(client)
+  out.result({ minCopies }, () => `${minCopiesText(minCopies)} ${scope}`)
+}
+
+function minCopiesText(copies: MinCopies): string {
+  const needed = copies === 'majority' ? 'a majority of their copies' : plural(copies, 'copy', 'copies')
+  return `S3 writes need ${needed}`
+}
+
+async function scopeOf(client: Client): Promise<string> {
+  return (await client.node()).network.open ? 'on this node' : 'in this network'
+}
+
 /** Describes the change in disk usage and fault tolerance. */
-async function costOf(client: Awaited<ReturnType<Session['client']>>, replicas: number): Promise<string> {
+async function costOf(client: Client, replicas: number): Promise<string> {
   const [{ network }, { bytes }, peers] = await Promise.all([client.node(), client.status(), client.peers()])
   const alive = peers.filter((peer) => peer.state === 'alive' && offersSpace(peer))
   const more = replicas - network.replicas

@@ -21,6 +21,11 @@ export interface AdminCalls {
    * @throws WRONG_VERSION until all nodes of a private network support it
    */
   setCompression(on: boolean, options?: Signalled): Promise<void>
+  /**
+   * Sets the copies without which S3 and the file server refuse a write: in a private network on all nodes,
+   * else on the first.
+   */
+  setMinCopies(copies: number | 'majority', options?: Signalled): Promise<void>
   /** The first node's reachability, as seen by other nodes. */
   outlook(options?: Signalled): Promise<Outlook>
   /**
@@ -59,6 +64,7 @@ export function adminCalls(nodes: Pick<Nodes, 'json'>, node: NodeAt): AdminCalls
     setUploadRate: async (bytesPerSecond, options) =>
       void (await post('/v1/upload-rate', { bytesPerSecond }, options)),
     setCompression: async (on, options) => void (await post('/v1/compression', { on }, options)),
+    setMinCopies: async (copies, options) => void (await post('/v1/min-copies', { copies }, options)),
     outlook: (options) => get('/v1/outlook', options),
     renewLeases: ({ signal, ...request } = {}) => post('/v1/leases', request, { signal }),
     refused: {

@@ -56,6 +56,8 @@ export interface NodeInfo {
     replicas: number
     /** Whether the node compresses new blocks. Absent up to release 0.2.0. */
     compression?: boolean
+    /** The copies without which S3 and the file server refuse a write. Absent up to release 0.4.0. */
+    minCopies?: number | 'majority'
     owner?: PeerId
     /** The admission rules of a public network. Absent in other networks. */
     rules?: SeatRules

@@ -17,6 +17,8 @@ const CALLS: readonly (readonly [command: string, call: string])[] = [
   ['cairn leave --force', 'leave({ force: true })'],
   ['cairn leave', 'leave()'],
   ['cairn forget NODE', 'client.forget(ID)'],
+  ['cairn network set min-copies 1', 'client.setMinCopies(1)'],
+  ['cairn network set min-copies majority', "client.setMinCopies('majority')"],
   ['cairn disk ls', 'disks.list()'],
   ['cairn disk add PATH', 'disks.add(…)'],
   ['cairn disk drain --force (.+)', "disks.drain('$1', { force: true })"],

@@ -115,12 +115,12 @@ export function applyMember(holders: Holders, member: Member, nowMs: number): vo
     return
   }
   const capacity = holders.seating === undefined ? member.capacity : seated.weight * WEIGHT_QUANTUM_BYTES
-  unplace(holders.newcomers, id)
+  removeFrom(holders.newcomers, id)
   if (online) {
     const version = placement.version + everyone.version
-    place(everyone, seated)
-    if (isStoring) place(placement, seated)
-    else unplace(placement, id)
+    addOrUpdate(everyone, seated)
+    if (isStoring) addOrUpdate(placement, seated)
+    else removeFrom(placement, id)
     standing.set(id, { online, full, isStoring, vacantAtMs: undefined, capacity })
     if (before?.online !== true) recordReturn(holders.circuitBreaker, id, onlineCapacity(holders))
     if (before?.online && before.full === full && placement.version + everyone.version === version) return
@@ -132,17 +132,17 @@ export function applyMember(holders: Holders, member: Member, nowMs: number): vo
   changed(holders)
 }
 
-function place(placement: Placement, member: PlacementMember): void {
+function addOrUpdate(placement: Placement, member: PlacementMember): void {
   if (placement.has(member.id)) placement.update(member)
   else placement.add(member)
 }
 
-function unplace(placement: Placement, id: PeerId): void {
+function removeFrom(placement: Placement, id: PeerId): void {
   if (placement.has(id)) placement.remove(id)
 }
 
 function removeMember({ placement, everyone, newcomers, standing }: Holders, id: PeerId): void {
-  for (const lists of [placement, everyone, newcomers]) unplace(lists, id)
+  for (const lists of [placement, everyone, newcomers]) removeFrom(lists, id)
   standing.delete(id)
 }
 

@@ -35,6 +35,8 @@ export interface BlockWrite {
 /** The properties of a put that determine its targets. */
 export interface PutMode {
   ack: Ack
+  /** The receipts that a block needs however few members can take it (`min-copies.ts`). */
+  minimum: number
   /** Whether the put writes tombstones. */
   ends: boolean
   /** Full holders store the blocks in their reserved space. */
@@ -57,15 +59,15 @@ export function writeTargets(
 }
 
 /**
- * The receipts that `ack` requires, capped at the number of write targets. A member that has answered `full`
- * is no target, although gossip may not have reported that yet.
+ * The receipts that `ack` requires, capped at the number of write targets, but at least the put's minimum. A
+ * member that has answered `full` is no target, although gossip may not have reported that yet.
  */
 export function neededFor(holders: Holders, put: PutMode, block: BlockWrite): number {
   const { wanted } = block
   const required = put.ack === 'all' ? wanted : put.ack === 'quorum' ? Math.floor(wanted / 2) + 1 : 1
   let targets = 0
   for (const peer of writeTargets(holders, put, block)) if (block.attempts.get(peer) !== 'full') targets++
-  return Math.max(1, Math.min(required, targets))
+  return Math.max(put.minimum, Math.min(required, targets))
 }
 
 /** `done`: there are enough receipts, or no more are possible. `resend`: only a retry can help. */

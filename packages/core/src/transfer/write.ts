@@ -49,6 +49,8 @@ const REPEAT = { ms: 30_000, blocksMax: 65_536 }
 export interface PutRequest {
   put: number
   ack: Ack
+  /** The receipts that a block needs however few members can take it. One by default. */
+  minimum?: number
   /** The put writes tombstones, which need no free space, so full holders receive it too. */
   ends?: boolean
   /** Once `ack` is met, wait up to `GRACE_MS` for the remaining replicas, then leave them to repair. */
@@ -77,6 +79,7 @@ export function startPut(
   const put: Put = {
     id: request.put,
     ack: request.ack,
+    minimum: request.minimum ?? 1,
     ends: request.ends === true,
     reserve: request.reserve === true,
     graceful: request.graceful === true,

@@ -15,7 +15,7 @@ import {
   writesForget,
   writesTick
 } from '../../src/transfer/write.ts'
-import { FULL_MARK } from '../../src/transfer/write-quorum.ts'
+import { type Ack, FULL_MARK } from '../../src/transfer/write-quorum.ts'
 import { isCopyUnderWay } from '../../src/transfer/write-state.ts'
 import { become, CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 
@@ -24,7 +24,7 @@ type Send = WriteAction & { type: 'send-blocks' }
 /** A put of one block at N = 3, by default among six members, answered by hand. */
 function script(
   count = 6,
-  { ack = 'all', bytes = true }: { ack?: 'all' | 'quorum' | 'one'; bytes?: boolean } = {}
+  { ack = 'all', bytes = true, minimum = 1 }: { ack?: Ack; bytes?: boolean; minimum?: number } = {}
 ) {
   const holders = holdersOf(count)
   const writes = createWrites(SELF, CONFIG)
@@ -34,7 +34,7 @@ function script(
   const take = (actions: readonly WriteAction[]) => {
     for (const action of actions) action.type === 'send-blocks' ? sent.push(action) : ends.push(action)
   }
-  take(startPut(writes, holders, { put: 1, ack, entries: [{ key, replicas: 3, bytes }] }, 0))
+  take(startPut(writes, holders, { put: 1, ack, minimum, entries: [{ key, replicas: 3, bytes }] }, 0))
   return {
     ...{ holders, writes, key, sent, ends },
     order: writeOrder(holders, slotOf(key), 3),
@@ -100,6 +100,18 @@ writing('a member that answers full lowers the quorum, as if gossip had reported
     }
   }
 })
+
+writing(
+  'neither offline nor full members lower the quorum below the minimum, and the put ends at once',
+  () => {
+    for (const members of [1, 2]) {
+      const put = script(members, { ack: 'quorum', minimum: 2 })
+      put.answer(0, 'held')
+      if (members === 2) put.answer(1, 'full')
+      assert.equal([put.block()?.receipts.length, put.block()?.needed], [1, 2])
+    }
+  }
+)
 
 writing('a silent holder gets one fallback, and its late receipt still counts', () => {
   const put = script()

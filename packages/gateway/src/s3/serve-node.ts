@@ -11,7 +11,7 @@ export type S3OfNodeOptions = Omit<ServeS3Options, 'files' | 'buckets' | 'keys'>
 export function serveS3OfNode(node: CairnNode, options: S3OfNodeOptions = {}): Promise<ServingS3> {
   const { files } = node
   // Each request spreads it, which takes V8 twenty times as long for the original.
-  const buckets = { ...node.buckets }
+  const buckets = { ...(node.buckets.withMinCopies ?? node.buckets) }
   return serveS3({
     ready: createReadiness(node),
     ...options,

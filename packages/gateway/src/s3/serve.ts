@@ -90,7 +90,8 @@ interface ServerState {
 
 /** Serves S3 until closed. @throws PORT_IN_USE, BAD_CONFIG */
 export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
-  const { files, buckets, keys, host = '127.0.0.1', port = S3_PORT, region = S3_REGION } = options
+  const { files, keys, host = '127.0.0.1', port = S3_PORT, region = S3_REGION } = options
+  const buckets = options.buckets.withMinCopies ?? options.buckets
   const { now = Date.now, encrypt, heartbeatMs = HEARTBEAT_MS } = options
   const onBug = options.onBug ?? ((error: unknown) => console.error(error))
   const releases = createReleases(onBug)

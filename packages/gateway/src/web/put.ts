@@ -20,7 +20,9 @@ export interface WriteRequest {
   heartbeat: HeartbeatSettings
 }
 
-export async function changeFile(site: WritableSite, address: Address, request: WriteRequest): Promise<void> {
+export async function changeFile(node: WritableSite, address: Address, request: WriteRequest): Promise<void> {
+  const { files, network, buckets } = node
+  const site = { files, network, buckets: buckets.withMinCopies ?? buckets }
   const { req, res, heartbeat } = request
   const destination = destinationOf(address)
   const options = { ...heartbeat, throws: true }

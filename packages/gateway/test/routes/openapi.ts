@@ -130,6 +130,7 @@ const SAMPLES: Samples = (reported) => ({
   'revoke-invites': {},
   'upload-rate': { body: { bytesPerSecond: 0 } },
   compression: { body: { on: true } },
+  'min-copies': { body: { copies: 'majority' } },
   expel: { body: { node: 'unknown' }, status: 404 },
   'add-sign-in': {},
   'sign-in': { body: { code: String(reported['add-sign-in']?.path).split('=')[1] } },

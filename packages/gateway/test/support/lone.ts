@@ -256,6 +256,7 @@ export function loneNode({
     expel: async () => Promise.reject(new CairnError('NOT_FOUND', 'there is no other member')),
     setUploadRate: async () => undefined,
     setCompression: async () => undefined,
+    setMinCopies: async () => undefined,
     revokeInvites: async () => ({ nodes: [] }),
     forget: async () => Promise.reject(new CairnError('NOT_FOUND', 'there is no other member')),
     stored: usage,

@@ -65,6 +65,8 @@ export interface Bucket {
 
 /** One version of a bucket, read without further quorums. Use it briefly: old versions are collected. */
 export interface OpenBucket {
+  /** Its replication factor. */
+  readonly replicas?: number
   /** The file API for an encrypted bucket. Undefined for a plain one. */
   readonly encrypted: Files | undefined
   /** The name holds a directory or file, and has never been written as a bucket. */
@@ -98,6 +100,12 @@ export interface KnownBucket {
  * are listed only if the requested prefix also begins with U+0000.
  */
 export interface Buckets {
+  /**
+   * The same buckets, as S3 and the file server use them. Except for deletes, a change or an `uploadTarget`
+   * throws TOO_FEW_REPLICAS or FULL unless it can get `network.minCopies` copies. It is not enumerable, so
+   * that it does not bypass a caller's wrapper made by spreading.
+   */
+  readonly withMinCopies?: Buckets
   /** What the online nodes know. With `latest`, quorums confirm the list. @throws TOO_FEW_REPLICAS */
   list(options?: { latest?: boolean }): Promise<Bucket[]>
   /**

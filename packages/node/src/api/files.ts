@@ -15,6 +15,8 @@ export interface UploadTarget {
   readonly name: string
   readonly sequence: number
   readonly replicas: number
+  /** The upload fails unless its blocks get the network's minimum number of copies. */
+  readonly minCopies?: true
 }
 
 /** A file whose upload has claimed it for a bucket. */

@@ -164,6 +164,8 @@ export interface NetworkInfo {
   owner?: PeerId
   /** Whether this node compresses new blocks. Absent up to release 0.2.0. */
   readonly compression?: boolean
+  /** The copies without which S3 and the file server refuse a write. Absent up to release 0.4.0. */
+  readonly minCopies?: number | 'majority'
   /** The admission rules of a permissionless network. Absent otherwise. */
   rules?: SeatRules
   /** In a public network: the other nodes with this node's encryption key. It can update their names. */
@@ -202,6 +204,8 @@ export interface CairnNode {
    * @throws WRONG_VERSION until all nodes of a private network support it
    */
   setCompression(on: boolean): Promise<void>
+  /** Sets `network.minCopies`: in a private network on all nodes, else on this one. */
+  setMinCopies(copies: number | 'majority'): Promise<void>
   /**
    * Removes a node, given by name or id, from a private network for good, and replaces the secret.
    * @throws NOT_FOUND, BAD_REQUEST, BUSY, NO_MAJORITY unless forced

@@ -15,8 +15,9 @@ import type { Outcome } from '../api/node.ts'
 import { ownExclusion, withExclusion } from '../shell/exclusion.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
+import { shortageError } from './min-copies.ts'
 
-export type PutOutcomeDeps = Pick<Shell, 'id' | 'core' | 'store' | 'nameOf' | 'privateNetwork'>
+export type PutOutcomeDeps = Pick<Shell, 'id' | 'core' | 'store' | 'nameOf' | 'privateNetwork' | 'minCopies'>
 
 /** Limit on the under-replicated blocks that an outcome lists. */
 const SHORT_NAMED_MAX = 100
@@ -29,6 +30,7 @@ export function outcomeOf(
   put: {
     entries: ReadonlyMap<BlockKey, { cid?: CID; compressed?: Compressed }>
     replicas: number
+    minimum: number
     bytes: number
   }
 ): Outcome {
@@ -40,7 +42,10 @@ export function outcomeOf(
   const absent = settled.filter((block) => block.absent && block.receipts.length < block.wanted)
   const rest = settled.filter((block) => !absent.includes(block))
   const failed = rest.filter(({ receipts, needed }) => receipts.length < needed)
-  if (failed.length > 0) throw withExclusion(shell, tooFewReplicas(shell, failed, cidOf))
+  if (failed.length > 0) {
+    const shortage = put.minimum > 1 ? shortageError(shell, put.replicas) : undefined
+    throw withExclusion(shell, shortage ?? tooFewReplicas(shell, failed, cidOf))
+  }
   const short = rest.filter(({ receipts, wanted }) => receipts.length < wanted)
   const exclusion = short.length === 0 ? undefined : ownExclusion(shell)
   const excluded = exclusion && `${EXCLUDED_MARK}${exclusion.message}; ${exclusion.shellHint}`

@@ -31,6 +31,7 @@ import type { Claimant, Pending, Uploads } from '../shell/subsystems.ts'
 import { makeClaims } from './claim-versions.ts'
 import { createUploadCompressor, type UploadCompressor } from './compression.ts'
 import { announceReserved, type DeleteReserveDeps } from './delete-reserve.ts'
+import { minimumOf } from './min-copies.ts'
 import { outcomeOf, type PutOutcomeDeps } from './put-outcome.ts'
 import { heldReceipt, receiptFor, receiptItem } from './receipts.ts'
 import { storeWrittenEntries } from './storing.ts'
@@ -192,8 +193,9 @@ async function putBlocks(state: State, request: UploadRequest, options: Options)
     const entries = [...put.entries.values()].map(({ key, bytes, compressed }) => {
       return { key, replicas, bytes: bytes !== undefined, size: (compressed?.bytes ?? bytes)?.length ?? 0 }
     })
-    shell.dispatch({ type: 'put', put: id, ack, ends: !claim.live, graceful, reserve, entries })
-    const outcome = outcomeOf(shell, await settled, { ...put, replicas })
+    const minimum = options.minCopies ? minimumOf(shell, replicas) : 1
+    shell.dispatch({ type: 'put', put: id, ack, minimum, ends: !claim.live, graceful, reserve, entries })
+    const outcome = outcomeOf(shell, await settled, { ...put, replicas, minimum })
     return put.receipts === undefined ? outcome : { ...outcome, receipts: [...put.receipts] }
   } finally {
     signal?.removeEventListener('abort', stop)

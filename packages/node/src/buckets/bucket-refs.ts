@@ -10,7 +10,7 @@ import { coalesce } from '../base/batcher.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { blocksBelow } from '../names/trees.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Pending, RefUpdateOptions } from '../shell/subsystems.ts'
+import type { Pending, RefUpdateOptions, WriteMode } from '../shell/subsystems.ts'
 import type { BucketRef } from './trees.ts'
 
 export type BucketRefsDeps = Pick<Shell, 'claimer' | 'reads' | 'refs'>
@@ -30,6 +30,7 @@ export interface NewRoot {
   readonly claimedAt?: number | undefined
   /** The update frees space, so full nodes accept its blocks. */
   readonly reserve?: boolean
+  readonly minCopies?: WriteMode['minCopies']
   readonly foldsLog?: RefUpdateOptions['foldsLog']
 }
 

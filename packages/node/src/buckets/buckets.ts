@@ -39,16 +39,17 @@ import { createKnownBuckets } from './known-buckets.ts'
 import { withLargeChanges } from './large-changes.ts'
 import { type LifecycleDeps, startLifecycleSweeps } from './lifecycle.ts'
 import { withAgreedTime, withCorrectedDates } from './locked-writes.ts'
+import { bucketsWithMinCopies, checkCopies, type MinCopiesParts } from './min-copies.ts'
 import { createPeerClocks } from './peer-clocks.ts'
 import { type SalvageDeps, salvage } from './salvage.ts'
-import { updateSettings } from './settings.ts'
+import { type SettingsDeps, updateSettings } from './settings.ts'
 import { createTrash } from './trash.ts'
 import { createTrashRefs } from './trash-refs.ts'
 import { startTrashSweeps } from './trash-sweep.ts'
 import { type BucketRef, createBucketTrees, sinceOf, timesOf } from './trees.ts'
 import { countedUsage, createUsageCounter } from './usage.ts'
 
-type BucketsDeps = SalvageDeps & Pick<Shell, 'recordForeground' | 'compression'>
+type BucketsDeps = SalvageDeps & Pick<Shell, 'recordForeground' | 'compression' | 'minCopies'>
 
 /**
  * Minimum interval between reads that several callers share, ms. Each costs this node and another a message,
@@ -97,15 +98,21 @@ export function createBuckets(
 
   const { folded, foldAll } = startFolds(shell, bucketRefs, committer)
 
+  const create: MinCopiesParts['create'] = async (typed, options, minCopies) => {
+    const { encrypt = shell.network.genesis !== undefined } = options ?? {}
+    const empty = async () => {
+      if (minCopies) checkCopies(shell)
+      return { ...(await (encrypt ? newEncryptedBucket(shell) : newPlainBucket(typed))), minCopies }
+    }
+    return await committer.create(toRefName(typed), empty, !encrypt)
+  }
+
   const buckets: Omit<NodeBuckets, 'trash'> = {
     folded,
     async list(options) {
       return (await refs.list(claimer.id, options)).flatMap((ref) => bucketOf(ref) ?? [])
     },
-    async create(typed, { encrypt = shell.network.genesis !== undefined } = {}) {
-      const empty = () => (encrypt ? newEncryptedBucket(shell) : newPlainBucket(typed))
-      return await committer.create(toRefName(typed), empty, !encrypt)
-    },
+    create: (typed, options) => create(typed, options, false),
     async encrypted(typed) {
       // Never cached: if the bucket was just re-created as encrypted, the caller would store plain bytes.
       const ref = await readLogged(toRefName(typed))
@@ -161,6 +168,7 @@ export function createBuckets(
       }
       return {
         encrypted: tree.secret && createFiles(shell, tree.secret),
+        replicas: ref.replicas,
         uploadTarget: () => (known ? undefined : knownBuckets.confirmedTarget(ref)),
         sinceMs: sinceOf(ref.metadata) ?? (await tree.get(SETTINGS_KEY))?.modifiedMs,
         isDirectory: tree.isOverBase && !tree.root.equals(ref.root),
@@ -178,12 +186,15 @@ export function createBuckets(
       }
     },
     salvage: (name, options = {}) => salvage(shell, bucketRefs, name, options),
-    updateSettings: (name, update) =>
-      updateSettings({ ...buckets, plainFiles: createFiles(shell), countUsage: counter.count }, name, update),
+    updateSettings: (name, update) => updateSettings(settings, name, update),
     change: async (name, changes) => await write(toRefName(name), changes),
     replace: (name, changed) => committer.replace(toRefName(name), changed)
   }
   const counter = createUsageCounter(buckets)
+  const settings: SettingsDeps = { ...buckets, plainFiles: createFiles(shell), countUsage: counter.count }
+  const knownReplicas = (typed: string) => bucketRefs.local(toRefName(typed))?.replicas
+  const withMinCopies = bucketsWithMinCopies(shell, { buckets, settings, knownReplicas, create })
+  Object.defineProperty(buckets, 'withMinCopies', { value: withMinCopies })
   const lifecycle: LifecycleDeps = {
     buckets,
     names: async () =>

@@ -47,7 +47,8 @@ const FLAGS = {
   bypassGovernance: 4,
   newTags: 8,
   noRetention: 16,
-  imported: 32
+  imported: 32,
+  minCopies: 64 // ignored up to 0.4.0
 } as const
 /** The versioning state of an accepted change, by its number. */
 const VERSIONING = [undefined, 'enabled', 'suspended'] as const
@@ -125,7 +126,9 @@ function changeMessage({ key, ifMatch, ifNoneMatch, object, bytes: inlined, ...o
   }
 }
 
-function optionsMessage(options: VersionOptions): Decoded<typeof optionsCodec> {
+type Options = VersionOptions & Pick<Change, 'minCopies'>
+
+function optionsMessage(options: Options): Decoded<typeof optionsCodec> {
   const { newVersionId, versionId, ifUnchanged, time, amend } = options
   const { retention, ...attributes } = amend ?? {}
   const set = { ...options, newTags: amend?.tags !== undefined, noRetention: retention === 'none' }
@@ -149,7 +152,7 @@ function optionsMessage(options: VersionOptions): Decoded<typeof optionsCodec> {
   }
 }
 
-function optionsOf({ flags, amend, ...rest }: Decoded<typeof optionsCodec>): VersionOptions {
+function optionsOf({ flags, amend, ...rest }: Decoded<typeof optionsCodec>): Options {
   const flag = (name: keyof typeof FLAGS) => (flags & FLAGS[name]) !== 0 || undefined
   const { tags, headers, retention, legalHold } = amend === undefined ? {} : decodeObjectAttributes(amend)
   const amended = omitUndefined({
@@ -163,6 +166,7 @@ function optionsOf({ flags, amend, ...rest }: Decoded<typeof optionsCodec>): Ver
     ifSole: flag('ifSole'),
     preserve: flag('preserve'),
     imported: flag('imported'),
+    minCopies: flag('minCopies'),
     bypassGovernance: flag('bypassGovernance'),
     amend: amend && amended
   })

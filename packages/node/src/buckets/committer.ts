@@ -38,7 +38,7 @@ import {
 import type { CID } from 'multiformats/cid'
 import type { ChangedBucket } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
-import type { ClaimedChange, Request } from './batch.ts'
+import { type ClaimedChange, needMinCopies, type Request } from './batch.ts'
 import type { BucketRefs, Update } from './bucket-refs.ts'
 import { clientTree } from './client-commit.ts'
 import { checkChanges } from './codec.ts'
@@ -58,7 +58,7 @@ export interface Committer {
   /** Returns false if the bucket exists. @param empty builds its first tree */
   create(
     name: string,
-    empty: () => Promise<{ root: CID; blocks: readonly Block[] }>,
+    empty: () => Promise<{ root: CID; blocks: readonly Block[]; minCopies?: boolean }>,
     isPlain: boolean
   ): Promise<boolean>
   /** @param refusal why this version may not be deleted, if so */
@@ -120,7 +120,14 @@ export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Co
       if (parts.refs.local(name) !== undefined && (await runTask(log.read(name)))?.root !== undefined)
         return false
       const empty = () =>
-        io(build().then(({ root, blocks }) => ({ root, nodes: blocks, edit: { timeMs: Date.now() } })))
+        io(
+          build().then(({ root, blocks, minCopies }) => ({
+            root,
+            nodes: blocks,
+            minCopies,
+            edit: { timeMs: Date.now() }
+          }))
+        )
       return await runTask(
         commitCreation(ports, name, {
           empty,
@@ -160,7 +167,8 @@ async function prepare(
   if (isSame) return { refused, update: undefined }
   const edit = editOf(transaction.changes, Date.now())
   const marks = { ...transaction.marks, ...since }
-  return { refused, update: { root, nodes, ...claims, edit, isOverBase: tree.isOverBase, marks } }
+  const minCopies = needMinCopies(accepted)
+  return { refused, update: { root, nodes, ...claims, edit, isOverBase: tree.isOverBase, marks, minCopies } }
 }
 
 /** The bucket may have been re-created since the file was stored. That must not fail the other callers. */

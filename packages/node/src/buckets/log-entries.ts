@@ -17,14 +17,17 @@ import {
   isUnreadable,
   type LogEntry,
   logMarkOf,
+  majorityOf,
   type PreparedCommit,
   refId
 } from '@cairn/core'
 import { INLINE_FILE_BYTES_MAX } from '../api/files.ts'
+import type { RefRecordView } from '../api/refs.ts'
+import { minimumOf } from '../blocks/min-copies.ts'
 import { batchWriter, type TreeClaimsDeps } from '../names/tree-claims.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Pending } from '../shell/subsystems.ts'
-import type { Request } from './batch.ts'
+import { needMinCopies, type Request } from './batch.ts'
 import { blocksOf, type Update } from './bucket-refs.ts'
 import { claimsOfFiles } from './file-claims.ts'
 import { CHANGE_TRAITS, type Changes, type LoggedChange } from './log-codec.ts'
@@ -46,15 +49,20 @@ export interface EntryParts {
 }
 
 export async function isLoggable(
-  { claimer }: EntryDeps,
+  shell: EntryDeps,
   { trees }: EntryParts,
-  ref: BucketRef,
+  ref: BucketRef & Pick<RefRecordView, 'electorate'>,
   requests: readonly Request[]
 ): Promise<boolean> {
+  const { claimer } = shell
   // Nodes watch the roots of internal buckets, and each state of a name that retains earlier ones is a root.
   if (!claimer.shared || internalRefKind(ref.name) !== undefined || ref.keep > 0) return false
   if (ref.lifetimeMs > 0 || DAMAGED_MARK in ref.metadata) return false
   if (requests.some((changes) => changes.some(needsRecord))) return false
+  // An entry is certain to reach only the log's quorum.
+  const quorum = logMarkOf(ref.metadata)?.quorum ?? Number.POSITIVE_INFINITY
+  const copies = Math.min(quorum, majorityOf(ref.electorate))
+  if (needMinCopies(requests) && copies < minimumOf(shell, ref.replicas)) return false
   // A step of a fold is no reason to open a log.
   if (!ref.log && requests.every(([first]) => first?.key === FOLD_KEY)) return false
   const { secret, isOverBase } = await trees.open(ref)
@@ -92,7 +100,7 @@ export async function decide(
   if (payloadBytes + CHANGE_TRAITS.bytes(logged) > ENTRY_BYTES_MAX) return undefined
   const stored = added.filter(({ bytes }) => bytes === undefined)
   const { files = [] } = await claimsOfFiles(shell, { ref, tree, accepted, added: stored })
-  if (files.length > 0) await claimStored(shell, { name: ref.name, ...own }, files)
+  if (files.length > 0) await claimStored(shell, { name: ref.name, ...own }, files, needMinCopies(accepted))
   if (logged.length === 0) return { refused, update: undefined }
   return { refused, update: shell.compression.isOn() ? await withFrames(logged) : logged }
 }
@@ -101,11 +109,12 @@ export async function decide(
 async function claimStored(
   shell: EntryDeps,
   { name, ...terms }: { name: string; sequence: number; replicas: number },
-  blocks: readonly Pending[]
+  blocks: readonly Pending[],
+  minCopies: boolean
 ): Promise<void> {
   const claim = { id: refId({ owner: shell.claimer.id, name }, shell.crypto.sha256), ...terms }
   try {
-    await batchWriter(shell, { ...claim, kind: 'ref', live: true, alone: false }, {})(blocks)
+    await batchWriter(shell, { ...claim, kind: 'ref', live: true, alone: false }, { minCopies })(blocks)
   } catch (error) {
     await shell.refs.uploads.abandon(
       claim,

@@ -4,7 +4,6 @@
  */
 import { keyOf } from '@cairn/blocks'
 import {
-  actingHolders,
   CairnError,
   fromRefName,
   isUnreadable,
@@ -14,10 +13,12 @@ import {
   lastIndex,
   type PeerId,
   PIPELINE_ENTRIES_MAX,
+  payloadHolders,
   refId,
   slotOf,
   unsignedClaim
 } from '@cairn/core'
+import { type MinCopiesDeps, minimumOf } from '../blocks/min-copies.ts'
 import { storeEntryOf } from '../home/block-backlog.ts'
 import type { Shell } from '../shell/shell.ts'
 import { abandonClaims, type FileClaimsDeps } from './file-claims.ts'
@@ -33,6 +34,7 @@ import {
 } from './log-codec.ts'
 
 export type LogStorageDeps = FileClaimsDeps &
+  MinCopiesDeps &
   Pick<
     Shell,
     'id' | 'network' | 'store' | 'dispatch' | 'recordForeground' | 'changed' | 'during' | 'usable' | 'log'
@@ -110,13 +112,11 @@ export function createLogStorage(shell: LogStorageDeps): LogStorage<Changes> {
 }
 
 /** The holders of the change's payload, if it has one. */
-export function holdersOf(
-  { core }: LogStorageDeps,
-  { object, claim, bytes }: LoggedChange
-): readonly PeerId[] {
-  return object && claim && bytes
-    ? actingHolders(core.holders, slotOf(keyOf(object.cid)), claim.replicas)
-    : []
+export function holdersOf(shell: LogStorageDeps, { object, claim, bytes }: LoggedChange): readonly PeerId[] {
+  if (object === undefined || claim === undefined || bytes === undefined) return []
+  const { replicas } = claim
+  const minimum = minimumOf(shell, replicas)
+  return payloadHolders(shell.core.holders, slotOf(keyOf(object.cid)), { replicas, minimum })
 }
 
 function payloadsOf(shell: LogStorageDeps, name: string, { changes }: LogEntry<Changes>): LoggedBlock[] {

@@ -23,7 +23,7 @@ export type StoreBlocks = (blocks: readonly Block[], options: FileOptions) => Pr
 export function grouped(store: StoreBlocks): (block: Block, options: FileOptions) => Promise<Release> {
   const queues = new Map<string, GroupCommit<Block, Release>>()
   return (block, { replicas, ack, bucket }) => {
-    const key = `${replicas} ${ack} ${bucket?.id} ${bucket?.sequence}`
+    const key = `${replicas} ${ack} ${bucket?.id} ${bucket?.sequence} ${bucket?.minCopies}`
     const queue =
       queues.get(key) ??
       createQueue(

@@ -68,10 +68,10 @@ export async function claimTrees(shell: TreeClaimsDeps, holding: Holding): Promi
 export function batchWriter(
   shell: TreeClaimsDeps,
   holding: ClaimTerms,
-  added: Pick<Added, 'ack' | 'onStored' | 'graceful' | 'reserve'>,
+  added: Pick<Added, 'ack' | 'onStored' | 'graceful' | 'reserve' | 'minCopies'>,
   find: FindBlock = (cid) => shell.reads.get(cid)
 ): BatchWriter {
-  const { ack = 'quorum', onStored, graceful = false, reserve = false } = added
+  const { ack = 'quorum', onStored, graceful = false, reserve = false, minCopies = false } = added
   const { kind, id, sequence, live, replicas, alone } = holding
   const claim = { kind, id, sequence, live, by: shell.claimer }
   const put = (blocks: readonly Pending[]) =>
@@ -80,13 +80,14 @@ export function batchWriter(
       ack: alone ? 'one' : ack,
       claim,
       graceful,
-      reserve
+      reserve,
+      minCopies
     })
   return async (blocks) => {
     const uploads = shell.refs.uploads.clients.claimedFor(holding)
     const isNeeded = ({ cid, bytes }: Pending) => bytes !== undefined || !uploads.some((one) => one.has(cid))
     const complete = uploads.length === 0 ? blocks : blocks.filter(isNeeded)
-    const batch = alone ? await claimLocally(shell, holding, complete) : complete
+    const batch = alone && !minCopies ? await claimLocally(shell, holding, complete) : complete
     if (batch.length === 0) return
     const outcome = await put(batch)
     const { absent } = outcome

@@ -89,6 +89,7 @@ export function putDirectly(
   })
   const [target] = targets as [UploadTarget]
   const ack = options.ack === 'one' ? 'quorum' : options.ack
-  const direct = omitUndefined({ ...options, ack, replicas: target.replicas, claim, otherClaims })
+  const { replicas, minCopies } = target
+  const direct = omitUndefined({ ...options, ack, replicas, minCopies, claim, otherClaims })
   return uploads.put(uploadFor(target), blocks, direct)
 }

@@ -2,6 +2,7 @@
 import { parseCid } from '@cairn/blocks'
 import * as z from 'zod'
 import type { DiskStatus, LeaseRenewal, LendingStatus, Outlook } from '../api/index.ts'
+import { MIN_COPIES } from '../home/network-settings.ts'
 import { checkIssuedHere, route } from './route.ts'
 import {
   CID_TEXT,
@@ -76,6 +77,7 @@ export const NODE_ROUTES = [
       network: z.object({
         ...{ id: text, open: flag, replicas: number, owner: peer.optional() },
         compression: flag.optional(),
+        minCopies: MIN_COPIES.optional(),
         rules: z.record(z.string(), number).optional(),
         siblings: z.array(peer).optional()
       }),
@@ -97,6 +99,11 @@ export const NODE_ROUTES = [
       'Turns the compression of new blocks on or off: in a private network on all nodes, else on this one.',
     body: z.strictObject({ on: z.boolean() }),
     run: ({ node, body }) => node.setCompression(body.on)
+  }),
+  route('min-copies', 'POST /v1/min-copies', {
+    summary: 'Sets the copies that an S3 write needs: in a private network on all nodes, else on this one.',
+    body: z.strictObject({ copies: MIN_COPIES }),
+    run: ({ node, body }) => node.setMinCopies(body.copies)
   }),
   route('lending', 'GET /v1/lending', {
     summary: 'Disk space and bandwidth provided to other nodes.',

@@ -8,11 +8,11 @@ import type { Counters } from '../api/counters.ts'
 import type { NodeEvent } from '../api/node.ts'
 import type { Broadcast } from '../base/broadcast.ts'
 import type { Claimer } from '../home/claim-signer.ts'
-import type { CompressionSetting } from '../home/compression.ts'
 import type { Egress } from '../home/egress-limit.ts'
 import type { Home } from '../home/home.ts'
 import type { Losses } from '../home/loss-history.ts'
 import type { Network } from '../home/network.ts'
+import type { CompressionSetting, MinCopiesSetting } from '../home/network-settings.ts'
 import type { SetUploadRate } from '../home/upload-rate.ts'
 import type { LedgerSync } from '../net/ledger-sync.ts'
 import type { PrivateAdmission } from '../net/private-handshake.ts'
@@ -39,6 +39,7 @@ export interface Shell {
   readonly network: Network
   readonly setUploadRate: SetUploadRate
   readonly compression: CompressionSetting
+  readonly minCopies: MinCopiesSetting
   /** Undefined in an open or public network. */
   readonly privateNetwork: PrivateNetwork | undefined
   readonly crypto: Crypto

@@ -66,6 +66,8 @@ export interface WriteMode {
   readonly graceful?: boolean
   /** The blocks lead to free space, so full nodes store them in the space reserved for deletes. */
   readonly reserve?: boolean
+  /** Fails unless the blocks get the network's minimum number of copies. */
+  readonly minCopies?: boolean | undefined
 }
 
 export interface Uploads {
