@@ -110,6 +110,7 @@ export const DATA_STEPS: Steps = {
     const upload = `/v1/uploads/${'ab'.repeat(16)}`
     await request('POST', `${upload}/keep`, { cids: [cid] })
     await request('POST', `${upload}/end`)
+    await request('POST', '/v1/refs/self/posted/copies', { roots: [cid] })
     await request('POST', `/v1/content/${cid}?title=posted`)
     const { links } = await request<{ links: { id: string }[] }>('GET', '/v1/links')
     for (const { id } of links) await request('DELETE', `/v1/links/${id}`)

@@ -48,6 +48,14 @@ export interface Outcome {
   receipts?: HeldReceipt[]
 }
 
+/** The copies of some trees on the online nodes. */
+export interface CopyCount {
+  /** The fewest copies that any block has, up to the replication factor. */
+  replicas: number
+  /** Whether a block is on no online node. The count ends at the first such block. */
+  isMissing: boolean
+}
+
 export interface Pin {
   /** The shared key of a private network; elsewhere the node that made the pin. */
   owner?: PeerId

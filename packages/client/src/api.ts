@@ -222,7 +222,10 @@ export interface Client extends AdminCalls, AdmissionCalls {
   readonly trash: Trash
   /** Read replicas of names, on the first node. */
   readonly mirrors: Mirrors
-  /** The directories and files that a ref already retains. Undefined if it is missing or too large. */
+  /**
+   * The directories and files that a ref already retains, and their copies, for `putDir`. Undefined if it is
+   * missing or too large.
+   */
   kept(
     name: string,
     options?: Signalled & KeptLimit & { cache?: TreeCache | undefined }

@@ -32,7 +32,6 @@ import { currentRef } from './names/read-before-update.ts'
 import { createRefs, mayStartWithName } from './names/refs.ts'
 import { replacedCounts, retainCurrent, retainingRefs } from './names/replaced-versions.ts'
 import { keyAsTyped, type Meant, resolveArgument } from './names/resolve.ts'
-import { retainedContentOf } from './names/retained-blocks.ts'
 import { createS3Keys } from './names/s3.ts'
 import { withCache } from './names/tree-cache.ts'
 import { createOrigins, createTokens } from './nodes/access.ts'
@@ -211,11 +210,11 @@ export function clientOver(
     bucket: (name) => withCheckedBucket(createBucket({ ...deps, refs: readable }, name)),
     trash: lazyTrash({ ...deps, refs: readable }),
     mirrors: lazyMirrors(nodes, refs, { key, decryptName }),
-    kept: (name, { cache, ...options } = {}) =>
-      retainedContentOf(refs, withCache(fetchBlock, cache), name, {
-        ...options,
-        secrets: encryption.secrets
-      }),
+    async kept(name, { cache, ...options } = {}) {
+      const { retainedContentOf } = await import('./lazy-calls.ts')
+      const reading = { nodes, refs, fetchBlock: withCache(fetchBlock, cache) }
+      return await retainedContentOf(reading, name, { ...options, secrets: encryption.secrets })
+    },
     s3Keys: createS3Keys(nodes),
     tokens: createTokens(nodes),
     origins: createOrigins(nodes),

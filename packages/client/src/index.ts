@@ -45,7 +45,7 @@ export type {
   RefWithReceipts
 } from './names/refs.ts'
 export type { Meant } from './names/resolve.ts'
-export { type Kept, type KeptLimit, rootsKept } from './names/retained-blocks.ts'
+export { type Kept, type KeptCopies, type KeptLimit, rootsKept } from './names/retained-blocks.ts'
 export type { S3Key, S3Keys } from './names/s3.ts'
 export type { TreeCache } from './names/tree-cache.ts'
 export type { WhatIfOptions } from './names/what-if.ts'

@@ -3,6 +3,7 @@
 export { blocksByUrl } from './download/by-url.ts'
 export { digestsByCid, findByDigest, withDigests } from './download/digest-lookup.ts'
 export { createMirrors } from './names/mirrors.ts'
+export { retainedContentOf } from './names/retained-content.ts'
 export { safetyWithout, whatIf } from './names/what-if.ts'
 export { eventsOf, fsck, importBucket, leave, proveDag, scrub, scrubNetwork } from './nodes/ndjson-calls.ts'
 export { share } from './upload/share.ts'

@@ -175,6 +175,7 @@ export {
   type Holders,
   isFullEverywhere,
   isUncounted,
+  onlyCounted,
   removeExpiredMembers,
   seatMembers
 } from './placement/holders.ts'
@@ -270,6 +271,7 @@ export {
   mayInline
 } from './refs/rules/inline.ts'
 export { LOG_MARK, type LogMark, leavesLogIntact, logMarkOf } from './refs/rules/log-mark.ts'
+export { claimsToRestore } from './refs/rules/lost-claims.ts'
 export * from './refs/rules/name.ts'
 export {
   adoptedUploads,

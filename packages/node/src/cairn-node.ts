@@ -23,6 +23,7 @@ import { VERSION } from './base/version.ts'
 import { serveDeleteReserve } from './blocks/delete-reserve.ts'
 import { serveDownloadHolds } from './blocks/download-holds.ts'
 import { claimedReplicas } from './blocks/known-claims.ts'
+import { serveReplicaLookup } from './blocks/replica-lookup.ts'
 import { checkServed } from './blocks/serving-policy.ts'
 import { createBuckets } from './buckets/buckets.ts'
 import { startCredentialCopy } from './buckets/credential-copy.ts'
@@ -39,6 +40,7 @@ import { listedNodes } from './health/forget.ts'
 import { collectGarbage } from './health/gc.ts'
 import { withLeaseWatch } from './health/lease-watch.ts'
 import { withLocalFaults } from './health/local-faults.ts'
+import { lossToken } from './health/loss-token.ts'
 import { setCompression, setMinCopies } from './health/network-settings.ts'
 import { selectNodes } from './health/node-selectors.ts'
 import { nodeUsages, storedTotals } from './health/node-usage.ts'
@@ -54,6 +56,7 @@ import { isPeerId } from './home/identity.ts'
 import { rotatingSealer, type Sealer, sealerOf } from './home/seal.ts'
 import { inProcessClient } from './in-process/client.ts'
 import { startForkMerges } from './internal-forks.ts'
+import { checkCopiesOfName } from './names/copy-check.ts'
 import { nameInline } from './names/inline-create.ts'
 import { createInvite } from './names/invites.ts'
 import type { LeaseRenewer } from './names/lease-renewal.ts'
@@ -92,6 +95,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   serveDeleteReserve(shell)
   serveDownloadHolds(shell)
   serveFsck(shell)
+  serveReplicaLookup(shell)
   void closed.then(pins.stop)
   const [files, sealer] = [createFiles(shell), networkSealer(shell)]
   const { buckets, foldAll } = createBuckets({ ...shell, refs: ownNames }, shell.refs.uploads.clients)
@@ -297,6 +301,8 @@ function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Siblings): Cai
       return await refs.draft(wantOf(owner, checkRefName(name), request))
     },
     propose: refs.propose,
+    checkCopies: (ref, check) => checkCopiesOfName(shell, ref, check),
+    lossToken: () => lossToken(shell),
     list: async (owner) =>
       (await refs.list(owner, { checkpoints: true })).filter(({ name }) => !isClaimGroupName(name)),
     carried: () => shell.core.refs.table.stored.size

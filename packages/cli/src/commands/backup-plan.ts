@@ -53,9 +53,10 @@ export function flagsOf(command: Command): BackupFlags & { every?: number; at?: 
 /** Flags come first, then the options of a schedule that has not run yet, then the remembered settings. */
 export async function planRun(session: Session, paths: readonly string[], flags: BackupFlags): Promise<Plan> {
   const { home, out, signal } = session
-  const { name, encrypt, replicas } = flags
+  const { name, encrypt } = flags
   const sources = sourcesOf(paths)
   const ref = await backupRef(await session.client(), name, signal)
+  const replicas = flags.replicas ?? session.settings.replicas ?? (await replicasOf(session, ref))
   const record = await readBackupRecord(ref?.metadata, await readSecret(home))
   const { settings: remembered, isUnreadable } = record
   const omitted = record.sources?.filter((path) => !includesPath(sources, path)) ?? []
@@ -85,6 +86,12 @@ export async function planRun(session: Session, paths: readonly string[], flags:
     isBackup: true
   } as const
   return { sources, flags, ref, settings, changes, put }
+}
+
+/** A backup has the network's replication factor, or a higher one that it was given. */
+async function replicasOf(session: Session, ref: Ref | undefined): Promise<number | undefined> {
+  if (ref?.root === undefined) return undefined
+  return Math.max(ref.replicas, (await (await session.client()).node()).network.replicas)
 }
 
 /** More states than the default keeps were made with a retention that version 0.2.0 did not record. */

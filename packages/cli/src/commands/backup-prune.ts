@@ -1,4 +1,7 @@
-/** Removal of expired backup states. Each is reported, and none happens while the dates are in doubt. */
+/**
+ * Removal of expired backup states. Each is reported, none happens while the dates are in doubt, and a state
+ * that lacks copies never displaces the newest one that has them.
+ */
 import type { RefReceiptInfo } from '@cairn/client'
 import { backupReportOf, CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -28,6 +31,8 @@ export interface Pruning {
   states: readonly BackupState[]
   /** The state that this run adds, with the bytes of its files. */
   added: (DatedState & { name: string }) | undefined
+  /** Set if the state of this run lacks copies. */
+  shortage?: Shortage | undefined
   /** The receipts for the update of the name, which carry the clocks of the nodes. */
   receipts: readonly RefReceiptInfo[]
   retention: RetentionRules | undefined
@@ -36,14 +41,51 @@ export interface Pruning {
   allowShrink: boolean
 }
 
+interface Shortage {
+  root: BackupState['root']
+  /** The fewest copies that any of its blocks has. */
+  replicas: number
+}
+
 export async function prune(session: Session, pruning: Pruning): Promise<void> {
   const { retention = {} } = pruning
   const client = await session.client()
-  for (const { root, name: title } of await expiredStates(session, pruning)) {
+  const expired = await expiredStates(session, pruning)
+  for (const { root, name: title } of await withoutLastComplete(session, pruning, expired)) {
     await client.pins.rm(root, { name: title })
     const rules = settingsText({ retention })
     session.out.result({ pruned: title, root, retention }, () => prunedText(title, rules))
   }
+}
+
+/** Leaves out the newest state with all its copies, and all states if it cannot be found. Warns of both. */
+async function withoutLastComplete(
+  session: Session,
+  { states, shortage }: Pruning,
+  expired: readonly BackupState[]
+): Promise<readonly BackupState[]> {
+  if (shortage === undefined || expired.length === 0) return expired
+  const { out, signal } = session
+  const client = await session.client()
+  const peers = await client.peers()
+  const offline = peers.filter(({ state }) => state === 'dead' || state === 'suspect').map(({ name }) => name)
+  const storing = peers.filter(({ state, capacity }) => state !== 'left' && capacity > 0)
+  if (offline.length > 0) {
+    out.warn(
+      'no old states were removed: the new state lacks copies, and those of the old ones cannot be counted ' +
+        `while nodes are offline: ${safe(offline.join(', '))}.\n` +
+        '  A later run removes them. If a node is lost for good, run: cairn forget NODE'
+    )
+    return []
+  }
+  if (shortage.replicas >= storing.length) return expired // no state can have more copies
+  for (const { root, name } of states) {
+    if (root.equals(shortage.root) || (await client.status(root, { signal })).verdict !== 'healthy') continue
+    if (expired.some((state) => state.name === name))
+      out.warn(`${safe(name)} has expired, but stays until a newer state has all its copies`)
+    return expired.filter((state) => state.name !== name)
+  }
+  return expired
 }
 
 /** Warns of whatever prevents a removal. */

@@ -18,7 +18,6 @@ import { type BackupState, latestState, nextStateMs, statesOf, titleAt } from '.
 import { countChanges, summaryOf, summaryText } from '../trees/backup-summary.ts'
 import { blocksOf } from '../trees/dag.ts'
 import type { FileSelection } from '../trees/file-selection.ts'
-import { checkPreviousState } from './backup-losses.ts'
 import { type BackupFlags, checkHasFiles, defaultRetention, type Plan, planRun } from './backup-plan.ts'
 import { type Pruning, prune } from './backup-prune.ts'
 import { type PutFlags, type PutOutcome, putSources } from './put.ts'
@@ -34,9 +33,7 @@ export async function backUp(
   try {
     const plan = await planRun(session, paths, flags)
     await checkHasFiles(plan)
-    const isSound = await checkPreviousState(session, plan.ref)
     const { exit, pruning } = await save(session, plan)
-    if (!isSound) return exit === EXIT.ok ? EXIT.underReplicated : exit
     outcome = 'backup saved, but old states were not removed'
     if (pruning !== undefined) await prune(session, pruning)
     return exit
@@ -93,7 +90,11 @@ async function save(session: Session, plan: Plan): Promise<{ exit: number; pruni
   const { retention, timeZone, gapMs } = { ...settings, ...plan.changes }
   const added = isUnchanged ? undefined : { name: title, atMs, bytes: result.size }
   const receipts = ref?.receipts ?? []
-  return { exit, pruning: { name, states, added, receipts, retention, timeZone, gapMs, allowShrink } }
+  const shortage = result.complete ? undefined : { root, replicas: result.replicas }
+  return {
+    exit,
+    pruning: { name, states, added, shortage, receipts, retention, timeZone, gapMs, allowShrink }
+  }
 }
 
 async function summarize(session: Session, put: PutOutcome, previous: BackupState | undefined) {
@@ -104,7 +105,7 @@ async function summarize(session: Session, put: PutOutcome, previous: BackupStat
     getBlock,
     session.out
   )
-  // A put without changes sends one block again, to learn the number of its copies.
+  // A put without changes still sends one block.
   const addedBytes = previous?.root.equals(result.cid) === true ? 0 : result.sentBytes
   return summaryOf(counts, { files, skippedEntries: selection.skippedCount(), addedBytes })
 }

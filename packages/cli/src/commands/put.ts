@@ -3,7 +3,7 @@
 import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { type DigestName, parseDigestNames, textOfCid } from '@cairn/blocks'
-import type { Client, Put, PutResult, Ref, RefUpdate } from '@cairn/client'
+import type { Client, Kept, Put, PutResult, Ref, RefUpdate, TreeCache } from '@cairn/client'
 import { omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import {
@@ -16,6 +16,7 @@ import { type ReceiptFile, writeReceipts } from '../local/receipts.ts'
 import { knownIn, openStatCache, retainedFile, type StatCache } from '../local/stat-cache.ts'
 import { openTreeCache } from '../local/tree-cache.ts'
 import { measure } from '../local/tree-size.ts'
+import { safe } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { meter, putLine, REDRAW_MS } from '../output/progress.ts'
 import { encryptionFor } from '../session/encryption-choice.ts'
@@ -192,7 +193,6 @@ async function begin({
   const path = sources.root
   const hook = flags.amend
   const amend = hook && ((metadata: Ref['metadata'], update: RefUpdate) => hook(metadata, update, selected))
-  const noCache = flags.cache === false
   const options = {
     ack,
     signal,
@@ -217,11 +217,7 @@ async function begin({
   const name = refName ?? flags.title ?? basename(resolve(path)) + (isDirectory ? '/' : '')
   const cache = await cacheFor(session, flags, sources, limits)
   const trees = refName === undefined ? undefined : await openTreeCache(session.home, path, refName, limits)
-  const limit = { entriesMax: limits.max.entries, onTooLarge: () => limits.exceeded.add('entries') }
-  const retained =
-    refName === undefined || noCache
-      ? undefined
-      : await client.kept(refName, { signal, cache: trees, ...limit })
+  const retained = await reusableContent({ client, session, flags, limits }, trees)
   const files = retained?.encrypted
   const known = options.encrypt
     ? files && { has: (cid: PutResult['cid']) => files.has(textOfCid(cid.bytes)) }
@@ -252,6 +248,30 @@ async function begin({
     })
   const upload = client.putDir(tree, { ...options, ...update, name, preview })
   return { name, upload, total, cache, trees }
+}
+
+/** What the put need not read or send, because its name retains it. */
+async function reusableContent(
+  { client, session, flags, limits }: Pick<Begin, 'client' | 'session' | 'flags' | 'limits'>,
+  cache: TreeCache | undefined
+): Promise<Kept | undefined> {
+  const { name, replicas = 0 } = flags
+  if (name === undefined || flags.cache === false) return undefined
+  const onTooLarge = () => limits.exceeded.add('entries')
+  const kept = await client.kept(name, {
+    signal: session.signal,
+    cache,
+    entriesMax: limits.max.entries,
+    onTooLarge
+  })
+  if (kept?.copies?.isMissing === true) {
+    session.out.warn(
+      `the previous state of ${safe(name)} has lost blocks, or has them only on offline nodes.\n` +
+        '  Every file is read again, and whatever is missing is sent.'
+    )
+  }
+  // A higher replication factor needs a further copy of every block.
+  return replicas > (kept?.copies?.wanted ?? 0) ? undefined : kept
 }
 
 async function measureAll({ paths }: Sources, options: Parameters<typeof measure>[1]): Promise<number> {

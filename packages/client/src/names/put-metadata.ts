@@ -1,4 +1,7 @@
-/** Size, time and writer of a put, stored in the name's record so that listings need no block reads. */
+/**
+ * Size, time and writer of a put, and the proof of its copies. They are stored in the name's record, so that
+ * listings and the next put need no block reads.
+ */
 import { METADATA_MAX } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Ref } from './ref-types.ts'
@@ -15,16 +18,30 @@ export interface PutFacts {
 export function putMetadataOf(
   { cid, size }: { cid: CID; size: number },
   keys: readonly string[],
-  writer: string | undefined
+  { writer = '', proof = '' }: { writer: string | undefined; proof: string | undefined }
 ): Record<string, string> {
   if (!keys.includes(KEY) && keys.length >= METADATA_MAX) return {}
-  return { [KEY]: [cid, size, Date.now(), writer ?? ''].join(' ').trim() }
+  return { [KEY]: [cid, size, Date.now(), writer, proof].join(' ').trim() }
 }
 
 /** The node or key that put the current root. Undefined after `refs.set`, and for puts by version 0.1.0. */
 export function writerOf({ root, metadata }: Pick<Ref, 'root' | 'metadata'>): string | undefined {
   const [cid, , , writer] = (metadata[KEY] ?? '').split(' ')
   return cid === `${root}` ? writer : undefined
+}
+
+/** States that every block had this many copies, counted after the loss token was read. */
+export function proofOf(lossToken: string, replicas: number): string {
+  return `${replicas}:${lossToken}`
+}
+
+/** Whether the current root was put with all its copies, and no replica has been lost since. */
+export function hasProof(
+  { root, replicas, metadata }: Pick<Ref, 'root' | 'replicas' | 'metadata'>,
+  lossToken: string
+): boolean {
+  const [cid, , , , proof] = (metadata[KEY] ?? '').split(' ')
+  return cid === `${root}` && proof === proofOf(lossToken, replicas)
 }
 
 /** Undefined if the current root was not set by a put. */

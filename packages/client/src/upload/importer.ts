@@ -37,7 +37,7 @@ export interface PutOptions extends UploadOptions {
   digests?: readonly DigestName[]
   /** Expected digests. On a mismatch nothing is pinned, and DIGEST_MISMATCH names the files. */
   expect?: Expect
-  /** Content that the target ref already retains. It is neither sent nor claimed again. */
+  /** Content that the target ref already retains. It is not sent again, but counts in the result. */
   kept?: Kept
   /** For a directory: receives its interior blocks, so that the next `client.kept` need not fetch them. */
   cache?: TreeCache
@@ -122,7 +122,7 @@ export function putTree(
   return startPut(
     deps,
     { blocks: kept === undefined ? blocks : withoutRetained(blocks, kept), total },
-    { ...options, isEncrypted: async () => (await secretOf()) !== undefined }
+    { ...options, incremental: { kept }, isEncrypted: async () => (await secretOf()) !== undefined }
   )
 }
 

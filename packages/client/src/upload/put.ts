@@ -34,8 +34,9 @@ export interface PutResult extends Pick<Outcome, 'blocks' | 'replicas' | 'wanted
   /** The record of its files' digests. */
   digests: CID | undefined
   /**
-   * Whether every block has all requested replicas. If not, `short` lists such blocks, and the nodes repair
-   * them as soon as they can. With `ack: 'strict'` this is an error instead.
+   * Whether every block has all requested replicas, including those that the put did not have to send. If
+   * not, `short` lists such blocks (the root stands for those that were skipped), and the nodes repair them
+   * as soon as they can. With `ack: 'strict'` this is an error instead.
    */
   complete: boolean
 }

@@ -54,7 +54,8 @@ export async function claimForName(upload: Upload, node: NodeAt): Promise<void> 
     body: JSON.stringify(terms),
     signal: upload.signal
   } as const
-  await upload.nodes.json(node, { ...request, ...POST }).catch((error: unknown) => {
+  const reply = await upload.nodes.json(node, { ...request, ...POST }).catch((error: unknown) => {
     if (!CairnError.is(error) || !['NOT_FOUND', 'BAD_REQUEST', 'FORBIDDEN'].includes(error.code)) throw error
   })
+  upload.isDirect = (reply as { direct: boolean } | undefined)?.direct === true
 }

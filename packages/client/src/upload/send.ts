@@ -14,7 +14,9 @@ import type { Upload } from './state.ts'
 import { createUploadWindow, type UploadWindow } from './window.ts'
 
 // Loaded with this module, because each further chunk enlarges a web page's first download.
+export { readLossToken } from '../names/copy-count.ts'
 export { checkQuota } from './quota-check.ts'
+export { checkState } from './state-copies.ts'
 
 /** Batches in flight, besides the one being filled: about 50 MiB with their buffers. */
 const BATCHES_MAX = 3
@@ -103,7 +105,7 @@ async function send(upload: Upload, batch: Batch): Promise<void> {
   const checksStored = upload.isAllNew ? number % DEDUP_EVERY === 0 : isLargeEnough
   const { outcomes, node } = await withFailover(upload, async (node) => {
     upload.nodesUsed.add(node)
-    if (number === 0) await claimForName(upload, node)
+    if (number === 0) await Promise.all([claimForName(upload, node), upload.lossToken()])
     return { node, outcomes: await sendTo(upload, node, { batch, checksStored }) }
   }).finally(upload.first.resolve)
   const replicas = confirm(upload, batch, outcomes)
@@ -136,6 +138,8 @@ async function sendTo(
   upload.first.resolve()
   if (absent.size === 0) return [claimed]
   const sent = await sendCar(upload, node, carBody(batch, isNew ? undefined : absent))
-  // blocks that are not absent have N replicas; the counts from `keep` include the absent ones
-  return isNew ? [sent] : [{ ...claimed, replicas: claimed.wanted, short: [] }, sent]
+  if (isNew) return [sent]
+  // The absent blocks count with the receipts that they have got since.
+  const short = claimed.short.filter(({ cid }) => !absent.has(`${cid}`))
+  return [{ ...claimed, replicas: short.length === 0 ? claimed.wanted : claimed.replicas, short }, sent]
 }

@@ -29,6 +29,14 @@ export interface PointDependencies extends RetentionDependencies {
   refs: Pick<InliningRefs, 'get' | 'set' | 'owners' | 'createInline' | 'creator' | 'sharedName'>
 }
 
+/** The steps of a commit that account for the copies of its state. */
+export interface StateCheck {
+  /** The proof to commit with the state. Undefined unless all its copies and claims are known. */
+  proof(before: Ref | undefined): string | undefined
+  /** Call after the commit, while the upload still protects its blocks. Completes the upload's tally. */
+  finish(before: Ref | undefined, after: Ref): Promise<void>
+}
+
 export interface RefSetResult {
   ref: RefWithReceipts
   replaced: Replaced | undefined
@@ -37,30 +45,40 @@ export interface RefSetResult {
 export async function pointRef(
   { refs, ...deps }: PointDependencies,
   { name, signal, amend, backup: _, ...options }: RefToPoint,
-  root: UploadRoot
+  { root, state }: { root: UploadRoot; state: StateCheck }
 ): Promise<RefSetResult> {
   const before = await currentRef(refs, name, signal)
   const [writer] = await refs.owners(signal)
-  const metadata = await metadataOf(before, { ...options, amend, writer }, root)
+  const metadata = await metadataOf(before, { ...options, amend, writer, proof: state.proof(before) }, root)
   const ref = await refs.set(name, root.cid, {
     hide: root.encrypted !== undefined,
     ...options,
     signal,
     metadata
   })
+  const replaced = await retainOverwritten(
+    deps,
+    { before, ref, writer },
+    { ...options, signal, now: root.cid }
+  )
+  await state.finish(before, ref)
+  return { ref, replaced }
+}
+
+/** Pins the version that an update has replaced, unless the caller means to discard it. */
+async function retainOverwritten(
+  deps: RetentionDependencies,
+  { before, ref, writer }: { before: Ref | undefined; ref: Ref; writer: string | undefined },
+  { now, signal, ...options }: RefSetOptions & { now: UploadRoot['cid'] }
+): Promise<Replaced | undefined> {
   const overwritten = foreignState(before, ref, writer)
   // The caller of a compare-and-swap knows which state it replaces.
-  if (overwritten !== undefined && options.ifSequence === undefined && options.ifMatch === undefined) {
-    return {
-      ref,
-      replaced: await retainReplaced(deps, overwritten, { now: root.cid, signal, foreign: true })
-    }
-  }
+  if (overwritten !== undefined && options.ifSequence === undefined && options.ifMatch === undefined)
+    return await retainReplaced(deps, overwritten, { now, signal, foreign: true })
   // Pin the replaced version only after the update succeeds. Until the next update the name still retains it,
   // and a bucket's old data is not deleted for some minutes.
   const retainsReplaced = before !== undefined && !declinesRetention(ref, options.keep)
-  const replaced = retainsReplaced ? await retainReplaced(deps, before, { now: root.cid, signal }) : undefined
-  return { ref, replaced }
+  return retainsReplaced ? await retainReplaced(deps, before, { now, signal }) : undefined
 }
 
 /**
@@ -74,17 +92,19 @@ function foreignState(before: Ref | undefined, after: Ref, writer: string | unde
   return (writerOf(before) ?? writer) === writer ? undefined : before
 }
 
+interface MetadataSources extends Pick<RefSetOptions, 'metadata'> {
+  amend: RefToPoint['amend']
+  writer: string | undefined
+  proof?: string | undefined
+}
+
 async function metadataOf(
   before: Ref | undefined,
-  {
-    metadata,
-    amend,
-    writer
-  }: Pick<RefSetOptions, 'metadata'> & { amend: RefToPoint['amend']; writer: string | undefined },
+  { metadata, amend, writer, proof }: MetadataSources,
   root: UploadRoot
 ): Promise<Record<string, string>> {
   const inherited = { ...before?.metadata, ...metadata, ...digestsAfter(before, root) }
-  const merged = { ...inherited, ...putMetadataOf(root, Object.keys(inherited), writer) }
+  const merged = { ...inherited, ...putMetadataOf(root, Object.keys(inherited), { writer, proof }) }
   return (
     (await amend?.(merged, { before, root: root.cid, encrypted: root.encrypted !== undefined })) ?? merged
   )

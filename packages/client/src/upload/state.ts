@@ -2,6 +2,7 @@
 
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import type { SharedName } from '../names/ref-types.ts'
+import type { Kept } from '../names/retained-blocks.ts'
 import type { NodeAt, Nodes } from '../nodes/nodes.ts'
 import type { HeldReceipt } from '../nodes/types.ts'
 import type { Tally } from './outcome.ts'
@@ -38,6 +39,12 @@ export interface Upload {
   readonly id: string
   /** Undefined if the upload has claims of its own. */
   target(): Promise<ClaimTarget | undefined>
+  /** Whether a node has agreed to claim the blocks for that target. */
+  isDirect: boolean
+  /** The content that the put skips, because its ref retains it. */
+  readonly kept: Kept | undefined
+  /** Returns the loss token from before the first receipt. Undefined if the state gets no proof. */
+  lossToken(): Promise<string | undefined>
   /** For a backup, the upload of the digest record: the name retains it, but the states do not. */
   auxiliary?: Upload
   readonly query: string

@@ -5,6 +5,7 @@
 
 import type { Replaced } from '../names/ref-types.ts'
 import type { RefWithReceipts } from '../names/refs.ts'
+import type { Kept } from '../names/retained-blocks.ts'
 import { toPin } from '../nodes/json.ts'
 import { withOwner } from '../nodes/missing-owners.ts'
 import type { NodeAt, Nodes } from '../nodes/nodes.ts'
@@ -50,7 +51,11 @@ export interface UploadDependencies extends PointDependencies {
 /** Retains the root by some means other than the upload's own pin or name. */
 export type RetainRoot = (root: UploadRoot) => Promise<void>
 
-export type ValueUploadOptions = UploadOptions & Pick<TargetOptions, 'bucket' | 'isEncrypted'>
+export type ValueUploadOptions = UploadOptions &
+  Pick<TargetOptions, 'bucket' | 'isEncrypted'> & {
+    /** Set for a tree, of which the next put may skip parts. `kept` is what this one skips. */
+    incremental?: { kept: Kept | undefined }
+  }
 
 export interface Uploaded extends Tally {
   root: UploadRoot
@@ -67,6 +72,7 @@ export async function upload(
     retainRoot,
     bucket,
     isEncrypted,
+    incremental,
     signal,
     name,
     ref,
@@ -76,6 +82,7 @@ export async function upload(
 ): Promise<Uploaded> {
   const failed = new AbortController()
   let target: ReturnType<Upload['target']> | undefined
+  let lossToken: ReturnType<Upload['lossToken']> | undefined
   const upload: Upload = {
     nodes,
     fetchBlock: deps.fetchBlock,
@@ -85,6 +92,14 @@ export async function upload(
     target() {
       target ??= claimTargetOf(deps, { ...rest, ref, bucket, isEncrypted, signal: upload.signal })
       return target
+    },
+    isDirect: false,
+    kept: incremental?.kept,
+    async lossToken() {
+      if (ref === undefined || incremental === undefined) return undefined
+      if (incremental.kept !== undefined) return incremental.kept.copies?.lossToken
+      lossToken ??= import('./send.ts').then((module) => module.readLossToken(nodes, upload.signal))
+      return await lossToken
     },
     query: queryOf(rest, onReceipt !== undefined),
     onReceipt,
@@ -198,7 +213,8 @@ async function point(
   root: UploadRoot
 ): Promise<RefSetResult> {
   await withFailover(upload, (node) => reclaimOn(upload, node))
-  const pointed = await pointRef(deps, { ...ref, signal: upload.signal }, root)
+  const state = await (await import('./send.ts')).checkState(upload, ref, root)
+  const pointed = await pointRef(deps, { ...ref, signal: upload.signal }, { root, state })
   await endClaims(upload)
   return pointed
 }

@@ -92,6 +92,8 @@ const SAMPLES: Samples = (reported) => ({
   unpin: { path: { cid: CID_TEXT }, query: { name: 'c' } },
   'set-ref': { path: PHOTOS, body: { root: CID_TEXT, keep: 2, metadata: { a: 'b' } } },
   ...{ refs: { query: { owner: 'self' } }, ref: { path: PHOTOS, query: { latest: '1' } } },
+  'check-copies': { path: PHOTOS, body: { roots: [CID_TEXT], replicas: 1 } },
+  'loss-token': {},
   'draft-ref': { path: PHOTOS, body: { root: CID_TEXT } },
   'propose-ref': { path: PHOTOS, body: { record: (reported.ref?.ref as Json)?.record } },
   'add-mirror': { path: PHOTOS, body: { lagMs: 1_000 } },

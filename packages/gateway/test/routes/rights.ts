@@ -62,6 +62,7 @@ const READS = [
   ...[
     '/metrics',
     '/v1/status',
+    '/v1/loss-token',
     '/v1/status/:cid',
     '/v1/peers',
     '/v1/pins',
@@ -95,10 +96,12 @@ const OPENED: Record<Right, string[]> = {
     ...['POST /v1/buckets/:name/edits', 'POST /v1/buckets/:name/trash'],
     'POST /v1/buckets/:name/trash/:id/restore',
     'POST /v1/refs/:owner/:name/uploads/:id',
+    'POST /v1/refs/:owner/:name/copies',
+    'GET /v1/loss-token',
     'POST /v1/buckets/:name/restore',
     'POST /v1/buckets/:name/move'
   ],
-  'name:photo': [...ANY, ...SENDS]
+  'name:photo': [...ANY, ...SENDS, 'GET /v1/loss-token']
 }
 
 rights('each route accepts exactly the tokens with its permission', async () => {

@@ -174,6 +174,8 @@ export function loneNode({
       set: async () => Promise.reject(new CairnError('TOO_FEW_REPLICAS', 'a node of one has no voters')),
       draft: async () => ({ type: 'unknown' }),
       propose: async () => ({ type: 'refused' }),
+      checkCopies: async () => ({ replicas: 1, isMissing: false }),
+      lossToken: async () => undefined,
       list: async () => [],
       carried: () => 0
     },

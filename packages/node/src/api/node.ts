@@ -26,7 +26,7 @@ import type {
   UsageReport,
   WorkProgress
 } from '@cairn/blocks'
-import type { QuotaCheck } from '@cairn/blocks/api'
+import type { CopyCount, QuotaCheck } from '@cairn/blocks/api'
 import type { Client, Expulsion, InviteLimits, Revocation, RevocationOptions } from '@cairn/client'
 import type { CairnError, OwnerQuota, PeerId, SeatProspect, SeatRules } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -39,6 +39,7 @@ import type { Flow } from './flow.ts'
 import type { MirrorRequest, PromoteRequest, Promotion } from './mirrors.ts'
 import type {
   BroughtBlocks,
+  CopyCheck,
   RefDraft,
   RefOutcome,
   RefRecordView,
@@ -274,6 +275,16 @@ export interface CairnNode {
      * name
      */
     propose(record: Uint8Array, name?: string, options?: Pick<WorkOptions, 'onProgress'>): Promise<RefOutcome>
+    /**
+     * Counts the copies of trees that a ref retains, and restores its claims if stored blocks lack them.
+     * @throws TOO_FEW_REPLICAS
+     */
+    checkCopies(ref: { owner: PeerId; name: string }, check: CopyCheck): Promise<CopyCount>
+    /**
+     * A token that changes with every event that may have removed a copy, so that an earlier count holds
+     * while it is the same. Undefined if an online node does not answer.
+     */
+    lossToken(): Promise<string | undefined>
     /** Lists the network's refs, for one owner or for all. */
     list(owner?: PeerId): Promise<RefRecordView[]>
     /** The number of refs stored on this disk. */

@@ -18,6 +18,16 @@ export interface BroughtBlocks {
   readonly ack?: Ack
 }
 
+/** A request to count the copies of trees that a ref retains. */
+export interface CopyCheck {
+  readonly roots: readonly CID[]
+  /** The replication factor to count up to. */
+  readonly replicas: number
+  /** Claims the states of the backup with the ref's name again in any case. */
+  readonly backup?: boolean | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
 export interface RefReceiptView {
   peer: PeerId
   name: string

@@ -15,15 +15,14 @@ import {
   needsVotersFromSibling,
   type PeerId,
   type RefRecord,
-  readRef,
   type SiblingContext,
   siblingRoundMs
 } from '@cairn/core'
-import type { RefRecordView } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import type { Shell } from '../shell/shell.ts'
 import { pinOf } from './pin-record.ts'
+import { recordOfView } from './ref-views.ts'
 import type { Siblings } from './siblings.ts'
 
 type LeaseRenewalDeps = Pick<
@@ -131,7 +130,7 @@ async function renewAll(state: State, { keys, offlineOnly }: Round) {
     const renewed = { id: owner, name: shell.nameOf(owner), names: 0, pins: 0 }
     for (const ref of await shell.refs.list(owner)) {
       if (ref.name === KEYS_BUCKET) continue
-      const record = recordOf(shell, ref)
+      const record = recordOfView(shell, ref)
       if (siblings.includes(owner) || owner === shell.id) listed.set(record.id, record.hash)
       try {
         await renewOne(state, context, record, !offlineOnly || keys.includes(owner))
@@ -146,10 +145,6 @@ async function renewAll(state: State, { keys, offlineOnly }: Round) {
   }
   if (siblings.length > 0) await release(state, listed, siblings)
   return { owners, failed }
-}
-
-function recordOf({ network, crypto }: LeaseRenewalDeps, { record }: RefRecordView): RefRecord {
-  return readRef(record, network.id, { ...crypto, verify: () => true }) // listed records are verified
 }
 
 async function renewOne(

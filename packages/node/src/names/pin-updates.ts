@@ -6,28 +6,30 @@ import { asCairnError } from '../base/errors.ts'
 import type { serialQueueByKey } from '../base/serial-queue.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { ClaimGroups } from './claim-groups.ts'
+import type { CopyCheckDeps } from './copy-check.ts'
 import type { PinLocations } from './pin-lookup.ts'
 import { DIGESTS_MAX, MORE, metadataOf } from './pin-record.ts'
 
-export type PinUpdatesDeps = Pick<
-  Shell,
-  | 'id'
-  | 'network'
-  | 'crypto'
-  | 'claimer'
-  | 'secrets'
-  | 'core'
-  | 'store'
-  | 'transport'
-  | 'uploads'
-  | 'reads'
-  | 'refs'
-  | 'trusted'
-  | 'during'
-  | 'usable'
-  | 'nameOf'
-  | 'log'
->
+export type PinUpdatesDeps = CopyCheckDeps &
+  Pick<
+    Shell,
+    | 'id'
+    | 'network'
+    | 'crypto'
+    | 'claimer'
+    | 'secrets'
+    | 'core'
+    | 'store'
+    | 'transport'
+    | 'uploads'
+    | 'reads'
+    | 'refs'
+    | 'trusted'
+    | 'during'
+    | 'usable'
+    | 'nameOf'
+    | 'log'
+  >
 
 /** Attempts at a compare-and-swap. */
 const TRIES_MAX = 5

@@ -24,6 +24,7 @@ import { serialQueueByKey } from '../base/serial-queue.ts'
 import { protectionOf } from '../blocks/protection.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import { createClaimGroups } from './claim-groups.ts'
+import { checkCopies } from './copy-check.ts'
 import { ownRefs } from './own-refs.ts'
 import { defaultPinOf, type LocatedPin, pinLocations, severalPins } from './pin-lookup.ts'
 import { digestsOf, pinOf, short } from './pin-record.ts'
@@ -38,7 +39,7 @@ import {
   setPinRef
 } from './pin-updates.ts'
 import { createStateSweeper, joinGroup } from './state-pins.ts'
-import { blocksBelow } from './trees.ts'
+import { blocksBelow, rootsOfView } from './trees.ts'
 
 type PinsDeps = PinUpdatesDeps
 
@@ -152,6 +153,11 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
     // The claims of lost blocks were lost with them.
     const isDamaged = before !== undefined && now?.metadata[DAMAGED_MARK] !== undefined
     const change = isDamaged ? 'anew' : changeByPut(now, { replicas, digests })
+    // Unless it adopts the upload's claims, the pin relies on those that it made before.
+    if (before !== undefined && now !== undefined && change !== 'adopt') {
+      const roots = rootsOfView(now).filter((root) => root.equals(pin.root) || root.equals(pin.digests))
+      await checkCopies(shell, now, { roots, replicas: before.replicas })
+    }
     if (adopted === undefined && change === 'same') {
       // Content that is already claimed does not need the upload's claims.
       if (before?.name === short(pin.name)) return merged

@@ -58,12 +58,16 @@ export async function targetsOfUpload(
       throw error
     }
   }
-  const title = name.startsWith(HIDDEN_PREFIX) ? name : fromRefName(name)
   const [own, group] = await Promise.all([
     read(name),
-    backup ? read(claimGroupName(title, replicas, shell.crypto.sha256)) : undefined
+    backup ? read(claimGroupName(backupTitleOf(name), replicas, shell.crypto.sha256)) : undefined
   ])
   return own === undefined ? [] : group === undefined ? [own] : [own, group]
+}
+
+/** The name of a ref as the labels of its backup states have it. An encrypted one stays as it is. */
+export function backupTitleOf(name: string): string {
+  return name.startsWith(HIDDEN_PREFIX) ? name : fromRefName(name)
 }
 
 /** At one sequence, the claims of an interrupted upload would impose their higher replication factor. */

@@ -34,6 +34,9 @@ import { outcome } from './uploads.ts'
 /** Limit on the CAR sent with a new name, in hexadecimal digits: twice what clients send, plus framing. */
 const CAR_CHARS_MAX = 256 * 1024
 
+/** A state has a root and a digest record. */
+const CHECKED_ROOTS_MAX = 2
+
 const HEX = z.string().regex(/^([0-9a-f]{2})+$/)
 const DELTAS = QUERY_TEXT.describe('1: the caller reads buckets with deltas; otherwise they are folded first')
 const UPDATE = z.strictObject({
@@ -168,6 +171,29 @@ export const NAME_ROUTES = [
     bodyBytesMax: 2 * REF_BYTES_MAX + 1_024,
     response: proposed,
     run: ({ node, params, body, work }) => node.refs.propose(fromHex(body.record), params.name, work)
+  }),
+  route('check-copies', 'POST /v1/refs/:owner/:name/copies', {
+    summary: 'Counts the copies of trees that a name retains, and restores claims that were lost.',
+    scopes: ['name'],
+    body: z.strictObject({
+      roots: z.array(CID_TEXT).max(CHECKED_ROOTS_MAX),
+      replicas: REPLICAS,
+      backup: flag.exactOptional().describe('also claim the states of this backup again')
+    }),
+    response: z.object({
+      replicas: number.describe('lowest number of copies of any block'),
+      isMissing: flag.describe('a block is on no online node')
+    }),
+    run({ node, params, body: { roots, replicas = node.network.replicas, backup }, work: { signal } }) {
+      const check = { roots: roots.map(parseCid), replicas, backup, signal }
+      return node.refs.checkCopies(refIn(params, node), check)
+    }
+  }),
+  route('loss-token', 'GET /v1/loss-token', {
+    summary: 'A token that changes with every event that may have removed a copy of a block.',
+    scopes: ['read', 'name'],
+    response: z.object({ token: text.optional().describe('absent unless every online node answers') }),
+    run: async ({ node }) => ({ token: await node.refs.lossToken() })
   })
 ]
 

@@ -8,6 +8,7 @@ import type {
   Change,
   CommitPauses,
   CoreAction,
+  Holding,
   Message,
   MirrorAction,
   OwnerQuota,
@@ -263,6 +264,7 @@ export interface NodeRefs {
   endReplacedClaims(ref: { owner: PeerId; name: string }): Promise<void>
   readonly claims: {
     renew(record: RefRecord): Promise<void>
+    holdAll(holding: Holding): Promise<number>
     claimed(): Promise<string[]>
     watchLosses(latestLoss: () => Promise<number | undefined>): void
     check(best: RefRecord, forks: readonly RefRecord[]): Promise<unknown>

@@ -1,0 +1,116 @@
+/**
+ * Read of what a ref retains, before its update. Tracks directories, symlinks, file roots, the content below
+ * a file's attributes, and the digest record. The other blocks of a file are retained with its root.
+ */
+import { CODECS, dagBlocks, idOfCid, isInlined, readNode } from '@cairn/blocks'
+import { CairnError, DAMAGED_MARK } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { FetchBlock } from '../download/fetch-blocks.ts'
+import { createDecryptingReader } from '../encryption/decrypting-reader.ts'
+import { decodeLazy, type LazyCid } from '../encryption/file-map.ts'
+import type { Nodes } from '../nodes/nodes.ts'
+import { checkTrees, countByStatus, readLossToken } from './copy-count.ts'
+import { hasProof } from './put-metadata.ts'
+import { currentRef } from './read-before-update.ts'
+import type { Ref, Refs } from './ref-types.ts'
+import { type Kept, type KeptCopies, type KeptLimit, retainedRecords } from './retained-blocks.ts'
+
+/** Maximum tree entries tracked, at up to 200 bytes of heap each, or 500 if encrypted. */
+const ENTRIES_MAX = 2_500_000
+/** Concurrent reads of nodes, most of which are tiny. */
+const READS_MAX = 256
+
+interface RetainedContentDependencies {
+  nodes: Nodes
+  refs: Pick<Refs, 'get' | 'owners'>
+  fetchBlock: FetchBlock
+}
+
+/**
+ * Undefined if the ref does not exist or is marked as damaged, if its content may expire before the update,
+ * or if its copies cannot be counted.
+ */
+export async function retainedContentOf(
+  { nodes, refs, fetchBlock }: RetainedContentDependencies,
+  name: string,
+  options: KeptLimit & { signal?: AbortSignal | undefined; secrets: readonly Uint8Array[] }
+): Promise<Kept | undefined> {
+  const { signal, secrets, entriesMax = ENTRIES_MAX, onTooLarge } = options
+  const getBlock = (cid: CID) => fetchBlock(cid, { signal })
+  try {
+    const current = await currentRef(refs, name, signal)
+    if (current?.root === undefined || current.lifetimeMs > 0 || DAMAGED_MARK in current.metadata)
+      return undefined
+    const { root, sequence } = current
+    const records = retainedRecords(current).slice(0, 1)
+    const copies = await copiesOf(nodes, current, { roots: [root, ...records], signal })
+    if (copies === undefined) return undefined
+    if (copies.isMissing) return { sequence, has: () => false, copies }
+    const retained = await entriesBelow(root, entriesMax, getBlock)
+    if (retained === undefined) return void onTooLarge?.()
+    for (const record of records)
+      for await (const { cid } of dagBlocks(record, getBlock, { unread: true }))
+        retained.add(idOfCid(cid.bytes))
+    const encrypted = await createDecryptingReader(fetchBlock, secrets).files(root, signal)
+    return { sequence, has: (cid) => retained.has(idOfCid(cid.bytes)), encrypted, copies }
+  } catch (error) {
+    if (CairnError.is(error) && EXPECTED.includes(error.code)) return undefined
+    throw error
+  }
+}
+
+/** A state that was complete when it was put is not counted again while no node has lost a replica. */
+async function copiesOf(
+  nodes: Nodes,
+  ref: Ref,
+  { roots, signal }: { roots: [CID, ...CID[]]; signal: AbortSignal | undefined }
+): Promise<KeptCopies | undefined> {
+  const [root] = roots
+  const wanted = ref.replicas
+  const lossToken = await readLossToken(nodes, signal)
+  if (lossToken !== undefined && hasProof(ref, lossToken))
+    return { root, replicas: wanted, wanted, isMissing: false, lossToken }
+  const request = { roots, replicas: wanted, signal }
+  const checked = await checkTrees(nodes, ref, request)
+  const count = checked ?? (await countByStatus(nodes, request))
+  if (count === undefined) return undefined
+  // A status shows no claims.
+  return { ...count, root, wanted, lossToken: checked && lossToken }
+}
+
+/** The ids of the tracked blocks of a tree. Undefined if it is too large. */
+async function entriesBelow(
+  root: CID,
+  entriesMax: number,
+  get: (cid: CID) => Promise<Uint8Array>
+): Promise<Set<string> | undefined> {
+  const ids = new Set([idOfCid(root.bytes)])
+  let entries = 0
+  for (const pending: LazyCid[] = [root]; pending.length > 0; ) {
+    const cids = pending
+      .splice(-READS_MAX)
+      .map(decodeLazy)
+      .filter(({ code }) => code === CODECS['dag-pb'])
+    const blocks = await Promise.all(cids.map((cid) => (isInlined(cid) ? cid.multihash.digest : get(cid))))
+    for (const [i, cid] of cids.entries()) {
+      const node = readNode(cid, blocks[i] as Uint8Array)
+      if (node.type === 'symlink' || (node.type === 'file' && node.links.length > 1)) continue
+      for (const link of node.links) {
+        const { size } = ids
+        if (ids.add(idOfCid(link.cid)).size === size || node.type === 'file') continue
+        if (++entries > entriesMax) return undefined
+        if (link.cid[1] !== CODECS.raw) pending.push(link.cid) // the second byte is the codec
+      }
+    }
+  }
+  return ids
+}
+
+/** Errors that mean the ref is missing or not fully readable. The update then reuses nothing. */
+const EXPECTED: readonly CairnError['code'][] = [
+  'NOT_FOUND',
+  'NO_PROVIDER',
+  'BAD_DAG',
+  'UNSAFE_PATH',
+  'WRONG_SECRET'
+]
