@@ -40,7 +40,12 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   const isPublic = options.seats !== undefined
   const isAttested = (peer: PeerId): boolean => rounds?.seats.attested.has(peer) === true
   const isLocal = (peer: PeerId): boolean => uplink.isLocal(peer)
-  const membership = createMembership({ ...options, config, isPublic, isLocal, isVouched: isAttested }, nowMs)
+  const hasRoster = !isPublic && options.refs?.shared !== undefined
+  const isOnRoster = hasRoster ? (peer: PeerId): boolean => refs.roster?.nodes.has(peer) === true : undefined
+  const membership = createMembership(
+    { ...options, config, isPublic, isLocal, isVouched: isAttested, isOnRoster },
+    nowMs
+  )
   const { roundTrips } = membership.probing
   const ownRecord = ownMember(membership)
   const { seats, founds = false } = options
@@ -54,7 +59,6 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   updateScheme(reconciler, ownRecord)
   const { tokens } = reconciler.listings
   const stored = options.refs ?? { network: NO_NETWORK, boot: 1, start: life, states: [] }
-  const hasRoster = !isPublic && options.refs?.shared !== undefined
   const refs = createRefs({ ...stored, hasRoster }, { self: id, crypto, replicas: config.replicas }, nowMs)
   if (refs.roster !== undefined) updateRoster(refs.roster, ownRecord)
   const idle = { afterMs: config.auditIdleAfterMs, intervalMs: config.auditIdleIntervalMs }

@@ -94,7 +94,8 @@ export type CoreAction =
       { type: 'send' } | { type: 'mirror-poll' } | { type: 'missing' } | { type: 'differing' }
     >
 
-export interface CoreOptions extends Omit<MembershipOptions, 'config' | 'isPublic' | 'isVouched'> {
+export interface CoreOptions
+  extends Omit<MembershipOptions, 'config' | 'isPublic' | 'isVouched' | 'isOnRoster'> {
   /** A unique id of this run, 16 hexadecimal digits. Release attempts are numbered within it. */
   life: string
   config: Partial<Config>

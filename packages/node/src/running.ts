@@ -150,6 +150,7 @@ export function runningShell({
       core.membership.table.known.get(peer)?.member.name ??
       parts.privateNetwork?.gatekeeper.admission().ledger.rotations.find(({ body }) => body.target === peer)
         ?.body.name ??
+      core.membership.joining.remembered.get(peer)?.name ??
       savedNames.get(peer) ??
       nameOf(peer),
     fail: ending.fail

@@ -86,8 +86,8 @@ export const DATA_DEFAULTS = {
   /** Initial interval between tombstone broadcasts; doubles until the holders change. */
   collectedTellMs: 3_600_000,
   /**
-   * Tombstone lifetime: `forgetMs` plus a day for messages in flight. A node that was offline for longer
-   * brings deleted blocks back.
+   * Tombstone lifetime while no member is absent for long (`gc/tombstones.ts`): `forgetMs` plus a day for
+   * messages in flight.
    */
   keepEndedMs: 8 * 24 * 3_600_000
 }
@@ -137,9 +137,9 @@ export const DEFAULTS = {
    * 10,000 members, where tables always differ somewhere.
    */
   exchangeIntervalMs: 1_000,
-  /** Between attempts to reach a random dead member, so that a healed partition rejoins. An estimate. */
+  /** Between attempts to reach one of the dead members, so that a healed partition rejoins. An estimate. */
   retryDeadMs: 5_000,
-  /** Time after which a dead member is forgotten. If it returns later, it is a new member. */
+  /** Time after which an offline member leaves the member table. An awaited one is still dialled. */
   forgetMs: 7 * 24 * 3_600_000,
   /** Timer delay from which this node counts as stalled, so that others' silence proves nothing. */
   gapMs: 1_000,
@@ -186,7 +186,7 @@ export function configure(overrides: Partial<Config> = {}): Config {
   check(config.gapMs >= config.probeTimeoutMs, 'gapMs must not be below probeTimeoutMs')
   check(joinRetryMs > 0 && joinRetryMs <= config.joinRetryMaxMs, 'joinRetryMs … joinRetryMaxMs')
   check(config.lookAfterMs > 0, 'lookAfterMs must be positive')
-  check(config.forgetMs > config.repairDelayMs, 'forgetMs must be above repairDelayMs')
+  check(config.forgetMs > 0, 'forgetMs must be positive')
   check(config.keepEndedMs > config.forgetMs, 'keepEndedMs must be above forgetMs')
   return Object.freeze(config)
 }

@@ -139,6 +139,8 @@ export const GOSSIP_LIMITS = {
   /** Join candidates: in total, and reported by one untrusted member. */
   candidates: 1_024,
   candidatesToldByOne: 32,
+  /** Members that are still dialled although they are no longer awaited. */
+  formerMembers: 32,
   /** Probes per second triggered by untrusted accusations. */
   accusedPerSecond: 32,
   /** Dials begun by one tick. */

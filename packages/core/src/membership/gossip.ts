@@ -300,5 +300,6 @@ export function forget(state: Membership, id: PeerId): void {
   clearSuspicion(state, id)
   remove(state.table, id)
   state.probing.roundTrips.byPeer.delete(id)
+  state.probing.retried.delete(id)
   state.out.push({ type: 'forget', id })
 }

@@ -1,7 +1,7 @@
 /**
- * Joining and rejoining: dials configured addresses, members of the previous run and peers on the local
- * network, with exponential backoff. A member that misses others for long starts local discovery, because a
- * new router or DHCP lease may have changed every address.
+ * Joining and rejoining: dials configured addresses, absent members that are not in the table, and peers on
+ * the local network, with exponential backoff. A member that misses others for long starts local discovery,
+ * because a new router or DHCP lease may have changed every address.
  */
 
 import type { PeerId } from '../base/block.ts'
@@ -9,6 +9,7 @@ import { GOSSIP_LIMITS as LIMITS, MEMBER_LIMITS } from '../base/limits.ts'
 import { isOnline } from './member.ts'
 import {
   type Candidate,
+  isAwaited,
   isExcluded,
   type Joining,
   type KeptMember,
@@ -22,7 +23,7 @@ export function createJoining(discoveryDueMs: number): Joining {
     dueMs: Number.POSITIVE_INFINITY,
     pausedUntilMs: Number.NEGATIVE_INFINITY,
     remembered: new Map(),
-    rememberedUntilMs: Number.POSITIVE_INFINITY,
+    rememberedUntilMs: Number.NEGATIVE_INFINITY,
     discovery: 'off',
     discoveryDueMs,
     alone: false
@@ -36,6 +37,12 @@ export function createJoining(discoveryDueMs: number): Joining {
  */
 const JOINED_FACTOR = { address: 1, found: 10 }
 
+/**
+ * Maximum interval between dials of an awaited member, ms. With the jitter and the dial itself, it is reached
+ * within a minute of becoming reachable. If many are absent, they share one dial per `DIALS_GAP_MS`.
+ */
+const REDIAL_MS = 40_000
+
 /** Dial attempts for a member known only from an untrusted report, about 15 s. It may not exist. */
 const REPORTED_TRIES = 4
 
@@ -48,15 +55,32 @@ export function joinThrough(state: Membership, addresses: readonly string[], now
 }
 
 export function rememberMembers(state: Membership, stored: readonly KeptMember[], nowMs: number): void {
-  const { remembered } = state.joining
   state.joining.rememberedUntilMs = nowMs + state.config.forgetMs
-  for (const one of stored) {
-    if (one.id !== state.self && remembered.size < LIMITS.candidates) remembered.set(one.id, one)
-  }
-  dialDiscovered(state, stored, nowMs)
+  remember(state, stored, nowMs)
 }
 
-/** Offline members that have not left: dead ones, and those of the previous run not seen yet. */
+/** Retains the names and addresses of members that are not in the table, and dials them. */
+export function remember(state: Membership, absent: readonly KeptMember[], nowMs: number): void {
+  const { remembered } = state.joining
+  for (const one of absent) {
+    if (one.id !== state.self && remembered.size < LIMITS.candidates) remembered.set(one.id, one)
+  }
+  dialDiscovered(state, absent, nowMs)
+}
+
+/**
+ * Drops the remembered members that are no longer awaited. The latest few are still dialled, seldom: they may
+ * be the other side of a long partition.
+ */
+export function pruneRemembered(state: Membership, nowMs: number): void {
+  const { remembered, rememberedUntilMs, candidates } = state.joining
+  if (nowMs < rememberedUntilMs) return
+  for (const id of remembered.keys()) if (!isAwaited(state, id)) remembered.delete(id)
+  const former = [...candidates].filter(([, { peer }]) => peer !== undefined && !remembered.has(peer))
+  for (const [key] of former.slice(0, -LIMITS.formerMembers)) candidates.delete(key)
+}
+
+/** Offline members that have not left: dead ones, and remembered ones. */
 export function missedMembers({ table, joining }: Membership): KeptMember[] {
   const dead = table.dead.flatMap((id) => {
     const member = table.known.get(id)?.member
@@ -73,9 +97,7 @@ export function tickDiscovery(state: Membership, nowMs: number): void {
   const { joining, table, config, self } = state
   if (nowMs < joining.discoveryDueMs) return
   joining.discoveryDueMs = nowMs + config.lookAfterMs
-  for (const id of joining.remembered.keys()) {
-    if (table.known.has(id) || nowMs >= joining.rememberedUntilMs) joining.remembered.delete(id)
-  }
+  for (const id of joining.remembered.keys()) if (table.known.has(id)) joining.remembered.delete(id)
   const sinceMs = (id: PeerId) => table.known.get(id)?.sinceMs ?? Number.NEGATIVE_INFINITY
   const missed = missedMembers(state).filter(({ id }) => sinceMs(id) <= nowMs - config.lookAfterMs)
   const mode = missed.length === 0 ? 'off' : table.online.every((id) => self <= id) ? 'ask' : 'answer'
@@ -181,9 +203,12 @@ function dialDue(state: Membership, nowMs: number): void {
   }
 }
 
-function waitMs({ config }: Membership, { peer, tries }: Candidate, joined: boolean): number {
+function waitMs(state: Membership, { peer, tries }: Candidate, joined: boolean): number {
+  const { config, joining } = state
   const factor = joined ? JOINED_FACTOR[peer === undefined ? 'address' : 'found'] : 1
-  return Math.min(config.joinRetryMaxMs * factor, config.joinRetryMs * 2 ** Math.min(tries, 30))
+  const backoffMs = Math.min(config.joinRetryMaxMs * factor, config.joinRetryMs * 2 ** Math.min(tries, 30))
+  if (peer === undefined || !isAwaited(state, peer)) return backoffMs
+  return Math.min(backoffMs, Math.max(REDIAL_MS, joining.remembered.size * DIALS_GAP_MS))
 }
 
 /** Whether a live member has one of these addresses. The candidate is then skipped but kept for rejoining. */

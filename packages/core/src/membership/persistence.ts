@@ -1,10 +1,10 @@
-/** Persistence of the member list for the next start, and expiry of departed members. */
+/** Persistence of the member list for the next start, and expiry of offline members. */
 import type { Config } from '../base/config.ts'
 import { GOSSIP_LIMITS as LIMITS } from '../base/limits.ts'
 import { forget } from './gossip.ts'
-import { missedMembers } from './join.ts'
+import { missedMembers, pruneRemembered, remember } from './join.ts'
 import { isOnline } from './member.ts'
-import { type Membership, onlineCount, ownMember } from './state.ts'
+import { type KeptMember, type Membership, onlineCount, ownMember } from './state.ts'
 import { excludeFromSync, sampleIds } from './table.ts'
 
 export function persistMembers(state: Membership, nowMs: number): void {
@@ -36,17 +36,23 @@ export function persistMembers(state: Membership, nowMs: number): void {
 }
 
 export function sweepMs(config: Config): number {
-  return Math.min(config.forgetMs / 16, 3_600_000) // the maximum delay in forgetting a member
+  return Math.min(config.forgetMs / 16, 3_600_000) // the maximum delay in expiring a member
 }
 
-/** Excludes long-gone members from table sync, and later forgets them. */
+/** Excludes long-gone members from table sync, and later moves the dead ones from the table to the dial list. */
 export function sweep(state: Membership, nowMs: number): void {
   const { forgetMs } = state.config
   state.sweepDueMs = nowMs + sweepMs(state.config)
+  const expired: KeptMember[] = []
   for (const [id, known] of [...state.table.known]) {
     if (isOnline(known.member.state)) continue
     const offlineMs = nowMs - known.sinceMs
-    if (offlineMs > forgetMs) forget(state, id)
-    else if (offlineMs > forgetMs / 2 && !known.quiet) excludeFromSync(state.table, known)
+    if (offlineMs > forgetMs) {
+      const { addresses, name } = known.member
+      if (known.member.state === 'dead') expired.push({ id, addresses, name })
+      forget(state, id)
+    } else if (offlineMs > forgetMs / 2 && !known.quiet) excludeFromSync(state.table, known)
   }
+  remember(state, expired, nowMs)
+  pruneRemembered(state, nowMs)
 }

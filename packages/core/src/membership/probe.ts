@@ -29,6 +29,7 @@ export function createProbing(random: Random, nowMs: number, isLocal?: (peer: Pe
     next: 0,
     dueMs: nowMs,
     retryDueMs: nowMs,
+    retried: new Set(),
     probes: new Map(),
     relays: new Map(),
     roundTrips: createRoundTrips(isLocal),
@@ -249,11 +250,15 @@ function fail(state: Membership, probe: Probe, nowMs: number): void {
   if (isSmall(state)) probeSoon(state, member.id)
 }
 
-/** Pings a random dead member, so that the sides of a healed partition reconnect. */
+/** Pings the dead members in turn, in random order, so that the sides of a healed partition reconnect. */
 function retryDead(state: Membership): void {
-  const id = draw(state.table.dead, state.random)
+  const { retried } = state.probing
+  if (state.table.dead.every((id) => retried.has(id))) retried.clear()
+  const untried = state.table.dead.filter((id) => !retried.has(id))
+  const id = draw(untried, state.random)
   const member = id === undefined ? undefined : state.table.known.get(id)?.member
   if (member === undefined) return
+  retried.add(member.id)
   state.out.push({ type: 'dial', peer: member.id, addresses: member.addresses })
   introduce(state, member.id)
 }

@@ -15,6 +15,7 @@ import type { Table } from './table.ts'
 export interface KeptMember {
   id: PeerId
   addresses: string[]
+  name?: string | undefined
   /** In a public network: how long it has been known, ms, and its address range if it was vouched for. */
   knownMs?: number | undefined
   range?: string | undefined
@@ -64,6 +65,8 @@ export interface Membership {
   readonly isPublic: boolean
   /** Whether a public network's witnesses vouch for a member, which then need not introduce itself. */
   readonly isAttested: (id: PeerId) => boolean
+  /** Whether a member of a private network has neither left nor been forgotten. Undefined in other networks. */
+  readonly isOnRoster: ((id: PeerId) => boolean) | undefined
   /** The only possible members, once a private network has replaced its secret. */
   admitted: ReadonlySet<PeerId> | undefined
   /** The network's protocol level. */
@@ -126,6 +129,14 @@ export function onlineCount(state: Membership): number {
   return state.table.online.length
 }
 
+/**
+ * Whether an absent member is expected back, however long that takes. Strangers come and go, so without a
+ * roster a member waits for them only while it is alone: its own line may be the cause.
+ */
+export function isAwaited(state: Membership, id: PeerId): boolean {
+  return state.isOnRoster?.(id) ?? onlineCount(state) === 1
+}
+
 export function send(state: Membership, to: PeerId, message: Gossip): void {
   state.out.push({ type: 'send', to, message })
 }
@@ -155,6 +166,8 @@ export interface Probing {
   next: number
   dueMs: number
   retryDueMs: number
+  /** The dead members that were retried in this round. */
+  readonly retried: Set<PeerId>
   readonly probes: Map<number, Probe>
   readonly relays: Map<number, Relay>
   readonly roundTrips: RoundTrips
@@ -231,8 +244,9 @@ export interface Joining {
   dueMs: number
   /** Until this time, only configured addresses are dialled. */
   pausedUntilMs: number
-  /** Members of the previous run not yet seen in this one. Forgotten after `forgetMs`. */
+  /** Absent members that are not in the table: those of the previous run, and those that have expired. */
   readonly remembered: Map<PeerId, KeptMember>
+  /** From this time on, only awaited members are remembered. */
   rememberedUntilMs: number
   discovery: DiscoveryMode
   discoveryDueMs: number

@@ -108,6 +108,8 @@ export interface MembershipOptions {
   isPublic?: boolean
   /** Whether a public network's witnesses vouch for a member. False by default. */
   isVouched?: (id: PeerId) => boolean
+  /** Whether a member of a private network has neither left nor been forgotten. */
+  isOnRoster?: ((id: PeerId) => boolean) | undefined
   /** Whether a member runs on this machine. True by default. */
   isLocal?: (id: PeerId) => boolean
   /** Whether this member was undialable in its previous run. */
@@ -130,6 +132,7 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     crypto,
     isPublic,
     isAttested: isVouched,
+    isOnRoster: options.isOnRoster,
     admitted: undefined,
     level: options.level ?? LEVEL_MIN,
     table: createTable(),

@@ -19,7 +19,7 @@ config('rejects invalid settings', () => {
     { replicas: 2.5 },
     { healthFactorMax: 0 },
     { gapMs: 100 },
-    { forgetMs: 15_000 },
+    { forgetMs: 0 },
     { newsIntervalMs: Number.NaN },
     { joinRetryMs: 70_000 }
   ]

@@ -1,9 +1,9 @@
-import { configure, deadline, type MembershipAction } from '@cairn/core'
+import { configure, deadline, type MembershipAction, missedMembers, type PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { GOSSIP_LIMITS } from '../../src/base/limits.ts'
 import { dialReported } from '../../src/membership/join.ts'
-import { alive, answer, type Context, context, peer, sent } from '../support/membership-harness.ts'
+import { alive, answer, type Context, context, peer, sent, signed } from '../support/membership-harness.ts'
 
 const join = suite('join')
 
@@ -132,6 +132,63 @@ join('persists offline members even if it meets nobody', () => {
     .runTo(5_000)
     .flatMap((action) => (action.type === 'persist-members' ? [action.members] : []))
   assert.equal(kept, [[{ id: peer('a'), addresses: ['/a'] }]])
+})
+
+const FORGET_MS = 160_000
+
+/** Reports these members as alive and then as dead. */
+function lose(self: Context, names: readonly string[]): void {
+  for (const name of names) {
+    self.receive('a', {
+      type: 'news',
+      rumours: [{ type: 'metadata', member: signed({ ...alive(name), name }) }]
+    })
+    self.receive('a', { type: 'news', rumours: [{ type: 'dead', id: peer(name), incarnation: 0 }] })
+  }
+}
+
+/** Runs for some minutes, and returns the addresses that were dialled in every one of them. */
+function dialledEachMinute(self: Context, minutes: number, run = live): string[] {
+  const each = Array.from({ length: minutes }, () => new Set(dials(run(self, self.nowMs + 60_000))))
+  return [...(each[0] ?? [])].filter((address) => each.every((set) => set.has(address))).sort()
+}
+
+join(
+  'dials every absent member of the roster each minute, and retains its name, until it is forgotten',
+  () => {
+    const absent = ['b', 'c', 'd', 'e', 'f']
+    const roster = new Set(['a', 'old', ...absent].map(peer))
+    const self = context(['a'], { forgetMs: FORGET_MS }, 'me', { isOnRoster: (id: PeerId) => roster.has(id) })
+    self.on({ type: 'remember', members: [{ id: peer('old'), addresses: ['/old'] }] })
+    lose(self, absent)
+    assert.equal(dialledEachMinute(self, 20), [...absent.map((name) => `/dns/${name}`), '/old'])
+    assert.is(self.member('b'), undefined, 'it has left the table')
+    for (const name of ['old', ...absent.slice(1)]) roster.delete(peer(name))
+    live(self, self.nowMs + 60_000)
+    assert.equal(missedMembers(self.state), [{ id: 'b', addresses: ['/dns/b'], name: 'b' }])
+    assert.equal(dialledEachMinute(self, 3), ['/dns/b'])
+  }
+)
+
+join('without a roster, only a few expired members are still dialled, and none is missed', () => {
+  const self = context(['a'], { forgetMs: FORGET_MS })
+  for (let i = 0; i < 100; i++) {
+    lose(self, [`stranger${i}`])
+    live(self, self.nowMs + 100)
+  }
+  live(self, 2 * FORGET_MS)
+  assert.equal(missedMembers(self.state), [])
+  assert.is(new Set(dials(live(self, self.nowMs + 800_000))).size, GOSSIP_LIMITS.formerMembers)
+})
+
+join('without a roster, a member that is alone keeps dialling those that it knew', () => {
+  const self = context(['a', 'b'], { forgetMs: FORGET_MS })
+  self.runTo(2 * FORGET_MS)
+  assert.equal([self.member('a'), self.member('b')], [undefined, undefined])
+  assert.equal(
+    dialledEachMinute(self, 20, (_, untilMs) => self.runTo(untilMs)),
+    ['/dns/a', '/dns/b']
+  )
 })
 
 join('bounds concurrent dials and candidates', () => {

@@ -123,7 +123,7 @@ membership('limits each peer to a hundred messages a second', () => {
   assert.is(acks(), 1)
 })
 
-membership('excludes dead members from sync after half of forgetMs, then forgets them', () => {
+membership('excludes dead members from sync after half of forgetMs, then drops them from the table', () => {
   const forgetMs = 1_000_000
   const self = context(['a', 'b'], { forgetMs })
   self.receive('a', { type: 'news', rumours: [{ type: 'dead', id: peer('b'), incarnation: 0 }] })

@@ -59,7 +59,7 @@ export function context(
   others: string[] = [],
   config: Partial<Config> = {},
   name = 'me',
-  among: Pick<MembershipOptions, 'isPublic' | 'isVouched'> = {}
+  among: Pick<MembershipOptions, 'isPublic' | 'isVouched' | 'isOnRoster'> = {}
 ): Context {
   const id = peer(name)
   const crypto = {
