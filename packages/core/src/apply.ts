@@ -37,7 +37,14 @@ import { onFetchProgress } from './transfer/fetch-progress.ts'
 import { recordServed } from './transfer/repair-throttle.ts'
 import { cancelPut, onAnswered, onSendEnd, onSendProgress, startPut } from './transfer/write.ts'
 import type { Core, CoreAction, CoreEvent, Effect } from './types.ts'
-import { refContext, restorePersisted, seatContext, surveyContext, viewOf } from './views.ts'
+import {
+  currentTombstoneLifetimeMs,
+  refContext,
+  restorePersisted,
+  seatContext,
+  surveyContext,
+  viewOf
+} from './views.ts'
 import { REASON_CHARS_MAX } from './wire.ts'
 
 export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: number): readonly Effect[] {
@@ -46,6 +53,8 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     if (event.type === 'gone' || event.type === 'collected')
       recordRemoved(core.auditing.holding, event.keys, dataMs)
     if (event.type === 'gone' && core.rounds !== undefined) onDropped(core.rounds.leaseExpiry, event.keys)
+    if (event.type === 'unclaimed-listed')
+      core.gc.collecting.lifetimeMs = currentTombstoneLifetimeMs(core, nowMs)
     return onGcEvent(core.gc, core, event, dataMs)
   }
   switch (event.type) {

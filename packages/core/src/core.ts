@@ -17,6 +17,7 @@ import { apply } from './apply.ts'
 import { auditDeadline, auditMember, auditTick } from './audits/audits.ts'
 import { recordRequested } from './audits/prover.ts'
 import type { BlockKey, PeerId } from './base/block.ts'
+import { recordAttendance } from './gc/attendance.ts'
 import { gcDeadline, gcForget, gcTick, isBeingReleased, onDiffering } from './gc/gc.ts'
 import { isOnline, type Member } from './membership/member.ts'
 import { LEVEL_0_4, peerLevel } from './membership/protocol-level.ts'
@@ -91,6 +92,7 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
       else actions.push(action.type === 'persist-members' ? withSeats(core, action, dataMs) : action)
       if (action.type === 'member')
         emit([...memberChanged(core, action.member, dataMs), ...updateScheme(core.reconciler, action.member)])
+      if (action.type === 'forget') core.gc.attendance.delete(action.id)
       if (action.type === 'forget' && core.rounds !== undefined) forgetMember(core.rounds, action.id)
     }
   }
@@ -184,6 +186,7 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
   if (core.rounds !== undefined) observeMember(core.rounds, member, dataMs)
   applyMember(core.holders, member, dataMs)
   if (core.refs.roster !== undefined) updateRoster(core.refs.roster, member)
+  recordAttendance(core.gc.attendance, member, core.config, core.steppedMs)
   onLevelMember(core, member.id, dataMs)
   setReporting(core.uplink, member.id, isOnline(member.state) && peerLevel(core, member.id) >= LEVEL_0_4)
   const audit = auditMember(core.auditing, member.id, isOnline(member.state))

@@ -417,5 +417,5 @@ export {
   SMALL_REQUEST_BYTES,
   type Uplink
 } from './uplink/uplink.ts'
-export { isLeaseRenewed, leaseHereMs, logView, seatHere, storingNodeCount } from './views.ts'
+export { haveAllAttended, isLeaseRenewed, leaseHereMs, logView, seatHere, storingNodeCount } from './views.ts'
 export * from './wire.ts'

@@ -6,6 +6,8 @@ import type { Reconciler } from './anti-entropy/state.ts'
 import type { PeerId } from './base/block.ts'
 import { distancesOf } from './buckets/distances.ts'
 import type { LogView, NamedLog } from './buckets/log/ports.ts'
+import { hasAttended } from './gc/attendance.ts'
+import { tombstoneLifetimeMs } from './gc/tombstones.ts'
 import { isOnline, type Member, offersSpace } from './membership/member.ts'
 import { isSmall, neighboursOf } from './membership/neighbours.ts'
 import { LEVEL_0_4, networkLevel, peerLevel } from './membership/protocol-level.ts'
@@ -103,6 +105,19 @@ export function storingNodeCount({ refs: { roster }, rounds, membership: { table
     return offersSpace(member) && member.state !== 'leaving' && member.state !== 'left'
   }
   return [...(rounds?.seats.seated ?? table.known).keys()].filter(isStoring).length
+}
+
+/** Whether every node of the roster has lately been online for long enough to catch up. False without one. */
+export function haveAllAttended({ self, refs: { roster }, gc, config }: Core, nowMs: number): boolean {
+  if (roster === undefined) return false
+  return [...roster.nodes.keys()].every((id) => id === self || hasAttended(gc.attendance, id, config, nowMs))
+}
+
+/** The lifetime of tombstones, as the attendance of the roster and this member's free space allow now. */
+export function currentTombstoneLifetimeMs(core: Core, nowMs: number): number {
+  const { self, gc, holders } = core
+  const isFull = holders.standing.get(self)?.full === true
+  return tombstoneLifetimeMs({ haveAllAttended: haveAllAttended(core, nowMs), isFull }, gc.collecting.config)
 }
 
 export function mirrorContext({ refs, mirrorDirectory, self }: Core, nowMs: number): MirrorContext {

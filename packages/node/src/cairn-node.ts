@@ -32,6 +32,7 @@ import { createFiles } from './files/files.ts'
 import { clusterOf } from './fsck/cluster.ts'
 import { createFsck } from './fsck/fsck.ts'
 import { serveFsck } from './fsck/rpc.ts'
+import { startStaleClaimChecks } from './fsck/stale-claims.ts'
 import { checkup } from './health/checkup.ts'
 import { connectivityOf } from './health/connectivity.ts'
 import { depart } from './health/decommission.ts'
@@ -96,6 +97,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   serveDownloadHolds(shell)
   serveFsck(shell)
   serveReplicaLookup(shell)
+  void closed.then(startStaleClaimChecks(shell))
   void closed.then(pins.stop)
   const [files, sealer] = [createFiles(shell), networkSealer(shell)]
   const { buckets, foldAll } = createBuckets({ ...shell, refs: ownNames }, shell.refs.uploads.clients)

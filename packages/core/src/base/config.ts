@@ -89,7 +89,9 @@ export const DATA_DEFAULTS = {
    * Tombstone lifetime while no member is absent for long (`gc/tombstones.ts`): `forgetMs` plus a day for
    * messages in flight.
    */
-  keepEndedMs: 8 * 24 * 3_600_000
+  keepEndedMs: 8 * 24 * 3_600_000,
+  /** Interval between checks of a private network for claims that have outlasted their tombstones. */
+  checkClaimsMs: 7 * 24 * 3_600_000
 }
 
 export type DataConfig = Readonly<typeof DATA_DEFAULTS>

@@ -82,6 +82,8 @@ export type CollectAction =
 export interface Collector extends RoundState {
   readonly runId: string
   readonly broadcast: Broadcast
+  /** The current lifetime of tombstones (`tombstones.ts`). */
+  lifetimeMs: number
   /** Peers' queries that are waiting for a store lookup. */
   readonly queries: Map<number, Query>
   round: number
@@ -104,7 +106,8 @@ export function createCollector(self: PeerId, runId: string, config: DataConfig)
   const rounds = { round: NO_ROUND, roundUntilMs: Number.POSITIVE_INFINITY, nextRoundMs: 0 }
   const gathered = { ready: [], readyUntilMs: Number.POSITIVE_INFINITY, isStuck: false }
   const urgency = { isHurried: false, hasGained: false }
-  return { self, runId, config, ...parts, ...rounds, ...gathered, ...urgency, nextToken: 1 }
+  const lifetimeMs = config.keepEndedMs
+  return { self, runId, config, lifetimeMs, ...parts, ...rounds, ...gathered, ...urgency, nextToken: 1 }
 }
 
 /** Starts `gc --now`: skips the grace period. `isStuck`: the previous request freed nothing. */
@@ -174,10 +177,10 @@ export function onUnclaimed(
   listed: UnclaimedListing & CollectedFound,
   nowMs: number
 ): CollectAction[] {
-  const { sweep, broadcast, config } = state
+  const { sweep, broadcast, config, lifetimeMs } = state
   if (listed.token === sweep.listing) recordFound(sweep, listed, nowMs, config.collectGraceMs)
   if (listed.token !== broadcast.listing) return []
-  const expiredCopies = recordCollected(broadcast, { ...sync, config }, listed)
+  const expiredCopies = recordCollected(broadcast, { ...sync, config, lifetimeMs, nowMs }, listed)
   const broadcasts = broadcastNext(state, sync.holders, nowMs)
   return expiredCopies.length === 0
     ? broadcasts
@@ -343,7 +346,7 @@ export function onQueryLookupResult(
     if (own === undefined) {
       // We know no claims on it, so we do not agree. A holder that never got the block fetches its
       // tombstones.
-      if (!isHolder({ key, replicas }) || tombstoneAgeMs >= state.config.keepEndedMs) continue
+      if (!isHolder({ key, replicas }) || tombstoneAgeMs >= state.lifetimeMs) continue
       claimsDiffer(claiming, from, [{ key, claims: UNKNOWN_CLAIMS, tombstoneAgeMs }])
       continue
     }

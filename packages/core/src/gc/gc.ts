@@ -22,6 +22,7 @@ import { forgetMergedClaims } from '../anti-entropy/reconciler.ts'
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { actingHolders } from '../placement/holders.ts'
+import type { Attendance } from './attendance.ts'
 import {
   type CollectAction,
   type Collector,
@@ -99,6 +100,7 @@ export interface Gc {
   readonly surplus: Surplus
   readonly claiming: ClaimSync
   readonly collecting: Collector
+  readonly attendance: Attendance
 }
 
 /** @param runId the run id: 16 hexadecimal digits, unique per run. It scopes attempt numbers. */
@@ -106,7 +108,8 @@ export function createGc(self: PeerId, runId: string, config: DataConfig): Gc {
   return {
     surplus: createSurplus(self, runId, config),
     claiming: createClaimSync(),
-    collecting: createCollector(self, runId, config)
+    collecting: createCollector(self, runId, config),
+    attendance: new Map()
   }
 }
 

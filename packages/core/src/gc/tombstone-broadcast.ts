@@ -11,6 +11,8 @@ import { isTombstoneExpired, type SyncContext, type TombstonedCopy } from './tom
 
 /** Minimum number of intervals between full broadcasts under constant churn. An estimate. */
 const AGAIN_INTERVALS = 30
+/** Broadcasts per `keepEndedMs` of the tombstones that are older than that: one a day. They may be many. */
+const OLD_BROADCASTS = 8
 
 export interface Broadcast {
   /** The token of the pending listing. */
@@ -24,11 +26,19 @@ export interface Broadcast {
   viewVersion: number
   /** Complete passes since the holders last changed. */
   rounds: number
+  /** The lifetime of tombstones when this pass began. */
+  lifetimeMs: number
+  /** The lifetime has just become shorter, so this pass hands old tombstones over and expires none. */
+  isHandingOver: boolean
+  /** Whether this pass also broadcasts old tombstones, and from when the next pass may. */
+  includesOld: boolean
+  oldDueMs: number
 }
 
 export function createBroadcast(): Broadcast {
   const times = { nextMs: 0, broadcastMs: Number.NEGATIVE_INFINITY }
-  return { listing: undefined, fromSlot: 0, queue: [], ...times, viewVersion: -1, rounds: 0 }
+  const old = { lifetimeMs: 0, isHandingOver: false, includesOld: false, oldDueMs: Number.NEGATIVE_INFINITY }
+  return { listing: undefined, fromSlot: 0, queue: [], ...times, ...old, viewVersion: -1, rounds: 0 }
 }
 
 /** Whether to send the next tombstones or list the next page. */
@@ -65,21 +75,43 @@ function isBroadcastRound(round: number): boolean {
   return (round & (round - 1)) === 0
 }
 
+interface PassContext extends SyncContext {
+  config: DataConfig
+  lifetimeMs: number
+  nowMs: number
+}
+
+/**
+ * Decides what a pass does with old tombstones. A member that stood in for absent holders may have the only
+ * ones, so it broadcasts them once more after the holders have returned.
+ */
+function beginPass(broadcast: Broadcast, { config, lifetimeMs, nowMs }: PassContext): void {
+  broadcast.isHandingOver = lifetimeMs < broadcast.lifetimeMs
+  broadcast.lifetimeMs = lifetimeMs
+  const isDue = isBroadcastRound(broadcast.rounds) && nowMs >= broadcast.oldDueMs
+  broadcast.includesOld = isDue || broadcast.isHandingOver
+  if (broadcast.includesOld) broadcast.oldDueMs = nowMs + config.keepEndedMs / OLD_BROADCASTS
+}
+
 /** Applies one page of the listing. Returns the blocks whose tombstones can be dropped. */
 export function recordCollected(
   broadcast: Broadcast,
-  deps: SyncContext & { config: DataConfig },
+  deps: PassContext,
   { copies, spent, next }: CollectedFound
 ): TombstonedCopy[] {
+  if (broadcast.fromSlot === 0) beginPass(broadcast, deps)
+  const isExpired = (copy: TombstonedCopy): boolean =>
+    !broadcast.isHandingOver && isTombstoneExpired(copy, deps, broadcast.lifetimeMs)
   broadcast.listing = undefined
   broadcast.fromSlot = next ?? 0
   const isBroadcast = isBroadcastRound(broadcast.rounds)
   const expiredCopies: TombstonedCopy[] = []
   for (const copy of copies) {
-    if (isTombstoneExpired(copy, deps, deps.config)) expiredCopies.push(copy)
-    else if (isBroadcast && copy.claims.length <= LIMITS.releaseClaims) broadcast.queue.push(copy)
+    const isDue = copy.forMs < deps.config.keepEndedMs ? isBroadcast : broadcast.includesOld
+    if (isExpired(copy)) expiredCopies.push(copy)
+    else if (isDue && copy.claims.length <= LIMITS.releaseClaims) broadcast.queue.push(copy)
   }
-  expiredCopies.push(...spent.filter((copy) => isTombstoneExpired(copy, deps, deps.config)))
+  expiredCopies.push(...spent.filter(isExpired))
   return expiredCopies
 }
 

@@ -1,8 +1,8 @@
 /**
- * Tombstone expiry. A tombstone is dropped after `keepEndedMs`, counted from when this member learned of
- * it, provided that anti-entropy shows the slot in sync with all its holders.
- * Dropping a tombstone early loses no data, but a member that was offline for longer still has the live
- * claim, and brings the deleted block back.
+ * Tombstone expiry. A tombstone is dropped at the end of its lifetime, counted from when this member learned
+ * of it, provided that anti-entropy shows the slot in sync with all its holders.
+ * Dropping a tombstone early loses no data, but a member that has missed it still has the live claim, and
+ * brings the deleted block back. So the lifetime is long while any member may have missed tombstones.
  */
 
 import type { Reconciler } from '../anti-entropy/state.ts'
@@ -23,13 +23,30 @@ export interface SyncContext {
   reconciler: Reconciler
 }
 
+/** The long lifetime as a multiple of `keepEndedMs`: 400 days, which outlast an absence of a year. */
+const LONG_LIFETIME_FACTOR = 50
+
+export interface Circumstances {
+  /** Whether every member has been online lately (`attendance.ts`). Only a roster can show that. */
+  haveAllAttended: boolean
+  /** Whether this member is out of space, so that old tombstones would displace those of new deletions. */
+  isFull: boolean
+}
+
+export function tombstoneLifetimeMs(
+  { haveAllAttended, isFull }: Circumstances,
+  { keepEndedMs }: Pick<DataConfig, 'keepEndedMs'>
+): number {
+  return haveAllAttended || isFull ? keepEndedMs : LONG_LIFETIME_FACTOR * keepEndedMs
+}
+
 /** Whether the tombstones can be dropped. A member that is not a holder need not wait for anti-entropy. */
 export function isTombstoneExpired(
   { key, replicas, forMs }: TombstonedCopy,
   { holders, reconciler }: SyncContext,
-  { keepEndedMs }: Pick<DataConfig, 'keepEndedMs'>
+  lifetimeMs: number
 ): boolean {
-  if (forMs < keepEndedMs) return false
+  if (forMs < lifetimeMs) return false
   const slot = slotOf(key)
   const acting = actingHolders(holders, slot, replicas)
   if (!acting.includes(reconciler.self)) return true

@@ -451,6 +451,21 @@ collect('broadcasts back off while holders are stable, but every pass expires to
   assert.equal(reported, [0, 1, 2, 4, 8])
 })
 
+collect('old tombstones are broadcast daily while they wait, and once more before they expire', () => {
+  const state = createCollector(peer(0), RUN_ID, CONFIG)
+  const copies = [{ ...copy(keyIn(slotOfOthers, 0)), forMs: 2 * CONFIG.keepEndedMs }]
+  const passes = { broadcast: [] as number[], expired: [] as number[] }
+  for (let hour = 0; hour <= 41; hour++) {
+    state.lifetimeMs = (hour < 40 ? 50 : 1) * CONFIG.keepEndedMs
+    const nowMs = collectIntervalMs + hour * (collectedTellMs + collectIntervalMs)
+    const token = listing(collectTick(state, HOLDERS, nowMs), true)?.token ?? 0
+    const actions = onUnclaimed(state, AROUND, { token, copies, spent: [], next: undefined }, nowMs)
+    if (rpc(actions).length > 0) passes.broadcast.push(hour)
+    if (actions.some(({ type }) => type === 'forget-claims')) passes.expired.push(hour)
+  }
+  assert.equal(passes, { broadcast: [0, 32, 40], expired: [41] })
+})
+
 collect('a query always gets a reply, and a broadcast never does', () => {
   for (const round of [0, 1]) {
     const state = createCollector(peer(0), RUN_ID, CONFIG)

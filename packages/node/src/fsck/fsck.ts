@@ -14,7 +14,7 @@ import { type CheckedName, claimantsOf, readName, refreshName, walkName } from '
 import { endClaims, type RepairDeps, restoreClaims } from './repair.ts'
 import { createTally, nameGaps, type Tally } from './report.ts'
 
-type FsckDeps = ClusterDeps & RepairDeps & Pick<Shell, 'home'>
+export type FsckDeps = ClusterDeps & RepairDeps & Pick<Shell, 'home'>
 
 type Finding = BlockFinding<CheckedName> & { key: BlockKey }
 
@@ -25,9 +25,14 @@ const SUSPECTS_MAX = 1_024
 /** How long the nodes may take to finish their releases, ms. Each of the two rounds must fit an RPC. */
 const RELEASE_MS = 90_000
 
+interface CheckOptions extends FsckOptions {
+  /** Selects the leaked claims that a repair ends. All by default. */
+  mayEnd?: (finding: Finding) => boolean
+}
+
 interface Check {
   readonly shell: FsckDeps
-  readonly options: FsckOptions
+  readonly options: CheckOptions
   readonly cluster: Cluster
   readonly names: readonly CheckedName[]
   namesOf(claimant: string): readonly CheckedName[]
@@ -38,7 +43,7 @@ interface Check {
   readonly reclaimed: Set<CheckedName>
 }
 
-export function createFsck(shell: FsckDeps): (options?: FsckOptions) => Promise<FsckReport> {
+export function createFsck(shell: FsckDeps): (options?: CheckOptions) => Promise<FsckReport> {
   let isRunning = false
   return async (options = {}) => {
     shell.usable()
@@ -62,7 +67,7 @@ export function createFsck(shell: FsckDeps): (options?: FsckOptions) => Promise<
   }
 }
 
-async function run(shell: FsckDeps, ledger: Ledger, options: FsckOptions): Promise<FsckReport> {
+async function run(shell: FsckDeps, ledger: Ledger, options: CheckOptions): Promise<FsckReport> {
   const cluster = clusterOf(shell)
   const progress = (phase: 'walk' | 'scan' | 'compare') => {
     let blocks = 0
@@ -192,7 +197,9 @@ async function repair(check: Check, findings: readonly Finding[]): Promise<void>
       if (!reclaimed.has(name) && (await restoreClaims(shell, name, some))) reclaimed.add(name)
     })
   }
-  const leaked = findings.flatMap((one) => (one.type === 'leaked' && !unprotected.has(one.key) ? [one] : []))
+  const leaked = findings
+    .flatMap((one) => (one.type === 'leaked' && !unprotected.has(one.key) ? [one] : []))
+    .filter((one) => check.options.mayEnd?.(one) ?? true)
   for (const [first, ...rest] of Map.groupBy(leaked, ({ claim }) => claim.claimant).values()) {
     if (first !== undefined)
       await attempt([first, ...rest], () => endClaims(shell, cluster, first.name, [first, ...rest]))

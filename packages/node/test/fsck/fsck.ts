@@ -1,11 +1,13 @@
 // limit: 300 s
 /** The consistency check on real nodes: without damage, with damage of each kind, and its repair. */
 import { randomBytes } from 'node:crypto'
+import { join } from 'node:path'
 import { type Block, CHUNK_BYTES, type FsckReport, fileBlocks, keyOf } from '@cairn/blocks'
-import { claimSequence, type PeerId, refId } from '@cairn/core'
+import { claimSequence, DEFAULTS, type PeerId, refId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
+import { writeTime } from '../../src/home/time-file.ts'
 import { assertConsistent, completeFsck } from '../support/fsck.ts'
 import { blocksOf, eventually, type Nodes, openNodes, sameBytes, shellOf } from '../support/nodes.ts'
 import { putObjects } from '../support/objects.ts'
@@ -59,8 +61,12 @@ async function lose({ nodes }: Nodes, { cid }: Block): Promise<void> {
   }, 'the block is lost')
 }
 
-async function countHeld({ nodes }: Nodes, blocks: readonly Block[]): Promise<number> {
-  await Promise.all(nodes.map((node) => node.gc({ now: true })))
+async function countHeld(net: Nodes, blocks: readonly Block[]): Promise<number> {
+  await Promise.all(net.nodes.map((node) => node.gc({ now: true })))
+  return await countStored(net, blocks)
+}
+
+async function countStored({ nodes }: Nodes, blocks: readonly Block[]): Promise<number> {
   const sizes = await Promise.all(nodes.map((node) => node.sizes(blocks.map(({ cid }) => cid))))
   return sizes.flat().filter((size) => size !== undefined).length
 }
@@ -191,6 +197,46 @@ fsck(
   scoped(async (use) => {
     const net = use(await openNodes(1, { create: { open: true, replicas: 1 } }))
     assert.is(await codeOf(net.at(0).fsck()), 'BAD_REQUEST')
+  })
+)
+
+fsck(
+  'what was deleted while a forgotten node was away is collected after its return, and its own writes stay',
+  scoped(async (use) => {
+    const config = { forgetMs: 2_000, keepEndedMs: 2_500, collectedTellMs: 300, collectGraceMs: 200 }
+    const net = use(await openNodes(3, { config }))
+    const [a, b, c] = net.nodes as [CairnNode, CairnNode, CairnNode]
+    const [live, named, pinned] = [await putName(a, 'live'), await putName(a, 'removed'), await uploadFile(a)]
+    await pinned.upload.finish(pinned.root.cid, { bytes: 1, blocks: 3 })
+    const deleted = [...named.blocks, ...pinned.blocks]
+    const nameless = await uploadFile(c)
+    await shellOf(c).uploads.adopt(nameless.upload.id) // as if only a lost node knew its pin
+    await eventually(async () => (await countStored(net, deleted)) === 3 * deleted.length, 'all have copies')
+    await c.stop()
+    await eventually(async () => a.peers().some(({ state }) => state === 'dead'), 'it is offline')
+    await a.forget(c.id)
+    await a.refs.set('removed', { root: undefined }, ownerOf(a))
+    await a.unpin(pinned.root.cid)
+    const keys = deleted.map(({ cid }) => keyOf(cid))
+    await eventually(async () => {
+      const known = await Promise.all([a, b].map((node) => shellOf(node).store.knownHeads(keys)))
+      return known.flat().every((head) => head === undefined)
+    }, 'the tombstones have expired')
+
+    await net.restart(2, { config })
+    await eventually(async () => (await countStored(net, deleted)) === 3 * deleted.length, 'they are back')
+    // A week passes on the responsible node.
+    const first = net.nodes.findIndex(({ id }) => net.nodes.every((other) => id <= other.id))
+    await net.at(first).stop()
+    await writeTime(join(net.home(first), 'claims-checked'), Date.now() - DEFAULTS.checkClaimsMs)
+    await net.restart(first, { config })
+    await eventually(async () => (await countStored(net, deleted)) === 0, 'they are gone again', 180_000)
+    assert.is(await countHeld(net, [...live.blocks, ...nameless.blocks]), 18)
+    assert.is(
+      (await net.at(2).refs.get({ owner: ownerOf(a), name: 'removed' }, { latest: true }))?.root,
+      undefined
+    )
+    assert.equal(await net.at(2).pins(), [])
   })
 )
 

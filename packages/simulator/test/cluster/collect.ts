@@ -1,7 +1,6 @@
 /**
- * Garbage collection with members that are offline for longer than `forgetMs`: for a year, for good, or until
- * all that knew them are gone. Times are scaled: a member is forgotten after half a minute instead of a week,
- * and a year is twenty times that.
+ * Garbage collection with members that are absent: for a night, for a year, for good, or until all that knew
+ * them are gone. Times are scaled: a week takes half a minute.
  */
 // limit: 180 s
 // campaign
@@ -32,12 +31,8 @@ import {
 import { sampleOf } from '../support/seeds.ts'
 
 const FORGET_MS = 30_000
-const YEAR_MS = 20 * FORGET_MS
-/**
- * Tombstone lifetimes. The product expires tombstones (`PERSIST_MS`, scaled), so a member that was offline
- * for longer resurrects deleted blocks. With `FOR_EVER_MS`, a test shows only what a live tombstone prevents.
- */
-const FOR_EVER_MS = 1_000 * YEAR_MS
+const DAY_MS = FORGET_MS / 7
+const MONTHS_MS = 140 * DAY_MS
 const PERSIST_MS = 1.25 * FORGET_MS
 const LIMIT_MS = 180_000
 const BLOCKS = 20
@@ -45,9 +40,9 @@ const AWAY = 4
 const LINKS = [LAN, LOSSY]
 
 /** A cluster whose first `joined` nodes are members. */
-function start(seed: number, nodes = 5, joined = nodes, keepEndedMs = FOR_EVER_MS): Cluster {
+function start(seed: number, nodes = 5, joined = nodes): Cluster {
   const times = { repairDelayMs: 3_000, releaseAfterMs: 2_000, releaseRetryMs: 5_000, forgetMs: FORGET_MS }
-  const config = { ...times, collectGraceMs: 3_000, collectedTellMs: 10_000, keepEndedMs }
+  const config = { ...times, collectGraceMs: 3_000, collectedTellMs: 10_000, keepEndedMs: PERSIST_MS }
   const link = LINKS[seed % LINKS.length] ?? LAN
   const cluster = simulateCluster({ seed, nodes, link, config })
   for (let node = 1; node < joined; node++) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
@@ -85,9 +80,9 @@ function end(cluster: Cluster, node: number, { record, keys }: Kept): void {
 const isGone = (cluster: Cluster, keys: readonly BlockKey[]): boolean =>
   keys.every((key) => copiesOf(cluster, key).length === 0)
 
-/** Lets a year pass, after which offline members are forgotten. */
-function aYear(cluster: Cluster): void {
-  runTo(cluster, cluster.nowMs + YEAR_MS)
+/** Lets months pass, after which offline members have left the member tables. */
+function someMonths(cluster: Cluster): void {
+  runTo(cluster, cluster.nowMs + MONTHS_MS)
   for (const [node, { membership }] of cluster.cores.entries()) {
     if (!cluster.nodes[node]?.up) continue
     for (const id of membership.table.known.keys()) assert.ok(cluster.nodes[Number(id.slice(5))]?.up, id)
@@ -109,28 +104,58 @@ function retainsLive({ collected }: Cluster, keys: readonly BlockKey[], sinceMs 
 
 const collecting = suite('garbage collection with offline members')
 
-collecting(
-  'with permanent tombstones, a member back after a year collects exactly the removed blocks',
-  () => {
-    for (let seed = 1; seed <= sampleOf(1, 2); seed++) {
-      const five = start(seed)
-      const [live, over] = [retain(five, 0), retain(five, 1)]
-      const brings = over.keys.filter((key) => diskOf(five, AWAY).blocks.has(key))
-      assert.ok(brings.length > 0)
-      kill(five, AWAY)
-      end(five, 0, over)
-      const later = retain(five, 2)
-      aYear(five)
-      comeBack(five, AWAY, 0)
-      within(five, 'it is a member again', () => five.cores[0]?.holders.placement.size === 5)
-      const all = [...live.keys, ...later.keys]
-      within(five, 'no removed block is left', () => isGone(five, over.keys) && hasCopies(five, all))
-      runTo(five, five.nowMs + 2 * FORGET_MS)
-      assert.ok(isGone(five, over.keys) && hasCopies(five, all), `seed ${seed}: and so it stays`)
-      retainsLive(five, all)
-    }
+/** How a member is absent. One that is cut off keeps running, and nobody tells it where the others are. */
+const ABSENCES = {
+  off: {
+    begin: (cluster: Cluster) => kill(cluster, AWAY),
+    end: (cluster: Cluster) => comeBack(cluster, AWAY, 0)
+  },
+  'cut off': {
+    begin: (cluster: Cluster) => partition(cluster.network, [[AWAY]]),
+    end: (cluster: Cluster) => heal(cluster.network)
   }
-)
+}
+const DURATIONS_MS = { 'a night': DAY_MS, 'over eight days': 2 * PERSIST_MS, 'a year': 365 * DAY_MS }
+
+for (const [how, absence] of Object.entries(ABSENCES)) {
+  for (const [duration, forMs] of Object.entries(DURATIONS_MS)) {
+    collecting(
+      `a member that was ${how} for ${duration} is back in a minute, and collects what was removed`,
+      () => {
+        for (let seed = 2; seed <= sampleOf(2, 3); seed++) {
+          const five = start(seed)
+          const [live, over] = [retain(five, 0), retain(five, 1)]
+          assert.ok(over.keys.some((key) => diskOf(five, AWAY).blocks.has(key)))
+          absence.begin(five)
+          endPut(five, 0, over.record, over.keys)
+          const later = retain(five, 2)
+          runTo(five, five.nowMs + forMs)
+          absence.end(five)
+          const haveMet = () => five.cores.every(({ membership }) => membership.table.online.length === 5)
+          assert.ok(runUntil(five, 60_000, haveMet) !== undefined, `seed ${seed}: all have met again`)
+          const all = [...live.keys, ...later.keys]
+          within(five, 'no removed block is left', () => isGone(five, over.keys) && hasCopies(five, all))
+          within(five, 'all tombstones have expired', () => endsKnown(five) === 0)
+          assert.ok(isGone(five, over.keys) && hasCopies(five, all), `seed ${seed}: and so it stays`)
+          retainsLive(five, all)
+        }
+      }
+    )
+  }
+}
+
+collecting('after most members were off for a year, only what was removed is collected', () => {
+  const five = start(2)
+  const [live, over] = [retain(five, 0), retain(five, 1)]
+  for (const node of [2, 3, 4]) kill(five, node)
+  // Only a member that has a block stores its tombstone. The check for stale claims finds the others.
+  const ended = over.keys.filter((key) => copiesOf(five, key).length > 0)
+  endPut(five, 0, over.record, ended)
+  runTo(five, five.nowMs + DURATIONS_MS['a year'])
+  for (const node of [2, 3, 4]) comeBack(five, node, 0)
+  within(five, 'no removed block is left', () => isGone(five, ended) && hasCopies(five, live.keys))
+  retainsLive(five, live.keys)
+})
 
 collecting('a member that never returns does not block garbage collection', () => {
   const five = start(3)
@@ -140,7 +165,7 @@ collecting('a member that never returns does not block garbage collection', () =
   end(five, 0, first)
   for (let round = 0; round < 3; round++) {
     end(five, round, retain(five, (round + 1) % 4))
-    aYear(five)
+    someMonths(five)
   }
   assert.ok(hasCopies(five, live.keys))
   const held = five.disks.slice(0, AWAY).flatMap(({ blocks }) => [...blocks.keys()])
@@ -148,7 +173,7 @@ collecting('a member that never returns does not block garbage collection', () =
   retainsLive(five, live.keys)
 })
 
-collecting('permanent tombstones survive the replacement of all members that wrote them', () => {
+collecting('tombstones survive the replacement of all members that wrote them', () => {
   const nine = start(4, 9, 5)
   const [live, over] = [retain(nine, 0), retain(nine, 1)]
   kill(nine, AWAY)
@@ -161,7 +186,7 @@ collecting('permanent tombstones survive the replacement of all members that wro
     within(nine, 'live blocks have N replicas again', () => hasCopies(nine, live.keys))
     runTo(nine, nine.nowMs + FORGET_MS)
   }
-  aYear(nine)
+  someMonths(nine)
   comeBack(nine, AWAY, 5)
   within(nine, 'it is a member again', () => nine.cores[5]?.holders.placement.size === 5)
   within(nine, 'no removed block is left', () => isGone(nine, over.keys))
@@ -178,7 +203,7 @@ collecting('blocks that only an offline member has are replicated when it return
     within(five, 'it is acknowledged', () => alone.settled !== undefined)
     kill(five, AWAY)
     heal(five.network)
-    aYear(five)
+    someMonths(five)
     comeBack(five, AWAY, 1)
     within(five, 'it has N copies', () => hasCopies(five, keys))
     retainsLive(five, keys)
@@ -213,7 +238,7 @@ collecting('a block that was put again survives a returning member, until it is 
   const againMs = five.nowMs
   const again = put(five, 1, first.keys)
   within(five, 'it has N copies again', () => hasCopies(five, first.keys))
-  aYear(five)
+  someMonths(five)
   comeBack(five, AWAY, 2)
   runTo(five, five.nowMs + 2 * FORGET_MS)
   assert.ok(hasCopies(five, first.keys))
@@ -237,7 +262,7 @@ function endsKnown({ disks, nodes }: Cluster): number {
  * removed blocks that any node still has at the end.
  */
 function awayForLess(seed: number, bug?: 'dropped at once'): { left: BlockKey[]; cluster: Cluster } {
-  const cluster = start(seed, 7, 5, PERSIST_MS)
+  const cluster = start(seed, 7, 5)
   const early = bug && { keepEndedMs: 1 }
   for (const { gc } of cluster.cores) {
     Object.assign(gc.collecting, { config: { ...gc.collecting.config, ...early } })
@@ -322,7 +347,7 @@ collecting('the check detects tombstones that expire too early', () => {
 })
 
 collecting('the number of tombstones stays bounded under steady puts and removals', () => {
-  const five = start(12, 5, 5, PERSIST_MS)
+  const five = start(12)
   const live = retain(five, 0)
   const most: number[] = []
   for (let round = 0; round < 8; round++) {
@@ -340,19 +365,15 @@ collecting('the number of tombstones stays bounded under steady puts and removal
   retainsLive(five, live.keys)
 })
 
-collecting('a member back after its tombstones expired resurrects its blocks, until removed again', () => {
-  const five = start(13, 5, 5, PERSIST_MS)
+collecting('tombstones wait for an absent member until it is forgotten', () => {
+  const five = start(13)
   const [live, over] = [retain(five, 0), retain(five, 1)]
-  const brings = over.keys.filter((key) => diskOf(five, AWAY).blocks.has(key))
   kill(five, AWAY)
   end(five, 0, over)
-  aYear(five)
-  assert.is(endsKnown(five), 0)
-  comeBack(five, AWAY, 0)
-  within(five, 'its blocks are replicated again', () => hasCopies(five, brings))
-  const rest = over.keys.filter((key) => !brings.includes(key))
-  assert.ok(isGone(five, rest), 'and nothing else')
-  end(five, 2, over)
+  runTo(five, five.nowMs + 3 * PERSIST_MS)
+  assert.ok(endsKnown(five) >= 3 * BLOCKS)
+  for (let node = 0; node < AWAY; node++) feed(five, node, { type: 'ref-forget-nodes', ids: [peerOf(AWAY)] })
+  within(five, 'all tombstones have expired', () => endsKnown(five) === 0)
   assert.ok(hasCopies(five, live.keys))
   retainsLive(five, live.keys)
 })
