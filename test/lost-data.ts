@@ -36,30 +36,34 @@ async function becomesHealthy({ node, cairn }: Scope): Promise<void> {
 }
 
 for (const flags of [[], ['--encrypt']]) {
-  test(`a backup without its top folder is reported until it is repaired or accepted ${flags}`, async () => {
+  test(`a backup without its top folder falls back, and its loss is reported ${flags}`, async () => {
     await inScope(async (scope) => {
       const { cairn, folder } = scope
       const backUp = (...more: string[]) => cairn('backup', join(folder, 'tree'), '--name', 'docs', ...more)
       await backUp(...flags)
       await writeFile(join(folder, 'tree', 'new'), 'second state')
       await backUp()
-      const [, first] = jsonLines((await cairn('--json', 'backup', 'ls', 'docs')).stdout)
+      const [second, first] = jsonLines((await cairn('--json', 'backup', 'ls', 'docs')).stdout)
       await lose(scope, [await rootOf(scope, 'docs')])
 
       const found = await cairn('recover', '--yes')
       assert.is(found.exit, 7, found.stderr)
-      assert.match(found.stdout, 'docs: the top folder or file is lost, so nothing can be restored')
-      assert.match(found.stdout, `cairn get ${first?.name}`)
+      assert.match(found.stdout, `docs: the top folder or file is lost, so it was set back to ${first?.name}`)
+      assert.match(
+        found.stdout,
+        `${second?.name}: the top folder or file is lost, so nothing can be restored`
+      )
       assert.not.match(found.stdout, 'OFFLINE VOTERS')
+      assert.is(`${await rootOf(scope, 'docs')}`, first?.root)
       const status = await cairn('status')
       assert.is(status.exit, 7)
-      assert.match(status.stdout, /^LOST[\s\S]+! docs: data is lost/)
-      assert.match((await cairn('backup', 'ls')).stdout, /docs .+ DATA LOST/)
+      assert.match(status.stdout, /^LOST[\s\S]+! (docs@|the pin )\S+: data is lost/)
       assert.match((await cairn('backup', 'ls', 'docs')).stdout, /DATA LOST\n.+ -\n$/)
+      assert.is((await cairn('restore', 'docs', '--check', '-o', join(folder, 'first'))).exit, 0)
       for (const args of [
-        ['get', 'docs', '-o', join(folder, 'back')],
-        ['ls', 'docs'],
-        ['cat', 'docs/new']
+        ['get', `${second?.name}`, '-o', join(folder, 'back')],
+        ['ls', `${second?.name}`],
+        ['cat', `${second?.name}/new`]
       ]) {
         const { exit, stderr } = await cairn(...args)
         assert.is(exit, 7, stderr)

@@ -135,12 +135,14 @@ export { enableV8Tuning, isTestedV8, isV8TuningEnabled } from './memory/v8-opt-i
 export { salvageBucket } from './salvage/bucket.ts'
 export {
   type Damage,
+  isDamagedFile,
   type Losses,
   type LostKeys,
   type LostObject,
   lossesOfTree,
   noLosses
 } from './salvage/damage.ts'
+export { droppedFiles } from './salvage/deleted-files.ts'
 export type { BucketRemains } from './salvage/index-blocks.ts'
 export { isBucketNode } from './salvage/orphans.ts'
 export { decodeText, type TextOptions } from './text/text.ts'

@@ -247,6 +247,7 @@ export type { Draft, RefWant } from './refs/rules/draft.ts'
 export { draftProblem, hasExpectedVoters } from './refs/rules/draft-check.ts'
 export { type KnownRef, knownAcknowledged, type RefEntry, readEntry, recordsOf } from './refs/rules/entry.ts'
 export { noQuorum, refFailure } from './refs/rules/errors.ts'
+export * from './refs/rules/fallbacks.ts'
 export { isFinal } from './refs/rules/finality.ts'
 export { checkInternalForksRetained, RESOLVED_FORKS, resolvingForks } from './refs/rules/forks.ts'
 export {
@@ -328,7 +329,14 @@ export {
 } from './refs/rules/writer.ts'
 export * from './refs/siblings.ts'
 export { type RefAction, type RefEvent, unkeptRefs } from './refs/state.ts'
-export { checkRefState, isStoredBy, joinStates, onlineSlotLearners, recordsInState } from './refs/table.ts'
+export {
+  checkRefState,
+  isStoredBy,
+  joinStates,
+  onlineLearners,
+  onlineSlotLearners,
+  recordsInState
+} from './refs/table.ts'
 export { createRefWorklist, refsToVisit } from './refs/worklist.ts'
 export { lowestReplicas, mayHaveLostBlocks } from './safety/absent-nodes.ts'
 export type { AtRiskKey } from './safety/at-risk.ts'

@@ -4,7 +4,7 @@ import type { Block, GetBlock } from '../dag/cid.ts'
 import { type DeltaBlock, isDeltaBlock } from './delta-block.ts'
 import { compareKeys, HIDDEN } from './keys.ts'
 import { deltasOf, findInDeltas, openLayers } from './layers.ts'
-import { canBeLost, DELETED_PREFIX, lostKeyError, mayHaveLostRanges } from './lost-ranges.ts'
+import { canBeLost, DELETED_PREFIX, hidesKeys, lostKeyError, mayHaveLostRanges } from './lost-ranges.ts'
 import { childPosition, countBefore, isDecodedLeaf, type NodePosition, nodeAt } from './node.ts'
 import type { StoredObject } from './object.ts'
 import { baseOf, findInBase, hasBase, isRemoved } from './overlay.ts'
@@ -47,8 +47,8 @@ export function objectReader(root: CID, getBlock: GetBlock): ObjectReader {
     async get(key) {
       const found = await lookUp(key)
       if (found !== MAYBE_LOST) return found
-      if (!canBeLost(key) || !(await lostRangesOf(root, getBlock)).some((range) => contains(range, key)))
-        return undefined
+      const ranges = canBeLost(key) ? await lostRangesOf(root, getBlock) : []
+      if (!ranges.some((range) => hidesKeys(range) && contains(range, key))) return undefined
       if ((await find(DELETED_PREFIX + key)) !== undefined) return undefined
       throw lostKeyError(key)
     }

@@ -1,7 +1,7 @@
 /**
  * Lost key ranges: the keys of index blocks that a recovery found lost. Each range is an internal entry that
  * links to its block. A key in a range that has no entry may have existed, so it is never reported as absent
- * until it has been deleted.
+ * until it has been deleted. The exception is a range that was *reverted* to a complete earlier state.
  */
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -21,19 +21,36 @@ export interface LostRange extends KeyRange {
   readonly cid: CID
   /** The objects that remain in the range may be of an earlier state. */
   readonly outdated: boolean
+  /**
+   * Set if the range has all objects of an earlier state, so that only later writes are missing. It is the
+   * time of that state's last write, ms since 1970.
+   */
+  readonly revertedToMs?: number | undefined
+}
+
+/** Whether readers must treat the keys that the range lacks as unknown. */
+export function hidesKeys({ revertedToMs }: LostRange): boolean {
+  return revertedToMs === undefined
 }
 
 export function mayHaveLostRanges({ entries: [first] }: TreeNode): boolean {
   return first?.key === HIDDEN || first?.key.startsWith(RANGES_PREFIX) === true
 }
 
-export function encodeRange({ from, to, cid, outdated }: LostRange): Required<ObjectChange> {
-  const metadata = { from, ...(to !== undefined && { to }), ...(outdated && { outdated: '1' }) }
+export function encodeRange({ from, to, cid, outdated, revertedToMs }: LostRange): Required<ObjectChange> {
+  const metadata = {
+    from,
+    ...(to !== undefined && { to }),
+    ...(outdated && { outdated: '1' }),
+    ...(revertedToMs !== undefined && { reverted: String(revertedToMs) })
+  }
   return { key: RANGES_PREFIX + cid, object: { cid, size: 0, etag: NO_ETAG, modifiedMs: 0, metadata } }
 }
 
-export function decodeRange({ cid, metadata: { from = '', to, outdated } = {} }: StoredObject): LostRange {
-  return { from, to, cid, outdated: outdated !== undefined }
+export function decodeRange({ cid, metadata = {} }: StoredObject): LostRange {
+  const { from = '', to, outdated, reverted } = metadata
+  const range = { from, to, cid, outdated: outdated !== undefined }
+  return reverted === undefined ? range : { ...range, revertedToMs: Number(reverted) }
 }
 
 /** Other internal entries, such as the settings, are read as absent. */

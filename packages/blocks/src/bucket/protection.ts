@@ -7,6 +7,16 @@ import { type Counters, USAGE_KEY } from './usage.ts'
 import type { BucketView } from './versions.ts'
 import { Refusal } from './write-set.ts'
 
+/**
+ * Metadata key with the time of settings that can expose or delete objects. After a loss it shows whether an
+ * earlier state has the latest settings.
+ */
+export const SETTINGS_MARK = 'bucket.settings'
+
+function canExposeOrDelete({ policy, acl, lifecycle }: BucketSettings): boolean {
+  return (policy ?? acl ?? lifecycle) !== undefined
+}
+
 /** The strictest feature in use that writers of 0.1.0 would break. */
 export function rulesMarkOf({ objectLock, versioning, quota }: BucketSettings): RulesMark | undefined {
   return objectLock ? 'lock' : versioning ? 'versioning' : quota ? 'quota' : undefined
@@ -40,7 +50,11 @@ export async function refMarksOf(view: Pick<BucketView, 'get'>): Promise<Record<
   const [entry, usage] = [await view.get(SETTINGS_KEY), await view.get(USAGE_KEY)]
   const settings = decodeSettings(entry)
   return {
-    ...(entry && { [RULES_MARK]: rulesMarkOf(settings), [LIFECYCLE_MARK]: settings.lifecycle && '1' }),
+    ...(entry && {
+      [RULES_MARK]: rulesMarkOf(settings),
+      [LIFECYCLE_MARK]: settings.lifecycle && '1',
+      [SETTINGS_MARK]: canExposeOrDelete(settings) ? String(entry.modifiedMs) : undefined
+    }),
     // Only in an encrypted bucket do the counters link to a stored file.
     ...(usage && !isInlined(usage.cid) && { [COUNTED_MARK]: '1' })
   }

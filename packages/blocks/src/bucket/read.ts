@@ -15,6 +15,7 @@ import { deltasOf, mergeDeltas, openLayers } from './layers.ts'
 import {
   canBeLost,
   decodeRange,
+  hidesKeys,
   type LostRange,
   lostRangeError,
   mayHaveLostRanges,
@@ -117,7 +118,7 @@ export async function* listedEntries(
   const { tree, entries } = await entriesOf(root, getBlock, range, { readAhead, pending })
   // The rules of versioning need a key's latest version, and `getObject` reports its loss.
   const isChecked = !ignoreLost && canBeLost(prefix) && !isVersionsOfOneKey(prefix)
-  const lostAhead = isChecked ? (await rangesInTree(tree, getBlock)).reverse() : []
+  const lostAhead = isChecked ? (await rangesInTree(tree, getBlock)).filter(hidesKeys).reverse() : []
   /** Handles the lost ranges that begin before this entry. A common prefix covers those inside it. */
   const reportLostRanges = (key?: string, group?: string): void => {
     for (let lost = lostAhead.at(-1); lost !== undefined; lostAhead.pop(), lost = lostAhead.at(-1)) {

@@ -12,11 +12,12 @@ import {
   canBeLost,
   DELETED_PREFIX,
   encodeRange,
+  hidesKeys,
   type LostRange,
   RANGES_PREFIX
 } from '../bucket/lost-ranges.ts'
 import { NO_ETAG, type ObjectAttributes, type StoredObject } from '../bucket/object.ts'
-import { refMarksOf } from '../bucket/protection.ts'
+import { refMarksOf, SETTINGS_MARK } from '../bucket/protection.ts'
 import { contains } from '../bucket/range.ts'
 import { lostRangesOf, ownChanges, pageOf } from '../bucket/read.ts'
 import { type BucketSettings, decodeSettings, encodeSettings, SETTINGS_KEY } from '../bucket/settings.ts'
@@ -35,6 +36,7 @@ import type { Block } from '../dag/cid.ts'
 import { addLost, isDamagedFile, type Losses, type LostKeys, noLosses } from './damage.ts'
 import { createDraft, type Draft } from './draft.ts'
 import { type BucketRemains, rebuildIndex } from './index-blocks.ts'
+import { revertRanges } from './revert.ts'
 
 /** Entries that are counted per step. */
 const COUNT_BATCH_ENTRIES = 10_000
@@ -82,11 +84,16 @@ export async function salvageBucket(
   const draft = createDraft(surviving.getBlock, options.secret, options.pause)
   const { tree, ranges: found } = await rebuildIndex(root, surviving, draft)
   const state: Salvage = { ...options, surviving, draft, losses: noLosses(), tree, isNew: found.length > 0 }
-  const recorded = await lostRangesOf(tree, draft.getBlock)
-  const lost = [...found]
+  const reverted = await revertRanges(tree, found, { surviving, draft })
+  state.tree = reverted.tree
+  const recorded = await lostRangesOf(state.tree, draft.getBlock)
+  const lost = [...reverted.ranges]
   for (const range of recorded)
     lost.push(...(surviving.isLost(range.cid) ? [range] : await restoreRange(state, range)))
-  const marks = found.some((range) => contains(range, SETTINGS_KEY)) ? await resetSettings(state) : {}
+  const overSettings = reverted.ranges.filter((range) => contains(range, SETTINGS_KEY))
+  const hasSettings =
+    !overSettings.some(hidesKeys) && (overSettings.length === 0 || (await areSettingsLatest(state)))
+  const marks = hasSettings ? {} : await resetSettings(state)
   const isVersioned = decodeSettings(await find(state, SETTINGS_KEY)).versioning !== undefined
   const ranges = lost.flatMap((range) => visiblePart(range, isVersioned))
   state.losses.ranges = ranges.flatMap(describeRange)
@@ -128,6 +135,12 @@ async function restoreRange(state: Salvage, { cid, outdated }: LostRange): Promi
   return [...ranges, ...(await lostRangesOf(tree, draft.getBlock))]
 }
 
+/** Whether the settings of an earlier state are those that the ref's marks describe. */
+async function areSettingsLatest(state: Salvage): Promise<boolean> {
+  const marks = await refMarksOf({ get: (key) => find(state, key) })
+  return [RULES_MARK, SETTINGS_MARK].every((key) => marks[key] === state.metadata[key])
+}
+
 /**
  * Replaces settings that are lost or may be outdated. Versioning and object lock stay on, and whatever could
  * publish or delete objects is turned off.
@@ -159,17 +172,18 @@ function visiblePart(range: LostRange, isVersioned: boolean): LostRange[] {
 }
 
 /** A range in terms of the user's keys. An empty `from` is the start of the bucket. */
-function describeRange({ from, to, outdated }: LostRange): LostKeys[] {
+function describeRange({ from, to, outdated, revertedToMs }: LostRange): LostKeys[] {
+  const reverted = revertedToMs === undefined ? {} : { revertedToMs }
   const parts: LostKeys[] = []
   if (from.startsWith(VERSIONS_PREFIX)) {
     const first = from === VERSIONS_PREFIX ? '' : keyOfVersion(from)
     // Newer versions of the last key sort before `to`.
     const end = to?.startsWith(VERSIONS_PREFIX) ? { to: `${keyOfVersion(to)}\0` } : {}
-    parts.push({ of: 'versions', from: first, ...end, outdated })
+    parts.push({ of: 'versions', from: first, ...end, outdated, ...reverted })
   }
   if (!to?.startsWith(HIDDEN)) {
     const first = compareKeys(from, FIRST_KEY) <= 0 ? '' : from
-    parts.push({ of: 'objects', from: first, ...(to !== undefined && { to }), outdated })
+    parts.push({ of: 'objects', from: first, ...(to !== undefined && { to }), outdated, ...reverted })
   }
   return parts
 }

@@ -21,6 +21,11 @@ export interface LostKeys extends KeyRange {
   readonly of: 'objects' | 'versions'
   /** Recent changes of these keys are lost. Those that remain may show an earlier state. */
   readonly outdated: boolean
+  /**
+   * Set if the keys were reverted to an earlier state, so that they can be listed. Only writes after this
+   * time are missing, ms since 1970.
+   */
+  readonly revertedToMs?: number
 }
 
 export interface Losses {
@@ -38,6 +43,8 @@ export interface Damage extends Losses {
   blocks: number
   /** This call found and recorded a loss that was not known before. */
   isNew: boolean
+  /** The newest earlier state that can be read, if the latest has lost data. `root` is a CID. */
+  earlier?: { root: string; sequence: number }
 }
 
 export interface Remains {

@@ -21,16 +21,23 @@ export interface BucketRemains extends Remains {
   rootBefore(lost: CID): Promise<CID | undefined>
   /** The stored nodes of this bucket that its root no longer reaches, with their lost blocks known. */
   orphans(): Promise<readonly CID[]>
+  /** The earlier roots that the bucket still retains, newest first, with their lost blocks known. */
+  retainedRoots(): AsyncIterable<CID>
+}
+
+export interface FoundRange extends LostRange {
+  /** The earlier root that has taken the place of the lost block. */
+  readonly replacedBy?: CID | undefined
 }
 
 export interface Rebuilt {
   /** A tree whose nodes are all readable. */
   readonly tree: CID
-  readonly ranges: readonly LostRange[]
+  readonly ranges: readonly FoundRange[]
 }
 
 export async function rebuildIndex(root: CID, surviving: BucketRemains, draft: Draft): Promise<Rebuilt> {
-  const ranges: LostRange[] = []
+  const ranges: FoundRange[] = []
   const headless: LostRange[] = []
   const { deltas, tree } = await readableLayers(root, surviving, ranges)
   if (tree === undefined) headless.push(...ranges.filter(({ outdated }) => !outdated))
@@ -66,13 +73,13 @@ export async function rebuildIndex(root: CID, surviving: BucketRemains, draft: D
 async function readableLayers(
   root: CID,
   surviving: BucketRemains,
-  ranges: LostRange[]
+  ranges: FoundRange[]
 ): Promise<{ deltas: DeltaBlock[]; tree: CID | undefined }> {
   const deltas: DeltaBlock[] = []
   for (let cid: CID | undefined = root; cid !== undefined; ) {
     if (surviving.isLost(cid)) {
       const earlier: CID | undefined = await surviving.rootBefore(cid)
-      ranges.push({ from: '', cid, outdated: earlier !== undefined })
+      ranges.push({ from: '', cid, outdated: earlier !== undefined, replacedBy: earlier })
       cid = earlier
       continue
     }

@@ -18,6 +18,7 @@ import {
   createOpener,
   dagBlocks,
   decodeSettings,
+  droppedFiles,
   EMPTY_FILE,
   emptyBucket,
   emptyEncryptedBucket,
@@ -38,6 +39,7 @@ import {
   type RequestedChange,
   readDirectory,
   readFile,
+  refMarksOf,
   resolvePath,
   SETTINGS_KEY,
   salvageBucket,
@@ -47,6 +49,7 @@ import {
   USAGE_KEY,
   walk,
   walkObjects,
+  withMarks,
   writeBucket
 } from '../../src/index.ts'
 import type { SalvageOptions } from '../../src/salvage/bucket.ts'
@@ -73,6 +76,8 @@ class Bucket {
   root = this.blocks.add(emptyBucket())
   /** The nodes that a search of the disks finds. */
   orphans: CID[] = []
+  /** The earlier roots that are still claimed, newest first. */
+  retained: CID[] = []
   secret: Uint8Array | undefined
   readonly get: GetBlock = createOpener((cid: CID) => this.blocks.get(cid), [SECRET], MEMORY).fetch
 
@@ -169,9 +174,17 @@ class Bucket {
       return at < 0 ? undefined : roots.slice(at).find((root) => !isLost(root))
     }
     const orphans = async () => this.orphans.filter((cid) => !isLost(cid))
+    const retained = this.retained.filter((root) => !isLost(root))
+    async function* retainedRoots() {
+      yield* retained
+    }
     const emptyFile = this.secret ? await this.file('') : EMPTY_FILE
     const all = { metadata: {}, secret: this.secret, emptyFile, nowMs: 1, async pause() {}, ...options }
-    const salvaged = await salvageBucket(this.root, { getBlock: this.get, isLost, rootBefore, orphans }, all)
+    const salvaged = await salvageBucket(
+      this.root,
+      { getBlock: this.get, isLost, rootBefore, orphans, retainedRoots },
+      all
+    )
     this.commit({ root: salvaged.root, blocks: salvaged.nodes.values() })
     return salvaged
   }
@@ -196,7 +209,8 @@ async function checkSalvage(bucket: Bucket, what: string): Promise<{ intact: num
     const read = await bucket.read(key)
     const range = losses.ranges.find((one) => contains(one, key))
     if (read === content) intact++
-    else if (read !== 'lost') assert.ok(read !== 'absent' && range?.outdated, `${what}: ${key} is ${read}`)
+    else if (read === 'absent') assert.ok(range?.revertedToMs, `${what}: ${key} is absent`)
+    else if (read !== 'lost') assert.ok(range?.outdated, `${what}: ${key} is ${read}`)
     else {
       assert.ok(range ?? losses.objects.some((one) => one.key === key), `${what}: ${key} is not reported`)
       lost.push(key)
@@ -355,6 +369,78 @@ salvage('lost settings leave a locked bucket locked and private', async () => {
   assert.equal(settings, { versioning: 'enabled', objectLock: {} })
   await rejects(() => listed(listVersions(bucket.snapshot())), 'DATA_LOST')
 })
+
+/** A bucket with a retained state, and later writes that are all lost with the blocks that they added. */
+async function withLostWrites(bucket: Bucket, write: () => Promise<unknown>, survivors = 0) {
+  const [before, model] = [new Set(bucket.blocks.all.keys()), new Map(bucket.model)]
+  bucket.retained = [bucket.root]
+  await write()
+  bucket.history = []
+  const added = (await bucket.indexBlocks()).filter((cid) => !before.has(keyOf(cid)))
+  for (const cid of added.slice(survivors)) bucket.lose(cid)
+  return model
+}
+
+for (const encrypted of [false, true]) {
+  for (const [what, survivors] of Object.entries({ root: 0, leaves: 1 })) {
+    const kind = encrypted ? 'an encrypted' : 'a plain'
+    salvage(`${kind} bucket that loses its new ${what} lists its earlier objects again`, async () => {
+      const bucket = await Bucket.of(keysUpTo(200), { encrypted })
+      const write = async () => bucket.request(await bucket.puts([keyAt(3), keyAt(150), 'new'], ' later'))
+      const earlier = await withLostWrites(bucket, write, survivors)
+      const { losses, root } = await bucket.salvage()
+      assert.ok(
+        losses.ranges.length > 0 && losses.ranges.every(({ revertedToMs }) => revertedToMs !== undefined)
+      )
+      for (const [key, content] of earlier) assert.is(await bucket.read(key), content)
+      assert.is((await listed(walkObjects(bucket.root, bucket.get))).length, earlier.size)
+      assert.is(`${(await bucket.salvage()).root}`, `${root}`)
+      bucket.giveBack()
+      assert.equal((await bucket.salvage()).losses.ranges, [])
+      assert.is(await bucket.read('new'), 'new later', 'a node that returns brings the missing writes back')
+    })
+  }
+}
+
+salvage('reverted settings stay, unless a lost write has changed them', async () => {
+  for (const isChanged of [false, true]) {
+    const bucket = await locked(keysUpTo(5))
+    const object = {
+      ...encodeSettings({ versioning: 'enabled', objectLock: {} }, 2),
+      cid: EMPTY_FILE,
+      size: 0
+    }
+    let metadata = {}
+    await withLostWrites(bucket, async () => {
+      await bucket.request(isChanged ? [{ key: SETTINGS_KEY, object }] : await bucket.puts(['new']))
+      metadata = withMarks({}, await refMarksOf(bucket.snapshot()))
+    })
+    assert.is((await bucket.salvage({ metadata })).losses.settings, isChanged)
+    const { acl } = decodeSettings(await getObject(bucket.root, SETTINGS_KEY, bucket.get))
+    assert.is(acl, isChanged ? undefined : 'public-read')
+  }
+})
+
+for (const kind of ['plain', 'busy', 'encrypted']) {
+  salvage(`the dropped files of a ${kind} bucket are told apart: deleted or replaced`, async () => {
+    const bucket = await Bucket.of(keysUpTo(200), { encrypted: kind === 'encrypted' })
+    if (kind === 'busy') await bucket.request(await bucket.puts([keyAt(1), keyAt(2)], ' new'), 'defer')
+    const earlier = bucket.root
+    const fileOf = async (key: string) => `${keptAs((await getObject(earlier, key, bucket.get))?.cid as CID)}`
+    await bucket.request([{ key: keyAt(1) }, ...(await bucket.puts([keyAt(2)], ' later'))])
+    const shared = new Set(
+      (await listed(dagBlocks(bucket.root, bucket.blocks.get))).map(({ cid }) => `${cid}`)
+    )
+    const comparison = { getBlock: bucket.get, isShared: (cid: CID) => shared.has(`${cid}`) }
+    const dropped = await listed(droppedFiles({ earlier: [earlier], latest: bucket.root }, comparison))
+    const isDeleted = new Map(dropped.map((file) => [`${file.cid}`, file.isDeleted]))
+    assert.equal(
+      [isDeleted.get(await fileOf(keyAt(1))), isDeleted.get(await fileOf(keyAt(2)))],
+      [true, false]
+    )
+    assert.is(isDeleted.size, kind === 'busy' ? 4 : 2)
+  })
+}
 
 salvage('the versions of a key whose current object is lost can all be deleted', async () => {
   const bucket = await locked(keysUpTo(200))

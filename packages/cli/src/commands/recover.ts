@@ -2,15 +2,13 @@
  * `cairn recover` and `cairn ref recover`: forced reconfiguration of names that have lost their quorum for
  * good, and the search for the data that was lost with it. A name that fails does not stop the others.
  */
-import { stat } from '@cairn/blocks'
-import { type Client, type Damage, type PeerInfo, type Ref, rootsKept } from '@cairn/client'
+import type { Client, Damage, PeerInfo, Ref } from '@cairn/client'
 import {
   CairnError,
   DIRECTORY_NAME,
   fromRefName,
   isClaimGroupName,
   isTrashName,
-  isUnreadable,
   KEYS_BUCKET
 } from '@cairn/core'
 import type { Command } from 'commander'
@@ -19,8 +17,7 @@ import { plural, quoted, safe } from '../output/format.ts'
 import { recoveryRiskText } from '../output/recovery-risk.ts'
 import { acknowledgedBy, refLine } from '../output/refs.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { statesOf } from '../trees/backup-states.ts'
-import { blocksOf, find } from '../trees/dag.ts'
+import { type Fallback, type FallbackJob, fallBack, isTopLost } from './recover-fallback.ts'
 
 const LABELS = new Map([
   [KEYS_BUCKET, '(S3 keys)'],
@@ -49,7 +46,8 @@ export function addRecover(root: Command, program: Program): void {
         'With --yes, continues each from the latest state that an ' +
         'online node knows, with new voters, and forgets its offline voters. Updates that only those nodes ' +
         'had are missing; if they return, such updates are kept and shown as a fork. It then checks all ' +
-        'names for lost blocks, lists the lost keys, and exits with 7 if a loss is new.'
+        'names for lost blocks, falls back to an earlier state where the latest is lost, ' +
+        'lists what is missing, and exits with 7 if a loss is new.'
     )
     .option('--yes', 'the offline voters are lost for good')
     .option(...DISCARD_FLAG)
@@ -73,6 +71,7 @@ interface Row {
   recovered: boolean
   readonly root: Ref['root']
   damage?: Damage
+  fallback?: Fallback | undefined
   error?: CairnError
 }
 
@@ -105,6 +104,17 @@ async function recover({ out, signal, ...session }: Session, command: Command): 
   const readable = rows.length === 0 ? [] : await reader.refs.list({ all: true, signal })
   const plainNames = new Map(readable.map(({ hiddenAs, name }) => [hiddenAs, name]))
   for (const row of rows) row.name = plainNames.get(row.name) ?? row.name
+  for (const row of rows) {
+    const { name, damage } = row
+    if (damage === undefined) continue
+    await attempt(
+      job,
+      () => row,
+      async () => {
+        row.fallback = await fallBack({ client: reader, signal }, name, damage, options)
+      }
+    )
+  }
   if (rows.some(({ damage, error }) => damage ?? error)) await labelPins({ ...job, client: reader }, rows)
   await printRows({ ...job, client: reader }, rows)
   if (yes) return conclude(job, rows)
@@ -163,13 +173,13 @@ async function withoutQuorum({ client, online, signal }: Recovery): Promise<Ref[
 }
 
 /** Runs one step for a name, and records its failure. */
-async function attempt(job: Recovery, ref: Ref, step: () => Promise<void>): Promise<void> {
+async function attempt(job: Recovery, row: () => Row, step: () => Promise<void>): Promise<void> {
   try {
     await step()
   } catch (error) {
     job.signal.throwIfAborted()
     if (!CairnError.is(error)) throw error
-    rowOf(job, ref).error = error
+    row().error = error
   }
 }
 
@@ -185,10 +195,14 @@ async function recoverAll(job: Recovery, first: readonly Ref[]): Promise<void> {
     for (const ref of refs) {
       const row = rowOf(job, ref)
       out.live.show(() => `recovering ${labelOf(row)}`)
-      await attempt(job, ref, async () => {
-        await client.refs.set(ref.name, 'same', { recover: true, signal })
-        row.recovered = true
-      })
+      await attempt(
+        job,
+        () => row,
+        async () => {
+          await client.refs.set(ref.name, 'same', { recover: true, signal })
+          row.recovered = true
+        }
+      )
     }
     // Removed names are only reported once their voters are forgotten. They could not be used again.
     refs = (await withoutQuorum(job)).filter((ref) => owners.includes(ref.owner) && !rows.has(idOf(ref)))
@@ -204,10 +218,14 @@ async function salvageAll(job: Recovery, options: Parameters<Client['salvage']>[
   for (const [i, ref] of refs.entries()) {
     if (rows.get(idOf(ref))?.error !== undefined) continue
     out.live.show(() => `searching for lost blocks: name ${i + 1} of ${refs.length}`)
-    await attempt(job, ref, async () => {
-      const damage = await client.salvage(ref, { ...options, signal })
-      if (hasLosses(damage)) rowOf(job, ref).damage = damage
-    })
+    await attempt(
+      job,
+      () => rowOf(job, ref),
+      async () => {
+        const damage = await client.salvage(ref, { ...options, signal })
+        if (hasLosses(damage)) rowOf(job, ref).damage = damage
+      }
+    )
   }
 }
 
@@ -218,31 +236,12 @@ async function labelPins({ client, signal }: Recovery, rows: readonly Row[]): Pr
   for (const row of rows) row.label = labels.get(row.name.replace(/~.*/, ''))
 }
 
-/** Says so if nothing can be restored, and names an earlier state. */
-async function reportOf(job: Pick<Recovery, 'client' | 'signal'>, row: Row, damage: Damage): Promise<string> {
-  const { client, signal } = job
+async function reportOf(job: FallbackJob, row: Row, damage: Damage): Promise<string> {
   const name = titleOf(row)
-  const isTopLost = async (where: string): Promise<boolean> => {
-    try {
-      await stat((await find(where, client, signal)).cid, blocksOf(client, signal))
-      return false
-    } catch (error) {
-      if (!CairnError.is(error)) throw error
-      return isUnreadable(error) // without the key, for example, it cannot be told
-    }
-  }
+  if (row.fallback !== undefined) return lostTopText(name, row.fallback)
   // A bucket has a new root by now.
-  if (damage.ranges.length > 0 || !(await isTopLost(`${row.root}`))) return damageText(name, damage)
-  if (name !== row.name) return lostTopText(name) // a pin has no earlier states
-  const [ref] = await client.refs.list({ name, signal })
-  const retained = new Set(ref ? rootsKept(ref).map(String) : [])
-  const history = (ref?.history ?? []).filter((past) => retained.has(`${past.root}`))
-  const earlier = [
-    ...(await statesOf(client, name, signal)),
-    ...history.map((past) => ({ ...past, name: `${name}@${past.sequence}` }))
-  ]
-  for (const state of earlier) if (!(await isTopLost(`${state.root}`))) return lostTopText(name, state.name)
-  return lostTopText(name)
+  const isUnreadable = damage.ranges.length === 0 && (await isTopLost(job, `${row.root}`))
+  return isUnreadable ? lostTopText(name) : damageText(name, damage)
 }
 
 async function printRows(job: Recovery, rows: readonly Row[]): Promise<void> {
@@ -279,7 +278,9 @@ function conclude({ out }: Recovery, rows: readonly Row[]): void {
       cause
     })
   }
-  const damaged = rows.filter(({ damage, recovered }) => damage !== undefined && (damage.isNew || recovered))
+  const damaged = rows.filter(
+    ({ damage, recovered, fallback }) => damage && (damage.isNew || recovered || fallback?.isSet)
+  )
   if (damaged.length > 0)
     throw dataLost(
       damaged.map(labelOf),
@@ -308,18 +309,21 @@ export async function recoverRef(
   }
   const found = await client.refs.set(name, 'same', { recover: true, signal })
   let damage: Damage | undefined
+  let fallback: Fallback | undefined
   try {
     const gone = offlineVoters(before, onlineNodes(peers)).map(({ peer }) => peer)
     const checked = await client.salvage(found, { ...options, gone, signal })
     if (hasLosses(checked)) damage = checked
+    fallback = await fallBack({ client, signal }, name, checked, { ...options, gone })
   } catch (error) {
     // A restricted token may recover its name, and a node of version 0.2.0 lacks the route.
     if (!CairnError.is(error, 'FORBIDDEN') && !CairnError.is(error, 'NOT_FOUND')) throw error
     out.warn(`not checked for lost blocks: ${safe(error.message)}`)
   } finally {
-    out.result({ ...found, damage }, () => refLine(found) + (damage ? `\n${damageText(name, damage)}` : ''))
+    const losses = fallback ? lostTopText(name, fallback) : damage && damageText(name, damage)
+    out.result({ ...found, damage, fallback }, () => refLine(found) + (losses ? `\n${losses}` : ''))
     out.info(acknowledgedBy(found.receipts))
     out.warn(`the old voters were replaced; the name now has ${plural(found.electorate.length, 'voter')}`)
   }
-  if (damage?.isNew) throw dataLost([safe(name)], [damage])
+  if (damage && (damage.isNew || fallback?.isSet)) throw dataLost([safe(name)], [damage])
 }

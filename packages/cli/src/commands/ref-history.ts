@@ -99,8 +99,8 @@ function rootBefore(found: RefState): string {
  * A name lists its digest records in the order of its retained roots, and later puts drop the last. So the
  * record of the restored root moves to the front with it.
  */
-function digestsFor(
-  now: RefState,
+export function digestsFor(
+  now: Pick<RefState, 'root' | 'history' | 'keep' | 'metadata'>,
   root: NonNullable<RefState['root']>
 ): { metadata?: Record<string, string> } {
   const records = now.metadata.digests?.split(' ') ?? []

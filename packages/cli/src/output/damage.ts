@@ -1,14 +1,16 @@
 /** Text of a damage report: one line for each loss. */
 import { type Damage, describeKeys } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
-import { operand, plural, safe } from './format.ts'
+import { momentText, operand, plural, safe } from './format.ts'
 
-export function damageText(name: string, { blocks, objects, objectCount, ranges, settings }: Damage): string {
+export function damageText(name: string, damage: Damage): string {
+  const { blocks, objects, objectCount, ranges, settings, earlier } = damage
   const lines = [
     ...objects.map(({ key, versionId }) => `lost: ${key}${versionId ? ` (version ${versionId})` : ''}`),
     ...(objectCount > objects.length ? [`lost: ${objectCount - objects.length} more`] : []),
     ...ranges.map((range) => {
       const keys = `${range.of === 'versions' ? 'earlier versions of ' : ''}${describeKeys(range)}`
+      if (range.revertedToMs !== undefined) return revertedText(keys, range.revertedToMs)
       return range.outdated ? `lost: recent changes of ${keys}; the rest may be outdated` : `lost: ${keys}`
     }),
     ...(settings
@@ -19,22 +21,34 @@ export function damageText(name: string, { blocks, objects, objectCount, ranges,
     lines.push(
       `earlier states, metadata or encrypted files are affected; check with: cairn get ${operand(name)}`
     )
+  if (earlier !== undefined)
+    lines.push(`to read the last complete state, of sequence ${earlier.sequence}: cairn get ${earlier.root}`)
   const amount = objectCount > 0 ? plural(objectCount, 'entry', 'entries') : plural(blocks, 'block')
   return [`${safe(name)}: ${amount} lost`, ...lines.map((line) => `  ${safe(line)}`)].join('\n')
 }
 
-/** @param earlier the newest earlier state whose top folder can be read */
-export function lostTopText(name: string, earlier?: string): string {
-  const text = `${safe(name)}: the top folder or file is lost, so nothing can be restored`
-  if (earlier === undefined) return text
-  return `${text}\n  to restore the newest earlier state that is left: cairn get ${safe(operand(earlier))}`
+function revertedText(keys: string, toMs: number): string {
+  if (toMs === 0) return `missing: the writes to ${keys}`
+  return `missing: the writes to ${keys} since ${momentText(toMs)}; earlier ones were restored`
+}
+
+/** @param fallback the newest earlier state whose top folder can be read */
+export function lostTopText(name: string, fallback?: { state: string; isSet: boolean }): string {
+  const text = `${safe(name)}: the top folder or file is lost`
+  if (fallback === undefined) return `${text}, so nothing can be restored`
+  const state = safe(operand(fallback.state))
+  return fallback.isSet
+    ? `${text}, so it was set back to ${state}\n  missing: all later updates; store them again`
+    : `${text}\n  to restore what is left of an earlier state: cairn get ${state}`
 }
 
 export const hasLosses = ({ blocks, objectCount }: Damage): boolean => blocks > 0 || objectCount > 0
 
 export function dataLost(names: readonly string[], damages: readonly Damage[]): CairnError {
   const discard = '; listings stop at a lost key range until you add --discard-lost-ranges'
-  const hasRanges = damages.some(({ ranges }) => ranges.length > 0)
+  const hasRanges = damages.some(({ ranges }) =>
+    ranges.some(({ revertedToMs }) => revertedToMs === undefined)
+  )
   return new CairnError(
     'DATA_LOST',
     `data was lost in ${names.join(', ')}; everything else can be used again`,

@@ -30,6 +30,19 @@ export async function* knownClaims(
   }
 }
 
+/** The claim of one of these claimants on a block. The first holder that knows such a claim decides. */
+export async function claimOf(
+  shell: KnownClaimsDeps,
+  key: BlockKey,
+  { claimants, replicas }: { claimants: readonly string[]; replicas: number }
+): Promise<HeldClaim | undefined> {
+  for await (const known of knownClaims(shell, key, replicas)) {
+    const own = known.find(({ claimant }) => claimants.includes(claimant))
+    if (own !== undefined) return own
+  }
+  return undefined
+}
+
 /** The replication factor that a block's claims request. Undefined if no holder has a claim. */
 export async function claimedReplicas(shell: KnownClaimsDeps, key: BlockKey): Promise<number | undefined> {
   for await (const claims of knownClaims(shell, key, shell.network.replicas)) {

@@ -52,15 +52,20 @@ import type { Shell } from '../shell/shell.ts'
 import type { Pending } from '../shell/subsystems.ts'
 import type { BucketRefs } from './bucket-refs.ts'
 import { type CredentialCopyDeps, restoreCredentials } from './credential-copy.ts'
+import { type EarlierState, earlierStatesOf, readableState } from './earlier-states.ts'
 import type { BucketRef } from './trees.ts'
 
 export type SalvageDeps = CredentialCopyDeps & Pick<Shell, 'secrets' | 'trusted'>
+
+type Salvaged = Losses & Pick<Damage, 'earlier'>
 
 interface Job extends SalvageOptions {
   readonly shell: SalvageDeps
   readonly refs: BucketRefs
   readonly scan: LossScan
   orphans?: Promise<readonly CID[]>
+  /** The earlier states that the name still claims, newest first. Read once it is known to be damaged. */
+  states: readonly EarlierState[]
   /** Lost blocks that the commit has stored again. */
   rebuilt: number
   isNew: boolean
@@ -69,7 +74,7 @@ interface Job extends SalvageOptions {
 /** Implements `NodeBuckets.salvage`. */
 export function salvage(shell: SalvageDeps, refs: BucketRefs, name: string, options: SalvageOptions) {
   return withLossScan(shell, options, (scan) =>
-    salvageName({ ...options, shell, refs, scan, rebuilt: 0, isNew: false }, name, options)
+    salvageName({ ...options, shell, refs, scan, states: [], rebuilt: 0, isNew: false }, name, options)
   )
 }
 
@@ -77,7 +82,7 @@ async function salvageName(job: Job, name: string, options: SalvageOptions): Pro
   const { shell, refs, owner = shell.claimer.id } = job
   if (name === KEYS_BUCKET && owner === shell.claimer.id) await restoreCredentials(shell)
   let group: string | undefined
-  const attempt = async (ref: Awaited<ReturnType<typeof read>>): Promise<Losses> => {
+  const attempt = async (ref: Awaited<ReturnType<typeof read>>): Promise<Salvaged> => {
     if (ref?.root === undefined) return noLosses()
     group = owner === shell.claimer.id && pinOf(ref) ? groupOfPin(ref) : undefined
     await job.scan.add(rootsOfView(ref))
@@ -103,7 +108,7 @@ async function salvageName(job: Job, name: string, options: SalvageOptions): Pro
   return { ...losses, blocks, isNew: job.isNew && blocks > 0 }
 }
 
-async function salvageRef(job: Job, found: BucketRef): Promise<Losses> {
+async function salvageRef(job: Job, found: BucketRef): Promise<Salvaged> {
   const { shell, scan } = job
   const isMarked = DAMAGED_MARK in found.metadata
   if (scan.count() === 0 && !isMarked) return noLosses()
@@ -112,11 +117,18 @@ async function salvageRef(job: Job, found: BucketRef): Promise<Losses> {
   const mark = job.accept ? DAMAGE_ACCEPTED : '1'
   const ref = isOwn && found.metadata[DAMAGED_MARK] !== mark ? await setMark(job, found, mark) : found
   job.isNew ||= isOwn && !isMarked
-  const { losses, after = ref } = (await isBucket(job, ref))
+  job.states = await earlierStatesOf(shell, ref)
+  const earlier = await readableState(job, ref.root)
+  // The first write by key makes a directory a bucket. If that write is lost, the directory is what remains.
+  const wasDirectory =
+    scan.isLost(ref.root) && earlier && !(await isBucket(job, { ...earlier, metadata: {} }))
+  const isRebuilt = !wasDirectory && (await isBucket(job, ref))
+  const { losses, after = ref } = isRebuilt
     ? await rebuildBucket(job, ref, isOwn && pinOf(ref) === undefined)
     : { losses: await lossesOfDirectory(job, ref.root), after: undefined }
   if (isOwn && scan.count() <= job.rebuilt && losses.objectCount === 0) await setMark(job, after, undefined)
-  return losses
+  if (earlier === undefined || (isRebuilt && losses.objectCount === 0)) return losses
+  return { ...losses, earlier: { root: `${earlier.root}`, sequence: earlier.sequence } }
 }
 
 async function setMark({ shell }: Job, ref: BucketRef, mark: string | undefined): Promise<BucketRef> {
@@ -205,15 +217,23 @@ async function openRemains(job: Job, ref: BucketRef) {
   }
   // Roots from before a removal belong to another bucket.
   const end = ref.history.findIndex(({ root }) => root === undefined)
-  const roots = [
-    ref.root,
-    ...ref.history.slice(0, end < 0 ? undefined : end).flatMap(({ root }) => root ?? [])
-  ]
+  const history = ref.history.slice(0, end < 0 ? undefined : end)
+  const older = job.states.filter(({ sequence }) => sequence < (history.at(-1)?.sequence ?? 0))
+  const roots = [ref, ...history, ...older].flatMap(({ root }) => root ?? [])
   let usesHistory = false
   const surviving: BucketRemains = {
     getBlock: async (cid) => (await open(cid)).bytes,
     isLost: scan.isLost,
     orphans: () => orphansOf(job, ref),
+    async *retainedRoots() {
+      for (const { root } of job.states) {
+        await scan.addOthers([root])
+        if (scan.isLost(root)) continue
+        if (!(await isBucket(job, { root, metadata: {} }))) return
+        usesHistory = true
+        yield root
+      }
+    },
     async rootBefore(lost) {
       const at = roots.findLastIndex((root) => root.equals(lost))
       for (const root of at < 0 ? [] : roots.slice(at + 1)) {

@@ -14,6 +14,7 @@ import {
   isAboveHorizon,
   list,
   onlineSlotLearners,
+  type RefRecord,
   struct,
   type TreeClaims,
   uploadToAbandon,
@@ -61,9 +62,9 @@ export async function handOverUpload(state: State, upload: Omit<Handover, 'roots
 }
 
 /** Resolves to false if it must be repeated later. A name that retains nothing needs no counts. */
-export async function handOverRoots(state: State, claims: TreeClaims): Promise<boolean> {
+export async function handOverRoots(state: State, claims: TreeClaims, best: RefRecord): Promise<boolean> {
   const { id, sequence, roots, except } = claims
-  const endHere = () => state.tombstones.end(claims).then(() => true)
+  const endHere = () => endBesideFallbacks(state, claims, best).then(() => true)
   if (!state.shell().claimer.shared || except.length === 0) return await endHere()
   for (let at = 0; at < roots.length; at += BATCH_ROOTS) {
     const handover = { id, sequence, keys: [], roots: roots.slice(at, at + BATCH_ROOTS) }
@@ -95,6 +96,12 @@ async function endClaims(state: State, { id, sequence, keys, roots }: Handover):
   if (entry?.best === undefined) return false
   const records = { best: entry.best.record, forks: entry.forks.map(({ record }) => record) }
   const tombstones = uploadToAbandon(nameClaimer(state.shell()), records, { sequence, blocks: keys })
-  if (tombstones !== undefined) await state.tombstones.end({ ...tombstones, roots })
+  if (tombstones !== undefined) await endBesideFallbacks(state, { ...tombstones, roots }, records.best)
   return tombstones !== undefined
+}
+
+/** Every release by a name that still retains something passes here, so none takes a block of a fallback. */
+async function endBesideFallbacks(state: State, claims: TreeClaims, best: RefRecord): Promise<void> {
+  const fallbacks = await state.fallbacks.review(best)
+  await state.tombstones.end({ ...claims, except: [...claims.except, ...fallbacks] })
 }

@@ -60,12 +60,16 @@ export interface RefClaims {
    * some wait for a higher collection horizon.
    */
   check(best: RefRecord, forks: readonly RefRecord[], options?: CheckOptions): Promise<boolean>
+  /** The roots that this node has yet to release, as far as its log has them. */
+  logged(best: RefRecord): Promise<readonly LoggedRoot[]>
+  /** Has the next `check` release these roots. */
+  releaseLater(best: RefRecord, roots: readonly Uint8Array[]): Promise<void>
   /** Ids of the refs with local claims that `check` may still have to end. */
   due(): Promise<string[]>
 }
 
 /** Resolves to false if the claims must be ended by a later check. */
-type EndClaims = (claims: TreeClaims) => Promise<boolean>
+type EndClaims = (claims: TreeClaims, best: RefRecord) => Promise<boolean>
 
 export function createRefClaims(shell: () => RefClaimsDeps, home: string, end: EndClaims): RefClaims {
   const claimLog = openClaimLog(home)
@@ -81,6 +85,10 @@ export function createRefClaims(shell: () => RefClaimsDeps, home: string, end: E
   let opened = false
   /** Serializes the work per ref, because each step relies on the one before. */
   const serial = serialQueueByKey()
+  const logStandbyRoots = async (best: RefRecord, more: readonly LoggedRoot[] = []): Promise<void> => {
+    const unlogged = isCollectorOf(shell(), best) ? standby.take(best.id).concat(more) : more
+    if (unlogged.length > 0) await serial(best.id, () => claimLog.add(best.id, unlogged))
+  }
   return {
     hold: (record, last, input) =>
       serial(record.id, async () => {
@@ -157,14 +165,12 @@ export function createRefClaims(shell: () => RefClaimsDeps, home: string, end: E
       const count = last?.hash === hash ? last.count + 1 : 1
       checks.set(id, { hash, count })
       const horizon = collectionHorizon(best)
-      const waiting = isCollector ? rootsAboveHorizon(best) : []
-      const unlogged = isCollectorOf(shell(), best) ? standby.take(id).concat(waiting) : waiting
-      if (unlogged.length > 0) await serial(id, () => claimLog.add(id, unlogged))
+      await logStandbyRoots(best, isCollector ? rootsAboveHorizon(best) : [])
       if (deferred.get(id) === horizon) return true
       const delegates = !isCollector && count <= DELEGATED_CHECKS
       await claimLog.drain(id, async (oldest) => {
         const { tombstones, remaining } = claimsToAbandon(nameClaimer(shell()), { best, forks }, oldest)
-        const isReleased = tombstones.roots.length === 0 || (await end(tombstones))
+        const isReleased = tombstones.roots.length === 0 || (await end(tombstones, best))
         await serial(id, () => claimLog.add(id, isReleased ? remaining : oldest))
       })
       const logged = await serial(id, () => claimLog.of(id))
@@ -176,7 +182,7 @@ export function createRefClaims(shell: () => RefClaimsDeps, home: string, end: E
       )
       const roots = [...tombstones.roots, ...past.toReversed()]
       // Concurrent updates are safe: their claims have a later sequence than these tombstones.
-      if (roots.length > 0 && !(await end({ ...tombstones, roots }))) return false
+      if (roots.length > 0 && !(await end({ ...tombstones, roots }, best))) return false
       await serial(id, async () => {
         const now = await claimLog.of(id)
         const finished = new Set(logged.filter((one) => !remaining.includes(one)).map(logKeyOf))
@@ -189,6 +195,18 @@ export function createRefClaims(shell: () => RefClaimsDeps, home: string, end: E
         due.add(id)
       } else deferred.delete(id)
       return isDeferred
+    },
+    async logged(best) {
+      await logStandbyRoots(best)
+      return await serial(best.id, () => claimLog.of(best.id))
+    },
+    async releaseLater(best, roots) {
+      if (roots.length === 0) return
+      const { id, replicas } = best
+      const released = roots.map((root) => ({ root, sequence: collectionHorizon(best), replicas }))
+      await serial(id, async () => claimLog.persist(id, [...released, ...(await claimLog.of(id))]))
+      deferred.delete(id)
+      due.add(id)
     },
     async due() {
       const names = opened ? [] : await claimLog.names()

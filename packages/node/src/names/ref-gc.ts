@@ -146,6 +146,17 @@ export async function checkClaims(state: State): Promise<void> {
   if (failures.length > 0) throw failures[0]
 }
 
+/** Releases the fallbacks that are no longer needed. @throws the first failure, after all other refs */
+export async function checkFallbacks(state: State): Promise<void> {
+  const failures: unknown[] = []
+  for (const id of await state.fallbacks.due()) {
+    const best = (await finalEntry(state, id))?.best?.record
+    if (best !== undefined)
+      await release(state, best, { expired: false }).catch((error) => failures.push(error))
+  }
+  if (failures.length > 0) throw failures[0]
+}
+
 export function collectorsOf(state: State): CollectorOf {
   return (id) => {
     const best = bestRef(state.shell().core.refs, id)

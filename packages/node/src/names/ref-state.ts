@@ -4,6 +4,7 @@ import { asCairnError } from '../base/errors.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
+import type { NameFallbacks } from './fallbacks.ts'
 import type { RefClaims } from './ref-claims.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
 import type { ReplicaChanges } from './replica-changes.ts'
@@ -16,6 +17,7 @@ export type RefStateDeps = Pick<
   | 'crypto'
   | 'claimer'
   | 'secrets'
+  | 'trusted'
   | 'core'
   | 'store'
   | 'transport'
@@ -52,6 +54,7 @@ export interface State {
   tombstones: TombstoneWriter
   indexes: ReferenceIndexes
   claims: RefClaims
+  fallbacks: NameFallbacks
   replicaChanges: ReplicaChanges
   /** Pending requests to the core, by id. */
   waiting: Map<number, Waiting>

@@ -249,18 +249,26 @@ export function renewRef(state: State, { owner, name }: RefName): Promise<RefRes
  * higher collection horizon.
  */
 export async function release(
-  { shell, tombstones, claims }: State,
+  { shell, tombstones, claims, fallbacks }: State,
   record: RefRecord,
   { expired, onProgress }: { expired: boolean; onProgress?: RefUpdateOptions['onProgress'] }
 ): Promise<boolean> {
-  const forks = shell()
-    .core.refs.table.stored.get(record.id)
-    ?.entry.forks.map((fork) => fork.record)
-  for (const one of claimsToEnd(nameClaimer(shell()), record, expired, forks)) {
-    if (record.root === undefined || expired) await tombstones.end(one, onProgress)
-    else return await claims.check(record, forks ?? [], { past: one.roots })
+  const forks = (shell().core.refs.table.stored.get(record.id)?.entry.forks ?? []).map((fork) => fork.record)
+  const released = claimsToEnd(nameClaimer(shell()), record, expired, forks)
+  if (record.root === undefined || expired) {
+    await fallbacks.drop(record, async (earlier) => {
+      for (const one of released)
+        await tombstones.end({ ...one, roots: [...earlier, ...one.roots] }, onProgress)
+    })
+    return false
   }
-  return false
+  const [own] = released
+  if (own === undefined) return false
+  // Also if nothing is released yet: other nodes must know the fallbacks before this one can be lost.
+  await fallbacks.review(record)
+  const isDeferred = await claims.check(record, forks, { past: own.roots })
+  await fallbacks.freeDeleted(record, forks)
+  return isDeferred
 }
 
 export function wantOf(owner: PeerId, name: string, request: RefRequest): RefWant {

@@ -23,12 +23,21 @@ import type { NodeRefs, RefName } from '../shell/subsystems.ts'
 import { handOverRoots } from './collector-handover.ts'
 import { servePauses } from './commit-pauses.ts'
 import { createDirectUploads } from './direct-uploads.ts'
+import { createNameFallbacks } from './fallbacks.ts'
 import { latestNames, namesIn, recordsIn } from './listing.ts'
 import { createBucketLogs, listFolded, withLogFolded } from './open-logs.ts'
 import { admitInline, reportSpace } from './payload-space.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { createRefClaims } from './ref-claims.ts'
-import { checkClaims, claimForks, claimKnownForks, collectorsOf, collectRef, finalEntry } from './ref-gc.ts'
+import {
+  checkClaims,
+  checkFallbacks,
+  claimForks,
+  claimKnownForks,
+  collectorsOf,
+  collectRef,
+  finalEntry
+} from './ref-gc.ts'
 import { getRef } from './ref-reads.ts'
 import { type ActionOf, ask, background, type RefStateDeps, type State } from './ref-state.ts'
 import { draftOf, proposeRef, renewRef, setRef } from './ref-updates.ts'
@@ -39,7 +48,7 @@ import { createReplicaChanges } from './replica-changes.ts'
 import { createTombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
-type RefsDeps = RefStateDeps & Pick<Shell, 'counters' | 'trusted' | 'changed'>
+type RefsDeps = RefStateDeps & Pick<Shell, 'counters' | 'changed'>
 
 /**
  * Interval between checks of local claims that may have to end, ms. A guess: other nodes end most of them.
@@ -53,13 +62,15 @@ const BEHIND_TEXT =
 export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: string): NodeRefs {
   const indexes = openReferenceIndexes(shell, home)
   const tombstones = createTombstoneWriter(shell, indexes)
-  const claims = createRefClaims(shell, home, (released) => handOverRoots(state, released))
+  const claims = createRefClaims(shell, home, (released, best) => handOverRoots(state, released, best))
+  const fallbacks = createNameFallbacks({ shell, home, claims, tombstones })
   const state: State = {
     shell,
     files,
     tombstones,
     indexes,
     claims,
+    fallbacks,
     replicaChanges: createReplicaChanges(shell, home, claims),
     waiting: new Map(),
     nextRequest: 1,
@@ -124,6 +135,7 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
         await tombstones.end(one)
     },
     claims,
+    claimedStates: fallbacks.claimedStates,
     uploads,
     releaseNow: coalesce((scope) => releaseNow(state, scope)),
     dropUnusedIndexes: () => state.indexes.dropUnused(collectorsOf(state)),
@@ -133,6 +145,7 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
       shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
       reportSpace(shell(), files)
       uploads.start()
+      fallbacks.start()
       servePauses(shell())
       timer = setInterval(() => scan(state), SCAN_MS)
       timer.unref()
@@ -206,9 +219,11 @@ async function confirm({ shell }: State, token: number | undefined, write: Promi
 function scan(state: State): void {
   state.shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
   reportSpace(state.shell(), state.files)
-  state.checking ??= checkClaims(state).finally(() => {
-    state.checking = undefined
-  })
+  state.checking ??= checkFallbacks(state)
+    .finally(() => checkClaims(state))
+    .finally(() => {
+      state.checking = undefined
+    })
   background(state, state.checking)
   background(state, state.replicaChanges.resume())
   background(state, state.indexes.prune(collectorsOf(state)))

@@ -14,7 +14,7 @@ export async function releaseNow(
   state: State,
   scope: 'collector' | 'all'
 ): ReturnType<Shell['refs']['releaseNow']> {
-  const { shell, claims } = state
+  const { shell, claims, fallbacks } = state
   const { uploads } = shell().refs
   let hasFailed = false
   const warn = (error: unknown): void => {
@@ -22,12 +22,14 @@ export async function releaseNow(
     shell().usable()
     shell().log('warn', `could not release old versions: ${asCairnError(error).message}`)
   }
+  fallbacks.expedite()
   if (scope === 'all') await state.replicaChanges.resume().catch(warn)
   await uploads.sweep({ now: true }).catch(warn)
   const records = [...shell().core.refs.table.stored.values()]
     .flatMap(({ entry }) => entry.best?.record ?? [])
     .filter((record) => isCollectorOf(state.shell(), record))
   const owed = new Set(records.filter((record) => hasOldRoots(shell(), record)).map(({ id }) => id))
+  for (const id of await fallbacks.due()) owed.add(id)
   /** Returns the record if some roots wait for its horizon. */
   const releaseOne = async (id: string, isOwed: boolean): Promise<RefRecord | undefined> => {
     const { best, forks = [] } = (await finalEntry(state, id)) ?? {}
@@ -51,10 +53,8 @@ export async function releaseNow(
       warn(error)
     }
   }
-  return {
-    pending: [...new Set([...owed, ...(await claims.due()), ...(await uploads.pending())])],
-    hasFailed
-  }
+  const unfinished = [await claims.due(), await fallbacks.due(), await uploads.pending()]
+  return { pending: [...new Set([...owed, ...unfinished.flat()])], hasFailed }
 }
 
 function hasOldRoots({ core }: ReleaseNowDeps, record: RefRecord): boolean {

@@ -17,7 +17,7 @@ import {
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { OnWork } from '../api/node.ts'
-import { knownClaims } from '../blocks/known-claims.ts'
+import { claimOf } from '../blocks/known-claims.ts'
 import { type LostBlocksDeps, lostAmong } from '../blocks/lost-blocks.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
@@ -67,14 +67,8 @@ function claimedBlocks(shell: TombstonesDeps, claims: TreeClaims): ClaimedBlocks
   const { kind, id, sequence, live, replicas } = claims
   const claim = { kind, id, sequence, live, by: shell.claimer }
   const claimant = claimantOf({ kind, owner: shell.claimer.id, id }, shell.crypto.sha256)
-  /** The first holder that knows a claim decides. */
-  const isTombstoned = async (key: BlockKey): Promise<boolean> => {
-    for await (const known of knownClaims(shell, key, replicas)) {
-      const own = known.find((one) => one.claimant === claimant)
-      if (own !== undefined) return !own.live
-    }
-    return false
-  }
+  const isTombstoned = async (key: BlockKey): Promise<boolean> =>
+    (await claimOf(shell, key, { claimants: [claimant], replicas }))?.live === false
   return {
     *links(nodes) {
       yield* promiseTask(yieldToEventLoop()) // local reads would not

@@ -138,9 +138,19 @@ export const BUCKET_ROUTES = [
       objectCount: z.int(),
       objects: z.array(z.object({ key: text, versionId: text.optional() })),
       ranges: z.array(
-        z.object({ of: z.enum(['objects', 'versions']), from: text, to: text.optional(), outdated: flag })
+        z.object({
+          of: z.enum(['objects', 'versions']),
+          from: text,
+          to: text.optional(),
+          outdated: flag,
+          revertedToMs: z.number().optional().describe('only writes after this time are missing')
+        })
       ),
-      settings: flag
+      settings: flag,
+      earlier: z
+        .object({ root: text, sequence: z.int() })
+        .optional()
+        .describe('the newest earlier state that can be read')
     }),
     run({ node, principal, body: { name, ...options }, work: { signal } }) {
       checkIssuedHere({ node, principal }, 'salvage a name') // the result names encrypted objects

@@ -11,6 +11,7 @@ import type {
   Holding,
   Message,
   MirrorAction,
+  NameState,
   OwnerQuota,
   PeerId,
   RefAction,
@@ -276,6 +277,8 @@ export interface NodeRefs {
    * A failure is logged, and does not stop the other names.
    */
   releaseNow(scope: 'collector' | 'all'): Promise<{ pending: string[]; hasFailed: boolean }>
+  /** The earlier states that a name still claims, newest first. They include its fallbacks. */
+  claimedStates(record: RefRecord): Promise<NameState[]>
   /** Deletes the reference counts that are left from names that another node collects now. */
   dropUnusedIndexes(): Promise<void>
   /** Claims the blocks of all forks that this node knows, without waiting for the schedule. */

@@ -1,0 +1,193 @@
+/**
+ * Fallbacks of a name: earlier states that it retains because its latest state lacks copies. An update
+ * replaces the folders or index blocks above what it changes. If the new ones have a single copy, the loss of
+ * one node would take everything below them along, so the old ones stay until the new ones have their copies.
+ *
+ * Invariant: a state is released only if a later one has been counted, or if it was written while too few
+ * nodes could store it. `collector/README.md` has an example.
+ */
+import { equalBytes, toHex } from '../../base/bytes.ts'
+import type { Task } from '../../base/task.ts'
+import { type Holders, isWriteTarget, onlineStoringMembers, onlyCounted } from '../../placement/holders.ts'
+import { BACKUP_REPORT } from './backup-report.ts'
+import type { LoggedRoot, NameClaimer } from './claims.ts'
+import { PIN_MARK, type RefRecord } from './record.ts'
+import { claimSequence } from './retention.ts'
+import { internalRefKind } from './system-names.ts'
+
+/** Fallbacks per name: the two oldest, and the latest others. */
+export const FALLBACKS_MAX = 16
+
+/** A root, and the sequence of a record that had it. */
+export interface NameState {
+  readonly root: Uint8Array
+  readonly sequence: number
+}
+
+/** How many copies a name's blocks need, and how many nodes could have them now. */
+export interface Availability {
+  /** The replication factor, or the number of storing nodes if that is lower. */
+  readonly needed: number
+  readonly online: number
+  /** Those of the online nodes that are not full. */
+  readonly writable: number
+  readonly isAllOnline: boolean
+}
+
+/** What one review leaves for the next. Only `states` must be durable. */
+export interface Fallbacks {
+  /** Oldest first. The first is the last state that had its copies. */
+  readonly states: readonly NameState[]
+  /** While there are no fallbacks: the latest state that was counted. */
+  readonly counted?: NameState | undefined
+  /** Whether enough nodes accepted writes at that review. */
+  readonly wasWritable?: boolean
+}
+
+export interface FallbackPorts {
+  /** The name's claim on a root. `unknown` if no online holder has one. */
+  claimOn(root: Uint8Array): Task<'live' | 'tombstone' | 'unknown'>
+  /** Whether each block below `root` that is not below `base` has the needed copies. */
+  hasCopies(root: Uint8Array, base: Uint8Array): Task<boolean>
+}
+
+export interface FallbackReview {
+  readonly latest: NameState
+  /** The result of `earlierStates`. */
+  readonly earlier: readonly NameState[]
+  readonly availability: Availability
+}
+
+/**
+ * A pin never changes, the states of a backup are pins, and the network's own refs are rebuilt in other ways.
+ * An earlier state of the credentials would also bring back revoked keys.
+ */
+export function mayHaveFallbacks(
+  { name, root, metadata }: RefRecord,
+  { parseCid }: Pick<NameClaimer, 'parseCid'>
+): boolean {
+  const kind = internalRefKind(name)
+  if (root === undefined || (kind !== undefined && kind !== 'trash')) return false
+  // Any update copies the report of a backup, but only a backup sets the root that it names.
+  const [, reportedRoot = ''] = metadata.find(({ key }) => key === BACKUP_REPORT)?.value.split(' ') ?? []
+  const isBackup = equalBytes(root, parseCid(reportedRoot) ?? new Uint8Array())
+  return !isBackup && !metadata.some(({ key }) => key === PIN_MARK)
+}
+
+export function availabilityOf(holders: Holders, replicas: number, storingNodes: number): Availability {
+  const online = onlyCounted(holders, onlineStoringMembers(holders))
+  return {
+    needed: Math.min(replicas, storingNodes),
+    online: online.length,
+    writable: online.filter((id) => isWriteTarget(holders, id)).length,
+    isAllOnline: online.length >= storingNodes
+  }
+}
+
+/**
+ * The states before a record, oldest first: its history, and before that the roots in this node's log.
+ */
+export function earlierStates(record: RefRecord, logged: readonly LoggedRoot[] = []): NameState[] {
+  const epochStart = claimSequence({ epoch: record.epoch, sequence: 0 })
+  const historyStart = record.history.at(-1)?.sequence ?? 0
+  const beforeHistory = logged
+    .map(({ root, sequence }) => ({ root, sequence: sequence - epochStart }))
+    .filter(({ sequence }) => sequence > 0 && sequence < historyStart)
+  const history = record.history.flatMap(({ root, sequence }) => (root ? { root, sequence } : []))
+  return continuedStates(record, [...beforeHistory, ...history])
+}
+
+/** Drops the states from before a removal. Oldest first. */
+export function continuedStates(record: RefRecord, states: readonly NameState[]): NameState[] {
+  const removal = record.history.find(({ root }) => root === undefined)?.sequence ?? 0
+  return distinct(states.filter(({ sequence }) => sequence > removal))
+}
+
+/** The union of the lists of several nodes. */
+export function mergedStates(lists: readonly (readonly NameState[])[]): NameState[] {
+  return withinLimit(distinct(lists.flat()))
+}
+
+/** Decides which earlier states a name must retain. Call it before anything of the name is released. */
+export function* reviewFallbacks(
+  before: Fallbacks,
+  review: FallbackReview,
+  ports: FallbackPorts
+): Task<Fallbacks> {
+  const { latest, earlier, availability } = review
+  const isWritable = availability.writable >= availability.needed
+  const hasCopies = function* (state: NameState, base: NameState): Task<boolean> {
+    if (availability.needed <= 1 || equalBytes(state.root, base.root)) return true
+    return availability.online >= availability.needed && (yield* ports.hasCopies(state.root, base.root))
+  }
+
+  if (isOutdated(latest, before)) return before
+
+  const listed = yield* unreleased(before.states, availability, ports)
+  const base = listed[0] ?? (yield* lastCounted(before, review, ports))
+  if (base === undefined || (yield* hasCopies(latest, base))) return { states: [], counted: latest }
+
+  // Where copies lag behind a busy writer, the latest state never has them, but an older one soon does.
+  const [, second] = listed
+  const hasAdvanced = second !== undefined && (yield* hasCopies(second, base))
+  const retained = listed.length === 0 ? [base] : listed.slice(hasAdvanced ? 1 : 0)
+  // What was written while too few nodes could store it never had its copies, and needs no fallback.
+  const mayHaveHadCopies = listed.length === 0 || isWritable || before.wasWritable === true
+  const newest = retained.at(-1) as NameState
+  const later = [...earlier, latest].filter(({ sequence }) => sequence > newest.sequence)
+  const added = mayHaveHadCopies ? yield* claimed(later.slice(-FALLBACKS_MAX), ports) : []
+  return { states: withinLimit(distinct([...retained, ...added])), wasWritable: isWritable }
+}
+
+/** A node that has just returned may collect for an old record. That must not drop later fallbacks. */
+function isOutdated({ sequence }: NameState, { states, counted }: Fallbacks): boolean {
+  const [first] = states
+  if (first !== undefined && sequence <= first.sequence) return true
+  return sequence < Math.max(counted?.sequence ?? 0, states.at(-1)?.sequence ?? 0)
+}
+
+/** The state with which the latest is compared. After a restart, that is the oldest one still claimed. */
+function* lastCounted(
+  { counted }: Fallbacks,
+  { latest, earlier }: FallbackReview,
+  ports: FallbackPorts
+): Task<NameState | undefined> {
+  if (counted !== undefined && equalBytes(counted.root, latest.root)) return counted
+  for (const state of counted === undefined ? earlier : [counted, ...earlier]) {
+    if (!equalBytes(state.root, latest.root) && (yield* ports.claimOn(state.root)) === 'live') return state
+  }
+  return undefined
+}
+
+/** Drops the fallbacks that another collector has released. An offline node may have an unknown one. */
+function* unreleased(
+  states: readonly NameState[],
+  { isAllOnline }: Availability,
+  ports: FallbackPorts
+): Task<NameState[]> {
+  const remaining: NameState[] = []
+  for (const state of states) {
+    const claim = yield* ports.claimOn(state.root)
+    if (claim === 'live' || (claim === 'unknown' && !isAllOnline)) remaining.push(state)
+  }
+  return remaining
+}
+
+function* claimed(states: readonly NameState[], ports: FallbackPorts): Task<NameState[]> {
+  const found: NameState[] = []
+  for (const state of states) if ((yield* ports.claimOn(state.root)) === 'live') found.push(state)
+  return found
+}
+
+/** Oldest first, and each root once, with its latest sequence. */
+function distinct(states: readonly NameState[]): NameState[] {
+  const bySequence = (a: NameState, b: NameState) => a.sequence - b.sequence
+  const byRoot = new Map(states.toSorted(bySequence).map((state) => [toHex(state.root), state]))
+  return [...byRoot.values()].sort(bySequence)
+}
+
+/** The second state stays, so that it can replace the first once it has its copies. */
+function withinLimit(states: readonly NameState[]): NameState[] {
+  const excess = Math.max(0, states.length - FALLBACKS_MAX)
+  return states.toSpliced(2, excess)
+}

@@ -1,0 +1,291 @@
+/**
+ * Fallbacks of names: runs the core's review (`refs/rules/fallbacks.ts`) before a name's blocks are released,
+ * stores its result, and frees what the fallbacks need not retain.
+ */
+import { canName, keyOf, promiseTask, runTask } from '@cairn/blocks'
+import {
+  availabilityOf,
+  type BlockKey,
+  bestRef,
+  CairnError,
+  claimantOf,
+  continuedStates,
+  createLru,
+  DAMAGE_ACCEPTED,
+  DAMAGED_MARK,
+  earlierStates,
+  equalBytes,
+  type FallbackPorts,
+  type Fallbacks,
+  fromRefName,
+  type Lru,
+  mayHaveFallbacks,
+  mergedStates,
+  type NameState,
+  type PeerId,
+  type RefRecord,
+  reviewFallbacks,
+  storingNodeCount,
+  uploadToAbandon
+} from '@cairn/core'
+import { CID } from 'multiformats/cid'
+import { serialQueueByKey } from '../base/serial-queue.ts'
+import { claimOf, type KnownClaimsDeps } from '../blocks/known-claims.ts'
+import { type FallbackFiles, isSameList, openFallbackFiles } from '../home/fallback-files.ts'
+import { type DeletedLeavesDeps, releaseDeletedLeaves } from './deleted-leaves.ts'
+import { learnersToAsk, readCopies, serveFallbackCopies, writeCopies } from './fallback-copies.ts'
+import { isCollectorOf, type RefClaims } from './ref-claims.ts'
+import { hasCopies, type StateCopiesDeps } from './state-copies.ts'
+import type { TombstoneWriter } from './tombstones.ts'
+import { nameClaimer } from './trees.ts'
+
+type FallbacksDeps = KnownClaimsDeps & StateCopiesDeps & DeletedLeavesDeps
+
+/** Names whose last review is remembered. Any other starts from its oldest state that is still claimed. */
+const REVIEWS_MAX = 10_000
+/** Work on fallbacks grows with their age, so it is followed by a pause of this many times its duration. */
+const PAUSE_FACTOR = 9
+
+export interface NameFallbacks {
+  start(): void
+  /** The roots to retain beside those of this final record. Roots that are no longer needed are released. */
+  review(record: RefRecord): Promise<Uint8Array[]>
+  /** Ends the claims on the data of deleted files that only fallbacks have. */
+  freeDeleted(record: RefRecord, forks: readonly RefRecord[]): Promise<void>
+  /** For a name that was removed or has expired: has `release` end the claims on its fallbacks. */
+  drop(record: RefRecord, release: (roots: Uint8Array[]) => Promise<void>): Promise<void>
+  /** The ids of the names whose fallbacks this node must review again. */
+  due(): Promise<string[]>
+  /** Ends all pauses. */
+  expedite(): void
+  /** The earlier states that a name still claims, newest first. */
+  claimedStates(record: RefRecord): Promise<NameState[]>
+}
+
+/** What this node has learned about one name since its start. */
+interface Review {
+  last: Omit<Fallbacks, 'states'>
+  /** The lists that other nodes are known to have. */
+  copies: Map<PeerId, readonly NameState[]>
+  /** The placement's version when they were read. After a change, another node may have collected. */
+  copiesVersion?: number
+  /** The root and the fallbacks for which the deleted files were last freed. */
+  freed?: { root: Uint8Array; states: readonly NameState[] }
+}
+
+interface Deps {
+  shell(): FallbacksDeps
+  readonly home: string
+  readonly claims: RefClaims
+  readonly tombstones: TombstoneWriter
+}
+
+interface State extends Deps {
+  readonly files: FallbackFiles
+  readonly reviews: Lru<string, Review>
+  /** By kind of work and name. A pause also ends when a node comes or goes. */
+  readonly pauses: Lru<string, { untilMs: number; version: number }>
+}
+
+type Rooted = RefRecord & { root: Uint8Array }
+
+export function createNameFallbacks(deps: Deps): NameFallbacks {
+  const { shell, home } = deps
+  const files = openFallbackFiles(home, (text) => shell().log('warn', text))
+  const state: State = {
+    ...deps,
+    files,
+    reviews: createLru({ max: REVIEWS_MAX }),
+    pauses: createLru({ max: REVIEWS_MAX })
+  }
+  const serial = serialQueueByKey()
+  return {
+    start: () => serveFallbackCopies(shell(), files),
+    review: (record) => serial(record.id, async () => (await review(state, record)).map(({ root }) => root)),
+    freeDeleted: (record, forks) => freeDeleted(state, record, forks),
+    drop: (record, release) =>
+      serial(record.id, async () => {
+        const before = await files.get(record.id)
+        const states = after(record, before)
+        await release(before.filter((one) => !states.includes(one)).map(({ root }) => root))
+        await save(state, record, { before, states })
+      }),
+    due: () => due(state),
+    expedite: () => state.pauses.clear(),
+    claimedStates: (record) => claimedStates(state, record)
+  }
+}
+
+async function review(state: State, record: RefRecord): Promise<readonly NameState[]> {
+  const { shell, files, claims } = state
+  const isEligible = mayHaveFallbacks(record, nameClaimer(shell()))
+  const before = isEligible ? await withCopies(state, record) : await files.get(record.id)
+  let states = after(record, before)
+  if (isEligible) {
+    const decideNow = () => decide(state, record as Rooted, before)
+    states =
+      before.length === 0
+        ? await decideNow()
+        : ((await throttled(state, 'review', record, decideNow)) ?? before)
+  }
+  const dropped = before.filter(({ root }) => !states.some((one) => equalBytes(one.root, root)))
+  // First, so that a crash leaks nothing.
+  await claims.releaseLater(
+    record,
+    dropped.map(({ root }) => root)
+  )
+  await save(state, record, { before, states })
+  return states
+}
+
+/** The fallbacks that a record cannot end: the name may have been removed by it, and created again since. */
+function after({ sequence }: RefRecord, states: readonly NameState[]): readonly NameState[] {
+  return states.filter((one) => one.sequence > sequence)
+}
+
+function reviewOf({ reviews }: State, id: string): Review {
+  const found = reviews.get(id) ?? { last: {}, copies: new Map() }
+  reviews.set(id, found)
+  return found
+}
+
+/** This node's list, with what earlier collectors have left on other nodes. Strangers collect no names. */
+async function withCopies(state: State, { id }: RefRecord): Promise<readonly NameState[]> {
+  const shell = state.shell()
+  const known = reviewOf(state, id)
+  const { version } = shell.core.holders
+  if (!shell.claimer.shared || known.copiesVersion === version) return await state.files.get(id)
+  known.copies = await readCopies(shell, id)
+  known.copiesVersion = version
+  return mergedStates([await state.files.get(id), ...known.copies.values()])
+}
+
+async function decide(
+  state: State,
+  record: Rooted,
+  listed: readonly NameState[]
+): Promise<readonly NameState[]> {
+  const shell = state.shell()
+  const known = reviewOf(state, record.id)
+  const { root, sequence, replicas, metadata } = record
+  const availability = availabilityOf(shell.core.holders, replicas, storingNodeCount(shell.core))
+  const count = {
+    replicas,
+    needed: availability.needed,
+    waits: listed.length === 0 && availability.writable >= availability.needed,
+    acceptsLosses: metadata.some(({ key, value }) => key === DAMAGED_MARK && value === DAMAGE_ACCEPTED)
+  }
+  const ports: FallbackPorts = {
+    claimOn: (one) => promiseTask(claimOnRoot(shell, record, one, [shell.claimer.id])),
+    hasCopies: (one, base) =>
+      promiseTask(hasCopies(shell, { root: CID.decode(one), base: CID.decode(base) }, count))
+  }
+  const logged = known.last.counted === undefined ? await state.claims.logged(record) : []
+  const before = { ...known.last, states: continuedStates(record, listed) }
+  const request = { latest: { root, sequence }, earlier: earlierStates(record, logged), availability }
+  const { states, ...last } = await runTask(reviewFallbacks(before, request, ports))
+  known.last = last
+  return states
+}
+
+async function claimOnRoot(
+  shell: FallbacksDeps,
+  { id, replicas }: RefRecord,
+  root: Uint8Array,
+  signers: readonly PeerId[]
+) {
+  const cid = CID.decode(root)
+  const claimants = signers.map((owner) => claimantOf({ kind: 'ref', owner, id }, shell.crypto.sha256))
+  const claim = canName(cid) ? await claimOf(shell, keyOf(cid), { claimants, replicas }) : undefined
+  if (claim === undefined) return 'unknown'
+  return claim.live ? 'live' : 'tombstone'
+}
+
+/** Stores a list here, and on each of the name's other nodes that does not have it. */
+async function save(
+  state: State,
+  { id, name, root }: RefRecord,
+  { before, states }: Record<'before' | 'states', readonly NameState[]>
+): Promise<void> {
+  if (before.length === 0 && states.length === 0) return
+  const shell = state.shell()
+  await state.files.set(id, states)
+  if (before.length === 0)
+    shell.log('info', `${fromRefName(name)} retains an earlier state until its latest has all its copies`)
+  else if (states.length === 0 && root !== undefined)
+    shell.log('info', `${fromRefName(name)} no longer needs its earlier state, which is now freed`)
+  const { copies } = reviewOf(state, id)
+  const outdated = learnersToAsk(shell, id).filter((peer) => {
+    const copy = copies.get(peer)
+    return copy === undefined || !isSameList(copy, states)
+  })
+  for (const peer of await writeCopies(shell, { id, states }, outdated)) copies.set(peer, states)
+}
+
+async function freeDeleted(state: State, record: RefRecord, forks: readonly RefRecord[]): Promise<void> {
+  const { shell, home, files, tombstones } = state
+  const { id, root } = record
+  const states = await files.get(id)
+  if (root === undefined || states.length === 0) return
+  const known = reviewOf(state, id)
+  if (known.freed && equalBytes(known.freed.root, root) && isSameList(known.freed.states, states)) return
+  const release = async (blocks: readonly BlockKey[]): Promise<void> => {
+    // Like the blocks of an abandoned upload, they form no tree.
+    const claims = uploadToAbandon(nameClaimer(shell()), { best: record, forks }, { sequence: 0, blocks })
+    if (claims !== undefined) await tombstones.end(claims)
+  }
+  const trees = { home, earlier: states.map((one) => CID.decode(one.root)), latest: CID.decode(root) }
+  await throttled(state, 'freeing', record, async () => {
+    await releaseDeletedLeaves(shell(), trees, release).catch((error: unknown) => {
+      if (!CairnError.is(error, 'WRONG_SECRET')) throw error // without the key, every file counts as replaced
+    })
+    known.freed = { root, states }
+  })
+}
+
+/** Runs the work, unless the pause after its last run still lasts. */
+async function throttled<T>(
+  { shell, pauses }: State,
+  kind: 'review' | 'freeing',
+  { id }: RefRecord,
+  work: () => Promise<T>
+): Promise<T | undefined> {
+  const { version } = shell().core.holders
+  const startedMs = performance.now()
+  const pause = pauses.get(`${kind} ${id}`)
+  if (pause?.version === version && startedMs < pause.untilMs) return undefined
+  try {
+    return await work()
+  } finally {
+    const nowMs = performance.now()
+    pauses.set(`${kind} ${id}`, { untilMs: nowMs + PAUSE_FACTOR * (nowMs - startedMs), version })
+  }
+}
+
+async function due({ shell, files, claims }: State): Promise<string[]> {
+  const ids = await files.ids()
+  // Without a shared key, each node ends the claims that it has made.
+  const claimed = new Set(ids.length === 0 || shell().claimer.shared ? [] : await claims.claimed())
+  const found: string[] = []
+  for (const id of ids) {
+    const best = bestRef(shell().core.refs, id)
+    if (best === undefined)
+      await files.set(id, []) // other nodes store the name by now
+    else if (claimed.has(id) || isCollectorOf(shell(), best)) found.push(id)
+  }
+  return found
+}
+
+/** The name's own claim on a root also shows that a list from a stranger is genuine. */
+async function claimedStates(state: State, record: RefRecord): Promise<NameState[]> {
+  const shell = state.shell()
+  if (!mayHaveFallbacks(record, nameClaimer(shell))) return []
+  const copies = await readCopies(shell, record.id)
+  const candidates = [earlierStates(record), await state.files.get(record.id), ...copies.values()]
+  const signers = [shell.claimer.id, record.owner] // the owner may be a sibling that is lost
+  const found: NameState[] = []
+  for (const one of continuedStates(record, candidates.flat()).toReversed()) {
+    if ((await claimOnRoot(shell, record, one.root, signers)) === 'live') found.push(one)
+  }
+  return found
+}
