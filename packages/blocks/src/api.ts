@@ -93,7 +93,7 @@ export interface Safety {
   etaSeconds?: number | undefined
   /** Names and buckets that need attention, at most 800. With any, the verdict is `at-risk` or `lost`. */
   nameProblems?: NameProblem[] | undefined
-  /** The CIDs of names and pins that lack blocks since a lease expired or only copies were given up. */
+  /** The CIDs of names and pins whose current state has blocks that no online node has. */
   lostRoots?: string[] | undefined
 }
 
@@ -253,6 +253,8 @@ export interface NodeStatus extends Safety {
   /** The node's disks. Absent if the node runs version 0.1.0. */
   disks?: DiskStatus[] | undefined
   scrub: ScrubStatus
+  /** The end of the last background walk of all names, in ms since 1970. Absent before the first. */
+  walkedMs?: number | undefined
   damage: DamageStatus
   /** Absent if the node runs a version before 0.4.0. */
   connection?: Connectivity | undefined

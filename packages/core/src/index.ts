@@ -338,7 +338,6 @@ export {
   recordsInState
 } from './refs/table.ts'
 export { createRefWorklist, refsToVisit } from './refs/worklist.ts'
-export { lowestReplicas, mayHaveLostBlocks } from './safety/absent-nodes.ts'
 export type { AtRiskKey } from './safety/at-risk.ts'
 export type { Departure } from './safety/decommission.ts'
 export {
@@ -362,6 +361,16 @@ export { type Count, type ShortCount, safeInMs, type Tally, takersIn } from './s
 export { SCRUB_RUN_BYTES, type ScrubMessage } from './safety/scrub.ts'
 export type { SurveyMessage } from './safety/survey.ts'
 export { handOverVotes } from './safety/vote-handover.ts'
+export {
+  isVerified,
+  needsWalkNow,
+  VERIFIED_TOKENS_MAX,
+  WALK_INTERVAL_MS,
+  type WalkOutlook,
+  walkAgeMs,
+  walkerAmong,
+  withVerified
+} from './safety/walks.ts'
 export type { OwnedCopy } from './seats/messages.ts'
 export { mayHaveLostLease } from './seats/own-lease.ts'
 export { estimateUsage, freeQuota, type OwnerQuota, quotaExceeded, quotaText } from './seats/owner-quota.ts'

@@ -39,8 +39,8 @@ import { depart } from './health/decommission.ts'
 import { expelNode, revokeInvites } from './health/expel.ts'
 import { listedNodes } from './health/forget.ts'
 import { collectGarbage } from './health/gc.ts'
-import { withLeaseWatch } from './health/lease-watch.ts'
 import { withLocalFaults } from './health/local-faults.ts'
+import { withLossMarks } from './health/loss-marker.ts'
 import { lossToken } from './health/loss-token.ts'
 import { setCompression, setMinCopies } from './health/network-settings.ts'
 import { selectNodes } from './health/node-selectors.ts'
@@ -48,7 +48,6 @@ import { nodeUsages, storedTotals } from './health/node-usage.ts'
 import { peersOf } from './health/peer-list.ts'
 import { protocolStatus } from './health/protocol-level.ts'
 import { outlookOf } from './health/reachability.ts'
-import { lossCheckOf, withLossMarks } from './health/single-copies.ts'
 import { createSafetyReporter, safetyOfDag } from './health/status.ts'
 import { proofOf } from './health/storage-proofs.ts'
 import type { Claimer } from './home/claim-signer.ts'
@@ -57,6 +56,7 @@ import { isPeerId } from './home/identity.ts'
 import { rotatingSealer, type Sealer, sealerOf } from './home/seal.ts'
 import { inProcessClient } from './in-process/client.ts'
 import { startForkMerges } from './internal-forks.ts'
+import { startLossDetection } from './loss-detection.ts'
 import { checkCopiesOfName } from './names/copy-check.ts'
 import { nameInline } from './names/inline-create.ts'
 import { createInvite } from './names/invites.ts'
@@ -326,14 +326,10 @@ type Health = ApiPart<
 
 function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Folds['foldAll']): Health {
   const { core, store } = shell
-  const { disk, siblings } = lifecycle
-  const losses = withLeaseWatch(
-    shell,
-    lossCheckOf(shell, () => chargedRefs(shell, siblings.signers())),
-    lifecycle
-  )
-  shell.refs.claims.watchLosses(losses.latestLoss)
-  const safety = createSafetyReporter(shell, losses)
+  const { disk } = lifecycle
+  const { marker, check } = startLossDetection(shell, lifecycle)
+  const safety = createSafetyReporter(shell, check, disk.disks.list)
+  const fsck = createFsck(shell)
   const lost = (texts: readonly string[] | undefined) => texts && selectNodes(texts, members(core.membership))
   return {
     connection: () => connectivityOf(shell),
@@ -356,6 +352,7 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
         ...local,
         usage: store.usage(),
         scrub: disk.scrubStatus(),
+        walkedMs: shell.losses.walkedMs,
         damage: shell.damage.status(),
         connection: connectivityOf(shell),
         forecast: safety.forecast(),
@@ -374,7 +371,7 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
       const wanted = await wantedOf(shell, pins, root)
       return await proofOf(shell, root, { ...options, wanted })
     },
-    ...withLossMarks(shell, disk.disks, losses),
+    ...withLossMarks(shell, disk.disks, marker),
     scrub: disk.scrub,
     scrubNetwork: (options = {}) => shell.scrubs.run(options),
     gc: (options) =>
@@ -382,7 +379,11 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
         { ...shell, purge: disk.purge, foldAll, release: (waitMs) => clusterOf(shell).release(waitMs) },
         options
       ),
-    fsck: createFsck(shell)
+    async fsck(options) {
+      const report = await fsck(options)
+      if (report.missing > 0) shell.losses.record() // so that status finds them too
+      return report
+    }
   }
 }
 

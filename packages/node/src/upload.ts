@@ -6,10 +6,11 @@ import type { UploadsDeps } from './blocks/uploads.ts'
 import type { Pins } from './names/pins.ts'
 import type { Shell } from './shell/shell.ts'
 
-type UploadDeps = UploadsDeps & ProtectionDeps & Pick<Shell, 'reads' | 'events'>
+type UploadDeps = UploadsDeps & ProtectionDeps & Pick<Shell, 'reads' | 'events' | 'losses'>
 
 export function uploadOf(shell: UploadDeps, pins: Pins, id: string): Upload {
   const { claimFor, put, end } = protectionOf(shell).clientUpload(id)
+  shell.losses.watchUpload(id)
   return {
     id,
     claimFor,
@@ -33,9 +34,10 @@ export function uploadOf(shell: UploadDeps, pins: Pins, id: string): Upload {
       }
       // Tracked, because fsck must wait while the claims pass from the upload's journal to the pin.
       const pin: Pin = await shell.during(pins.add({ ...attributes, ...(digests && { digests }) }))
+      shell.losses.endUpload(id)
       shell.events.emit({ type: 'pin', root, removed: false, atMs: Date.now() })
       return pin
     },
-    end
+    end: () => end().finally(() => shell.losses.endUpload(id))
   }
 }

@@ -104,11 +104,17 @@ function networkText(out: Output, seen: NodeStatus): string {
     ...connectionLines(seen),
     ...diskLines(seen.disks ?? []),
     `  scrub    ${scrubText(seen.scrub, Date.now())}`,
+    `  walk     ${walkText(seen, Date.now())}`,
     ...(seen.seat === undefined ? [] : [`  seat     ${seatText(seen.seat, duration)}`]),
     ...(seen.quota === undefined ? [] : [`  quota    ${quotaText(seen.quota)}`]),
     ...(seen.leaseMs === undefined ? [] : [`  lease    ${leaseText(seen.leaseMs)}`]),
     ...(seen.forecast === undefined ? [] : [`  forecast ${lastForecastText(seen.forecast, Date.now())}`])
   ].join('\n')
+}
+
+function walkText({ walkedMs }: NodeStatus, nowMs: number): string {
+  if (walkedMs === undefined) return 'the first background check of all names has not ended yet'
+  return `the last background check of all names ended ${duration(Math.max(0, nowMs - walkedMs))} ago`
 }
 
 function protocolLines({ protocol }: NodeStatus): string[] {

@@ -69,7 +69,8 @@ type Answer = MessageOf<'tally' | 'inquired' | 'at-risk-page'>
 export type SurveyEvent =
   /** Local requests for the network's tally, or for the holders of some blocks. */
   | { type: 'survey'; request: number; without?: readonly PeerId[]; verified?: boolean }
-  | { type: 'inquire'; request: number; keys: readonly BlockKey[] }
+  /** With `of`, only that node is asked. */
+  | { type: 'inquire'; request: number; keys: readonly BlockKey[]; of?: PeerId }
   /** Asks one node which blocks would have no holder left. Answered by `at-risk-listed`. */
   | { type: 'list-at-risk'; request: number; of: PeerId; without: readonly PeerId[]; from: Partition }
   /** Has these nodes called by RPC. The caller collects the responses. Answered by `queried`. */
@@ -148,7 +149,7 @@ export function startSurvey(surveys: Surveys, context: SurveyContext, event: Sur
       const keys = checkLength(event.keys, LIMITS.inquiryKeys, 'keys in an inquiry')
       return start<MessageOf<'inquired'>>({
         answeredBy: 'inquired',
-        nodes: everyNode,
+        nodes: (current) => everyNode(current).filter((id) => id === (event.of ?? id)),
         request: send({ type: 'inquiry', token, keys }),
         result: (answers, silent) => ({
           type: 'inquired',

@@ -125,7 +125,7 @@ function diskMetrics({ usage, disks = [], scrub, damage }: NodeStatus): Metric[]
 
 /** Network-wide figures, which are the same on every node. */
 function networkMetrics(status: NodeStatus): Metric[] {
-  const { verdict, wanted, byCopies, bytesByCopies, repairing, etaSeconds } = status
+  const { verdict, wanted, byCopies, bytesByCopies, repairing, etaSeconds, walkedMs } = status
   const by = (counts: readonly number[]): Sample[] => counts.map((count, copies) => [{ copies }, count])
   const risk = bytesByCopies.slice(0, wanted > 1 ? 2 : 1).reduce((sum, bytes) => sum + bytes, 0)
   return [
@@ -148,6 +148,11 @@ function networkMetrics(status: NodeStatus): Metric[] {
       'cairn_network_safe_in_seconds',
       'Estimated time until repair is complete; absent if unknown.',
       etaSeconds === undefined ? [] : etaSeconds
+    ),
+    gauge(
+      'cairn_walk_end_time_seconds',
+      'When the background walk of all names last ended; absent before the first.',
+      walkedMs === undefined ? [] : Math.floor(walkedMs / 1_000)
     )
   ]
 }

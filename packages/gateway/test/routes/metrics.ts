@@ -79,6 +79,7 @@ const HURT: Partial<NodeStatus> = {
   byCopies: [0, 2, 5, 40],
   bytesByCopies: [0, 200, 500, 4_000],
   repairing: { blocks: 7, bytes: 700 },
+  walkedMs: 5_000,
   etaSeconds: 12,
   damage: { found: 4, healed: 3, latest: [] }
 }
@@ -136,6 +137,7 @@ metrics('metrics agree with status', async () => {
     assert.is(value('cairn_network_risk_bytes'), 200)
     assert.is(value('cairn_network_short_bytes'), 700)
     assert.is(value('cairn_network_safe_in_seconds'), 12)
+    assert.is(value('cairn_walk_end_time_seconds'), 5)
     assert.is(value('cairn_damaged_blocks_total'), 4)
     assert.equal(all('cairn_index_rows_total'), { 'operation=read': 2, 'operation=write': 3 })
     assert.equal(all('cairn_messages_total'), { 'kind=work': 5, 'kind=periodic': 7 })

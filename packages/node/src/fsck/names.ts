@@ -79,7 +79,7 @@ export async function walkName(shell: NamesDeps, name: CheckedName, number: numb
 }
 
 /** Strictest first, because a subtree is visited only once. */
-function treesOf({ record, forks }: CheckedName): [Reach, CID[]][] {
+export function treesOf({ record, forks }: CheckedName): [Reach, CID[]][] {
   return [
     ['current', rootsOf({ ...record, keep: 0 })],
     ['earlier', rootsOf(record)],

@@ -10,8 +10,14 @@ import { readIfExists, writeAtomically } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { LossCheck } from './loss-check.ts'
+import type { LossMarker } from './loss-marker.ts'
 
 const CONTACT_FILE = 'last-contact'
+
+export interface LossDetection {
+  marker: LossMarker
+  check: LossCheck
+}
 
 interface Contact {
   atMs: number
@@ -36,9 +42,9 @@ export async function recordFirstContact({ network, home }: Pick<Shell, 'network
 
 export function withLeaseWatch(
   shell: Pick<Shell, 'network' | 'home' | 'core' | 'during' | 'log' | 'usable'>,
-  losses: LossCheck,
+  losses: LossDetection,
   { siblings, closed }: { siblings: { signers(): readonly unknown[] }; closed: Promise<unknown> }
-): LossCheck {
+): LossDetection {
   const rules = shell.network.genesis?.rules
   if (rules === undefined) return losses
   const path = join(shell.home.path, CONTACT_FILE)
@@ -53,7 +59,7 @@ export function withLeaseWatch(
     const inContact = isLeaseRenewed(shell.core)
     const isInDoubt = last?.siblings !== now.siblings || mayHaveLostLease(rules, last.atMs, now.atMs)
     // A check without contact may miss names, so another one follows when the contact is back.
-    if (isInDoubt && (inContact || !isMarked)) await losses.mark()
+    if (isInDoubt && (inContact || !isMarked)) await losses.marker.mark()
     isMarked = isInDoubt && !inContact
     if (inContact && (isInDoubt || now.atMs - last.atMs >= everyMs / 2)) {
       await writeContact(path, now)
@@ -68,11 +74,10 @@ export function withLeaseWatch(
   const timer = setInterval(check, everyMs).unref()
   void closed.then(() => clearInterval(timer))
   return {
-    ...losses,
-    latestLoss: () => check().then(losses.latestLoss),
-    async apply(safety) {
+    marker: { ...losses.marker, latestLoss: () => check().then(losses.marker.latestLoss) },
+    async check(safety, outlook) {
       const isChecked = await check()
-      const result = await losses.apply(safety)
+      const result = await losses.check(safety, outlook)
       if (isChecked || result.verdict !== 'healthy') return result
       return { ...result, verdict: 'at-risk', reason: `the lease was not checked: cannot update ${path}` }
     }

@@ -25,11 +25,21 @@ export function withLocalFaults(safety: Safety, local: LocalState): Safety {
   return lockout === undefined ? result : { ...result, reason: `${result.reason}; ${lockout}` }
 }
 
-function withOfflineDisks(safety: Safety, { members, disks }: LocalState): Safety {
-  if (safety.verdict === 'lost') return safety
-  // A block is counted through its copies, so one whose only copy is offline does not show as missing.
-  const offline = disks.filter(({ state }) => state === 'missing' || state === 'failed')
-  if (offline.length === 0 || (safety.wanted > 1 && members > 1)) return safety
+export function offlineDisks(disks: LocalState['disks']): LocalState['disks'] {
+  return disks.filter(({ state }) => state === 'missing' || state === 'failed')
+}
+
+/** A block is counted through its copies, so one whose only copy is offline does not show as missing. */
+export function disksWithOnlyCopies(
+  wanted: number,
+  { members, disks }: Pick<LocalState, 'members' | 'disks'>
+) {
+  return wanted > 1 && members > 1 ? [] : offlineDisks(disks)
+}
+
+function withOfflineDisks(safety: Safety, local: LocalState): Safety {
+  const offline = disksWithOnlyCopies(safety.wanted, local)
+  if (safety.verdict === 'lost' || offline.length === 0) return safety
   const paths = offline.map(({ path }) => path).join(', ')
   const reason = `the blocks on ${paths} are offline and have no other copy; check with cairn status NAME`
   return { ...safety, verdict: 'at-risk', reason }

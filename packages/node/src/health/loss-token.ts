@@ -7,7 +7,6 @@
  * stores. It changes with a crash, a wiped or restored node, a corrupt copy, a failed disk, an expired lease,
  * and while a node is offline, forgotten, expelled or has left.
  */
-import { randomUUID } from 'node:crypto'
 import {
   bool,
   DAMAGE_ACCEPTED,
@@ -18,7 +17,6 @@ import {
   isOnline,
   isStoredBy,
   LOSS_TOKEN_BYTES,
-  limitAbsentPeers,
   list,
   lossDigest,
   lossTokenOf,
@@ -27,15 +25,13 @@ import {
   type PeerId,
   recordVisit,
   struct,
+  VERIFIED_TOKENS_MAX,
   varint
 } from '@cairn/core'
 import { NO_CONTENT, onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
 export type LossTokenDeps = QueryDeps & Pick<Shell, 'losses' | 'crypto'>
-
-/** Verified tokens that a node remembers. One is enough for each set of nodes that is often online. */
-export const VERIFIED_TOKENS_MAX = 8
 
 export const tokenCodec = hex(LOSS_TOKEN_BYTES)
 const reportCodec = struct({
@@ -89,19 +85,18 @@ export function serveLossReports(shell: LossTokenDeps): void {
 export function trackVisits(shell: LossTokenDeps, { id, state }: Member, was: Member['state'] | undefined) {
   const wasOnline = was !== undefined && isOnline(was)
   if (id === shell.id || isOnline(state) === wasOnline) return
-  if (wasOnline) limitAbsentPeers(shell.losses.history, new Set(onlineNodes(shell)), randomUUID())
+  if (wasOnline) shell.losses.departed(new Set(onlineNodes(shell)))
   else recordVisit(shell.losses.history, id)
 }
 
 function localReport(shell: LossTokenDeps): LossReport {
-  const { history, verifiedTokens, walkedMs } = shell.losses
+  const { history, verifiedTokens, walkAgeMs } = shell.losses
   const doubts = damagedNames(shell)
-  const ageMs = walkedMs === undefined ? undefined : Date.now() - walkedMs
   return {
     digest: lossDigest(history, { online: new Set(onlineNodes(shell)), doubts }, shell.crypto.sha256),
     verifiedTokens,
     hasDamagedNames: doubts.length > 0,
-    walkAgeMs: ageMs !== undefined && ageMs >= 0 ? ageMs : undefined
+    walkAgeMs: walkAgeMs()
   }
 }
 

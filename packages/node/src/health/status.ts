@@ -1,8 +1,9 @@
 /**
  * Health status of the network, from a survey of all online nodes, and of one DAG, block by block. The
- * verdict is never `healthy` while a node is silent or a name needs attention.
+ * verdict is never `healthy` while a node is silent, a name needs attention, or a block may have lost its
+ * last copy (`loss-check.ts`).
  */
-import { keyOf } from '@cairn/blocks'
+import { type DiskStatus, keyOf } from '@cairn/blocks'
 import { catchingUp, members, type PeerId, safeInMs, type Tally } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { DagStatus, Forecast, NameProblem, OnWork, Safety, Verdict } from '../api/node.ts'
@@ -10,9 +11,8 @@ import { type Reached, reachable, reachableIn } from '../blocks/dag.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { INQUIRY_KEYS, inquire, survey } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import { watchAbsentNodes } from './absent-nodes.ts'
-import { createDamageReporter } from './damaged-names.ts'
-import { offlineNodes } from './forget.ts'
+import { listedNodes, offlineNodes } from './forget.ts'
+import { disksWithOnlyCopies, offlineDisks } from './local-faults.ts'
 import type { LossCheck } from './loss-check.ts'
 import { type NameStatusDeps, nameProblems, summaryOf } from './name-status.ts'
 import { createForecasts } from './repair-forecasts.ts'
@@ -31,8 +31,11 @@ export interface SafetyReporter {
   forecast(): Forecast | undefined
 }
 
-export function createSafetyReporter(shell: StatusDeps, losses: LossCheck): SafetyReporter {
-  const damagedNames = createDamageReporter(shell, (root) => countLost(shell, root))
+export function createSafetyReporter(
+  shell: StatusDeps,
+  checkLosses: LossCheck,
+  disks: () => DiskStatus[]
+): SafetyReporter {
   const storedBlocks = (): number => shell.store.usage().blocks
   const isSafe = async (): Promise<boolean> => {
     const { tally, silent } = await survey(shell)
@@ -40,22 +43,28 @@ export function createSafetyReporter(shell: StatusDeps, losses: LossCheck): Safe
   }
   const forecasts = createForecasts(shell, isSafe, storedBlocks)
   const settledSurvey = createSettledSurvey(() => survey(shell), storedBlocks)
-  const checkAbsentNodes = watchAbsentNodes(shell, losses.mark)
+  const withUncounted = (surveyed: Safety): Promise<Safety> => {
+    const local = { members: listedNodes(shell).length, disks: disks() }
+    const counted = withOfflineCopies(shell, surveyed)
+    return checkLosses(counted, {
+      isCountHealthy:
+        counted.verdict === 'healthy' && disksWithOnlyCopies(counted.wanted, local).length === 0,
+      isAnyOffline: offlineNodes(shell).length + offlineDisks(local.disks).length > 0
+    })
+  }
   return {
     async assess(without, recordsForecast = true) {
-      const [current, names, damaged] = await Promise.all([
-        settledSurvey(),
-        nameProblems(shell, without),
-        without === undefined ? damagedNames() : []
-      ])
+      const [current, names] = await Promise.all([settledSurvey(), nameProblems(shell, without)])
       const counted = without === undefined ? current : await survey(shell, without)
       const tally =
         without === undefined ? counted.tally : await countSurplusReplicas(shell, counted.tally, without)
       const answer = { ...counted, tally, silent: [...new Set([...counted.silent, ...names.silent])] }
       const surveyed = safetyFromSurvey(shell, answer, without)
-      if (without === undefined && surveyed.verdict === 'healthy') await checkAbsentNodes()
-      const blocks = without === undefined ? await losses.apply(withOfflineCopies(shell, surveyed)) : surveyed
-      const report = withNames(withCatchUp(shell, blocks), [...names.problems, ...damaged])
+      const blocks = without === undefined ? await withUncounted(surveyed) : surveyed
+      const report = withNames(withCatchUp(shell, blocks), [
+        ...names.problems,
+        ...(blocks.nameProblems ?? [])
+      ])
       const etaMs = without === undefined ? etaMsOf(shell, answer.tally) : undefined
       if (etaMs === undefined) return report
       if (etaMs > 0 && recordsForecast) forecasts.record(etaMs, report.repairing)
@@ -211,11 +220,6 @@ export async function safetyOfDag(
   }
   await count()
   return dagStatus(shell, root, counted, request)
-}
-
-/** The number of blocks below a root that no online node has. */
-export async function countLost(shell: StatusDeps, root: CID): Promise<number> {
-  return (await safetyOfDag(shell, root, { wanted: 1 })).byCopies[0] ?? 0
 }
 
 interface DagCount extends Pick<DagStatus, 'byCopies' | 'bytesByCopies' | 'lost' | 'blocks' | 'bytes'> {

@@ -5,7 +5,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
-import { createLossHistory, type LossHistory, type PeerId } from '@cairn/core'
+import { createLossHistory, evictOldest, type LossHistory, limitAbsentPeers, type PeerId } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import { readIfExists, writeAtomically } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'
@@ -13,6 +13,8 @@ import type { Home } from './home.ts'
 
 const FILE = 'loss-history.json'
 const VERSION = 1
+/** Open uploads that are watched. Those that have been abandoned are the oldest. */
+const UPLOADS_MAX = 4_096
 
 /** The open stores, and the blocks that they hold together. */
 export interface StoresState {
@@ -22,12 +24,22 @@ export interface StoresState {
 
 export interface Losses {
   readonly history: LossHistory
-  /** The loss tokens at which a walk of this node found every block, oldest first. */
+  /** Loss tokens at which a walk found every block. */
   verifiedTokens: string[]
   /** The end of the last background walk that this node knows of, in milliseconds since 1970. */
   walkedMs: number | undefined
+  /** Time since then. Undefined also if the clock has been set back before it. */
+  walkAgeMs(): number | undefined
+  /** Records a background walk of any node, unless a later one is known. */
+  recordWalk(ageMs: number): void
   /** Call when a copy on this node may be gone, or when a block is found to be missing. */
   record(): void
+  /** Call when a peer has gone offline. */
+  departed(online: ReadonlySet<PeerId>): void
+  /** Call before a client's upload stores blocks. */
+  watchUpload(id: string): void
+  /** Call when it has ended. If it spanned an event, its blocks were in no tree that a walk could check. */
+  endUpload(id: string): void
   save(): Promise<void>
   /** Call once the stores are open. */
   opened(state: StoresState): void
@@ -53,6 +65,9 @@ export async function openLosses(
     ? { latestLoss: saved.latestLoss, visits: new Map(saved.visits), visitCount: saved.visitCount }
     : createLossHistory()
   const serial = serialQueue()
+  /** The number of events that this run had seen when each open upload began. */
+  const uploads = new Map<string, number>()
+  let events = 0
   let isClosed = false
   const write = (expectedStores?: string): Promise<void> => {
     const { verifiedTokens, walkedMs } = losses
@@ -66,8 +81,27 @@ export async function openLosses(
     history,
     verifiedTokens: saved?.verifiedTokens ?? [],
     walkedMs: saved?.walkedMs,
+    walkAgeMs() {
+      const ageMs = Date.now() - (losses.walkedMs ?? Number.POSITIVE_INFINITY)
+      return ageMs >= 0 ? ageMs : undefined
+    },
+    recordWalk(ageMs) {
+      if (ageMs < (losses.walkAgeMs() ?? Number.POSITIVE_INFINITY)) losses.walkedMs = Date.now() - ageMs
+    },
     record() {
+      events++
       history.latestLoss = randomUUID()
+    },
+    departed(online) {
+      events++
+      limitAbsentPeers(history, online, randomUUID())
+    },
+    watchUpload(id) {
+      if (!uploads.has(id)) evictOldest(uploads.set(id, events), UPLOADS_MAX)
+    },
+    endUpload(id) {
+      if ((uploads.get(id) ?? events) < events) history.latestLoss = randomUUID()
+      uploads.delete(id)
     },
     save: async () => (isClosed ? undefined : await write()),
     opened(state) {

@@ -5,7 +5,7 @@ import type { RefView } from '../api/refs.ts'
 import type { State } from './ref-state.ts'
 
 export function hasOpenLog(
-  { shell }: Pick<State, 'shell'>,
+  { shell }: { shell(): Pick<ReturnType<State['shell']>, 'claimer'> },
   { owner, metadata }: Pick<RefBody | RefView, 'owner' | 'metadata'>
 ) {
   const { claimer } = shell()

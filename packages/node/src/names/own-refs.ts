@@ -18,9 +18,16 @@ export async function ownRefs(shell: OwnRefsDeps, siblings: Signers): Promise<Re
 
 /** Adds the names of signing keys that were stored through this node, which use its quota and its lease. */
 export async function chargedRefs(shell: OwnRefsDeps, siblings: Signers): Promise<RefRecordView[]> {
-  const all = (await shell.refs.list()).filter((ref) => !isEscrow(ref))
-  if (!shell.network.open) return all
+  const all = await shell.refs.list()
+  return all.filter(await chargedTest(shell, siblings))
+}
+
+export async function chargedTest(
+  shell: OwnRefsDeps,
+  siblings: Signers
+): Promise<(ref: RefRecordView) => boolean> {
+  if (!shell.network.open) return (ref) => !isEscrow(ref)
   const owners = new Set([shell, ...siblings].map(({ id }) => id))
   const claimed = new Set(await shell.refs.claims.claimed())
-  return all.filter((ref) => owners.has(ref.owner) || claimed.has(refId(ref, shell.crypto.sha256)))
+  return (ref) => !isEscrow(ref) && (owners.has(ref.owner) || claimed.has(refId(ref, shell.crypto.sha256)))
 }

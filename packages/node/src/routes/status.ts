@@ -72,6 +72,7 @@ const status = shapeOf<NodeStatus>()(
       total: number,
       lost: number
     }),
+    walkedMs: atMs.optional().describe('the end of the last background walk of all names'),
     damage: z.object({
       found: number,
       healed: number,

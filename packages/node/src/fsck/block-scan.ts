@@ -1,0 +1,129 @@
+/**
+ * Walk of trees that tells for each block whether an online node has it. Leaves are not read. A block is
+ * looked for on this disk, then on one of its holders, and only then on every node.
+ */
+import { setTimeout as wait } from 'node:timers/promises'
+import { keyOf } from '@cairn/blocks'
+import { actingHolders, type BlockKey, isUnreadable, type PeerId, slotOf } from '@cairn/core'
+import type { ScratchSet } from '@cairn/store'
+import type { CID } from 'multiformats/cid'
+import { NOTHING } from '../blocks/dag.ts'
+import { walkTrees } from '../blocks/tree-walk.ts'
+import { namesOf } from '../shell/peer-names.ts'
+import { askCore, INQUIRY_KEYS, inquire, type QueryDeps } from '../shell/queries.ts'
+import type { Shell } from '../shell/shell.ts'
+
+export type BlockScanDeps = QueryDeps & Pick<Shell, 'store' | 'reads' | 'network'>
+
+/** Blocks that are looked up at a time. */
+const BATCH_BLOCKS = 4 * INQUIRY_KEYS
+/** Interval between inquiries to a node, ms. It answers 32 requests a second, also those of anti-entropy. */
+const INQUIRY_INTERVAL_MS = 64
+/** Holders that are asked at a time, well below the core's limit on open queries. */
+const HOLDERS_AT_ONCE = 16
+/** A copy can move between two answers, so every node is asked this often before a block is missing. */
+const FULL_INQUIRIES = 2
+/** Prefixes of entries in the scratch set. */
+const [HELD, MISSING, VISITED] = ['01', '02', '03']
+
+export interface ScannedBlock {
+  key: BlockKey
+  held: boolean
+}
+
+export interface BlockScan {
+  /** Scans with the same `scope`, a hexadecimal string of fixed length, skip each other's subtrees. */
+  blocksBelow(roots: readonly CID[], scope: string): AsyncGenerator<ScannedBlock[], void>
+}
+
+export interface ScanOptions {
+  signal: AbortSignal
+  /** Called between steps. The scan waits for it. */
+  pause(): Promise<void>
+  /** Called when a block could be neither found nor ruled out. */
+  onGap(reason: string): void
+}
+
+export function createBlockScan(shell: BlockScanDeps, set: ScratchSet, options: ScanOptions): BlockScan {
+  const { signal, pause, onGap } = options
+  const findMissing = missingBlockFinder(shell, options)
+  const unreadable = new Set<BlockKey>()
+  const read = async (cid: CID): Promise<Uint8Array> => {
+    if (unreadable.has(keyOf(cid))) return NOTHING
+    return await shell.reads.get(cid, signal).catch((error: unknown) => {
+      if (!isUnreadable(error)) throw error
+      unreadable.add(keyOf(cid))
+      return NOTHING
+    })
+  }
+  const outside = async (prefix: string, keys: readonly BlockKey[]): Promise<BlockKey[]> => {
+    const isKnown = await set.has(keys.map((key) => prefix + key))
+    return keys.filter((_, i) => !isKnown[i])
+  }
+  const lookUp = async (keys: readonly BlockKey[]): Promise<ScannedBlock[]> => {
+    const heads = await shell.store.heads(keys)
+    const elsewhere = keys.filter((_, i) => heads[i] === undefined)
+    const notHeld = await outside(HELD, elsewhere)
+    const unknown = await outside(MISSING, notHeld)
+    const absent = await findMissing(unknown)
+    await set.add(unknown.map((key) => (absent.has(key) ? MISSING : HELD) + key))
+    const missing = new Set(notHeld)
+    for (const key of unknown) if (!absent.has(key)) missing.delete(key)
+    if (keys.some((key) => unreadable.has(key) && !missing.has(key))) onGap('a folder could not be read')
+    return keys.map((key) => ({ key, held: !missing.has(key) }))
+  }
+  return {
+    async *blocksBelow(roots, scope) {
+      // A block that cannot be decoded has no links that a reader could follow.
+      const walk = { visited: set, prefix: VISITED + scope, read, onUndecodable: () => undefined }
+      const pending = new Set<BlockKey>()
+      for await (const found of walkTrees(roots, walk)) {
+        for (const { cid } of found) {
+          if (pending.add(keyOf(cid)).size < BATCH_BLOCKS) continue
+          yield await lookUp([...pending])
+          pending.clear()
+        }
+        signal.throwIfAborted()
+        await pause()
+      }
+      yield await lookUp([...pending])
+    }
+  }
+}
+
+function missingBlockFinder(shell: BlockScanDeps, { signal, onGap }: ScanOptions) {
+  let resumeMs = 0
+  const throttle = async (): Promise<void> => {
+    if (performance.now() < resumeMs) await wait(resumeMs - performance.now(), undefined, { signal })
+    resumeMs = performance.now() + INQUIRY_INTERVAL_MS
+  }
+  const holderOf = (key: BlockKey): PeerId | undefined =>
+    actingHolders(shell.core.holders, slotOf(key), shell.network.replicas).find((id) => id !== shell.id)
+  const askHolder = async ([holder, keys]: [PeerId | undefined, BlockKey[]]): Promise<BlockKey[]> => {
+    if (holder === undefined) return keys
+    const { holders } = await askCore(shell, 'inquire', { keys, of: holder })
+    return keys.filter((key) => !holders.has(key))
+  }
+  const missingAmong = async (keys: readonly BlockKey[]): Promise<BlockKey[]> => {
+    await throttle()
+    let rest: BlockKey[] = []
+    for (const groups = [...Map.groupBy(keys, holderOf)]; groups.length > 0; )
+      rest.push(...(await Promise.all(groups.splice(0, HOLDERS_AT_ONCE).map(askHolder))).flat())
+    let silent: PeerId[] = []
+    for (let i = 0; i < FULL_INQUIRIES && rest.length > 0; i++) {
+      await throttle()
+      const answer = await inquire(shell, rest)
+      rest = rest.filter((key) => !answer.holders.has(key))
+      silent = answer.silent
+    }
+    if (rest.length === 0 || silent.length === 0) return rest
+    onGap(`no answer from ${namesOf(shell, silent)}`)
+    return []
+  }
+  return async (keys: readonly BlockKey[]): Promise<Set<BlockKey>> => {
+    const missing: BlockKey[] = []
+    for (let at = 0; at < keys.length; at += INQUIRY_KEYS)
+      missing.push(...(await missingAmong(keys.slice(at, at + INQUIRY_KEYS))))
+    return new Set(missing)
+  }
+}

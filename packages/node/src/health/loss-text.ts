@@ -1,0 +1,89 @@
+/** The words in which `status` reports names and pins that have lost blocks. */
+import { HIDDEN_PREFIX } from '@cairn/blocks'
+import {
+  bool,
+  counted,
+  DAMAGED_MARK,
+  type Decoded,
+  isTrashName,
+  PIN_MARK,
+  peerIdCodec,
+  type Reach,
+  refNameArgument,
+  struct,
+  text,
+  varint
+} from '@cairn/core'
+import type { NameProblem } from '../api/node.ts'
+import type { RefRecordView } from '../api/refs.ts'
+import { titleOf } from './name-status.ts'
+
+const TITLES_SHOWN_MAX = 5
+const TITLE_CHARS_MAX = 255
+
+export const lostNameCodec = struct({
+  owner: peerIdCodec,
+  name: text(255),
+  title: text(4 * TITLE_CHARS_MAX),
+  root: text(255),
+  voters: varint,
+  /** Whether a recovery has recorded the loss. */
+  isMarked: bool,
+  /** Whether its current state is intact, and only a retained earlier one lacks blocks. */
+  isEarlier: bool
+})
+
+export type LostName = Decoded<typeof lostNameCodec>
+
+export function lostNameOf(
+  { owner, name, root, metadata, electorate }: RefRecordView,
+  reach: Reach
+): LostName {
+  const label = metadata.title?.startsWith(HIDDEN_PREFIX) ? undefined : metadata.title
+  const title = PIN_MARK in metadata ? label || `the pin ${root}` : titleOf(name)
+  const isEarlier = reach !== 'current'
+  return {
+    owner,
+    name,
+    title: `${isEarlier ? 'an earlier state of ' : ''}${title}`.slice(0, TITLE_CHARS_MAX),
+    root: `${root}`,
+    voters: electorate.length,
+    isMarked: DAMAGED_MARK in metadata,
+    isEarlier
+  }
+}
+
+/** The line of a name whose loss a recovery has recorded. */
+export function problemOf(lost: LostName, isPrivate: boolean): NameProblem {
+  const { owner, name, title, voters } = lost
+  const recover = isPrivate ? 'recover' : `ref recover ${refNameArgument(name)}`
+  const command = `cairn ${recover} --yes --accept-losses`
+  const message = `${title}: data is lost. ${remedyOf(lost)}. To accept the loss, run: ${command}`
+  return { owner, name, title, problem: 'lost', voters, offline: [], command, message }
+}
+
+function remedyOf({ name, isEarlier }: LostName): string {
+  if (isEarlier) return 'The current state is intact; cairn ref set NAME NAME --keep 0 drops the earlier ones'
+  return isTrashName(name) ? 'Remove it with cairn trash purge' : 'Store it again or remove it'
+}
+
+/** The reason for losses that no recovery has recorded yet. */
+export function lostText(lost: readonly LostName[]): string {
+  const titles = [...new Set(lost.map(({ title }) => title))]
+  const more = titles.length - TITLES_SHOWN_MAX
+  const shown = titles.slice(0, TITLES_SHOWN_MAX).join(', ')
+  return (
+    `no node has some blocks of ${shown}${more > 0 ? ` and ${counted(more, 'other')}` : ''}. ` +
+    'Start any offline nodes. If they are lost for good, run cairn recover --yes, and then store the data ' +
+    'again or remove it; cairn status NAME shows how much is missing'
+  )
+}
+
+/** In a public network the titles are usually encrypted, so only a client can show them. */
+export function expiredText(lost: readonly LostName[]): string {
+  return (
+    `no online node has some blocks of ${lost.length} of your names and pins, which cairn ls marks: their ` +
+    'holders are gone, or a lease may have expired while your node was offline. Run cairn recover --yes, ' +
+    'and then store the data again or remove it'
+  )
+}

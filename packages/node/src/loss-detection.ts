@@ -1,0 +1,25 @@
+/** Wiring of the search for lost blocks: the walk, its schedule, the marker and the lease. */
+import type { PeerId } from '@cairn/core'
+import { walkNames } from './fsck/name-walk.ts'
+import { type LossDetection, withLeaseWatch } from './health/lease-watch.ts'
+import { createLossCheck } from './health/loss-check.ts'
+import { createLossMarker } from './health/loss-marker.ts'
+import { createWalker } from './health/walker.ts'
+
+type LossDetectionDeps = Parameters<typeof walkNames>[0] &
+  Parameters<typeof createLossCheck>[0] &
+  Parameters<typeof withLeaseWatch>[0]
+
+interface Lifetime {
+  siblings: { signers(): readonly { id: PeerId }[] }
+  closed: Promise<unknown>
+}
+
+export function startLossDetection(shell: LossDetectionDeps, lifetime: Lifetime): LossDetection {
+  const walker = createWalker(shell, (options) => walkNames(shell, lifetime.siblings.signers(), options))
+  void lifetime.closed.then(walker.stop)
+  const marker = createLossMarker(shell)
+  const watched = withLeaseWatch(shell, { marker, check: createLossCheck(shell, walker, marker) }, lifetime)
+  shell.refs.claims.watchLosses(watched.marker.latestLoss)
+  return watched
+}
