@@ -3,16 +3,17 @@
  * difference between them does not show a missing replica. Each pass lists the partitions here and asks the
  * other holders for the keys. A block is under-replicated if it is still claimed after they have answered
  * without it, and was written at least `DELIVERY_MS` ago. That time runs per block, so later writes cannot
- * extend it.
+ * extend it. A block that a put is still delivering is no shortage, however slow the line.
  */
 import type { Listed, Lists, SlotQuery } from '../anti-entropy/messages.ts'
 import { bitAt } from '../base/bitset.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { Tokens } from '../base/store-requests.ts'
-import { writeOrder } from '../placement/holders.ts'
+import { onlineMembers, writeOrder } from '../placement/holders.ts'
 import type { Partition } from '../placement/partition.ts'
 import type { Writes } from '../transfer/write.ts'
+import { countOf } from '../transfer/write-quorum.ts'
 import { type Sample, type SampledBlock, type Tally, type TallyContext, tally } from './replica-count.ts'
 import { copiesAssumed, SAMPLE_BLOCKS_MAX, type Selection, type Suspect, selectSuspects } from './sampling.ts'
 
@@ -24,6 +25,23 @@ const PASS_TIMEOUT_MS = 1_000
 const PAUSE_MS = 125
 /** Limit on a recount, ms. If the store has not been listed by then, the estimate is the answer. */
 export const RECOUNT_MS_MAX = DELIVERY_MS + 3 * PASS_TIMEOUT_MS
+
+/** In a network of up to this many nodes, all are asked whether they are the writer of a new block. */
+const WRITERS_MAX = 32
+
+/** Token flag of an inquiry that also asks which blocks the receiver is writing. Older nodes echo it. */
+export const WITH_IN_FLIGHT = 2 ** 43
+/** Token flag of the answer to that. It precedes the usual answer, and is left out if there are none. */
+export const IN_FLIGHT = 2 ** 44
+
+/** Whether a put through this node has not been acknowledged yet, or is still sending copies of the block. */
+export function isInFlight({ puts }: Writes, key: BlockKey): boolean {
+  for (const { blocks, settled } of puts.values()) {
+    const block = blocks.get(key)
+    if (block?.bytes === true && (!settled || countOf(block, 'pending') > 0)) return true
+  }
+  return false
+}
 
 export interface RecountContext extends TallyContext {
   writes: Writes
@@ -65,6 +83,7 @@ interface Recount {
     | { type: 'pausing' }
   /** When the last pass began to inquire. */
   inquiredMs: number
+  passes: number
 }
 
 export interface Recounts {
@@ -96,9 +115,14 @@ export function onRecountAnswer(
   from: PeerId,
   { token, held }: { token: number; held: Uint8Array }
 ): void {
-  const inquiry = running?.inquiries.get(token)
-  if (inquiry?.to !== from) return
-  running?.inquiries.delete(token)
+  const inquiry = running?.inquiries.get(token % IN_FLIGHT)
+  if (running === undefined || inquiry?.to !== from) return
+  if (token >= IN_FLIGHT) {
+    const inFlight = new Set(inquiry.blocks.filter((_, i) => bitAt(held, i)))
+    running.blocks = running.blocks?.filter((block) => !inFlight.has(block))
+    return
+  }
+  running.inquiries.delete(token)
   for (const [i, { holders, unanswered }] of inquiry.blocks.entries()) {
     unanswered.delete(from)
     if (bitAt(held, i)) holders.add(from)
@@ -151,8 +175,15 @@ export function recountTick(state: Recounts, context: RecountContext, nowMs: num
 function start(state: Recounts, context: RecountContext, nowMs: number): RecountAction[] {
   const selection = selectSuspects(context, nowMs)
   const recount: Recount = {
-    ...{ requests: state.requests, selection, view: context.holders.version, startedMs: nowMs },
-    ...{ blocks: undefined, inquiries: new Map(), step: { type: 'pausing' }, inquiredMs: nowMs }
+    requests: state.requests,
+    selection,
+    view: context.holders.version,
+    startedMs: nowMs,
+    blocks: undefined,
+    inquiries: new Map(),
+    step: { type: 'pausing' },
+    inquiredMs: nowMs,
+    passes: 0
   }
   state.requests = []
   state.running = recount
@@ -169,7 +200,7 @@ function list({ tokens }: Recounts, recount: Recount, suspects: readonly Suspect
   return [{ type: 'list-slots', token, slots, limit: SAMPLE_BLOCKS_MAX }]
 }
 
-/** The blocks to look up, except those of a write through this node that is not yet acknowledged. */
+/** The blocks to look up, except those that this node is still writing. */
 function blocksOf(
   { short }: Recounts,
   { reconciler: { self }, holders, writes }: RecountContext,
@@ -185,9 +216,8 @@ function blocksOf(
   const targets = [...new Set([...acting, ...fallbacks.slice(0, 2 * value.replicas)])].filter(
     (id) => id !== self
   )
-  const puts = [...writes.puts.values()].filter(({ settled }) => !settled)
   return listed
-    .filter(({ key }) => !puts.some(({ blocks }) => blocks.get(key)?.bytes))
+    .filter(({ key }) => !isInFlight(writes, key))
     .map(({ key, size }) => {
       const writtenMs = short.get(key) ?? changedMs ?? Number.NEGATIVE_INFINITY
       return {
@@ -202,6 +232,10 @@ function blocksOf(
     })
 }
 
+function isRecent({ suspect }: Block): boolean {
+  return suspect.changedMs !== undefined
+}
+
 function isLacking({ holders, suspect: { acting, value } }: Block): boolean {
   return holders.size < Math.min(acting.length, value.replicas)
 }
@@ -211,8 +245,11 @@ function lacking({ blocks = [] }: Recount): Block[] {
 }
 
 function inquire(state: Recounts, recount: Recount, context: RecountContext, nowMs: number): RecountAction[] {
+  const online = onlineMembers(context.holders).filter((id) => id !== context.reconciler.self)
+  const asksWriters = recount.passes++ > 0 && online.length < WRITERS_MAX
   const rpc = lacking(recount).flatMap((block) => {
-    return block.targets.filter((to) => !block.holders.has(to)).map((to) => ({ to, block }))
+    const nodes = asksWriters && isRecent(block) ? [...new Set([...block.targets, ...online])] : block.targets
+    return nodes.filter((to) => !block.holders.has(to)).map((to) => ({ to, block }))
   })
   if (rpc.length === 0) return conclude(state, recount, context, nowMs)
   const byPeer = new Map<PeerId, Block[]>()
@@ -222,7 +259,7 @@ function inquire(state: Recounts, recount: Recount, context: RecountContext, now
   for (const [to, all] of byPeer) {
     for (let i = 0; i < all.length; i += LIMITS.inquiryKeys) {
       const blocks = all.slice(i, i + LIMITS.inquiryKeys)
-      const token = state.tokens.next++
+      const token = WITH_IN_FLIGHT + state.tokens.next++
       tokens.push(token)
       recount.inquiries.set(token, { to, blocks })
       actions.push({
@@ -240,10 +277,12 @@ function inquire(state: Recounts, recount: Recount, context: RecountContext, now
 
 /** Whether no block that may still arrive has fewer replicas than one that is known to lack some. */
 function isDecided({ silent }: Recounts, recount: Recount): boolean {
-  const { inquiredMs, startedMs } = recount
-  const isConfirmed = ({ writtenMs, unanswered }: Block): boolean =>
-    inquiredMs >= writtenMs + DELIVERY_MS &&
-    (inquiredMs >= startedMs + DELIVERY_MS || [...unanswered].every((id) => silent.has(id)))
+  const { inquiredMs, startedMs, passes } = recount
+  // A delivery may end between the answers of its recipient and of its writer, so one pass proves nothing.
+  const isConfirmed = (block: Block): boolean =>
+    inquiredMs >= block.writtenMs + DELIVERY_MS &&
+    (passes > 1 || !isRecent(block)) &&
+    (inquiredMs >= startedMs + DELIVERY_MS || [...block.unanswered].every((id) => silent.has(id)))
   const blocks = lacking(recount)
   return fewestCopies(blocks) >= fewestCopies(blocks.filter(isConfirmed))
 }

@@ -29,11 +29,13 @@ import {
 } from './fan-out.ts'
 import {
   createRecounts,
+  IN_FLIGHT,
   onRecountAnswer,
   type RecountContext,
   type Recounts,
   recountDeadline,
-  recountTick
+  recountTick,
+  WITH_IN_FLIGHT
 } from './recount.ts'
 import { addTallies, type Tally, tallyCodec } from './replica-count.ts'
 
@@ -111,6 +113,8 @@ export interface SurveyContext {
   slackMs?: number
   others(): readonly PeerId[]
   nowMs: number
+  /** Whether a put through this node is still delivering the block. */
+  isInFlight?(key: BlockKey): boolean
   tallyOf(without: readonly PeerId[]): Tally
   /** Sorted partitions that would have no holder left. */
   atRiskOf(without: readonly PeerId[]): readonly Partition[]
@@ -196,7 +200,7 @@ function checkLength<T>(items: readonly T[], max: number, what: string): T[] {
 /** Handles a peer's query, or its answer to one of ours. */
 export function onSurveyMessage(
   surveys: Surveys,
-  context: Pick<SurveyContext, 'tallyOf' | 'atRiskOf'>,
+  context: Pick<SurveyContext, 'tallyOf' | 'atRiskOf' | 'isInFlight'>,
   from: PeerId,
   message: Message
 ): SurveyAction[] {
@@ -211,19 +215,23 @@ export function onSurveyMessage(
     if (recounts) requests.push({ from, token, without: message.without })
     return sendAnswer(surveys, from, { type: 'tally', token: token + (recounts ? PROVISIONAL : 0), tally })
   }
-  if (message.type === 'inquired') onRecountAnswer(surveys.recounts, from, message)
+  if (message.type === 'inquired' && token >= WITH_IN_FLIGHT) {
+    onRecountAnswer(surveys.recounts, from, message)
+    return []
+  }
   if (message.type !== 'inquiry' && message.type !== 'list-at-risk') return onAnswer(surveys, from, message)
   if (lookups.open.size >= QUERIES_MAX && from !== self) return []
   if (message.type === 'inquiry') {
     const { keys } = message
     const lookup = (own: number): SurveyAction => ({ type: 'look-up', token: own, keys })
-    return requestFromStore(lookups, lookup, ({ found }) => {
-      return sendAnswer(surveys, from, {
-        type: 'inquired',
-        token,
-        held: bitsOf(keys, (key) => found?.get(key)?.held)
-      })
-    })
+    const answer = (flag: number, isSet: (key: BlockKey) => boolean | undefined) =>
+      sendAnswer(surveys, from, { type: 'inquired', token: token + flag, held: bitsOf(keys, isSet) })
+    const isRequested = token >= WITH_IN_FLIGHT && token < IN_FLIGHT
+    const inFlight = new Set(isRequested ? keys.filter((key) => context.isInFlight?.(key)) : [])
+    return [
+      ...(inFlight.size > 0 ? answer(IN_FLIGHT, (key) => inFlight.has(key)) : []),
+      ...requestFromStore(lookups, lookup, ({ found }) => answer(0, (key) => found?.get(key)?.held))
+    ]
   }
   const remaining = context.atRiskOf(message.without).filter((partition) => partition >= message.from)
   const partitions = remaining.slice(0, PARTITIONS_MAX)

@@ -3,6 +3,7 @@
 import { type BlockKey, enqueue, pick, seeded, slotOf, type Tally } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { simulateSites } from '../../src/experiments/sites.ts'
 import {
   type Cluster,
   copiesOf,
@@ -188,6 +189,20 @@ status('with more suspects than a recount reads, only a real shortage is reporte
   runTo(cluster, cluster.nowMs + 8_000)
   burst()
   assert.equal(survey(cluster).short, [{ copies: 2, blocks: 1, bytes: 123 }])
+})
+
+status('on slow lines, copies that are on their way are no shortage, and those that never arrive are', () => {
+  const lines = [20, 10, 5, 1, 1].map((up) => [up, 20] as [number, number])
+  const cluster = simulateSites({ lines })
+  let writes = 0
+  repeat(cluster, 3_000, () => {
+    const [blocks, size] = writes % 3 === 0 ? [3, 500_000] : [1, 60_000]
+    put(cluster, writes++ % lines.length, freshKeys(cluster, blocks), { ack: 'quorum', size })
+  })
+  assert.equal(shortages(cluster, 40), always(40, []))
+  discard(cluster, 2, () => true)
+  runTo(cluster, cluster.nowMs + 20_000)
+  assert.equal(shortages(cluster, 4), always(4, [2]))
 })
 
 status.run()
