@@ -262,11 +262,22 @@ export interface NodeStatus extends Safety {
   forecast?: Forecast | undefined
   /** In a public network: how long data put through this node is retained while the node is offline, ms. */
   leaseMs?: number | undefined
+  /** Present while the node's clock is provably behind. */
+  clockProblem?: ClockProblem | undefined
   /** Absent unless the network is private, and up to release 0.3.0. */
   protocol?: ProtocolStatus | undefined
   /** In a public network: whether the copies on this node count, and how much its user may store. */
   seat?: SeatProspect | undefined
   quota?: OwnerQuota | undefined
+}
+
+/** A node's clock is behind, as after a boot in 1970. The node refuses whatever depends on the date. */
+export interface ClockProblem {
+  /** The present is no earlier than this, ms since 1970. */
+  earliestMs: number
+  /** What the clock shows, and why that cannot be right. */
+  message: string
+  hint: string
 }
 
 export interface QuotaCheck {

@@ -115,7 +115,7 @@ test('the states and the schedule of version 0.2.0 keep their retention', () =>
     assert.match((await scope.cairn('backup', 'ls')).stderr, 'b: this backup is much smaller')
   }))
 
-/** Runs the node's scheduler until a backup is saved, and returns its log. */
+/** Runs the node's scheduler, whose clock is wrong at first, until a backup is saved. Returns its log. */
 async function scheduledRun({ folder, url }: Scope): Promise<string> {
   const home = join(folder, 'home')
   // The scheduler's command finds the node's token by this file.
@@ -123,10 +123,13 @@ async function scheduledRun({ folder, url }: Scope): Promise<string> {
   const log: string[] = []
   const add = (text: string) => log.push(text)
   const over = new AbortController()
-  const running = runScheduler({ home, url, out: { info: add, warn: add }, signal: over.signal })
+  const problems = [{ earliestMs: 0, message: '', hint: '' }]
+  const clock = { problem: async () => problems.pop() ?? void add('the clock is set') }
+  const running = runScheduler({ home, url, clock, out: { info: add, warn: add }, signal: over.signal })
   await until(() => /backup b saved|NOT saved/.test(log.join()) || undefined, { limitMs: 60_000 })
   over.abort()
   await running
+  assert.is(log[0], 'the clock is set')
   return log.join('\n')
 }
 
@@ -144,7 +147,10 @@ test('a wrong clock removes nothing and shifts no later title, and redate resume
     )
     assert.match((await b.run()).stderr, 'Retention is paused', 'also in the second run')
     assert.match((await shifted(30)).stderr, "clock is 30 d ahead of the nodes'")
-    assert.match((await shifted(-9_000)).stderr, "no old states were removed: this machine's clock shows")
+    const refused = await shifted(-9_000)
+    assert.match(refused.stderr, "backup NOT saved: this machine's clock shows")
+    assert.is(refused.exit, 1)
+    await b.addStates(Date.now() - 9_000 * DAY_MS) // as an earlier release would have saved it
     const paused = await b.run()
     assert.match(paused.stderr, 'and 1 more have an implausible date')
     assert.match((await scope.cairn('backup', 'ls')).stderr, 'cairn backup redate b')

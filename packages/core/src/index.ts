@@ -41,6 +41,7 @@ export {
 } from './audits/statements.ts'
 export * from './base/block.ts'
 export * from './base/bytes.ts'
+export * from './base/clock.ts'
 export * from './base/codec.ts'
 export * from './base/config.ts'
 export * from './base/crypto.ts'

@@ -104,7 +104,8 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   void closed.then(startForkMerges(shell, buckets))
   void closed.then(startCredentialCopy(shell))
   const shared = sharedAccessOf(shell, { files, buckets, seal: sealer.seal, open: sealer.unseal })
-  const credentials = createCredentialRegistry({ ...home, sync: lifecycle.accessSync, shared })
+  const clock = { problem: shell.wallClock.problem, require: shell.wallClock.require }
+  const credentials = createCredentialRegistry({ ...home, sync: lifecycle.accessSync, shared, clock })
   let client: Client | undefined
   const face: CairnNode = {
     id,
@@ -121,6 +122,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     token: home.token,
     ...withTokenView({ access: home.access, credentials, shared, ownToken: home.token, closed }),
     links: home.links,
+    clock,
     addresses: () => transport.addresses(),
     invite: (limits) => createInvite(shell, limits),
     revokeInvites: (options) => revokeInvites(shell, options),
@@ -335,9 +337,10 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
     connection: () => connectivityOf(shell),
     async status({ without, foretell } = {}) {
       await shell.summariesDelivered() // otherwise a put from a moment ago would not be counted
-      const [report, quota] = await Promise.all([
+      const [report, quota, clockProblem] = await Promise.all([
         safety.assess(lost(without), foretell),
-        shell.quotas?.measure()
+        shell.quotas?.measure(),
+        shell.wallClock.problem()
       ])
       const all = listedNodes(shell) // after the survey, during which a node may have been declared dead
       const local = {
@@ -358,6 +361,7 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
         forecast: safety.forecast(),
         protocol: protocolStatus(shell),
         leaseMs: leaseHereMs(core),
+        ...(clockProblem && { clockProblem }),
         ...(quota && { seat: seatHere(core), quota })
       }
     },

@@ -31,7 +31,7 @@ const COPIED_STORE =
   'the store was copied or restored from a backup; it will be scrubbed and synchronized with the other ' +
   'nodes. Do not run the original as well'
 
-interface DiskParts extends Pick<Shell, 'home' | 'log' | 'counters' | 'compression'> {
+interface DiskParts extends Pick<Shell, 'home' | 'log' | 'counters' | 'compression' | 'wallClock'> {
   options: Pick<NodeOptions, 'capacity' | 'disks' | 'indexDir'>
   settings: Settings
   /** The network stored by an earlier start. */
@@ -55,6 +55,7 @@ export async function openDisk(parts: DiskParts) {
   const shared: DisksOptions['store'] = {
     memory: blockBuffers.take,
     counters: parts.counters,
+    nowMs: parts.wallClock.plausibleMs, // a tombstone of 1970 would expire as soon as the clock is set
     isCompressing: parts.compression.isOn,
     ...(known && { prove: proverOf(home.path, known, home.identity) }),
     unsignedOwner: () => shell() && unsignedOwner(getShell()),

@@ -30,6 +30,7 @@ import { resolveNames } from './channels/resolve.ts'
 import { coreOf } from './core-setup.ts'
 import { openDisk } from './disk.ts'
 import { transportEvents } from './events.ts'
+import { measureClocks } from './health/clock-skew.ts'
 import { serveRoster } from './health/expel.ts'
 import { serveForget, shareForgotten } from './health/forget.ts'
 import { recordFirstContact } from './health/lease-watch.ts'
@@ -38,6 +39,7 @@ import { serveNameStatus } from './health/name-status.ts'
 import { serveSettings, shareSettings } from './health/network-settings.ts'
 import { serveNodeUsage } from './health/node-usage.ts'
 import { serveReachability } from './health/reachability.ts'
+import { openWallClock } from './health/wall-clock.ts'
 import { withBacklog } from './home/backlog-store.ts'
 import { createBlockBacklog } from './home/block-backlog.ts'
 import { claimerOf } from './home/claim-signer.ts'
@@ -165,7 +167,13 @@ async function start(
   const counters = createCounters()
   const compression = await openCompressionSetting(home.path, notices)
   const minCopies = await openMinCopiesSetting(home.path, notices)
+  const wallClock = await openWallClock({
+    home: home.path,
+    log,
+    measure: async (count) => (shell?.claimer.shared ? await measureClocks(shell, count) : [])
+  })
   const disk = await openDisk({
+    wallClock,
     counters,
     compression,
     options,
@@ -186,7 +194,7 @@ async function start(
   const rpcHandlers: Shell['rpcHandlers'] = new Map()
   const cryptoFor = (key: Identity) => countingCrypto(cryptoOf(key), counters)
   const crypto = cryptoFor(home.identity)
-  const privateAdmission = await openPrivateAdmission(credentials, { home, log, there: getShell })
+  const privateAdmission = await openPrivateAdmission(credentials, { home, log, wallClock, there: getShell })
   const on = transportEvents({
     dispatch: early.dispatch,
     log,
@@ -261,11 +269,14 @@ async function start(
   if (known === undefined && !joins) await Promise.all([compression.initialize(), minCopies.initialize()])
   if (known === undefined) await home.saveNetwork(network)
   await recordFirstContact({ home, network })
+  await wallClock.save()
+  ending.add(wallClock.save)
 
   const logged = withBacklog(store, backlog)
   shell = runningShell({
     egress: egressOf({ home, settings, log, ending }),
     setUploadRate,
+    wallClock,
     core,
     crypto,
     counters,

@@ -16,7 +16,12 @@ const ANSWER_MS = 1_000
 /** Undefined unless the credentials are those of a private network. */
 export async function openPrivateAdmission(
   credentials: Credentials,
-  { home, log, there: getShell }: Pick<Shell, 'home' | 'log'> & { there(): PrivateNetworkDeps }
+  {
+    home,
+    log,
+    wallClock,
+    there: getShell
+  }: Pick<Shell, 'home' | 'log' | 'wallClock'> & { there(): PrivateNetworkDeps }
 ): Promise<PrivateAdmission | undefined> {
   const { id } = credentials
   if (id === undefined || !isPrivate(credentials)) return undefined
@@ -25,6 +30,7 @@ export async function openPrivateAdmission(
     level: () => home.level(id),
     refusals: new Map(),
     redeem: async (once, peer) => await redeemInvite(getShell(), once, peer),
+    requireClock: wallClock.require,
     log: (text) => log('warn', text)
   }
 }

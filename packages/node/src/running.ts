@@ -49,6 +49,7 @@ export interface ShellParts
     | 'events'
     | 'log'
     | 'damage'
+    | 'wallClock'
     | 'losses'
   > {
   scrub: CairnNode['scrub']

@@ -18,6 +18,7 @@ import { type BackupState, latestState, nextStateMs, statesOf, titleAt } from '.
 import { countChanges, summaryOf, summaryText } from '../trees/backup-summary.ts'
 import { blocksOf } from '../trees/dag.ts'
 import type { FileSelection } from '../trees/file-selection.ts'
+import { checkClock } from './backup-clock.ts'
 import { type BackupFlags, checkHasFiles, defaultRetention, type Plan, planRun } from './backup-plan.ts'
 import { type Pruning, prune } from './backup-prune.ts'
 import { type PutFlags, type PutOutcome, putSources } from './put.ts'
@@ -31,6 +32,7 @@ export async function backUp(
 ): Promise<number> {
   let outcome = 'backup NOT saved'
   try {
+    await checkClock(session)
     const plan = await planRun(session, paths, flags)
     await checkHasFiles(plan)
     const { exit, pruning } = await save(session, plan)

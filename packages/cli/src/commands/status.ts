@@ -102,6 +102,7 @@ function networkText(out: Output, seen: NodeStatus): string {
     ...protocolLines(seen),
     `  here     ${safe(seen.name)}, ${plural(usage.blocks, 'block')}, ${used}`,
     ...connectionLines(seen),
+    ...clockLines(seen),
     ...diskLines(seen.disks ?? []),
     `  scrub    ${scrubText(seen.scrub, Date.now())}`,
     `  walk     ${walkText(seen, Date.now())}`,
@@ -123,6 +124,14 @@ function protocolLines({ protocol }: NodeStatus): string[] {
   return [
     `  protocol level ${level}${heldBackBy.length > 0 ? `; level ${supported} is held back by` : ''}`,
     ...heldBackBy.map(({ name, reason }) => `           ${safe(name)} (${safe(reason)})`)
+  ]
+}
+
+function clockLines({ clockProblem }: NodeStatus): string[] {
+  if (clockProblem === undefined) return []
+  return [
+    `  ! ${safe(clockProblem.message)}`,
+    `    Backups wait, and invites, tokens, keys and links that expire are refused: ${safe(clockProblem.hint)}`
   ]
 }
 

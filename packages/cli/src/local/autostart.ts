@@ -55,7 +55,7 @@ function systemd({ name, command, user }: AutostartRequest): AutostartPlan {
   const text = `[Unit]
 Description=Cairn node
 Wants=network-online.target
-After=network-online.target
+After=network-online.target time-sync.target
 
 [Service]
 ExecStart=${command.map(quoteForUnit).join(' ')}

@@ -6,6 +6,7 @@
 import type { Readable } from 'node:stream'
 import { setTimeout as wait } from 'node:timers/promises'
 import { createLru } from '@cairn/core'
+import type { NodeClock } from '@cairn/node'
 import { hiddenText, prunedText } from '../output/backups.ts'
 import { EXIT, SAVED } from '../output/failure.ts'
 import { safe, safeProse } from '../output/format.ts'
@@ -51,6 +52,8 @@ export interface SchedulerOptions {
   url: string
   out: Pick<Output, 'info' | 'warn'>
   signal: AbortSignal
+  /** A due backup waits while this clock is implausible. */
+  clock?: Pick<NodeClock, 'problem'>
   exclusiveMs?: number
 }
 
@@ -97,6 +100,7 @@ async function runDue(scheduler: Scheduler): Promise<void> {
     const schedule = await readRecord(home, 'schedule', name, onDamaged)
     const before = await readRecord(home, 'runs', name, onDamaged)
     if (signal.aborted || schedule === undefined || !isDue(schedule, before, Date.now())) continue
+    if ((await scheduler.clock?.problem()) !== undefined) return // the node has logged it
     const next = Promise.withResolvers<void>()
     const timer = setTimeout(next.resolve, exclusiveMs)
     const run = runBackup(scheduler, schedule, before)

@@ -116,7 +116,13 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       const watching = receivers && { home, receivers, out, signal: finished.signal }
       const watched =
         watching && import('./alert-monitor.ts').then(({ watchNode }) => watchNode(node, watching))
-      const scheduler = runScheduler({ home, url: api.localUrl, out, signal: finished.signal })
+      const scheduler = runScheduler({
+        home,
+        url: api.localUrl,
+        clock: node.clock,
+        out,
+        signal: finished.signal
+      })
       try {
         const why = await untilEnd({ stopRequested: stopped.promise, own, plan, signal })
         out.info(`stopping: ${why}`)

@@ -7,11 +7,14 @@ import {
   type Outlook,
   parseCid
 } from '@cairn/blocks'
+import type { ClockProblem } from '@cairn/blocks/api'
 import type { CID } from 'multiformats/cid'
 import { jsonPost, type NodeAt, type Nodes } from './nodes.ts'
 import type { Signalled } from './types.ts'
 
 export interface AdminCalls {
+  /** Undefined if the first node's clock is plausible. @throws CairnError NOT_FOUND from a node of 0.4.0 */
+  clockProblem(options?: Signalled): Promise<ClockProblem | undefined>
   /** The disk space and upload bandwidth that the first node provides to others, and their limits. */
   lending(options?: Signalled): Promise<LendingStatus>
   /** Limits the rate at which the first node sends blocks to others. 0 removes the limit. */
@@ -60,6 +63,7 @@ export function adminCalls(nodes: Pick<Nodes, 'json'>, node: NodeAt): AdminCalls
       add: (path, options) => post('/v1/disks', { path, capacity: options?.capacity }, options),
       drain: (path, options) => post('/v1/disks/drain', { path, force: options?.force }, options)
     },
+    clockProblem: async (options) => (await get<{ problem?: ClockProblem }>('/v1/clock', options)).problem,
     lending: (options) => get('/v1/lending', options),
     setUploadRate: async (bytesPerSecond, options) =>
       void (await post('/v1/upload-rate', { bytesPerSecond }, options)),

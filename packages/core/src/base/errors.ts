@@ -71,7 +71,7 @@ const KINDS = {
   OBJECT_LOCKED: { status: 403, exit: 8, retryable: false },
   /** The write would exceed the bucket's quota, or yours in a public network. */
   QUOTA_EXCEEDED: { status: 507, exit: 9, retryable: false },
-  /** Object lock needs the time, and no second node has confirmed it. */
+  /** The request needs the time, but the clock is implausible, or object lock lacks a second clock. */
   CLOCK_UNCONFIRMED: { status: 503, exit: 6, retryable: true },
   // Storage
   /** There is not enough free space or quota. */

@@ -2,6 +2,7 @@
  * The time that object lock relies on: the median of several nodes' clocks. Invariant: with two or more
  * nodes, one wrong clock can neither end a retention early nor start one in the past.
  */
+import { CLOCK_TOLERANCE_MS } from '../base/clock.ts'
 
 /** Bounds on the present, ms since 1970. With an odd number of clocks they are equal. */
 export interface AgreedTime {
@@ -24,9 +25,6 @@ export function agreeOnTime(clocksMs: readonly number[], nodes: number): AgreedT
   return { earliestMs, latestMs }
 }
 
-/** A clock that is further behind the majority dates no objects, ms. S3 tolerates as much in signatures. */
-const SLOW_MS = 15 * 60_000
-
 /** The estimate after a reading. Two clocks that disagree prove nothing, so it moves only if it must. */
 export function nearestAgreedTime(
   estimateMs: number | undefined,
@@ -37,5 +35,5 @@ export function nearestAgreedTime(
 
 /** The majority's time if a node's own clock is too far behind it to date objects. */
 export function timeIfSlow(ownMs: number, majorityMs: number): number | undefined {
-  return majorityMs - ownMs > SLOW_MS ? majorityMs : undefined
+  return majorityMs - ownMs > CLOCK_TOLERANCE_MS ? majorityMs : undefined
 }

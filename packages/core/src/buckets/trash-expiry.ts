@@ -2,6 +2,7 @@
  * Expiry of a trash entry. With peers, the median clock decides, so one wrong clock expires nothing early. A
  * node without trusted peers cannot check its clock, so an implausible date restarts the lifetime instead.
  */
+import { predatesCorrection } from '../base/clock.ts'
 import type { AgreedTime } from './agreed-time.ts'
 
 const DAY_MS = 86_400_000
@@ -16,6 +17,7 @@ export function trashVerdict(
   { earliestMs }: AgreedTime,
   hasTrustedPeers: boolean
 ): 'retain' | 'expire' | 'restart' {
+  if (predatesCorrection(expiresMs, earliestMs)) return 'restart'
   const overdueMs = earliestMs - expiresMs
   if (!hasTrustedPeers && (overdueMs > PLAUSIBLE_MS || overdueMs < -lifetimeMs - PLAUSIBLE_MS))
     return 'restart'

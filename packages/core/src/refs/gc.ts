@@ -8,6 +8,7 @@
  * Due names are served first in, first out, because a busy bucket is due again at every scan.
  */
 import type { PeerId } from '../base/block.ts'
+import { predatesCorrection } from '../base/clock.ts'
 import type { Holders } from '../placement/holders.ts'
 import type { RefMessage } from './messages.ts'
 import type { KnownRef, RefEntry } from './rules/entry.ts'
@@ -224,8 +225,10 @@ function isOver(state: RefGc, table: RefTable, { record, receipts }: KnownRef, n
   const known = seen.get(record.id)
   const sinceLearnedMs = known?.hash === record.hash ? nowMs - known.sinceMs : 0
   // A clock set back must not extend the lifetime for ever. A clock set forward is only one vote of several.
-  const sinceVoteMs = vote && clock && clock.atMs + (nowMs - clock.nowMs) - vote.timeMs
-  return record.lifetimeMs > 0 && Math.max(sinceLearnedMs, sinceVoteMs ?? 0) >= record.lifetimeMs
+  const wallMs = clock && clock.atMs + (nowMs - clock.nowMs)
+  const isDated = vote !== undefined && wallMs !== undefined && !predatesCorrection(vote.timeMs, wallMs)
+  const sinceVoteMs = isDated ? wallMs - vote.timeMs : 0
+  return record.lifetimeMs > 0 && Math.max(sinceLearnedMs, sinceVoteMs) >= record.lifetimeMs
 }
 
 /**

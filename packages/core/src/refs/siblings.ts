@@ -4,7 +4,9 @@
  * sibling renews it by claiming the name's blocks as well. That needs nothing new of the holders, and the
  * blocks count against the quota of the node that renews.
  */
+
 import type { PeerId } from '../base/block.ts'
+import { predatesCorrection } from '../base/clock.ts'
 import type { Holders } from '../placement/holders.ts'
 import { checkIntervalMs } from '../seats/leases.ts'
 import type { SeatRules } from '../seats/rules.ts'
@@ -54,5 +56,6 @@ export function needsVotersFromSibling({ siblings, holders }: SiblingContext, re
 export function hasOutlived({ record, receipts }: KnownRef, wallMs: number): boolean {
   const times = [...receipts.values()].map(({ timeMs }) => timeMs).sort((a, b) => a - b)
   const committedMs = times[Math.floor(times.length / 2)]
-  return record.lifetimeMs > 0 && committedMs !== undefined && wallMs >= committedMs + record.lifetimeMs
+  if (committedMs === undefined || predatesCorrection(committedMs, wallMs)) return false
+  return record.lifetimeMs > 0 && wallMs >= committedMs + record.lifetimeMs
 }

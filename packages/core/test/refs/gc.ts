@@ -9,6 +9,7 @@ import {
 } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { EARLIEST_TIME_MS } from '../../src/base/clock.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import {
   createRefGc,
@@ -206,6 +207,17 @@ suiteOfUpkeep('a restarted learner that did not vote does not list an expired na
     [0, HOUR / 2].map((nowMs) => isUnlisted(state, table, known, nowMs)),
     [false, true]
   )
+})
+
+suiteOfUpkeep('a lifetime that began in 1970 does not end when the clock is set', () => {
+  const one = record([], { lifetimeMs: HOUR })
+  const known = voted(one, ...one.electorate)
+  for (const self of [one.electorate[0] ?? OWNER, peer(99)]) {
+    const table = createRefTable({ self, network: NETWORK, crypto: cryptoOf(self), replicas: 3 })
+    const state = createRefGc(undefined, 0)
+    setClock(state, EARLIEST_TIME_MS + HOUR, 0)
+    assert.not(isUnlisted(state, table, known, 0), self)
+  }
 })
 
 /** The owner's node of a public network, whose collections succeed at once and whose polls get no answer. */

@@ -14,7 +14,8 @@ import {
   type CredentialWrite,
   createCredentialStore,
   type GetOptions,
-  isInMajority
+  isInMajority,
+  type NodeClock
 } from '@cairn/node'
 import { S3Error } from './errors.ts'
 import {
@@ -67,6 +68,8 @@ export interface KeyRingOptions extends CredentialStoreOptions {
   ownerSealers?: OwnerSealers
   /** Ms since 1970. */
   now?: () => number
+  /** Without it, `now` is trusted. */
+  clock?: Pick<NodeClock, 'require'>
   /** Whether other nodes can read shared keys. */
   hasOtherReaders?: () => boolean
 }
@@ -75,13 +78,14 @@ export function keyRingOf(node: CairnNode): KeyRing {
   const { files, buckets, seal, unseal, ownerSealers } = node
   return createKeyRing({
     ...{ files, buckets, seal, open: unseal, ownerSealers },
+    clock: node.clock,
     hasOtherReaders: () => !node.network.open && node.peers().length > 1,
     isInMajority: () => isInMajority(node.peers())
   })
 }
 
 export function createKeyRing(options: KeyRingOptions): KeyRing {
-  const { buckets, ownerSealers, now = Date.now } = options
+  const { buckets, ownerSealers, clock, now = Date.now } = options
   const store = createCredentialStore(options)
   const read = (entry: string, source?: GetOptions) => readKey({ store, ownerSealers }, entry, source)
 
@@ -105,6 +109,10 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
     return key && !key.private && options.hasOtherReaders?.() ? { ...key, exposed: true } : key
   }
   const cache = store.cache(lookUp)
+  const unlessExpired = async (key: AccessKey | undefined): Promise<AccessKey | undefined> => {
+    if (key?.expiresMs !== undefined) await clock?.require('tell whether the access key has expired')
+    return checkExpiry(key, now())
+  }
   const update = async (id: string, fields: Pick<AccessKey, 'private' | 'label'>): Promise<AccessKey> => {
     const found = (await list()).find((key) => key.id === id)
     if (found === undefined) throw noSuchKey(id)
@@ -117,9 +125,10 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
   }
   return {
     list,
-    findLastKnown: async (id) => checkExpiry(await lookUp(id, { known: true }), now()),
-    find: async (id) => (KEY_ID.test(id) ? checkExpiry(await cache.find(id), now()) : undefined),
+    findLastKnown: async (id) => await unlessExpired(await lookUp(id, { known: true })),
+    find: async (id) => (KEY_ID.test(id) ? await unlessExpired(await cache.find(id)) : undefined),
     async add(request = {}) {
+      if (request.lifetimeMs !== undefined) await clock?.require('create an access key that expires')
       const key = createKey(now(), request)
       await store.create()
       const keys = await list()

@@ -24,6 +24,12 @@ export async function authenticate(request: Signable, keys: Keys, nowMs: number)
   return { access: ANONYMOUS, payload, chain: { next: noSignedChunks } }
 }
 
+/** Whether the signature is in the URL, and so is valid until a time. */
+export function isPresigned(request: Signable): boolean {
+  if (queryValue(request, 'X-Amz-Algorithm') !== undefined) return true
+  return request.headers.authorization === undefined && isVersion2(request)
+}
+
 /** Ends the request once its key is removed, has expired, or has been replaced under the same id. */
 export function watchKey(res: ServerResponse, keys: Keys, { accessKeyId, access }: Signed): void {
   if (accessKeyId === undefined) return

@@ -6,6 +6,7 @@ import type {
   Buckets,
   Change,
   Files,
+  NodeClock,
   OpenBucket,
   PutFileOptions,
   StoredFile,
@@ -25,6 +26,7 @@ export interface S3Backend {
   keys: Keys
   region: string
   now: () => number
+  clock: Pick<NodeClock, 'require'> | undefined
   /** Whether new buckets are encrypted. */
   encrypt: boolean | undefined
   onBug: (error: unknown) => void

@@ -14,6 +14,7 @@ export function serveS3OfNode(node: CairnNode, options: S3OfNodeOptions = {}): P
   const buckets = { ...(node.buckets.withMinCopies ?? node.buckets) }
   return serveS3({
     ready: createReadiness(node),
+    clock: node.clock,
     ...options,
     ...{ files, buckets, keys: keyRingOf(node) },
     onRequest(record) {

@@ -5,13 +5,13 @@
 import { randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { CairnError, omitUndefined } from '@cairn/core'
-import { type Buckets, createSemaphore, type Files, type StoredFile } from '@cairn/node'
+import { type Buckets, createSemaphore, type Files, type NodeClock, type StoredFile } from '@cairn/node'
 import { hostName } from '../http/host.ts'
 import { createHttpServer, type Listening, type ListenOptions, listen } from '../http/listen.ts'
 import type { Readiness } from '../http/readiness.ts'
 import { disconnectSignal, sendBody } from '../http/streams.ts'
 import { type Address, parseAddress } from './address.ts'
-import { authenticate, watchKey } from './authentication.ts'
+import { authenticate, isPresigned, watchKey } from './authentication.ts'
 import { answerPreflight, setCorsHeaders } from './cors.ts'
 import { type S3Error, toS3Error } from './errors.ts'
 import { probeOf, sendHealth } from './health.ts'
@@ -68,6 +68,8 @@ export interface ServeS3Options extends ListenOptions {
   heartbeatMs?: number
   /** Ms since 1970. */
   now?: () => number
+  /** Without it, `now` is trusted. */
+  clock?: Pick<NodeClock, 'require'>
   /** Whether new buckets are encrypted. By default only in a public network. */
   encrypt?: boolean
   /** Without a quorum, serve reads from the last known state, with the header `x-cairn-stale: true`. */
@@ -98,6 +100,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
   const state: ServerState = {
     s3: {
       ...{ files, buckets, keys, region, now, encrypt, onBug, heartbeatMs },
+      clock: options.clock,
       recentUploads: createRecentUploads(),
       release: releases.release
     },
@@ -177,6 +180,7 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   if (method === 'POST' && bucket === '') return refuseSts(res)
   refuseWatch(request)
   await setCorsHeaders(unsigned)
+  if (isPresigned(request)) await s3.clock?.require('tell whether the URL has expired')
   const signed = await authenticate(request, s3.keys, s3.now())
   watchKey(res, s3.keys, signed)
   annotateRequest(res, { accessKeyId: signed.accessKeyId })

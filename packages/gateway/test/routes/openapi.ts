@@ -122,6 +122,7 @@ const SAMPLES: Samples = (reported) => ({
   'add-origin': { body: { origin: 'https://app.example' } },
   origins: {},
   'remove-origin': { path: { origin: 'https://app.example' } },
+  clock: {},
   ...{ lending: {}, outlook: {}, refuse: { body: { cids: [OTHER_TEXT] } }, refused: {} },
   'renew-leases': { body: {}, status: 400 },
   disks: {},

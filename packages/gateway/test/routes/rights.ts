@@ -68,6 +68,7 @@ const READS = [
     '/v1/pins',
     '/v1/usage',
     '/v1/gc',
+    '/v1/clock',
     '/v1/lending',
     '/v1/disks',
     '/v1/refs'

@@ -5,6 +5,7 @@
 import { timingSafeEqual } from 'node:crypto'
 import { CairnError } from '@cairn/core'
 import type { Access, CredentialRegistry, ListedToken, Principal } from '../api/access.ts'
+import type { NodeClock } from '../api/node.ts'
 import { hashOf, TOKEN_PREFIX } from '../home/access.ts'
 import type { AccessSync } from './access-sync.ts'
 import type { CredentialStore } from './credential-store.ts'
@@ -30,10 +31,12 @@ export interface RegistryOptions {
   sync?: Omit<AccessSync, 'stop'>
   shared?: SharedAccess | undefined
   now?: () => number
+  /** Without it, `now` is trusted. */
+  clock?: Pick<NodeClock, 'require'>
 }
 
 export function createCredentialRegistry(options: RegistryOptions): CredentialRegistry {
-  const { token: ownToken, access, sync, shared, now = () => Date.now() } = options
+  const { token: ownToken, access, sync, shared, clock, now = () => Date.now() } = options
   const lastUses = sync?.lastUses ?? createLastUses([], now)
   const tokens = shared && createSharedTokens({ ...shared, ownToken, now })
   const codes = createSignInCodes(() => shared?.secret())
@@ -65,10 +68,12 @@ export function createCredentialRegistry(options: RegistryOptions): CredentialRe
     async authenticate(text) {
       const principal = await find(text).catch(explainNoQuorum('this node cannot check the token', OWN_TOKEN))
       if (principal?.expiresMs !== undefined && principal.expiresMs <= now()) throw expired(principal)
+      if (principal?.expiresMs !== undefined) await clock?.require('tell whether the token has expired')
       if (principal?.id !== undefined) lastUses.record(principal.id)
       return principal
     },
     async addToken({ local, ...request }, by) {
+      if (request.lifetimeMs !== undefined) await clock?.require('issue a token that expires')
       if (tokens === undefined || local) return { ...(await access.tokens.add(request)), local: true }
       return await tokens
         .add(request, !by?.issuedElsewhere)
@@ -90,9 +95,10 @@ export function createCredentialRegistry(options: RegistryOptions): CredentialRe
       if (used === undefined && !(await useForeignCode?.(code))) return undefined
       const isOwn = used?.isOwn === true
       try {
+        if (tokens !== undefined) await clock?.require('sign in')
         return (await tokens?.add(SIGN_IN, isOwn))?.token ?? ownToken
       } catch (error) {
-        // Without a quorum or disk space, the operator needs the web UI most.
+        // Without a quorum, disk space or the time, the operator needs the web UI most.
         if (isOwn && CairnError.is(error)) return ownToken
         return explainNoQuorum('cannot sign in', 'run cairn open on this node')(error)
       }

@@ -26,7 +26,7 @@ import type {
   UsageReport,
   WorkProgress
 } from '@cairn/blocks'
-import type { CopyCount, QuotaCheck } from '@cairn/blocks/api'
+import type { ClockProblem, CopyCount, QuotaCheck } from '@cairn/blocks/api'
 import type { Client, Expulsion, InviteLimits, Revocation, RevocationOptions } from '@cairn/client'
 import type { CairnError, OwnerQuota, PeerId, SeatProspect, SeatRules } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -340,6 +340,7 @@ export interface CairnNode {
   ): Promise<QuotaCheck>
   /** The revocable links that were shared from this node. */
   readonly links: SharedLinks
+  readonly clock: NodeClock
   /** Egress to other nodes, and its limits. */
   lending(): LendingStatus
   /** Limits the rate at which this node sends blocks to others, also after a restart. 0 removes the limit. */
@@ -418,6 +419,18 @@ export type OnWork = (progress: WorkProgress) => void
 
 export interface GcOptions extends WorkOptions {
   now?: boolean
+}
+
+/** The plausibility of this machine's clock. */
+export interface NodeClock {
+  /** Undefined if the clock is plausible. May wait a second for the clocks of other nodes. */
+  problem(): Promise<ClockProblem | undefined>
+  /**
+   * Call before an expiry time is set or checked.
+   * @param action what would be refused, such as `check the token`
+   * @throws CairnError CLOCK_UNCONFIRMED
+   */
+  require(action: string): Promise<void>
 }
 
 export interface FsckOptions {

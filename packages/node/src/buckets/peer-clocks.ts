@@ -4,6 +4,7 @@ import {
   agreeOnTime,
   CairnError,
   decode,
+  EARLIEST_TIME_MS,
   encode,
   isOnline,
   members,
@@ -36,6 +37,14 @@ export interface PeerClocks {
   timeIfSlow(): Promise<number | undefined>
   /** If not, the agreed time is this node's own. */
   hasPeers(): boolean
+}
+
+/** Several nodes may boot in 1970 together. What they dated would expire as soon as their clocks are set. */
+function unlessLost(offsets: AgreedTime): AgreedTime {
+  if (offsets.latestMs + performance.now() >= EARLIEST_TIME_MS) return offsets
+  throw new CairnError('CLOCK_UNCONFIRMED', "most nodes' clocks show a date before this version of Cairn", {
+    hint: 'set their clocks, or turn on their time synchronisation (NTP)'
+  })
 }
 
 /** @param wallMs this node's clock */
@@ -71,7 +80,7 @@ export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = (
     const allAnswers = Promise.all(answers)
     await Promise.race([allAnswers, first.promise.then(() => within(GRACE_MS, allAnswers))])
     const agreed = agreeOnTime([wallMs() - performance.now(), ...offsets], all.length + 1)
-    if (agreed !== undefined) return agreed
+    if (agreed !== undefined) return unlessLost(agreed)
     throw new CairnError(
       'CLOCK_UNCONFIRMED',
       'object lock needs the time, and no second node has confirmed it',

@@ -23,8 +23,11 @@ export const CLOCK_SUBJECT = 'bucket clock/1'
 const MEASURED_MAX = 32
 
 /** The offsets of connected peers' clocks (Cristian's algorithm). Silent peers are omitted. */
-export async function measureClocks(shell: QueryDeps): Promise<NonNullable<Outlook['clocks']>> {
-  const peers = shell.transport.connectedPeers().slice(0, MEASURED_MAX)
+export async function measureClocks(
+  shell: QueryDeps,
+  count = MEASURED_MAX
+): Promise<NonNullable<Outlook['clocks']>> {
+  const peers = shell.transport.connectedPeers().slice(0, count)
   const { answers } = await callNodes(shell, { subject: CLOCK_SUBJECT }, peers, async (by) => {
     const [sentMs, startMs] = [Date.now(), performance.now()]
     const answer = await shell.transport.ask(by, CLOCK_SUBJECT, new Uint8Array(1))

@@ -5,7 +5,7 @@
  */
 import { open, rename, stat, unlink, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type BlockKey, toHex } from '@cairn/core'
+import { type BlockKey, predatesCorrection, toHex } from '@cairn/core'
 import { withDiskReserve } from '../base/disk-reserve.ts'
 import { errnoOf, makeDirectory, readdirIfExists, readIfExists, writeUnsynced } from '../base/files.ts'
 
@@ -96,12 +96,13 @@ async function append(path: string, header: Uint8Array, rows: Uint8Array): Promi
   }
 }
 
-/** A modification time in the future is reset to now. */
+/** A modification time in the future, or from before the clock was set, is reset to now. */
 async function ageOf(path: string): Promise<number> {
   const nowMs = Date.now()
   const { mtimeMs } = await stat(path)
-  if (mtimeMs > nowMs) await utimes(path, nowMs / 1_000, nowMs / 1_000)
-  return Math.max(0, nowMs - mtimeMs)
+  if (mtimeMs <= nowMs && !predatesCorrection(mtimeMs, nowMs)) return nowMs - mtimeMs
+  await utimes(path, nowMs / 1_000, nowMs / 1_000)
+  return 0
 }
 
 function unlessGone(error: unknown): undefined {

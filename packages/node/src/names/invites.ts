@@ -12,12 +12,15 @@ import { formatInvite } from '../home/network.ts'
 import { knownPeers } from '../shell/known-peers.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type InviteDeps = Pick<Shell, 'id' | 'network' | 'privateNetwork' | 'core' | 'transport' | 'nameOf'>
+type InviteDeps = Pick<
+  Shell,
+  'id' | 'network' | 'privateNetwork' | 'core' | 'transport' | 'nameOf' | 'wallClock'
+>
 
 /** The metadata entry with the id of the node that used the invite. */
 const USED_BY = 'node'
 
-/** @throws CairnError UNREACHABLE, BAD_REQUEST */
+/** @throws CairnError UNREACHABLE, BAD_REQUEST, CLOCK_UNCONFIRMED */
 export function createInvite(shell: InviteDeps, limits: InviteLimits = {}): string {
   const { network, privateNetwork } = shell
   const addresses = knownPeers(shell)
@@ -34,6 +37,7 @@ export function createInvite(shell: InviteDeps, limits: InviteLimits = {}): stri
   // This form has the founding secret, and every release understands it.
   if (!isLimited && privateNetwork?.gatekeeper.isRotated() !== true) return formatInvite(addresses, network)
   const [current] = privateNetworkOf(shell).gatekeeper.secrets(network.secret as string)
+  if (limits.lifetimeMs !== undefined) shell.wallClock.requireNow('create an invite that expires')
   const terms = termsOf(limits)
   return formatInvite(addresses, network, { terms, key: inviteKeyOf(current?.secret as string, terms) })
 }

@@ -1,5 +1,6 @@
 /** The reasons for which a handshake is refused, and the error that each side reports. */
 import { CairnError, type Exclusion, type PeerId } from '@cairn/core'
+import type { InviteTerms } from '../home/invite-key.ts'
 import { type Credentials, isPrivate } from '../home/network.ts'
 
 /** In the wire order of the private handshake. */
@@ -45,16 +46,23 @@ export function refusalReceived(
     case 'used':
       return denied('the invite was for one node only, and another has used it')
     case 'undecided':
-      return busy(
-        `${peer} cannot tell whether the single-use invite was used`,
-        'try again when most nodes of the network are online'
-      )
+      return undecidedInvite(peer, credentials.invite?.terms)
     case 'disputed':
       return denied(
         `${peer} and this node disagree on which nodes were expelled`,
         'see "A machine is stolen" in the disaster recovery guide'
       )
   }
+}
+
+/** The refusal does not say which of the invite's limits could not be checked. */
+function undecidedInvite(peer: PeerId, terms: InviteTerms | undefined): CairnError {
+  const used = `${peer} cannot tell whether the single-use invite was used`
+  const retry = 'try again when most nodes of the network are online'
+  if (terms?.expiresS === undefined) return busy(used, retry)
+  const setClock = 'set the clock of that node; cairn status there shows what is wrong'
+  if (terms.once !== undefined) return busy(`${used}, or its clock is wrong`, `${retry}, or ${setClock}`)
+  return busy(`${peer} cannot tell whether the invite has expired, because its clock is wrong`, setClock)
 }
 
 /** The error of the side that refuses, for its log. */
@@ -68,10 +76,7 @@ export function refusalSent(context: Context, reason: Reason, theirNetwork: stri
     case 'unready':
       return new CairnError('BUSY', 'this node has not joined a network yet')
     case 'undecided':
-      return new CairnError(
-        'BUSY',
-        `refused ${context.peer} for now: its single-use invite cannot be checked`
-      )
+      return new CairnError('BUSY', `refused ${context.peer} for now: its invite cannot be checked`)
     case 'expired':
       return refused('its invite has expired')
     case 'used':

@@ -87,6 +87,8 @@ export interface PrivateAdmission {
   refusals: Map<PeerId, Exclusion>
   /** Uses up a single-use invite. False if another node has used it. @throws CairnError without a quorum */
   redeem(invite: string, peer: PeerId): Promise<boolean>
+  /** @throws CairnError while this node's clock is implausible */
+  requireClock(action: string): Promise<void>
   log(text: string): void
 }
 
@@ -200,12 +202,12 @@ async function checkUnlisted(
 
 async function checkTerms(session: Session, { expiresS, once }: InviteTerms): Promise<Reason | undefined> {
   if (expiresS !== undefined && Date.now() >= 1_000 * expiresS) return 'expired'
-  if (once === undefined) return undefined
   try {
-    return (await session.redeem(once, session.peer)) ? undefined : 'used'
+    if (expiresS !== undefined) await session.requireClock('tell whether it has expired')
+    return once === undefined || (await session.redeem(once, session.peer)) ? undefined : 'used'
   } catch (error) {
     if (!CairnError.is(error)) throw error
-    session.log(`could not check the single-use invite of ${session.peer}: ${error.message}`)
+    session.log(`could not check the invite of ${session.peer}: ${error.message}`)
     return 'undecided'
   }
 }

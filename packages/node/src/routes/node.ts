@@ -9,6 +9,7 @@ import {
   CIDS,
   CIDS_BODY_BYTES_MAX,
   cid,
+  clockProblem,
   flag,
   number,
   PATH_BYTES_MAX,
@@ -104,6 +105,12 @@ export const NODE_ROUTES = [
     summary: 'Sets the copies that an S3 write needs: in a private network on all nodes, else on this one.',
     body: z.strictObject({ copies: MIN_COPIES }),
     run: ({ node, body }) => node.setMinCopies(body.copies)
+  }),
+  route('clock', 'GET /v1/clock', {
+    summary: "Whether this node's clock is provably behind, as after a boot in 1970.",
+    access: 'read',
+    response: z.object({ problem: clockProblem.optional() }),
+    run: async ({ node }) => ({ problem: await node.clock.problem() })
   }),
   route('lending', 'GET /v1/lending', {
     summary: 'Disk space and bandwidth provided to other nodes.',

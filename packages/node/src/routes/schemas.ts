@@ -49,6 +49,8 @@ export const memberState = z.enum(['alive', 'suspect', 'dead', 'leaving', 'left'
 export const faultKind = z.enum(['wrong-answer', 'asked-for-it'])
 export const holder = { peer, name: text, blocks: number }
 export const forecast = { saidSeconds: number, tookSeconds: number, blocks: number, bytes: number, atMs }
+export const clockProblem = z.object({ earliestMs: number, message: text, hint: text })
+
 export const usage = shapeOf<Usage>()(
   z.object({
     blocks: number,

@@ -8,6 +8,7 @@ import { route } from './route.ts'
 import {
   atMs,
   cid,
+  clockProblem,
   flag,
   forecast,
   holder,
@@ -96,6 +97,7 @@ const status = shapeOf<NodeStatus>()(
       })
       .optional(),
     leaseMs: number.optional(),
+    clockProblem: clockProblem.optional(),
     seat: z.object({ state: z.enum(SEAT_STATES), inMs: number.optional() }).optional(),
     quota: z.object({ bytes: number, usedBytes: number.optional(), eventualBytes: number }).optional()
   }),

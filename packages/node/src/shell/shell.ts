@@ -28,7 +28,8 @@ import type {
   NodeRefs,
   Quotas,
   Reads,
-  Uploads
+  Uploads,
+  WallClock
 } from './subsystems.ts'
 
 export interface Shell {
@@ -62,6 +63,7 @@ export interface Shell {
   readonly damage: Damage
   readonly losses: Losses
   readonly clocks: Clocks
+  readonly wallClock: WallClock
   readonly outside: ExternalAddresses
   readonly scrubs: NetworkScrubs
   readonly refs: NodeRefs

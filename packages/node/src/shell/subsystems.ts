@@ -28,6 +28,7 @@ import type {
   ClaimForOptions,
   DamageStatus,
   NetworkScrub,
+  NodeClock,
   OnWork,
   Outcome,
   PutOptions,
@@ -304,6 +305,13 @@ export interface NodeMirrors {
   /** Resumes the mirrors of the last run. */
   start(): void
   close(error: CairnError): void
+}
+
+/** `NodeClock`, and its verdict by the last reading of the peers' clocks, for callers that cannot wait. */
+export interface WallClock extends NodeClock {
+  requireNow(action: string): void
+  /** The time, or while the clock is implausible the earliest that it can be. */
+  plausibleMs(): number
 }
 
 /** Clock skew monitor. */

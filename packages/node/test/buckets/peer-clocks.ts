@@ -1,6 +1,6 @@
 /** The agreed time, with peers that are wrong, silent or older. */
 import { EMPTY_FILE, NO_ETAG } from '@cairn/blocks'
-import { CairnError, encode, varint } from '@cairn/core'
+import { CairnError, EARLIEST_TIME_MS, encode, varint } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { within } from '../../src/base/within.ts'
@@ -11,6 +11,10 @@ import { codeOf } from '../support/peers.ts'
 const clocks = suite('peer clocks')
 const HOUR_MS = 3_600_000
 
+/** Hours count from the earliest plausible time. */
+const msOf = (hours: number): number => EARLIEST_TIME_MS + hours * HOUR_MS
+const hoursOf = (ms: number): number => Math.round((ms - EARLIEST_TIME_MS) / HOUR_MS)
+
 /** A peer is its clock in hours, or how it fails. */
 type Peer = number | 'older' | 'unreachable' | Promise<undefined>
 
@@ -20,7 +24,7 @@ function clocksOf(own: number, peers: readonly Peer[], forgotten: string[] = [])
   const ask = async (id: string) => {
     const peer = peers[Number(id)]
     if (peer === 'unreachable') throw new CairnError('UNREACHABLE', 'cut')
-    return typeof peer === 'number' ? encode(varint, peer * HOUR_MS) : peer === 'older' ? undefined : peer
+    return typeof peer === 'number' ? encode(varint, msOf(peer)) : peer === 'older' ? undefined : peer
   }
   const shell = {
     id: 'self',
@@ -28,13 +32,13 @@ function clocksOf(own: number, peers: readonly Peer[], forgotten: string[] = [])
     transport: { ask },
     rpcHandlers: new Map()
   }
-  return createPeerClocks(shell as unknown as PeerClocksDeps, () => own * HOUR_MS)
+  return createPeerClocks(shell as unknown as PeerClocksDeps, () => msOf(own))
 }
 
 function agreedHours(own: number, peers: readonly Peer[], forgotten: string[] = []): Promise<number[]> {
   return clocksOf(own, peers, forgotten)
     .agreedTime()
-    .then(({ earliestMs, latestMs }) => [earliestMs, latestMs].map((ms) => Math.round(ms / HOUR_MS)))
+    .then(({ earliestMs, latestMs }) => [earliestMs, latestMs].map(hoursOf))
 }
 
 clocks("this node's wrong clock is outvoted, and alone it proves nothing", async () => {
@@ -43,6 +47,11 @@ clocks("this node's wrong clock is outvoted, and alone it proves nothing", async
   assert.equal(await agreedHours(99, []), [99, 99])
   assert.equal(await agreedHours(99, ['unreachable'], ['0']), [99, 99], 'a forgotten node does not count')
   assert.is(await codeOf(agreedHours(99, ['unreachable', 'older'])), 'CLOCK_UNCONFIRMED')
+})
+
+clocks('clocks that have all lost their time agree on nothing', async () => {
+  for (const peers of [[], [-99, -99], [-99, 5]])
+    assert.is(await codeOf(agreedHours(-99, peers)), 'CLOCK_UNCONFIRMED')
 })
 
 clocks('a peer that never answers is not waited for once another has', async () => {
@@ -65,9 +74,9 @@ clocks(
         return {}
       }, clocksOf(own, peers).timeIfSlow)
       await write('b', [
-        { key: 'a', object: { cid: EMPTY_FILE, size: 0, etag: NO_ETAG, modifiedMs: own * HOUR_MS } }
+        { key: 'a', object: { cid: EMPTY_FILE, size: 0, etag: NO_ETAG, modifiedMs: msOf(own) } }
       ])
-      return Math.round(dateMs / HOUR_MS)
+      return hoursOf(dateMs)
     }
     assert.is(await dateOf(5, [99, 99]), 99)
     for (const peers of [[5, 99], [99], ['unreachable', 'older'], []] satisfies Peer[][])

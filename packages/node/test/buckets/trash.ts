@@ -79,6 +79,7 @@ trash('only a majority of clocks expires an entry, and a lone node distrusts a j
     assert.is(await sweep(...days), 'purge: trash entry a of b (2 files, 3 B) has expired and was purged')
   assert.match(await sweep(400), /^day 407: .* starts its lifetime again/)
   assert.match(await sweep(-400), /^day -393: /)
+  assert.match(await sweep(20_000, 20_000, 20_000), /^day 20007: /, 'it was dated before the clocks were set')
 })
 
 trash.run()

@@ -68,6 +68,7 @@ export async function membershipOf(
     refusals: new Map(),
     level: () => 3,
     redeem: async () => false,
+    async requireClock() {},
     log() {}
   }
   return { privateKey, admission: { ...admission }, ...(isPrivate(admission) && { privateAdmission }) }
