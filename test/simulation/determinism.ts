@@ -4,6 +4,7 @@
 /** A seed determines every message and every byte on the disks, whatever ran before it in the process. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { takeCensus } from './oracle/census.ts'
 import { formNetwork, randomFiles, untilConnected } from './scenario/network.ts'
 import { type Simulation, simulate } from './scenario/simulate.ts'
 
@@ -16,15 +17,16 @@ async function tour(sim: Simulation) {
   ])
   const files = randomFiles(sim, 'photo', 2, 600_000)
   home.writeFiles('/photos', files)
-  await home.cairn('put /photos --name photos')
+  const { stdout: root } = await home.cairn('put /photos --name photos --only-cid')
+  assert.is(takeCensus(sim.hosts).copiesOf({ files, root }), 2)
   await home.s3('PUT', '/bkt')
   await home.s3('PUT', '/bkt/key', { body: 'acknowledged' })
   home.cutPower()
   await home.start('start')
   await untilConnected(sim, [server, home])
   assert.is(`${(await server.s3('GET', '/bkt/key')).body}`, 'acknowledged')
-  const photo = await (await home.client()).get('photos/photo1')
-  assert.ok(files.photo1?.equals(await photo.bytes()))
+  const photo = await home.withClient('get', async (client) => (await client.get('photos/photo1')).bytes())
+  assert.ok(files.photo1?.equals(photo))
   return sim.digest()
 }
 

@@ -1,11 +1,20 @@
 /** One machine as its owner sees it: commands, requests, files, and what can go wrong with it. */
 import { readFileSync } from 'node:fs'
 import { posix } from 'node:path'
+import type { Client } from '@cairn/client'
 import { INSTALL_DIRECTORY, type Library } from '../machine/bundle.ts'
 import { contentOf, Disk } from '../machine/disk.ts'
 import { fileCallsOf } from '../machine/file-calls.ts'
 import { fetchOf } from '../machine/http.ts'
-import { createProcess, cutPower, type Line, type Machine, wallClockMs } from '../machine/machine.ts'
+import {
+  createProcess,
+  cutPower,
+  endProcess,
+  type Line,
+  type Machine,
+  type Process,
+  wallClockMs
+} from '../machine/machine.ts'
 import { USER_DIRECTORY } from '../machine/modules.ts'
 import { type Spawned, type SpawnOptions, sendSignal, spawn } from '../machine/spawn.ts'
 import { type S3Key, type S3Request, signedHeaders } from './s3-signature.ts'
@@ -122,25 +131,31 @@ export class Host {
     return response
   }
 
-  /** The package's exports, in a new process. Its promises never settle once that process has ended. */
-  library(): Promise<Library> {
-    return spawn(this.#sim.program, this.machine).library()
+  /** Runs a program that uses the package, as a process of its own. Rejects if the machine fails first. */
+  withLibrary<T>(what: string, program: (library: Library) => PromiseLike<T>): Promise<T> {
+    this.#record(`library: ${what}`)
+    const { process, library } = spawn(this.#sim.program, this.machine)
+    return runToEnd(process, library().then(program))
   }
 
-  /** A client of its node, in a new process. */
-  async client() {
+  /** The same, with a client of its node. */
+  withClient<T>(what: string, program: (client: Client) => PromiseLike<T>): Promise<T> {
     const { url, token } = this.#endpoints()
-    return (await this.library()).createClient({ url, token })
+    return this.withLibrary(what, ({ createClient }) => program(createClient({ url, token })))
   }
 
-  /** Replaces a directory, durably. */
+  /** Replaces a directory, durably. That works even while the disk fails. */
   writeFiles(directory: string, files: Files): void {
+    const { disk } = this.machine
+    const { writeError } = disk
     const calls = fileCallsOf(this)
+    disk.writeError = undefined
     calls.rm(directory, { recursive: true, force: true })
     for (const [path, content] of Object.entries(files)) {
       calls.mkdir(posix.dirname(`${directory}/${path}`), { recursive: true })
       calls.writeFile(`${directory}/${path}`, content, { flush: true })
     }
+    disk.writeError = writeError
   }
 
   readFiles(directory: string): Files {
@@ -182,6 +197,12 @@ export class Host {
     this.#install()
   }
 
+  /** While it is set, every write to the disk fails with this error. */
+  setWriteError(code: Disk['writeError']): void {
+    this.#record(code === undefined ? 'the disk works again' : `writes fail with ${code}`)
+    this.machine.disk.writeError = code
+  }
+
   setLine(line: Partial<Line>): void {
     this.#record(`line ${JSON.stringify(line)}`)
     Object.assign(this.machine.line, line)
@@ -221,16 +242,22 @@ export class Host {
   /** Like `curl`. Rejects if the connection or the machine fails. */
   async #request(url: string | URL, init: RequestInit) {
     const curl = createProcess(this.machine)
-    const ended = Promise.withResolvers<never>()
-    curl.cleanups.add(() => ended.reject(new Error(`${this.name} was switched off`)))
     const exchange = async () => {
       const response = await fetchOf(curl)(url, init)
       return { status: response.status, headers: response.headers, body: Buffer.from(await response.bytes()) }
     }
-    return await Promise.race([exchange(), ended.promise]).finally(() => sendSignal(curl, 'SIGKILL'))
+    return await runToEnd(curl, exchange())
   }
 
   #record(step: string): void {
     this.#sim.record(`${this.name}: ${step.replace(LONG_WORD, '$1…')}`)
   }
+}
+
+/** Ends the process with its work. The promises of a dead process never settle, so its end rejects. */
+function runToEnd<T>(process: Process, work: Promise<T>): Promise<T> {
+  return new Promise<T>((resolve, reject) => {
+    process.cleanups.add(() => reject(new Error(`${process.machine.name} was switched off`)))
+    work.then(resolve, reject)
+  }).finally(() => endProcess(process))
 }

@@ -95,7 +95,7 @@ export class SimulationFailure extends Error {
   override readonly name = 'SimulationFailure'
 
   constructor({ steps, hosts, world }: Simulation, cause: unknown) {
-    const logs = hosts.flatMap(({ log }) => log.slice(-LOG_LINES_SHOWN))
+    const logs = hosts.flatMap(({ log }) => log.slice(-LOG_LINES_SHOWN).map((entry) => entry.split('\n')[0]))
     const lines = [describe(cause), `steps of seed ${world.seed}:`, ...steps, 'last output:', ...logs]
     super(lines.join('\n'), { cause })
   }

@@ -1,0 +1,72 @@
+// beside others
+/** The oracle and the shrinker, on histories and disks that are made by hand. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { Version } from './oracle/history.ts'
+import { Oracle } from './oracle/oracle.ts'
+import { drawPlan } from './random/plan.ts'
+import { shrink } from './random/shrink.ts'
+
+const filesOf = (text: string) => ({ body: Buffer.from(text) })
+const versionOf = (text: string): Version => ({ label: text, content: { files: filesOf(text) } })
+
+/** An oracle without disks, for which `day` had all its copies and `night` was acknowledged after it. */
+function afterNight(): Oracle {
+  const oracle = new Oracle([])
+  const history = oracle.historyOf('key')
+  history.confirm(versionOf('day'))
+  history.markReplicated()
+  history.confirm(versionOf('night'))
+  return oracle
+}
+
+const checks = suite('checks')
+
+checks(
+  'a read returns the last acknowledged write, or one with an unknown outcome, and never goes back',
+  () => {
+    const oracle = afterNight()
+    assert.throws(() => oracle.checkRead('key', filesOf('day')), /linearizable/)
+    oracle.beginWrite('key', versionOf('timed out'))
+    oracle.checkRead('key', filesOf('night'))
+    oracle.checkRead('key', filesOf('timed out'))
+    assert.throws(() => oracle.checkRead('key', filesOf('night')), /linearizable/)
+  }
+)
+
+checks('after a loss, a read may fall back to what had all its copies, but no further', () => {
+  const oracle = afterNight()
+  oracle.losses = 1
+  oracle.checkRead('key', filesOf('day'))
+  assert.throws(() => oracle.checkRead('key', undefined), /was not found/)
+  assert.throws(() => oracle.checkUnreadable('key', 'lost'), /endangers only itself/)
+  oracle.beginWrite('key', { label: 'deletion', content: undefined })
+  oracle.checkUnreadable('key', 'lost')
+})
+
+checks('content that is on no disk contradicts an acknowledgement, HEALTHY and its earlier copies', () => {
+  const oracle = afterNight()
+  assert.throws(() => oracle.acknowledge('other', versionOf('new'), 1), /copies are counted/)
+  assert.throws(() => oracle.checkHealthy({ name: 'a' }, 1), /HEALTHY is earned/)
+  assert.throws(() => oracle.checkCopies(), /endangers only itself/)
+})
+
+checks('a plan depends only on its seed', () => {
+  assert.equal(drawPlan(7), drawPlan(7))
+  assert.not.equal(drawPlan(7).steps, drawPlan(8).steps)
+})
+
+checks('shrinking leaves the steps that a failure needs, and stops at its limit', async () => {
+  const steps = Array.from({ length: 40 }, (_, i) => i)
+  let tries = 0
+  const stillFails = async (candidate: readonly number[]): Promise<boolean> => {
+    tries++
+    return [3, 17, 18].every((step) => candidate.includes(step))
+  }
+  assert.equal(await shrink(steps, stillFails, 100), [3, 17, 18])
+  tries = 0
+  await shrink(steps, stillFails, 5)
+  assert.is(tries, 5)
+})
+
+checks.run()

@@ -1,0 +1,62 @@
+/**
+ * The writes to one name or S3 key, and what a read may therefore return. Operations do not overlap, except
+ * that a write with an unknown outcome may take effect at any later time.
+ */
+import type { Files } from '../scenario/host.ts'
+import type { Content } from './census.ts'
+
+export interface Version {
+  /** The step that wrote it, for messages. */
+  readonly label: string
+  /** Undefined for a deletion. */
+  readonly content: Content | undefined
+}
+
+export class History {
+  /** The last acknowledged write, or the last result of a read. */
+  #current: Version = { label: 'nothing', content: undefined }
+  /** The last version that had all its copies, and the acknowledged ones since. */
+  #sinceReplicated: Version[] = [this.#current]
+  readonly #unacknowledged = new Set<Version>()
+
+  get current(): Version {
+    return this.#current
+  }
+
+  /** What a linearizable read may return. */
+  get latest(): Version[] {
+    return [this.#current, ...this.#unacknowledged]
+  }
+
+  /** What a read may return after a disk was lost. */
+  get recoverable(): Version[] {
+    return [...this.#sinceReplicated, ...this.#unacknowledged]
+  }
+
+  /** Whether some content must survive: it had all its copies, and nobody has tried to delete it since. */
+  get isProtected(): boolean {
+    return this.recoverable.every(({ content }) => content !== undefined)
+  }
+
+  begin(version: Version): void {
+    this.#unacknowledged.add(version)
+  }
+
+  /** The write was acknowledged, or a read has returned it. */
+  confirm(version: Version): void {
+    this.#unacknowledged.delete(version)
+    if (!this.#sinceReplicated.includes(version)) this.#sinceReplicated.push(version)
+    this.#current = version
+  }
+
+  markReplicated(): void {
+    this.#sinceReplicated = [this.#current]
+  }
+}
+
+export function isVersionOf({ content }: Version, files: Files | undefined): boolean {
+  if (content === undefined || files === undefined) return content === files
+  const paths = Object.keys(files)
+  const areEqual = paths.every((path) => content.files[path]?.equals(files[path]!))
+  return areEqual && paths.length === Object.keys(content.files).length
+}
