@@ -75,6 +75,7 @@ export type { BatchTransport, ForwardedBatch } from './buckets/forwarding.ts'
 export { type Edit, type LastEdit, lastEdit, withEdit } from './buckets/last-edit.ts'
 export { type BucketLeader, createBucketLeader, leaderView } from './buckets/leader.ts'
 export { type BucketLog, createBucketLog } from './buckets/log/bucket-log.ts'
+export { bypassedEntries } from './buckets/log/bypassed.ts'
 export type { LogCommitPorts } from './buckets/log/commits.ts'
 export {
   LOG_LIMITS,
@@ -191,7 +192,7 @@ export { isRefCollector } from './refs/gc.ts'
 export { readLatestRef } from './refs/latest-read.ts'
 export { quorumCount } from './refs/quorum-count.ts'
 export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'
-export { bestRef, type RefOptions, reconfigurationOf } from './refs/refs.ts'
+export { bestRef, knownEntry, type RefOptions, reconfigurationOf } from './refs/refs.ts'
 export {
   BACKUP_REPORT,
   BACKUP_SETTINGS,
@@ -250,7 +251,18 @@ export { type KnownRef, knownAcknowledged, type RefEntry, readEntry, recordsOf }
 export { noQuorum, refFailure } from './refs/rules/errors.ts'
 export * from './refs/rules/fallbacks.ts'
 export { isFinal } from './refs/rules/finality.ts'
-export { checkInternalForksRetained, RESOLVED_FORKS, resolvingForks } from './refs/rules/forks.ts'
+export {
+  type ForkState,
+  forkPinTerms,
+  forkStatesToRetain,
+  parseForkLabel
+} from './refs/rules/fork-retention.ts'
+export {
+  checkInternalForksRetained,
+  RESOLVED_FORKS,
+  resolvesOtherForks,
+  resolvingForks
+} from './refs/rules/forks.ts'
 export {
   collectionHorizon,
   directClaimSequence,

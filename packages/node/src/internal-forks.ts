@@ -5,10 +5,12 @@
 import { trashEntryOf } from '@cairn/blocks'
 import {
   createRefWorklist,
+  forkPinTerms,
   type InternalRefKind,
   internalRefKind,
   refsToVisit,
-  resolvingForks
+  resolvingForks,
+  toRefName
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { mergeCredentialFork } from './access/credential-forks.ts'
@@ -19,11 +21,11 @@ import { runPeriodically } from './base/periodic.ts'
 import { createBucketRefs } from './buckets/bucket-refs.ts'
 import { createTrashRefs } from './buckets/trash-refs.ts'
 import { type ClaimGroupsDeps, createClaimGroups } from './names/claim-groups.ts'
+import { type ForkPinDeps, pinForkState } from './names/fork-pins.ts'
 import { withLossScan } from './names/loss-scan.ts'
 import { isCollectorOf } from './names/ref-claims.ts'
-import type { Shell } from './shell/shell.ts'
 
-type InternalForksDeps = ClaimGroupsDeps & Pick<Shell, 'home' | 'during'>
+type InternalForksDeps = ClaimGroupsDeps & ForkPinDeps
 
 /** Interval between scans for forks, ms. That of the core's scans of refs. */
 const SCAN_MS = 2_000
@@ -94,7 +96,12 @@ async function mergeTrashEntry(shell: InternalForksDeps, fork: Fork): Promise<vo
   if (current !== undefined && current.objects >= entry.objects) return
   if (await isComplete(shell, entry.root))
     await entries.write(entry, { before: current?.root, nodes: [], files: [entry.root] }, fork.replicas)
-  else shell.log('warn', `trash entry ${entry.id} of ${entry.name} was dropped: some of its blocks are gone`)
+  else {
+    const { sequence, replicas } = fork
+    const rest = { name: toRefName(entry.name), root: entry.root.bytes, sequence, replicas, lifetimeMs: 0 }
+    await pinForkState(shell, rest)
+    shell.log('warn', `trash entry ${entry.id} has lost blocks; see the pin ${forkPinTerms(rest).name}`)
+  }
 }
 
 /** The higher factor wins. */

@@ -1,5 +1,5 @@
 /** Encrypted pin labels and ref names, which nodes store but cannot read. */
-import { concat } from '@cairn/core'
+import { concat, fromRefName, parseForkLabel, toRefName } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
 import { utf8 } from '../dag/dag-pb.ts'
@@ -9,7 +9,11 @@ export const HIDDEN_PREFIX = 'encrypted:'
 /** Padding granularity in bytes. */
 const STEP_BYTES = 32
 
+/** A node labels the pin of a fork without any key, so such a label begins with the encrypted name. */
 export async function sealLabel(secret: Uint8Array, root: CID, label: string): Promise<string> {
+  const fork = parseForkLabel(label)
+  const hidden = fork && (await hideName(secret, toRefName(fork.name)))
+  if (fork !== undefined && hidden !== undefined) return hidden + fork.suffix
   const text = utf8.encode(label)
   const padding = new Uint8Array(STEP_BYTES - (text.length % STEP_BYTES))
   const ciphertext = await encryptSmall(secret, concat([text, padding]), { use: 'label', aad: root.bytes })
@@ -18,6 +22,9 @@ export async function sealLabel(secret: Uint8Array, root: CID, label: string): P
 
 /** Decrypts a label. Returns it unchanged if it is not encrypted, or uses another secret. */
 export async function openLabel(secret: Uint8Array, root: CID, label: string): Promise<string> {
+  const fork = parseForkLabel(label)
+  const name = fork && (await openName(secret, fork.name))
+  if (fork !== undefined && name !== undefined) return fromRefName(name) + fork.suffix
   const ciphertext = bytesOf(label)
   const text = ciphertext && (await decryptSmall(secret, ciphertext, { use: 'label', aad: root.bytes }))
   return text === undefined ? label : new TextDecoder().decode(text).replace(/\0+$/, '')

@@ -1,6 +1,6 @@
 /** `cairn ref log|diff|rollback`: the history of a name. */
-import { type Client, type RefState, rootsKept, splitOwner, type TrashEntry } from '@cairn/client'
-import { CairnError, DEDUP_KEY, isReplacedVersion, lastEdit } from '@cairn/core'
+import { type Client, type Pin, type RefState, rootsKept, splitOwner, type TrashEntry } from '@cairn/client'
+import { CairnError, DEDUP_KEY, isReplacedVersion, lastEdit, parseForkLabel } from '@cairn/core'
 import type { Command } from 'commander'
 import { operand, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, untilText } from '../output/refs.ts'
@@ -35,12 +35,14 @@ async function log({ out, signal, ...session }: Session, typed: string): Promise
   const found = await client.refs.get(name, { ...whose, signal })
   const retained = new Set(rootsKept(found).map(String))
   const retainedVersions = new Map<string, string>()
+  const forkPins: Pin[] = []
   for await (const pin of client.pins.list({ ...whose, signal }))
-    if (parseTitle(pin.name)?.name === found.name)
+    if (parseForkLabel(pin.name)?.name === found.name) forkPins.push(pin)
+    else if (parseTitle(pin.name)?.name === found.name)
       retainedVersions.set(`${pin.root}`, `kept as ${safe(pin.name ?? '')}`)
     else if (isReplacedVersion(pin, found.name))
       retainedVersions.set(`${pin.root}`, `kept until ${untilText(pin)}`)
-  const rowOf = (one: { sequence: number; root: unknown }, what: string) => ({
+  const rowOf = (one: { sequence?: number; root: unknown }, what: string) => ({
     name,
     sequence: one.sequence,
     root: one.root === undefined ? undefined : String(one.root),
@@ -50,6 +52,7 @@ async function log({ out, signal, ...session }: Session, typed: string): Promise
     ...found.rivals.map((one) => rowOf(one, 'proposed, no quorum')),
     rowOf(found, 'now'),
     ...found.forks.map((one) => rowOf(one, 'fork, also acknowledged')),
+    ...forkPins.map((pin) => rowOf(pin, `fork, kept as ${safe(pin.name ?? '')}`)),
     ...found.history.map((past) =>
       rowOf(
         past,
@@ -57,7 +60,7 @@ async function log({ out, signal, ...session }: Session, typed: string): Promise
       )
     )
   ]
-  await out.list(entries, ['>SEQ', 'CID', ''], ({ sequence, root = '(removed)', what }) => {
+  await out.list(entries, ['>SEQ', 'CID', ''], ({ sequence = '-', root = '(removed)', what }) => {
     return [String(sequence), root, what]
   })
 }

@@ -1,7 +1,7 @@
 /** `cairn ref`: read and update names, which are mutable pointers to content. */
 
 import { type Client, type RefSetOptions, type RefState, splitOwner } from '@cairn/client'
-import { CairnError, isTrashName, omitUndefined, resolvingForks } from '@cairn/core'
+import { CairnError, isTrashName, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { duration, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
@@ -11,6 +11,7 @@ import { warnOfNameCollisions } from './name-collisions.ts'
 import { keepOption, lifetimeOption } from './options.ts'
 import { ACCEPT_FLAG, DISCARD_FLAG, recoverRef } from './recover.ts'
 import { addRefHistory } from './ref-history.ts'
+import { resolveForks } from './ref-resolve.ts'
 import { targetOf } from './ref-target.ts'
 
 export function addRef(root: Command, program: Program): void {
@@ -74,8 +75,12 @@ export function addRef(root: Command, program: Program): void {
   ref
     .command('resolve')
     .argument('<NAME>')
-    .summary('keep the current state of a forked name and discard its forks')
-    .description('To keep a fork instead, first point the name to its CID with cairn ref set.')
+    .summary('continue a forked name with its current state')
+    .description(
+      'Ends the forks of a name, and pins their content for 30 days. If that fails, nothing is changed. ' +
+        'To continue with a fork instead, first point the name to its CID with cairn ref set; ' +
+        'the state that this replaces is pinned likewise.'
+    )
     .action(act(program, resolveForks))
   addRefHistory(ref, program)
 }
@@ -135,7 +140,11 @@ function printRef(out: Session['out'], found: RefState): void {
       out.warn(`a conflicting proposal reached no quorum: ${refLine(rival)}`)
     else if (!out.json) out.info(`a later update is not confirmed yet: ${refLine(rival)}`)
   }
-  for (const fork of forks) out.warn(`the name has forked; this was also acknowledged: ${refLine(fork)}`)
+  for (const fork of forks) {
+    const read =
+      fork.root === undefined ? '' : `\n  To read it: cairn get ${fork.root} -o fork-${fork.sequence}`
+    out.warn(`the name has forked; this was also acknowledged: ${refLine(fork)}${read}`)
+  }
 }
 
 async function listRefs({ out, signal, ...session }: Session, command: Command): Promise<void> {
@@ -178,16 +187,4 @@ async function shareRef({ out, signal, ...session }: Session, name: string): Pro
   const found = await (await session.client()).refs.set(name, 'same', { share: true, signal })
   out.result(found, () => refLine(found))
   out.info(`voters: ${found.electorate.map(({ name }) => safe(name)).join(', ')}`)
-}
-
-async function resolveForks({ out, signal, ...session }: Session, name: string): Promise<void> {
-  const { refs } = await session.client()
-  const { forks, metadata, root, sequence } = await refs.get(name, { latest: true, signal })
-  if (forks.length === 0) {
-    throw new CairnError('BAD_REQUEST', `${name} has no fork`, { hint: 'cairn status lists forked names' })
-  }
-  const options = { metadata: resolvingForks(metadata, forks), ifSequence: sequence, settle: true, signal }
-  const resolved = await (root === undefined ? refs.rm(name, options) : refs.set(name, 'same', options))
-  out.result(resolved, () => refLine(resolved))
-  for (const fork of forks) out.info(`discarded: ${refLine(fork)}`)
 }

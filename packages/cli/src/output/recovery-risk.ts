@@ -23,7 +23,8 @@ export function recoveryRiskText(
     `a recovery bypasses ${safe(outageText(offline))}.`,
     ...(isAlone || isRecentOutage(offline) ? [doubt] : []),
     'Writes that only they have, or that they still accept, are missing from the recovered names.',
-    'When they return, those writes become a fork, from which you must copy them by hand.',
+    'Blocks that only they hold are reported as lost.',
+    'When they return, their writes become a fork, from which you must copy them by hand.',
     'A token or S3 key that they have revoked may work again.'
   ].join('\n  ')
 }

@@ -83,7 +83,7 @@ export function withHiddenNames(all: InliningRefs, secrets: readonly Uint8Array[
       const message = error.message.replace(name, () => typed)
       throw new CairnError(error.code, message, { cause: error, ...(error.hint && { hint: error.hint }) })
     })
-    return { name, ref: ref?.root === undefined ? undefined : ref }
+    return { name, ref: ref?.root === undefined ? undefined : ref, hasForks: (ref?.forks.length ?? 0) > 0 }
   }
   const get: Refs['get'] = async (name, options) => {
     const hidden = await find(name, options).catch(async (error: unknown) => {
@@ -91,9 +91,12 @@ export function withHiddenNames(all: InliningRefs, secrets: readonly Uint8Array[
       if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || options?.latest === true) throw error
       const ref = await undefinedIfNotFound(refs.get(name, options))
       if (ref?.root === undefined) throw error
-      return { ref }
+      return { name, ref, hasForks: false }
     })
-    return await decryptName(hidden?.ref ?? (await refs.get(name, options)))
+    if (hidden?.ref !== undefined) return await decryptName(hidden.ref)
+    // A removed name can still have forks to resolve.
+    const isForked = hidden?.hasForks === true && !(await isReadable(refs, name, options ?? {}))
+    return await decryptName(await refs.get(isForked ? hidden.name : name, options))
   }
   /** The form of a name that an update uses. */
   const nameToSet = async (name: string, { hide = false, signal }: RefSetOptions): Promise<string> => {

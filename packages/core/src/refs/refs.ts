@@ -43,7 +43,7 @@ import { onLookup, onRegister, onRegistered, registerAndPropose } from './regist
 import { onMark, onMarked, onVoterSaved, rollbackCheckDeadline, rollbackCheckTick } from './rollback-check.ts'
 import { createNodeRoster, removeFromRoster } from './roster.ts'
 import type { RefWant } from './rules/draft.ts'
-import type { KnownRef } from './rules/entry.ts'
+import type { KnownRef, RefEntry } from './rules/entry.ts'
 import { createInlineCommits } from './rules/inline.ts'
 import { type RefRecord, refId } from './rules/record.ts'
 import { DIRECTORY_NAME } from './rules/system-names.ts'
@@ -152,9 +152,14 @@ export function reconfigurationOf(refs: Refs, { owner, name }: Pick<RefWant, 'ow
   return isRemoved ? { ...want, root: undefined, ifSequence: best.sequence } : { ...want, root: 'same' }
 }
 
+/** What this node knows of a ref, whether it stores it or has only read it. */
+export function knownEntry({ table }: Refs, id: string): RefEntry | undefined {
+  return knownRef(table, id)?.entry
+}
+
 /** The latest committed record that this node knows. */
-export function bestRef({ table }: Refs, id: string): RefRecord | undefined {
-  return knownRef(table, id)?.entry.best?.record
+export function bestRef(refs: Refs, id: string): RefRecord | undefined {
+  return knownEntry(refs, id)?.best?.record
 }
 
 export function onRefEvent(refs: Refs, outer: RefContext, event: RefEvent): RefAction[] {

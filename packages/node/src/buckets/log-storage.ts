@@ -20,7 +20,9 @@ import {
 } from '@cairn/core'
 import { type MinCopiesDeps, minimumOf } from '../blocks/min-copies.ts'
 import { storeEntryOf } from '../home/block-backlog.ts'
+import type { ForkPinDeps } from '../names/fork-pins.ts'
 import type { Shell } from '../shell/shell.ts'
+import { retainBypassedWrites } from './bypassed-log.ts'
 import { abandonClaims, type FileClaimsDeps } from './file-claims.ts'
 import { io } from './io.ts'
 import {
@@ -35,6 +37,7 @@ import {
 
 export type LogStorageDeps = FileClaimsDeps &
   MinCopiesDeps &
+  ForkPinDeps &
   Pick<
     Shell,
     'id' | 'network' | 'store' | 'dispatch' | 'recordForeground' | 'changed' | 'during' | 'usable' | 'log'
@@ -100,6 +103,7 @@ export function createLogStorage(shell: LogStorageDeps): LogStorage<Changes> {
     discard: (replica, isFolded) =>
       during(async () => {
         const inDoubt = isFolded ? [] : replica.entries.slice(-PIPELINE_ENTRIES_MAX)
+        if (inDoubt.length > 0) await retainBypassedWrites(shell, replica)
         await abandonFiles(
           shell,
           replica.name,

@@ -140,9 +140,14 @@ function describe(shell: NameStatusDeps, found: RefProblem, without: readonly Pe
   const command = remedy(found, shell.claimer.shared)
   const message =
     problem === 'fork'
-      ? `${title}: conflicting versions exist; cairn ref get lists them. To keep the current one, run`
+      ? `${title}: conflicting versions exist; cairn ref get lists them. ${resolution(shell, owner)}`
       : `${title}: no quorum ${missingVotes(shell, found, without)}, run`
   return { owner, name, title, problem, voters, offline, command, message: `${message}: ${command}` }
+}
+
+function resolution({ id, claimer }: NameStatusDeps, owner: PeerId): string {
+  const key = owner === id || owner === claimer.id ? '' : ` with the key of ${owner} (--key)`
+  return `To continue with the current one, and retain the others for 30 days, run${key}`
 }
 
 function missingVotes(

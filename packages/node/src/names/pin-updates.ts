@@ -3,11 +3,11 @@ import { CairnError, DAMAGED_MARK, groupOfPin, hasPastClaims, omitUndefined } fr
 import type { OnWork, Pin } from '../api/node.ts'
 import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
-import type { serialQueueByKey } from '../base/serial-queue.ts'
+import { serialQueueByKey } from '../base/serial-queue.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { ClaimGroups } from './claim-groups.ts'
+import { type ClaimGroups, createClaimGroups } from './claim-groups.ts'
 import type { CopyCheckDeps } from './copy-check.ts'
-import type { PinLocations } from './pin-lookup.ts'
+import { type PinLocations, pinLocations } from './pin-lookup.ts'
 import { DIGESTS_MAX, MORE, metadataOf } from './pin-record.ts'
 
 export type PinUpdatesDeps = CopyCheckDeps &
@@ -40,6 +40,15 @@ export interface PinsState {
   groups: ClaimGroups
   /** Serializes local changes of one pin. `change` detects concurrent changes by other nodes. */
   serial: ReturnType<typeof serialQueueByKey>
+}
+
+export function createPinsState(shell: PinUpdatesDeps): PinsState {
+  return {
+    shell,
+    locations: pinLocations(shell),
+    groups: createClaimGroups(shell),
+    serial: serialQueueByKey()
+  }
 }
 
 /** A pin's next state, with the metadata that identifies its claims. */

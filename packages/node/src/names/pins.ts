@@ -13,24 +13,26 @@ import {
   DAMAGED_MARK,
   groupOfPin,
   isReplacedVersion,
+  isUnreadable,
   type PeerId,
+  parseForkLabel,
   refId,
   sameClaims
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { OnWork, Pin, PinRequest, PinSelector } from '../api/node.ts'
 import { cidSet } from '../base/cid-set.ts'
-import { serialQueueByKey } from '../base/serial-queue.ts'
+import { NOTHING } from '../blocks/dag.ts'
 import { protectionOf } from '../blocks/protection.ts'
 import type { Claimer } from '../home/claim-signer.ts'
-import { createClaimGroups } from './claim-groups.ts'
 import { checkCopies } from './copy-check.ts'
 import { ownRefs } from './own-refs.ts'
-import { defaultPinOf, type LocatedPin, pinLocations, severalPins } from './pin-lookup.ts'
+import { defaultPinOf, type LocatedPin, severalPins } from './pin-lookup.ts'
 import { digestsOf, pinOf, short } from './pin-record.ts'
 import {
   background,
   change,
+  createPinsState,
   leaveGroup,
   type Next,
   type PinsState,
@@ -68,22 +70,9 @@ export interface Pins {
 }
 
 export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] = () => []): Pins {
-  const state: PinsState = {
-    shell,
-    locations: pinLocations(shell),
-    groups: createClaimGroups(shell),
-    serial: serialQueueByKey()
-  }
+  const state = createPinsState(shell)
   const ofSiblings = (): PinsState[] =>
-    siblings().map((claimer) => {
-      const signing = { ...shell, claimer }
-      return {
-        ...state,
-        shell: signing,
-        locations: pinLocations(signing),
-        groups: createClaimGroups(signing)
-      }
-    })
+    siblings().map((claimer) => ({ ...createPinsState({ ...shell, claimer }), serial: state.serial }))
   let timer: NodeJS.Timeout | undefined
   return {
     async list(owner) {
@@ -175,7 +164,9 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
 
 /** The label of the default pin when none is given. Automatic temporary pins are never the default. */
 async function labelOf({ locations }: PinsState, root: CID): Promise<string | undefined> {
-  const pins = (await locations.of(root)).filter(({ pin }) => !isReplacedVersion(pin))
+  const pins = (await locations.of(root)).filter(
+    ({ pin }) => !isReplacedVersion(pin) && parseForkLabel(pin.name) === undefined
+  )
   return defaultPinOf(pins)?.pin.name
 }
 
@@ -191,7 +182,7 @@ async function pinStored(
   return await change<Pin>(state, { root, name }, async (now) => {
     const known = now && pinOf(now)
     if (known === undefined && request.mustExist === true) throw noPin(root, state.shell.claimer.shared)
-    const before = known ?? { ...(await newPin(state.shell, root, onProgress)), name }
+    const before = known ?? { ...(await newPin(state.shell, root, { onProgress })), name }
     const { replicas = before.replicas, lifetimeMs = before.lifetimeMs } = request
     const pin = { ...before, replicas, lifetimeMs }
     const isPermanent = known !== undefined && known.replicas === replicas && known.lifetimeMs === 0
@@ -251,10 +242,15 @@ function selectPin<T extends LocatedPin>(
   return pins.filter(({ pin }) => pin.name === one?.pin.name)
 }
 
-/** Builds a new pin for content that is already stored. */
-async function newPin(shell: PinsDeps, root: CID, onProgress?: OnWork): Promise<Pin> {
+/** Builds a new pin for content that is already stored, apart from the blocks that `isLost` names. */
+export async function newPin(
+  shell: PinsDeps,
+  root: CID,
+  { onProgress, isLost }: { onProgress?: OnWork | undefined; isLost?: (cid: CID) => boolean }
+): Promise<Pin> {
   const size = contentSize()
   const get = async (cid: CID): Promise<Uint8Array> => {
+    if (isLost?.(cid)) return NOTHING
     const block = await shell.reads.get(cid)
     size.add(cid, block)
     return block
@@ -262,7 +258,12 @@ async function newPin(shell: PinsDeps, root: CID, onProgress?: OnWork): Promise<
   let blocks = 0
   for await (const _ of blocksBelow(shell, root, cidSet(), get)) onProgress?.({ blocks: ++blocks })
   const { replicas } = shell.network
-  const bytes = size.of(root) ?? (await contentBytes(shell, root))
+  // The size is only shown. That of an encrypted bucket or a damaged tree may be unknown.
+  const unknownSize = (error: unknown): number => {
+    if (CairnError.is(error, 'WRONG_SECRET') || (isLost !== undefined && isUnreadable(error))) return 0
+    throw error
+  }
+  const bytes = size.of(root) ?? (await contentBytes(shell, root).catch(unknownSize))
   const options = { root, upload: '', name: undefined, replicas, blocks, bytes, lifetimeMs: 0 }
   return { ...options, owner: shell.claimer.id, createdMs: Date.now() }
 }

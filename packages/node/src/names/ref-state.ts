@@ -13,6 +13,7 @@ import type { TombstoneWriter } from './tombstones.ts'
 export type RefStateDeps = Pick<
   Shell,
   | 'id'
+  | 'home'
   | 'network'
   | 'crypto'
   | 'claimer'
@@ -25,6 +26,8 @@ export type RefStateDeps = Pick<
   | 'uploads'
   | 'reads'
   | 'refs'
+  | 'trusted'
+  | 'changed'
   | 'events'
   | 'coreRequests'
   | 'dispatch'

@@ -1,4 +1,5 @@
 /** Updates of refs: draft, sign, claim the blocks, propose, and release what is no longer retained. */
+import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
   bestRef,
@@ -30,6 +31,7 @@ import type { Claimer } from '../home/claim-signer.ts'
 import type { RefName, RefUpdateOptions } from '../shell/subsystems.ts'
 import { guardDraft } from './bucket-guard.ts'
 import { type NetworkPause, pauseFor } from './commit-pauses.ts'
+import { retainForks } from './fork-pins.ts'
 import { endLog, hasOpenLog, withoutLogMark } from './log-marks.ts'
 import { type ActionOf, ask, background, type State, votersOnline } from './ref-state.ts'
 import { outcomeView, rootText, updateOf } from './ref-views.ts'
@@ -58,6 +60,7 @@ export async function setRef(
     throw new CairnError('BAD_NAME', `the name ${name} is reserved`, { hint: 'choose another name' })
   }
   const want = wantOf(by.id, checkRefName(name), request)
+  if (want.recover === true && name !== DIRECTORY_NAME) want.recoveryId = randomBytes(4).toString('hex')
   // A compare-and-swap on the sequence has lost to the first commit after its read, so no pause would help.
   const pause = want.ifSequence === undefined && want.recover !== true ? pauseFor(state, want) : undefined
   const result = await update(state, want, { crypto: by.crypto, ...updateOptions, pause })
@@ -101,6 +104,7 @@ export async function proposeRef(
   const known = bestRef(shell.core.refs, record.id)
   if (record.predecessors.length > 0 && !record.predecessors.includes(known?.hash ?? ''))
     await ask<'ref-read-finished'>(state, { type: 'ref-read', id: record.id, latest: true })
+  await retainForks(state, record)
   const replicaChange = state.replicaChanges.begin(record.id)
   let outcome: Awaited<ReturnType<typeof vote>> | undefined
   try {
@@ -170,6 +174,7 @@ async function runWriter(
       next = onRefWriter(writer, { type: 'drafted', draft: await draftOf(state, next.want, updateOptions) })
     } else if (next.type === 'sign') {
       const record = signRef(next.body, { sha256: crypto.sha256, sign: crypto.sign })
+      await retainForks(state, record)
       next = onRefWriter(writer, { type: 'signed', record })
     } else {
       next = onRefWriter(writer, { type: 'updated', outcome: await vote(state, next.record, updateOptions) })

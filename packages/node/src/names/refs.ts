@@ -48,7 +48,7 @@ import { createReplicaChanges } from './replica-changes.ts'
 import { createTombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
-type RefsDeps = RefStateDeps & Pick<Shell, 'counters' | 'changed'>
+type RefsDeps = RefStateDeps & Pick<Shell, 'counters'>
 
 /**
  * Interval between checks of local claims that may have to end, ms. A guess: other nodes end most of them.

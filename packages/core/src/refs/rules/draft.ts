@@ -10,12 +10,14 @@ import {
   compareRefs,
   HISTORY_MAX,
   majorityOf,
+  PIN_MARK,
   PREDECESSORS_MAX,
   type RefBody,
   type RefPast,
   type RefRecord,
   votersAfter
 } from './record.ts'
+import { withRecovery } from './recoveries.ts'
 
 /** A requested update. Omitted fields keep their values. */
 export interface RefWant {
@@ -39,6 +41,8 @@ export interface RefWant {
   anew?: boolean | undefined
   /** Appoint new voters without a quorum of the old ones. This may fork the ref. */
   recover?: boolean | undefined
+  /** Eight random hexadecimal digits, which tell this recovery from one on the other side of a partition. */
+  recoveryId?: string | undefined
   /** For a ref with a single voter: give it a normal configuration from now on. */
   share?: boolean | undefined
 }
@@ -160,7 +164,9 @@ function bodyOf(
 /** The ref's earlier roots, newest first: settled rivals, then their ancestors. */
 function historyOf(before: RefRecord | undefined, predecessors: readonly RefRecord[]): RefPast[] {
   const ancestors =
-    before === undefined || predecessors.includes(before) ? predecessors : [...predecessors, before]
+    before === undefined || predecessors.some(({ hash }) => hash === before.hash)
+      ? predecessors
+      : [...predecessors, before]
   const latest = [...ancestors].sort((a, b) => compareRefs(b, a))
   const past = latest.map(({ sequence, root }) => ({ sequence, root }))
   const all = [...past, ...(before?.history ?? [])]
@@ -177,7 +183,11 @@ function draftRecovery(entry: RefEntry, want: RefWant, context: DraftContext): D
   if (before === undefined) return { type: 'absent' }
   const epoch = known.reduce((max, { record }) => Math.max(max, record.epoch), 0) + 1
   const sequence = before.sequence + 1
-  const body = bodyOf(want, context, { before, predecessors: [before], sequence })
+  // All records of a pin have one root, so its recoveries need not be told apart.
+  const id = before.metadata.some(({ key }) => key === PIN_MARK) ? undefined : want.recoveryId
+  const metadata =
+    id === undefined ? before.metadata : withRecovery(before.metadata, { epoch, since: sequence, id })
+  const body = bodyOf(want, context, { before: { ...before, metadata }, predecessors: [before], sequence })
   // The recovery builds on `before`. Any other committed record from this sequence on is a fork.
   return { type: 'draft', body: { ...body, epoch, since: sequence, voters: [body.electorate] }, chain: known }
 }

@@ -7,15 +7,17 @@ import type { PeerId } from '../../base/block.ts'
 import { equalBytes, toHex, toUtf8 } from '../../base/bytes.ts'
 import { bytes, type Decoded, list, struct } from '../../base/codec.ts'
 import type { Crypto } from '../../base/crypto.ts'
-import { isResolvedFork } from './forks.ts'
+import { isResolvedFork, isSupersededFork } from './forks.ts'
 import { type RefReceipt, readVote, refReceiptBytes } from './receipt.ts'
 import { compareRefs, isAcknowledged, REF_BYTES_MAX, type RefRecord, readRef } from './record.ts'
+import { hasDiverged } from './recoveries.ts'
 
 /** Rivals kept per ref: one for each of several concurrent writers. */
 export const RIVALS_MAX = 6
-/** Forks kept per ref. */
-const FORKS_MAX = 3
-const RECORDS_MAX = 1 + RIVALS_MAX + FORKS_MAX
+/** Records of an entry in a message or on disk. Every release decodes this many. */
+const RECORDS_MAX = 10
+/** Forks kept per ref. They share the encoding with the rivals, which last only moments. */
+const FORKS_MAX = RECORDS_MAX - 1
 /** Maximum receipts per record: enough for two electorates of the largest size. */
 const RECEIPTS_MAX = 64
 /** Bytes of an entry in a message. The rest of the message is for its other fields. */
@@ -91,7 +93,7 @@ export function readEntry(
 export function writeEntry(entry: RefEntry, bytesMax = ENTRY_BYTES_MAX): RefEntryBytes {
   const records: RefEntryBytes['records'] = []
   let size = 0
-  for (const { record, receipts } of recordsOf(entry)) {
+  for (const { record, receipts } of recordsOf(entry).slice(0, RECORDS_MAX)) {
     const votes = [...receipts.values()].map((vote) => vote.bytes).slice(0, RECEIPTS_MAX)
     size += record.bytes.length + votes.reduce((sum, vote) => sum + vote.length + 2, 8)
     if (size > bytesMax) break
@@ -140,17 +142,29 @@ function classifyRecords(entry: RefEntry, all: readonly KnownRef[], ownVote: str
   // `uncommitted` is sorted by descending rank, and the sort is stable
   entry.rivals = [...uncommitted].sort((a, b) => support(b) - support(a)).slice(0, rivalsMax)
   entry.rivals.sort((a, b) => compareRefs(a.record, b.record) || byHash(a, b))
-  entry.forks = acknowledged.filter((one) => best !== undefined && isFork(one, best)).slice(0, FORKS_MAX)
+  entry.forks = latestForksFirst(acknowledged.filter((one) => best !== undefined && isFork(one, best))).slice(
+    0,
+    FORKS_MAX
+  )
   for (const one of acknowledged) {
     if (entry.forks.includes(one)) one.forked = true
     else if (one.forked === true) one.forked = false
   }
 }
 
+/** The latest record of each side comes first, so that the earlier records of one side evict no other. */
+function latestForksFirst(forks: KnownRef[]): KnownRef[] {
+  if (forks.length < 2) return forks
+  const records = forks.map(({ record }) => record)
+  const superseded = forks.filter(({ record }) => isSupersededFork(record, records))
+  return [...forks.filter((one) => !superseded.includes(one)), ...superseded]
+}
+
 /**
  * Whether a committed record is an unresolved fork: it has the rank of `best`; or an older epoch committed it
- * after the recovery point; or the history of `best` has another root at its sequence; or it was found to be
- * one earlier. A history with settled rivals, which share a sequence, is incomplete and proves nothing.
+ * after the recovery point; or it follows another recovery; or the history of `best` has another root at its
+ * sequence; or it was found to be one earlier. A history with settled rivals, which share a sequence, is
+ * incomplete and proves nothing.
  */
 function isFork({ record, forked = false }: KnownRef, { record: best }: KnownRef): boolean {
   if (record.hash === best.hash || isResolvedFork(best, record)) return false
@@ -159,7 +173,7 @@ function isFork({ record, forked = false }: KnownRef, { record: best }: KnownRef
   const later = best.history.map(({ sequence }) => sequence).filter((one) => one > record.sequence)
   const isComplete = new Set(later).size === later.length
   if (sameSequence.some(({ root }) => root?.join() === record.root?.join())) return false
-  return forked || (isComplete && sameSequence.length > 0)
+  return forked || hasDiverged(record, best) || (isComplete && sameSequence.length > 0)
 }
 
 function byHash(a: KnownRef, b: KnownRef): number {

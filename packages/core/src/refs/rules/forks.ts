@@ -17,6 +17,25 @@ export function isResolvedFork({ metadata }: Pick<RefRecord, 'metadata'>, fork: 
   return resolved?.includes(fork.hash.slice(0, PREFIX_CHARS)) === true
 }
 
+/** Whether the side of this fork has itself replaced it, by another of these records. */
+export function isSupersededFork({ sequence, root }: RefRecord, forks: readonly RefRecord[]): boolean {
+  return forks.some(({ history }) =>
+    history.some((past) => past.sequence === sequence && past.root?.join() === root?.join())
+  )
+}
+
+/** Whether the record resolves a fork that its predecessor has not resolved, and that is none of `known`. */
+export function resolvesOtherForks(
+  before: Pick<RefRecord, 'metadata'>,
+  { metadata }: Pick<RefRecord, 'metadata'>,
+  known: readonly { hash: string }[] = []
+): boolean {
+  const resolved = metadata.find(({ key }) => key === RESOLVED_FORKS)?.value.split(' ') ?? []
+  return resolved.some(
+    (hash) => !isResolvedFork(before, { hash }) && !known.some((fork) => fork.hash.startsWith(hash))
+  )
+}
+
 /** The metadata of a record that resolves these forks in favour of the current state. */
 export function resolvingForks(
   metadata: Readonly<Record<string, string>>,
@@ -30,11 +49,10 @@ export function resolvingForks(
 /** Only a merge may resolve the fork of an internal ref. @throws CairnError BAD_REQUEST */
 export function checkInternalForksRetained(
   before: Pick<RefRecord, 'metadata'> | undefined,
-  { name, metadata }: Pick<RefRecord, 'name' | 'metadata'>
+  next: Pick<RefRecord, 'name' | 'metadata'>
 ): void {
-  if (before === undefined || internalRefKind(name) === undefined) return
-  const resolved = metadata.find(({ key }) => key === RESOLVED_FORKS)?.value.split(' ') ?? []
-  if (resolved.every((hash) => isResolvedFork(before, { hash }))) return
+  const { name } = next
+  if (before === undefined || internalRefKind(name) === undefined || !resolvesOtherForks(before, next)) return
   throw new CairnError('BAD_REQUEST', `nothing was discarded: Cairn merges the versions of ${name} itself`, {
     hint: 'cairn status shows whether the merge is pending'
   })

@@ -7,6 +7,7 @@
 import type { PeerId } from '../../base/block.ts'
 import { RESOLVED_FORKS } from './forks.ts'
 import { METADATA_MAX, type RefBody, type RefMetadata, type RefRecord } from './record.ts'
+import { RECOVERIES } from './recoveries.ts'
 import { keptRoots } from './retention.ts'
 
 /** Metadata key that names a ref's only voter. */
@@ -50,12 +51,12 @@ export function promotedBody({ owner, name, self, from, lineage }: Promotion): R
 }
 
 function isInherited(key: string): boolean {
-  return key === SOLE_VOTER_KEY || key.startsWith(LINEAGE_PREFIX)
+  return key === SOLE_VOTER_KEY || key === RECOVERIES || key.startsWith(LINEAGE_PREFIX)
 }
 
 /**
- * Metadata of the next record: the requested entries, plus the inherited origin, single voter and resolved
- * forks.
+ * Metadata of the next record: the requested entries, plus the inherited origin, single voter, recoveries
+ * and resolved forks.
  */
 export function metadataAfter(
   before: RefMetadata,

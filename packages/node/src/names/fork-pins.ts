@@ -1,0 +1,90 @@
+/** The pins that retain the losing side of a fork (`refs/rules/fork-retention.ts` in the core). */
+import {
+  CairnError,
+  claimsAnew,
+  counted,
+  DAMAGE_ACCEPTED,
+  DAMAGED_MARK,
+  type ForkState,
+  forkPinTerms,
+  forkStatesToRetain,
+  fromRefName,
+  internalRefKind,
+  knownEntry,
+  omitUndefined,
+  RESOLVED_FORKS,
+  type RefRecord,
+  resolvesOtherForks
+} from '@cairn/core'
+import { CID } from 'multiformats/cid'
+import { type LossScanDeps, withLossScan } from './loss-scan.ts'
+import { isPinMetadata, pinOf } from './pin-record.ts'
+import { change, createPinsState, type PinUpdatesDeps } from './pin-updates.ts'
+import { newPin } from './pins.ts'
+import { ask, type State } from './ref-state.ts'
+
+export type ForkPinDeps = PinUpdatesDeps & LossScanDeps
+
+/**
+ * Age up to which a pin is left as it is, ms. Pinning walks the whole tree, during which the writers of a
+ * busy name overtake the update. Its next attempt must be quick.
+ */
+const REUSED_MS = 3_600_000
+
+/**
+ * Pins what a proposal gives up of a forked name.
+ * @throws CairnError if that fails. The proposal must then not be made.
+ */
+export async function retainForks(state: State, next: RefRecord): Promise<void> {
+  const shell = state.shell()
+  let entry = knownEntry(shell.core.refs, next.id)
+  const best = entry?.best?.record
+  if (best === undefined || internalRefKind(next.name) !== undefined || isPinMetadata(best.metadata)) return
+  const localForks = () => entry?.forks.map(({ record }) => record) ?? []
+  if (resolvesOtherForks(best, next, localForks())) {
+    entry = (await ask<'ref-read-finished'>(state, { type: 'ref-read', id: next.id, latest: true })).entry
+    if (resolvesOtherForks(entry.best?.record ?? best, next, localForks())) throw unknownFork(next)
+  }
+  const forks = localForks()
+  if (forks.length === 0) return
+  try {
+    for (const one of forkStatesToRetain({ best, forks }, next)) await pinForkState(shell, one)
+  } catch (cause) {
+    if (!CairnError.is(cause)) throw cause
+    const outcome = `${fromRefName(next.name)} was not changed, because the other side of its fork`
+    throw new CairnError(cause.code, `${outcome} cannot be retained: ${cause.message}`, {
+      hint: cause.shellHint ?? 'start all nodes, and repeat the command',
+      cause
+    })
+  }
+}
+
+function unknownFork({ name }: RefRecord): CairnError {
+  const message = `${fromRefName(name)} was not changed: its metadata ${RESOLVED_FORKS} lists an unknown fork`
+  return new CairnError('BAD_REQUEST', message, { hint: 'read the name again, and list only its own forks' })
+}
+
+/** Pins what is left of a state. @throws CairnError UNREACHABLE if an offline node may have more of it */
+export function pinForkState(shell: ForkPinDeps, forked: ForkState): Promise<void> {
+  const root = CID.decode(forked.root)
+  const terms = forkPinTerms(forked)
+  return withLossScan(shell, {}, async (scan) => {
+    await change(createPinsState(shell), { root, name: terms.name }, async (now) => {
+      const known = now && pinOf(now)
+      // The user may have made the pin permanent.
+      if (known && (known.lifetimeMs === 0 || Math.abs(Date.now() - known.createdMs) < REUSED_MS))
+        return known
+      await scan.add([root])
+      if (scan.count() > 0) shell.log('warn', `${terms.name} has lost ${counted(scan.count(), 'block')}`)
+      if (scan.isLost(root)) return undefined
+      const pin = {
+        ...(await newPin(shell, root, { isLost: scan.isLost })),
+        ...terms,
+        replicas: forked.replicas
+      }
+      // The mark lets the pin claim an incomplete tree. The loss is older than the pin, so it is no alarm.
+      const damage = omitUndefined({ [DAMAGED_MARK]: scan.count() > 0 ? DAMAGE_ACCEPTED : undefined })
+      return { pin, digests: undefined, claims: { ...claimsAnew(now), ...damage } }
+    })
+  })
+}
