@@ -3,7 +3,7 @@
  * every quick test; `npm run test:all` adds the long tests. No test is retried. The last line is the total.
  *
  * npm test -- PART_OF_A_PATH ...   only the matching files, long ones included, without the checks
- * --all, --rest                    every test; only those that `npm test` leaves out
+ * --all, --rest                    every test but those of a release; only those that `npm test` leaves out
  * --release                        the campaigns in full, of which every other run plays a fixed sample
  * --changed [--base REV]           the tests that import a file that differs from REV (default HEAD)
  * --core                           core only: its types, its tests and twenty seeds

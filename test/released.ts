@@ -193,34 +193,35 @@ released(
   })
 )
 
-released(
-  '77e0b0e4: the same with compressed backups, a trash entry, a token, and a log that was open at a kill',
-  withNodes(async (world) => {
-    const release = await startRelease(world, '77e0b0e4', WITH_S3)
-    const { home, nodes, sections, contents } = release
-    const client = clientOf([nodes[0]])
-    // The entry may be overdue, but a node's first sweep comes long after this test's limit.
-    const [entry] = await client.trash.list()
-    assert.ok(entry)
-    await client.trash.restore(entry)
-    const [, digest] = /in the trash, with the sha256 (\w+)/.exec([...sections.values()].join()) ?? []
-    contents.get('trashed')?.unshift(`${digest}  a.jpg`)
-    assert.equal(
-      (await client.tokens.list()).map(({ label }) => label),
-      ['fixture']
-    )
-    const { key, privateKey } = await s3KeysOf(release)
-    assert.is(contents.size, 12)
-    for (const name of ['chunked', 'chunked-secret']) {
-      const folder = join(world.folder, name)
-      await succeed(home, 'restore', name, '--target', folder)
-      await writeFile(join(folder, 'today.txt'), TEXT)
-      await succeed(home, 'backup', folder, '--name', name)
-      contents.get(name)?.push(`${sha256(TEXT)}  today.txt`)
-    }
-    await exercise(world, release, privateKey, [...BUCKETS, 'versions', 'logged'])
-    await checkLockedVersion(release, key)
-  })
-)
+for (const commit of sampleOf(['f15954a6'], ['77e0b0e4', 'f15954a6']))
+  released(
+    `${commit}: the same with compressed backups, a trash entry, a token, and a log that was open at a kill`,
+    withNodes(async (world) => {
+      const release = await startRelease(world, commit, WITH_S3)
+      const { home, nodes, sections, contents } = release
+      const client = clientOf([nodes[0]])
+      // The entry may be overdue, but a node's first sweep comes long after this test's limit.
+      const [entry] = await client.trash.list()
+      assert.ok(entry)
+      await client.trash.restore(entry)
+      const [, digest] = /in the trash, with the sha256 (\w+)/.exec([...sections.values()].join()) ?? []
+      contents.get('trashed')?.unshift(`${digest}  a.jpg`)
+      assert.equal(
+        (await client.tokens.list()).map(({ label }) => label),
+        ['fixture']
+      )
+      const { key, privateKey } = await s3KeysOf(release)
+      assert.is(contents.size, 12)
+      for (const name of ['chunked', 'chunked-secret']) {
+        const folder = join(world.folder, name)
+        await succeed(home, 'restore', name, '--target', folder)
+        await writeFile(join(folder, 'today.txt'), TEXT)
+        await succeed(home, 'backup', folder, '--name', name)
+        contents.get(name)?.push(`${sha256(TEXT)}  today.txt`)
+      }
+      await exercise(world, release, privateKey, [...BUCKETS, 'versions', 'logged'])
+      await checkLockedVersion(release, key)
+    })
+  )
 
 released.run()

@@ -1,10 +1,11 @@
 /**
- * Rolling upgrade from the real code of 0.3.0 while it serves S3 and names, with a node killed halfway: every
- * acknowledged write survives, old and new nodes read each other's changes, the protocol level rises with the
- * last node, and the old library and CLI work. A network of 0.2.0 can only be upgraded while it is stopped.
- * Needs the git history and npm.
+ * Rolling upgrade from the real code of the last release while it serves S3 and names, with a node killed
+ * halfway: every acknowledged write survives, old and new nodes read each other's changes, the protocol level
+ * rises with the last node, and the old library and CLI work. The release run adds 0.3.0, and 0.2.0, whose
+ * network can only be upgraded while it is stopped. Needs the git history and npm.
  */
 // limit: 600 s
+// campaign
 // beside others
 import { randomBytes } from 'node:crypto'
 import { readFile, writeFile } from 'node:fs/promises'
@@ -18,17 +19,22 @@ import {
 } from '@aws-sdk/client-s3'
 import { isDeltaBlock } from '@cairn/blocks'
 import type { S3Key } from '@cairn/client'
+import { LEVEL_MAX } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { assertConsistent } from '../packages/node/test/support/fsck.ts'
 import { restAfter } from '../packages/node/test/support/rounds.ts'
+import { sampleOf } from './support/campaign.ts'
 import { checkOut } from './support/earlier.ts'
 import { eventually } from './support/eventually.ts'
 import { cairn, clientOf, healed, kill, met, type Node, stop, withNodes } from './support/nodes.ts'
 import { s3ClientOf, WITH_S3 } from './support/s3.ts'
 
-const RELEASES = { '0.2.0': '354d8ba1', '0.3.0': '77e0b0e4' }
+const LAST = { version: '0.4.0', commit: 'f15954a6', level: 4 }
+/** The releases whose nodes can run beside the current one, and those that are refused. */
+const ROLLING = sampleOf([LAST], [LAST, { version: '0.3.0', commit: '77e0b0e4', level: 3 }])
+const STOPPED = sampleOf([], [{ version: '0.2.0', commit: '354d8ba1' }])
 const Bucket = 'upgrade'
 /** Written only before the upgrade. */
 const IDLE = 'idle'
@@ -124,8 +130,8 @@ async function changeThroughEach(nodes: readonly Node[], key: S3Key, step: numbe
 }
 
 function levelRaised(node: Node): Promise<true> {
-  return eventually(`${node.name} is at level 4`, WAIT_MS, async () => {
-    return (await clientOf([node]).status()).protocol?.level === 4 || undefined
+  return eventually(`${node.name} is at level ${LEVEL_MAX}`, WAIT_MS, async () => {
+    return (await clientOf([node]).status()).protocol?.level === LEVEL_MAX || undefined
   })
 }
 
@@ -150,123 +156,132 @@ async function storeFormat({ home }: Node): Promise<number> {
 
 const upgrade = suite('upgrade under S3 load')
 
-upgrade(
-  'from 0.3.0: all is served, nothing is lost, and the old library and CLI work',
-  withNodes(async (world) => {
-    const earlier = checkOut(RELEASES['0.3.0'], join(world.folder, 'earlier'))
-    if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
-    const nodes = await world.network(3, { main: earlier.main, flags: FLAGS })
-    const first = nodes[0] as Node
-    const key = await eventually('the first S3 key exists', WAIT_MS, async () => {
-      return (await clientOf([first]).s3Keys.list())[0]
-    })
-    const creator = await s3ClientOf(first, key)
-    await creator.send(new CreateBucketCommand({ Bucket }))
-    await creator.send(new CreateBucketCommand({ Bucket: IDLE }))
-    await creator.send(new PutObjectCommand({ Bucket: IDLE, Key: 'early', Body: 'early' }))
-    creator.destroy()
-    await clientOf([first]).put('before the upgrade', { ref: { name: NAME } })
-
-    const acknowledged: string[] = []
-    for (const [i, node] of [...nodes].entries()) {
-      const others = nodes.filter((other) => other !== node)
-      const step = underLoad(others, key, acknowledged, async () => {
-        await (i === 1 ? kill : stop)([node])
-        nodes[i] = await world.restart(node, { flags: FLAGS })
-        await met(nodes)
+for (const { version, commit, level } of ROLLING)
+  upgrade(
+    `from ${version}: all is served, nothing is lost, and the old library and CLI work`,
+    withNodes(async (world) => {
+      const earlier = checkOut(commit, join(world.folder, 'earlier'))
+      if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
+      const nodes = await world.network(3, { main: earlier.main, flags: FLAGS })
+      const first = nodes[0] as Node
+      const key = await eventually('the first S3 key exists', WAIT_MS, async () => {
+        return (await clientOf([first]).s3Keys.list())[0]
       })
-      await Promise.all([step, updateNameDuring(others[0] as Node, step)])
-      await changeThroughEach(nodes, key, i)
-      if (i !== 1) continue
-      const { stdout } = await cairn(['--home', first.home, 'status'])
-      assert.match(stdout, /protocol level 3; level 4 is held back by\n +\S+ \(runs 0.3.0: upgrade it\)\n/)
-    }
-    await Promise.all(nodes.map(levelRaised))
+      const creator = await s3ClientOf(first, key)
+      await creator.send(new CreateBucketCommand({ Bucket }))
+      await creator.send(new CreateBucketCommand({ Bucket: IDLE }))
+      await creator.send(new PutObjectCommand({ Bucket: IDLE, Key: 'early', Body: 'early' }))
+      creator.destroy()
+      await clientOf([first]).put('before the upgrade', { ref: { name: NAME } })
 
-    const oldCli = (...args: string[]) => run(earlier.main, '--home', first.home, ...args)
-    const program = join(world.folder, 'earlier/packages/client/src/program.ts')
-    await writeFile(program, OLD_PROGRAM)
-    // The load keeps the bucket from being folded for being idle.
-    await underLoad(nodes.slice(1), key, acknowledged, async () => {
-      await deltasWritten(first)
-      const before = [...acknowledged]
-      const last = before.at(-1) as string
-      const { keys, texts } = JSON.parse(await run(program, first.url, first.token, last))
-      const listed = new Set(keys)
-      assert.equal(texts, [last, 'kept'])
-      assert.equal(
-        [...before, 'kept', 'removed'].filter((one) => !listed.has(one)),
-        ['removed']
+      const acknowledged: string[] = []
+      for (const [i, node] of [...nodes].entries()) {
+        const others = nodes.filter((other) => other !== node)
+        const step = underLoad(others, key, acknowledged, async () => {
+          await (i === 1 ? kill : stop)([node])
+          nodes[i] = await world.restart(node, { flags: FLAGS })
+          await met(nodes)
+        })
+        await Promise.all([step, updateNameDuring(others[0] as Node, step)])
+        await changeThroughEach(nodes, key, i)
+        if (i !== 1 || level === LEVEL_MAX) continue
+        const { stdout } = await cairn(['--home', first.home, 'status'])
+        assert.match(stdout, `protocol level ${level}; level ${LEVEL_MAX} is held back by`)
+        assert.match(stdout, `(runs ${version}: upgrade it)`)
+      }
+      await Promise.all(nodes.map(levelRaised))
+
+      const oldCli = (...args: string[]) => run(earlier.main, '--home', first.home, ...args)
+      const program = join(world.folder, 'earlier/packages/client/src/program.ts')
+      await writeFile(program, OLD_PROGRAM)
+      // The load keeps the bucket from being folded for being idle.
+      await underLoad(nodes.slice(1), key, acknowledged, async () => {
+        await deltasWritten(first)
+        const before = [...acknowledged]
+        const last = before.at(-1) as string
+        const { keys, texts } = JSON.parse(await run(program, first.url, first.token, last))
+        const listed = new Set(keys)
+        assert.equal(texts, [last, 'kept'])
+        assert.equal(
+          [...before, 'kept', 'removed'].filter((one) => !listed.has(one)),
+          ['removed']
+        )
+        await deltasWritten(first)
+        const latest = acknowledged.at(-1)
+        assert.is(await oldCli('cat', `${Bucket}/${latest}`), latest)
+      })
+      const file = join(world.folder, 'file')
+      for (const text of ['created', 'updated']) {
+        await writeFile(file, text)
+        await oldCli('put', file, '--name', 'by-old-cli')
+        assert.is(await oldCli('cat', 'by-old-cli'), text)
+      }
+
+      await healed(nodes, WAIT_MS)
+      await Promise.all(
+        nodes.map(async (node, i) => {
+          const s3 = await s3ClientOf(node, key)
+          // Each object contains its key.
+          const check = async (Bucket: string, Key: string) => {
+            const { Body } = await s3.send(new GetObjectCommand({ Bucket, Key }))
+            assert.is(await Body?.transformToString(), Key)
+          }
+          for (const Key of acknowledged.filter((_, at) => at % nodes.length === i)) await check(Bucket, Key)
+          await s3.send(new CreateBucketCommand({ Bucket: IDLE }))
+          await check(IDLE, 'early')
+          await check('by-old-library', 'kept')
+          const absent = await s3
+            .send(new HeadBucketCommand({ Bucket: 'never-created' }))
+            .catch((error) => error)
+          assert.is(absent.$metadata.httpStatusCode, 404)
+          s3.destroy()
+        })
       )
-      await deltasWritten(first)
-      const latest = acknowledged.at(-1)
-      assert.is(await oldCli('cat', `${Bucket}/${latest}`), latest)
-    })
-    const file = join(world.folder, 'file')
-    for (const text of ['created', 'updated']) {
-      await writeFile(file, text)
-      await oldCli('put', file, '--name', 'by-old-cli')
-      assert.is(await oldCli('cat', 'by-old-cli'), text)
-    }
 
-    await healed(nodes, WAIT_MS)
-    await Promise.all(
-      nodes.map(async (node, i) => {
-        const s3 = await s3ClientOf(node, key)
-        // Each object contains its key.
-        const check = async (Bucket: string, Key: string) => {
-          const { Body } = await s3.send(new GetObjectCommand({ Bucket, Key }))
-          assert.is(await Body?.transformToString(), Key)
-        }
-        for (const Key of acknowledged.filter((_, at) => at % nodes.length === i)) await check(Bucket, Key)
-        await s3.send(new CreateBucketCommand({ Bucket: IDLE }))
-        await check(IDLE, 'early')
-        await check('by-old-library', 'kept')
-        const absent = await s3
-          .send(new HeadBucketCommand({ Bucket: 'never-created' }))
-          .catch((error) => error)
-        assert.is(absent.$metadata.httpStatusCode, 404)
-        s3.destroy()
+      await assertConsistent(clientOf([first]))
+      if (level === LEVEL_MAX) return
+      const invite = await clientOf([first]).invite()
+      const late = await cairn(['join', invite, '--home', join(world.folder, 'late')], earlier)
+      assert.is(late.exit, 1, late.stderr)
+      assert.match(late.stderr, 'update cairn on this machine')
+    })
+  )
+
+for (const { version, commit } of STOPPED)
+  upgrade(
+    `from ${version}: a running node is refused, the data of crashed nodes opens, and the old library and CLI work`,
+    withNodes(async (world) => {
+      const earlier = checkOut(commit, join(world.folder, 'earlier'))
+      if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
+      const [one, other] = (await world.network(2, { ...earlier, flags: ['--replicas', '2'] })) as [
+        Node,
+        Node
+      ]
+      await clientOf([one]).bucket(Bucket).put('early', 'early')
+      assert.is(await (await clientOf([other]).bucket(Bucket).get('early'))?.text(), 'early')
+      await kill([other])
+      const upgraded = await world.restart(other, {})
+      await eventually('the old node is refused', WAIT_MS, () => {
+        return (
+          JSON.stringify(upgraded.events).includes('cairn 0.2.0. Upgrade every node to 0.3.0') || undefined
+        )
       })
-    )
-
-    const invite = await clientOf([first]).invite()
-    const late = await cairn(['join', invite, '--home', join(world.folder, 'late')], earlier)
-    assert.is(late.exit, 1, late.stderr)
-    assert.match(late.stderr, 'update cairn on this machine')
-    await assertConsistent(clientOf([first]))
-  })
-)
-
-upgrade(
-  'from 0.2.0: a running node is refused, the data of crashed nodes opens, and the old library and CLI work',
-  withNodes(async (world) => {
-    const earlier = checkOut(RELEASES['0.2.0'], join(world.folder, 'earlier'))
-    if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
-    const [one, other] = (await world.network(2, { ...earlier, flags: ['--replicas', '2'] })) as [Node, Node]
-    await clientOf([one]).bucket(Bucket).put('early', 'early')
-    assert.is(await (await clientOf([other]).bucket(Bucket).get('early'))?.text(), 'early')
-    await kill([other])
-    const upgraded = await world.restart(other, {})
-    await eventually('the old node is refused', WAIT_MS, () => {
-      return JSON.stringify(upgraded.events).includes('cairn 0.2.0. Upgrade every node to 0.3.0') || undefined
+      await kill([one])
+      const nodes = [upgraded, await world.restart(one, {})]
+      await Promise.all(nodes.map(levelRaised))
+      const program = join(world.folder, 'earlier/packages/client/src/program.ts')
+      await writeFile(program, OLD_PROGRAM)
+      const seen = JSON.parse(await run(program, upgraded.url, upgraded.token, 'early'))
+      assert.equal(seen, { keys: ['early', 'kept'], texts: ['early', 'kept'] })
+      assert.is(await run(earlier.main, '--home', one.home, 'cat', `${Bucket}/kept`), 'kept')
+      await eventually(
+        'the claims are converted',
+        WAIT_MS,
+        async () => (await storeFormat(one)) === 2 || undefined
+      )
+      await healed(nodes, WAIT_MS)
+      await assertConsistent(clientOf([upgraded]))
     })
-    await kill([one])
-    const nodes = [upgraded, await world.restart(one, {})]
-    await Promise.all(nodes.map(levelRaised))
-    const program = join(world.folder, 'earlier/packages/client/src/program.ts')
-    await writeFile(program, OLD_PROGRAM)
-    const seen = JSON.parse(await run(program, upgraded.url, upgraded.token, 'early'))
-    assert.equal(seen, { keys: ['early', 'kept'], texts: ['early', 'kept'] })
-    assert.is(await run(earlier.main, '--home', one.home, 'cat', `${Bucket}/kept`), 'kept')
-    await eventually(
-      'the claims are converted',
-      WAIT_MS,
-      async () => (await storeFormat(one)) === 2 || undefined
-    )
-    await healed(nodes, WAIT_MS)
-    await assertConsistent(clientOf([upgraded]))
-  })
-)
+  )
 
 upgrade.run()

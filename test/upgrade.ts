@@ -3,6 +3,7 @@
  * remedy; their CLIs and libraries keep working. Needs the git history and npm.
  */
 // limit: 400 s
+// release only
 // beside others
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

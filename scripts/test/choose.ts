@@ -12,9 +12,10 @@ const BATCH_FILES_MAX = { quick: 40, long: 8, endToEnd: 3 }
 
 export type Choice = 'quick' | 'rest' | 'all' | 'core' | 'release'
 
-export function choose(files: readonly TestFile[], choice: Choice): TestFile[] {
-  if (choice === 'all') return [...files]
-  if (choice === 'release') return files.filter(({ campaign }) => campaign)
+export function choose(found: readonly TestFile[], choice: Choice): TestFile[] {
+  if (choice === 'release') return found.filter(({ campaign, releaseOnly }) => campaign || releaseOnly)
+  const files = found.filter(({ releaseOnly }) => !releaseOnly)
+  if (choice === 'all') return files
   if (choice === 'core') return files.filter(({ path, quick }) => quick && path.startsWith('packages/core/'))
   return files.filter(({ quick }) => quick === (choice === 'quick'))
 }

@@ -29,6 +29,8 @@ export interface TestFile {
   ownProcess: boolean
   /** True if the file runs a fixed sample of a campaign, and all of it when `CAIRN_RELEASE` is set. */
   campaign: boolean
+  /** True if only `npm run test:release` runs the file, unless it is named. */
+  releaseOnly: boolean
   /** The reason why the file is invalid. */
   problem?: string
 }
@@ -57,7 +59,7 @@ export function importsUvu(source: string): boolean {
 /**
  * Reads a test's directives, each on its own line near the top. `// limit: 300 s` raises the time limit. `//
  * beside others` lets a file in test/ run concurrently with other files. `// own process` keeps a file out of
- * batches, and `// campaign` includes it in `npm run test:release`.
+ * batches, `// campaign` includes it in `npm run test:release`, and `// release only` leaves it to that run.
  */
 export function describe(root: string, path: string): TestFile {
   const head = readFileSync(join(root, path), 'utf8').slice(0, HEAD_CHARS)
@@ -71,7 +73,8 @@ export function describe(root: string, path: string): TestFile {
     exclusive: path.startsWith('test/') && !declares('beside others'),
     untimed: UNTIMED.test(path),
     ownProcess: declares('own process'),
-    campaign: declares('campaign')
+    campaign: declares('campaign'),
+    releaseOnly: declares('release only')
   }
   if (seconds <= LIMIT_MAX_S) return file
   return {

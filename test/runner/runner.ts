@@ -137,7 +137,7 @@ runner('in CI a skip is a failure, unless the kind of machine explains it', asyn
 runner('a quick run omits exactly the files that declare a limit', () => {
   const files = findTests(root)
   const [quick, rest] = [choose(files, 'quick'), choose(files, 'rest')]
-  assert.is(quick.length + rest.length, files.length)
+  assert.is(quick.length + rest.length, files.filter(({ releaseOnly }) => !releaseOnly).length)
   assert.ok(rest.some(({ path }) => path === 'test/memory.ts') && quick.some(({ path }) => path === FORMAT))
   const run = batched(quick)
     .flat()
@@ -145,7 +145,7 @@ runner('a quick run omits exactly the files that declare a limit', () => {
   assert.equal(run.sort(), quick.map(({ path }) => path).sort(), 'a batch loses none')
 })
 
-runner('a release runs exactly the files that play a sample', () => {
+runner('a release runs exactly the files that play a sample, and those that no other run plays', () => {
   const files = findTests(root)
   const sampling = /\bsampleOf\([^)]+,|\bseedsOr\(\w+, /
   const isSampled = (path: string) => {
@@ -154,8 +154,9 @@ runner('a release runs exactly the files that play a sample', () => {
   }
   assert.equal(
     choose(files, 'release'),
-    files.filter(({ path }) => isSampled(path))
+    files.filter(({ path, releaseOnly }) => releaseOnly || isSampled(path))
   )
+  assert.not(choose(files, 'all').some(({ path }) => path === 'test/upgrade.ts'))
 })
 
 runner('a changed file selects only the tests that import it, also through its package', () => {
