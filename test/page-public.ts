@@ -1,11 +1,11 @@
 // limit: 180 s
 // beside others
-/** The web UI in a public network. */
+/** The web UI where it must encrypt: in a public network, and on a node with `encrypt = true`. */
 import { createClient, newSeed, phraseOf, refKey } from '@cairn/client'
 import { TESTNET_RULES } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { button, finish, goTo, inBrowser, link, pickFile, withServedNode } from './support/web-ui.ts'
+import { button, finish, goTo, inBrowser, link, pickFile, review, withServedNode } from './support/web-ui.ts'
 
 const SECRET = new Uint8Array(32).fill(7)
 
@@ -33,6 +33,46 @@ test("an upload asks for the phrase and is encrypted; another owner's name needs
       })
     },
     { create: { open: true, replicas: 1, rules: TESTNET_RULES } }
+  ))
+
+test('with the setting, nothing is stored as plaintext unless the user has agreed to that', () =>
+  withServedNode(
+    async ({ client, node: { token }, url, signIn }) => {
+      const mine = createClient({ url, token, secrets: [SECRET] })
+      await client.putDir([{ path: 'a.txt', content: 'a' }], { ref: { name: 'plain' } })
+      await inBrowser(await signIn(), async ({ page }) => {
+        const upload = () => pickFile(page, () => button(page, 'Upload').click(), 'hello.txt', 'hello')
+        await page.getByText('Uploads are encrypted in this browser').waitFor()
+        await upload()
+        await finish(page, 'Unlock to encrypt your upload', 'Cancel')
+        await page.getByText('Nothing was stored').waitFor()
+        await review(page, 'locked-upload')
+        assert.is(await mine.nameState('hello.txt'), undefined)
+
+        await upload()
+        await page.getByLabel('Recovery phrase').fill(phraseOf(SECRET))
+        await finish(page, 'Unlock to encrypt your upload', 'Unlock')
+        await link(page, 'hello.txt').waitFor()
+        assert.is((await mine.nameState('hello.txt'))?.encrypted, true)
+        assert.is(await client.nameState('hello.txt'), undefined, 'the name is encrypted too')
+
+        await link(page, 'plain').click()
+        await page.getByText('Uploads here are not encrypted').waitFor()
+        await upload()
+        await button(page, 'Upload unencrypted').waitFor()
+        await review(page, 'unencrypted-upload')
+        assert.is(await client.bucket('plain').info('hello.txt'), undefined)
+        await finish(page, 'Upload without encryption?', 'Upload unencrypted')
+        await link(page, 'hello.txt').waitFor()
+
+        await goTo(page, 'Buckets')
+        await button(page, 'New bucket').click()
+        await page.getByRole('dialog').getByRole('textbox').fill('vault')
+        await finish(page, 'New bucket', 'Create')
+        assert.is((await mine.nameState('vault'))?.encrypted, true)
+      })
+    },
+    { encrypt: true }
   ))
 
 test.run()

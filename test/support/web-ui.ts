@@ -150,7 +150,7 @@ export async function withServedNode(
     secrets,
     create,
     ...options
-  }: Pick<NodeOptions, 'secrets' | 'create'> & Pick<ServeOptions, 'schedules'> = {}
+  }: Pick<NodeOptions, 'secrets' | 'create'> & Pick<ServeOptions, 'schedules' | 'encrypt'> = {}
 ): Promise<void> {
   const node = await createNode({
     home: ':memory:',

@@ -47,6 +47,8 @@ const EXPOSED = 'allow, content-disposition, etag, retry-after, www-authenticate
 export interface ServeOptions extends ListenOptions, Pick<MetricsOptions, 'schedules'> {
   /** Whether reads need no token. By default only on loopback. */
   freeReads?: boolean
+  /** Whether the web UI encrypts what it stores. In a public network it always does. */
+  encrypt?: boolean
   /** 0 takes a free one. */
   port?: number
   /** Origins of other pages that may use the API, such as `https://example.org`. */
@@ -92,6 +94,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
     thumbnails,
     metrics: createMetrics(node, options),
     schedules: options.schedules ?? (async () => []),
+    encryptsUploads: options.encrypt === true || node.network.rules !== undefined,
     readiness: options.ready ?? createReadiness(node),
     limitSignIns: limitFailures(nowMs),
     heartbeat: { heartbeat: options.patience ?? HEARTBEAT_TIMING, onBug },

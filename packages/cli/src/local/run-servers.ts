@@ -20,7 +20,7 @@ export interface ServersPlan extends ServingPlan {
   freeReads?: boolean
   s3StaleReads?: boolean
   s3Variables?: S3Variables
-  /** Encrypt the buckets that S3 clients create. */
+  /** Encrypt the uploads of the web UI, and the buckets that S3 clients create. */
   encrypt?: boolean
   /** Web origins that may call the node and read files by URL. */
   origin?: string[]
@@ -64,7 +64,7 @@ export async function runServers(
     const provisioning =
       s3Variables && (await import('./s3-provisioning.ts')).createProvisioning(node, s3Variables, encrypt)
     const ready = provisioning?.ready
-    const options = { ...common, onStop, schedules, ...omitUndefined({ host, freeReads, ready }) }
+    const options = { ...common, onStop, schedules, encrypt, ...omitUndefined({ host, freeReads, ready }) }
     const api = track(
       await serveNode(node, { ...options, port: port ?? HTTP_PORT }).catch((error: unknown) => {
         if (port !== undefined || !CairnError.is(error, 'PORT_IN_USE')) throw error

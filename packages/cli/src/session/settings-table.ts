@@ -73,7 +73,7 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
   encrypt: {
     type: 'boolean',
     without: 'only in a public network',
-    about: 'Encrypt puts, and buckets that S3 clients create',
+    about: 'Encrypt puts, uploads in the web UI, and buckets that S3 clients create',
     example: 'true'
   },
   mdns: { type: 'boolean', without: 'false', about: 'Discover nodes on the local network', example: 'true' },

@@ -20,6 +20,7 @@ export interface ApiServer {
   links: ContentLinks
   metrics: Metrics
   schedules: NonNullable<MetricsOptions['schedules']>
+  encryptsUploads: boolean
   readiness: Readiness
   /** A wrong sign-in code costs a request to every node. */
   limitSignIns: FailureLimit

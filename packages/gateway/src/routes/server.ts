@@ -29,6 +29,13 @@ export const SERVER_ROUTES = [
     response: { contentType: 'text/html' },
     run: (request) => sendPage(request, request.params.file)
   }),
+  jsonRoute('upload-settings', 'GET /v1/upload-settings', {
+    summary: 'Whether the web UI must encrypt what it stores through this node.',
+    access: 'read',
+    scopes: ['any'],
+    response: z.object({ encrypt: flag }),
+    run: ({ server }) => ({ encrypt: server.encryptsUploads })
+  }),
   jsonRoute('healthz', 'GET /healthz', {
     summary: 'Liveness check.',
     access: 'open',

@@ -73,6 +73,7 @@ const SAMPLES: Samples = (reported) => ({
   'encrypted-thumbnail': { path: { id: 'a' } },
   'edit-paths': { path: { name: 'site' }, body: { id: '0000000a', edits: [{ path: 'a/' }] } },
   trash: {},
+  'upload-settings': {},
   'restore-trash': { path: { name: 'site', id: '0000000a' }, body: {} },
   'purge-trash': { path: { id: '0000000a' }, status: 404 },
   'retain-encrypted': {

@@ -5,7 +5,7 @@ import type { Dropped } from '../text/upload-names.ts'
 import type { Item } from './source.ts'
 import { isOwner, rights } from './state.ts'
 import type { Report } from './tasks.ts'
-import { connected, reader } from './unlock.ts'
+import { connected, encryptsUploads, reader } from './unlock.ts'
 
 /** A folder inside a name. */
 export interface Folder {
@@ -26,13 +26,19 @@ const keyOf = (path: readonly string[], name: string): string => [...path, name]
 /** A folder's path ends in a slash. */
 const pathOf = (key: string, { type }: Item): string => (type === 'directory' ? `${key}/` : key)
 
-/** Returns false if the user declines to overwrite files. */
+/** Returns false if the user declines to overwrite files, or to store them unencrypted. */
 export async function uploadInto(
   { bucket: name, path: folder }: Folder,
   files: readonly Dropped[],
   report: Report,
   confirm: Confirm
 ): Promise<boolean> {
+  const unencrypted = {
+    title: 'Upload without encryption?',
+    text: `"${name}" is not encrypted, so every node can read these files. An upload on the Files page is encrypted.`,
+    action: 'Upload unencrypted'
+  }
+  if ((await encryptsUploads()) && !(await confirm(unencrypted))) return false
   const bucket = connected().bucket(name)
   const existing: string[] = []
   for (const { path } of files) if (await bucket.info(keyOf(folder, path))) existing.push(path)

@@ -1,6 +1,7 @@
-/** Decryption in the browser, with the key from the recovery phrase. */
+/** Encryption and decryption in the browser, with the key from the recovery phrase. */
 import { type Client, createClient } from '@cairn/client'
 import { computed } from '@preact/signals'
+import { api } from './api.ts'
 import { client, encryptionKey, token } from './state.ts'
 
 /** The client for reads. Once the user has unlocked, it decrypts names and content. */
@@ -15,7 +16,20 @@ export function connected(which: { readonly value: Client | undefined } = client
   return which.value
 }
 
-/** In a public network, new content needs the key. */
+/** Whether new content must be encrypted: by the node's setting, or because the network is public. */
 export async function encryptsUploads(): Promise<boolean> {
-  return (await connected().node()).network.rules !== undefined
+  return (await api<{ encrypt: boolean }>('GET', 'upload-settings')).encrypt
+}
+
+/**
+ * The client that stores new content, and whether it must encrypt.
+ * @param askForPhrase resolves once the user has unlocked or cancelled
+ * @throws Error if the key is needed, and the user has not entered it
+ */
+export async function writer(askForPhrase: () => Promise<void>): Promise<{ to: Client; encrypt: boolean }> {
+  if (!(await encryptsUploads())) return { to: connected(), encrypt: false }
+  if (encryptionKey.value === undefined) await askForPhrase()
+  if (encryptionKey.value === undefined)
+    throw new Error('Nothing was stored: this node encrypts new content, which needs the recovery phrase.')
+  return { to: connected(reader), encrypt: true }
 }

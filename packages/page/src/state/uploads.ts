@@ -2,9 +2,9 @@
 import { counted, sized } from '@cairn/core'
 import { type Dropped, freeName, nameOfDrop, stripTopFolder } from '../text/upload-names.ts'
 import { loadNames, names } from './names.ts'
-import { encryptionKey, isOwner } from './state.ts'
+import { isOwner } from './state.ts'
 import { runTask } from './tasks.ts'
-import { connected, encryptsUploads, reader } from './unlock.ts'
+import { writer } from './unlock.ts'
 
 /**
  * Uploads the dropped files. With `into`, they replace the content of that name.
@@ -18,17 +18,14 @@ export function put(
   const proposed = into ?? nameOfDrop(dropped, Date.now())
   const total = dropped.reduce((sum, { file }) => sum + file.size, 0)
   return runTask(`Uploading ${proposed}`, async (report) => {
-    const isEncrypted = await encryptsUploads()
-    if (isEncrypted && encryptionKey.value === undefined) await askForPhrase()
-    if (isEncrypted && encryptionKey.value === undefined) return undefined
+    const { to, encrypt } = await writer(askForPhrase)
     // Only now are the encrypted names known.
     const name = into ?? freeName(proposed, new Set((names.value ?? []).map((named) => named.name)))
     // a put-only token cannot create names, so its uploads become pins
-    const options = into !== undefined || isOwner.value ? { name, ref: { name } } : { name }
+    const options = into !== undefined || isOwner.value ? { name, encrypt, ref: { name } } : { name, encrypt }
     const [first] = dropped
     const isFile = dropped.length === 1 && first !== undefined && !first.path.includes('/')
     const files = stripTopFolder(dropped).map(({ path, file }) => ({ path, content: file }))
-    const to = isEncrypted ? connected(reader) : connected()
     const upload = isFile ? to.put(first.file, options) : to.putDir(files, { ...options, total })
     for await (const { storedBytes: bytes } of upload.progress())
       report(`Uploading ${name}: ${sized(bytes)} of ${sized(total)}`, bytes / (total || 1))

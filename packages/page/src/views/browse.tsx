@@ -23,6 +23,7 @@ import { nameActions, replaceAction } from './name-actions.tsx'
 import { ObjectVersions } from './object-versions.tsx'
 import { DeletedItems } from './trash.tsx'
 import { UnlockPage } from './unlock.tsx'
+import { UploadNotice } from './upload-notice.tsx'
 
 /** An earlier state belongs to the section of its name. */
 export function sectionAt(at: Route): Section {
@@ -82,7 +83,7 @@ export function Browse({ at }: { at: Route }) {
   // A backup has its own writer.
   const writable =
     ref && mayWrite(ref.name) && section.label !== 'Backups' ? { name: ref.name, secret } : undefined
-  // The web UI uploads in the clear, so in encrypted content it only restores.
+  // The web UI adds files to a name only in the clear, so in encrypted content it only restores.
   const bucket = isPlain ? writable?.name : undefined
   const folder = bucket === undefined ? undefined : { bucket, path: at.path }
   const hasVersions = ref !== undefined && isMarked(ref.metadata)
@@ -133,6 +134,7 @@ export function Browse({ at }: { at: Route }) {
       actionsOf={actionsOf}
       actionsOfOpen={actionsOfOpen}
     >
+      {folder && <UploadNotice isEncrypted={false} />}
       {folder && (
         <DropZone
           label={`Drop to upload into ${at.path.at(-1) ?? title}`}

@@ -5,16 +5,18 @@ import { Database, Plus } from 'lucide'
 import { api, bucketPath } from '../state/api.ts'
 import { loadNames } from '../state/names.ts'
 import { isOwner } from '../state/state.ts'
-import { connected } from '../state/unlock.ts'
+import { writer } from '../state/unlock.ts'
 import { settingsSummary } from '../text/bucket-settings.ts'
 import { useLoaded } from './action.tsx'
 import { settingsChanges } from './bucket-settings.tsx'
 import { NameDialog, openDialog } from './dialog.tsx'
 import { Empty, Heading } from './layout.tsx'
 import { copiesCell, type NameRow, NameTable } from './name-table.tsx'
+import { unlockToCreateBucket } from './unlock.tsx'
 
 async function create(name: string): Promise<void> {
-  if (!(await connected().bucket(name).create())) throw new Error(`"${name}" exists already.`)
+  const { to, encrypt } = await writer(unlockToCreateBucket)
+  if (!(await to.bucket(name).create({ encrypt }))) throw new Error(`"${name}" exists already.`)
   await loadNames()
 }
 

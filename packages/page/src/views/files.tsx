@@ -1,7 +1,7 @@
 /** The Files section: folders and files that are neither buckets nor backups. */
 import { FolderOpen, FolderPlus, FolderUp, Trash2, Upload } from 'lucide'
 import { loadNames, names } from '../state/names.ts'
-import { isOwner, mayPut, node } from '../state/state.ts'
+import { isOwner, mayPut } from '../state/state.ts'
 import { connected } from '../state/unlock.ts'
 import { chooseFiles, droppedIn, put } from '../state/uploads.ts'
 import { checkedName } from '../text/destination.ts'
@@ -12,6 +12,7 @@ import { type Action, available } from './menu.tsx'
 import { copiesCell, NameTable } from './name-table.tsx'
 import { DeletedItems } from './trash.tsx'
 import { unlockToUpload } from './unlock.tsx'
+import { UploadNotice, useEncryptsUploads } from './upload-notice.tsx'
 
 const UPLOAD: Action = { label: 'Upload', icon: Upload, run: () => chooseFiles('files', upload) }
 const UPLOAD_FOLDER: Action = {
@@ -38,11 +39,12 @@ async function createFolder(name: string): Promise<void> {
 }
 
 export function Files() {
+  const isEncrypted = useEncryptsUploads()
   const newFolder = () => openDialog(<NameDialog title="New folder" action="Create" submit={createFolder} />)
   const menu = available(
     mayPut.value && UPLOAD_FOLDER,
     // Nothing can be added to an encrypted folder.
-    isOwner.value && !node.value?.network.rules && { label: 'New folder', icon: FolderPlus, run: newFolder },
+    isOwner.value && isEncrypted === false && { label: 'New folder', icon: FolderPlus, run: newFolder },
     { label: 'Deleted items', icon: Trash2, run: () => openDialog(<DeletedItems />) }
   )
   const empty = (
@@ -53,6 +55,7 @@ export function Files() {
   return (
     <>
       <Heading title="Files" primary={mayPut.value && UPLOAD} menu={menu} />
+      {mayPut.value && <UploadNotice isEncrypted={isEncrypted} />}
       <NameTable section="Files" columns={{ Copies: copiesCell }} empty={empty} />
       {mayPut.value && <DropZone label="Drop to upload" onDrop={onDrop} />}
     </>
@@ -64,6 +67,7 @@ export function UploadOnlyPage() {
   return (
     <>
       <Heading title="Upload files" primary={UPLOAD} menu={[UPLOAD_FOLDER]} />
+      <UploadNotice isEncrypted={useEncryptsUploads()} />
       <div class="card">
         <Empty icon={Upload} title="Drop files or folders here">
           Your token does not allow viewing files.

@@ -35,6 +35,7 @@ function open(title: string): Promise<void> {
 const UNLOCK = { label: 'Unlock', icon: KeyRound, run: () => open('Unlock encrypted files') }
 
 export const unlockToUpload = () => open('Unlock to encrypt your upload')
+export const unlockToCreateBucket = () => open('Unlock to encrypt the bucket')
 
 export function UnlockBanner() {
   const isLocked = encryptionKey.value === undefined
