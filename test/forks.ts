@@ -9,7 +9,6 @@ import { parseForkLabel, resolvingForks } from '@cairn/core'
 import { serveNode } from '@cairn/gateway'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { secretsOf } from '../packages/cli/src/session/secret.ts'
 import { inProcess } from '../packages/cli/test/support/scope.ts'
 import { eventually, FAST, type Nodes, openNodes, shellOf } from '../packages/node/test/support/nodes.ts'
 import { scoped } from '../packages/node/test/support/scope.ts'
@@ -47,7 +46,8 @@ function userOf(net: Nodes) {
     },
     putEncryptedObject: (i: number, name: string, key: string) =>
       served(i, async (url, token) => {
-        const client = createClient({ url, token, secrets: await secretsOf(home)(), encrypt: true })
+        const secret = Buffer.from((await readFile(join(home, 'keys', 'secret'), 'utf8')).trim(), 'hex')
+        const client = createClient({ url, token, secrets: [secret], encrypt: true })
         if (key === 'base') await client.bucket(name).create({ encrypt: true })
         await client.bucket(name).put(key, contentOf(key))
       }),
@@ -154,9 +154,18 @@ forks(
     printed.set('adopted', await user.succeed(0, 'ref', 'resolve', 'adopted'))
 
     await net.at(2).stop()
-    await net.gathered()
+    const isDead = async () =>
+      net
+        .at(0)
+        .peers()
+        .some(({ state }) => state === 'dead')
+    await eventually(isDead, 'the stopped node is no longer asked')
     const refused = await user.run(0, 'ref', 'resolve', 'damaged')
-    assert.match(refused.stderr, /damaged was not changed, .* cannot be retained: .* may be on /)
+    assert.match(
+      refused.stderr,
+      /damaged was not changed, .* cannot be retained: .* may be on /,
+      refused.stderr
+    )
     assert.is((await refs.get('damaged', { latest: true })).forks.length, 1)
     await restart(net, 2)
     printed.set('damaged', await user.succeed(0, 'ref', 'resolve', 'damaged'))

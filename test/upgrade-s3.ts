@@ -249,7 +249,7 @@ for (const { version, commit, level } of ROLLING)
 
 for (const { version, commit } of STOPPED)
   upgrade(
-    `from ${version}: a running node is refused, the data of crashed nodes opens, and the old library and CLI work`,
+    `from ${version}: a running node is refused, crashed nodes start, and the old library and CLI work`,
     withNodes(async (world) => {
       const earlier = checkOut(commit, join(world.folder, 'earlier'))
       if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)

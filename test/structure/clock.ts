@@ -37,6 +37,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/home/gatekeeper.ts',
     'node/home/genesis.ts',
     'node/home/loss-history.ts',
+    'node/names/fork-pins.ts',
     'node/names/ref-gc.ts',
     'node/names/pins.ts',
     'node/names/state-pins.ts',

@@ -67,6 +67,8 @@ function retainedText(pin: Pin): string {
 }
 
 function unretainedText({ sequence, root }: Ref): string {
-  const why = 'its top block is lost, or the node runs a release before 0.5.0'
-  return `the fork at sequence ${sequence} is not retained: ${why}. In the latter case, run now: cairn pin add ${root}`
+  return (
+    `the fork at sequence ${sequence} is not retained: its top block is lost, or the node runs a release ` +
+    `before 0.5.0. In the latter case, run now: cairn pin add ${root}`
+  )
 }

@@ -1,4 +1,4 @@
-/** The files of version 1 that no released data directory shows at work, byte for byte as 0.4.0 wrote them. */
+/** Files of version 1 whose effect no released data directory shows, as 0.4.0 wrote them. */
 // limit: 120 s
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

@@ -35,7 +35,9 @@ export async function uploadInto(
 ): Promise<boolean> {
   const unencrypted = {
     title: 'Upload without encryption?',
-    text: `"${name}" is not encrypted, so every node can read these files. An upload on the Files page is encrypted.`,
+    text:
+      `"${name}" is not encrypted, so every node can read these files. ` +
+      'To encrypt them, upload them on the Files page instead.',
     action: 'Upload unencrypted'
   }
   if ((await encryptsUploads()) && !(await confirm(unencrypted))) return false

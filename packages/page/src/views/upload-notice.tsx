@@ -15,7 +15,8 @@ export function UploadNotice({ isEncrypted }: { isEncrypted: boolean | undefined
       <Icon of={isEncrypted ? Lock : LockOpen} />
       {isEncrypted
         ? 'Uploads are encrypted in this browser. Only those with the recovery phrase can read them.'
-        : 'Uploads here are not encrypted. Every node can read them, and so can anyone who reaches a file server of this network.'}
+        : 'Uploads here are not encrypted. Every node can read them, ' +
+          'and so can anyone who reaches a file server of this network.'}
     </p>
   )
 }

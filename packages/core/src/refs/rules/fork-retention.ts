@@ -20,7 +20,7 @@ export interface ForkState extends Pick<RefRecord, 'name' | 'replicas' | 'lifeti
   readonly sequence: number | 'log'
 }
 
-/** The states that an update gives up: those of the forks that it resolves, and `best` if it adopts a fork. */
+/** The states that an update gives up: the forks that it resolves, and `best` if it adopts a fork. */
 export function forkStatesToRetain(
   { best, forks }: { best: RefRecord; forks: readonly RefRecord[] },
   next: Pick<RefRecord, 'root' | 'history' | 'metadata'>
