@@ -51,15 +51,15 @@ export async function prune(session: Session, pruning: Pruning): Promise<void> {
   const { retention = {} } = pruning
   const client = await session.client()
   const expired = await expiredStates(session, pruning)
-  for (const { root, name: title } of await withoutLastComplete(session, pruning, expired)) {
+  for (const { root, name: title } of await withoutSafest(session, pruning, expired)) {
     await client.pins.rm(root, { name: title })
     const rules = settingsText({ retention })
     session.out.result({ pruned: title, root, retention }, () => prunedText(title, rules))
   }
 }
 
-/** Leaves out the newest state with all its copies, and all states if it cannot be found. Warns of both. */
-async function withoutLastComplete(
+/** Leaves out the newest of the states with the most copies, or all states if it cannot be found. */
+async function withoutSafest(
   session: Session,
   { states, shortage }: Pruning,
   expired: readonly BackupState[]
@@ -78,14 +78,18 @@ async function withoutLastComplete(
     )
     return []
   }
-  if (shortage.replicas >= storing.length) return expired // no state can have more copies
-  for (const { root, name } of states) {
-    if (root.equals(shortage.root) || (await client.status(root, { signal })).verdict !== 'healthy') continue
-    if (expired.some((state) => state.name === name))
-      out.warn(`${safe(name)} has expired, but stays until a newer state has all its copies`)
-    return expired.filter((state) => state.name !== name)
+  let safest: { name?: string; replicas: number } = shortage
+  for (const { root, name } of states.filter((state) => !state.root.equals(shortage.root))) {
+    if (safest.replicas >= storing.length) break // no state can have more copies
+    const { byCopies, wanted } = await client.status(root, { signal })
+    const replicas = byCopies.findIndex((blocks) => blocks > 0)
+    if (replicas > safest.replicas) safest = { name, replicas }
+    if (safest.replicas >= wanted) break
   }
-  return expired
+  const held = expired.find(({ name }) => name === safest.name)
+  if (held !== undefined)
+    out.warn(`${safe(held.name)} has expired, but stays until a newer state has as many copies`)
+  return expired.filter((state) => state !== held)
 }
 
 /** Warns of whatever prevents a removal. */
