@@ -4,6 +4,7 @@
 import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { Readable } from 'node:stream'
 import { S3, type S3ServiceException } from '@aws-sdk/client-s3'
 import { CairnError } from '@cairn/core'
 import { serveFiles, serveS3 } from '@cairn/gateway'
@@ -51,13 +52,14 @@ minimum(
     await viaRelay.createBucket({ Bucket })
     await viaRelay.putBucketTagging({ Bucket, Tagging: { TagSet: [{ Key: 'a', Value: 'b' }] } })
     await viaRelay.putObject({ Bucket, Key: 'old', Body: randomBytes(LARGE_BYTES) })
-    const upload = { Bucket, Key: 'parts', ...(await s3.createMultipartUpload({ Bucket, Key: 'parts' })) }
+    const { UploadId } = await s3.createMultipartUpload({ Bucket, Key: 'parts' })
+    const upload = { Bucket, Key: 'parts', UploadId }
     const { ETag } = await s3.uploadPart({ ...upload, PartNumber: 1, Body: 'part' })
 
     await net.at(3).stop()
     await eventually(async () => {
       const refs = await shellOf(home).refs.list()
-      const isReplaced = refs.every(({ electorate }) => !electorate.includes(net.at(3).id))
+      const isReplaced = refs.every(({ electorate }) => electorate.every(({ peer }) => peer !== net.at(3).id))
       return isReplaced && !shellOf(home).core.holders.standing.has(net.at(3).id)
     }, 'the voter is replaced')
     await s3.putObject({ Bucket, Key: 'two copies', Body: 'small' })
@@ -84,13 +86,14 @@ minimum(
     assert.is(response.status, 503, await response.text())
 
     // The leader and the upload enforce the minimum, even if the node that took the request saw no shortage.
-    const file = await home.files.put([randomBytes(100)], { inline: true })
+    const file = await home.files.put(Readable.from(randomBytes(100)), { inline: true })
     const object = { cid: file.cid, size: file.size, etag: '0'.repeat(32), modifiedMs: 0 }
     const change = { key: 'new', object, bytes: file.bytes as Uint8Array }
     const target = (await home.buckets.snapshot(Bucket)).uploadTarget?.()
     for (const write of [
       () => relay.buckets.change(Bucket, [Object.assign({ minCopies: true }, change)]),
-      () => home.files.put([randomBytes(100)], { bucket: target && { ...target, minCopies: true } })
+      () =>
+        home.files.put(Readable.from(randomBytes(100)), { bucket: target && { ...target, minCopies: true } })
     ]) {
       assert.ok(CairnError.is(await write().catch((error: unknown) => error), 'TOO_FEW_REPLICAS'))
     }

@@ -100,6 +100,8 @@ car('usage shows what is saved, and a stopped store is exported uncompressed', a
     assert.match((await cairn('network', 'set', 'compression', 'yes')).stderr, 'on or off')
     assert.is((await cairn('network', 'set', 'compression', 'off')).exit, 0)
     assert.match((await cairn('network')).stdout, 'compression is off')
+    assert.match((await cairn('network', 'set', 'min-copies', '0')).stderr, 'majority or 1 to')
+    assert.match((await cairn('network', 'set', 'min-copies', '1')).stdout, 'S3 writes need 1 copy')
 
     await node.stop()
     const out = join(folder, 'disk.car')

@@ -46,6 +46,7 @@ doctor('each disk is judged by its state and its usage', () => {
   const of = (change: Partial<DiskStatus>) => lines({}, [{ ...disk, ...change }])
   assert.is(of({}), 'ok disk /a uses 10 B of 100 B')
   assert.match(of({ diskBytes: 95 }), /^fault.*add a disk/)
+  assert.is(of({ capacity: 0 }), 'ok disk /a offers no space (--capacity 0)')
   assert.is(of({ state: 'drained', capacity: 0 }), 'ok disk /a is drained')
   assert.match(of({ state: 'read-only' }), /^fault disk \/a is read-only/)
   assert.is(of({ state: 'missing', problem: '/a is not mounted' }), 'fault /a is not mounted')

@@ -174,4 +174,10 @@ notices('an overdue backup is reported once with its error, and again when it ha
   assert.equal(reported(seen(), 2 * HOUR), ['the backup photos is no longer overdue'])
 })
 
+notices('a node that offers no space is full only when its file system is', () => {
+  const relay = seen({ usage: { diskBytes: 10, capacity: 0, full: false, readOnly: false } })
+  assert.equal(noticesDue({}, relay, 0), [])
+  assert.match(noticesDue({}, { ...relay, freeBytes: 0 }, 0)[0]?.text ?? '', 'the disk is nearly full')
+})
+
 notices.run()
