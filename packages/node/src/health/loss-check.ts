@@ -4,6 +4,7 @@
  * and the others ask it for the result.
  */
 import {
+  DAMAGED_MARK,
   isVerified,
   list,
   needsWalkNow,
@@ -20,12 +21,18 @@ import { namesOf } from '../shell/peer-names.ts'
 import { queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { LossMarker } from './loss-marker.ts'
-import { expiredText, lostNameCodec, lostText, problemOf } from './loss-text.ts'
-import { type LossSurvey, type LossTokenDeps, surveyLosses, tokenCodec } from './loss-token.ts'
+import { expiredText, type LostName, lostNameCodec, lostNameOf, lostText, problemOf } from './loss-text.ts'
+import {
+  isReportedDamage,
+  type LossSurvey,
+  type LossTokenDeps,
+  surveyLosses,
+  tokenCodec
+} from './loss-token.ts'
 import { PROBLEMS_MAX } from './name-status.ts'
-import { isIntact, WAIT_MS, type Walker, type WalkResult, walkerOf } from './walker.ts'
+import { WAIT_MS, type Walker, type WalkResult, walkerOf } from './walker.ts'
 
-type LossCheckDeps = LossTokenDeps & Pick<Shell, 'network'>
+type LossCheckDeps = LossTokenDeps & Pick<Shell, 'network' | 'refs'>
 
 const GAP_CHARS_MAX = 500
 const resultCodec = struct({
@@ -59,27 +66,50 @@ export function createLossCheck(shell: LossCheckDeps, walker: Walker, marker: Lo
     if (node === shell.id) return await walker.resultAt(token)
     return (await queryNodes(shell, WALK, token, [node])).answers.get(node)?.result
   }
+  /** The last result that this node has seen. */
+  let previous = INTACT
+  /** Whether a walk has found the marked names complete, as after their data was stored again. */
+  let areMarksOutdated = false
+  /** What is known to be lost stays reported until a walk has ended. */
+  const meanwhile = async (counted: Safety, hasMarks: boolean, gap?: string): Promise<Safety> => {
+    const marked = hasMarks && !areMarksOutdated ? await markedNames(shell) : []
+    const isUnmarked = (one: LostName) =>
+      !marked.some(({ owner, name }) => owner === one.owner && name === one.name)
+    const lost = [...marked, ...previous.lost.filter(isUnmarked)]
+    return lost.length > 0 ? withLosses(shell, counted, { ...previous, lost }) : unchecked(counted, gap)
+  }
   return async (counted, outlook) => {
     const mark = await marker.current()
     const survey = await surveyLosses(shell)
     const { token, silent } = survey
     const reports = [...survey.reports.values()]
+    const hasMarks = reports.some(({ hasDamagedNames }) => hasDamagedNames)
     losses.recordWalk(walkAgeMs(reports))
-    if (token === undefined) return unchecked(counted, `no answer from ${namesOf(shell, silent)}`)
-    const isLossLikely = mark !== undefined || reports.some(({ hasDamagedNames }) => hasDamagedNames)
+    if (token === undefined)
+      return await meanwhile(counted, hasMarks, `no answer from ${namesOf(shell, silent)}`)
     const isKnown = isVerified(token, reports)
-    if (!isKnown && !needsWalkNow({ ...outlook, isLossLikely })) return counted
+    if (!isKnown && !needsWalkNow({ ...outlook, isLossLikely: hasMarks || mark !== undefined }))
+      return counted
     const result = isKnown ? INTACT : await walkResult(survey, token)
-    if (result === undefined) return unchecked(counted)
+    if (result === undefined) return await meanwhile(counted, hasMarks)
+    previous = result
+    if (result.gap === undefined) areMarksOutdated = hasMarks && !result.lost.some(({ isMarked }) => isMarked)
     if (result.lost.length > 0) {
       await marker.confirm()
       return withLosses(shell, counted, result)
     }
-    if (!isIntact(result)) return unchecked(counted, result.gap)
+    if (result.gap !== undefined) return await meanwhile(counted, hasMarks, result.gap)
     losses.verifiedTokens = withVerified(losses.verifiedTokens, token)
     await marker.clear(mark)
     return counted
   }
+}
+
+async function markedNames({ refs, claimer }: LossCheckDeps): Promise<LostName[]> {
+  const all = await refs.list(claimer.id)
+  return all
+    .filter(({ name, metadata }) => isReportedDamage(name, metadata[DAMAGED_MARK]))
+    .map((ref) => lostNameOf(ref, 'current'))
 }
 
 /** Like a silent node, an unfinished check counts as `under-replicated`, which raises no alert. */
@@ -96,12 +126,13 @@ function withLosses({ claimer, network }: LossCheckDeps, counted: Safety, result
   const unmarked = lost.filter(({ isMarked }) => !isMarked)
   const marked = lost.filter(({ isMarked }) => isMarked).slice(0, PROBLEMS_MAX)
   const nameProblems: NameProblem[] = marked.map((one) => problemOf(one, claimer.shared))
-  const describe = network.genesis === undefined ? lostText : expiredText
+  const describe = () =>
+    network.genesis === undefined ? lostText(unmarked, claimer.id) : expiredText(unmarked)
   const [none = 0, ...others] = counted.byCopies
   return {
     ...counted,
     verdict: 'lost',
-    reason: unmarked.length === 0 ? counted.reason : describe(unmarked),
+    reason: unmarked.length === 0 ? counted.reason : describe(),
     blocks: counted.blocks + lostBlocks,
     byCopies: [none + lostBlocks, ...others],
     lostRoots: [...new Set(lost.flatMap(({ root, isEarlier }) => (isEarlier ? [] : root)))],

@@ -6,6 +6,7 @@ import {
   DAMAGED_MARK,
   type Decoded,
   isTrashName,
+  type PeerId,
   PIN_MARK,
   peerIdCodec,
   type Reach,
@@ -67,15 +68,18 @@ function remedyOf({ name, isEarlier }: LostName): string {
   return isTrashName(name) ? 'Remove it with cairn trash purge' : 'Store it again or remove it'
 }
 
-/** The reason for losses that no recovery has recorded yet. */
-export function lostText(lost: readonly LostName[]): string {
+/** The reason for losses that no recovery has recorded. It can record only those of names of `recoverer`. */
+export function lostText(lost: readonly LostName[], recoverer: PeerId): string {
   const titles = [...new Set(lost.map(({ title }) => title))]
   const more = titles.length - TITLES_SHOWN_MAX
   const shown = titles.slice(0, TITLES_SHOWN_MAX).join(', ')
+  const remedy = lost.some(({ owner }) => owner === recoverer)
+    ? 'run cairn recover --yes, and then store the data again or remove it'
+    : 'store the data again or remove it, with the key that owns the name'
   return (
     `no node has some blocks of ${shown}${more > 0 ? ` and ${counted(more, 'other')}` : ''}. ` +
-    'Start any offline nodes. If they are lost for good, run cairn recover --yes, and then store the data ' +
-    'again or remove it; cairn status NAME shows how much is missing'
+    `Start any offline nodes. If they are lost for good, ${remedy}; ` +
+    'cairn status NAME shows how much is missing'
   )
 }
 

@@ -100,14 +100,19 @@ function localReport(shell: LossTokenDeps): LossReport {
   }
 }
 
+/** Whether a recovery's mark calls for a report. For a claim group, its states are reported. */
+export function isReportedDamage(name: string, mark: string | undefined): boolean {
+  return mark !== undefined && mark !== DAMAGE_ACCEPTED && !isClaimGroupName(name)
+}
+
 /** A recovery may find a loss that no event explains. A former voter's record is outdated. */
 function damagedNames({ id: self, core: { refs, holders }, claimer }: LossTokenDeps): string[] {
   const names: string[] = []
   for (const { entry } of refs.table.stored.values()) {
     const record = entry.best?.record
-    if (record?.root === undefined || record.owner !== claimer.id || isClaimGroupName(record.name)) continue
+    if (record?.root === undefined || record.owner !== claimer.id) continue
     const mark = record.metadata.find(({ key }) => key === DAMAGED_MARK)?.value
-    if (mark !== undefined && mark !== DAMAGE_ACCEPTED && isStoredBy(refs.table, holders, record.id, self))
+    if (isReportedDamage(record.name, mark) && isStoredBy(refs.table, holders, record.id, self))
       names.push(`${record.id} ${record.epoch}`)
   }
   return names

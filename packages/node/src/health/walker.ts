@@ -44,10 +44,6 @@ interface Running extends Pick<WalkOptions, 'isBackground'> {
   readonly finished: Promise<true>
 }
 
-export function isIntact({ lost, gap }: WalkResult): boolean {
-  return lost.length === 0 && gap === undefined
-}
-
 /** The node that walks. Older releases send no report, and neither do the nodes of other users. */
 export function walkerOf({ id: self, core }: Pick<LossTokenDeps, 'id' | 'core'>, { reports }: LossSurvey) {
   const { known } = core.membership.table
@@ -69,7 +65,8 @@ export function createWalker(
     const result = await walkAt(token, options)
     if (options.signal.aborted) return
     if (options.isBackground) return concludeBackground(result)
-    if (isIntact(result)) losses.verifiedTokens = withVerified(losses.verifiedTokens, token)
+    const isIntact = result.lost.length === 0 && result.gap === undefined
+    if (isIntact) losses.verifiedTokens = withVerified(losses.verifiedTokens, token)
     const nowMs = performance.now()
     latest = { token, result, repeatAtMs: nowMs + PAUSE_FACTOR * (nowMs - startedMs) }
   }

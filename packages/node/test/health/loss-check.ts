@@ -80,6 +80,12 @@ test(
     assert.ok(await flipBlock(net.home(2), keyOf(corrupt)))
     assert.is.not(await codeOf(net.at(2).get(corrupt)), 'resolved')
     for (const node of [a, b]) await reportsLoss(node, 'corrupt')
+    const walks = net.nodes.map((node) => shellOf(node).refs).map((refs) => ({ refs, records: refs.records }))
+    const { promise: resumed, resolve: resume } = Promise.withResolvers<void>()
+    for (const { refs, records } of walks) refs.records = () => resumed.then(records)
+    shellOf(a).losses.record()
+    assert.is((await b.status()).verdict, 'lost', 'also while the next walk runs')
+    resume()
     await remove('corrupt')
 
     await nameOnlyOn(net, net.at(2), 'wiped')
