@@ -73,7 +73,9 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/access/token-view.ts',
     'node/home/access.ts'
   ],
+  'the plausibility of the wall clock itself': ['cli/commands/backup-clock.ts', 'node/health/wall-clock.ts'],
   'schedules and ages that span restarts or sleep': [
+    'node/fsck/stale-claims.ts',
     'cli/commands/backup-problems.ts',
     'cli/commands/backup.ts',
     'cli/local/alert-monitor.ts',

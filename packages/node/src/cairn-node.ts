@@ -104,7 +104,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   void closed.then(startForkMerges(shell, buckets))
   void closed.then(startCredentialCopy(shell))
   const shared = sharedAccessOf(shell, { files, buckets, seal: sealer.seal, open: sealer.unseal })
-  const clock = { problem: shell.wallClock.problem, require: shell.wallClock.require }
+  const clock = { problem: shell.wallClock.problem, check: shell.wallClock.check }
   const credentials = createCredentialRegistry({ ...home, sync: lifecycle.accessSync, shared, clock })
   let client: Client | undefined
   const face: CairnNode = {

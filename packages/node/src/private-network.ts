@@ -30,7 +30,7 @@ export async function openPrivateAdmission(
     level: () => home.level(id),
     refusals: new Map(),
     redeem: async (once, peer) => await redeemInvite(getShell(), once, peer),
-    requireClock: wallClock.require,
+    checkClock: wallClock.check,
     log: (text) => log('warn', text)
   }
 }

@@ -131,7 +131,8 @@ function clockLines({ clockProblem }: NodeStatus): string[] {
   if (clockProblem === undefined) return []
   return [
     `  ! ${safe(clockProblem.message)}`,
-    `    Backups wait, and invites, tokens, keys and links that expire are refused: ${safe(clockProblem.hint)}`
+    '    Backups wait, and invites, tokens, keys and links that expire are refused.',
+    `    To end that, ${safe(clockProblem.hint)}`
   ]
 }
 

@@ -32,7 +32,7 @@ export interface ClockFault {
   earliestMs: number
 }
 
-/** Undefined if the clock is plausible. A majority of clocks overrules the stored time, in both directions. */
+/** Undefined if the clock is plausible. A majority of clocks overrules the stored time. */
 export function clockFault({
   nowMs,
   storedMs,
@@ -53,7 +53,7 @@ export function clockFault({
   return isLost ? { evidence: 'release', earliestMs: EARLIEST_TIME_MS + uptimeMs } : undefined
 }
 
-/** Whether a date comes from a clock that had lost its time and has been set since, so that it gives no age. */
+/** Whether a date gives no age, because its clock had lost its time and has been set since. */
 export function predatesCorrection(dateMs: number, nowMs: number): boolean {
   return dateMs < EARLIEST_TIME_MS && nowMs >= EARLIEST_TIME_MS
 }

@@ -39,7 +39,7 @@ export function sweepMs(config: Config): number {
   return Math.min(config.forgetMs / 16, 3_600_000) // the maximum delay in expiring a member
 }
 
-/** Excludes long-gone members from table sync, and later moves the dead ones from the table to the dial list. */
+/** Excludes long-gone members from table sync, and later drops them. Dead ones are still dialled. */
 export function sweep(state: Membership, nowMs: number): void {
   const { forgetMs } = state.config
   state.sweepDueMs = nowMs + sweepMs(state.config)

@@ -65,7 +65,7 @@ export interface Membership {
   readonly isPublic: boolean
   /** Whether a public network's witnesses vouch for a member, which then need not introduce itself. */
   readonly isAttested: (id: PeerId) => boolean
-  /** Whether a member of a private network has neither left nor been forgotten. Undefined in other networks. */
+  /** Whether a member has neither left nor been forgotten. Undefined unless the network is private. */
   readonly isOnRoster: ((id: PeerId) => boolean) | undefined
   /** The only possible members, once a private network has replaced its secret. */
   admitted: ReadonlySet<PeerId> | undefined

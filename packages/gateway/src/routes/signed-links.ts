@@ -63,7 +63,7 @@ export function createContentLinks(
   const key = createHmac('sha256', node.token).update('content-link/2').digest()
   return {
     async add(cid, { path = '', lifetimeMs = DEFAULT_LIFETIME_MS, title } = {}) {
-      await node.clock.require('create a link')
+      await node.clock.check('create a link')
       const [id, createdMs] = [randomBytes(ID_BYTES).toString('hex'), epochMs()]
       const untilMs = createdMs + lifetimeMs
       const grant = {
@@ -89,7 +89,7 @@ export function createContentLinks(
         if (!wantsPage(req)) throw badLink()
         return await sendAsset({ req, res }, { name: 'dead-link.html', status: 404 })
       }
-      await node.clock.require('tell whether the link has expired')
+      await node.clock.check('tell whether the link has expired')
       // A link without an id only starts a download of the web UI, like a presigned URL.
       const { id, untilMs } = grant
       if (id !== undefined) closeWhenRevoked(res, async () => node.links.has(id) && untilMs >= epochMs())

@@ -69,7 +69,7 @@ export interface KeyRingOptions extends CredentialStoreOptions {
   /** Ms since 1970. */
   now?: () => number
   /** Without it, `now` is trusted. */
-  clock?: Pick<NodeClock, 'require'>
+  clock?: Pick<NodeClock, 'check'>
   /** Whether other nodes can read shared keys. */
   hasOtherReaders?: () => boolean
 }
@@ -110,7 +110,7 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
   }
   const cache = store.cache(lookUp)
   const unlessExpired = async (key: AccessKey | undefined): Promise<AccessKey | undefined> => {
-    if (key?.expiresMs !== undefined) await clock?.require('tell whether the access key has expired')
+    if (key?.expiresMs !== undefined) await clock?.check('tell whether the access key has expired')
     return checkExpiry(key, now())
   }
   const update = async (id: string, fields: Pick<AccessKey, 'private' | 'label'>): Promise<AccessKey> => {
@@ -128,7 +128,7 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
     findLastKnown: async (id) => await unlessExpired(await lookUp(id, { known: true })),
     find: async (id) => (KEY_ID.test(id) ? await unlessExpired(await cache.find(id)) : undefined),
     async add(request = {}) {
-      if (request.lifetimeMs !== undefined) await clock?.require('create an access key that expires')
+      if (request.lifetimeMs !== undefined) await clock?.check('create an access key that expires')
       const key = createKey(now(), request)
       await store.create()
       const keys = await list()

@@ -53,7 +53,7 @@ export async function postObject(received: S3Request): Promise<void> {
     annotateRequest(res, { key, accessKeyId })
     const policy = parsePostPolicy(required(form.fields, 'policy'))
     const fields = new Map([...form.fields, ['key', key], ['bucket', escapeBucketName(bucket)]])
-    await s3.clock?.require('tell whether the policy has expired')
+    await s3.clock?.check('tell whether the policy has expired')
     checkPostPolicy(policy, fields, s3.now())
     const others = Object.entries(req.headers).filter(([name]) => !OBJECT_HEADER.test(name))
     req.headers = { ...Object.fromEntries(others), ...headersOf(fields) }

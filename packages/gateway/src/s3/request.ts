@@ -26,7 +26,7 @@ export interface S3Backend {
   keys: Keys
   region: string
   now: () => number
-  clock: Pick<NodeClock, 'require'> | undefined
+  clock: Pick<NodeClock, 'check'> | undefined
   /** Whether new buckets are encrypted. */
   encrypt: boolean | undefined
   onBug: (error: unknown) => void

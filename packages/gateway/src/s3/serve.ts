@@ -69,7 +69,7 @@ export interface ServeS3Options extends ListenOptions {
   /** Ms since 1970. */
   now?: () => number
   /** Without it, `now` is trusted. */
-  clock?: Pick<NodeClock, 'require'>
+  clock?: Pick<NodeClock, 'check'>
   /** Whether new buckets are encrypted. By default only in a public network. */
   encrypt?: boolean
   /** Without a quorum, serve reads from the last known state, with the header `x-cairn-stale: true`. */
@@ -180,7 +180,7 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   if (method === 'POST' && bucket === '') return refuseSts(res)
   refuseWatch(request)
   await setCorsHeaders(unsigned)
-  if (isPresigned(request)) await s3.clock?.require('tell whether the URL has expired')
+  if (isPresigned(request)) await s3.clock?.check('tell whether the URL has expired')
   const signed = await authenticate(request, s3.keys, s3.now())
   watchKey(res, s3.keys, signed)
   annotateRequest(res, { accessKeyId: signed.accessKeyId })

@@ -18,7 +18,7 @@ const codeOf = (work: () => unknown): Promise<unknown> =>
       ({ code }) => code
     )
 
-test('in 1970 no expiring token, key, URL, link or invite works or is issued, until the clock is set', async () => {
+test('in 1970 no expiring token, key, URL, link or invite works or is issued', async () => {
   const node = await createNode({ home: ':memory:' })
   const { credentials } = node
   const keys = keyRingOf(node)

@@ -150,7 +150,7 @@ export function loneNode({
     addresses: () => ['/ip4/127.0.0.1/tcp/1'],
     invite: () => `/ip4/127.0.0.1/tcp/1#${hex(seeded(1), 16)}`,
     announceHttp: () => {},
-    clock: { problem: async () => undefined, require: async () => {} },
+    clock: { problem: async () => undefined, check: async () => {} },
     lending: () => ({ diskBytes: 0, capacity: 0, sentInHour: 0, sentInDay: 0 }),
     disks: {
       list: () => [],

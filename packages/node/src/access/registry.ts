@@ -32,7 +32,7 @@ export interface RegistryOptions {
   shared?: SharedAccess | undefined
   now?: () => number
   /** Without it, `now` is trusted. */
-  clock?: Pick<NodeClock, 'require'>
+  clock?: Pick<NodeClock, 'check'>
 }
 
 export function createCredentialRegistry(options: RegistryOptions): CredentialRegistry {
@@ -68,12 +68,12 @@ export function createCredentialRegistry(options: RegistryOptions): CredentialRe
     async authenticate(text) {
       const principal = await find(text).catch(explainNoQuorum('this node cannot check the token', OWN_TOKEN))
       if (principal?.expiresMs !== undefined && principal.expiresMs <= now()) throw expired(principal)
-      if (principal?.expiresMs !== undefined) await clock?.require('tell whether the token has expired')
+      if (principal?.expiresMs !== undefined) await clock?.check('tell whether the token has expired')
       if (principal?.id !== undefined) lastUses.record(principal.id)
       return principal
     },
     async addToken({ local, ...request }, by) {
-      if (request.lifetimeMs !== undefined) await clock?.require('issue a token that expires')
+      if (request.lifetimeMs !== undefined) await clock?.check('issue a token that expires')
       if (tokens === undefined || local) return { ...(await access.tokens.add(request)), local: true }
       return await tokens
         .add(request, !by?.issuedElsewhere)
@@ -95,7 +95,7 @@ export function createCredentialRegistry(options: RegistryOptions): CredentialRe
       if (used === undefined && !(await useForeignCode?.(code))) return undefined
       const isOwn = used?.isOwn === true
       try {
-        if (tokens !== undefined) await clock?.require('sign in')
+        if (tokens !== undefined) await clock?.check('sign in')
         return (await tokens?.add(SIGN_IN, isOwn))?.token ?? ownToken
       } catch (error) {
         // Without a quorum, disk space or the time, the operator needs the web UI most.

@@ -430,7 +430,7 @@ export interface NodeClock {
    * @param action what would be refused, such as `check the token`
    * @throws CairnError CLOCK_UNCONFIRMED
    */
-  require(action: string): Promise<void>
+  check(action: string): Promise<void>
 }
 
 export interface FsckOptions {

@@ -91,11 +91,11 @@ export async function openWallClock({ home, log, measure }: WallClockDeps): Prom
   }
   return {
     problem,
-    async require(action) {
+    async check(action) {
       refuse(action, await problem())
       await saveIfBehindBy(SAVE_MS)
     },
-    requireNow: (action) => refuse(action, currentProblem()),
+    checkNow: (action) => refuse(action, currentProblem()),
     plausibleMs: () => Math.floor(fault()?.earliestMs ?? Date.now()),
     save: () => saveIfBehindBy(CLOCK_TOLERANCE_MS)
   }

@@ -37,7 +37,7 @@ export function createInvite(shell: InviteDeps, limits: InviteLimits = {}): stri
   // This form has the founding secret, and every release understands it.
   if (!isLimited && privateNetwork?.gatekeeper.isRotated() !== true) return formatInvite(addresses, network)
   const [current] = privateNetworkOf(shell).gatekeeper.secrets(network.secret as string)
-  if (limits.lifetimeMs !== undefined) shell.wallClock.requireNow('create an invite that expires')
+  if (limits.lifetimeMs !== undefined) shell.wallClock.checkNow('create an invite that expires')
   const terms = termsOf(limits)
   return formatInvite(addresses, network, { terms, key: inviteKeyOf(current?.secret as string, terms) })
 }

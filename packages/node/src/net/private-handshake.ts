@@ -88,7 +88,7 @@ export interface PrivateAdmission {
   /** Uses up a single-use invite. False if another node has used it. @throws CairnError without a quorum */
   redeem(invite: string, peer: PeerId): Promise<boolean>
   /** @throws CairnError while this node's clock is implausible */
-  requireClock(action: string): Promise<void>
+  checkClock(action: string): Promise<void>
   log(text: string): void
 }
 
@@ -203,7 +203,7 @@ async function checkUnlisted(
 async function checkTerms(session: Session, { expiresS, once }: InviteTerms): Promise<Reason | undefined> {
   if (expiresS !== undefined && Date.now() >= 1_000 * expiresS) return 'expired'
   try {
-    if (expiresS !== undefined) await session.requireClock('tell whether it has expired')
+    if (expiresS !== undefined) await session.checkClock('tell whether it has expired')
     return once === undefined || (await session.redeem(once, session.peer)) ? undefined : 'used'
   } catch (error) {
     if (!CairnError.is(error)) throw error

@@ -309,7 +309,7 @@ export interface NodeMirrors {
 
 /** `NodeClock`, and its verdict by the last reading of the peers' clocks, for callers that cannot wait. */
 export interface WallClock extends NodeClock {
-  requireNow(action: string): void
+  checkNow(action: string): void
   /** The time, or while the clock is implausible the earliest that it can be. */
   plausibleMs(): number
 }

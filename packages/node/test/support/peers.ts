@@ -68,7 +68,7 @@ export async function membershipOf(
     refusals: new Map(),
     level: () => 3,
     redeem: async () => false,
-    async requireClock() {},
+    async checkClock() {},
     log() {}
   }
   return { privateKey, admission: { ...admission }, ...(isPrivate(admission) && { privateAdmission }) }
