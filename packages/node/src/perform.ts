@@ -9,7 +9,7 @@ import { collect, fetchClaims, forgetClaims, listTombstoned, lookUpClaims } from
 import { dropExpired, listOwned } from './blocks/lease-expiry.ts'
 import { listCopies, trimReplicas, verifyCopies } from './blocks/surplus-replicas.ts'
 import { logConnectivity } from './health/connectivity.ts'
-import { updateForgotten } from './health/forget.ts'
+import { recordDeparture, updateForgotten } from './health/forget.ts'
 import { trackVisits } from './health/loss-token.ts'
 import { persistLevel } from './health/protocol-level.ts'
 import { isolationText } from './health/status-text.ts'
@@ -58,6 +58,7 @@ const HANDLERS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction &
     if (state === was) return
     trackVisits(shell, member, was)
     if (state === 'dead') transport.disconnect(peer)
+    if (state === 'left') recordDeparture(shell, member)
     if (state === 'alive') updateForgotten(shell, peer, member.incarnation)
     else if (shell.home.forgotten.has(member)) shell.dispatch({ type: 'ref-forget-nodes', ids: [peer] })
     events.emit({ type: 'member', peer, name: nameOf(peer), state, was, atMs: Date.now() })

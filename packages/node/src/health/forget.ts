@@ -1,7 +1,8 @@
 /**
  * The node list that users see, and `cairn forget`, which removes a dead node from it. In a private network
  * the list of forgotten nodes is sent to all online nodes, and exchanged on each new connection, so that it
- * also reaches those that were offline or join later. An entry lasts until its node is online again.
+ * also reaches those that were offline or join later. It also has the nodes that have left, which gossip
+ * spreads for only a few days. An entry lasts until its node is online again.
  */
 import {
   CairnError,
@@ -75,9 +76,24 @@ export function shareForgotten(shell: ForgetDeps, peer: PeerId): void {
   if (shell.claimer.shared && shell.home.forgotten.ids().length > 0) exchangeLater(shell, peer)
 }
 
+/** Call when a node has left. One that a revocation has excluded only appears to, and may need an invite. */
+export function recordDeparture(
+  shell: ForgetDeps & Pick<Shell, 'privateNetwork'>,
+  { id, incarnation }: Member
+): void {
+  const { home, privateNetwork } = shell
+  if (id === shell.id || privateNetwork?.gatekeeper.admits(id) !== true || home.forgotten.ids().includes(id))
+    return
+  saveLater(shell, home.forgotten.add([{ id, incarnation, hasLeft: true }]))
+}
+
 /** Call when a node is reported online. Gossip from before it was forgotten does not bring it back. */
-export function updateForgotten({ home, during, log }: ForgetDeps, id: PeerId, incarnation: number): void {
-  during(home.forgotten.remove({ id, incarnation })).catch((error: unknown) =>
+export function updateForgotten(shell: ForgetDeps, id: PeerId, incarnation: number): void {
+  saveLater(shell, shell.home.forgotten.remove({ id, incarnation }))
+}
+
+function saveLater({ during, log }: ForgetDeps, saving: Promise<void>): void {
+  during(saving).catch((error: unknown) =>
     log('warn', `could not save the list of forgotten nodes: ${asCairnError(error).message}`)
   )
 }
@@ -102,6 +118,7 @@ async function exchange(shell: ForgetDeps, peer: PeerId): Promise<void> {
 async function mergeForgotten(shell: ForgetDeps, reports: readonly ForgottenMember[]): Promise<void> {
   const known = new Map(members(shell.core.membership).map((member) => [member.id, member]))
   const skipped = new Set([...shell.home.forgotten.ids(), ...shell.transport.connectedPeers()])
+  for (const { id, state } of known.values()) if (state === 'leaving' || state === 'left') skipped.add(id)
   const unseen = reports.filter((one) => !skipped.has(one.id) && isStillLost(one, known.get(one.id)))
   if (unseen.length > 0) await shell.during(forgetHere(shell, unseen))
 }
@@ -115,7 +132,7 @@ async function forgetHere(shell: ForgetDeps, lost: readonly ForgottenMember[]): 
 export function allNodes({ core: { membership, refs }, nameOf }: Pick<Shell, 'core' | 'nameOf'>): Member[] {
   const unknown = { incarnation: 0, capacity: 0, full: false, version: '', zone: undefined, http: undefined }
   // Of a node that has not been seen since this node started, only the id and addresses are known.
-  // The roster also has nodes that membership has expired. Names wait for them until they are forgotten.
+  // The roster may have more nodes than membership remembers. Names wait for them until they are forgotten.
   const missed = new Map(missedMembers(membership).map(({ id, addresses }) => [id, addresses]))
   const remembered = [...new Set([...missed.keys(), ...(refs.roster?.nodes.keys() ?? [])])]
     .filter((id) => id !== membership.self && !membership.table.known.has(id))

@@ -1,13 +1,16 @@
 /**
- * Nodes that an operator has declared lost for good. They are left out of node lists, and of the roster from
- * which names get their voters, until they come online again.
+ * Nodes that an operator has declared lost for good, or that have left. They are left out of node lists, and
+ * of the roster from which names get their voters, until they come online again.
  */
 import type { Member } from '@cairn/core'
 
 /** Limit of the list. The oldest entry is evicted first; by then the membership table has dropped it too. */
 export const FORGOTTEN_MAX = 1_000
 
-export type ForgottenMember = Pick<Member, 'id' | 'incarnation'>
+export interface ForgottenMember extends Pick<Member, 'id' | 'incarnation'> {
+  /** It has left by itself, and is listed as such for as long as gossip knows that. */
+  hasLeft?: true | undefined
+}
 
 export interface Forgotten {
   add(members: readonly ForgottenMember[]): Promise<void>
@@ -37,12 +40,11 @@ export function createForgotten(
     saved = Promise.allSettled([saving])
     return saving
   }
-  const isListed = (id: Member['id']): boolean => members.some((one) => one.id === id)
   return {
     add: (lost) =>
       update(
         lost,
-        lost.map(({ id, incarnation }) => ({ id, incarnation }))
+        lost.map(({ id, incarnation, hasLeft }) => ({ id, incarnation, ...(hasLeft && { hasLeft }) }))
       ),
     async remove(back) {
       if (members.some(({ id, incarnation }) => id === back.id && incarnation < back.incarnation))
@@ -50,6 +52,7 @@ export function createForgotten(
     },
     list: () => [...members],
     ids: () => members.map(({ id }) => id),
-    has: ({ id, state }) => (state === 'dead' || state === 'left') && isListed(id)
+    has: ({ id, state }) =>
+      members.some((one) => one.id === id && (state === 'dead' || (state === 'left' && !one.hasLeft)))
   }
 }

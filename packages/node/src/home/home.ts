@@ -95,7 +95,7 @@ const accessFile = z.object({ ...version, ...ACCESS_FIELDS })
 
 const forgottenFile = z.object({
   ...version,
-  members: z.array(z.object({ id: z.string(), incarnation: z.int() }))
+  members: z.array(z.object({ id: z.string(), incarnation: z.int(), hasLeft: z.literal(true).optional() }))
 })
 
 const admissionFile = z.object({ ...version, network: z.string(), ledger: z.base64() })

@@ -97,6 +97,33 @@ names(
 )
 
 names(
+  'a node that was off learns of a departure that gossip no longer knows',
+  scoped(async (use) => {
+    const net = use(await openNodes(3, { create: { open: false, replicas: 1 } }))
+    const { id } = net.at(2)
+    const stateAt = (i: number) =>
+      net
+        .at(i)
+        .peers()
+        .find((peer) => peer.id === id)?.state
+    const isIn = (i: number, file: string) => async () => {
+      const path = join(net.home(i), file)
+      return existsSync(path) && readFileSync(path, 'utf8').includes(id)
+    }
+    await eventually(isIn(1, 'members.json'), 'it is remembered')
+    await net.at(1).stop()
+    await net.at(2).leave({ force: true })
+    await eventually(isIn(0, 'forgotten.json'), 'its departure is stored')
+    assert.is(stateAt(0), 'left')
+    await net.stopAll()
+    await net.restart(1)
+    assert.is(stateAt(1), 'dead')
+    await net.restart(0)
+    await eventually(async () => stateAt(1) === undefined, 'it is no longer awaited')
+  })
+)
+
+names(
   'one of two voters hands over its vote when it leaves, so the bucket keeps a quorum',
   scoped(async (use) => {
     const net = use(await openNodes(2, { create: { open: false, replicas: 1 } }))
