@@ -6,6 +6,8 @@ import { durationText } from '../base/format.ts'
 
 /** The longest outage that is taken for an ordinary one, ms: a weekend with the machines switched off. */
 const RECENT_OUTAGE_MS = 3 * 86_400_000
+/** Nodes that went offline within this time are named together, ms. Detecting each takes seconds. */
+const TOGETHER_MS = 60_000
 
 export interface OfflineNode {
   readonly name: string
@@ -21,7 +23,9 @@ export function isRecentOutage(nodes: readonly OfflineNode[]): boolean {
 /** `amber-fox, iron-owl (offline for 4 min) and calm-elk (not seen since this node started)` */
 export function outageText(nodes: readonly OfflineNode[]): string {
   const byAge = new Map<string, string[]>()
-  for (const { name, goneMs } of nodes) {
+  const agesMs = nodes.flatMap(({ goneMs }) => goneMs ?? []).sort((a, b) => a - b)
+  for (const { name, goneMs: ownMs } of nodes) {
+    const goneMs = ownMs === undefined ? undefined : agesMs.find((ms) => ownMs - ms < TOGETHER_MS)
     const age =
       goneMs === undefined ? 'not seen since this node started' : `offline for ${durationText(goneMs)}`
     byAge.set(age, [...(byAge.get(age) ?? []), name])

@@ -18,6 +18,8 @@ outage('nodes that left together are named together', () => {
     outageText([goneFor('a', 0.5), { name: 'b' }, goneFor('c', 0.501)]),
     'a, c (offline for 12 h) and b (not seen since this node started)'
   )
+  const detected = [29, 22].map((seconds, i) => ({ name: `n${i}`, goneMs: 1_000 * seconds }))
+  assert.is(outageText(detected), 'n0, n1 (offline for 22 s)')
 })
 
 outage.run()
