@@ -110,6 +110,12 @@ export {
   /** @deprecated Use `onlineSlotLearners`. */
   onlineSlotLearners as livingSlotCarriers
 } from './refs/table.ts'
+export {
+  /** @deprecated Nodes no longer use it. */
+  lowestReplicas,
+  /** @deprecated It misses the loss of blocks that had too few copies. Use the verdict of a status. */
+  mayHaveLostBlocks
+} from './safety/absent-nodes.ts'
 export type {
   /** @deprecated Use `AtRiskKey`. */
   AtRiskKey as DoomedKey
