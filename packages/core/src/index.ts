@@ -348,6 +348,7 @@ export {
   joinStates,
   onlineLearners,
   onlineSlotLearners,
+  REFS_MAX,
   recordsInState
 } from './refs/table.ts'
 export { createRefWorklist, refsToVisit } from './refs/worklist.ts'

@@ -1,6 +1,7 @@
 /**
- * Copies of a name's list of fallbacks on the nodes that store the name. A record remembers only 16 earlier
- * roots, so without them nobody could find the fallbacks once their collector is lost.
+ * Copies of a name's list of fallbacks on other nodes. A record remembers only 16 earlier roots, so without
+ * them nobody could find the fallbacks once their collector is lost. They are written to the nodes that store
+ * the name. By the time they are needed, other nodes may store it, so a private network searches all nodes.
  */
 import {
   bestRef,
@@ -11,15 +12,20 @@ import {
   type NameState,
   onlineLearners,
   type PeerId,
+  REFS_MAX,
   ROOT_BYTES_MAX,
   struct,
   varint
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
-import type { FallbackFiles } from '../home/fallback-files.ts'
-import { NO_CONTENT, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
+import { type FallbackFiles, isSameList } from '../home/fallback-files.ts'
+import { NO_CONTENT, privatePeers, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
+
+/** So much of an id lets all names fit into one message. A false match costs one request. */
+const PREFIX_BYTES = 4
 
 const STATES = list(struct({ root: bytes(ROOT_BYTES_MAX), sequence: varint }), FALLBACKS_MAX)
+const INDEX = { subject: 'fallback names', request: NO_CONTENT, response: list(hex(PREFIX_BYTES), REFS_MAX) }
 const READ = { subject: 'fallbacks', request: hex(32), response: STATES }
 const WRITE = {
   subject: 'set fallbacks',
@@ -27,34 +33,70 @@ const WRITE = {
   response: NO_CONTENT
 }
 
-export function serveFallbackCopies(shell: QueryDeps, files: FallbackFiles): void {
+/** The lists that other nodes are known to have. */
+export type Copies = Map<PeerId, readonly NameState[]>
+
+export interface FallbackCopies {
+  serve(): void
+  /** `isComplete`: every node has answered. A stranger may list any root. */
+  read(id: string, options?: { fresh: boolean }): Promise<{ copies: Copies; isComplete: boolean }>
+  /** Sends a list to the name's nodes and to those with an older copy, and updates `copies`. */
+  write(id: string, states: readonly NameState[], copies: Copies): Promise<void>
+}
+
+export function createFallbackCopies(shell: () => QueryDeps, files: FallbackFiles): FallbackCopies {
+  /** The names for which each peer has a list. Only a change of placement gives a name another collector. */
+  let index: { version: number; prefixes: Map<PeerId, ReadonlySet<string>> } | undefined
+
+  const nodesToRead = async (id: string, fresh: boolean) => {
+    const { claimer, core } = shell()
+    if (!claimer.shared) return { nodes: learnersOf(shell(), id), isComplete: true }
+    const { version } = core.holders
+    if (fresh || index?.version !== version) index = { version, prefixes: new Map() }
+    const { prefixes } = index
+    const unknown = privatePeers(shell()).filter((peer) => !prefixes.has(peer))
+    const { answers, silent } = await queryNodes(shell(), INDEX, {}, unknown)
+    for (const peer of unknown) if (!silent.includes(peer)) prefixes.set(peer, new Set(answers.get(peer)))
+    const nodes = [...prefixes].flatMap(([peer, names]) => (names.has(prefixOf(id)) ? peer : []))
+    return { nodes, isComplete: silent.length === 0 }
+  }
+  return {
+    serve: () => serve(shell(), files),
+    async read(id, { fresh } = { fresh: false }) {
+      const { nodes, isComplete } = await nodesToRead(id, fresh)
+      const { answers, silent } = await queryNodes(shell(), READ, id, nodes)
+      const copies = new Map([...answers].map(([peer, states]) => [peer, valid(states)]))
+      return { copies, isComplete: isComplete && silent.length === 0 }
+    },
+    async write(id, states, copies) {
+      const { standing } = shell().core.holders
+      const outdated = [...new Set([...learnersOf(shell(), id), ...copies.keys()])].filter((peer) => {
+        const copy = copies.get(peer)
+        return standing.get(peer)?.online && (copy === undefined || !isSameList(copy, states))
+      })
+      const { silent } = await queryNodes(shell(), WRITE, { id, states: [...states] }, outdated)
+      for (const peer of outdated) if (!silent.includes(peer)) copies.set(peer, states)
+    }
+  }
+}
+
+function serve(shell: QueryDeps, files: FallbackFiles): void {
+  const { shared } = shell.claimer
+  if (shared) serveQuery(shell, INDEX, async () => (await files.ids()).slice(0, REFS_MAX).map(prefixOf))
   serveQuery(shell, READ, async (id) => [...(await files.get(id))])
   serveQuery(shell, WRITE, async ({ id, states }, from) => {
     // Among strangers only the owner's node may write, and only for a name that is stored here anyway.
-    if (shell.claimer.shared || bestRef(shell.core.refs, id)?.owner === from)
-      await files.set(id, valid(states))
+    if (shared || bestRef(shell.core.refs, id)?.owner === from) await files.set(id, valid(states))
     return {}
   })
 }
 
-export function learnersToAsk({ core }: QueryDeps, id: string): PeerId[] {
+function prefixOf(id: string): string {
+  return id.slice(0, 2 * PREFIX_BYTES)
+}
+
+function learnersOf({ core }: QueryDeps, id: string): PeerId[] {
   return onlineLearners(core.refs.table, core.holders, id)
-}
-
-/** The lists of those nodes that answer. A stranger may list any root. */
-export async function readCopies(shell: QueryDeps, id: string): Promise<Map<PeerId, NameState[]>> {
-  const { answers } = await queryNodes(shell, READ, id, learnersToAsk(shell, id))
-  return new Map([...answers].map(([peer, states]) => [peer, valid(states)]))
-}
-
-/** Returns the nodes that need not be sent this list again. */
-export async function writeCopies(
-  shell: QueryDeps,
-  { id, states }: { id: string; states: readonly NameState[] },
-  nodes: readonly PeerId[]
-): Promise<PeerId[]> {
-  const { silent } = await queryNodes(shell, WRITE, { id, states: [...states] }, nodes)
-  return nodes.filter((peer) => !silent.includes(peer))
 }
 
 /** Copies the roots out of their message. A peer's bytes may be no CID. */

@@ -4,6 +4,7 @@
  */
 import { canName, keyOf, promiseTask, runTask } from '@cairn/blocks'
 import {
+  type Availability,
   availabilityOf,
   type BlockKey,
   bestRef,
@@ -22,6 +23,7 @@ import {
   mayHaveFallbacks,
   mergedStates,
   type NameState,
+  observeRecord,
   type PeerId,
   type RefRecord,
   reviewFallbacks,
@@ -33,7 +35,7 @@ import { serialQueueByKey } from '../base/serial-queue.ts'
 import { claimOf, type KnownClaimsDeps } from '../blocks/known-claims.ts'
 import { type FallbackFiles, isSameList, openFallbackFiles } from '../home/fallback-files.ts'
 import { type DeletedLeavesDeps, releaseDeletedLeaves } from './deleted-leaves.ts'
-import { learnersToAsk, readCopies, serveFallbackCopies, writeCopies } from './fallback-copies.ts'
+import { type Copies, createFallbackCopies, type FallbackCopies } from './fallback-copies.ts'
 import { isCollectorOf, type RefClaims } from './ref-claims.ts'
 import { hasCopies, type StateCopiesDeps } from './state-copies.ts'
 import type { TombstoneWriter } from './tombstones.ts'
@@ -48,6 +50,8 @@ const PAUSE_FACTOR = 9
 
 export interface NameFallbacks {
   start(): void
+  /** Call with each new record. */
+  observe(record: RefRecord): void
   /** The roots to retain beside those of this final record. Roots that are no longer needed are released. */
   review(record: RefRecord): Promise<Uint8Array[]>
   /** Ends the claims on the data of deleted files that only fallbacks have. */
@@ -65,8 +69,7 @@ export interface NameFallbacks {
 /** What this node has learned about one name since its start. */
 interface Review {
   last: Omit<Fallbacks, 'states'>
-  /** The lists that other nodes are known to have. */
-  copies: Map<PeerId, readonly NameState[]>
+  copies: Copies
   /** The placement's version when they were read. After a change, another node may have collected. */
   copiesVersion?: number
   /** The root and the fallbacks for which the deleted files were last freed. */
@@ -82,6 +85,7 @@ interface Deps {
 
 interface State extends Deps {
   readonly files: FallbackFiles
+  readonly peers: FallbackCopies
   readonly reviews: Lru<string, Review>
   /** By kind of work and name. A pause also ends when a node comes or goes. */
   readonly pauses: Lru<string, { untilMs: number; version: number }>
@@ -95,12 +99,14 @@ export function createNameFallbacks(deps: Deps): NameFallbacks {
   const state: State = {
     ...deps,
     files,
+    peers: createFallbackCopies(shell, files),
     reviews: createLru({ max: REVIEWS_MAX }),
     pauses: createLru({ max: REVIEWS_MAX })
   }
   const serial = serialQueueByKey()
   return {
-    start: () => serveFallbackCopies(shell(), files),
+    start: state.peers.serve,
+    observe: (record) => observe(state, record),
     review: (record) => serial(record.id, async () => (await review(state, record)).map(({ root }) => root)),
     freeDeleted: (record, forks) => freeDeleted(state, record, forks),
     drop: (record, release) =>
@@ -114,6 +120,17 @@ export function createNameFallbacks(deps: Deps): NameFallbacks {
     expedite: () => state.pauses.clear(),
     claimedStates: (record) => claimedStates(state, record)
   }
+}
+
+function observe(state: State, record: RefRecord): void {
+  const shell = state.shell()
+  if (record.history.length === 0 || !isCollectorOf(shell, record)) return
+  const known = reviewOf(state, record.id)
+  known.last = observeRecord(known.last, record, availabilityFor(shell, record))
+}
+
+function availabilityFor({ core }: FallbacksDeps, { replicas }: RefRecord): Availability {
+  return availabilityOf(core.holders, replicas, storingNodeCount(core))
 }
 
 async function review(state: State, record: RefRecord): Promise<readonly NameState[]> {
@@ -155,8 +172,9 @@ async function withCopies(state: State, { id }: RefRecord): Promise<readonly Nam
   const known = reviewOf(state, id)
   const { version } = shell.core.holders
   if (!shell.claimer.shared || known.copiesVersion === version) return await state.files.get(id)
-  known.copies = await readCopies(shell, id)
-  known.copiesVersion = version
+  const { copies, isComplete } = await state.peers.read(id)
+  known.copies = copies
+  if (isComplete) known.copiesVersion = version
   return mergedStates([await state.files.get(id), ...known.copies.values()])
 }
 
@@ -168,7 +186,7 @@ async function decide(
   const shell = state.shell()
   const known = reviewOf(state, record.id)
   const { root, sequence, replicas, metadata } = record
-  const availability = availabilityOf(shell.core.holders, replicas, storingNodeCount(shell.core))
+  const availability = availabilityFor(shell, record)
   const count = {
     replicas,
     needed: availability.needed,
@@ -184,7 +202,9 @@ async function decide(
   const before = { ...known.last, states: continuedStates(record, listed) }
   const request = { latest: { root, sequence }, earlier: earlierStates(record, logged), availability }
   const { states, ...last } = await runTask(reviewFallbacks(before, request, ports))
-  known.last = last
+  // A shortage may have begun during the review.
+  const { beforeShortage } = known.last
+  known.last = beforeShortage && beforeShortage !== before.beforeShortage ? { ...last, beforeShortage } : last
   return states
 }
 
@@ -214,12 +234,7 @@ async function save(
     shell.log('info', `${fromRefName(name)} retains an earlier state until its latest has all its copies`)
   else if (states.length === 0 && root !== undefined)
     shell.log('info', `${fromRefName(name)} no longer needs its earlier state, which is now freed`)
-  const { copies } = reviewOf(state, id)
-  const outdated = learnersToAsk(shell, id).filter((peer) => {
-    const copy = copies.get(peer)
-    return copy === undefined || !isSameList(copy, states)
-  })
-  for (const peer of await writeCopies(shell, { id, states }, outdated)) copies.set(peer, states)
+  await state.peers.write(id, states, reviewOf(state, id).copies)
 }
 
 async function freeDeleted(state: State, record: RefRecord, forks: readonly RefRecord[]): Promise<void> {
@@ -269,9 +284,9 @@ async function due({ shell, files, claims }: State): Promise<string[]> {
   const found: string[] = []
   for (const id of ids) {
     const best = bestRef(shell().core.refs, id)
-    if (best === undefined)
-      await files.set(id, []) // other nodes store the name by now
-    else if (claimed.has(id) || isCollectorOf(shell(), best)) found.push(id)
+    if (best !== undefined && (claimed.has(id) || isCollectorOf(shell(), best))) found.push(id)
+    // Among strangers nobody reads or clears the copy on a node that no longer stores the name.
+    if (best === undefined && !shell().claimer.shared) await files.set(id, [])
   }
   return found
 }
@@ -280,7 +295,7 @@ async function due({ shell, files, claims }: State): Promise<string[]> {
 async function claimedStates(state: State, record: RefRecord): Promise<NameState[]> {
   const shell = state.shell()
   if (!mayHaveFallbacks(record, nameClaimer(shell))) return []
-  const copies = await readCopies(shell, record.id)
+  const { copies } = await state.peers.read(record.id, { fresh: true })
   const candidates = [earlierStates(record), await state.files.get(record.id), ...copies.values()]
   const signers = [shell.claimer.id, record.owner] // the owner may be a sibling that is lost
   const found: NameState[] = []

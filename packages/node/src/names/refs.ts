@@ -190,6 +190,7 @@ function perform(state: State, action: Exclude<RefAction, { type: 'send' | 'rene
       return
     case 'ref-changed':
       state.claims.standBy(action.record)
+      state.fallbacks.observe(action.record)
       state.shell().events.emit({ type: 'ref', ...changeOf(action), atMs: Date.now() })
       return
     default:

@@ -42,6 +42,8 @@ export interface Fallbacks {
   readonly counted?: NameState | undefined
   /** Whether enough nodes accepted writes at that review. */
   readonly wasWritable?: boolean
+  /** The history of the first record since then that was committed while too few did. */
+  readonly beforeShortage?: readonly NameState[]
 }
 
 export interface FallbackPorts {
@@ -92,7 +94,7 @@ export function earlierStates(record: RefRecord, logged: readonly LoggedRoot[] =
   const historyStart = record.history.at(-1)?.sequence ?? 0
   const beforeHistory = logged
     .map(({ root, sequence }) => ({ root, sequence: sequence - epochStart }))
-    .filter(({ sequence }) => sequence > 0 && sequence < historyStart)
+    .filter(({ sequence }) => sequence > 0 && sequence <= historyStart)
   const history = record.history.flatMap(({ root, sequence }) => (root ? { root, sequence } : []))
   return continuedStates(record, [...beforeHistory, ...history])
 }
@@ -108,14 +110,28 @@ export function mergedStates(lists: readonly (readonly NameState[])[]): NameStat
   return withinLimit(distinct(lists.flat()))
 }
 
+/**
+ * Call with each new record of a name that this node collects. A burst of commits can push the states that
+ * matter out of the history before the next review.
+ */
+export function observeRecord<T extends Pick<Fallbacks, 'beforeShortage'>>(
+  last: T,
+  record: RefRecord,
+  { writable, needed }: Availability
+): T {
+  if (writable >= needed || last.beforeShortage !== undefined) return last
+  return { ...last, beforeShortage: earlierStates(record) }
+}
+
 /** Decides which earlier states a name must retain. Call it before anything of the name is released. */
 export function* reviewFallbacks(
   before: Fallbacks,
   review: FallbackReview,
   ports: FallbackPorts
 ): Task<Fallbacks> {
-  const { latest, earlier, availability } = review
+  const { latest, availability } = review
   const isWritable = availability.writable >= availability.needed
+  const earlier = candidates(before, review.earlier, isWritable)
   const hasCopies = function* (state: NameState, base: NameState): Task<boolean> {
     if (availability.needed <= 1 || equalBytes(state.root, base.root)) return true
     return availability.online >= availability.needed && (yield* ports.hasCopies(state.root, base.root))
@@ -124,7 +140,7 @@ export function* reviewFallbacks(
   if (isOutdated(latest, before)) return before
 
   const listed = yield* unreleased(before.states, availability, ports)
-  const base = listed[0] ?? (yield* lastCounted(before, review, ports))
+  const base = listed[0] ?? (yield* lastCounted(before, { latest, earlier }, ports))
   if (base === undefined || (yield* hasCopies(latest, base))) return { states: [], counted: latest }
 
   // Where copies lag behind a busy writer, the latest state never has them, but an older one soon does.
@@ -139,6 +155,15 @@ export function* reviewFallbacks(
   return { states: withinLimit(distinct([...retained, ...added])), wasWritable: isWritable }
 }
 
+/** The earlier states that may have had their copies. Those of a shortage would displace them. */
+function candidates({ beforeShortage = [] }: Fallbacks, earlier: readonly NameState[], isWritable: boolean) {
+  const end = isWritable ? undefined : beforeShortage.at(-1)?.sequence
+  return distinct([
+    ...beforeShortage,
+    ...earlier.filter(({ sequence }) => end === undefined || sequence < end)
+  ])
+}
+
 /** A node that has just returned may collect for an old record. That must not drop later fallbacks. */
 function isOutdated({ sequence }: NameState, { states, counted }: Fallbacks): boolean {
   const [first] = states
@@ -149,7 +174,7 @@ function isOutdated({ sequence }: NameState, { states, counted }: Fallbacks): bo
 /** The state with which the latest is compared. After a restart, that is the oldest one still claimed. */
 function* lastCounted(
   { counted }: Fallbacks,
-  { latest, earlier }: FallbackReview,
+  { latest, earlier }: Pick<FallbackReview, 'latest' | 'earlier'>,
   ports: FallbackPorts
 ): Task<NameState | undefined> {
   if (counted !== undefined && equalBytes(counted.root, latest.root)) return counted

@@ -2,17 +2,24 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
+  type Availability,
   FALLBACKS_MAX,
   type FallbackPorts,
   type Fallbacks,
   HISTORY_MAX,
   type NameState,
+  observeRecord,
+  type RefRecord,
   reviewFallbacks,
   seeded
 } from '../../../src/index.ts'
 
 const stateAt = (sequence: number): NameState => ({ root: Uint8Array.of(sequence >> 8, sequence), sequence })
 const sequenceOf = (root: Uint8Array): number => ((root[0] as number) << 8) + (root[1] as number)
+
+/** Newest first. */
+const historyOf = (latest: number): number[] =>
+  Array.from({ length: Math.min(HISTORY_MAX, latest - 1) }, (_, i) => latest - 1 - i)
 
 /** A name that retains only its latest state, with a collector that releases whatever a review allows. */
 class Name {
@@ -26,11 +33,19 @@ class Name {
   write({ hasCopies = this.online === 3 } = {}): void {
     this.claimed.add(++this.latest)
     if (hasCopies) this.replicated.add(this.latest)
+    const history = historyOf(this.latest).map(stateAt)
+    const record = { epoch: 0, sequence: this.latest, history } as RefRecord
+    this.fallbacks = observeRecord(this.fallbacks, record, this.availability())
+  }
+
+  availability(): Availability {
+    const { online } = this
+    return { needed: 3, online, writable: online, isAllOnline: online === 3 }
   }
 
   /** Returns the sequences of the fallbacks. */
   collect(latest = this.latest): number[] {
-    const { claimed, replicated, online } = this
+    const { claimed, replicated } = this
     const counted = () => this.counts++
     const ports: FallbackPorts = {
       // biome-ignore lint/correctness/useYield: the model answers at once
@@ -43,13 +58,11 @@ class Name {
         return replicated.has(sequenceOf(root))
       }
     }
-    const history = Array.from({ length: Math.min(HISTORY_MAX, latest - 1) }, (_, i) => latest - 1 - i)
-    const earlier = [...new Set([...claimed, ...history])].filter((one) => one < latest).sort((a, b) => a - b)
-    const availability = { needed: 3, online, writable: online, isAllOnline: online === 3 }
-    const review = { latest: stateAt(latest), earlier: earlier.map(stateAt), availability }
+    const earlier = historyOf(latest).toReversed().map(stateAt)
+    const review = { latest: stateAt(latest), earlier, availability: this.availability() }
     this.fallbacks = reviewFallbacks(this.fallbacks, review, ports).next().value as Fallbacks
     const retained = this.fallbacks.states.map(({ sequence }) => sequence)
-    for (const one of earlier) if (!retained.includes(one)) claimed.delete(one)
+    for (const one of claimed) if (one < latest && !retained.includes(one)) claimed.delete(one)
     return retained
   }
 
@@ -93,6 +106,14 @@ fallbacks('a state that got its copies just before the nodes went offline is ret
   assert.ok(name.collect().includes(2))
 })
 
+fallbacks('a burst at night does not push the last replicated states out of sight', () => {
+  const name = new Name()
+  name.write()
+  name.online = 1
+  for (let i = 0; i < 3 * HISTORY_MAX; i++) name.write()
+  assert.equal(name.collect(), [1, 2, name.latest])
+})
+
 fallbacks('where copies lag behind a busy writer, the first fallback follows them', () => {
   const name = new Name()
   for (let i = 0; i < 100; i++) {
@@ -122,7 +143,8 @@ fallbacks('after any writes, outages and restarts, a replicated state is claimed
       else if (choice < 0.6) name.online = 1 + Math.floor(random() * 3)
       else if (choice < 0.65) name.restart()
       else if (choice < 0.7 && name.online === 3) for (const one of name.claimed) name.replicated.add(one)
-      else assert.ok(name.collect().length <= FALLBACKS_MAX)
+      // The model has no log of roots, so it reviews before they can leave the history.
+      if (choice >= 0.7 || step % HISTORY_MAX === 0) assert.ok(name.collect().length <= FALLBACKS_MAX)
       assert.ok(
         [...name.claimed].some((one) => name.replicated.has(one)),
         `seed ${seed}, step ${step}`
