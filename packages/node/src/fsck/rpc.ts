@@ -151,7 +151,7 @@ async function release(
   const unswept = await uploads.unswept()
   await shell.drained()
   const names = await shell.during(refs.releaseNow(scope))
-  const unreleased = new Set(names.pending)
+  const unreleased = new Set([...names.pending, ...names.withFallbacks])
   const records = [...core.refs.table.stored].flatMap(([id, { entry }]) => [
     ...entry.rivals,
     ...(entry.best !== undefined && unreleased.has(id) ? [entry.best] : [])

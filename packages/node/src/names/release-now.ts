@@ -53,8 +53,11 @@ export async function releaseNow(
       warn(error)
     }
   }
-  const unfinished = [await claims.due(), await fallbacks.due(), await uploads.pending()]
-  return { pending: [...new Set([...owed, ...unfinished.flat()])], hasFailed }
+  return {
+    pending: [...new Set([...owed, ...(await claims.due()), ...(await uploads.pending())])],
+    withFallbacks: await fallbacks.due(),
+    hasFailed
+  }
 }
 
 function hasOldRoots({ core }: ReleaseNowDeps, record: RefRecord): boolean {

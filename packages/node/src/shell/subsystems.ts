@@ -274,10 +274,12 @@ export interface NodeRefs {
   readonly uploads: DirectUploads
   /**
    * Ends unneeded claims at once: those of the names that this node collects or, with `all`, also those that
-   * it has made. The latter are cheap once the collectors are done. Returns the refs that may have more.
-   * A failure is logged, and does not stop the other names.
+   * it has made. The latter are cheap once the collectors are done. Returns the refs that may have more,
+   * and those that retain fallbacks. A failure is logged, and does not stop the other names.
    */
-  releaseNow(scope: 'collector' | 'all'): Promise<{ pending: string[]; hasFailed: boolean }>
+  releaseNow(
+    scope: 'collector' | 'all'
+  ): Promise<{ pending: string[]; withFallbacks: string[]; hasFailed: boolean }>
   /** The earlier states that a name still claims, newest first. They include its fallbacks. */
   claimedStates(record: RefRecord): Promise<NameState[]>
   /** Deletes the reference counts that are left from names that another node collects now. */
