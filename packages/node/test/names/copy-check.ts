@@ -1,6 +1,7 @@
 // limit: 300 s
 /** Puts count the copies of what they skip, and storing data again restores what was lost of it. */
 import { randomBytes } from 'node:crypto'
+import { Readable } from 'node:stream'
 import { CHUNK_BYTES, keyOf } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { TESTNET_RULES } from '@cairn/core'
@@ -81,7 +82,7 @@ function waysToStore(
   const putObject = (bytes: Uint8Array) => async (name: string) => {
     await node.buckets.create(name, { encrypt: false })
     const bucket = (await node.buckets.snapshot(name)).uploadTarget?.()
-    const file = await node.files.put([bytes], { inline: true, bucket })
+    const file = await node.files.put(Readable.from([bytes]), { inline: true, bucket })
     const object = {
       cid: file.cid,
       size: file.size,
