@@ -16,6 +16,7 @@ import { createUploadWindow, type UploadWindow } from './window.ts'
 // Loaded with this module, because each further chunk enlarges a web page's first download.
 export { readLossToken } from '../names/copy-count.ts'
 export { checkQuota } from './quota-check.ts'
+export { pointNew, pointRef } from './set-name.ts'
 export { checkState } from './state-copies.ts'
 
 /** Batches in flight, besides the one being filled: about 50 MiB with their buffers. */

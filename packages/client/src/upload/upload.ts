@@ -17,7 +17,7 @@ import { withFailover } from './failover.ts'
 import { newTally, type Tally } from './outcome.ts'
 import { reclaimOn } from './reclaim.ts'
 import { POST } from './requests.ts'
-import { type PointDependencies, pointNew, pointRef, type RefSetResult, type RefToPoint } from './set-name.ts'
+import type { PointDependencies, RefSetResult, RefToPoint } from './set-name.ts'
 import type { Upload, UploadWatcher } from './state.ts'
 
 /** A put below this size is inlined in the request that creates its name. */
@@ -120,7 +120,8 @@ export async function upload(
     // The source is started first: the error of a Node stream that nobody reads would end the process.
     const first = blocks.next()
     first.catch(() => {}) // `sendAll` awaits it
-    const { confirm, sendAll } = await import('./send.ts') // a page that only reads does not load it
+    // A page that only reads does not load it.
+    const { confirm, pointNew, sendAll } = await import('./send.ts')
     let named: RefWithReceipts | undefined
     const isPlain =
       retainRoot === undefined && onReceipt === undefined && rest.replicas === ref?.replicas && !ref?.backup
@@ -213,7 +214,8 @@ async function point(
   root: UploadRoot
 ): Promise<RefSetResult> {
   await withFailover(upload, (node) => reclaimOn(upload, node))
-  const state = await (await import('./send.ts')).checkState(upload, ref, root)
+  const { checkState, pointRef } = await import('./send.ts')
+  const state = await checkState(upload, ref, root)
   const pointed = await pointRef(deps, { ...ref, signal: upload.signal }, { root, state })
   await endClaims(upload)
   return pointed

@@ -24,6 +24,9 @@ const NETWORKS = {
   public: { create: { open: true, replicas: 1, rules: TESTNET_RULES }, local: true }
 }
 
+/** On a loaded machine, a stand-in for a slow holder would get a fourth copy. */
+const NO_STAND_INS = { config: { standInAfterMs: 60_000 } }
+
 type Files = { path: string; content: string }[]
 type PutOptions = NonNullable<Parameters<Client['putDir']>[1]>
 
@@ -170,7 +173,7 @@ test(
   'a put reports the fewest copies of its whole state',
   scoped(async (use) => {
     const repair = pausableRepair()
-    const net = use(await openNodes(4, {}, repair.hooks))
+    const net = use(await openNodes(4, NO_STAND_INS, repair.hooks))
     const client = inProcessClient(net.at(0), [SECRET])
     const files = filesOf('counted', 6)
     const first = await update(client, 'docs', files)
@@ -178,6 +181,7 @@ test(
     const leaf = await client.locate('docs/0/file')
     const holders = []
     for (const node of net.nodes) if ((await node.sizes([leaf]))[0] !== undefined) holders.push(node)
+    assert.is(holders.length, 3)
     const resumeRepair = repair.pause(net.at(0).id)
     for (const node of holders.filter((one) => one !== net.at(0)).slice(0, 2)) await lose(node, [leaf])
 
