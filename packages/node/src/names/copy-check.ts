@@ -23,11 +23,10 @@ import { withScratchSet } from '../home/scratch.ts'
 import { INQUIRY_KEYS } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
-import { pinOf } from './pin-record.ts'
+import { backupTitleOf, pinOf } from './pin-record.ts'
 import { recordOfView } from './ref-views.ts'
 import { claimTrees, type TreeClaimsDeps } from './tree-claims.ts'
 import { nameClaimer, rootsOfView } from './trees.ts'
-import { backupTitleOf } from './upload-targets.ts'
 
 export type CopyCheckDeps = ReplicaLookupDeps & TreeClaimsDeps & Pick<Shell, 'home' | 'network' | 'crypto'>
 

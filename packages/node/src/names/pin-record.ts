@@ -1,6 +1,6 @@
 /** Encoding of a pin in ref metadata: its upload, size, label and claims. */
-import { parseCid } from '@cairn/blocks'
-import { PIN_CLAIM_KEYS, type RefMetadata } from '@cairn/core'
+import { HIDDEN_PREFIX, parseCid } from '@cairn/blocks'
+import { fromRefName, PIN_CLAIM_KEYS, type RefMetadata } from '@cairn/core'
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
 
@@ -70,6 +70,11 @@ export function digestsOf({ digests }: Pin, before: RefRecordView | undefined): 
   const all = [...(digests === undefined ? [] : [`${digests}`]), ...known].slice(0, DIGESTS_MAX)
   while (all.join(' ').length > VALUE_BYTES_MAX) all.pop()
   return all.length === 0 ? undefined : all.join(' ')
+}
+
+/** The name of a ref as the labels of its backup states have it. An encrypted one stays as it is. */
+export function backupTitleOf(name: string): string {
+  return name.startsWith(HIDDEN_PREFIX) ? name : fromRefName(name)
 }
 
 /** Truncates a label to fit a metadata value. */

@@ -1,20 +1,12 @@
 /** The refs for which a direct upload claims its blocks, and the sequences of those claims. */
-import { HIDDEN_PREFIX } from '@cairn/blocks'
-import {
-  CairnError,
-  claimGroupName,
-  directClaimSequence,
-  fromRefName,
-  omitUndefined,
-  refId
-} from '@cairn/core'
+import { CairnError, claimGroupName, directClaimSequence, omitUndefined, refId } from '@cairn/core'
 import type { UploadTarget } from '../api/files.ts'
 import type { ClaimForOptions } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Claimant, OpenUpload } from '../shell/subsystems.ts'
 import type { DirectJournals } from './direct-journals.ts'
-import { pinOf } from './pin-record.ts'
+import { backupTitleOf, pinOf } from './pin-record.ts'
 import { fenceUpload } from './ref-gc.ts'
 import type { State } from './ref-state.ts'
 import { uploadFor } from './trees.ts'
@@ -63,11 +55,6 @@ export async function targetsOfUpload(
     backup ? read(claimGroupName(backupTitleOf(name), replicas, shell.crypto.sha256)) : undefined
   ])
   return own === undefined ? [] : group === undefined ? [own] : [own, group]
-}
-
-/** The name of a ref as the labels of its backup states have it. An encrypted one stays as it is. */
-export function backupTitleOf(name: string): string {
-  return name.startsWith(HIDDEN_PREFIX) ? name : fromRefName(name)
 }
 
 /** At one sequence, the claims of an interrupted upload would impose their higher replication factor. */
