@@ -352,7 +352,8 @@ rules('a quota admits exactly what fits, within one commit too, and never refuse
   assert.equal((await commit(callers)).kinds, [yes, no, yes, yes, yes, no, yes])
   assert.equal((await commit([[configure({ quota: { bytes: 1 } })]])).marks, {
     'bucket.rules': 'quota',
-    'bucket.lifecycle': undefined
+    'bucket.lifecycle': undefined,
+    'bucket.settings': undefined
   })
   assert.is((await commit([])).marks['bucket.rules'], 'quota', 'any commit restores a missing mark')
   assert.equal((await commit([put('a', 5), put('a', 6), [{ key: 'b' }]])).kinds, [yes, no, yes])
