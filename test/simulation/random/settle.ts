@@ -18,8 +18,8 @@ const EXIT_INTEGRITY = 7
 const CATCH_UP_MS = 15 * SECOND
 /** Longer than the trash, abandoned uploads and tombstones last. */
 const COLLECTION_JUMP_MS = 9 * DAY
-/** Four jumps outlast the 30 days for which a resolved fork is retained. */
-const COLLECTION_ROUNDS = 5
+/** Four jumps outlast what is retained for 30 days. The rounds after them collect it. */
+const COLLECTION_ROUNDS = 8
 
 async function reassemble(run: Run, removal: 'forget' | 'expel'): Promise<void> {
   const { sim, roles } = run
