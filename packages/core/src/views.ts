@@ -24,7 +24,7 @@ import { logMarkOf } from './refs/rules/log-mark.ts'
 import { majorityOf, refId } from './refs/rules/record.ts'
 import type { RefContext } from './refs/state.ts'
 import { changedSince, knownRef } from './refs/table.ts'
-import { isInFlight } from './safety/recount.ts'
+import { blocksInFlight } from './safety/recount.ts'
 import { atRiskPartitions, type Tally, tally } from './safety/replica-count.ts'
 import type { SurveyContext } from './safety/survey.ts'
 import { absences } from './seats/leases.ts'
@@ -160,7 +160,7 @@ export function surveyContext(core: Core, nowMs: number): SurveyContext {
     others: () => onlineMembers(core.holders).filter((id) => id !== core.self),
     nowMs,
     slackMs: requestSlackMs(core.membership.probing.roundTrips),
-    isInFlight: (key) => isInFlight(core.writes, key),
+    inFlight: () => blocksInFlight(core.writes),
     tallyOf: (without) => ownTally(core, nowMs, without),
     atRiskOf: (without) => atRiskPartitions(core, new Set(without))
   }

@@ -3,7 +3,7 @@
  * difference between them does not show a missing replica. Each pass lists the partitions here and asks the
  * other holders for the keys. A block is under-replicated if it is still claimed after they have answered
  * without it, and was written at least `DELIVERY_MS` ago. That time runs per block, so later writes cannot
- * extend it. A block that a put is still delivering is no shortage, however slow the line.
+ * extend it. A block that a put is still delivering is no shortage, unless its writer has a large backlog.
  */
 import type { Listed, Lists, SlotQuery } from '../anti-entropy/messages.ts'
 import { bitAt } from '../base/bitset.ts'
@@ -34,13 +34,28 @@ export const WITH_IN_FLIGHT = 2 ** 43
 /** Token flag of the answer to that. It precedes the usual answer, and is left out if there are none. */
 export const IN_FLIGHT = 2 ** 44
 
-/** Whether a put through this node has not been acknowledged yet, or is still sending copies of the block. */
-export function isInFlight({ puts }: Writes, key: BlockKey): boolean {
+/**
+ * Acknowledged bytes whose further copies count as in flight: half a minute of a line of 1 Mbit/s. A larger
+ * backlog means that a node lags, which the status must show.
+ */
+const IN_FLIGHT_BYTES_MAX = 4 * 1024 * 1024
+
+/** The blocks of the puts through this node that are not acknowledged yet, or are still sending copies. */
+export function blocksInFlight({ puts }: Writes): Set<BlockKey> {
+  const unacknowledged: BlockKey[] = []
+  const delivering: BlockKey[] = []
+  let backlogBytes = 0
   for (const { blocks, settled } of puts.values()) {
-    const block = blocks.get(key)
-    if (block?.bytes === true && (!settled || countOf(block, 'pending') > 0)) return true
+    for (const block of blocks.values()) {
+      if (!block.bytes) continue
+      if (!settled) unacknowledged.push(block.key)
+      else if (countOf(block, 'pending') > 0) {
+        delivering.push(block.key)
+        backlogBytes += block.size
+      }
+    }
   }
-  return false
+  return new Set(backlogBytes > IN_FLIGHT_BYTES_MAX ? unacknowledged : [...unacknowledged, ...delivering])
 }
 
 export interface RecountContext extends TallyContext {
@@ -162,7 +177,10 @@ export function recountTick(state: Recounts, context: RecountContext, nowMs: num
     return { suspect, listed: (lists[i] ?? []).filter(({ replicas }) => replicas === suspect.value.replicas) }
   })
   if (running.blocks === undefined) {
-    running.blocks = claimed.flatMap((one) => blocksOf(state, context, one, nowMs))
+    const inFlight = blocksInFlight(context.writes)
+    running.blocks = claimed
+      .flatMap((one) => blocksOf(state, context, one, nowMs))
+      .filter(({ key }) => !inFlight.has(key))
     return inquire(state, running, context, nowMs)
   }
   const keys = new Set(claimed.flatMap(({ listed }) => listed.map(({ key }) => key)))
@@ -200,10 +218,9 @@ function list({ tokens }: Recounts, recount: Recount, suspects: readonly Suspect
   return [{ type: 'list-slots', token, slots, limit: SAMPLE_BLOCKS_MAX }]
 }
 
-/** The blocks to look up, except those that this node is still writing. */
 function blocksOf(
   { short }: Recounts,
-  { reconciler: { self }, holders, writes }: RecountContext,
+  { reconciler: { self }, holders }: RecountContext,
   { suspect, listed }: { suspect: Suspect; listed: readonly Listed[] },
   nowMs: number
 ): Block[] {
@@ -216,20 +233,18 @@ function blocksOf(
   const targets = [...new Set([...acting, ...fallbacks.slice(0, 2 * value.replicas)])].filter(
     (id) => id !== self
   )
-  return listed
-    .filter(({ key }) => !isInFlight(writes, key))
-    .map(({ key, size }) => {
-      const writtenMs = short.get(key) ?? changedMs ?? Number.NEGATIVE_INFINITY
-      return {
-        key,
-        size,
-        suspect,
-        writtenMs,
-        targets,
-        unanswered: new Set(targets),
-        holders: new Set([self])
-      }
-    })
+  return listed.map(({ key, size }) => {
+    const writtenMs = short.get(key) ?? changedMs ?? Number.NEGATIVE_INFINITY
+    return {
+      key,
+      size,
+      suspect,
+      writtenMs,
+      targets,
+      unanswered: new Set(targets),
+      holders: new Set([self])
+    }
+  })
 }
 
 function isRecent({ suspect }: Block): boolean {

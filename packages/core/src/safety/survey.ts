@@ -113,8 +113,8 @@ export interface SurveyContext {
   slackMs?: number
   others(): readonly PeerId[]
   nowMs: number
-  /** Whether a put through this node is still delivering the block. */
-  isInFlight?(key: BlockKey): boolean
+  /** The blocks that puts through this node are still delivering. */
+  inFlight?(): ReadonlySet<BlockKey>
   tallyOf(without: readonly PeerId[]): Tally
   /** Sorted partitions that would have no holder left. */
   atRiskOf(without: readonly PeerId[]): readonly Partition[]
@@ -200,7 +200,7 @@ function checkLength<T>(items: readonly T[], max: number, what: string): T[] {
 /** Handles a peer's query, or its answer to one of ours. */
 export function onSurveyMessage(
   surveys: Surveys,
-  context: Pick<SurveyContext, 'tallyOf' | 'atRiskOf' | 'isInFlight'>,
+  context: Pick<SurveyContext, 'tallyOf' | 'atRiskOf' | 'inFlight'>,
   from: PeerId,
   message: Message
 ): SurveyAction[] {
@@ -227,9 +227,10 @@ export function onSurveyMessage(
     const answer = (flag: number, isSet: (key: BlockKey) => boolean | undefined) =>
       sendAnswer(surveys, from, { type: 'inquired', token: token + flag, held: bitsOf(keys, isSet) })
     const isRequested = token >= WITH_IN_FLIGHT && token < IN_FLIGHT
-    const inFlight = new Set(isRequested ? keys.filter((key) => context.isInFlight?.(key)) : [])
+    const inFlight = isRequested ? context.inFlight?.() : undefined
+    const isInFlight = (key: BlockKey) => inFlight?.has(key)
     return [
-      ...(inFlight.size > 0 ? answer(IN_FLIGHT, (key) => inFlight.has(key)) : []),
+      ...(keys.some(isInFlight) ? answer(IN_FLIGHT, isInFlight) : []),
       ...requestFromStore(lookups, lookup, ({ found }) => answer(0, (key) => found?.get(key)?.held))
     ]
   }
