@@ -7,10 +7,12 @@ import { join } from 'node:path'
 import { cidOf, keyOf } from '@cairn/blocks'
 import { createClient } from '@cairn/client'
 import { serveNode } from '@cairn/gateway'
+import type { Counters } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { jsonLines } from '../packages/cli/test/support/run.ts'
 import { inProcess } from '../packages/cli/test/support/scope.ts'
+import { countsDuring } from '../packages/node/test/support/cost.ts'
 import { eventually, type Nodes, openNodes, shellOf } from '../packages/node/test/support/nodes.ts'
 import { pausableRepair } from '../packages/node/test/support/paused-repair.ts'
 
@@ -106,12 +108,12 @@ test('an unchanged backup looks up none of its blocks, and reads only a few', ()
         return serve(...request)
       })
     }
-    const before = net.at(0).counters()
-    assert.is((await backUp()).exit, 0)
-    const after = net.at(0).counters()
-    const cost = (kind: keyof typeof after): number => after[kind] - before[kind]
+    const costs: Counters[] = []
+    for (let run = 0; run < 3; run++)
+      costs.push(...(await countsDuring([net.at(0)], async () => assert.is((await backUp()).exit, 0))))
     assert.is(lookups, 0)
-    // At least twice the usual cost, because the nodes also work in the background.
+    // The nodes also work in the background, which only adds to a count.
+    const cost = (kind: keyof Counters): number => Math.min(...costs.map((one) => one[kind]))
     for (const [kind, max] of [
       ['blocksRead', 10],
       ['requestsSent', 18],

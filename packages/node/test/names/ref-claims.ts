@@ -238,6 +238,7 @@ retains(
     const [other] = blocksOf(1) as [Block]
     const id = nextUpload()
     await net.at(0).upload(id).put([other])
+    await set(0, { root: undefined }) // an update would retain the earlier state, which has more copies
     await set(0, { root: other.cid })
     await eventually(async () => (await net.at(0).gc()).blocks === 5, 'the shared blocks are released')
     for (const i of [1, 2]) await net.restart(i, { config: release })
