@@ -116,8 +116,8 @@ async function markedNames({ refs, claimer }: LossCheckDeps): Promise<LostName[]
 function unchecked(counted: Safety, gap?: string): Safety {
   if (counted.verdict !== 'healthy') return counted
   const reason =
-    'no block is known to lack copies, but a node or disk may have taken the last copy of some; ' +
-    `checking all names and pins${gap === undefined ? '' : ` (${gap})`}`
+    `checking all names and pins${gap === undefined ? '' : ` (${gap})`}, because a node or disk may have ` +
+    `taken the last copy of some blocks; otherwise, ${counted.reason}`
   return { ...counted, verdict: 'under-replicated', reason }
 }
 
