@@ -59,12 +59,15 @@ export function createWalker(
   let running: Running | undefined
   let latest: { token: string; result: WalkResult; repeatAtMs: number } | undefined
   let retryAtMs = 0
+  /** Whether a walk for `status` has followed an event. Claims may have gone with the copies. */
+  let areClaimsInDoubt = false
 
   const run = async (token: string, options: WalkOptions): Promise<void> => {
     const startedMs = performance.now()
     const result = await walkAt(token, options)
     if (options.signal.aborted) return
     if (options.isBackground) return concludeBackground(result)
+    areClaimsInDoubt ||= token !== latest?.token
     const isIntact = result.lost.length === 0 && result.gap === undefined
     if (isIntact) losses.verifiedTokens = withVerified(losses.verifiedTokens, token)
     const nowMs = performance.now()
@@ -85,8 +88,10 @@ export function createWalker(
       losses.record() // the token may count as verified
       shell.log('error', `no online node has ${counted(lostBlocks, 'retained block')}: run cairn status`)
     }
-    if (gap === undefined) losses.recordWalk(0)
-    else {
+    if (gap === undefined) {
+      areClaimsInDoubt = false
+      losses.recordWalk(0)
+    } else {
       retryAtMs = performance.now() + RETRY_MS
       shell.log('warn', `the walk of all names was incomplete, and will be repeated: ${gap}`)
     }
@@ -99,7 +104,8 @@ export function createWalker(
     })
     return { abort, isBackground, finished, startedMs: performance.now() }
   }
-  const isDue = (): boolean => (losses.walkAgeMs() ?? WALK_INTERVAL_MS) >= WALK_INTERVAL_MS
+  const isDue = (): boolean =>
+    areClaimsInDoubt || (losses.walkAgeMs() ?? WALK_INTERVAL_MS) >= WALK_INTERVAL_MS
   const walkIfDue = async (): Promise<void> => {
     if (!isDue() || performance.now() < retryAtMs) return
     const survey = await surveyLosses(shell)

@@ -2,7 +2,7 @@
  * Check of the trees that a ref retains, for an update that relies on them. It counts the copies of every
  * block, and claims the ref's trees again if a stored block lacks its claim. No leaf is read.
  */
-import { keyOf } from '@cairn/blocks'
+import { canName, keyOf } from '@cairn/blocks'
 import type { CopyCount } from '@cairn/blocks/api'
 import {
   adoptedUploads,
@@ -57,6 +57,22 @@ export async function checkCopies(
   if (hasUnclaimed || backup) await restoreGroupClaims(shell, retainer)
   if (hasUnclaimed && groupOfPin(retainer) === undefined) await restoreClaims(shell, retainer)
   return count
+}
+
+/** Claims a ref's trees again if its root is stored without its claim. That usually costs one lookup. */
+export async function restoreMissingClaims(shell: CopyCheckDeps, known: RefRecordView): Promise<void> {
+  const isUnclaimed = async (ref: RefRecordView | undefined): Promise<boolean> => {
+    if (ref?.root === undefined || !canName(ref.root)) return false
+    const lookup = { replicas: ref.replicas, claimants: claimantsOf(shell, ref) }
+    return [...(await lookUpReplicas(shell, [keyOf(ref.root)], lookup)).values()].some(
+      (one) => one.isUnclaimed
+    )
+  }
+  if (!(await isUnclaimed(known))) return
+  // A later record may have released that root.
+  const latest = await shell.refs.get(known, { latest: true })
+  if (latest === undefined || !(await isUnclaimed(latest))) return
+  await (groupOfPin(latest) === undefined ? restoreClaims : restoreGroupClaims)(shell, latest)
 }
 
 interface Counting extends Pick<CopyCheck, 'replicas' | 'signal'> {

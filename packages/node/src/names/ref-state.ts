@@ -5,6 +5,7 @@ import type { RefFiles } from '../home/ref-files.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
 import type { NameFallbacks } from './fallbacks.ts'
+import type { MissedClaims } from './missed-claims.ts'
 import type { RefClaims } from './ref-claims.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
 import type { ReplicaChanges } from './replica-changes.ts'
@@ -58,6 +59,7 @@ export interface State {
   indexes: ReferenceIndexes
   claims: RefClaims
   fallbacks: NameFallbacks
+  missedClaims: MissedClaims
   replicaChanges: ReplicaChanges
   /** Pending requests to the core, by id. */
   waiting: Map<number, Waiting>

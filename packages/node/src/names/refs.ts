@@ -25,6 +25,7 @@ import { servePauses } from './commit-pauses.ts'
 import { createDirectUploads } from './direct-uploads.ts'
 import { createNameFallbacks } from './fallbacks.ts'
 import { latestNames, namesIn, recordsIn } from './listing.ts'
+import { createMissedClaims } from './missed-claims.ts'
 import { createBucketLogs, listFolded, withLogFolded } from './open-logs.ts'
 import { admitInline, reportSpace } from './payload-space.ts'
 import { createRenewals } from './reconfiguration.ts'
@@ -48,7 +49,7 @@ import { createReplicaChanges } from './replica-changes.ts'
 import { createTombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
-type RefsDeps = RefStateDeps & Pick<Shell, 'counters'>
+type RefsDeps = RefStateDeps & Pick<Shell, 'home' | 'counters'>
 
 /**
  * Interval between checks of local claims that may have to end, ms. A guess: other nodes end most of them.
@@ -71,6 +72,7 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
     indexes,
     claims,
     fallbacks,
+    missedClaims: createMissedClaims(shell),
     replicaChanges: createReplicaChanges(shell, home, claims),
     waiting: new Map(),
     nextRequest: 1,
@@ -191,6 +193,7 @@ function perform(state: State, action: Exclude<RefAction, { type: 'send' | 'rene
     case 'ref-changed':
       state.claims.standBy(action.record)
       state.fallbacks.observe(action.record)
+      state.missedClaims.observe(action.record)
       state.shell().events.emit({ type: 'ref', ...changeOf(action), atMs: Date.now() })
       return
     default:
@@ -226,6 +229,7 @@ function scan(state: State): void {
       state.checking = undefined
     })
   background(state, state.checking)
+  background(state, state.missedClaims.restore())
   background(state, state.replicaChanges.resume())
   background(state, state.indexes.prune(collectorsOf(state)))
 }

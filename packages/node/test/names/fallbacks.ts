@@ -14,10 +14,11 @@ import { scoped } from '../support/scope.ts'
 
 const config = { collectGraceMs: 300, collectIntervalMs: 200 }
 const [WRITER, SLEEPERS] = [0, [1, 2]]
-const [KEPT, REPLACED, DELETED] = [1, 2, 3].map(() => randomBytes(20_000)) as [Buffer, Buffer, Buffer]
+const content = () => randomBytes(20_000)
+const [KEPT, REPLACED, DELETED, PINNED] = [content(), content(), content(), content()]
 
-async function isClaimedOn(node: CairnNode, content: Uint8Array): Promise<boolean> {
-  const known = await shellOf(node).store.known(keyOf(cidOf(content)))
+async function isClaimedOn(node: CairnNode, bytes: Uint8Array): Promise<boolean> {
+  const known = await shellOf(node).store.known(keyOf(cidOf(bytes)))
   return known?.claims.some(({ live }) => live) === true
 }
 
@@ -32,12 +33,13 @@ async function night(net: Nodes): Promise<void> {
   await net.gathered()
   const writer = net.at(WRITER)
   const bucket = writer.client.bucket('photos')
-  for (const [key, value] of Object.entries({ KEPT, REPLACED, DELETED })) await bucket.put(key, value)
+  for (const [key, value] of Object.entries({ KEPT, REPLACED, DELETED, PINNED })) await bucket.put(key, value)
   await latestRoot(writer)
   await writer.gc({ now: true })
 
   for (const i of SLEEPERS) await net.at(i).stop()
   await net.gathered()
+  await writer.pin(cidOf(PINNED))
   await bucket.put('REPLACED', 'at night')
   await bucket.rm('DELETED')
   for (let i = 0; i < HISTORY_MAX; i++) {
@@ -98,6 +100,14 @@ fallbacks(
     assert.ok(keys.includes('KEPT') && keys.includes('REPLACED'), `${keys}`)
     assert.ok(KEPT.equals((await (await bucket.get('KEPT'))?.bytes()) ?? Buffer.alloc(0)))
     assert.ok(REPLACED.equals((await (await bucket.get('REPLACED'))?.bytes()) ?? Buffer.alloc(0)))
+
+    // Only the lost node had the claims of the pin that was made at night.
+    await survivor.buckets.change('photos', [{ key: 'KEPT' }, { key: 'PINNED' }])
+    await eventually(async () => {
+      await survivor.gc({ now: true })
+      return !(await isClaimedOn(survivor, KEPT))
+    }, 'the deleted objects are released')
+    assert.ok(await isClaimedOn(survivor, PINNED), 'the pin protects the block')
   })
 )
 
