@@ -87,7 +87,7 @@ export async function changeCopies(
     first.error.code,
     `only ${changed} of ${changes.length} names and pins were changed. ` +
       `It failed for ${labels}: ${first.error.message}`,
-    { cause: first.error, hint: first.error.hint ?? 'repeat the change' }
+    { cause: first.error, hint: first.error.shellHint ?? 'repeat the change' }
   )
 }
 

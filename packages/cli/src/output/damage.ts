@@ -21,6 +21,8 @@ export function damageText(name: string, damage: Damage): string {
     lines.push(
       `earlier states, metadata or encrypted files are affected; check with: cairn get ${operand(name)}`
     )
+  if (ranges.some(({ revertedToMs }) => revertedToMs !== undefined))
+    lines.push('after storing them again, end this report: cairn recover --yes --discard-lost-ranges')
   if (earlier !== undefined)
     lines.push(`to read the last complete state, of sequence ${earlier.sequence}: cairn get ${earlier.root}`)
   const amount = objectCount > 0 ? plural(objectCount, 'entry', 'entries') : plural(blocks, 'block')

@@ -30,7 +30,7 @@ export function failureOf(
     const isTransport = cause.code === 'UNREACHABLE' || cause.code === 'BAD_MESSAGE'
     return { type: isTransport ? 'unreachable' : 'refused', error: cause }
   }
-  const { code, message, hint } = cause
+  const { code, message, shellHint: hint } = cause
   return {
     type: 'wrong',
     error: CairnError.from({

@@ -81,7 +81,10 @@ export function withHiddenNames(all: InliningRefs, secrets: readonly Uint8Array[
     ).catch((error: unknown) => {
       if (!CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
       const message = error.message.replace(name, () => typed)
-      throw new CairnError(error.code, message, { cause: error, ...(error.hint && { hint: error.hint }) })
+      throw new CairnError(error.code, message, {
+        cause: error,
+        ...(error.shellHint && { hint: error.shellHint })
+      })
     })
     return { name, ref: ref?.root === undefined ? undefined : ref, hasForks: (ref?.forks.length ?? 0) > 0 }
   }

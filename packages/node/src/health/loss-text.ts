@@ -59,13 +59,15 @@ export function problemOf(lost: LostName, isPrivate: boolean): NameProblem {
   const { owner, name, title, voters } = lost
   const recover = isPrivate ? 'recover' : `ref recover ${refNameArgument(name)}`
   const command = `cairn ${recover} --yes --accept-losses`
-  const message = `${title}: data is lost. ${remedyOf(lost)}. To accept the loss, run: ${command}`
+  const message = `${title}: data is lost. ${remedyOf(lost, recover)}. To accept the loss, run: ${command}`
   return { owner, name, title, problem: 'lost', voters, offline: [], command, message }
 }
 
-function remedyOf({ name, isEarlier }: LostName): string {
-  if (isEarlier) return 'The current state is intact; cairn ref set NAME NAME --keep 0 drops the earlier ones'
-  return isTrashName(name) ? 'Remove it with cairn trash purge' : 'Store it again or remove it'
+function remedyOf({ name, isEarlier }: LostName, recover: string): string {
+  if (isTrashName(name)) return 'Remove it with cairn trash purge'
+  if (!isEarlier) return `Remove it, or store it again and run cairn ${recover} --yes --discard-lost-ranges`
+  const typed = name.startsWith(HIDDEN_PREFIX) ? 'NAME' : refNameArgument(name)
+  return `The current state is intact; cairn ref set ${typed} ${typed} --keep 0 drops the earlier ones`
 }
 
 /** The reason for losses that no recovery has recorded. It can record only those of names of `recoverer`. */
