@@ -242,6 +242,7 @@ async function health(client: Client): Promise<void> {
   await client.setUploadRate(0)
   same((await client.node()).network.compression, true)
   await client.setMinCopies('majority')
+  same(await client.clockProblem(), undefined)
   same((await client.node()).network.minCopies, 'majority')
   same(await codeOf(client.leave()), 'LAST_COPY')
 }

@@ -65,6 +65,7 @@ guard('only these routes answer without the token, and none of them changes anyt
     '/v1/status/:cid',
     '/v1/peers',
     '/v1/clock',
+    '/v1/upload-settings',
     '/v1/lending',
     '/v1/disks',
     '/v1/pins',
