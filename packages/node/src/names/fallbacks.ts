@@ -58,7 +58,9 @@ export interface NameFallbacks {
   freeDeleted(record: RefRecord, forks: readonly RefRecord[]): Promise<void>
   /** For a name that was removed or has expired: has `release` end the claims on its fallbacks. */
   drop(record: RefRecord, release: (roots: Uint8Array[]) => Promise<void>): Promise<void>
-  /** The ids of the names whose fallbacks this node must review again. */
+  /** The ids of the names with fallbacks that this node collects. */
+  collected(): Promise<string[]>
+  /** Those of them for which another review may free something. */
   due(): Promise<string[]>
   /** Ends all pauses. */
   expedite(): void
@@ -72,6 +74,8 @@ interface Review {
   copies: Copies
   /** The placement's version when they were read. After a change, another node may have collected. */
   copiesVersion?: number
+  /** The record and the placement's version at the last review, if too few nodes were online for it. */
+  shortage?: { hash: string; version: number } | undefined
   /** The root and the fallbacks for which the deleted files were last freed. */
   freed?: { root: Uint8Array; states: readonly NameState[] }
 }
@@ -116,6 +120,7 @@ export function createNameFallbacks(deps: Deps): NameFallbacks {
         await release(before.filter((one) => !states.includes(one)).map(({ root }) => root))
         await save(state, record, { before, states })
       }),
+    collected: async () => (await collected(state)).map(({ id }) => id),
     due: () => due(state),
     expedite: () => state.pauses.clear(),
     claimedStates: (record) => claimedStates(state, record)
@@ -187,6 +192,7 @@ async function decide(
   const known = reviewOf(state, record.id)
   const { root, sequence, replicas, metadata } = record
   const availability = availabilityFor(shell, record)
+  const { version } = shell.core.holders
   const count = {
     replicas,
     needed: availability.needed,
@@ -202,6 +208,7 @@ async function decide(
   const before = { ...known.last, states: continuedStates(record, listed) }
   const request = { latest: { root, sequence }, earlier: earlierStates(record, logged), availability }
   const { states, ...last } = await runTask(reviewFallbacks(before, request, ports))
+  known.shortage = availability.online < availability.needed ? { hash: record.hash, version } : undefined
   // A shortage may have begun during the review.
   const { beforeShortage } = known.last
   known.last = beforeShortage && beforeShortage !== before.beforeShortage ? { ...last, beforeShortage } : last
@@ -243,7 +250,7 @@ async function freeDeleted(state: State, record: RefRecord, forks: readonly RefR
   const states = await files.get(id)
   if (root === undefined || states.length === 0) return
   const known = reviewOf(state, id)
-  if (known.freed && equalBytes(known.freed.root, root) && isSameList(known.freed.states, states)) return
+  if (isFreed(known, root, states)) return
   const release = async (blocks: readonly BlockKey[]): Promise<void> => {
     // Like the blocks of an abandoned upload, they form no tree.
     const claims = uploadToAbandon(nameClaimer(shell()), { best: record, forks }, { sequence: 0, blocks })
@@ -256,6 +263,10 @@ async function freeDeleted(state: State, record: RefRecord, forks: readonly RefR
     })
     known.freed = { root, states }
   })
+}
+
+function isFreed({ freed }: Review, root: Uint8Array, states: readonly NameState[]): boolean {
+  return freed !== undefined && equalBytes(freed.root, root) && isSameList(freed.states, states)
 }
 
 /** Runs the work, unless the pause after its last run still lasts. */
@@ -277,14 +288,26 @@ async function throttled<T>(
   }
 }
 
-async function due({ shell, files, claims }: State): Promise<string[]> {
+/** An idle name gains no copies until a node returns, so its night costs no work. */
+async function due(state: State): Promise<string[]> {
+  const found: string[] = []
+  for (const { id, hash, root } of await collected(state)) {
+    const known = reviewOf(state, id)
+    const isUnchanged =
+      known.shortage?.hash === hash && known.shortage.version === state.shell().core.holders.version
+    if (!isUnchanged || root === undefined || !isFreed(known, root, await state.files.get(id))) found.push(id)
+  }
+  return found
+}
+
+async function collected({ shell, files, claims }: State): Promise<RefRecord[]> {
   const ids = await files.ids()
   // Without a shared key, each node ends the claims that it has made.
   const claimed = new Set(ids.length === 0 || shell().claimer.shared ? [] : await claims.claimed())
-  const found: string[] = []
+  const found: RefRecord[] = []
   for (const id of ids) {
     const best = bestRef(shell().core.refs, id)
-    if (best !== undefined && (claimed.has(id) || isCollectorOf(shell(), best))) found.push(id)
+    if (best !== undefined && (claimed.has(id) || isCollectorOf(shell(), best))) found.push(best)
     // Among strangers nobody reads or clears the copy on a node that no longer stores the name.
     if (best === undefined && !shell().claimer.shared) await files.set(id, [])
   }

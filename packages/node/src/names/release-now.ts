@@ -56,7 +56,7 @@ export async function releaseNow(
   }
   return {
     pending: [...new Set([...owed, ...(await claims.due()), ...(await uploads.pending())])],
-    withFallbacks: await fallbacks.due(),
+    withFallbacks: await fallbacks.collected(),
     hasFailed
   }
 }
