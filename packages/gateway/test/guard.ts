@@ -245,12 +245,20 @@ guard(
     const guess = (token: string) =>
       ask(`${at.url}/v1/invite`, { headers: { authorization: `Bearer ${token}` } })
     assert.is((await guess(at.node.token)).status, 200)
-    let last = await guess('guess')
-    for (let i = 0; i < 500 && last.status === 401; i++) last = await guess(`guess-${i}`)
-    assert.is(last.status, 503)
-    assert.is(errorOf(last), 'BUSY')
-    assert.is(last.headers['retry-after'], '1')
-    assert.is((await guess(at.node.token)).status, 503)
+    const lockOut = async (): Promise<void> => {
+      let last = await guess('guess')
+      for (let i = 0; i < 500 && last.status === 401; i++) last = await guess(`guess-${i}`)
+      assert.is(last.status, 503)
+      assert.is(errorOf(last), 'BUSY')
+      assert.is(last.headers['retry-after'], '1')
+    }
+    // An address regains an attempt five times a second, which may fall between two requests.
+    let status = 200
+    for (let round = 0; round < 20 && status === 200; round++) {
+      await lockOut()
+      status = (await guess(at.node.token)).status
+    }
+    assert.is(status, 503)
     assert.is((await ask(`${at.url}/v1/status`)).status, 200)
   })
 )
