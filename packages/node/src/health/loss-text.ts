@@ -65,7 +65,8 @@ export function problemOf(lost: LostName, isPrivate: boolean): NameProblem {
 
 function remedyOf({ name, isEarlier }: LostName, recover: string): string {
   if (isTrashName(name)) return 'Remove it with cairn trash purge'
-  if (!isEarlier) return `Remove it, or store it again and run cairn ${recover} --yes --discard-lost-ranges`
+  if (!isEarlier)
+    return `Store the lost data again or delete it, and then run cairn ${recover} --yes --discard-lost-ranges`
   const typed = name.startsWith(HIDDEN_PREFIX) ? 'NAME' : refNameArgument(name)
   return `The current state is intact; cairn ref set ${typed} ${typed} --keep 0 drops the earlier ones`
 }
