@@ -28,11 +28,11 @@ export function startStaleClaimChecks(shell: StaleClaimsDeps): () => void {
     if (checkedMs !== undefined && Math.abs(Date.now() - checkedMs) < checkClaimsMs) return
     checkedMs = Date.now() // a check that fails is not repeated at once
     if (!isFirst) await endStaleClaims(shell)
-    await writeTime(path, checkedMs)
+    await shell.during(writeTime(path, checkedMs))
   }
   return runPeriodically(
     pollMs,
-    () => shell.during(checkIfDue()),
+    checkIfDue, // not within `during`: the check waits for all such work to end
     (error) => shell.log('warn', `could not check for stale claims: ${asCairnError(error).message}`)
   )
 }
