@@ -95,8 +95,11 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
       const found = await getRef(state, ref, latest)
       return leavesLog ? found : await withLogFolded(state, found, latest)
     },
-    set: (name, request, by = shell(), updateOptions = {}) =>
-      setRef(state, name, { request, by, means: updateOptions }),
+    async set(name, request, by = shell(), updateOptions = {}) {
+      // This node's vote carries the time, which may have jumped since the last scan, as after a suspension.
+      shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
+      return await setRef(state, name, { request, by, means: updateOptions })
+    },
     draft: async (want) => draftView(await draftOf(state, want)),
     propose: (bytes, name, updateOptions = {}) => proposeRef(state, bytes, { name, means: updateOptions }),
     async list(owner, { latest = false, checkpoints = false } = {}) {
