@@ -9,6 +9,7 @@ export {
 export { setMode } from './disk/mode.ts'
 export { diskPath } from './disk/path.ts'
 export { sameContent } from './disk/resume.ts'
+export { diskSpace } from './disk/space.ts'
 export { unlockDirectory } from './disk/unlock.ts'
 export { type Ignores, type LeftOut, type WalkPathOptions, walkPath } from './disk/walk-path.ts'
 export {

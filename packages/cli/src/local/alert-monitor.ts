@@ -1,8 +1,9 @@
 /** Alert loop: polls the running node, applies the alert rules and retries failed deliveries. */
-import { readFile, statfs, writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { openName } from '@cairn/blocks'
+import { diskSpace } from '@cairn/blocks/fs'
 import { fromRefName, incompleteBackups } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import type { Output } from '../output/output.ts'
@@ -62,7 +63,7 @@ export async function watchNode(node: WatchedNode, options: WatchOptions) {
   while (!signal.aborted) {
     try {
       const atMs = Date.now()
-      const { bavail, bsize } = await statfs(home)
+      const { available } = await diskSpace(home)
       // An unreadable folder of schedules stops backups, and must not stop the other alerts.
       const overdue = await overdueBackups(home, Date.now()).catch(({ message }: Error) => [
         { name: 'schedule', error: message }
@@ -77,7 +78,7 @@ export async function watchNode(node: WatchedNode, options: WatchOptions) {
       const seen = {
         status,
         peers: node.peers(),
-        ...(isAtHome && { freeBytes: bavail * bsize }),
+        ...(isAtHome && { freeBytes: available }),
         overdue,
         incomplete
       }

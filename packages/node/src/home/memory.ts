@@ -1,8 +1,9 @@
 /** Temporary data directory (`:memory:`) for tests, removed when its node stops. */
 import { rmSync } from 'node:fs'
-import { access, constants, mkdtemp, rm, statfs } from 'node:fs/promises'
+import { access, constants, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { diskSpace } from '@cairn/blocks/fs'
 
 export const MEMORY_HOME = ':memory:'
 /** Required free space. A store needs at least 32 MiB; a container's tmpfs has 64 MiB by default. */
@@ -32,8 +33,7 @@ export async function memoryHome(): Promise<MemoryHome> {
 async function hasFreeSpace(disk: string): Promise<boolean> {
   try {
     await access(disk, constants.W_OK)
-    const { bavail, bsize } = await statfs(disk)
-    return bavail * bsize >= FREE_BYTES_MIN
+    return (await diskSpace(disk)).available >= FREE_BYTES_MIN
   } catch {
     return false // no such disk
   }

@@ -2,8 +2,8 @@
  * Strict validation of `createNode` options, so that a misspelt key is never silently ignored, and the
  * defaults that depend on the machine.
  */
-import { statfs } from 'node:fs/promises'
 import { SECRET_BYTES } from '@cairn/blocks'
+import { diskSpace } from '@cairn/blocks/fs'
 import { bytesIn, CairnError, nearest, REPLICAS_MAX, type SeatRules } from '@cairn/core'
 import * as z from 'zod'
 import type { NodeOptions } from '../api/options.ts'
@@ -136,6 +136,5 @@ function unknownKey(shown: string, key: string, known: readonly string[]): Cairn
 
 /** The default capacity in bytes: half of the free space on the disk of `path`. */
 export async function defaultCapacity(path: string): Promise<number> {
-  const disk = await statfs(path)
-  return Math.floor(disk.bavail * disk.bsize * FREE_SHARE)
+  return Math.floor((await diskSpace(path)).available * FREE_SHARE)
 }

@@ -2,8 +2,9 @@
  * The folders of disks and indexes. A disk's store is the subfolder `store`, with a label that names the
  * node and the disk. Without its label a disk counts as not mounted, and nothing is created there.
  */
-import { copyFile, mkdir, open, readdir, readFile, realpath, rename, rm, statfs } from 'node:fs/promises'
+import { copyFile, mkdir, open, readdir, readFile, realpath, rename, rm } from 'node:fs/promises'
 import { dirname, join, sep } from 'node:path'
+import { diskSpace } from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'
 import { isErrno, storeError } from '../segments/disk-errors.ts'
 import { statIfExists } from '../segments/presence.ts'
@@ -125,8 +126,7 @@ export function emptyMountPoint(path: string, fstab = '', mounts?: string): stri
 
 /** The free space of a file system, in bytes. */
 export async function availableOn(path: string): Promise<number> {
-  const { bavail, bsize } = await statfs(path)
-  return bavail * bsize
+  return (await diskSpace(path)).available
 }
 
 /** The capacity of a disk that was given no size, in bytes. */

@@ -3,8 +3,9 @@
  * compact. Ballast files guarantee that space even if the file system fills up before the store does.
  */
 import { randomFillSync } from 'node:crypto'
-import { mkdir, open, rm, statfs, writeFile } from 'node:fs/promises'
+import { mkdir, open, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { diskSpace } from '@cairn/blocks/fs'
 import { CairnError, sized } from '@cairn/core'
 import { isErrno } from './disk-errors.ts'
 import { syncDirectory } from './sync-directory.ts'
@@ -214,8 +215,8 @@ export class FreeSpace {
 
 /** False for a file system that reports no size, as some FUSE ones do. Root may use the reserved blocks. */
 async function lacksSpace(directory: string, bytes: number): Promise<boolean> {
-  const { blocks, bfree, bavail, bsize } = await statfs(directory)
-  return blocks > 0 && (process.getuid?.() === 0 ? bfree : bavail) * bsize < bytes
+  const { total, free, available } = await diskSpace(directory)
+  return total > 0 && (process.getuid?.() === 0 ? free : available) < bytes
 }
 
 /** Whether a ballast file has its full size and bytes that do not compress. */
