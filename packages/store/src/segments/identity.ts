@@ -4,7 +4,8 @@
  * image of the file system is not; only other nodes can detect that.
  */
 import { randomBytes } from 'node:crypto'
-import { type FileHandle, open, rename, statfs } from 'node:fs/promises'
+import type { BigIntStats } from 'node:fs'
+import { open, rename, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { isErrno, storeError } from './disk-errors.ts'
@@ -52,8 +53,8 @@ async function hasStableInodes(directory: string): Promise<boolean> {
 
 /**
  * Reads the identity and increments its open counter, or creates one. A lost or corrupt identity is recreated
- * with the nonce of the existing segments. Without stable inode numbers every open takes a new id, so that a
- * copy and its original never reuse a number.
+ * with the nonce of the existing segments. Without stable inode numbers and birth times every open takes a
+ * new id, so that a copy and its original never reuse a number.
  * @throws CairnError NEWER_VERSION
  */
 export async function identify(
@@ -71,7 +72,8 @@ export async function identify(
   }
   const { identity, inode } = stored
   const next = { ...identity, format: Math.max(identity.format, FORMAT), openings: identity.openings + 1 }
-  if (!(await isNumbered(directory))) {
+  // A bare number may belong to a restored file that has reused it.
+  if (identity.inode === numberOf(inode) || !(await isNumbered(directory))) {
     return { identity: await adopt(directory, next), created: false, copied: false }
   }
   const copied = identity.inode !== inode
@@ -93,7 +95,7 @@ async function readIdentity(
   try {
     const file = await open(join(directory, IDENTITY_NAME), 'r')
     try {
-      const inode = await inodeOf(file)
+      const inode = inodeOf(await file.stat({ bigint: true }))
       return { identity: parse(await file.readFile('utf8'), directory), inode }
     } finally {
       await file.close()
@@ -106,10 +108,9 @@ async function readIdentity(
 }
 
 /** The inode number plus the birth time, if available, because inode numbers are reused. */
-async function inodeOf(file: FileHandle): Promise<string> {
-  const { ino, birthtimeNs } = await file.stat({ bigint: true })
-  return `${ino}.${birthtimeNs}`
-}
+const inodeOf = ({ ino, birthtimeNs }: BigIntStats): string => `${ino}.${birthtimeNs}`
+
+const numberOf = (inode: string): string => inode.replace(/\..*/, '')
 
 function parse(text: string, directory: string): Identity {
   let identity: Identity
@@ -137,21 +138,35 @@ export async function writeIdentity(
   identity: Identity,
   copied = false
 ): Promise<Identity> {
-  const part = join(directory, `${IDENTITY_NAME}.part`)
   try {
-    const file = await open(part, 'w', 0o600)
-    let written: Identity
-    try {
-      written = copied ? identity : { ...identity, inode: await inodeOf(file) }
-      await file.writeFile(`${JSON.stringify(written, undefined, 2)}\n`)
-      await file.sync()
-    } finally {
-      await file.close()
-    }
-    await rename(part, join(directory, IDENTITY_NAME))
-    await syncDirectory(directory)
-    return written
+    if (copied) return await replaceIdentity(directory, () => identity)
+    const written = await replaceIdentity(directory, (inode) => ({ ...identity, inode }))
+    if (written.inode === inodeOf(await stat(join(directory, IDENTITY_NAME), { bigint: true })))
+      return written
+    // The birth time has changed: without `statx` it is the ctime, and NTFS gives a renamed file that of the
+    // file it replaces. Only the number can be recorded.
+    return await replaceIdentity(directory, (inode) => ({ ...identity, inode: numberOf(inode) }))
   } catch (cause) {
     throw storeError(cause, `cannot write ${IDENTITY_NAME}`)
   }
+}
+
+/** @param contentFor gets the inode of the new file */
+async function replaceIdentity(
+  directory: string,
+  contentFor: (inode: string) => Identity
+): Promise<Identity> {
+  const part = join(directory, `${IDENTITY_NAME}.part`)
+  const file = await open(part, 'w', 0o600)
+  let written: Identity
+  try {
+    written = contentFor(inodeOf(await file.stat({ bigint: true })))
+    await file.writeFile(`${JSON.stringify(written, undefined, 2)}\n`)
+    await file.sync()
+  } finally {
+    await file.close()
+  }
+  await rename(part, join(directory, IDENTITY_NAME))
+  await syncDirectory(directory)
+  return written
 }

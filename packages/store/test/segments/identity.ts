@@ -1,4 +1,5 @@
-import { readFile, rm, writeFile } from 'node:fs/promises'
+import type { BigIntStats } from 'node:fs'
+import { copyFile, open, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { ClassicLevel } from 'classic-level'
@@ -62,6 +63,34 @@ identity('without stable inodes, copies go undetected but ids are never reused',
       await writeFile(join(directory, 'store.json'), JSON.stringify({ ...identity, inode: '1' }))
     }
     assert.is(ids.size, 4)
+  })
+)
+
+identity('where birth times change, a restart is no copy, a copy is detected, and no id is reused', () =>
+  inScratch(async (directory) => {
+    const handle = await open(directory)
+    await handle.close()
+    const files = Object.getPrototypeOf(handle) as { stat(options: object): Promise<BigIntStats> }
+    const { stat } = files
+    let birthtimeNs = 0n
+    files.stat = async function (options) {
+      return Object.assign(await stat.call(this, options), { birthtimeNs: ++birthtimeNs })
+    }
+    try {
+      const ids = new Set<string>()
+      for (let i = 0; i < 3; i++) {
+        const { identity, copied } = await identify(directory, undefined)
+        assert.is(copied, false)
+        ids.add(identity.id)
+      }
+      assert.is(ids.size, 3)
+      const path = join(directory, 'store.json')
+      await copyFile(path, `${path}.copy`)
+      await rename(`${path}.copy`, path)
+      assert.is((await identify(directory, undefined)).copied, true)
+    } finally {
+      files.stat = stat
+    }
   })
 )
 
