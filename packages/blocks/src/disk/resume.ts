@@ -2,7 +2,7 @@
  * Download resumption: finds the blocks that a file on disk already contains, so they are not fetched again.
  */
 import { constants, type Stats } from 'node:fs'
-import { type FileHandle, lstat, open, rename, unlink } from 'node:fs/promises'
+import { type FileHandle, lstat, open, unlink } from 'node:fs/promises'
 import { BLOCK_BYTES_MAX, CairnError, isError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Attributes } from '../dag/attributes.ts'
@@ -10,6 +10,7 @@ import { CODECS, type GetBlock, verifyBlock } from '../dag/cid.ts'
 import { type FilePart, readParts } from '../dag/read-file.ts'
 import { diskError, onDisk, systemCode } from './error.ts'
 import { diskPath } from './path.ts'
+import { renameWithRetry } from './rename.ts'
 import { readAt, setAttributes } from './write-file.ts'
 
 /** Read-ahead per file, in blocks. */
@@ -41,7 +42,7 @@ export async function finishPart(
 ): Promise<void> {
   try {
     await setAttributes(part, attributes)
-    await onDisk(path, () => rename(diskPath(part), diskPath(path)))
+    await onDisk(path, () => renameWithRetry(diskPath(part), diskPath(path)))
   } catch (error) {
     const existing = CairnError.is(error, 'NOT_FOUND') ? await statOf(path) : undefined
     if (existing?.isFile() !== true || !(await sameContent(job, path, cid, existing.size))) throw error

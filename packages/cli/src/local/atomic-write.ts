@@ -1,5 +1,6 @@
 /** Atomic file write by rename: the target never holds partial content. */
-import { open, realpath, rename, rm, stat } from 'node:fs/promises'
+import { open, realpath, rm, stat } from 'node:fs/promises'
+import { renameWithRetry } from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'
 import { ifExists } from '../session/text-file.ts'
 
@@ -35,6 +36,6 @@ export async function writeAtomically(
   } finally {
     await file.close()
   }
-  if (isFile) await rename(part, target)
+  if (isFile) await renameWithRetry(part, target)
   return bytes
 }

@@ -1,5 +1,6 @@
 /** Atomic writes of the CLI's own small files, which only their owner may read. */
-import { rename, writeFile } from 'node:fs/promises'
+import { writeFile } from 'node:fs/promises'
+import { renameWithRetry } from '@cairn/blocks/fs'
 
 /** With `flush`, the content is on disk before it replaces the old one. */
 export async function replaceFile(
@@ -9,5 +10,5 @@ export async function replaceFile(
 ): Promise<void> {
   const temporary = `${path}.${process.pid}`
   await writeFile(temporary, data, { mode: 0o600, flush })
-  await rename(temporary, path)
+  await renameWithRetry(temporary, path)
 }

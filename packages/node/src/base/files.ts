@@ -3,9 +3,9 @@
  * sync the directory. A reader sees the old file or the new one, never a partial write.
  */
 import { randomBytes } from 'node:crypto'
-import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { setMode } from '@cairn/blocks/fs'
+import { renameWithRetry, setMode } from '@cairn/blocks/fs'
 import { CairnError, isError } from '@cairn/core'
 import { syncDirectory as syncOne } from '@cairn/store'
 import { unlessHung, withDiskReserve } from './disk-reserve.ts'
@@ -36,7 +36,7 @@ async function replaceFile(
   const temporary = join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`)
   try {
     await writeFile(temporary, data, { flag: 'wx', mode, flush: synced })
-    await rename(temporary, path)
+    await renameWithRetry(temporary, path)
   } catch (cause) {
     await rm(temporary, { force: true })
     throw cause

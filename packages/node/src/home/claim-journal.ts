@@ -3,8 +3,9 @@
  * those claims later. A power cut may lose rows, which leaks claims but loses no data. Whatever must survive
  * one goes to the synced journal (`ref-journal.ts`).
  */
-import { open, rename, stat, unlink, utimes } from 'node:fs/promises'
+import { open, stat, truncate, unlink, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
+import { renameWithRetry } from '@cairn/blocks/fs'
 import { type BlockKey, predatesCorrection, toHex } from '@cairn/core'
 import { withDiskReserve } from '../base/disk-reserve.ts'
 import { errnoOf, makeDirectory, readdirIfExists, readIfExists, writeUnsynced } from '../base/files.ts'
@@ -62,7 +63,7 @@ export function openClaimJournal<Row>(directory: string, format: RowFormat<Row>)
       return bytes === undefined ? [] : format.decode(bytes.subarray(headerBytes))
     },
     async rename(file, to) {
-      await rename(pathOf(file), pathOf(to)).catch(unlessGone)
+      await renameWithRetry(pathOf(file), pathOf(to)).catch(unlessGone)
       appendedMs.delete(file)
     },
     async remove(file) {
@@ -78,17 +79,20 @@ export function openClaimJournal<Row>(directory: string, format: RowFormat<Row>)
   }
 }
 
-/** A partial write on a full disk is undone, because it would misalign later rows. */
+/**
+ * A partial write on a full disk is undone, because it would misalign later rows. The file is truncated by
+ * its path, because Windows refuses that through a handle that appends.
+ */
 async function append(path: string, header: Uint8Array, rows: Uint8Array): Promise<void> {
   const file = await open(path, 'a', 0o600)
   try {
     const { size } = await file.stat()
     const start = size < header.length ? 0 : size
-    if (start < size) await file.truncate(0)
+    if (start < size) await truncate(path, 0)
     await file
       .appendFile(start === 0 ? Buffer.concat([header, rows]) : rows)
       .catch(async (cause: unknown) => {
-        await file.truncate(start)
+        await truncate(path, start)
         throw cause
       })
   } finally {

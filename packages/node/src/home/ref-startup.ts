@@ -3,8 +3,9 @@
  * twice, so any damage is recorded before it is cleaned up, and makes the node catch up with the others.
  */
 import { randomBytes } from 'node:crypto'
-import { readdir, rename, rm } from 'node:fs/promises'
+import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { renameWithRetry } from '@cairn/blocks/fs'
 import { CairnError, type Crypto, checkRefState, joinStates, type RefOptions, START_BYTES } from '@cairn/core'
 import { errnoOf, readIfExists, writeAtomically } from '../base/files.ts'
 import { type Replayed, removeJournals, replayJournals } from './ref-journal.ts'
@@ -60,7 +61,7 @@ export async function loadRefDirectory(directory: string, { network, crypto, log
   }
   await writeAtomically(join(directory, BOOT_FILE), `${boot}\n`)
   for (const id of lost) {
-    await rename(join(directory, `${id}.ref`), join(directory, `${id}.ref.damaged`))
+    await renameWithRetry(join(directory, `${id}.ref`), join(directory, `${id}.ref.damaged`))
     files.delete(id)
   }
   const write = createRefFileWriter(directory, files)

@@ -1,4 +1,4 @@
-import { readFile, truncate } from 'node:fs/promises'
+import { type FileHandle, open, readFile, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { BlockKey } from '@cairn/core'
 import { suite } from 'uvu'
@@ -25,6 +25,31 @@ journals(
     assert.is(await journal.header('file', 2), undefined)
     await journal.append('file', keys, header)
     assert.is(await readFile(path, 'hex'), '070802aabb02ccdd')
+  })
+)
+
+journals(
+  'a partial append is undone, also on Windows, where a handle that appends cannot truncate',
+  scoped(async (use) => {
+    const directory = use(await temporary()).path
+    const [journal, path] = [openClaimJournal(directory, KEY_ROWS), join(directory, 'file')]
+    await journal.append('file', ['aabb'] as BlockKey[])
+    const handle = await open(path)
+    await handle.close()
+    const files = Object.getPrototypeOf(handle) as FileHandle
+    const { appendFile } = files
+    files.appendFile = async function (this: FileHandle, rows) {
+      this.truncate = () => Promise.reject(new Error('EPERM'))
+      await appendFile.call(this, rows.slice(0, 2))
+      throw new Error('ENOSPC')
+    }
+    try {
+      const error = await journal.append('file', ['ccdd'] as BlockKey[]).catch((error) => error)
+      assert.is(error.message, 'ENOSPC')
+    } finally {
+      files.appendFile = appendFile
+    }
+    assert.is(await readFile(path, 'hex'), '02aabb')
   })
 )
 

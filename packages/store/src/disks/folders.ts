@@ -2,9 +2,9 @@
  * The folders of disks and indexes. A disk's store is the subfolder `store`, with a label that names the
  * node and the disk. Without its label a disk counts as not mounted, and nothing is created there.
  */
-import { copyFile, mkdir, open, readdir, readFile, realpath, rename, rm } from 'node:fs/promises'
+import { copyFile, mkdir, open, readdir, readFile, realpath, rm } from 'node:fs/promises'
 import { dirname, join, sep } from 'node:path'
-import { diskSpace } from '@cairn/blocks/fs'
+import { diskSpace, renameWithRetry } from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'
 import { isErrno, storeError } from '../segments/disk-errors.ts'
 import { statIfExists } from '../segments/presence.ts'
@@ -51,7 +51,7 @@ export async function writeLabel(path: string, label: Label): Promise<void> {
     } finally {
       await file.close()
     }
-    await rename(part, labelOn(path))
+    await renameWithRetry(part, labelOn(path))
     await syncDirectory(storeOn(path))
     await syncDirectory(path)
   } catch (cause) {

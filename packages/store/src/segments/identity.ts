@@ -5,8 +5,9 @@
  */
 import { randomBytes } from 'node:crypto'
 import type { BigIntStats } from 'node:fs'
-import { open, rename, stat, statfs } from 'node:fs/promises'
+import { open, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
+import { renameWithRetry } from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'
 import { isErrno, storeError } from './disk-errors.ts'
 import { IDENTITY_NAME, NONCE_BYTES } from './format.ts'
@@ -166,7 +167,7 @@ async function replaceIdentity(
   } finally {
     await file.close()
   }
-  await rename(part, join(directory, IDENTITY_NAME))
+  await renameWithRetry(part, join(directory, IDENTITY_NAME))
   await syncDirectory(directory)
   return written
 }
