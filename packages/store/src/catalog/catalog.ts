@@ -11,6 +11,7 @@ import { storeError } from '../segments/disk-errors.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
 import { InlineReads } from '../segments/inline-reads.ts'
 import type { Position } from '../segments/record.ts'
+import { syncDirectory } from '../segments/sync-directory.ts'
 import { Watchdog } from '../segments/watchdog.ts'
 import { BatchLookups } from './batch-lookups.ts'
 import {
@@ -245,6 +246,8 @@ export class Catalog {
       this.#summaries.add(batch, summaries)
       this.#counters.indexRowsWritten += batch.length
       await this.watchdog.watch(batch.write({ sync }))
+      // On macOS, LevelDB's fsync leaves the data in the drive's cache. Node's sync flushes the whole cache.
+      if (sync && process.platform === 'darwin') await this.watchdog.watch(syncDirectory(this.directory))
       if (state) this.#lookups.blocks = state.blocks
       if (!this.#isGone) this.slotIndex.commit(derived)
       this.#summaries.removed(derived.changed.filter((slot) => !summaries.has(slot)))

@@ -1,3 +1,4 @@
+import { type FileHandle, open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type BlockKey, CairnError, SLOTS, slotOf } from '@cairn/core'
 import { suite } from 'uvu'
@@ -32,6 +33,27 @@ async function withCatalog(work: (catalog: Catalog) => Promise<void>): Promise<v
     }
   })
 }
+
+catalogs("on macOS, a synced batch is also flushed from the drive's cache, which only Node's sync does", () =>
+  withCatalog(async (catalog) => {
+    const handle = await open(catalog.directory)
+    await handle.close()
+    const files = Object.getPrototypeOf(handle) as FileHandle
+    const [{ sync }, { platform }] = [files, process]
+    let flushes = 0
+    files.sync = async () => void flushes++
+    Object.defineProperty(process, 'platform', { value: 'darwin' })
+    try {
+      await catalog.apply(batch(KEYS), false)
+      assert.is(flushes, 0)
+      await catalog.apply(batch(KEYS), true)
+      assert.is(flushes, 1)
+    } finally {
+      files.sync = sync
+      Object.defineProperty(process, 'platform', { value: platform })
+    }
+  })
+)
 
 catalogs('a scan that meets a reopening fails with BUSY, and does not count as damage', () =>
   withCatalog(async (catalog) => {
