@@ -12,6 +12,7 @@ import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { isSea } from 'node:sea'
 import { CairnError } from '@cairn/core'
+import { isPortClosed } from './closed-port.ts'
 import { replaceFile } from './replace-file.ts'
 
 export interface Running {
@@ -111,7 +112,7 @@ export async function readRunning(home: string): Promise<Running | undefined> {
   const text = await readText(join(home, RUNNING_FILE))
   if (text === undefined) return undefined
   const running = parseRunning(text)
-  return running !== undefined && (await isNode(running.pid)) ? running : undefined
+  return running !== undefined && (await isNode(running)) ? running : undefined
 }
 
 function parseRunning(text: string): Running | undefined {
@@ -120,6 +121,7 @@ function parseRunning(text: string): Running | undefined {
       text
     ) as Partial<Running>
     if (!Number.isInteger(pid) || typeof url !== 'string' || !Array.isArray(addresses)) return undefined
+    if (!URL.canParse(localUrl ?? url)) return undefined
     return {
       pid: pid as number,
       url,
@@ -136,13 +138,17 @@ function parseRunning(text: string): Running | undefined {
   }
 }
 
-/** Process ids are reused after a reboot. Where /proc exists, the command line must look like Cairn's. */
-async function isNode(pid: number): Promise<boolean> {
+/**
+ * Process ids are reused after a reboot. Where /proc exists, the command line must look like Cairn's.
+ * Elsewhere, the node's port must be open.
+ */
+async function isNode({ pid, url, localUrl = url }: Running): Promise<boolean> {
   if (!isAlive(pid)) return false
   const command = await readText(`/proc/${pid}/cmdline`).catch(() => undefined)
   // A killed node has no command line, and stays a zombie until its parent reaps it.
   if (command === '') return /\) [^Z] /.test((await readText(`/proc/${pid}/stat`).catch(() => '')) ?? '')
-  if (command === undefined || /cairn|main\.[jt]s/.test(command)) return true
+  if (command === undefined) return !(await isPortClosed(localUrl))
+  if (/cairn|main\.[jt]s/.test(command)) return true
   // The single-file executable may have any name.
   return isSea() && (await readlink(`/proc/${pid}/exe`).catch(() => undefined)) === process.execPath
 }

@@ -1,6 +1,8 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import fs, { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { syncBuiltinESMExports } from 'node:module'
+import { type AddressInfo, createServer } from 'node:net'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
@@ -71,6 +73,28 @@ home('a node is running only if its process lives and its file is intact', async
     await removeRunning(folder)
     await removeRunning(folder)
   })
+})
+
+home('without /proc, a process that has reused the id is no node, because the port is closed', async () => {
+  const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const localUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  const read = fs.readFile
+  fs.readFile = ((path: string, encoding: 'utf8') =>
+    read(String(path).replace(/^\/proc\//, '/no-proc/'), encoding)) as typeof read
+  syncBuiltinESMExports()
+  try {
+    await inTempFolder(async (folder) => {
+      await writeRunning(folder, { pid: process.pid, url: 'https://nas.invalid', localUrl, addresses: [] })
+      assert.is((await readRunning(folder))?.pid, process.pid)
+      await once(server.close(), 'close')
+      assert.is(await readRunning(folder), undefined)
+    })
+  } finally {
+    server.close()
+    fs.readFile = read
+    syncBuiltinESMExports()
+  }
 })
 
 home('an empty variable does not select a data directory', () => {
