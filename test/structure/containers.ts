@@ -1,4 +1,4 @@
-/** Container files, which no test can run: the flags that their networks depend on. */
+/** Container files, which no test runs with an engine: the flags that their networks depend on. */
 // beside others
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,6 +13,16 @@ containers('each compose service advertises its name, because its address change
   const services = [...read('compose.yaml').matchAll(/^ {2}(\w+):\n((?: {4}.*\n)+)/gm)]
   assert.is(services.length, 3)
   for (const [, name, body = ''] of services) assert.match(body, `--advertise=${name}]`)
+})
+
+containers('only the first compose service can create a network, and the recipe waits for it', () => {
+  const compose = read('compose.yaml')
+  const commands = compose.match(/^ {4}command: .*/gm) ?? []
+  assert.equal(
+    commands.map((command) => /"--join=\$\{CAIRN_JOIN:-\}"/.test(command)),
+    [false, true, true]
+  )
+  assert.match(compose, 'docker compose up -d --wait one\n')
 })
 
 containers('every DNS name of the Service is an S3 domain, so that none is read as a bucket', () => {

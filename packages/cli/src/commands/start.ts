@@ -2,7 +2,7 @@
 
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
-import { bootstrap, refuseIfLeft } from '../local/bootstrap.ts'
+import { bootstrap, refuseIfLeft, requireNetwork } from '../local/bootstrap.ts'
 import { findRejoining, inviteIn } from '../local/find-network.ts'
 import { type NodePlan, runNode } from '../local/run-node.ts'
 import { collect } from '../session/parse.ts'
@@ -76,6 +76,10 @@ async function networkPlan(
 ): Promise<Pick<NodePlan, 'create' | 'join' | 'local'>> {
   const { join, inviteFile, founder } = command.opts<StartOptions>()
   if (inviteFile === undefined) await refuseIfLeft(home)
+  if (join?.trim() === '') {
+    await requireNetwork(home)
+    return {}
+  }
   if (join !== undefined) return await findRejoining(join, session, session.out.warn)
   if (inviteFile === undefined) return creation(session, command)
   const { out, signal } = session

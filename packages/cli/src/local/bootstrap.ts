@@ -42,7 +42,7 @@ export async function bootstrap(options: BootstrapOptions): Promise<Bootstrap> {
   if (await hasLeft(home))
     options.waiting(`${LEFT}; remove its container, or its volume to join as a new node`)
   while (await hasLeft(home)) await pause()
-  if ((await ifExists(stat(join(home, 'network.json')))) !== undefined) return { type: 'rejoin' }
+  if (await hasNetwork(home)) return { type: 'rejoin' }
   let mayCreate = options.isFounder
   let why = ''
   let reported: string | undefined
@@ -65,6 +65,21 @@ export async function bootstrap(options: BootstrapOptions): Promise<Bootstrap> {
     reported = why
     await pause()
   }
+}
+
+async function hasNetwork(home: string): Promise<boolean> {
+  return (await ifExists(stat(join(home, 'network.json')))) !== undefined
+}
+
+/**
+ * For `--join=$INVITE` with an empty variable: a node may rejoin, but must not create a network of its own.
+ * @throws CairnError BAD_INVITE if the node has never joined
+ */
+export async function requireNetwork(home: string): Promise<void> {
+  if (await hasNetwork(home)) return
+  throw new CairnError('BAD_INVITE', '--join is empty, and this node has not joined a network yet', {
+    hint: 'give it the output of `cairn invite` from a running node'
+  })
 }
 
 /** The file that a node writes when it leaves. */
