@@ -16,7 +16,8 @@ createNetwork: true
 invite:
   # The Secret whose key `invite` holds the output of `cairn invite`. Default: NAME-invite.
   secretName: ""
-  # If set, the chart creates that Secret. Otherwise create it yourself.
+  # If set, the chart creates that Secret. Otherwise create it yourself. An invite can contain commas, at which
+  # --set splits its value, so use --set-file invite.value=FILE.
   value: ""
 
 storage:
