@@ -14,6 +14,8 @@ x-node: &node
   stop_grace_period: 30s
   # Seats depend on the addresses of peers, which a port proxy would hide. The HTTP API stays on loopback.
   network_mode: host
+  read_only: true
+  tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   logging: { driver: local }

@@ -4,7 +4,7 @@
  *
  *   npm run executable -- --for linux-arm64    or win32-x64; macOS builds must be signed on a Mac
  *   npm run executable -- --out DIR
- *   npm run executable -- --root DIR           container root file system: executable and libraries
+ *   npm run executable -- --root DIR           container root file system: executable, files and libraries
  */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -30,6 +30,11 @@ const system = values.for
 const isMac = system.startsWith('darwin')
 if (isMac && process.platform !== 'darwin') {
   process.stderr.write('error: a macOS executable must be signed on a Mac\nhint: build it on a Mac\n')
+  process.exit(2)
+}
+if (values.root !== undefined && (system !== own || process.platform !== 'linux')) {
+  process.stderr.write('error: --root copies the libraries of this machine, which must be the target Linux\n')
+  process.stderr.write("hint: build it on Linux with the image's architecture, and without --for\n")
   process.exit(2)
 }
 const scratch = mkdtempSync(join(tmpdir(), 'cairn-executable-'))

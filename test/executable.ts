@@ -1,13 +1,23 @@
-/** The single executable on a machine without Node or npm and, when run as root, in a minimal file system. */
+/** The single executable on a machine without Node or npm and, when run as root, in the image's file system. */
 // limit: 240 s
 // beside others
 import { execFile } from 'node:child_process'
-import { copyFileSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chownSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  writeFileSync
+} from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { PREINSTALLED } from '../packages/cli/src/local/packed-files.ts'
 import { layRoot } from '../scripts/pack/empty-system.ts'
 import { ROOT } from './structure/tree.ts'
 import { finished, whileNodeRuns } from './support/installed.ts'
@@ -39,29 +49,60 @@ executable('the executable works as node and CLI without Node installed', async 
     const [unpacked = ''] = readdirSync(join(folder, '.cache', 'cairn')).filter((name) => name !== 'compiled')
     rmSync(join(folder, '.cache', 'cairn', unpacked, 'dist'), { recursive: true }) // as cache cleaners do
     assert.match((await finished(command, ['version'], position)).stdout, /^cairn \d/)
-    await inEmptySystem(folder, command)
+    await inImage(folder, command)
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
 })
 
-/** Runs the executable as root, and as a container user that has no passwd entry. */
-async function inEmptySystem(folder: string, command: string): Promise<void> {
+/**
+ * Runs a command in the file system `$1` as an engine does for `--read-only --tmpfs /tmp`. The folder `$2` is
+ * the volume, and `$3` the user, who has no passwd entry.
+ */
+const CONTAINER = `root=$1 volume=$2 user=$3; shift 3
+mount --bind "$root" "$root"
+mount -o remount,bind,ro "$root"
+mount -t tmpfs -o noexec tmpfs "$root/tmp"
+mount -t proc proc "$root/proc"
+mount --bind "$volume" "$root/data"
+exec chroot --userspec="$user" "$root" /cairn "$@"`
+
+async function inImage(folder: string, command: string): Promise<void> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) {
     console.log('SKIPPED: only root on Linux can start it in a system of its own')
     return
   }
-  const root = join(folder, 'root')
+  const [root, volume, script] = [join(folder, 'root'), join(folder, 'volume'), join(folder, 'container')]
   layRoot(command, root)
   assert.not.ok(existsSync(join(root, 'bin')))
-  const inside = (user: string, env: Record<string, string>) =>
-    finished('chroot', [`--userspec=${user}`, root, '/cairn', 'version'], {
-      cwd: folder,
-      env: { ...env, PATH: '/usr/sbin:/sbin:/usr/bin' }
-    })
-  assert.match((await inside('0:0', { HOME: '/data' })).stdout, /^cairn \d/)
-  assert.match((await inside('1000:1000', { CAIRN_HOME: '/tmp/home' })).stdout, /^cairn \d/)
-  assert.match((await inside('1000:1000', {})).stderr, 'give a data directory')
+  for (const path of [join(root, 'proc'), volume]) mkdirSync(path)
+  chownSync(volume, 1234, 1234)
+  writeFileSync(join(volume, 'hello.log'), 'hello\n')
+  const enter = `unshare --mount sh -ec "$CONTAINER" sh "${root}" "${volume}" 1234:1234 "$@"`
+  writeFileSync(script, `#!/bin/sh\nexec ${enter}\n`, { mode: 0o755 })
+  const env = { CONTAINER, PATH: '/usr/sbin:/sbin:/usr/bin:/bin' }
+  const position = { cwd: folder, env: { ...env, CAIRN_HOME: '/data', HOME: '/tmp' } }
+  const cairn = (...args: string[]) => finished(script, args, position)
+
+  assert.match((await finished(script, ['version'], { cwd: folder, env })).stderr, 'give a data directory')
+  assert.match((await cairn('start', '--join=')).stderr, '--join is empty', 'as compose with no invite')
+  await whileNodeRuns(script, position, async () => {
+    const [put, ready] = await Promise.all([cairn('put', '/data/hello.log'), cairn('status', '--ready')])
+    assert.match(put.stdout, /^bafk/, put.stderr)
+    assert.is(ready.stdout, 'READY\n', ready.stderr)
+  })
+
+  // A missing library would not fail a command: BLAKE3 falls back to JavaScript.
+  const paths = readdirSync(root, { recursive: true, encoding: 'utf8' })
+  const loader = paths.find((path) => basename(path).startsWith('ld-linux')) as string
+  const addons = paths.filter((path) => path.endsWith('.node'))
+  assert.equal(addons.map((path) => basename(path)).sort(), ['blake3.node', 'level.node'])
+  for (const addon of addons) await run('chroot', [root, `/${loader}`, '--list', `/${addon}`], { env })
+  assert.ok(paths.some((path) => basename(path) === 'libnss_dns.so.2'))
+
+  // Outside the image, the files are unpacked into the cache.
+  rmSync(join(root, PREINSTALLED), { recursive: true })
+  assert.match((await cairn('start')).stderr, /mounted noexec.*CAIRN_CACHE/)
 }
 
 executable.run()

@@ -1,20 +1,68 @@
-/** Minimal container root file system: the executable and the shared libraries it links to. */
+/**
+ * Minimal container root file system: the executable, its unpacked files, and the shared libraries that it
+ * and its addons load. It works read-only, and for any user.
+ */
 import { execFileSync } from 'node:child_process'
-import { chmodSync, copyFileSync, mkdirSync, rmSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  writeFileSync
+} from 'node:fs'
+import { basename, dirname, join } from 'node:path'
+import { PREINSTALLED } from '../../packages/cli/src/local/packed-files.ts'
 
 /** World-writable with the sticky bit. */
 const SHARED = 0o1777
+/** Before version 2.34, glibc loads these at the first lookup of a name, so `ldd` does not list them. */
+const RESOLVERS = ['libnss_dns.so.2', 'libnss_files.so.2']
 
 export function layRoot(program: string, root: string): void {
   rmSync(root, { recursive: true, force: true })
-  const request = execFileSync('ldd', [program]).toString()
-  for (const path of [program, ...(request.match(/\/\S+/g) ?? [])]) {
-    const to = join(root, path === program ? 'cairn' : path)
-    mkdirSync(dirname(to), { recursive: true })
-    copyFileSync(path, to)
-  }
+  copy(program, join(root, 'cairn'))
+  const addons = unpack(program, join(root, PREINSTALLED)).filter((path) => path.endsWith('.node'))
+  const libc = librariesOf(program).find((path) => basename(path).startsWith('libc.so'))
+  if (libc === undefined) throw new Error(`${program} does not link to glibc`)
+  const resolvers = RESOLVERS.map((name) => join(dirname(libc), name)).filter((path) => existsSync(path))
+  const libraries = [program, ...addons, ...resolvers].flatMap(librariesOf)
+  for (const path of new Set([...resolvers, ...libraries])) copy(path, join(root, path))
+  mkdirSync(join(root, 'etc'), { recursive: true })
+  // By default, older versions of glibc ask DNS first, and then ignore /etc/hosts.
+  writeFileSync(join(root, 'etc', 'nsswitch.conf'), 'hosts: files dns\n')
+  for (const path of [root, ...pathsBelow(root)]) makeReadable(path)
   mkdirSync(join(root, 'data'), { mode: 0o700 })
   mkdirSync(join(root, 'tmp'))
   chmodSync(join(root, 'tmp'), SHARED)
+}
+
+/** Lets the executable unpack itself. Returns the paths of its files. */
+function unpack(program: string, folder: string): string[] {
+  execFileSync(program, ['--version'], { env: { CAIRN_CACHE: folder } })
+  rmSync(join(folder, 'compiled'), { recursive: true, force: true }) // the compile cache of that run
+  return pathsBelow(folder)
+}
+
+/** The libraries that a binary links to, directly or not. @throws if this machine lacks one */
+function librariesOf(binary: string): string[] {
+  const listing = execFileSync('ldd', [binary], { encoding: 'utf8' })
+  if (listing.includes('not found')) throw new Error(`${binary} needs a missing library:\n${listing}`)
+  return listing.match(/\/\S+/g) ?? []
+}
+
+function copy(from: string, to: string): void {
+  mkdirSync(dirname(to), { recursive: true })
+  copyFileSync(from, to)
+}
+
+function pathsBelow(folder: string): string[] {
+  return readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((path) => join(folder, path))
+}
+
+/** Makes a file or folder readable by all users, whatever the umask of the build. */
+function makeReadable(path: string): void {
+  chmodSync(path, statSync(path).mode & 0o100 ? 0o755 : 0o644)
 }

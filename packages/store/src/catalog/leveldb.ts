@@ -11,6 +11,8 @@ import type { Level } from './index-keys.ts'
 const load = createRequire(import.meta.url)
 /** Error codes of reads while the index is reopened, which also closes its iterators. */
 const CLOSED = ['LEVEL_DATABASE_NOT_OPEN', 'LEVEL_ITERATOR_NOT_OPEN']
+/** The message of glibc's loader for a library on a file system that is mounted `noexec`. */
+const NOEXEC = 'failed to map segment'
 const CACHE_BYTES = 8 * 1024 * 1024
 /**
  * LevelDB maps every open table of 2 MB into memory. Its minimum, 64 tables and 10 other files, bounds the
@@ -21,11 +23,19 @@ const OPEN_FILES_MAX = 74
 /** The value of a key that only has to exist. classic-level 3.0.0 leaks 32 bytes for each empty value. */
 export const PRESENT = Buffer.of(0)
 
-/** @throws CairnError DISK_FAILED if the native module is missing */
+/** @throws CairnError DISK_FAILED if the native module is missing or cannot be loaded */
 export function levelDb(): typeof ClassicLevel {
   try {
     return (load('classic-level') as { ClassicLevel: typeof ClassicLevel }).ClassicLevel
   } catch (cause) {
+    if (isError(cause) && cause.message.includes(NOEXEC)) {
+      throw new CairnError('DISK_FAILED', `the system refuses to load LevelDB: ${cause.message}`, {
+        cause,
+        hint:
+          'That folder is probably mounted noexec. For the single executable, set CAIRN_CACHE to a folder ' +
+          'that allows programs to run. Otherwise install Cairn in such a folder.'
+      })
+    }
     const system = `${process.platform}-${process.arch}`
     throw new CairnError('DISK_FAILED', `this installation has no LevelDB for ${system}`, {
       cause,
