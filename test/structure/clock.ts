@@ -51,6 +51,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'cli/commands/pin.ts',
     'cli/commands/scrub.ts',
     'cli/commands/status.ts',
+    'cli/output/log-time.ts',
     'cli/trees/backup-states.ts',
     'page/state/names.ts',
     'page/state/polling.ts',

@@ -130,7 +130,7 @@ start('two nodes connect by invite, one leaves, the other stops', async () => {
     assert.is(stopped.exit, 0, stopped.stderr)
     const finished = await one.exited
     assert.is(finished.exit, 0, finished.stderr)
-    assert.match(finished.stderr, /second has left/)
+    assert.match(finished.stderr, /^\d{4}-\S+Z second has left/m)
     assert.is(await readRunning(one.home), undefined)
   })
 })

@@ -12,10 +12,20 @@ export function shouldDetach(command: Command): boolean {
   return command.opts<StartOptions>().detach === true && !isDetached()
 }
 
+/** The file to which this process logs. With `-d`, only the background process has one. */
+export function logFileOf(command: Command): string | undefined {
+  return shouldDetach(command) ? undefined : command.opts<StartOptions>().logFile
+}
+
 /** @param stdin text to pass to the node's stdin */
-export async function detach({ home, out, signal }: Session, stdin?: string): Promise<number> {
+export async function detach(
+  { home, out, signal }: Session,
+  command: Command,
+  stdin?: string
+): Promise<number> {
   const args = process.argv.slice(2)
-  const start = () => startDetached(home, args, { signal, stdin })
+  const { logFile } = command.opts<StartOptions>()
+  const start = () => startDetached(home, args, { signal, stdin, logFile })
   const {
     pid,
     url,

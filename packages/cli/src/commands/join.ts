@@ -8,7 +8,7 @@ import { findJoining, searchLocationsOf } from '../local/find-network.ts'
 import { runNode } from '../local/run-node.ts'
 import { parseJoin } from '../session/parse.ts'
 import { act, need, type Program, type Session } from '../session/session.ts'
-import { detach, shouldDetach } from './detach.ts'
+import { detach, logFileOf, shouldDetach } from './detach.ts'
 import { nodeFlags, nodePlan } from './options.ts'
 
 export function addJoin(root: Command, program: Program): void {
@@ -27,20 +27,25 @@ export function addJoin(root: Command, program: Program): void {
         'With no argument, search the local network (mDNS).'
     )
   nodeFlags(command).action(
-    act(program, async (session, input: string | undefined, command: Command) => {
-      if (shouldDetach(command)) return detach(session, input === '-' ? await readInvite(session) : undefined)
-      if (process.env.npm_command === 'exec' && !isDetached() && input?.includes('/p2p/') === true) {
-        session.out.warn('npx shows the invite in the process list while it runs; use join - or add -d')
-      }
-      const plan = await nodePlan(session, command)
-      if (input === undefined) {
-        session.out.info('searching the local network for a node')
-        return runNode({ ...plan, mdns: true }, session)
-      }
-      const text = input === '-' ? parseJoin(await readInvite(session)) : input
-      need(text === '' ? undefined : text, 'no invite on stdin', 'cairn invite | ssh HOST cairn join -')
-      return runNode({ ...plan, ...(await findJoining(text, searchLocationsOf(session))) }, session)
-    })
+    act(
+      program,
+      async (session, input: string | undefined, command: Command) => {
+        if (shouldDetach(command))
+          return detach(session, command, input === '-' ? await readInvite(session) : undefined)
+        if (process.env.npm_command === 'exec' && !isDetached() && input?.includes('/p2p/') === true) {
+          session.out.warn('npx shows the invite in the process list while it runs; use join - or add -d')
+        }
+        const plan = await nodePlan(session, command)
+        if (input === undefined) {
+          session.out.info('searching the local network for a node')
+          return runNode({ ...plan, mdns: true }, session)
+        }
+        const text = input === '-' ? parseJoin(await readInvite(session)) : input
+        need(text === '' ? undefined : text, 'no invite on stdin', 'cairn invite | ssh HOST cairn join -')
+        return runNode({ ...plan, ...(await findJoining(text, searchLocationsOf(session))) }, session)
+      },
+      { logFile: logFileOf }
+    )
   )
 }
 

@@ -46,6 +46,7 @@ export interface StartOptions extends RuleFlags {
   inviteFile?: string
   founder?: string
   whilePid?: number
+  logFile?: string
   new?: boolean
   disk?: DiskSpec[]
   indexDir?: string | false
@@ -149,6 +150,7 @@ export function nodeFlags(command: Command): Command {
         .argParser((text) => parseCount(text, 'a process id', { least: 1, most: PID_MAX }))
         .hideHelp()
     )
+    .addOption(settable('--log-file <FILE>', 'append all output to this file, and rotate it').hideHelp())
 }
 
 /** Options of the node's servers. Those in `SERVING` are remembered until their `--no-` form is given. */

@@ -8,7 +8,7 @@ import { type NodePlan, runNode } from '../local/run-node.ts'
 import { collect } from '../session/parse.ts'
 import { rulesOf } from '../session/seat-rules.ts'
 import { act, need, type Program, type Session } from '../session/session.ts'
-import { detach, shouldDetach } from './detach.ts'
+import { detach, logFileOf, shouldDetach } from './detach.ts'
 import { creation, nodeFlags, nodePlan, replicasOption, type StartOptions, settable } from './options.ts'
 
 export function addStart(root: Command, program: Program): void {
@@ -41,30 +41,34 @@ export function addStart(root: Command, program: Program): void {
     )
     .addOption(replicasOption())
   nodeFlags(command).action(
-    act(program, async (session, command: Command) => {
-      const { open, join, ...flags } = command.opts<StartOptions>()
-      const creationFlag = open === true ? '--open' : rulesOf(flags) && '--public'
-      if (creationFlag !== undefined && join !== undefined) {
-        throw new CairnError(
-          'BAD_REQUEST',
-          `${creationFlag} creates a network and cannot be combined with --join`,
-          {
+    act(
+      program,
+      async (session, command: Command) => {
+        const { open, join, ...flags } = command.opts<StartOptions>()
+        const creationFlag = open === true ? '--open' : rulesOf(flags) && '--public'
+        if (creationFlag !== undefined && join !== undefined) {
+          throw new CairnError(
+            'BAD_REQUEST',
+            `${creationFlag} creates a network and cannot be combined with --join`,
+            {
+              hint: 'use only one of them'
+            }
+          )
+        }
+        if (flags.inviteFile !== undefined && join !== undefined) {
+          throw new CairnError('BAD_REQUEST', '--invite-file cannot be combined with --join or CAIRN_JOIN', {
             hint: 'use only one of them'
-          }
-        )
-      }
-      if (flags.inviteFile !== undefined && join !== undefined) {
-        throw new CairnError('BAD_REQUEST', '--invite-file cannot be combined with --join or CAIRN_JOIN', {
-          hint: 'use only one of them'
-        })
-      }
-      if (flags.founder !== undefined) {
-        need(flags.inviteFile, '--founder needs --invite-file', 'name the file that will hold the invite')
-      }
-      if (shouldDetach(command)) return detach(session)
-      const plan = await nodePlan(session, command)
-      return runNode({ ...plan, ...(await networkPlan(session, command, plan)) }, session)
-    })
+          })
+        }
+        if (flags.founder !== undefined) {
+          need(flags.inviteFile, '--founder needs --invite-file', 'name the file that will hold the invite')
+        }
+        if (shouldDetach(command)) return detach(session, command)
+        const plan = await nodePlan(session, command)
+        return runNode({ ...plan, ...(await networkPlan(session, command, plan)) }, session)
+      },
+      { logFile: logFileOf }
+    )
   )
 }
 

@@ -1,15 +1,18 @@
 /** Background start for `-d`: reruns the command in a detached process that outlives the terminal. */
-import { open, readFile } from 'node:fs/promises'
+import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { CairnError } from '@cairn/core'
 import { codeOfNode, EXIT } from '../output/failure.ts'
+import { readLogSince } from '../output/log-file.ts'
+import { withoutTime } from '../output/log-time.ts'
 import { makeHome, type Running, readRunning } from '../session/home.ts'
 import { ownCommand } from './own-command.ts'
 import { until } from './processes.ts'
 
-/** The node's log file, in the data directory. */
-const LOG = 'node.log'
+/** The log file of a node that runs in the background or as a service. */
+export const nodeLogPath = (home: string): string => join(home, 'node.log')
+
 /**
  * Startup timeout, ms. A node that rebuilds its index takes minutes, and keeps starting after the timeout.
  */
@@ -28,6 +31,12 @@ export interface Started extends Running {
   warnings: string[]
 }
 
+interface DetachOptions {
+  signal: AbortSignal
+  stdin?: string | undefined
+  logFile?: string | undefined
+}
+
 /**
  * @param args the original command line
  * @throws CairnError with the node's last output and exit code; TIMEOUT
@@ -35,7 +44,7 @@ export interface Started extends Running {
 export async function startDetached(
   home: string,
   args: readonly string[],
-  { signal, stdin }: { signal: AbortSignal; stdin?: string | undefined }
+  { signal, stdin, logFile: path = nodeLogPath(home) }: DetachOptions
 ): Promise<Started> {
   const before = await readRunning(home)
   if (before !== undefined) {
@@ -44,14 +53,15 @@ export async function startDetached(
     })
   }
   await makeHome(home)
-  const path = join(home, LOG)
-  const log = await open(path, 'w', 0o600)
+  const log = await open(path, 'a', 0o600)
+  const { size } = await log.stat()
+  const logged = async () => withoutTime(await readLogSince(path, size))
   const own = ownCommand()
   const { spawn } = await import('node:child_process') // the node itself never needs it
   const child = spawn(own.command, [...own.args, ...args], {
     detached: true,
     stdio: [stdin === undefined ? 'ignore' : 'pipe', log.fd, log.fd],
-    env: { ...process.env, [MARK]: '1' }
+    env: { ...process.env, [MARK]: '1', CAIRN_LOG_FILE: path }
   })
   child.stdin?.on('error', () => {}) // an early exit is reported below
   child.stdin?.end(stdin)
@@ -76,12 +86,12 @@ export async function startDetached(
   })
   child.unref()
   if (seen === 'ended') {
-    const tail = (await readFile(path, 'utf8')).trim().split('\n').slice(-TAIL_LINES).join('\n')
+    const tail = (await logged()).trim().split('\n').slice(-TAIL_LINES).join('\n')
     throw new CairnError(codeOfNode(child.exitCode), `the node did not start:\n${tail || end}`, {
       hint: `fix the cause and run the command again; the full log is in ${path}`
     })
   }
-  if (seen !== undefined) return { ...seen, log: path, warnings: warningsIn(await readFile(path, 'utf8')) }
+  if (seen !== undefined) return { ...seen, log: path, warnings: warningsIn(await logged()) }
   throw new CairnError('TIMEOUT', 'the node is not ready yet; it is still starting in the background', {
     hint: `tail -f ${path}`
   })

@@ -134,7 +134,7 @@ async function runBackup(
   ])
   if (SAVED.includes(exit) && error === undefined) {
     await writeRecord(home, 'runs', { name, attemptMs: startedMs, successMs: startedMs, failures: 0 })
-    out.info(`  backup ${safe(name)} saved${exit === EXIT.incomplete ? ', but incomplete' : ''}`)
+    out.info(`backup ${safe(name)} saved${exit === EXIT.incomplete ? ', but incomplete' : ''}`)
   } else {
     const failed = { failures: (before?.failures ?? 0) + 1, error: error ?? `exit code ${exit}` }
     await writeRecord(home, 'runs', {
@@ -150,8 +150,8 @@ async function runBackup(
 function log({ out }: SchedulerOptions, name: string, line: OutputLine): void {
   const { warning, skipped, pruned, retention = {} } = line
   if (warning !== undefined) out.warn(`backup ${safe(name)}: ${safeProse(warning)}`)
-  if (skipped !== undefined && skipped.hidden.count > 0) out.info(`  ${hiddenText(name, skipped.hidden)}`)
-  if (pruned !== undefined) out.info(`  ${prunedText(pruned, settingsText({ retention }))}`)
+  if (skipped !== undefined && skipped.hidden.count > 0) out.info(hiddenText(name, skipped.hidden))
+  if (pruned !== undefined) out.info(prunedText(pruned, settingsText({ retention })))
 }
 
 /** Returns true if there was a pending state. */

@@ -1,11 +1,12 @@
 /** One node of a local cluster: spawn its process, wait until it is ready, and find it again later. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdir, open, readFile, rm } from 'node:fs/promises'
+import { mkdir, open, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import { CairnError, omitUndefined } from '@cairn/core'
 import { codeOfNode, type Failure } from '../output/failure.ts'
+import { readLogSince } from '../output/log-file.ts'
 import { JSON_VERSION } from '../output/output.ts'
 import { CLUSTER_FOLDER, type Running, readRunning, readToken } from '../session/home.ts'
 import { readServing, type ServingSettings } from '../session/serving.ts'
@@ -89,7 +90,9 @@ export function readyLimitMs(nodes: number, cores = availableParallelism()): num
   return READY_LIMIT_MS + (READY_NODE_MS * nodes) / cores
 }
 
-export const logPath = (home: string): string => `${home}.log`
+const logPath = (home: string): string => `${home}.log`
+/** The options of a node's latest start, which nodes that are added later inherit. */
+export const startedPath = (home: string): string => `${home}.json`
 
 /** Duplicates the gateway's default, because this process does not load the gateway. */
 const S3_PORT = 7_480
@@ -139,17 +142,18 @@ async function startAt(
   options: StartOptions
 ): Promise<ClusterNode> {
   await rm(leftFile(home), { force: true }) // a node that left the cluster returns when it is started
-  const log = await open(logPath(home), 'a', 0o600)
   const { whilePid, port, s3Port } = options
+  await writeFile(startedPath(home), `${JSON.stringify({ version: 1, whilePid, port, s3Port })}\n`)
+  const log = await open(logPath(home), 'a', 0o600)
+  const { size: logSize } = await log.stat()
   let child: ChildProcess
   try {
-    await log.write(`${JSON.stringify({ started: k, whilePid, port, s3Port })}\n`)
     child = spawnNode({ home, ports, invite, logFd: log.fd, options })
   } finally {
     await log.close()
   }
   const limitMs = readyLimitMs(options.nodes ?? k)
-  const node = await untilReady(k, home, child, { limitMs, signal: options.signal })
+  const node = await untilReady({ k, home, logSize }, child, { limitMs, signal: options.signal })
   child.unref() // a detached cluster outlives the command that started it
   options.onReady?.(node)
   return node
@@ -166,7 +170,7 @@ interface Spawn {
 function spawnNode({ home, ports, invite, logFd, options }: Spawn): ChildProcess {
   const { replicas, repairDelayMs, whilePid } = options
   const { CAIRN_JOIN: _join, CAIRN_HOME: _home, ...env } = process.env
-  const flags = ['--home', home, '--json', '--port', String(ports.http)]
+  const flags = ['--home', home, '--json', '--log-file', logPath(home), '--port', String(ports.http)]
   if (ports.isPeerPortTaken === true) flags.push('--listen', '127.0.0.1:0')
   if (invite === undefined && replicas !== undefined) flags.push('--replicas', String(replicas))
   if (repairDelayMs !== undefined) flags.push('--repair-delay', `${repairDelayMs}ms`)
@@ -188,8 +192,7 @@ function spawnNode({ home, ports, invite, logFd, options }: Spawn): ChildProcess
 }
 
 async function untilReady(
-  k: number,
-  home: string,
+  { k, home, logSize }: { k: number; home: string; logSize: number },
   child: ChildProcess,
   limits: Limits
 ): Promise<ClusterNode> {
@@ -213,7 +216,7 @@ async function untilReady(
   })
   if (node !== undefined && node !== 'ended') return node
   child.kill('SIGKILL')
-  const failure = end === undefined ? undefined : await lastFailure(home)
+  const failure = end === undefined ? undefined : await lastFailure(home, logSize)
   const why = failure?.message ?? end ?? `it did not respond within ${Math.round(limits.limitMs / 1_000)} s`
   const code = failure === undefined ? 'INTERNAL' : CairnError.from(failure).code
   // A system error has no Cairn error code, but the exit code classifies it.
@@ -224,12 +227,10 @@ async function untilReady(
   )
 }
 
-/** The last error that a node logged since its latest start. */
-async function lastFailure(home: string): Promise<Failure | undefined> {
-  const log = await readFile(logPath(home), 'utf8').catch(() => '')
-  const lines = log.split('\n')
-  const lastStart = lines.findLastIndex((line) => line.startsWith('{"started"'))
-  const line = lines.slice(lastStart + 1).findLast((line) => line.startsWith(`{"v":${JSON_VERSION},"error":`))
+/** The last error that a node logged since its log had this size. */
+async function lastFailure(home: string, logSize: number): Promise<Failure | undefined> {
+  const log = await readLogSince(logPath(home), logSize).catch(() => '')
+  const line = log.split('\n').findLast((line) => line.startsWith(`{"v":${JSON_VERSION},"error":`))
   return line === undefined ? undefined : (JSON.parse(line) as { error: Failure }).error
 }
 

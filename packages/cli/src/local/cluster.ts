@@ -12,12 +12,13 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import { CLUSTER_FOLDER, clusterHomes, localTarget, makeHome, type Target } from '../session/home.ts'
 import { mergeServing, readServing, type ServingSettings } from '../session/serving.ts'
 import { clientOf } from '../session/session.ts'
+import { ifExists } from '../session/text-file.ts'
 import {
   type ClusterNode,
   type ClusterOptions,
-  logPath,
   readNode,
   readyLimitMs,
+  startedPath,
   startNode
 } from './cluster-node.ts'
 import { signalProcess, until, untilGone } from './processes.ts'
@@ -162,8 +163,7 @@ type Started = Pick<ClusterOptions, 'whilePid' | 'port' | 's3Port'>
 
 async function startedWith(running: readonly ClusterNode[]): Promise<Started> {
   for (const { home } of running) {
-    const log = await readFile(logPath(home), 'utf8').catch(() => '')
-    const started = log.split('\n').findLast((line) => line.startsWith('{"started"'))
+    const started = await ifExists(readFile(startedPath(home), 'utf8'))
     if (started !== undefined) return JSON.parse(started) as Started
   }
   return {}

@@ -83,9 +83,10 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
   if (plan.anew !== true) await refuseUnmounted(plan.home)
   const node = await createNode({ ...nodeOptions(plan), tuneV8: true })
   const stopped = Promise.withResolvers<string>()
+  const log = out.timed()
   let endLog = async (): Promise<void> => undefined
   try {
-    const servers = await runServers(node, plan, { out, onStop: () => stopped.resolve('asked to stop') })
+    const servers = await runServers(node, plan, { out: log, onStop: () => stopped.resolve('asked to stop') })
     const { api, files, s3, tls } = servers
     try {
       await rememberServing(plan.home, plan.remember ?? {})
@@ -110,22 +111,22 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       report(node, servers, { startedMs, out, offer })
       if (s3) void reportS3(s3, out).catch((error: Error) => out.warn(`S3 has no key yet: ${error.message}`))
       endLog = out.logInBackground(plan.home)
-      const own = logEvents(node.events(), out)
+      const own = logEvents(node.events(), log)
       const finished = new AbortController()
       const { home, notify: receivers } = plan
-      const watching = receivers && { home, receivers, out, signal: finished.signal }
+      const watching = receivers && { home, receivers, out: log, signal: finished.signal }
       const watched =
         watching && import('./alert-monitor.ts').then(({ watchNode }) => watchNode(node, watching))
       const scheduler = runScheduler({
         home,
         url: api.localUrl,
         clock: node.clock,
-        out,
+        out: log,
         signal: finished.signal
       })
       try {
         const why = await untilEnd({ stopRequested: stopped.promise, own, plan, signal })
-        out.info(`stopping: ${why}`)
+        log.info(`stopping: ${why}`)
       } finally {
         finished.abort()
         await withinLimit(scheduler)
@@ -142,7 +143,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       throw error
     })
   }
-  out.info('stopped')
+  log.info('stopped')
   return EXIT.ok
 }
 

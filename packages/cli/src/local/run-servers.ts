@@ -1,8 +1,10 @@
 /** The servers of a running node: HTTP API and web UI, file server and S3. They share one certificate. */
 import { isIP } from 'node:net'
+import { inspect } from 'node:util'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
+import { safeProse } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import type { S3Variables } from '../session/s3-variables.ts'
 import { needSecret } from '../session/secret.ts'
@@ -56,7 +58,8 @@ export async function runServers(
   try {
     const { secure, names, tls } = await startTls(plan, out, finished.signal)
     const own = hostname.map((name) => (isIP(name) === 6 ? `[${name}]` : name))
-    const common = { ...secure, hosts: [...own, ...names], origins }
+    const onBug = (error: unknown): void => out.warn(`unexpected error: ${safeProse(inspect(error))}`)
+    const common = { ...secure, hosts: [...own, ...names], origins, onBug }
     // A host name on a loopback address means a proxy, whose clients are not local.
     const { freeReads = common.hosts.length > 0 ? false : undefined } = plan
     const schedules = () => scheduleStatuses(home)
@@ -84,7 +87,9 @@ export async function runServers(
       port: s3Port,
       ready,
       hostname: s3Domain[0] ?? common.hosts[0],
-      onRequest: log?.add
+      onRequest: log?.add,
+      onBug,
+      onSweep: (text: string) => out.warn(safeProse(text))
     })
     const staleReads = plan.s3StaleReads === true
     const s3 = await runS3(node, { ...secure, ...details, encrypt, domains, staleReads }, provisioning)

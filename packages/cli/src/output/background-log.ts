@@ -4,6 +4,7 @@
  */
 import { fstatSync, statSync, write } from 'node:fs'
 import { promisify } from 'node:util'
+import { withTime } from './log-time.ts'
 
 const writeFd = promisify(write)
 
@@ -17,10 +18,10 @@ export interface BackgroundLog {
 }
 
 /** Whether a descriptor is a file on the file system of `folder`. */
-export function isFileIn(fd: number | undefined, folder: string): fd is number {
+export function isFileIn(fd: number, folder: string): boolean {
   // After a plain stat of a pipe, Node 22 does not resolve the symlinks of packages that are imported later.
-  const file = fd === undefined ? undefined : fstatSync(fd, { bigint: true })
-  return file?.isFile() === true && file.dev === statSync(folder, { bigint: true }).dev
+  const file = fstatSync(fd, { bigint: true })
+  return file.isFile() && file.dev === statSync(folder, { bigint: true }).dev
 }
 
 export function createBackgroundLog(
@@ -32,7 +33,8 @@ export function createBackgroundLog(
   return {
     write(fd, line) {
       if (queued >= QUEUED_CHARS_MAX) return void dropped++
-      const text = dropped === 0 ? line : `warning: ${dropped} lines of this log were dropped\n${line}`
+      const text =
+        dropped === 0 ? line : withTime(`warning: ${dropped} lines of this log were dropped\n`) + line
       dropped = 0
       queued += text.length
       last = last

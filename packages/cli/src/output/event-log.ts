@@ -53,7 +53,7 @@ export async function logEvents(events: AsyncIterable<NodeEvent>, out: Output): 
     if (out.json) out.result({ event: event.type, ...event }, () => '')
     else {
       const text = eventText(event)
-      if (text !== undefined) isWarning(event) ? out.warn(text) : out.info(`  ${text}`)
+      if (text !== undefined) isWarning(event) ? out.warn(text) : out.info(text)
     }
   }
   return lastError

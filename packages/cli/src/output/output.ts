@@ -6,6 +6,8 @@ import { styleText } from 'node:util'
 import { bytesIn, toHex } from '@cairn/core'
 import { createBackgroundLog, isFileIn } from './background-log.ts'
 import { fitted } from './format.ts'
+import type { LogFile } from './log-file.ts'
+import { withTime } from './log-time.ts'
 import { type LiveLine, liveLine } from './progress.ts'
 
 /** The version in every JSON line, so that scripts can detect a change of shape. */
@@ -42,10 +44,12 @@ export interface Output {
   info(text: string): void
   /** A warning on stderr, shown even with `-q`. With `--json` it is a line `{"warning": …}`. */
   warn(text: string): void
+  /** The same output for what happens while a node runs: its messages begin with their time. */
+  timed(): Output
   /** Writes raw content. Resolves when more may be written. */
   bytes(chunk: Uint8Array): Promise<void>
   /**
-   * From now on, lines for a log file on the disk of `folder` do not block.
+   * From now on, lines for the log file, or for another file on the disk of `folder`, do not block.
    * @returns a function that waits for them, and ends this mode
    */
   logInBackground(folder: string): () => Promise<void>
@@ -58,16 +62,20 @@ export interface OutputOptions {
   json: boolean
   quiet: boolean
   color: boolean
+  /** Replaces stdout and stderr. */
+  logFile?: LogFile | undefined
 }
 
-export function createOutput(streams: Streams, options: OutputOptions): Output {
-  const { json, quiet, color } = options
+export function createOutput(standard: Streams, options: OutputOptions): Output {
+  const { json, quiet, color, logFile } = options
+  const file = logFile?.stream as NodeJS.WriteStream | undefined
+  const streams = file === undefined ? standard : { ...standard, stdout: file, stderr: file }
   const { stdout, stderr } = streams
   const live = liveLine(stderr, stderr.isTTY === true && !json && !quiet && process.env.TERM !== 'dumb')
   const paint = (stream: NodeJS.WriteStream, style: Style, text: string): string =>
     color && wantsColour(stream) ? styleText(style, text, { validateStream: false }) : text
   const columns = stdout.isTTY === true && stdout.columns > 0 ? stdout.columns : undefined
-  const log = createBackgroundLog()
+  const log = logFile?.background ?? createBackgroundLog()
   const logFiles = new Map<NodeJS.WriteStream, number>()
   const print = (stream: NodeJS.WriteStream, line: string): void => {
     const fd = logFiles.get(stream)
@@ -78,7 +86,21 @@ export function createOutput(streams: Streams, options: OutputOptions): Output {
     live.clear()
     print(stdout, json ? JSON.stringify({ v: JSON_VERSION, ...value }, plain) : text())
   }
-  return {
+  const messages = (format: (text: string) => string): Pick<Output, 'info' | 'warn'> => ({
+    info(text) {
+      if (json || quiet) return
+      live.clear()
+      print(stderr, format(text))
+    },
+    warn(text) {
+      live.clear()
+      const line = json
+        ? JSON.stringify({ v: JSON_VERSION, warning: text })
+        : format(`${paint(stderr, 'yellow', 'warning:')} ${text}`)
+      print(stderr, line)
+    }
+  })
+  const output: Output = {
     json,
     quiet,
     streams,
@@ -94,22 +116,12 @@ export function createOutput(streams: Streams, options: OutputOptions): Output {
       if (!json) result({}, () => fitted(titles, rows, { room: columns, spare: optionalColumns }))
       return rows.length
     },
-    info(text) {
-      if (json || quiet) return
-      live.clear()
-      print(stderr, text)
-    },
-    warn(text) {
-      live.clear()
-      const line = json
-        ? JSON.stringify({ v: JSON_VERSION, warning: text })
-        : `${paint(stderr, 'yellow', 'warning:')} ${text}`
-      print(stderr, line)
-    },
+    ...messages((text) => text),
+    timed: () => (logFile === undefined ? { ...output, ...messages(withTime) } : output),
     logInBackground(folder) {
       for (const stream of [stdout, stderr]) {
         const { fd } = stream as { fd?: number }
-        if (isFileIn(fd, folder)) logFiles.set(stream, fd)
+        if (fd !== undefined && (stream === file || isFileIn(fd, folder))) logFiles.set(stream, fd)
       }
       return () => log.flushed().then(() => logFiles.clear())
     },
@@ -120,6 +132,7 @@ export function createOutput(streams: Streams, options: OutputOptions): Output {
     style: (style, text) => paint(stdout, style, text),
     prose: (style, text) => paint(stderr, style, text)
   }
+  return output
 }
 
 /** https://no-color.org and FORCE_COLOR, then whether it is a terminal. */

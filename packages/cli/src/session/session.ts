@@ -3,10 +3,12 @@
  * and the client.
  */
 import { availableParallelism } from 'node:os'
+import { inspect } from 'node:util'
 import type { Client, ClientOptions, Link, RefKey, WorkProgress } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { EXIT, reportFailure } from '../output/failure.ts'
+import { type LogFile, openLogFile } from '../output/log-file.ts'
 import { createOutput, type Output, type Streams } from '../output/output.ts'
 import { workLine } from '../output/work-progress.ts'
 import { findTargets, homePath, type Target } from './home.ts'
@@ -66,6 +68,8 @@ export interface ActOptions {
   stdoutIsContent?: (command: Command) => boolean
   /** A note on how to resume, printed after an interruption. */
   again?: string
+  /** The file that gets all output, in place of stdout and stderr. */
+  logFile?: (command: Command) => string | undefined
 }
 
 /**
@@ -80,7 +84,8 @@ export function act(
   return async (...args) => {
     const command = args.at(-1) as Command
     const globals = command.optsWithGlobals<GlobalOptions>()
-    const out = outputOf(program.streams, globals)
+    const logPath = options.logFile?.(command)
+    const out = outputOf(program.streams, globals, logPath === undefined ? undefined : await openLog(logPath))
     const stop = interruptible()
     try {
       const session = await openSession(globals, out, stop.signal)
@@ -99,6 +104,13 @@ export function act(
   }
 }
 
+/** Node reports a crash only on stderr, and without a time. */
+async function openLog(path: string): Promise<LogFile> {
+  const log = await openLogFile(path)
+  process.on('uncaughtExceptionMonitor', (error) => log.stream.write(`crashed: ${inspect(error)}\n`))
+  return log
+}
+
 function endOf(error: unknown, signal: AbortSignal, report: () => number): number {
   if (signal.aborted && signal.reason instanceof Interrupted) return signal.reason.exit
   // the reader, such as `head`, closed the pipe
@@ -106,11 +118,12 @@ function endOf(error: unknown, signal: AbortSignal, report: () => number): numbe
   return report()
 }
 
-export function outputOf(streams: Streams, globals: GlobalOptions): Output {
+export function outputOf(streams: Streams, globals: GlobalOptions, logFile?: LogFile): Output {
   return createOutput(streams, {
     json: globals.json === true,
     quiet: globals.quiet === true,
-    color: globals.color !== false
+    color: globals.color !== false,
+    logFile
   })
 }
 

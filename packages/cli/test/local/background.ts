@@ -59,7 +59,6 @@ online('start -d returns once the node is up; config shows the source of each va
     } finally {
       assert.is((await cairn(['stop'], { env })).exit, 0)
     }
-    assert.match(await readFile(join(home, 'node.log'), 'utf8'), '"event":"ready"')
 
     const taken = createServer().listen(0, '127.0.0.1')
     await once(taken, 'listening')
@@ -68,6 +67,9 @@ online('start -d returns once the node is up; config shows the source of each va
       const failed = await cairn(['start', '-d', '--port', String(port)], { env })
       assert.is(failed.exit, 1)
       assert.match(failed.stderr, /^error: the node did not start: [\s\S]*PORT_IN_USE/)
+      assert.not.match(failed.stderr, '"event"', 'only the lines of this start are shown')
+      const log = await readFile(join(home, 'node.log'), 'utf8')
+      assert.match(log, /"event":"ready".*"time":"\d{4}-.*^\d{4}-\S+Z error: [^\n]*PORT_IN_USE/ms)
     } finally {
       taken.close()
     }

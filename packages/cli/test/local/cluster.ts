@@ -215,8 +215,7 @@ async function inForeground(end: (pids: { command: number; main: number }) => vo
         { limitMs: LIMIT_MS }
       )
       assert.ok(running, 'two nodes')
-      const log = await readFile(join(home, 'cluster', 'n1.log'), 'utf8')
-      const { whilePid } = JSON.parse(log.split('\n')[0] as string)
+      const { whilePid } = JSON.parse(await readFile(join(home, 'cluster', 'n1.json'), 'utf8'))
       end({ command: command.pid as number, main: whilePid })
       const pids = [whilePid, ...running.map(({ pid }) => pid)]
       const gone = await until(() => (pids.some(isAlive) ? undefined : true), { limitMs: LIMIT_MS })

@@ -2,6 +2,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createBackgroundLog } from '../../src/output/background-log.ts'
+import { withoutTime } from '../../src/output/log-time.ts'
 
 const log = suite('background log')
 
@@ -10,7 +11,7 @@ log('lines wait in order, and those beyond the limit are counted', async () => {
   const written: string[] = []
   const background = createBackgroundLog(async (_, text) => {
     await thawed.promise
-    written.push(text.slice(0, 60))
+    written.push(withoutTime(text).slice(0, 60))
   })
   for (const line of ['a\n', 'b'.repeat(2 ** 20), 'c\n', 'd\n']) background.write(1, line)
   thawed.resolve()
