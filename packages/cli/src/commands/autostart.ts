@@ -6,8 +6,10 @@ import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
-import { type AutostartPlan, autostartPlan } from '../local/autostart.ts'
+import { type AutostartPlan, type AutostartRequest, autostartPlan } from '../local/autostart.ts'
+import { nodeLogPath } from '../local/background.ts'
 import { cacheFolder } from '../local/caches.ts'
+import { createHomeFor, refuseOtherUser, sudoOwner } from '../local/home-owner.ts'
 import { ownCommand } from '../local/own-command.ts'
 import { stableNode } from '../local/stable-node.ts'
 import { EXIT } from '../output/failure.ts'
@@ -18,6 +20,7 @@ import { stopNode } from './stop.ts'
 
 /** Timeout for each call to the init system, ms. */
 const ANSWER_MS = 60_000
+const ROOT = { name: 'root', id: 0, home: '/' }
 const run = promisify(execFile)
 
 interface Flags {
@@ -38,8 +41,8 @@ export function addAutostart(root: Command, program: Program): void {
   add('install', 'start the node now and at every boot')
     .description(
       'Install and start a systemd unit, launchd plist or Windows task that runs `cairn start` for this ' +
-        'data directory: system-wide as root, otherwise for your user. The node reads its settings from ' +
-        'cairn.toml (see cairn config init).'
+        'data directory: system-wide as root, otherwise for your user. With sudo, a node in a folder of ' +
+        'yours still runs as you. The node reads its settings from cairn.toml (see cairn config init).'
     )
     .option('--dry-run', 'print the file and the commands without installing')
     .action(act(program, install))
@@ -49,7 +52,11 @@ export function addAutostart(root: Command, program: Program): void {
 
 const nodeFor = (home: string) => stableNode(ownCommand().command, { home, cache: cacheFolder() })
 
-function bootOf({ home }: Session, { as: name }: Flags): AutostartPlan {
+function bootOf(
+  { home }: Session,
+  { as: name }: Flags,
+  account: Partial<Pick<AutostartRequest, 'user' | 'runAs'>> = {}
+): AutostartPlan {
   if (!/^[\w-]+$/.test(name)) {
     throw new CairnError('BAD_REQUEST', `--as takes letters, digits and dashes, not "${name}"`)
   }
@@ -57,17 +64,33 @@ function bootOf({ home }: Session, { as: name }: Flags): AutostartPlan {
   const { username, uid, homedir } = userInfo()
   const argv = [nodeFor(home).path, ...args, 'start', '--home', home]
   const user = { name: username, id: uid, home: homedir }
-  const found = autostartPlan({ platform: process.platform, name, command: argv, user })
+  const log = nodeLogPath(home)
+  const found = autostartPlan({ platform: process.platform, name, command: argv, log, user, ...account })
   if (found !== undefined) return found
   throw new CairnError('BAD_REQUEST', `cairn service does not support ${process.platform}`, {
     hint: `configure your system to run this at boot: ${argv.join(' ')}`
   })
 }
 
+/** The service that root has installed for this data directory, if the caller is another user. */
+async function installedByRoot(session: Session, flags: Flags): Promise<AutostartPlan | undefined> {
+  if (process.platform === 'win32' || userInfo().uid === ROOT.id) return undefined
+  const boot = bootOf(session, flags, { user: ROOT })
+  const text = await readFile(boot.path, boot.encoding).catch(() => '') // missing, or private to root
+  return boot.isSameHome(text) ? boot : undefined
+}
+
+function needsSudo({ path }: AutostartPlan): CairnError {
+  return new CairnError('BAD_REQUEST', `root has installed this node's service: ${path}`, {
+    hint: 'run the command with sudo, and give the data directory with --home'
+  })
+}
+
 async function install(session: Session, command: Command): Promise<void> {
   const { out, home } = session
   const flags = command.opts<Flags>()
-  const boot = bootOf(session, flags)
+  const owner = await sudoOwner(home, process.env)
+  const boot = bootOf(session, flags, { runAs: owner?.name })
   const steps = boot.install.map((argv) => argv.join(' '))
   if (flags.dryRun === true) {
     out.result({ path: boot.path, text: boot.text, run: steps }, () =>
@@ -85,6 +108,9 @@ async function install(session: Session, command: Command): Promise<void> {
       hint: `configure your init system to run: ${boot.command.join(' ')}`
     })
   }
+  if (owner === undefined) await refuseOtherUser(home)
+  const ofRoot = await installedByRoot(session, flags)
+  if (ofRoot !== undefined) throw needsSudo(ofRoot)
   const earlier = await ifExists(readFile(boot.path))
   if (earlier !== undefined && !boot.isSameHome(earlier.toString(boot.encoding))) {
     throw new CairnError('BAD_REQUEST', `${boot.path} belongs to a node with another data directory`, {
@@ -95,6 +121,7 @@ async function install(session: Session, command: Command): Promise<void> {
     const ofHome = await findTargets(home, []) // ignores CAIRN_NODE
     out.info(`stopped ${await stopNode(session, ofHome)}; the service will restart it`)
   }
+  await createHomeFor(home, owner) // launchd opens the log before the node runs
   const node = nodeFor(home)
   if (node.copyFrom !== undefined) {
     await mkdir(dirname(node.path), { recursive: true })
@@ -112,13 +139,18 @@ async function install(session: Session, command: Command): Promise<void> {
     else await writeFile(boot.path, earlier)
     throw error
   }
-  out.result({ installed: boot.path }, () => `installed: ${boot.path}`)
+  out.result({ installed: boot.path, log: boot.log }, () => `installed: ${boot.path}`)
+  out.info(`Log: ${boot.log}`)
   if (boot.manualStep !== undefined) out.info(boot.manualStep)
 }
 
 async function remove(session: Session, command: Command): Promise<void> {
-  const boot = bootOf(session, command.opts<Flags>())
-  if (!(await exists(boot.path))) throw notInstalled(boot)
+  const flags = command.opts<Flags>()
+  const boot = bootOf(session, flags)
+  if (!(await exists(boot.path))) {
+    const ofRoot = await installedByRoot(session, flags)
+    throw ofRoot === undefined ? notInstalled(boot) : needsSudo(ofRoot)
+  }
   // Stopping fails if the system no longer knows the service. Remove its file anyway.
   for (const argv of boot.remove) await ask(argv).catch(({ message }: Error) => session.out.info(message))
   await rm(boot.path)
@@ -126,7 +158,8 @@ async function remove(session: Session, command: Command): Promise<void> {
 }
 
 async function status(session: Session, command: Command): Promise<number> {
-  const boot = bootOf(session, command.opts<Flags>())
+  const flags = command.opts<Flags>()
+  const boot = (await installedByRoot(session, flags)) ?? bootOf(session, flags)
   if (!(await exists(boot.path))) throw notInstalled(boot)
   const [program = '', ...args] = boot.status
   const isActive = await run(program, args, { timeout: ANSWER_MS }).then(

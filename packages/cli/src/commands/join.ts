@@ -5,6 +5,7 @@ import { decodeText } from '@cairn/blocks'
 import type { Command } from 'commander'
 import { isDetached } from '../local/background.ts'
 import { findJoining, searchLocationsOf } from '../local/find-network.ts'
+import { refuseOtherUser } from '../local/home-owner.ts'
 import { runNode } from '../local/run-node.ts'
 import { parseJoin } from '../session/parse.ts'
 import { act, need, type Program, type Session } from '../session/session.ts'
@@ -30,6 +31,7 @@ export function addJoin(root: Command, program: Program): void {
     act(
       program,
       async (session, input: string | undefined, command: Command) => {
+        await refuseOtherUser(session.home)
         if (shouldDetach(command))
           return detach(session, command, input === '-' ? await readInvite(session) : undefined)
         if (process.env.npm_command === 'exec' && !isDetached() && input?.includes('/p2p/') === true) {

@@ -4,6 +4,7 @@ import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { bootstrap, refuseIfLeft, requireNetwork } from '../local/bootstrap.ts'
 import { findRejoining, inviteIn } from '../local/find-network.ts'
+import { refuseOtherUser } from '../local/home-owner.ts'
 import { type NodePlan, runNode } from '../local/run-node.ts'
 import { collect } from '../session/parse.ts'
 import { rulesOf } from '../session/seat-rules.ts'
@@ -63,6 +64,7 @@ export function addStart(root: Command, program: Program): void {
         if (flags.founder !== undefined) {
           need(flags.inviteFile, '--founder needs --invite-file', 'name the file that will hold the invite')
         }
+        await refuseOtherUser(session.home)
         if (shouldDetach(command)) return detach(session, command)
         const plan = await nodePlan(session, command)
         return runNode({ ...plan, ...(await networkPlan(session, command, plan)) }, session)

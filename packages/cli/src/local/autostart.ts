@@ -20,6 +20,8 @@ export interface AutostartPlan {
   status: string[]
   /** The service's program and arguments. */
   command: readonly string[]
+  /** Where the node's log is: a file, or the command that shows it. */
+  log: string
   /** A path that exists only if this init system is running. */
   needs?: string
   /** A manual step that remains for the user. */
@@ -32,7 +34,12 @@ export interface AutostartRequest {
   name: string
   /** The program and its arguments, of which the last two are `--home` and its value. */
   command: readonly string[]
+  /** The log file, on systems that keep no log of a service's output. */
+  log: string
+  /** The user who installs the service. Root's service starts at boot. */
   user: { name: string; id: number; home: string }
+  /** The user as whom root's service runs. Default: root. */
+  runAs?: string | undefined
 }
 
 /** Undefined on unsupported platforms. */
@@ -46,7 +53,7 @@ export function autostartPlan(request: AutostartRequest): AutostartPlan | undefi
  * systemd.service(5): a system unit for root, otherwise a user unit, which needs lingering to run without a
  * login.
  */
-function systemd({ name, command, user }: AutostartRequest): AutostartPlan {
+function systemd({ name, command, user, runAs }: AutostartRequest): AutostartPlan {
   const isRoot = user.id === 0
   const folder = isRoot ? '/etc/systemd/system' : posix.join(user.home, '.config/systemd/user')
   const systemctl = ['systemctl', ...(isRoot ? [] : ['--user'])]
@@ -58,7 +65,7 @@ Wants=network-online.target
 After=network-online.target time-sync.target
 
 [Service]
-ExecStart=${command.map(quoteForUnit).join(' ')}
+${runAs === undefined ? '' : `User=${runAs}\n`}ExecStart=${command.map(quoteForUnit).join(' ')}
 Restart=on-failure
 RestartSec=5
 TimeoutStopSec=30
@@ -70,6 +77,7 @@ WantedBy=${isRoot ? 'multi-user.target' : 'default.target'}
   return {
     path: posix.join(folder, unit),
     command,
+    log: `journalctl ${isRoot ? '--unit' : '--user-unit'} ${name}`,
     needs: '/run/systemd/system', // sd_booted(3)
     text,
     isSameHome: (other) => other.replaceAll('\n', ' ').includes(`${ofHome} `),
@@ -94,24 +102,46 @@ function quoteForUnit(argument: string): string {
   return /^[\w./:=@+,%-]+$/.test(text) ? text : `"${text}"`
 }
 
-/** launchd.plist(5): root's daemon starts at boot, a user's agent at login. */
-function launchd({ name, command, user }: AutostartRequest): AutostartPlan {
+function withLogFile({ command, log }: AutostartRequest): string[] {
+  return command.toSpliced(-2, 0, '--log-file', log)
+}
+
+/** Apple's TN3179: since macOS 15, agents need consent for the local network, and daemons do not. */
+const AGENT_LIMITS =
+  'The node starts when you log in. Since macOS 15 it reaches nodes on the local network only if you allow ' +
+  'that in System Settings > Privacy & Security > Local Network.\n' +
+  'To start it at boot and without that limit, remove this service, and install it again with sudo.'
+
+/**
+ * launchd.plist(5): root's daemon starts at boot, a user's agent at login. Only an interactive job has its
+ * CPU and I/O unthrottled. Fatal errors of Node go to stderr, so that is the log file too.
+ */
+function launchd(request: AutostartRequest): AutostartPlan {
+  const { name, log, user, runAs } = request
+  const command = withLogFile(request)
   const isRoot = user.id === 0
   const label = `store.cairn.${name}`
   const folder = isRoot ? '/Library/LaunchDaemons' : posix.join(user.home, 'Library/LaunchAgents')
   const path = posix.join(folder, `${label}.plist`)
   const domain = isRoot ? 'system' : `gui/${user.id}`
   const argv = command.map((argument) => `    <string>${escaped(argument)}</string>`)
+  const account = runAs === undefined ? '' : `\n  <key>UserName</key>\n  <string>${escaped(runAs)}</string>`
   const text = `<?xml version="1.0" encoding="UTF-8"?>
 <!DOCTYPE plist PUBLIC "-//Apple//DTD PLIST 1.0//EN" "http://www.apple.com/DTDs/PropertyList-1.0.dtd">
 <plist version="1.0">
 <dict>
   <key>Label</key>
-  <string>${escaped(label)}</string>
+  <string>${escaped(label)}</string>${account}
   <key>ProgramArguments</key>
   <array>
 ${argv.join('\n')}
   </array>
+  <key>StandardErrorPath</key>
+  <string>${escaped(log)}</string>
+  <key>ProcessType</key>
+  <string>Interactive</string>
+  <key>ExitTimeOut</key>
+  <integer>30</integer>
   <key>RunAtLoad</key>
   <true/>
   <key>KeepAlive</key>
@@ -125,6 +155,7 @@ ${argv.join('\n')}
   return {
     path,
     command,
+    log,
     text,
     isSameHome: (other) => other.includes(argv.slice(-2).join('\n')),
     encoding: 'utf8',
@@ -132,14 +163,14 @@ ${argv.join('\n')}
     install: [['launchctl', 'bootstrap', domain, path]],
     remove: [['launchctl', 'bootout', `${domain}/${label}`]],
     status: ['launchctl', 'print', `${domain}/${label}`],
-    ...(isRoot
-      ? {}
-      : { manualStep: 'The node starts when you log in. Install with sudo to start it at boot.' })
+    ...(isRoot ? {} : { manualStep: AGENT_LIMITS })
   }
 }
 
 /** A boot-time task that runs as this user without storing their password. */
-function taskScheduler({ name, command, user }: AutostartRequest): AutostartPlan {
+function taskScheduler(request: AutostartRequest): AutostartPlan {
+  const { name, log, user } = request
+  const command = withLogFile(request)
   const [program = '', ...rest] = command
   const path = win32.join(user.home, 'AppData', 'Local', 'cairn', `${name}.xml`)
   const argv = rest.map((argument) =>
@@ -166,6 +197,7 @@ function taskScheduler({ name, command, user }: AutostartRequest): AutostartPlan
   return {
     path,
     command,
+    log,
     text,
     isSameHome: (other) => other.includes(argv.slice(-2).join(' ')),
     encoding: 'utf16le',

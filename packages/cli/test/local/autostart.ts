@@ -18,10 +18,11 @@ import { cairn, inTempFolder } from '../support/run.ts'
 import { inProcess } from '../support/scope.ts'
 
 const command = ['/opt/my apps/cairn', 'start', '--home', '/disks/50% "new" $HOME\\x & <co>']
+const log = '/disks/<a>/node.log'
 const ann = { name: 'ann', id: 1000, home: '/users/ann' }
 const root = { name: 'root', id: 0, home: '/root' }
-const requested = (platform: NodeJS.Platform, user = ann) => {
-  const found = autostartPlan({ platform, name: 'cairn', command, user })
+const requested = (platform: NodeJS.Platform, user = ann, runAs?: string) => {
+  const found = autostartPlan({ platform, name: 'cairn', command, log, user, runAs })
   assert.ok(found)
   return found
 }
@@ -58,7 +59,9 @@ boot('systemd: user and system units, with special characters escaped', async ()
   )
   assert.equal(unit.install.at(-1), ['systemctl', '--user', 'enable', '--now', 'cairn.service'])
   assert.match(unit.manualStep ?? '', 'loginctl enable-linger ann')
-  const full = requested('linux', root)
+  const full = requested('linux', root, 'ann')
+  assert.match(full.text, '[Service]\nUser=ann\nExecStart=')
+  assert.not.match(requested('linux', root).text, 'User=')
   assert.is(full.path, '/etc/systemd/system/cairn.service')
   assert.match(full.text, 'WantedBy=multi-user.target')
   assert.is(full.manualStep, undefined)
@@ -103,14 +106,31 @@ boot('launchd and Windows: arguments are escaped for each format', () => {
   assert.match(task.text, '<Command>/opt/my apps/cairn</Command>')
   assert.match(task.text, '&quot;/disks/50% \\&quot;new\\&quot; $HOME\\x &amp; &lt;co&gt;&quot;</Arguments>')
   assert.is(task.encoding, 'utf16le')
-  assert.is(autostartPlan({ platform: 'freebsd', name: 'cairn', command, user: ann }), undefined)
+  assert.is(autostartPlan({ platform: 'freebsd', name: 'cairn', command, log, user: ann }), undefined)
+})
+
+boot('launchd and Windows keep no log, so the node writes one; launchd does not throttle it', () => {
+  for (const platform of ['darwin', 'win32'] as const) {
+    assert.equal(requested(platform).command.slice(1, 5), ['start', '--log-file', log, '--home'])
+    assert.match(requested(platform).text, /--log-file.*\s.*&lt;a&gt;\/node\.log/)
+  }
+  const { text } = requested('darwin')
+  assert.match(text, '<key>StandardErrorPath</key>\n  <string>/disks/&lt;a&gt;/node.log</string>')
+  assert.match(text, '<key>ProcessType</key>\n  <string>Interactive</string>')
+  assert.is(requested('linux').log, 'journalctl --user-unit cairn')
+})
+
+boot("launchd: root's daemon can run as a user, and an agent's user learns of its limits", () => {
+  assert.match(requested('darwin', root, 'ann').text, '<key>UserName</key>\n  <string>ann</string>')
+  assert.not.match(requested('darwin', root).text, 'UserName')
+  assert.match(requested('darwin').manualStep ?? '', 'Local Network')
 })
 
 boot('a service file is recognised only for its own data directory', () => {
   const homes = ['/disks/a', '/disks/a b', '/disks/a/b', '/disks', '/a', '/<&>/disks/a', 'C:\\a "b"\\']
   for (const platform of ['linux', 'darwin', 'win32'] as const) {
     const of = (home: string) =>
-      autostartPlan({ platform, name: 'cairn', command: ['cairn', '--home', home], user: ann })
+      autostartPlan({ platform, name: 'cairn', command: ['cairn', '--home', home], log, user: ann })
     for (const one of homes)
       for (const other of homes)
         assert.is(of(one)?.isSameHome(of(other)?.text ?? ''), one === other, `${platform} ${one} ${other}`)
@@ -140,6 +160,8 @@ boot('reinstalling restarts the service; a failed reinstall keeps the old one', 
         const { exit, stderr } = await install('one')
         assert.is(exit, 0, stderr)
         assert.is(await readFile(loaded, 'utf8'), await readFile(plist, 'utf8'))
+        assert.match(stderr, `Log: ${join(folder, 'one', 'node.log')}`)
+        assert.ok(existsSync(join(folder, 'one')), 'launchd can create the log')
       }
       const other = await install('two')
       assert.is(other.exit, 2)
