@@ -1,4 +1,4 @@
-/** The single executable on a machine without Node or npm and, when run as root, in the image's file system. */
+/** The single executable on a machine without Node or npm and, as root, in the image's file system. */
 // limit: 240 s
 // beside others
 import { execFile } from 'node:child_process'
@@ -17,8 +17,7 @@ import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { PREINSTALLED } from '../packages/cli/src/local/packed-files.ts'
-import { layRoot } from '../scripts/pack/empty-system.ts'
+import { layRoot, PREINSTALLED } from '../scripts/pack/empty-system.ts'
 import { ROOT } from './structure/tree.ts'
 import { finished, whileNodeRuns } from './support/installed.ts'
 

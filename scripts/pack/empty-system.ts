@@ -14,8 +14,9 @@ import {
   writeFileSync
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { PREINSTALLED } from '../../packages/cli/src/local/packed-files.ts'
 
+/** Where the executable looks for its files before it unpacks them (`unpack.ts` of the CLI). */
+export const PREINSTALLED = '/usr/lib/cairn'
 /** World-writable with the sticky bit. */
 const SHARED = 0o1777
 /** Before version 2.34, glibc loads these at the first lookup of a name, so `ldd` does not list them. */

@@ -6,7 +6,10 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { getAsset, getRawAsset } from 'node:sea'
 import { cacheFolder } from './local/caches.ts'
-import { isUnpacked, type PackedFile, PREINSTALLED, unpackFiles } from './local/packed-files.ts'
+import { isUnpacked, type PackedFile, unpackFiles } from './local/packed-files.ts'
+
+/** The container image has the files here, because its only writable folders may forbid native code. */
+const PREINSTALLED = '/usr/lib/cairn'
 
 /** The asset that lists all other assets by path. */
 interface Contents {

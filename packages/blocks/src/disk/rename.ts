@@ -8,7 +8,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 
 /** The errors that Windows gives for an open file. It also gives the first two for a lack of permission. */
 const IN_USE = ['EPERM', 'EACCES', 'EBUSY']
-/** The pauses between attempts, ms. Together they are far below the time after which a disk counts as hung. */
+/** The pauses between attempts, ms. Their sum is far below the time after which a disk counts as hung. */
 const PAUSES_MS = [5, 20, 75, 200, 400, 800, 1_000, 1_000, 1_500]
 
 export async function renameWithRetry(from: PathLike, to: PathLike, pausesMs = PAUSES_MS): Promise<void> {

@@ -5,9 +5,6 @@
 import { mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
-/** The container image has the files here, because its only writable folders may forbid native code. */
-export const PREINSTALLED = '/usr/lib/cairn'
-
 export interface PackedFile {
   path: string
   bytes: number

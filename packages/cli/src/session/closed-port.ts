@@ -4,7 +4,7 @@ import { connect } from 'node:net'
 /** Above the two seconds that Windows can take to refuse a connection, ms. */
 const CONNECT_MS = 5_000
 
-/** True only if the connection is refused. The system accepts one even for a server that is busy or paused. */
+/** True only if the connection is refused. The system accepts one even for a busy or paused server. */
 export function isPortClosed(url: string): Promise<boolean> {
   const { hostname, port, protocol } = new URL(url)
   const host = hostname.replace(/^\[|\]$/g, '')
