@@ -41,7 +41,7 @@ const seams: Plugin = {
   name: 'seams',
   setup({ onResolve, onLoad }) {
     // The web UI is left out: it runs in a browser.
-    onResolve({ filter: /^(?:node:|#built$|[a-z_/-]+$|@achingbrain\/ssdp$)/ }, ({ path, namespace }) => {
+    onResolve({ filter: /^(?:node:|#built$|[a-z_/-]+$)/ }, ({ path, namespace }) => {
       if (namespace === 'seam') return { path, external: true }
       const isSeam = isBuiltin(path) || SIMULATED_PACKAGES.includes(path) || path === '#built'
       return isSeam ? { path, namespace: 'seam' } : undefined

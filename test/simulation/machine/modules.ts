@@ -19,7 +19,7 @@ const PURE = `assert buffer events path querystring readline readline/promises s
 export const USER_DIRECTORY = '/user'
 
 /** Packages that the bundle leaves to the simulation. */
-export const SIMULATED_PACKAGES = ['classic-level', 'multicast-dns', '@achingbrain/ssdp', 'supports-color']
+export const SIMULATED_PACKAGES = ['classic-level', 'multicast-dns', 'supports-color']
 
 const nothing = (): void => {}
 
@@ -66,6 +66,11 @@ export function requireOf(
   const { fs, promises } = fsOf(process)
   const builtIn: Record<string, () => object> = {
     crypto: () => shared.crypto,
+    dgram: () => ({
+      createSocket() {
+        throw errnoError('ENODEV', 'multicast') // so there is no UPnP
+      }
+    }),
     'dns/promises': () => ({ lookup: (name: string) => Promise.reject(errnoError('ENOTFOUND', name)) }),
     fs: () => ({ ...fs, promises: require('node:fs/promises') }),
     'fs/promises': () => promises,
@@ -95,12 +100,11 @@ export function requireOf(
     ['process', shared.process],
     ['classic-level', levelOf(process)],
     ['supports-color', {}],
-    // Nothing answers multicast: there is neither mDNS nor UPnP.
+    // Nothing answers mDNS.
     [
       'multicast-dns',
       () => Object.assign(new EventEmitter(), { query: nothing, respond: nothing, destroy: nothing })
-    ],
-    ['@achingbrain/ssdp', () => Promise.reject(errnoError('ENODEV', 'multicast'))]
+    ]
   ])
   function require(id: string): unknown {
     const name = id.replace(/^node:/, '')

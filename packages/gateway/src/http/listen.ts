@@ -149,7 +149,8 @@ async function bind(server: NetServer, { host, port, flag = '--port' }: Endpoint
       hint: `stop the program that uses it, or choose another port with ${flag} (0 picks a free one)`
     })
   }
-  server.off('error', reject)
+  // A later error means that the system could not accept one connection. The server keeps listening.
+  server.off('error', reject).on('error', () => {})
   return (server.address() as AddressInfo).port
 }
 

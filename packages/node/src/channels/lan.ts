@@ -59,6 +59,7 @@ export function createLan(options: LanOptions): Lan {
   const open = (host: string | undefined): MulticastDNS => {
     const socket = multicastDns(host === undefined ? {} : { interface: host, bind: '0.0.0.0' })
     socket.on('error', onSent)
+    guardUpdates(socket, onSent)
     socket.on('query', ({ questions = [] }) => {
       if (responseTimer !== undefined || !questions.some(({ name }) => name === SERVICE)) return
       responseTimer = setTimeout(answer, Math.max(0, answeredMs + ANSWER_MS - performance.now()))
@@ -85,6 +86,19 @@ export function createLan(options: LanOptions): Lan {
       if (how === 'always') queryTimer ??= setInterval(query, QUERY_MS)
     },
     close
+  }
+}
+
+/** The library lists the interfaces in a timer, where an error of the system would end the process. */
+function guardUpdates(socket: MulticastDNS, onError: (cause: Error) => void): void {
+  const internal = socket as MulticastDNS & { update?(): void }
+  const { update } = internal
+  internal.update = () => {
+    try {
+      update?.()
+    } catch (cause) {
+      onError(cause as Error)
+    }
   }
 }
 

@@ -9,6 +9,7 @@ import { yamux } from '@libp2p/yamux'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { createLibp2p } from 'libp2p'
 import { errnoOf } from '../base/files.ts'
+import { withLastKnown } from '../base/interfaces.ts'
 import { readAddress } from './address.ts'
 import { CIRCUITS_PER_PEER_MAX, type RelayComponents } from './circuit-relay.ts'
 import { createHostLimit } from './host-limit.ts'
@@ -101,7 +102,11 @@ export async function makeLibp2p(options: {
     },
     services: {
       // libp2p advertises only addresses that a third party has confirmed. Cairn advertises all.
-      listeners: ({ transportManager }) => ({ addresses: () => transportManager.getAddrs() }),
+      listeners({ transportManager }) {
+        // Replaced, because libp2p calls it from a timer too.
+        transportManager.getAddrs = withLastKnown(transportManager.getAddrs.bind(transportManager))
+        return { addresses: transportManager.getAddrs }
+      },
       relaying: (components) => ({ components })
     }
   })

@@ -124,6 +124,8 @@ function makeServer(
     if (ticket === undefined) socket.destroy()
     else accept(ticket, socket)
   })
+  // The system could not accept a connection. The server keeps listening, and the peer falls back.
+  server.on('error', () => {})
   // a client without a ticket or without TLS
   server.on('tlsClientError', (_error, socket) => socket.destroy())
   return server

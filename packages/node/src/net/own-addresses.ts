@@ -3,9 +3,9 @@
  * resolve it at every dial, so it survives a change of IP address. Peers in a permissionless network dial no
  * names (`channels/public-addresses.ts`), so there the node resolves its own names and advertises the result.
  */
-import { networkInterfaces } from 'node:os'
 import { CairnError } from '@cairn/core'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
+import { interfaceAddresses } from '../base/interfaces.ts'
 import { advertisable, dnsNameOf, isLoopback, readAddress, withoutPeer } from '../channels/address.ts'
 import { checkListen } from '../channels/libp2p.ts'
 import { isPublicAddress } from '../channels/public-addresses.ts'
@@ -50,8 +50,7 @@ async function bindingsOfOne(address: string): Promise<Binding[]> {
 
 function isOfThisMachine(address: string): boolean {
   const host = hostIn(address)
-  const interfaces = Object.values(networkInterfaces()).flat()
-  return host.startsWith('127.') || interfaces.some((one) => one?.address === host)
+  return host.startsWith('127.') || interfaceAddresses().some((one) => one.address === host)
 }
 
 /** @throws CairnError BAD_CONFIG unless peers could dial each address */

@@ -1,12 +1,13 @@
 /**
  * UPnP port mapping on a home router (IGD versions 1 and 2). Each port has one mapping, to the local address
  * that faces the router, and one timer renews them all. Mappings are leased, so a crash leaves no port open
- * for longer than `LEASE_S`.
+ * for longer than `LEASE_S`, unless the router grants only permanent ones.
  */
 import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { discoverRouters, type WanConnection } from './upnp-discovery.ts'
+import { fetchDocument, numberIn } from './upnp-xml.ts'
 
 /** Timeouts for discovery and for requests, ms. Most routers answer within a second. */
 const DISCOVER_MS = 5_000
@@ -15,14 +16,14 @@ const UNMAP_MS = 2_000
 const LEASE_S = 3_600
 /** Short enough that a mapping survives two failed renewals. */
 export const RENEW_MS = 15 * 60_000
-/** External ports tried on a router that cannot choose a free one itself. */
-const PORT_TRIES = 4
+/** Requests per port, for a router that refuses the external port or the lease. */
+const TRIES_MAX = 5
 /** The dynamic port range of RFC 6335. */
 const DYNAMIC_PORTS = [49_152, 65_536] as const
-/** A SOAP response is a few hundred bytes. */
-const RESPONSE_BYTES_MAX = 64 * 1024
 /** UPnP error ConflictInMappingEntry: the external port belongs to another host. */
 const CONFLICT = 718
+/** UPnP error OnlyPermanentLeasesSupported. A lease of 0 s is permanent. */
+const ONLY_PERMANENT = 725
 
 export interface PortMappings {
   /** The router's external ports that are forwarded to this node. */
@@ -34,6 +35,7 @@ interface Mapping {
   readonly host: string
   readonly internal: number
   readonly external: number
+  readonly leaseS: number
 }
 
 /** Maps these TCP ports on the first router that allows it. Returns undefined if none does. */
@@ -73,21 +75,32 @@ export async function mapPortsOn(
 }
 
 async function map(router: WanConnection, internal: number): Promise<Mapping> {
-  let mapping = { host: await addressFacing(router.controlUrl), internal, external: internal }
-  if (router.type.endsWith(':2')) {
-    const external = numberIn(await add(router, 'AddAnyPortMapping', mapping), 'NewReservedPort')
-    if (external === undefined) throw new Error('the router did not name the port that it mapped')
-    return { ...mapping, external }
+  let mapping = {
+    host: await addressFacing(router.controlUrl),
+    internal,
+    external: internal,
+    leaseS: LEASE_S
   }
   for (let tries = 1; ; tries++) {
     try {
-      await add(router, 'AddPortMapping', mapping)
-      return mapping
+      return { ...mapping, external: await requestPort(router, mapping) }
     } catch (error) {
-      if ((error as Error).cause !== CONFLICT || tries === PORT_TRIES) throw error
-      mapping = { ...mapping, external: randomInt(...DYNAMIC_PORTS) }
+      const { cause } = error as Error
+      if (tries === TRIES_MAX) throw error
+      if (cause === CONFLICT) mapping = { ...mapping, external: randomInt(...DYNAMIC_PORTS) }
+      else if (cause === ONLY_PERMANENT) mapping = { ...mapping, leaseS: 0 }
+      else throw error
     }
   }
+}
+
+/** Returns the external port. A router of version 2 chooses a free one itself. */
+async function requestPort(router: WanConnection, mapping: Mapping): Promise<number> {
+  if (!router.type.endsWith(':2')) return add(router, 'AddPortMapping', mapping).then(() => mapping.external)
+  const external = numberIn(await add(router, 'AddAnyPortMapping', mapping), 'NewReservedPort')
+  if (external === undefined || external === 0 || external >= DYNAMIC_PORTS[1])
+    throw new Error('the router did not name the port that it mapped')
+  return external
 }
 
 /** The arguments that identify a mapping. */
@@ -102,7 +115,7 @@ function add(router: WanConnection, action: string, mapping: Mapping): Promise<s
     NewInternalClient: mapping.host,
     NewEnabled: 1,
     NewPortMappingDescription: 'cairn',
-    NewLeaseDuration: LEASE_S
+    NewLeaseDuration: mapping.leaseS
   }
   return soap(router, action, args, MAP_MS)
 }
@@ -115,9 +128,8 @@ async function soap(
   timeoutMs: number
 ): Promise<string> {
   const fields = Object.entries(args).map(([name, value]) => `<${name}>${value}</${name}>`)
-  const response = await fetch(controlUrl, {
+  const { ok, xml } = await fetchDocument(controlUrl, {
     method: 'POST',
-    redirect: 'manual', // with 'error', the timeout would be lost in a garbage collection
     signal: AbortSignal.timeout(timeoutMs),
     headers: { 'Content-Type': 'text/xml; charset="utf-8"', SOAPAction: `"${type}#${action}"` },
     body:
@@ -125,18 +137,8 @@ async function soap(
       's:encodingStyle="http://schemas.xmlsoap.org/soap/encoding/">' +
       `<s:Body><u:${action} xmlns:u="${type}">${fields.join('')}</u:${action}></s:Body></s:Envelope>`
   })
-  let body = ''
-  for await (const chunk of response.body ?? []) {
-    body += Buffer.from(chunk).toString('latin1')
-    if (body.length > RESPONSE_BYTES_MAX) throw new Error(`the router's response to ${action} is too long`)
-  }
-  if (!response.ok) throw new Error(`the router refused ${action}`, { cause: numberIn(body, 'errorCode') })
-  return body
-}
-
-function numberIn(xml: string, element: string): number | undefined {
-  const digits = new RegExp(`[<:]${element}(?:\\s[^<>]*)?>\\s*(\\d{1,5})\\s*<`).exec(xml)?.[1]
-  return digits === undefined ? undefined : Number(digits)
+  if (!ok) throw new Error(`the router refused ${action}`, { cause: numberIn(xml, 'errorCode') })
+  return xml
 }
 
 /** The local address of the route to a host. Connecting a UDP socket sends no packet. */

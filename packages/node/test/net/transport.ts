@@ -1,4 +1,7 @@
 // limit: 120 s
+import { syncBuiltinESMExports } from 'node:module'
+import os from 'node:os'
+import { mock } from 'node:test'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { newNetwork } from '../../src/home/network.ts'
@@ -123,6 +126,28 @@ transport(
     joiner.found.length = 0
     await until(() => joiner.found.includes(member.id), 'the member is heard again')
     assert.not.ok(joiner.found.includes(other.id))
+  })
+)
+
+transport(
+  'a node keeps its addresses while the system cannot list its interfaces',
+  scoped(async (use) => {
+    const listen = ['/ip4/0.0.0.0/tcp/0']
+    const { transport, rejections } = use(await openPeer(newNetwork({ open: false }), { listen }))
+    const before = transport.addresses()
+    const refusing = mock.method(os, 'networkInterfaces', () => {
+      throw Object.assign(new Error('too many open files'), { syscall: 'uv_interface_addresses' })
+    })
+    syncBuiltinESMExports()
+    try {
+      assert.equal(transport.addresses(), before)
+      transport.discover('answer')
+      await until(() => rejections.length > 0, 'mDNS reports the error')
+      assert.match(rejections[0]?.error.message ?? '', 'cannot search the local network')
+    } finally {
+      refusing.mock.restore()
+      syncBuiltinESMExports()
+    }
   })
 )
 

@@ -1,4 +1,5 @@
 /** Port mapping against a stand-in router on loopback. `test/upnp.ts` covers discovery with miniupnpd. */
+import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -7,14 +8,18 @@ import { mock } from 'node:test'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { mapPortsOn, RENEW_MS } from '../../src/net/upnp.ts'
-import { type WanConnection, wanConnections } from '../../src/net/upnp-discovery.ts'
+import { discoverRouters, type WanConnection } from '../../src/net/upnp-discovery.ts'
 
 const SERVICE = 'urn:schemas-upnp-org:service:WANIPConnection'
 /** An external port that the router has given to another host. */
 const TAKEN = '4001'
 
 /** `calls` receives the action, external port and protocol of each request. */
-async function withRouter(version: 1 | 2, use: (router: WanConnection, calls: string[]) => Promise<void>) {
+async function withRouter(
+  version: 1 | 2,
+  use: (router: WanConnection, calls: string[]) => Promise<void>,
+  { isPermanent = false } = {}
+) {
   const calls: string[] = []
   const server = createServer(async (req, res) => {
     const body = await text(req)
@@ -22,7 +27,9 @@ async function withRouter(version: 1 | 2, use: (router: WanConnection, calls: st
     const action = /#(\w+)/.exec(`${req.headers.soapaction}`)?.[1]
     calls.push(`${action} ${field('NewExternalPort')} ${field('NewProtocol')}`)
     res.setHeader('connection', 'close')
-    if (action === 'AddAnyPortMapping') res.end('<NewReservedPort>5001</NewReservedPort>')
+    if (isPermanent && Number(field('NewLeaseDuration')) > 0)
+      res.writeHead(500).end('<errorCode>725</errorCode>')
+    else if (action === 'AddAnyPortMapping') res.end('<NewReservedPort>5001</NewReservedPort>')
     else if (field('NewExternalPort') === TAKEN) res.writeHead(500).end('<errorCode>718</errorCode>')
     else res.end()
   })
@@ -66,19 +73,60 @@ upnp('picks another external port when a version 1 router reports a conflict', (
   })
 )
 
-upnp('finds services of both versions in embedded devices, on the router itself only', () => {
-  const service = [
-    { serviceType: `${SERVICE}:1`, controlURL: '/one' },
-    { serviceType: `${SERVICE}:2`, controlURL: 'two' },
-    { serviceType: `${SERVICE}:2`, controlURL: 'http://elsewhere.invalid/' },
-    { serviceType: 'urn:schemas-upnp-org:service:Layer3Forwarding:1', controlURL: '/other' }
-  ]
-  const device = { deviceList: { device: { serviceList: { service } } } }
-  const found = wanConnections(device, new URL('http://router.invalid/root.xml'))
-  assert.equal(
-    found.map(({ controlUrl }) => controlUrl.pathname),
-    ['/one', '/two']
-  )
+upnp('takes a permanent lease from a router that grants no other, and deletes it', async () => {
+  for (const version of [1, 2] as const) {
+    const use = async (router: WanConnection, calls: string[]) => {
+      const mappings = await mapPortsOn(router, [4001])
+      assert.is(mappings?.ports.length, 1)
+      await mappings?.close()
+      assert.is(calls.at(-1), `DeletePortMapping ${mappings?.ports[0]} TCP`)
+    }
+    await withRouter(version, use, { isPermanent: true })
+  }
+})
+
+const serviceOf = (type: string, url: string) =>
+  `<service><serviceType>${type}</serviceType>\n<controlURL> ${url} </controlURL></service>`
+const DESCRIPTION = `<root><device><deviceList><device><serviceList>
+  ${serviceOf('urn:schemas-upnp-org:service:Layer3Forwarding:1', '/other')}
+  ${serviceOf(`${SERVICE}:1`, '/one?a&amp;b')}
+  ${serviceOf(`${SERVICE}:2`, 'http://elsewhere.invalid/')}
+  ${serviceOf(`${SERVICE}:2`, 'two')}
+</serviceList></device></deviceList></device></root>`
+
+upnp('finds the services on the router itself, whatever other devices answer', async () => {
+  const requested: string[] = []
+  const endlessClosed = Promise.withResolvers<void>()
+  const server = createServer((req, res) => {
+    requested.push(`${req.url}`)
+    if (req.url === '/router') void endlessClosed.promise.then(() => res.end(DESCRIPTION))
+    if (req.url === '/endless') res.on('close', endlessClosed.resolve).write(Buffer.alloc(100_000))
+  })
+  const devices = createSocket('udp4', (_search, { address, port }) => {
+    const http = (server.address() as AddressInfo).port
+    const locations = [
+      'nonsense',
+      `http://localhost:${http}/another-host`,
+      ...['silent', 'endless', 'router', 'router'].map((path) => `http://127.0.0.1:${http}/${path}`)
+    ]
+    const answers = locations.map((location) => `HTTP/1.1 200 OK\r\nLocation: ${location}\r\n\r\n`)
+    for (const answer of ['', 'UNKNOWN * HTTP/1.1', ...answers]) devices.send(answer, port, address)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  await once(devices.bind(0, '127.0.0.1'), 'listening')
+  const done = new AbortController()
+  try {
+    // The first address is not one of this machine.
+    const search = { from: ['192.0.2.1', '127.0.0.1'], host: '127.0.0.1', port: devices.address().port }
+    const found: string[] = []
+    for await (const { controlUrl } of discoverRouters(done.signal, search))
+      if (found.push(controlUrl.pathname + controlUrl.search) === 2) done.abort()
+    assert.equal(found, ['/one?a&b', '/two'])
+    assert.equal(requested.filter((path) => path !== '/silent').sort(), ['/endless', '/router'])
+  } finally {
+    devices.close()
+    server.close().closeAllConnections()
+  }
 })
 
 upnp.run()
