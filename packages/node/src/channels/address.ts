@@ -9,6 +9,7 @@ import {
   multiaddr
 } from '@multiformats/multiaddr'
 import { errnoOf } from '../base/files.ts'
+import { interfaceAddresses } from '../base/interfaces.ts'
 
 /** Parses a TCP multiaddr. Returns undefined for anything else, because peers may send any text. */
 export function readAddress(text: string): Multiaddr | undefined {
@@ -40,19 +41,34 @@ export function dnsNameOf(address: string): string | undefined {
   return /^\/dns[46]?\/([^/]+)/.exec(address)?.[1]
 }
 
+/** Whether the host of an address is an IP address of this machine. */
+export function isOfThisMachine(address: Multiaddr): boolean {
+  const host = address.getComponents()[0]?.value
+  return isLoopback(address) || interfaceAddresses().some((one) => one.address === host)
+}
+
 export function isLoopback(address: Multiaddr): boolean {
   if (relayIn(address) !== undefined) return false
   const host = address.getComponents()[0]?.value ?? ''
   return host.startsWith('127.') || host === '::1' || host === 'localhost'
 }
 
-/** Addresses to advertise, with loopback last. Link-local addresses need a zone and are omitted. */
+/** The bridges of containers and virtual machines, which other machines seldom reach. */
+const BRIDGE = /^(?:docker|br-[\da-f]{12}|podman|cni|veth|lx[cd]br|incusbr|virbr|vmnet|vboxnet)/
+
+/**
+ * Addresses to advertise. Invites and gossip carry only the first few, so bridges and loopback are last.
+ * Link-local addresses need a zone and are omitted.
+ */
 export function advertisable(addresses: readonly Multiaddr[]): Multiaddr[] {
   const usable = addresses.filter((address) => {
     const parts = address.getComponents()
     return !parts.some(({ code, value }) => code === CODE_IP6ZONE || value?.toLowerCase().startsWith('fe80:'))
   })
-  return [...usable.filter((one) => !isLoopback(one)), ...usable.filter(isLoopback)]
+  const bridges = interfaceAddresses().flatMap(({ name, address }) => (BRIDGE.test(name) ? [address] : []))
+  const rankOf = (address: Multiaddr) =>
+    isLoopback(address) ? 2 : Number(bridges.includes(address.getComponents()[0]?.value ?? ''))
+  return usable.sort((a, b) => rankOf(a) - rankOf(b))
 }
 
 /** Filters a peer's advertised addresses. Loopback is dropped if the peer is on another machine. */
@@ -61,17 +77,25 @@ export function usableAddresses(advertised: readonly string[], seen: Multiaddr):
   return read.filter((address) => isLoopback(seen) || !isLoopback(address)).map(withoutPeer)
 }
 
-export function dialError(cause: unknown, addresses: readonly Multiaddr[]): CairnError {
-  if (CairnError.is(cause)) return cause
-  const where = addresses.map(String).join(', ')
-  const { message, hint } = explain(cause)
-  return new CairnError('UNREACHABLE', `${where}: ${message}`, { cause, hint })
+/** The error of a dial that has failed at every address. `causes` are in the order of the addresses. */
+export function dialError(addresses: readonly Multiaddr[], causes: readonly unknown[]): CairnError {
+  const named = worthNaming(addresses)
+  const relevant = named.map((address) => causes[addresses.indexOf(address)])
+  const reasons = Map.groupBy(named, (_, i) => explain([relevant[i]]).message)
+  const text = Array.from(reasons, ([reason, all]) => `${all.map(withoutPeer).join(', ')}: ${reason}`)
+  const cause = new AggregateError(causes)
+  return new CairnError('UNREACHABLE', text.join('; '), { cause, hint: explain(relevant).hint })
 }
 
-function explain(cause: unknown): { message: string; hint: string } {
-  const names = errorsOf(cause).flatMap((one) =>
-    isError(one) ? [one.name, errnoOf(one) ?? '', one.message] : []
-  )
+/** Beside other addresses, loopback explains no failure: the peer is probably on another machine. */
+export function worthNaming(addresses: readonly Multiaddr[]): readonly Multiaddr[] {
+  return addresses.every(isLoopback) ? addresses : addresses.filter((address) => !isLoopback(address))
+}
+
+function explain(causes: readonly unknown[]): { message: string; hint: string } {
+  const names = causes
+    .flatMap(errorsOf)
+    .flatMap((one) => (isError(one) ? [one.name, errnoOf(one) ?? '', one.message] : []))
   const any = (pattern: RegExp): boolean => names.some((name) => pattern.test(name))
   if (any(/dial self/i)) {
     return { message: 'that is this node itself', hint: 'give the address of another node' }
@@ -82,7 +106,7 @@ function explain(cause: unknown): { message: string; hint: string } {
       hint: 'get a new invite from a node of the network: cairn invite'
     }
   }
-  if (any(/ENOTFOUND|EAI_AGAIN/) && !any(/ECONNREFUSED/)) {
+  if (any(/ENOTFOUND/) && !any(/ECONNREFUSED/)) {
     return { message: 'the name does not resolve', hint: "check the name, and this machine's DNS settings" }
   }
   if (any(/ECONNREFUSED/)) {

@@ -3,7 +3,15 @@
  * omitted: the handshake carries what nodes need, and each parser adds attack surface.
  */
 import { CairnError, errorsOf, isError } from '@cairn/core'
-import type { Ed25519PrivateKey, Libp2p, Logger, Peer, PeerId } from '@libp2p/interface'
+import {
+  type Connection,
+  type Ed25519PrivateKey,
+  type Libp2p,
+  type Logger,
+  type Peer,
+  type PeerId,
+  setMaxListeners
+} from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
 import { yamux } from '@libp2p/yamux'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -25,9 +33,6 @@ const INBOUND_RATE_PER_HOST_MAX = 256
 /** Pending inbound connections, in total and per host. A stalled one times out after 10 s. */
 const INBOUND_PENDING_MAX = 256
 const INBOUND_PENDING_PER_HOST_MAX = 64
-const PARALLEL_DIALS_MAX = 32
-const DIALS_QUEUED_MAX = 512
-const ADDRESS_DIAL_MS = 5_000
 const UPGRADE_MS = 10_000
 /**
  * Yamux keep-alive interval, ms. libp2p closes a connection after two idle minutes. With the default of 30 s,
@@ -44,6 +49,8 @@ const READ_BUFFER_BYTES = STREAM_WINDOW_BYTES + 64 * 1024
 
 export interface Extensions extends Record<string, unknown> {
   listeners: { addresses(): Multiaddr[] }
+  /** Connects to one address, past libp2p's dial queue, which tries the addresses of a peer one by one. */
+  dialling: { dial(address: Multiaddr, signal: AbortSignal): Promise<Connection> }
   relaying: { components: RelayComponents }
 }
 
@@ -74,9 +81,6 @@ export async function makeLibp2p(options: {
       maxConnections: CONNECTIONS_MAX,
       inboundConnectionThreshold: INBOUND_RATE_PER_HOST_MAX,
       maxIncomingPendingConnections: INBOUND_PENDING_MAX,
-      maxParallelDials: PARALLEL_DIALS_MAX,
-      maxDialQueueLength: DIALS_QUEUED_MAX,
-      addressDialTimeout: timeoutFactor * ADDRESS_DIAL_MS,
       inboundUpgradeTimeout: timeoutFactor * UPGRADE_MS,
       inboundStreamProtocolNegotiationTimeout: timeoutFactor * UPGRADE_MS,
       outboundStreamProtocolNegotiationTimeout: timeoutFactor * UPGRADE_MS,
@@ -107,6 +111,12 @@ export async function makeLibp2p(options: {
         transportManager.getAddrs = withLastKnown(transportManager.getAddrs.bind(transportManager))
         return { addresses: transportManager.getAddrs }
       },
+      dialling: ({ transportManager }) => ({
+        dial(address, signal) {
+          setMaxListeners(Number.POSITIVE_INFINITY, signal)
+          return transportManager.dial(address, { signal })
+        }
+      }),
       relaying: (components) => ({ components })
     }
   })

@@ -6,15 +6,7 @@
 import { CairnError, createLru, decode, encode, isError, type Lru, type PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import { lpStream } from '@libp2p/utils'
-import {
-  CODE_DNS,
-  CODE_DNS4,
-  CODE_DNS6,
-  CODE_IP4,
-  CODE_IP6,
-  CODE_IP6ZONE,
-  type Multiaddr
-} from '@multiformats/multiaddr'
+import { CODE_IP4, CODE_IP6, CODE_IP6ZONE, type Multiaddr } from '@multiformats/multiaddr'
 import { readAddress, relayIn } from './address.ts'
 import type { ByteChannel } from './channel.ts'
 import { STREAMS_PER_PROTOCOL_MAX } from './libp2p.ts'
@@ -308,16 +300,14 @@ async function requestTicket(connection: Connection, signal: AbortSignal) {
   }
 }
 
-const CODES_OF_HOSTS = [CODE_IP4, CODE_IP6, CODE_DNS, CODE_DNS4, CODE_DNS6]
-
 /**
- * The TCP host of an address: an IP address or a DNS name. Undefined for an address with an IPv6 zone, which
- * is local to this machine, and for a relayed one.
+ * The IP address in a multiaddr. Undefined for one with an IPv6 zone, which is local to this machine, and for
+ * a relayed one.
  */
 function hostOf(address: Multiaddr): string | undefined {
   const parts = address.getComponents()
   if (parts.some(({ code }) => code === CODE_IP6ZONE) || relayIn(address) !== undefined) return undefined
-  return parts.find(({ code }) => CODES_OF_HOSTS.includes(code))?.value
+  return parts.find(({ code }) => code === CODE_IP4 || code === CODE_IP6)?.value
 }
 
 /** The distinct hosts that libp2p listens on. TLS listens on the same ones. */

@@ -1,7 +1,7 @@
 /** Admission of connections: no protocol runs on one, in either direction, before its handshake. */
 import { CairnError, isError, LEVEL_MIN, type PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
-import { isLoopback, usableAddresses, withoutPeer } from '../channels/address.ts'
+import { isLoopback, isOfThisMachine, usableAddresses, withoutPeer } from '../channels/address.ts'
 import { type Credentials, isPrivate, isPublic } from '../home/network.ts'
 import type { Admitted, Handshake, HandshakeContext, Role } from './handshake.ts'
 import { wrongSecret } from './handshake-errors.ts'
@@ -10,6 +10,7 @@ import { dropLostConnections, dropStaleBulk, reviewPath } from './paths.ts'
 import {
   connectionCount,
   connectionLost,
+  directConnection,
   ensurePeer,
   idOf,
   isRelayed,
@@ -67,7 +68,7 @@ function contextOf(state: LinkState, connection: Connection): HandshakeContext {
 /** Registers a connection after a successful handshake. @throws CairnError UNREACHABLE if it closed, BUSY */
 function admit(state: LinkState, connection: Connection, result: Admitted): void {
   const id = idOf(connection)
-  if (state.closed || connection.status !== 'open') throw connectionLost(id)
+  if (state.closing.aborted || connection.status !== 'open') throw connectionLost(id)
   // the secret was replaced during the handshake
   if (state.privateAdmission?.gatekeeper.admits(id) === false) throw wrongSecret(id)
   const peer = ensurePeer(state, id)
@@ -80,6 +81,7 @@ function admit(state: LinkState, connection: Connection, result: Admitted): void
   peer.addresses = [...new Set([...dialled, ...advertised])]
   peer.rttMs = result.rttMs
   peer.isLocal = isLoopback(connection.remoteAddr)
+  if (!isRelayed(connection)) peer.isRemote = !isOfThisMachine(connection.remoteAddr)
   peer.notBeforeMs = 0
   state.admitted.set(connection, result)
   state.refusals.delete(id)
@@ -89,7 +91,7 @@ function admit(state: LinkState, connection: Connection, result: Admitted): void
   list.push(connection)
   connection.addEventListener('close', () => {
     list.splice(list.indexOf(connection), 1)
-    if (state.closed) return
+    if (state.closing.aborted) return
     if (result.role === 'control') reviewPath(state, id)
     if (connectionCount(peer) === 0) state.on.disconnected(id)
     else if (result.role === 'control') dropStaleBulk(state, peer)
@@ -100,10 +102,30 @@ function admit(state: LinkState, connection: Connection, result: Admitted): void
   peer.onConnected?.(connection)
 }
 
-/** Runs the handshake once on an outbound connection. */
-export function initiateOnce(state: LinkState, connection: Connection, role: Role): Promise<Admitted> {
-  const known = state.handshakes.get(connection)
-  if (known !== undefined) return known
+/**
+ * Admits an outbound connection, and returns the one to use. Concurrent dials may reach a peer more than
+ * once. A further direct control connection is closed before its handshake, because a peer takes it for a
+ * replacement of the first.
+ */
+export async function admitOutbound(
+  state: LinkState,
+  connection: Connection,
+  role: Role
+): Promise<Connection> {
+  const id = idOf(connection)
+  const admitted = () => startHandshake(state, connection, role).then(() => connection)
+  if (role === 'bulk' || isRelayed(connection)) return admitted()
+  const first = directConnection(state, id) ?? state.admitting.get(id)
+  if (first !== undefined) {
+    connection.abort(new Error('already connected'))
+    return first
+  }
+  const admitting = admitted().finally(() => state.admitting.delete(id))
+  state.admitting.set(id, admitting)
+  return admitting
+}
+
+function startHandshake(state: LinkState, connection: Connection, role: Role): Promise<Admitted> {
   const { invite, secret } = state.credentials
   const exchange = () => initiate(state, connection, role)
   // Two members that redeem a single-use invite at once would compete for the same ref.

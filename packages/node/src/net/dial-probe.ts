@@ -2,17 +2,18 @@
 import { CairnError } from '@cairn/core'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { peerOf } from '../channels/address.ts'
+import { raceAddresses } from './address-race.ts'
 import { probeIdentity } from './identity-probe.ts'
 
 const PROBE_MS = 5_000
 
 /**
- * The first address at which the expected peer answers.
+ * An IP address at which the expected peer answers.
  * @param timeoutFactor timeout multiplier
  * @throws if it answers at none
  */
 export function firstReachable(addresses: readonly Multiaddr[], timeoutFactor: number): Promise<Multiaddr> {
-  return Promise.any(addresses.map((address) => probe(address, timeoutFactor)))
+  return raceAddresses(addresses, (address) => probe(address, timeoutFactor), { timeoutFactor })
 }
 
 async function probe(address: Multiaddr, timeoutFactor: number): Promise<Multiaddr> {
@@ -21,17 +22,13 @@ async function probe(address: Multiaddr, timeoutFactor: number): Promise<Multiad
   throw new CairnError('UNREACHABLE', `${address}: another node answers there`)
 }
 
-/** Like `dialAnew`, but an accepted TCP connection is enough, because a busy peer may answer late. */
-export async function acceptsConnections(
-  addresses: readonly Multiaddr[],
-  timeoutFactor: number
-): Promise<boolean> {
-  const probes = addresses.map((address) =>
+/** Like `firstReachable`, but an accepted TCP connection is enough, because a busy peer may answer late. */
+export function acceptsConnections(addresses: readonly Multiaddr[], timeoutFactor: number): Promise<boolean> {
+  const attempt = (address: Multiaddr) =>
     probe(address, timeoutFactor).catch((cause) => {
       if (!CairnError.is(cause, 'TIMEOUT')) throw cause
     })
-  )
-  return Promise.any(probes).then(
+  return raceAddresses(addresses, attempt, { timeoutFactor }).then(
     () => true,
     () => false
   )

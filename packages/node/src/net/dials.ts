@@ -1,17 +1,12 @@
 /** Outbound connections: to an address, to a known peer on demand, or to test reachability. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CairnError, type DialRoute, type PeerId } from '@cairn/core'
+import { CairnError, type DialRoute, errorsOf, type PeerId } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
-import {
-  dialError,
-  dnsNameOf,
-  peerOf,
-  readAddress,
-  usableAddresses,
-  withoutPeer
-} from '../channels/address.ts'
-import { initiateOnce } from './admission.ts'
+import { asCairnError } from '../base/errors.ts'
+import { dnsNameOf, peerOf, readAddress, usableAddresses, withoutPeer } from '../channels/address.ts'
+import { admitOutbound } from './admission.ts'
+import { connectTo } from './connect.ts'
 import { acceptsConnections, firstReachable } from './dial-probe.ts'
 import type { Role } from './handshake.ts'
 import {
@@ -22,10 +17,9 @@ import {
   idOf,
   isOpen,
   isRelayed,
-  type LinkState,
-  notPublicError
+  type LinkState
 } from './peers.ts'
-import { raceRoutes } from './route-race.ts'
+import { race } from './race.ts'
 
 /** Time for a peer behind NAT to receive a dial-back request and connect, ms. It takes five round trips. */
 const DIAL_BACK_MS = 3_000
@@ -33,24 +27,6 @@ const DIAL_BACK_MS = 3_000
 const ROUTE_STAGGER_MS = 2_000
 /** Delay after a failed dial, ms: one SWIM probe period. */
 const REDIAL_MS = 1_000
-/** libp2p may return a concurrent dial's connection, which has the other role. The dial is then retried. */
-const DIAL_TRIES_MAX = 3
-
-async function connect(state: LinkState, known: Multiaddr[], role: Role): Promise<Connection> {
-  const addresses = known.filter((address) => state.gate.mayDial(address))
-  if (addresses.length === 0) throw notPublicError(known)
-  for (let tries = 0; tries < DIAL_TRIES_MAX; tries++) {
-    const signal = AbortSignal.timeout(state.timeoutFactor * DIAL_MS)
-    try {
-      const connection = await state.libp2p.dial(addresses, { force: true, signal })
-      const result = await initiateOnce(state, connection, role)
-      if (result.role === role) return connection
-    } catch (cause) {
-      throw dialError(cause, addresses)
-    }
-  }
-  throw new CairnError('BUSY', `${addresses.map(String).join(', ')}: too many dials at once`)
-}
 
 /** Tries the addresses peer by peer until one admits this node. */
 export async function dialAny(
@@ -66,15 +42,11 @@ export async function dialAny(
   }
   let failure = new CairnError('UNREACHABLE', 'no address that can be dialled')
   for (const { peer, addresses } of groupByPeer(texts, undefined)) {
-    // A seed is dialled again and again. From behind NAT, the second connection would replace the first.
-    const id = peer ?? (state.isBehindNat?.() ? state.seedPeers.get(`${addresses}`) : undefined)
-    if (id !== undefined && state.peers.get(id)?.connections.control.some(isOpen)) return id
+    if (peer !== undefined && state.peers.get(peer)?.connections.control.some(isOpen)) return peer
     try {
-      const found = idOf(await connect(state, addresses, 'control'))
-      state.seedPeers.set(`${addresses}`, found)
-      return found
+      return idOf(await connectTo(state, addresses, 'control'))
     } catch (cause) {
-      const error = dialError(cause, addresses)
+      const error = asCairnError(cause)
       if (failure.code === 'UNREACHABLE' || error.code !== 'UNREACHABLE') failure = error
     }
   }
@@ -98,24 +70,29 @@ function dialByRoutes(
   texts: readonly string[],
   routes: readonly DialRoute[] = [{ type: 'direct' }]
 ): Promise<Connection> {
-  const attempt = async (route: DialRoute): Promise<Connection> => {
+  const attempt = async (route: DialRoute, signal: AbortSignal): Promise<Connection> => {
     const open = state.peers.get(id)?.connections.control.findLast(isOpen)
     if (open !== undefined) return open
-    if (route.type === 'direct') return dialDirect(state, id, texts, 'control')
+    if (route.type === 'direct') return dialDirect(state, id, texts, 'control', signal)
     return route.type === 'relay' ? dialRelayed(state, id, route.relay) : requestReversal(state, id)
   }
-  return raceRoutes(routes, attempt, state.timeoutFactor * ROUTE_STAGGER_MS)
+  const staggerMs = state.timeoutFactor * ROUTE_STAGGER_MS
+  // The first route is the most promising, so its failure explains the most.
+  return race(routes, attempt, { staggerMs, signal: state.closing }).catch((cause) =>
+    Promise.reject(errorsOf(cause)[0])
+  )
 }
 
 async function dialDirect(
   state: LinkState,
   id: PeerId,
   texts: readonly string[],
-  role: Role
+  role: Role,
+  signal?: AbortSignal
 ): Promise<Connection> {
   const addresses = groupByPeer(texts, id).flatMap((group) => group.addresses)
   if (addresses.length === 0) throw new CairnError('UNREACHABLE', `no address of ${id} is known`)
-  return connect(state, addresses, role)
+  return connectTo(state, addresses, role, signal)
 }
 
 async function dialRelayed(state: LinkState, id: PeerId, relay: PeerId): Promise<Connection> {
@@ -124,8 +101,7 @@ async function dialRelayed(state: LinkState, id: PeerId, relay: PeerId): Promise
     .catch((cause) => {
       throw new CairnError('UNREACHABLE', `${id} does not answer through its relay ${relay}`, { cause })
     })
-  await initiateOnce(state, connection, 'control')
-  return connection
+  return admitOutbound(state, connection, 'control')
 }
 
 async function connectToRelay(state: LinkState, relay: PeerId): Promise<Connection> {
@@ -184,7 +160,7 @@ async function dialKnown(state: LinkState, id: PeerId, role: Role): Promise<Conn
   const peer = ensurePeer(state, id)
   const refusal = state.refusals.get(id)
   if (refusal !== undefined) throw refusal
-  // Otherwise libp2p would return the same connection.
+  // That dial finds the address that works.
   if (role === 'bulk') await peer.dialling.control?.catch(() => {})
   const open = bestConnection(peer, role)
   if (open !== undefined) return open
@@ -210,10 +186,10 @@ async function dialKnown(state: LinkState, id: PeerId, role: Role): Promise<Conn
   }
 }
 
-/** The first part of a direct connection's address: `/ip4/192.0.2.1`, or the dialled name. */
+/** The first part of a direct connection's address: `/ip4/192.0.2.1`. */
 export function hostOf(state: LinkState, id: PeerId): string | undefined {
   const address = directConnection(state, id)?.remoteAddr
-  return address && /^\/(?:ip[46]|dns[46]?)\/[^/]{1,90}(?=\/)/.exec(address.toString())?.[0]
+  return address && /^\/ip[46]\/[^/]+/.exec(address.toString())?.[0]
 }
 
 export async function probePort(state: LinkState, id: PeerId, port: number): Promise<boolean> {

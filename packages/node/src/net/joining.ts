@@ -4,6 +4,7 @@
  */
 import { CairnError, type CoreEvent, MEMBER_LIMITS, type PeerId } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
+import { readAddress, worthNaming } from '../channels/address.ts'
 import { type Credentials, type Network, parseInvite } from '../home/network.ts'
 import type { Transport } from './transport-types.ts'
 
@@ -221,7 +222,8 @@ function noMemberAnswered(addresses: readonly string[], failure: CairnError | un
     })
   }
   if (failure?.hint !== undefined) return failure
-  return new CairnError(failure?.code ?? 'UNREACHABLE', `no answer from ${addresses.join(', ')}${because}`, {
+  const where = worthNaming(addresses.flatMap((text) => readAddress(text) ?? [])).join(', ')
+  return new CairnError(failure?.code ?? 'UNREACHABLE', `no answer from ${where}${because}`, {
     cause: failure,
     hint: 'is that node running, and does it listen on an address that this machine reaches (--listen)?'
   })

@@ -3,8 +3,8 @@
  * nothing until the handshake admits them (`admission.ts`). A peer is connected while it has at least one
  * admitted connection.
  */
-import { type CairnError, createLru, GOSSIP_LIMITS, type PeerId } from '@cairn/core'
-import type { Connection } from '@libp2p/interface'
+import { CairnError, type PeerId } from '@cairn/core'
+import { type Connection, setMaxListeners } from '@libp2p/interface'
 import { serialQueue } from '../base/serial-queue.ts'
 import { createHostLimit } from '../channels/host-limit.ts'
 import {
@@ -14,6 +14,7 @@ import {
   type StreamServer,
   serveHandshake
 } from './admission.ts'
+import { createDialPermits } from './connect.ts'
 import {
   canDial,
   connectionTo,
@@ -92,13 +93,16 @@ export interface Links {
 
 export function createLinks(options: LinkOptions): Links {
   const { timeoutFactor = 1, handshakeMs } = options
+  const closing = new AbortController()
+  setMaxListeners(Number.POSITIVE_INFINITY, closing.signal) // one for each dial
   const state: LinkState = {
     ...options,
     timeoutFactor,
     handshakeMs: timeoutFactor * handshakeMs,
     peers: new Map(),
     dials: new Map(),
-    seedPeers: createLru({ max: GOSSIP_LIMITS.candidates }),
+    dialPermits: createDialPermits(),
+    admitting: new Map(),
     admitted: new WeakMap(),
     handshakes: new WeakMap(),
     refusals: createPeerCache(),
@@ -107,7 +111,7 @@ export function createLinks(options: LinkOptions): Links {
     hostLimit: createHostLimit(UNADMITTED_PER_HOST_MAX),
     serialize: serialQueue(),
     tryDirect: (id) => tryDirect(state, id),
-    closed: false
+    closing: closing.signal
   }
   const { peers } = state
   const disconnect = (id: PeerId): void => {
@@ -152,8 +156,6 @@ export function createLinks(options: LinkOptions): Links {
       state.refusals = createPeerCache()
       return [...peers.keys()].filter((id) => state.privateAdmission?.gatekeeper.admits(id) === false)
     },
-    close() {
-      state.closed = true
-    }
+    close: () => closing.abort(new CairnError('UNREACHABLE', 'this node is stopping'))
   }
 }

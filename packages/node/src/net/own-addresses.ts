@@ -5,8 +5,14 @@
  */
 import { CairnError } from '@cairn/core'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
-import { interfaceAddresses } from '../base/interfaces.ts'
-import { advertisable, dnsNameOf, isLoopback, readAddress, withoutPeer } from '../channels/address.ts'
+import {
+  advertisable,
+  dnsNameOf,
+  isLoopback,
+  isOfThisMachine,
+  readAddress,
+  withoutPeer
+} from '../channels/address.ts'
 import { checkListen } from '../channels/libp2p.ts'
 import { isPublicAddress } from '../channels/public-addresses.ts'
 import { resolveNames } from '../channels/resolve.ts'
@@ -33,7 +39,7 @@ async function bindingsOfOne(address: string): Promise<Binding[]> {
   if (name === undefined) return [{ address }]
   checkAdvertise([address])
   const found = [...new Set(await resolveNames([address]))]
-  const local = found.filter(isOfThisMachine)
+  const local = found.filter((one) => isOfThisMachine(multiaddr(one)))
   if (local.length === 0) {
     const why =
       found.length === 0
@@ -46,11 +52,6 @@ async function bindingsOfOne(address: string): Promise<Binding[]> {
   // Each address would get a different free port.
   const bound = portIn(address) === 0 ? local.slice(0, 1) : local
   return bound.map((one) => ({ address: one, name: hostPartOf(address) }))
-}
-
-function isOfThisMachine(address: string): boolean {
-  const host = hostIn(address)
-  return host.startsWith('127.') || interfaceAddresses().some((one) => one.address === host)
 }
 
 /** @throws CairnError BAD_CONFIG unless peers could dial each address */

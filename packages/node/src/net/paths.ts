@@ -62,7 +62,7 @@ export function reviewPath(state: LinkState, id: PeerId): void {
   const relayed = peer.connections.control.filter(isRelayed)
   if (isRelayed(best)) {
     state.tryDirect(id)
-    peer.pathTimer = setTimeout(() => state.closed || reviewPath(state, id), DIRECT_RETRY_MS).unref()
+    peer.pathTimer = setTimeout(() => state.closing.aborted || reviewPath(state, id), DIRECT_RETRY_MS).unref()
   } else if (relayed.length > 0) {
     peer.pathTimer = setTimeout(() => {
       for (const connection of relayed) connection.abort(new Error('replaced by a direct connection'))

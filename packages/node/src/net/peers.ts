@@ -12,6 +12,7 @@ import {
 } from '@cairn/core'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
+import type { Semaphore } from '../base/semaphore.ts'
 import { readAddress, relayIn, withoutPeer } from '../channels/address.ts'
 import type { RelayClient } from '../channels/circuit-relay.ts'
 import type { HostLimit } from '../channels/host-limit.ts'
@@ -20,7 +21,7 @@ import type { Credentials } from '../home/network.ts'
 import type { Admitted, Role } from './handshake.ts'
 import type { PrivateAdmission } from './private-handshake.ts'
 
-/** Timeout for all addresses of one peer, ms. A handshake takes 30 ms, or seconds under load. */
+/** Timeout of a circuit, a reservation or the wait for a dial's permit, ms. Each takes seconds under load. */
 export const DIAL_MS = 10_000
 
 /** How long a permanent refusal (wrong network, secret or version) is cached, ms. */
@@ -47,6 +48,8 @@ export interface Peer {
   addresses: string[]
   rttMs: number | undefined
   isLocal?: boolean
+  /** Whether its last direct connection came from, or led to, another machine. */
+  isRemote?: boolean
   dialling: Partial<Record<Role, Promise<Connection>>>
   notBeforeMs: number
   isHidden: boolean
@@ -60,6 +63,10 @@ export interface Peer {
 
 export interface LinkOptions {
   libp2p: Libp2p
+  /** Opens an encrypted connection to one IP address. */
+  dial(address: Multiaddr, signal: AbortSignal): Promise<Connection>
+  /** The IP addresses and ports on which this node listens. */
+  bound(): Multiaddr[]
   self: PeerId
   /** Read at each handshake. Completed from the first node that admits this one. */
   credentials: Credentials
@@ -80,14 +87,15 @@ export interface LinkOptions {
   timeoutFactor?: number | undefined
 }
 
-/** The state shared by `dials.ts`, `admission.ts` and `links.ts`. */
+/** The state shared by `dials.ts`, `connect.ts`, `admission.ts` and `links.ts`. */
 export interface LinkState extends LinkOptions {
   timeoutFactor: number
   peers: Map<PeerId, Peer>
   /** Dials in progress that the membership protocol requested. */
   dials: Map<PeerId, Promise<Connection>>
-  /** The peer that last answered at each configured address. */
-  seedPeers: Lru<string, PeerId>
+  dialPermits: Semaphore
+  /** Direct control connections of this node's dials, during their handshake. */
+  admitting: Map<PeerId, Promise<Connection>>
   admitted: WeakMap<Connection, Admitted>
   /** Handshakes started by either side, at most one per connection. */
   handshakes: WeakMap<Connection, Promise<Admitted>>
@@ -100,7 +108,8 @@ export interface LinkState extends LinkOptions {
   serialize<T>(work: () => Promise<T>): Promise<T>
   /** Tries to replace a relayed connection, in the background. */
   tryDirect(peer: PeerId): void
-  closed: boolean
+  /** Aborts when the links are closed. */
+  closing: AbortSignal
 }
 
 export function ensurePeer({ peers }: LinkState, id: PeerId): Peer {

@@ -94,6 +94,8 @@ function createComponents(
   const relayClient = createRelayClient(components, (options.timeoutFactor ?? 1) * DIAL_MS)
   const links = createLinks({
     ...{ libp2p, self: id, credentials, privateAdmission, gate, relayClient, routesTo: options.routesTo },
+    dial: libp2p.services.dialling.dial,
+    bound,
     isBehindNat: options.isBehindNat,
     onJoinedPublic: own.resolve,
     addresses: () => own.all().map(withoutPeer),

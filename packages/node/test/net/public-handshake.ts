@@ -11,6 +11,7 @@ import { joinNetwork } from '../../src/net/joining.ts'
 import { createLinks, type Links } from '../../src/net/links.ts'
 import { createNode } from '../../src/node.ts'
 import { temporary } from '../support/home.ts'
+import { fakeHosts } from '../support/hosts.ts'
 import { blocksOf, uploadOn } from '../support/nodes.ts'
 import { codeOf, openPeer, until } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
@@ -100,16 +101,14 @@ strangers(
 /** Links over a dialler that records addresses instead of dialling them. */
 function recording(isStrict: boolean): { links: Links; dialled: string[] } {
   const dialled: string[] = []
-  const libp2p = {
-    addEventListener: () => undefined,
-    async dial(addresses: unknown) {
-      dialled.push(...[addresses].flat().map(String))
-      throw new Error('not here')
-    }
-  }
   const links = createLinks({
-    libp2p: libp2p as unknown as Parameters<typeof createLinks>[0]['libp2p'],
-    self: PEER as never,
+    libp2p: new EventTarget() as Parameters<typeof createLinks>[0]['libp2p'],
+    async dial(address) {
+      dialled.push(`${address}`)
+      throw new Error('not here')
+    },
+    bound: () => [],
+    self: 'self' as never,
     credentials: {},
     relayClient: undefined as never,
     gate: createDialPolicy(() => isStrict),
@@ -120,27 +119,31 @@ function recording(isStrict: boolean): { links: Links; dialled: string[] } {
   return { links, dialled }
 }
 
-strangers('untrusted peers cannot make this node dial loopback, the LAN or a metadata service', async () => {
-  const inside = ['/ip4/127.0.0.1', '/ip4/192.168.1.1', '/ip4/169.254.169.254', '/ip6/::1', '/ip6/fe80::1']
-  const hidden = [
-    '/ip6/::ffff:10.0.0.1',
-    '/dns4/localhost',
-    '/dns/metadata.google.internal',
-    '/ip4/224.0.0.1'
-  ]
-  const reported = [...inside, ...hidden].map((host) => `${host}/tcp/80`)
-  const good = '/ip4/8.8.8.8/tcp/4001'
-  const strict = recording(true)
-  const full = [...reported, good].map((address) => `${address}/p2p/${PEER}`)
-  assert.is(await codeOf(strict.links.dial(full)), 'UNREACHABLE')
-  strict.links.setAddresses(PEER as never, [...reported, good])
-  assert.is(await codeOf(strict.links.connection(PEER as never, 'bulk')), 'UNREACHABLE')
-  assert.equal(strict.dialled, [`${good}/p2p/${PEER}`, `${good}/p2p/${PEER}`])
-  assert.is(await codeOf(strict.links.dial(full.slice(0, -1))), 'FORBIDDEN')
-  const elsewhere = recording(false)
-  await codeOf(elsewhere.links.dial(full))
-  assert.is(elsewhere.dialled.length, full.length, 'other networks dial them all')
-})
+strangers(
+  'untrusted peers cannot make this node dial loopback, the LAN or a metadata service',
+  scoped(async (use) => {
+    use(fakeHosts()).set('localhost', '127.0.0.1').set('metadata.google.internal', '169.254.169.254')
+    const inside = ['/ip4/127.0.0.1', '/ip4/192.168.1.1', '/ip4/169.254.169.254', '/ip6/::1', '/ip6/fe80::1']
+    const hidden = [
+      '/ip6/::ffff:10.0.0.1',
+      '/dns4/localhost',
+      '/dns/metadata.google.internal',
+      '/ip4/224.0.0.1'
+    ]
+    const reported = [...inside, ...hidden].map((host) => `${host}/tcp/80`)
+    const good = '/ip4/8.8.8.8/tcp/4001'
+    const strict = recording(true)
+    const full = [...reported, good].map((address) => `${address}/p2p/${PEER}`)
+    assert.is(await codeOf(strict.links.dial(full)), 'UNREACHABLE')
+    strict.links.setAddresses(PEER as never, [...reported, good])
+    assert.is(await codeOf(strict.links.connection(PEER as never, 'bulk')), 'UNREACHABLE')
+    assert.equal(strict.dialled, [`${good}/p2p/${PEER}`, `${good}/p2p/${PEER}`])
+    assert.is(await codeOf(strict.links.dial(full.slice(0, -1))), 'FORBIDDEN')
+    const elsewhere = recording(false)
+    await codeOf(elsewhere.links.dial(full))
+    assert.is(elsewhere.dialled.length, full.length, 'other networks dial them all')
+  })
+)
 
 strangers('a candidate that is retried before it has answered is dialled once', async () => {
   const { links, dialled } = recording(false)

@@ -93,16 +93,4 @@ relaying(
   })
 )
 
-relaying(
-  'a node behind NAT does not connect twice to a seed, which would end its circuits',
-  scoped(async (use) => {
-    const network = newNetwork({ open: false })
-    const relay = use(await openPeer(network))
-    const home = use(await openPeer(network, { isBehindNat: () => true }))
-    const seed = `/ip4/127.0.0.1/tcp/${relay.transport.ports()[0]}`
-    // More than the connections that one peer may have.
-    for (let i = 0; i < 10; i++) assert.is(await home.transport.dial([seed]), relay.id)
-  })
-)
-
 relaying.run()

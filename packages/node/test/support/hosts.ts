@@ -1,4 +1,7 @@
-/** A hosts table that replaces the system's resolver in this process. No query leaves the machine. */
+/**
+ * A hosts table that replaces the system's resolver in this process. No query leaves the machine. Spaces
+ * separate the addresses of a name.
+ */
 import dns from 'node:dns'
 import { syncBuiltinESMExports } from 'node:module'
 import { isIP } from 'node:net'
@@ -7,8 +10,8 @@ export function fakeHosts(): Map<string, string> & AsyncDisposable {
   const hosts = new Map<string, string>()
   const real = { lookup: dns.lookup, promised: dns.promises.lookup }
   const find = async (name: string) => {
-    const address = isIP(name) === 0 ? hosts.get(name) : name
-    if (address !== undefined) return [{ address, family: isIP(address) }]
+    const found = isIP(name) === 0 ? hosts.get(name) : name
+    if (found !== undefined) return found.split(' ').map((address) => ({ address, family: isIP(address) }))
     throw Object.assign(new Error(`getaddrinfo ENOTFOUND ${name}`), { code: 'ENOTFOUND' })
   }
   type Done = (error: Error | null, ...found: unknown[]) => void
