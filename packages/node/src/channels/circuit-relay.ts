@@ -3,8 +3,20 @@
  * protocol. It is not registered with libp2p, where it would discover relays and serve any connection: it is
  * given the admitted connection for each step.
  */
-import type { CircuitRelayServerComponents, CircuitRelayTransportComponents } from '@libp2p/circuit-relay-v2'
-import { type Connection, type PeerId, type Stream, type StreamHandler, start, stop } from '@libp2p/interface'
+import type {
+  CircuitRelayServerComponents,
+  CircuitRelayService,
+  CircuitRelayTransportComponents
+} from '@libp2p/circuit-relay-v2'
+import {
+  type Connection,
+  type PeerId,
+  type Stream,
+  type StreamHandler,
+  setMaxListeners,
+  start,
+  stop
+} from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 
 export const HOP_PROTOCOL = '/libp2p/circuit/relay/0.2.0/hop'
@@ -145,6 +157,7 @@ export async function startHopServer(components: RelayComponents, options: HopOp
       reservationTtl: options.reservationMs
     }
   })(isolated)
+  replaceExpiry(server.reservations, options.reservationMs)
   await start(server)
   return {
     async serve(stream, connection) {
@@ -156,4 +169,36 @@ export async function startHopServer(components: RelayComponents, options: HopOp
       await stop(server)
     }
   }
+}
+
+/**
+ * Gives each new reservation a signal that renewals postpone. The library's own signal cannot cancel the
+ * timer of a renewal, which would end the reservation and its circuits despite all later renewals.
+ */
+function replaceExpiry(reservations: CircuitRelayService['reservations'], ms: number): void {
+  const set = reservations.set.bind(reservations)
+  reservations.set = (peer, reservation) => {
+    if (reservations.get(peer) === reservation) return
+    reservation.signal.clear()
+    reservation.signal = renewableSignal(ms)
+    reservation.signal.addEventListener('abort', () => {
+      if (reservations.get(peer) === reservation) reservations.delete(peer)
+    })
+    set(peer, reservation)
+  }
+}
+
+function renewableSignal(ms: number): AbortSignal & { reset(): void; clear(): void } {
+  const controller = new AbortController()
+  setMaxListeners(Number.POSITIVE_INFINITY, controller.signal) // one for each circuit
+  const expire = (): void => controller.abort()
+  let deadline: AbortSignal | undefined
+  const clear = (): void => deadline?.removeEventListener('abort', expire)
+  const reset = (): void => {
+    clear()
+    deadline = AbortSignal.timeout(ms)
+    deadline.addEventListener('abort', expire)
+  }
+  reset()
+  return Object.assign(controller.signal, { reset, clear })
 }

@@ -21,7 +21,7 @@ import type { Egress } from '../home/egress-limit.ts'
 const RESERVATIONS_MAX = 512
 const RESERVATIONS_PER_HOST_MAX = 64
 /** A reservation and its circuits end this long after the last renewal, ms. */
-const RESERVATION_MS = 6 * RESERVATION_RENEWAL_MS
+export const RESERVATION_MS = 6 * RESERVATION_RENEWAL_MS
 /** Timeout of a request, including the target's answer, ms. */
 const REQUEST_MS = 10_000
 /** Open circuits. Each has two streams. */

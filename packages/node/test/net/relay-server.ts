@@ -1,5 +1,6 @@
 /** Circuits between real transports that know no direct address of each other. */
 import { randomBytes } from 'node:crypto'
+import { mock } from 'node:test'
 import type { DialRoute } from '@cairn/core'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { multiaddr } from '@multiformats/multiaddr'
@@ -8,6 +9,7 @@ import * as assert from 'uvu/assert'
 import { createRelayClient } from '../../src/channels/circuit-relay.ts'
 import { makeLibp2p } from '../../src/channels/libp2p.ts'
 import { newNetwork } from '../../src/home/network.ts'
+import { RESERVATION_MS } from '../../src/net/relay-server.ts'
 import { codeOf, entryOf, openPeer, type TestPeer, until } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -89,6 +91,34 @@ relaying(
       assert.is.not(await codeOf(client.dial(connection, b.id)), 'resolved')
     } finally {
       await stranger.stop()
+    }
+  })
+)
+
+relaying(
+  'a circuit lasts until the last renewal of its reservation expires',
+  scoped(async (use) => {
+    const expiries: AbortController[] = []
+    const timeout = AbortSignal.timeout.bind(AbortSignal)
+    const timeouts = mock.method(AbortSignal, 'timeout', (ms: number) => {
+      if (ms !== RESERVATION_MS) return timeout(ms)
+      const expiry = new AbortController()
+      expiries.push(expiry)
+      return expiry.signal
+    })
+    try {
+      const { relay, a, b, push } = await openRelayed(use)
+      await a.transport.dial([], b.id)
+      for (let i = 0; i < 2; i++) assert.ok(await b.transport.reserve(relay.id))
+      const last = expiries.pop()
+      for (const earlier of expiries) earlier.abort()
+      await push(randomBytes(100))
+      assert.not(a.log.join().includes('disconnected'))
+      last?.abort()
+      await until(() => a.log.join().includes('disconnected'), 'the circuit ends')
+      assert.is(await codeOf(a.transport.dial([], b.id)), 'UNREACHABLE')
+    } finally {
+      timeouts.mock.restore()
     }
   })
 )
