@@ -429,6 +429,12 @@ export { type Ack, FULL_MARK } from './transfer/write-quorum.ts'
 export { COPY_UNDER_WAY, isCopyUnderWay } from './transfer/write-state.ts'
 export type { Core, CoreAction, CoreEvent, CoreOptions } from './types.ts'
 export {
+  createRelayAllowance,
+  judgeRelayed,
+  type RelayAllowance,
+  recordLimit
+} from './uplink/relay-allowance.ts'
+export {
   closeSendFlow,
   DELIVERY_REPORT_MS,
   type DeliveryReport,

@@ -70,6 +70,7 @@ export function transportEvents(to: {
       to.retain(peer, undefined)
       dispatch({ type: 'connected', peer })
     },
+    relayLimited: (reason) => log('warn', `relaying only gossip and votes, because ${reason}`),
     path: (peer, path) => dispatch({ type: 'path', peer, path }),
     unreached: (peer) => dispatch({ type: 'unreached', peer }),
     disconnected: (peer) => dispatch({ type: 'disconnected', peer }),

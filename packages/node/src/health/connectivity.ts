@@ -8,6 +8,7 @@ import {
   members,
   onlineRelaysOf,
   peerLevel,
+  relayTo,
   siteOf
 } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
@@ -32,6 +33,17 @@ export function connectivityOf(shell: Ports): Connectivity {
   )
   const relaying = `, and a relay for ${clients.length} ${clients.length === 1 ? 'node' : 'nodes'}`
   return described('direct', `directly reachable${clients.length > 0 ? relaying : ''}`)
+}
+
+/** Why blocks cannot pass a relay that this node uses, if one has reached its owner's limit. */
+export async function relayBlockage(shell: Ports & Pick<Shell, 'transport'>): Promise<string | undefined> {
+  const { core, transport, nameOf } = shell
+  const relays = new Set(transport.connectedPeers().flatMap((peer) => relayTo(core.membership, peer) ?? []))
+  const reasons = Array.from(relays, async (relay) => {
+    const refusal = await transport.relayRefusal(relay)
+    return refusal && `the relay ${nameOf(relay)} passes no blocks (--lend): ${refusal}`
+  })
+  return (await Promise.all(reasons)).find((reason) => reason !== undefined)
 }
 
 const loggedTypes = new WeakMap<object, Connectivity['type']>()
@@ -78,7 +90,5 @@ function remedyFor({ core, nameOf }: Ports, others: readonly Member[]): string {
   const stopped = others.find((one) => one.state === 'dead' && !isBehindNat(one))
   if (stopped !== undefined) return `start ${nameOf(stopped.id)}, or another node with an open port`
   const isOld = ({ id, state }: Member) => isOnline(state) && peerLevel(core, id) < LEVEL_0_4
-  return others.some(isOld)
-    ? 'upgrade the remaining nodes'
-    : 'start a node with an open port, or raise its --lend limit'
+  return others.some(isOld) ? 'upgrade the remaining nodes' : 'start a node with an open port'
 }

@@ -11,6 +11,7 @@ import { type Reached, reachable, reachableIn } from '../blocks/dag.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { INQUIRY_KEYS, inquire, survey } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
+import { relayBlockage } from './connectivity.ts'
 import { listedNodes, offlineNodes } from './forget.ts'
 import { disksWithOnlyCopies, offlineDisks } from './local-faults.ts'
 import type { LossCheck } from './loss-check.ts'
@@ -22,7 +23,7 @@ import { countSurplusReplicas } from './surplus-replicas.ts'
 
 export type StatusDeps = NameStatusDeps &
   StatusTextDeps &
-  Pick<Shell, 'reads' | 'refs' | 'events' | 'expediteSummaries'>
+  Pick<Shell, 'reads' | 'refs' | 'events' | 'expediteSummaries' | 'transport'>
 
 export interface SafetyReporter {
   /** Treats the nodes in `without` as lost. With `recordsForecast`, a repair is timed against its ETA. */
@@ -65,6 +66,8 @@ export function createSafetyReporter(
         ...names.problems,
         ...(blocks.nameProblems ?? [])
       ])
+      const blockage = report.repairing.blocks > 0 ? await relayBlockage(shell) : undefined
+      if (blockage !== undefined) return { ...report, reason: `${report.reason}; ${blockage}` }
       const etaMs = without === undefined ? etaMsOf(shell, answer.tally) : undefined
       if (etaMs === undefined) return report
       if (etaMs > 0 && recordsForecast) forecasts.record(etaMs, report.repairing)

@@ -60,17 +60,19 @@ export function createEgress(saved: EgressHours, limits: EgressLimits): Egress {
 /** Interval between saves of the counters, ms. A killed node loses at most this much. */
 const SAVE_MS = 60_000
 
-/** Saves the counters periodically. Returns a function that stops and saves them once more. */
+/**
+ * Saves the counters periodically if one has grown. The expiry of an old hour needs no write, which would
+ * wake an idle disk. Returns a function that stops and saves them once more.
+ */
 export function persistEgress(
   egress: Pick<Egress, 'hours'>,
   { save, failed }: { save(hours: EgressHours): Promise<void>; failed(error: unknown): void }
 ): () => Promise<void> {
-  let saved = JSON.stringify(egress.hours(Date.now()))
+  let saved = egress.hours(Date.now())
   const check = async (): Promise<void> => {
     const hours = egress.hours(Date.now())
-    const now = JSON.stringify(hours)
-    if (now === saved) return
-    saved = now
+    if (Object.entries(hours).every(([hour, bytes]) => bytes === saved[hour])) return
+    saved = hours
     await save(hours).catch(failed)
   }
   const timer = setInterval(check, SAVE_MS)

@@ -70,13 +70,20 @@ function dialByRoutes(
   texts: readonly string[],
   routes: readonly DialRoute[] = [{ type: 'direct' }]
 ): Promise<Connection> {
+  const staggerMs = state.timeoutFactor * ROUTE_STAGGER_MS
+  const hasOtherRelay = routes.filter(({ type }) => type === 'relay').length > 1
   const attempt = async (route: DialRoute, signal: AbortSignal): Promise<Connection> => {
     const open = state.peers.get(id)?.connections.control.findLast(isOpen)
     if (open !== undefined) return open
     if (route.type === 'direct') return dialDirect(state, id, texts, 'control', signal)
-    return route.type === 'relay' ? dialRelayed(state, id, route.relay) : requestReversal(state, id)
+    if (route.type === 'reversal') return requestReversal(state, id)
+    const hop = await connectToRelay(state, route.relay).catch(throughRelay(id, route.relay))
+    // A relay that passes no blocks lets the other one start and finish first.
+    if (hasOtherRelay && (await state.relayRefusal(route.relay)) !== undefined)
+      await sleep(2 * staggerMs, undefined, { signal, ref: false })
+    const circuit = await state.relayClient.dial(hop, id).catch(throughRelay(id, route.relay))
+    return admitOutbound(state, circuit, 'control')
   }
-  const staggerMs = state.timeoutFactor * ROUTE_STAGGER_MS
   // The first route is the most promising, so its failure explains the most.
   return race(routes, attempt, { staggerMs, signal: state.closing }).catch((cause) =>
     Promise.reject(errorsOf(cause)[0])
@@ -95,13 +102,10 @@ async function dialDirect(
   return connectTo(state, addresses, role, signal)
 }
 
-async function dialRelayed(state: LinkState, id: PeerId, relay: PeerId): Promise<Connection> {
-  const connection = await connectToRelay(state, relay)
-    .then((hop) => state.relayClient.dial(hop, id))
-    .catch((cause) => {
-      throw new CairnError('UNREACHABLE', `${id} does not answer through its relay ${relay}`, { cause })
-    })
-  return admitOutbound(state, connection, 'control')
+function throughRelay(id: PeerId, relay: PeerId): (cause: unknown) => never {
+  return (cause) => {
+    throw new CairnError('UNREACHABLE', `${id} does not answer through its relay ${relay}`, { cause })
+  }
 }
 
 async function connectToRelay(state: LinkState, relay: PeerId): Promise<Connection> {

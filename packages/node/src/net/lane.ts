@@ -29,6 +29,7 @@ export interface LaneMode {
    * they need no handshake and no slow start.
    */
   isSmall?: boolean
+  carriesBlocks?: boolean
 }
 
 export interface LaneOptions {
@@ -71,11 +72,7 @@ export interface Lane {
   stallTimer: NodeJS.Timeout
 }
 
-export async function openLane(
-  peer: PeerId,
-  options: LaneOptions,
-  openOptions: LaneMode & { carriesBlocks?: boolean }
-): Promise<Lane> {
+export async function openLane(peer: PeerId, options: LaneOptions, openOptions: LaneMode): Promise<Lane> {
   const channel = await options.open(peer, openOptions)
   const { isPush, isSmall = false, carriesBlocks = false } = openOptions
   const isReported = carriesBlocks && options.isReporting(peer)

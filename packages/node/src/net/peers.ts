@@ -20,6 +20,7 @@ import type { DialPolicy } from '../channels/public-addresses.ts'
 import type { Credentials } from '../home/network.ts'
 import type { Admitted, Role } from './handshake.ts'
 import type { PrivateAdmission } from './private-handshake.ts'
+import type { RelayRefusal } from './relay-limit.ts'
 
 /** Timeout of a circuit, a reservation or the wait for a dial's permit, ms. Each takes seconds under load. */
 export const DIAL_MS = 10_000
@@ -74,6 +75,7 @@ export interface LinkOptions {
   privateAdmission?: PrivateAdmission | undefined
   gate: DialPolicy
   relayClient: RelayClient
+  relayRefusal: RelayRefusal
   /** Whether this node has found that it cannot be dialled. */
   isBehindNat?: (() => boolean) | undefined
   /** The core's `dialRoutes`. Without it, peers are dialled directly. */

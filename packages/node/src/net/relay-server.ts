@@ -1,13 +1,19 @@
 /**
  * The relay that every node offers to admitted peers. It forwards ciphertext between two of them. The bytes
- * pass through the send scheduler and count as egress, so the owner's limits on rate and volume apply.
+ * pass through the send scheduler, so the owner's limit on the rate applies. Beyond an allowance for gossip
+ * and votes they count as egress. At the limit on volume only that allowance passes, and the ends of a
+ * circuit send no blocks (`relay-limit.ts`).
  */
 import {
   CairnError,
   closeSendFlow,
+  createRelayAllowance,
   createSendFlow,
+  judgeRelayed,
   type PeerId,
   RESERVATION_RENEWAL_MS,
+  type RelayAllowance,
+  recordLimit,
   scheduleSend,
   type Uplink
 } from '@cairn/core'
@@ -39,6 +45,8 @@ export interface RelayServerOptions {
   uplink: Uplink
   /** Undefined while the node starts. */
   egress(): Pick<Egress, 'refusal' | 'sent'> | undefined
+  /** The owner's limit on volume has been reached. */
+  onLimit(reason: string): void
   /** The admitted, direct control connection to a peer. */
   connectionTo(peer: PeerId): Connection | undefined
 }
@@ -47,15 +55,22 @@ interface State extends RelayServerOptions {
   /** The bytes that wait in the scheduler for each stream. */
   queues: Map<Stream, Uint8ArrayList>
   uncheckedBytes: number
+  allowance: RelayAllowance
 }
 
-export function createRelayServer(options: RelayServerOptions): HopServer {
-  const state: State = { ...options, queues: new Map(), uncheckedBytes: 0 }
+export interface RelayServer extends HopServer {
+  /** The reason why this relay passes no blocks now, if there is one. */
+  refusal(): string | undefined
+}
+
+export function createRelayServer(options: RelayServerOptions): RelayServer {
+  const state: State = { ...options, queues: new Map(), uncheckedBytes: 0, allowance: createRelayAllowance() }
   const hostIn = (address: Multiaddr | undefined) => address?.getComponents()[0]?.value
   let server: Promise<HopServer> | undefined
   return {
+    refusal: () => checkLimit(state),
     async serve(stream, connection) {
-      if (abortIfOverLimit(state, stream)) return
+      checkLimit(state) // before the circuit exists, so that it is not among those that are closed
       server ??= startHopServer(options.components, {
         ...{ reservationsMax: RESERVATIONS_MAX, reservationMs: RESERVATION_MS, requestMs: REQUEST_MS },
         connectionTo: (peer) =>
@@ -74,10 +89,27 @@ export function createRelayServer(options: RelayServerOptions): HopServer {
   }
 }
 
-function abortIfOverLimit({ egress }: State, stream: Stream): boolean {
+/**
+ * Returns the reason if the owner's limit is reached. When that begins, all circuits are closed to end their
+ * transfers. Their ends connect again at once.
+ */
+function checkLimit({ egress, allowance, queues, onLimit }: State): string | undefined {
   const refusal = egress()?.refusal(Date.now())
-  if (refusal !== undefined) stream.abort(new CairnError('BUSY', refusal))
-  return refusal !== undefined
+  if (recordLimit(allowance, refusal !== undefined) && refusal !== undefined) {
+    onLimit(refusal)
+    for (const stream of [...queues.keys()]) stream.abort(new CairnError('BUSY', refusal))
+  }
+  return refusal
+}
+
+/** Accounts for bytes that have arrived for a stream. Closes the stream if they may not pass. */
+function mayForward(state: State, stream: Stream, to: PeerId, bytes: number): boolean {
+  const refusal = checkLimit(state)
+  if (!state.queues.has(stream)) return false
+  const verdict = judgeRelayed(state.allowance, to, bytes, performance.now())
+  if (verdict === 'counted') state.egress()?.sent(bytes, Date.now())
+  if (verdict === 'refused') stream.abort(new CairnError('BUSY', `${refusal}`))
+  return verdict !== 'refused'
 }
 
 /** Diverts what the library writes to a stream, because its own queue is neither limited nor counted. */
@@ -89,7 +121,6 @@ function scheduleWrites(state: State, stream: Stream, to: PeerId): void {
   const write = (bytes: number): void => {
     const slice = queue.sublist(0, bytes)
     queue.consume(bytes)
-    state.egress()?.sent(bytes, Date.now())
     try {
       send(slice)
     } catch (cause) {
@@ -109,7 +140,7 @@ function scheduleWrites(state: State, stream: Stream, to: PeerId): void {
   })
   stream.send = (data) => {
     const { byteLength } = data
-    if (abortIfOverLimit(state, stream) || !queues.has(stream)) return true
+    if (!mayForward(state, stream, to, byteLength)) return true
     queue.append(data)
     if (!isScheduled) {
       isScheduled = true

@@ -12,6 +12,7 @@ import type { Links } from './links.ts'
 import type { OwnAddresses } from './own-addresses.ts'
 import type { LinkEvents, LinkOptions } from './peers.ts'
 import type { PrivateAdmission } from './private-handshake.ts'
+import type { RelayRefusal } from './relay-limit.ts'
 import type { RelayServerOptions } from './relay-server.ts'
 import type { Rpc, RpcResponder } from './rpc.ts'
 
@@ -25,6 +26,8 @@ export interface TransportEvents extends LinkEvents {
   message(peer: PeerId, bytes: Uint8Array): void
   /** A peer was discovered on the LAN. Recently refused peers are omitted. */
   found(peer: PeerId, addresses: string[]): void
+  /** This node has reached its owner's limit on volume, and relays no more blocks. */
+  relayLimited?: RelayServerOptions['onLimit']
   fetchProgress?: LaneOptions['onFetchProgress']
 }
 
@@ -80,6 +83,7 @@ export interface Transport
   readonly notes: readonly string[]
   /** The advertised addresses, with `/p2p`. Those that others can use are first. */
   addresses(): string[]
+  relayRefusal: RelayRefusal
   /** The network, once its credentials are complete. */
   network(): Network | undefined
   /** The ports on which this node listens for peers. */

@@ -44,6 +44,13 @@ import {
   portIn
 } from './own-addresses.ts'
 import { DIAL_MS } from './peers.ts'
+import {
+  checkRelayLimit,
+  createRelayRefusal,
+  limitResponder,
+  RELAY_LIMIT,
+  type RelayRefusal
+} from './relay-limit.ts'
 import { createRelayServer } from './relay-server.ts'
 import { createRpc, REQUESTS_PER_PEER_MAX, RPC_PROTOCOL } from './rpc.ts'
 import { createChannelScheduler } from './scheduled-channel.ts'
@@ -92,10 +99,12 @@ function createComponents(
   })
   const { components } = libp2p.services.relaying
   const relayClient = createRelayClient(components, (options.timeoutFactor ?? 1) * DIAL_MS)
+  const relayRefusal: RelayRefusal = createRelayRefusal((...request) => rpc.ask(...request))
   const links = createLinks({
     ...{ libp2p, self: id, credentials, privateAdmission, gate, relayClient, routesTo: options.routesTo },
     dial: libp2p.services.dialling.dial,
     bound,
+    relayRefusal,
     isBehindNat: options.isBehindNat,
     onJoinedPublic: own.resolve,
     addresses: () => own.all().map(withoutPeer),
@@ -130,7 +139,13 @@ function createComponents(
   const uplink = createUplink(links.isLocal)
   const withScheduler = createChannelScheduler(uplink, stallMs.bulk)
   const { egress = () => undefined } = options
-  const relayServer = createRelayServer({ components, uplink, egress, connectionTo: links.directConnection })
+  const relayServer = createRelayServer({
+    components,
+    uplink,
+    egress,
+    onLimit: (reason) => on.relayLimited?.(reason),
+    connectionTo: links.directConnection
+  })
   const budgets = serverBudgets()
   const { responderOf = () => undefined } = options
   const serve = {
@@ -158,6 +173,7 @@ function createComponents(
   const lanes: LaneOptions = {
     async open(peer, mode) {
       const limits = { stallMs: stallMs.bulk }
+      if (mode.carriesBlocks === true) await checkRelayLimit(await connection(peer), relayRefusal)
       if (mode.isSmall === true) {
         const stream = await openChannel(links, peer, 'control', { ...limits, protocol: SMALL_BULK_PROTOCOL })
         return withScheduler(stream, peer)
@@ -171,7 +187,11 @@ function createComponents(
     stallMs: stallMs.bulk
   }
   const bulk = createBulk({ ...lanes, isConstrained: (peer) => isConstrained(uplink, peer) })
-  const rpc = createRpc({ connection, responderOf })
+  const rpc = createRpc({
+    connection,
+    responderOf: (subject) =>
+      subject === RELAY_LIMIT ? limitResponder(relayServer.refusal) : responderOf(subject)
+  })
   const calls = createCalls({
     ...lanes,
     fallback: rpc.ask,
@@ -207,6 +227,7 @@ function createComponents(
     budgets,
     uplink,
     relayClient,
+    relayRefusal,
     relayServer,
     serve,
     stallMs
@@ -277,6 +298,7 @@ function transportOf(
     calls,
     lan,
     budgets,
+    relayRefusal,
     relayServer,
     uplink
   }: Components,
@@ -307,6 +329,7 @@ function transportOf(
     },
     observeHost: links.observeHost,
     reserve: links.reserve,
+    relayRefusal,
     network: () => completeNetwork(credentials),
     lacksAddress: own.lacksAddress,
     setExternal: own.setExternal,

@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
 import { agreedAddresses } from '../../src/health/reachability.ts'
-import { createEgress } from '../../src/home/egress-limit.ts'
+import { createEgress, persistEgress } from '../../src/home/egress-limit.ts'
 import { blocksOf, eventually, openNodes, uploadOn } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -26,6 +26,19 @@ serving('egress stops at the hourly and daily limits, and resumes in the next pe
   assert.is(again.refusal(at(24)), undefined)
   assert.is(again.usage(at(24)).sentInDay, 100)
   assert.is(again.usage(at(-9)).sentInDay, 0, 'a clock that was ahead leaves nothing behind')
+})
+
+serving('the counters are saved when they grow, and not when an hour expires', async () => {
+  for (const [later, savesWanted] of [
+    [{ 2: 5 }, 0],
+    [{ 2: 6 }, 1]
+  ] as const) {
+    const readings = [{ 1: 5, 2: 5 }, later]
+    let saves = 0
+    const save = async () => void saves++
+    await persistEgress({ hours: () => readings.shift() ?? {} }, { save, failed() {} })()
+    assert.is(saves, savesWanted)
+  }
 })
 
 /** Two members and one copy: what one holds, the other has to ask it for. */

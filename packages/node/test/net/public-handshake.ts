@@ -111,6 +111,7 @@ function recording(isStrict: boolean): { links: Links; dialled: string[] } {
     self: 'self' as never,
     credentials: {},
     relayClient: undefined as never,
+    relayRefusal: undefined as never,
     gate: createDialPolicy(() => isStrict),
     addresses: () => [],
     on: { connected() {}, disconnected() {}, rejected() {}, unreached() {} },

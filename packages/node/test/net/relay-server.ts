@@ -46,7 +46,7 @@ relaying(
     const bytes = randomBytes(MIB)
     await push(bytes)
     assert.ok(bytes.equals(b.blocks.get(entryOf(bytes).key)?.bytes ?? new Uint8Array()))
-    assert.ok(account.bytes > MIB && account.bytes < 1.1 * MIB, `${account.bytes}`)
+    assert.ok(account.bytes > 0.5 * MIB && account.bytes < 1.1 * MIB, `${account.bytes}`)
     b.transport.send(a.id, Buffer.from('back'))
     await until(() => a.messages.length === 1, 'a frame arrives')
     assert.equal([relay.messages, relay.blocks.size], [[], 0])
@@ -60,20 +60,44 @@ relaying(
 )
 
 relaying(
-  "keeps to the owner's rate, and stops at the owner's volume",
+  "keeps to the owner's rate, and passes only frames at the owner's volume",
   scoped(async (use) => {
     const { relay, a, b, account, push } = await openRelayed(use)
     relay.transport.uplink.limitBytesPerSecond = MIB / 4
     const startMs = performance.now()
     await push(randomBytes(MIB / 4))
     assert.ok(performance.now() - startMs > 700, 'a second, less the burst')
+    relay.transport.uplink.limitBytesPerSecond = Number.POSITIVE_INFINITY
     account.bytesMax = account.bytes + 1_000
     assert.is.not(await codeOf(push(randomBytes(MIB))), 'resolved')
-    assert.not(await b.transport.reserve(relay.id))
-    await until(() => [a, b].every(({ transport }) => transport.connectedPeers().length === 1), 'both notice')
-    account.bytesMax = Number.POSITIVE_INFINITY
+    await until(() => [a, b].every(({ log }) => log.join().includes('disconnected')), 'both notice')
+    const counted = account.bytes
     assert.ok(await b.transport.reserve(relay.id))
-    assert.is(await a.transport.dial([], b.id), b.id)
+    const refusal = await push(randomBytes(100)).catch((error) => error)
+    assert.is(refusal.message, `the relay ${relay.id} passes no blocks: over the limit`)
+    a.transport.send(b.id, Buffer.from('a vote'))
+    await until(() => b.messages.length === 1, 'a frame arrives')
+    assert.is(account.bytes, counted)
+    account.bytesMax = Number.POSITIVE_INFINITY
+    await push(randomBytes(100))
+  })
+)
+
+relaying(
+  'a circuit avoids a relay at its limit if there is another',
+  scoped(async (use) => {
+    const network = newNetwork({ open: false })
+    const egress = { refusal: () => 'over the limit', sent() {} }
+    const relays = [use(await openPeer(network, { egress: () => egress })), use(await openPeer(network))]
+    const routesTo = (): DialRoute[] => relays.map(({ id }) => ({ type: 'relay', relay: id }))
+    const [a, b] = [use(await openPeer(network, { routesTo })), use(await openPeer(network))]
+    for (const relay of relays) {
+      for (const { transport } of [a, b]) await transport.dial(relay.transport.addresses())
+      assert.ok(await b.transport.reserve(relay.id))
+    }
+    await a.transport.dial([], b.id)
+    await a.transport.sendBlocks(b.id, [entryOf(randomBytes(100))], { onAnswer() {} })
+    assert.is(b.blocks.size, 1)
   })
 )
 
