@@ -66,7 +66,13 @@ import { createLeaseRenewer } from './names/lease-renewal.ts'
 import { followCopies } from './names/replication-factor.ts'
 import { openSiblings } from './names/siblings.ts'
 import type { BulkServer } from './net/bulk-server.ts'
-import { announceAddressChanges, createDiscoveredPeers, joinNetwork, otherSeeds } from './net/joining.ts'
+import {
+  announceAddressChanges,
+  createDiscoveredPeers,
+  joinNetwork,
+  mustBeDialled,
+  otherSeeds
+} from './net/joining.ts'
 import { syncLedgers } from './net/ledger-sync.ts'
 import { timeoutFactorOf } from './net/timeouts.ts'
 import { openTransport } from './net/transport.ts'
@@ -246,7 +252,11 @@ async function start(
   // Without a network id, whichever network answers at a seed would be joined.
   const contacts = [...input, ...(expected.hasNetworkId ? otherSeeds(settings.seeds, transport) : [])]
   const addresses = isPublic(credentials) ? await resolveNames(contacts) : contacts
-  const network = created ?? (await joinNetwork.firstContact(transport, addresses, found, expected))
+  const contact = {
+    ...expected,
+    awaitsDial: privateAdmission !== undefined && mustBeDialled(addresses, transport)
+  }
+  const network = created ?? (await joinNetwork.firstContact(transport, addresses, found, contact))
   const backlog = createBlockBacklog(store, {
     log,
     stored(keys) {

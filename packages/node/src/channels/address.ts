@@ -92,6 +92,11 @@ export function worthNaming(addresses: readonly Multiaddr[]): readonly Multiaddr
   return addresses.every(isLoopback) ? addresses : addresses.filter((address) => !isLoopback(address))
 }
 
+/** Whether a dial has failed because a node with another id answers at the address. */
+export function isOtherNode(cause: unknown): boolean {
+  return isError(cause) && /UnexpectedPeer|does not match expected remote identity/.test(`${cause}`)
+}
+
 function explain(causes: readonly unknown[]): { message: string; hint: string } {
   const names = causes
     .flatMap(errorsOf)
@@ -100,7 +105,7 @@ function explain(causes: readonly unknown[]): { message: string; hint: string } 
   if (any(/dial self/i)) {
     return { message: 'that is this node itself', hint: 'give the address of another node' }
   }
-  if (any(/UnexpectedPeer|does not match expected remote identity/)) {
+  if (causes.flatMap(errorsOf).some(isOtherNode)) {
     return {
       message: 'another node answers there',
       hint: 'get a new invite from a node of the network: cairn invite'

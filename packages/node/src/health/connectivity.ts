@@ -88,7 +88,10 @@ function relayWarning(
 
 function remedyFor({ core, nameOf }: Ports, others: readonly Member[]): string {
   const stopped = others.find((one) => one.state === 'dead' && !isBehindNat(one))
-  if (stopped !== undefined) return `start ${nameOf(stopped.id)}, or another node with an open port`
+  if (stopped !== undefined) {
+    const replacing = 'If it is lost for good, do not run recover: see "Replace a lost relay" in the manual'
+    return `start ${nameOf(stopped.id)}, or another node with an open port. ${replacing}`
+  }
   const isOld = ({ id, state }: Member) => isOnline(state) && peerLevel(core, id) < LEVEL_0_4
   return others.some(isOld) ? 'upgrade the remaining nodes' : 'start a node with an open port'
 }

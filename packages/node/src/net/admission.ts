@@ -1,10 +1,14 @@
-/** Admission of connections: no protocol runs on one, in either direction, before its handshake. */
+/**
+ * Admission of connections: no protocol runs on one, in either direction, before its handshake. The dialler
+ * starts it. In a private network, a listener that is still joining refuses that handshake and starts its own
+ * on the same connection. So it can join members that it cannot dial.
+ */
 import { CairnError, isError, LEVEL_MIN, type PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import { isLoopback, isOfThisMachine, usableAddresses, withoutPeer } from '../channels/address.ts'
 import { type Credentials, isPrivate, isPublic } from '../home/network.ts'
 import type { Admitted, Handshake, HandshakeContext, Role } from './handshake.ts'
-import { wrongSecret } from './handshake-errors.ts'
+import { isUnready, wrongSecret } from './handshake-errors.ts'
 import { openHandshake } from './open-handshake.ts'
 import { dropLostConnections, dropStaleBulk, reviewPath } from './paths.ts'
 import {
@@ -28,12 +32,11 @@ const UNADMITTED_MAX = 256
 /** Time for the peer to read a refusal before the connection is closed, ms. */
 const REFUSAL_LINGER_MS = 500
 
-/** Closes an inbound connection that is not admitted within `handshakeMs`. */
+/** Closes a connection whose peer does not pass a handshake within `handshakeMs`. */
 export function limitUnadmitted(
   { unadmitted, hostLimit, handshakeMs, on }: LinkState,
   connection: Connection
 ): void {
-  if (connection.direction === 'outbound') return
   const release = unadmitted.size < UNADMITTED_MAX ? hostLimit.acquire(connection.remoteAddr) : undefined
   if (release === undefined) {
     connection.abort(new Error('too many connections without a hello'))
@@ -133,6 +136,10 @@ function startHandshake(state: LinkState, connection: Connection, role: Role): P
     invite?.terms.once !== undefined && secret === undefined ? state.serialize(exchange) : exchange()
   state.handshakes.set(connection, pending)
   pending.catch((cause) => {
+    if (isUnready(cause) && connection.direction === 'outbound' && state.privateAdmission !== undefined) {
+      state.handshakes.delete(connection)
+      return limitUnadmitted(state, connection)
+    }
     if (CairnError.is(cause)) recordRefusal(state, idOf(connection), cause)
     connection.abort(cause)
   })
@@ -177,7 +184,9 @@ export function serveHandshake(state: LinkState, handshake: Handshake): Promise<
     const { handshakes, outdated } = state
     const id = idOf(connection)
     try {
-      if (connection.direction === 'outbound' || handshakes.has(connection)) throw new Error('a second hello')
+      // The refusal that allows the listener's handshake may not have been read yet.
+      if (connection.direction === 'outbound') await handshakes.get(connection)?.catch(() => {})
+      if (handshakes.has(connection) || !state.unadmitted.has(connection)) throw new Error('a second hello')
       handshakes.set(connection, Promise.reject(new Error('the other side starts the handshake')))
       handshakes.get(connection)?.catch(() => {}) // only marks that the handshake has started
       const context = { ...contextOf(state, connection), outdated: outdated.get(id) }
@@ -185,6 +194,8 @@ export function serveHandshake(state: LinkState, handshake: Handshake): Promise<
       await handshake.accept(stream, context, (result) => admit(state, connection, result))
       await stream.close()
     } catch (cause) {
+      if (isUnready(cause) && connection.direction === 'inbound' && state.privateAdmission !== undefined)
+        return void startHandshake(state, connection, 'control')
       if (CairnError.is(cause)) recordRefusal(state, id, cause)
       setTimeout(() => connection.abort(cause as Error), REFUSAL_LINGER_MS)
     }

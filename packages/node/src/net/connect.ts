@@ -4,9 +4,10 @@
  */
 import { CairnError } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
-import type { Multiaddr } from '@multiformats/multiaddr'
+import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { createSemaphore, type Semaphore } from '../base/semaphore.ts'
-import { isLoopback, peerOf, withoutPeer, worthNaming } from '../channels/address.ts'
+import { isLoopback, isOtherNode, peerOf, withoutPeer, worthNaming } from '../channels/address.ts'
+import { isPublicAddress } from '../channels/public-addresses.ts'
 import { raceAddresses } from './address-race.ts'
 import { admitOutbound } from './admission.ts'
 import type { Role } from './handshake.ts'
@@ -39,13 +40,26 @@ export async function connectTo(
   const release = await dialPermits
     .acquire(1, AbortSignal.timeout(timeoutFactor * DIAL_MS))
     .catch(() => Promise.reject(overloaded()))
-  const connection = await raceAddresses(addresses, state.dial, {
+  const connection = await raceAddresses(addresses, (address, until) => dialAddress(state, address, until), {
     timeoutFactor,
     limitMs: timeoutFactor * ADDRESS_MS,
     signal,
     discard: (loser) => loser.abort(new Error('another address has answered first'))
   }).finally(release)
   return admitOutbound(state, connection, role)
+}
+
+/**
+ * Another node at the public address of a member may be its replacement, which cannot dial a node behind NAT.
+ * It is therefore dialled like a seed, and the handshake decides.
+ */
+function dialAddress(state: LinkState, address: Multiaddr, signal: AbortSignal): Promise<Connection> {
+  return state.dial(address, signal).catch((cause) => {
+    const needsRelay = state.privateAdmission !== undefined && state.isBehindNat?.() === true
+    if (needsRelay && isOtherNode(cause) && isPublicAddress(address))
+      connectTo(state, [multiaddr(withoutPeer(address))], 'control').catch(() => undefined)
+    throw cause
+  })
 }
 
 /**

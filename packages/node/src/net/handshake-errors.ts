@@ -16,6 +16,11 @@ const denied = (text: string, hint = 'get a new invite from a node of the networ
   new CairnError('WRONG_SECRET', text, { hint })
 const busy = (text: string, hint: string) => new CairnError('BUSY', text, { hint })
 
+/** Whether a handshake was refused because the listening side is still joining. */
+export function isUnready(error: unknown): boolean {
+  return CairnError.is(error, 'BUSY') && error.cause === 'unready'
+}
+
 /** The error of the side that was refused. */
 export function refusalReceived(
   { peer, credentials }: Context,
@@ -34,7 +39,10 @@ export function refusalReceived(
         'join with the whole line that `cairn invite` prints on a node of the network'
       )
     case 'unready':
-      return busy(`${peer} has not joined a network itself yet`, 'try again shortly')
+      return new CairnError('BUSY', `${peer} has not joined a network itself yet`, {
+        hint: 'try again shortly',
+        cause: reason
+      })
     case 'expelled':
       return exclusionError(peer, reason)
     case 'revoked':
@@ -74,7 +82,7 @@ export function refusalSent(context: Context, reason: Reason, theirNetwork: stri
     case 'revoked':
       return refused('its secret or invite was revoked')
     case 'unready':
-      return new CairnError('BUSY', 'this node has not joined a network yet')
+      return new CairnError('BUSY', 'this node has not joined a network yet', { cause: reason })
     case 'undecided':
       return new CairnError('BUSY', `refused ${context.peer} for now: its invite cannot be checked`)
     case 'expired':

@@ -4,7 +4,8 @@
  */
 import { CairnError, type CoreEvent, MEMBER_LIMITS, type PeerId } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
-import { readAddress, worthNaming } from '../channels/address.ts'
+import { dnsNameOf, isLoopback, readAddress, withoutPeer, worthNaming } from '../channels/address.ts'
+import { isPublicAddress } from '../channels/public-addresses.ts'
 import { type Credentials, type Network, parseInvite } from '../home/network.ts'
 import type { Transport } from './transport-types.ts'
 
@@ -12,6 +13,8 @@ import type { Transport } from './transport-types.ts'
 const FIRST_CONTACT_MS = 10_000
 /** The timeout with LAN discovery, ms: three queries, 5 s apart. */
 const DISCOVERY_MS = 16_000
+/** The timeout if members must dial this node, ms. They retry a seed at least every 75 s. */
+const DIALLED_MS = 90_000
 /** After the first admission, the time to wait for the other concurrent dials, ms. */
 const COMPARE_MS = 1_000
 /** Between rounds of trying all addresses, ms. */
@@ -51,6 +54,8 @@ interface ContactOptions {
   hasNetworkId?: boolean
   /** LAN discovery is enabled as a fallback to the given addresses. */
   isDiscovering?: boolean
+  /** The members probably cannot be dialled (`mustBeDialled`). */
+  awaitsDial?: boolean
 }
 
 export const joinNetwork = {
@@ -92,10 +97,11 @@ export const joinNetwork = {
     transport: Pick<Transport, 'dial' | 'network'>,
     addresses: readonly string[],
     found: DiscoveredPeers,
-    { hasNetworkId = false, isDiscovering = false }: ContactOptions = {}
+    { hasNetworkId = false, isDiscovering = false, awaitsDial = false }: ContactOptions = {}
   ): Promise<Network> {
     const hasAddresses = addresses.length > 0
-    const deadlineMs = performance.now() + (hasAddresses && !isDiscovering ? FIRST_CONTACT_MS : DISCOVERY_MS)
+    const diallingMs = hasAddresses && !isDiscovering ? FIRST_CONTACT_MS : DISCOVERY_MS
+    const deadlineMs = performance.now() + (awaitsDial ? DIALLED_MS : diallingMs)
     let failure: CairnError | undefined
     while (performance.now() < deadlineMs) {
       failure =
@@ -107,7 +113,7 @@ export const joinNetwork = {
       if (network !== undefined) return network
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
     }
-    throw noMemberAnswered(addresses, failure)
+    throw awaitsDial ? noMemberDialled(failure) : noMemberAnswered(addresses, failure)
   }
 }
 
@@ -181,6 +187,22 @@ function conflictingNetworks({ message }: { message: string }): CairnError {
   })
 }
 
+/**
+ * Whether this node has a public address, and its contacts have none besides that one. They are then probably
+ * behind NAT, and this node replaces their relay.
+ */
+export function mustBeDialled(contacts: readonly string[], transport: Pick<Transport, 'addresses'>): boolean {
+  const beyondLoopback = (texts: readonly string[]) =>
+    texts
+      .flatMap((text) => readAddress(text) ?? [])
+      .filter((one) => !isLoopback(one))
+      .map(withoutPeer)
+  const [own, theirs] = [beyondLoopback(transport.addresses()), beyondLoopback(contacts)]
+  const isOtherServer = (one: string) =>
+    !own.includes(one) && (isPublicAddress(one) || dnsNameOf(one) !== undefined)
+  return own.some(isPublicAddress) && theirs.length > 0 && !theirs.some(isOtherServer)
+}
+
 /** The seeds without this node's own addresses, since all nodes usually get the same list. */
 export function otherSeeds(
   seeds: readonly string[] | undefined,
@@ -227,4 +249,17 @@ function noMemberAnswered(addresses: readonly string[], failure: CairnError | un
     cause: failure,
     hint: 'is that node running, and does it listen on an address that this machine reaches (--listen)?'
   })
+}
+
+function noMemberDialled(failure: CairnError | undefined): CairnError {
+  if (failure !== undefined && failure.code !== 'UNREACHABLE') return failure
+  const because = failure === undefined ? '' : ` (${failure.message})`
+  return new CairnError(
+    'UNREACHABLE',
+    `no node of the network answered${because}, and none dialled this one`,
+    {
+      cause: failure,
+      hint: 'if they are behind routers, restart them with --seed THIS_MACHINE:PORT, and join again'
+    }
+  )
 }

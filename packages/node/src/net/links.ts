@@ -118,7 +118,9 @@ export function createLinks(options: LinkOptions): Links {
     const { control = [], bulk = [] } = peers.get(id)?.connections ?? {}
     for (const connection of [...control, ...bulk]) connection.abort(new Error('given up'))
   }
-  options.libp2p.addEventListener('connection:open', ({ detail }) => limitUnadmitted(state, detail))
+  options.libp2p.addEventListener('connection:open', ({ detail }) => {
+    if (detail.direction === 'inbound') limitUnadmitted(state, detail)
+  })
   return {
     dial: (addresses, expected) => dialAny(state, addresses, expected),
     probeAddresses: (id, addresses) => probeAddresses(state, id, addresses),
