@@ -1,6 +1,6 @@
 // limit: 240 s
 import { randomBytes } from 'node:crypto'
-import { type Block, CHUNK_BYTES } from '@cairn/blocks'
+import { type Block, CHUNK_BYTES, cidOf, encodeDirectory } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode, Mirror } from '../../src/api/node.ts'
@@ -13,8 +13,27 @@ const mirrors = suite('mirrors of nodes')
 
 /** Longer than the gap between two reads on a slow machine. */
 const LEASE_MS = 4_000
+const READ_PAUSE_MS = 500
 
 const SAME = Array.from({ length: 3 }, () => new Uint8Array(randomBytes(CHUNK_BYTES)))
+
+/**
+ * Only blocks from other nodes count as reads of a name. The reader holds about a third of these, and the rest
+ * are enough for a mirror even if the folder is read only once per report.
+ */
+const HOT_FOLDER_FILES = 200
+
+function hotFolder(): File {
+  const files = Array.from({ length: HOT_FOLDER_FILES }, (_, i) => {
+    const bytes = Buffer.from(`file ${i}`)
+    return { cid: cidOf(bytes), bytes }
+  })
+  const bytes = encodeDirectory(
+    files.map(({ cid }, i) => ({ name: `${1_000 + i}`, cid: cid.bytes, size: 0 }))
+  )
+  const root = cidOf(bytes, { codec: 'dag-pb' })
+  return { root, blocks: [...files, { cid: root, bytes }] }
+}
 
 async function point(node: CairnNode, name: string, file: Awaited<ReturnType<typeof fileOf>>) {
   await node.upload('cd'.repeat(16)).put(file.blocks)
@@ -110,7 +129,7 @@ mirrors(
     const net = use(await openNodes(3, { create: { open: false, replicas: 1 } }))
     const [one, two, three] = net.nodes as [CairnNode, CairnNode, CairnNode]
     const ref = { owner: one.id, name: 'photos' }
-    const { blocks, root } = await fileOf(SAME, 3)
+    const { blocks, root } = hotFolder()
     await one.upload('cd'.repeat(16)).put(blocks)
     await one.refs.set('photos', { root })
     assert.is(await codeOf(three.mirrors.add(ref, { leaseMs: 1 })), 'BAD_REQUEST')
@@ -120,7 +139,7 @@ mirrors(
     await two.refs.get(ref)
     let reading = true
     const reader = (async () => {
-      for (; reading; await new Promise((resolve) => setTimeout(resolve, 20))) {
+      for (; reading; await new Promise((resolve) => setTimeout(resolve, READ_PAUSE_MS))) {
         await Promise.all(blocks.map(({ cid }) => two.get(cid, { ref })))
       }
     })()
