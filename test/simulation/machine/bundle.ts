@@ -8,13 +8,10 @@ import { compileFunction } from 'node:vm'
 import type * as client from '@cairn/client'
 import type { CairnNode, NodeOptions } from '@cairn/node'
 import { build, type Plugin } from 'esbuild'
+import { MAIN_PATH } from './machine.ts'
 import { SIMULATED_PACKAGES } from './modules.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
-
-/** Where Cairn is installed on a simulated machine. */
-export const INSTALL_DIRECTORY = '/opt/cairn'
-export const MAIN_PATH = `${INSTALL_DIRECTORY}/dist/code/cairn.js`
 
 const GLOBALS = `AbortSignal clearImmediate clearInterval clearTimeout console crypto Date fetch global
   globalThis performance process require setImmediate setInterval setTimeout simulatedRandom WeakRef`.split(

@@ -112,9 +112,19 @@ class Level {
   /** An iterator reads a snapshot. */
   #iterate<T>(range: Range, itemOf: (entry: [string, Buffer]) => T) {
     const entries = this.#entries(range)
-    const nextv = (count: number) => diskOperation(this.#process, () => entries.splice(0, count).map(itemOf))
+    let position = 0
+    const nextv = (count: number) => {
+      const next = entries.slice(position, position + count)
+      position += next.length
+      return diskOperation(this.#process, () => next.map(itemOf))
+    }
     return {
       nextv,
+      seek(target: Bytes): void {
+        const wanted = keyOf(target)
+        const index = entries.findIndex(([key]) => (range.reverse ? key <= wanted : key >= wanted))
+        position = index < 0 ? entries.length : index
+      },
       all: () => nextv(entries.length),
       async close() {},
       async *[Symbol.asyncIterator]() {

@@ -5,6 +5,10 @@ import { createRandom, type Random } from './random.ts'
 import { Scheduler } from './scheduler.ts'
 import type { Socket } from './socket.ts'
 
+/** Where Cairn is installed on a simulated machine. */
+export const INSTALL_DIRECTORY = '/opt/cairn'
+export const MAIN_PATH = `${INSTALL_DIRECTORY}/dist/code/cairn.js`
+
 /** The wall clock at the start of every run. */
 const EPOCH_MS = Date.UTC(2030, 0, 1)
 const DEFAULT_LINE: Line = { latencyMs: 5, bitsPerSecond: 100e6, isCut: false }

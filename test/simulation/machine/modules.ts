@@ -3,6 +3,7 @@
  * anything else fails the run, so that no real clock, file or socket is used unnoticed.
  */
 import { EventEmitter } from 'node:events'
+import { childProcessOf, type StartCommand } from './child-process.ts'
 import { fsOf } from './fs.ts'
 import { httpOf } from './http.ts'
 import { levelOf } from './level.ts'
@@ -61,10 +62,12 @@ function guarded({ machine }: Process, name: string, simulated: object = {}): ob
 /** @param shared the modules that are also globals */
 export function requireOf(
   process: Process,
-  shared: Record<'process' | 'crypto' | 'performance', object>
+  shared: Record<'process' | 'crypto' | 'performance', object>,
+  startCommand: StartCommand
 ): (id: string) => unknown {
   const { fs, promises } = fsOf(process)
   const builtIn: Record<string, () => object> = {
+    child_process: () => childProcessOf(process, startCommand),
     crypto: () => shared.crypto,
     dgram: () => ({
       createSocket() {

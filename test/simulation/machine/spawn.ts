@@ -3,10 +3,11 @@ import { Console } from 'node:console'
 import { EventEmitter } from 'node:events'
 import { constants } from 'node:os'
 import { Readable, Writable } from 'node:stream'
-import { type EntryPoints, MAIN_PATH, type Program } from './bundle.ts'
+import type { EntryPoints, Program } from './bundle.ts'
+import type { StartCommand } from './child-process.ts'
 import { cryptoOf } from './crypto.ts'
 import { fetchOf } from './http.ts'
-import { createProcess, endProcess, errnoError, type Machine, type Process } from './machine.ts'
+import { createProcess, endProcess, errnoError, MAIN_PATH, type Machine, type Process } from './machine.ts'
 import { requireOf } from './modules.ts'
 import { clocksOf, timersOf } from './timers.ts'
 
@@ -46,6 +47,12 @@ export function spawn(program: Program, machine: Machine, options: SpawnOptions 
   process.signal = (name) => nodeProcess.emit(name)
   const clocks = clocksOf(process)
   const crypto = cryptoOf(process.random)
+  const shared = { process: nodeProcess, crypto, performance: clocks.performance }
+  const startCommand: StartCommand = (childOptions) => {
+    const child = spawn(program, machine, childOptions)
+    void child.cli()
+    return { exited: child.exited, terminate: () => sendSignal(child.process, 'SIGTERM') }
+  }
   const globals: Record<string | symbol, unknown> = {
     ...timersOf(process),
     ...clocks,
@@ -53,7 +60,9 @@ export function spawn(program: Program, machine: Machine, options: SpawnOptions 
     crypto: crypto.webcrypto,
     fetch: fetchOf(process),
     process: nodeProcess,
-    require: requireOf(process, { process: nodeProcess, crypto, performance: clocks.performance }),
+    require: Object.assign(requireOf(process, shared, startCommand), {
+      resolve: () => `file://${MAIN_PATH}`
+    }),
     simulatedRandom: process.random.fraction,
     WeakRef: StrongRef
   }

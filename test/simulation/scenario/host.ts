@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { posix } from 'node:path'
 import type { Client } from '@cairn/client'
-import { INSTALL_DIRECTORY, type Library } from '../machine/bundle.ts'
+import type { Library } from '../machine/bundle.ts'
 import { contentOf, Disk } from '../machine/disk.ts'
 import { fileCallsOf } from '../machine/file-calls.ts'
 import { fetchOf } from '../machine/http.ts'
@@ -10,6 +10,7 @@ import {
   createProcess,
   cutPower,
   endProcess,
+  INSTALL_DIRECTORY,
   type Line,
   type Machine,
   type Process,
@@ -24,6 +25,8 @@ export const DATA_DIRECTORY = `${USER_DIRECTORY}/.cairn`
 const MANIFEST = readFileSync(new URL('../../../package.json', import.meta.url))
 /** Longer words, such as invites, are cut short in the list of steps. */
 const LONG_WORD = /(\S{40})\S+/g
+/** A node logs these and carries on. They are bugs, in the node or in what the simulation offers to it. */
+const PROGRAMMING_ERROR = /is not (?:a function|iterable|defined)|Cannot (?:read|set) properties/
 
 /** Contents by relative path. */
 export type Files = Readonly<Record<string, Buffer>>
@@ -81,6 +84,7 @@ export class Host {
         const entry = `${this.#sim.timestamp()} ${this.name}| ${`${bytes}`.trimEnd()}`
         this.log.push(entry)
         if (process.env.CAIRN_TRACE === 'all') console.error(entry)
+        if (PROGRAMMING_ERROR.test(entry)) this.#sim.world.scheduler.fail(new Error(entry))
         if (bytes.includes(' is up ')) up.resolve()
       }
     })
@@ -109,12 +113,14 @@ export class Host {
 
   /** Reads a route of its node's HTTP API. It is not listed as a step, and suits polling. */
   async api<T>(path: string): Promise<T> {
-    const { url, token } = this.#endpoints()
-    const { status, body } = await this.#request(url + path, {
-      headers: { authorization: `Bearer ${token}` }
-    })
-    if (status !== 200) throw new Error(`GET ${path} on ${this.name} answered ${status}: ${body}`)
-    return JSON.parse(`${body}`)
+    return JSON.parse(await this.#get(path))
+  }
+
+  /** The value of one of its node's metrics that has no labels. */
+  async metric(name: string): Promise<number> {
+    const line = (await this.#get('/metrics')).split('\n').find((one) => one.startsWith(`${name} `))
+    if (line === undefined) throw new RangeError(`there is no metric ${name}`)
+    return Number(line.slice(name.length))
   }
 
   /** Sends a signed request to its node, which must run with `--s3`. */
@@ -237,6 +243,15 @@ export class Host {
   #endpoints(): { url: string; s3?: string; token: string } {
     const read = (name: string): string => `${fileCallsOf(this).readFile(`${DATA_DIRECTORY}/${name}`)}`
     return { ...JSON.parse(read('running.json')), token: read('token').trim() }
+  }
+
+  async #get(path: string): Promise<string> {
+    const { url, token } = this.#endpoints()
+    const { status, body } = await this.#request(url + path, {
+      headers: { authorization: `Bearer ${token}` }
+    })
+    if (status !== 200) throw new Error(`GET ${path} on ${this.name} answered ${status}: ${body}`)
+    return `${body}`
   }
 
   /** Like `curl`. Rejects if the connection or the machine fails. */
