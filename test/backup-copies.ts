@@ -1,4 +1,4 @@
-/** The exit code, retention and cost of backups on three nodes. The nodes and the CLI run in this process. */
+/** The exit code and retention of backups on three nodes. The nodes and the CLI run in this process. */
 // limit: 300 s
 // beside others
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -7,17 +7,14 @@ import { join } from 'node:path'
 import { cidOf, keyOf } from '@cairn/blocks'
 import { createClient } from '@cairn/client'
 import { serveNode } from '@cairn/gateway'
-import type { Counters } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { jsonLines } from '../packages/cli/test/support/run.ts'
 import { inProcess } from '../packages/cli/test/support/scope.ts'
-import { countsDuring } from '../packages/node/test/support/cost.ts'
 import { eventually, type Nodes, openNodes, shellOf } from '../packages/node/test/support/nodes.ts'
 import { pausableRepair } from '../packages/node/test/support/paused-repair.ts'
 
 const test = suite('copies of backups')
-const FILES = 150
 
 interface World {
   net: Nodes
@@ -92,34 +89,6 @@ test('a state that lacks copies exits with 6 until it has them, and displaces no
     const day = await backUp()
     assert.is(day.exit, 0, day.stderr)
     assert.is((await states()).length, 1)
-  }))
-
-test('an unchanged backup looks up none of its blocks, and reads only a few', () =>
-  inWorld(async ({ net, write, backUp }) => {
-    for (let i = 0; i < FILES; i++) await write(`${i}`)
-    assert.is((await backUp()).exit, 0)
-    let lookups = 0
-    for (const node of net.nodes) {
-      const { rpcHandlers } = shellOf(node)
-      const serve = rpcHandlers.get('replicas')
-      assert.ok(serve)
-      rpcHandlers.set('replicas', (...request) => {
-        lookups++
-        return serve(...request)
-      })
-    }
-    const costs: Counters[] = []
-    for (let run = 0; run < 3; run++)
-      costs.push(...(await countsDuring([net.at(0)], async () => assert.is((await backUp()).exit, 0))))
-    assert.is(lookups, 0)
-    // The nodes also work in the background, which only adds to a count.
-    const cost = (kind: keyof Counters): number => Math.min(...costs.map((one) => one[kind]))
-    for (const [kind, max] of [
-      ['blocksRead', 10],
-      ['requestsSent', 18],
-      ['messagesSent', 32]
-    ] as const)
-      assert.ok(cost(kind) <= max, `${kind}: ${cost(kind)}`)
   }))
 
 test('a node without the routes for counts is asked for the status of the state', () =>

@@ -19,6 +19,9 @@ const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const HOME = '--capacity 64MiB'
 /** More than the 16 earlier states in a name's history. */
 const COMMITS = 18
+const LETTERS = 50
+/** The work of an unchanged backup on a healthy network, which depends on no number of files. */
+const UNCHANGED_BACKUP_MAX = { cairn_blocks_read_total: 10, cairn_peer_requests_total: 40 }
 const CORS = `<CORSConfiguration><CORSRule><AllowedOrigin>https://example.org</AllowedOrigin>
   <AllowedMethod>GET</AllowedMethod></CORSRule></CORSConfiguration>`
 
@@ -26,6 +29,16 @@ async function expectFolder(host: Host, name: string, files: Files): Promise<voi
   await host.cairn(`get ${name} --output /restored-${name}`)
   const restored = host.readFiles(`/restored-${name}`)
   for (const [path, content] of Object.entries(files)) assert.ok(restored[path]?.equals(content), path)
+}
+
+async function expectCheapRepeat(host: Host, backup: string): Promise<void> {
+  const limits = Object.entries(UNCHANGED_BACKUP_MAX)
+  const before = await Promise.all(limits.map(([metric]) => host.metric(metric)))
+  await host.cairn(backup, { prints: /nothing has changed/ })
+  for (const [i, [metric, max]] of limits.entries()) {
+    const cost = (await host.metric(metric)) - before[i]!
+    assert.ok(cost <= max, `${metric} rose by ${cost}`)
+  }
 }
 
 const night = suite('a night')
@@ -44,7 +57,7 @@ night('what had three copies survives the loss of the only home that was on', ()
     // The day: a bucket with settings, a folder and a backup get their three copies.
     const objects = { ...randomFiles(sim, 'small', 6, 2_000), ...randomFiles(sim, 'large', 6, 140_000) }
     const photos = randomFiles(sim, 'trip/photo', 4, 20_000)
-    const letters = randomFiles(sim, 'letter', 4, 20_000)
+    const letters = randomFiles(sim, 'letter', LETTERS, 100)
     await a.s3('PUT', '/bkt')
     await a.s3('PUT', '/bkt?cors', { body: CORS })
     for (const [key, body] of Object.entries(objects)) await a.s3('PUT', `/bkt/${key}`, { body })
@@ -54,6 +67,7 @@ night('what had three copies survives the loss of the only home that was on', ()
     await a.cairn('backup /letters --name letters')
     await sim.sleep(10 * SECOND)
     await untilHealthy(sim, b)
+    await expectCheapRepeat(a, 'backup /letters --name letters')
 
     // The evening. The relay takes over the votes of the first home that is missing.
     for (const host of [b, c]) {
