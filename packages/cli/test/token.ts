@@ -8,14 +8,14 @@ const token = suite('token and origin')
 
 token('a token is printed once, listed with its rights, and removed', async () => {
   await inScope(async ({ cairn, folder, node }) => {
-    const rights = ['--may', 'read,name:a,b', '--may', ' put']
+    const rights = ['--may', 'read,add:c,name:a,b', '--may', ' put']
     const made = await cairn('token', 'add', ...rights, '--expires', '7d', '--label', 'Fotos für Oma')
     assert.is(made.exit, 0, made.stderr)
     const text = made.stdout.trim()
     assert.match(text, /^cairn_[\w-]{43}$/)
     assert.match(made.stderr, 'on every node')
     assert.match((await cairn('token', 'ls')).stdout, /a,b, put +all nodes +until 2.* - +Fotos für Oma$/m)
-    assert.equal((await node.credentials.authenticate(text))?.may, ['read', 'name:a,b', 'put'])
+    assert.equal((await node.credentials.authenticate(text))?.may, ['read', 'add:c', 'name:a,b', 'put'])
     const local = await cairn('token', 'add', '--may', 'read', '--local')
     assert.match(local.stderr, new RegExp(`on ${node.name} only`))
     const kept = await readFile(join(folder, 'home', 'access.json'), 'utf8')

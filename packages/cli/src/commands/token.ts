@@ -28,7 +28,10 @@ export function addToken(root: Command, program: Program): void {
     .command('add')
     .summary('create a token and print it')
     .addOption(
-      new Option('--may <RIGHT>', 'read, put, or name:NAME to update that name (repeatable)')
+      new Option(
+        '--may <RIGHT>',
+        'read, put, name:NAME to update that name, or add:BUCKET to add new keys only (repeatable)'
+      )
         .argParser((text, all) => [...((all as string[] | undefined) ?? []), ...parseScopes(text)])
         .makeOptionMandatory()
     )
@@ -45,7 +48,7 @@ export function addToken(root: Command, program: Program): void {
 
 /** Splits `read,name:a,b,put` into three rights: a name may contain a comma. */
 function parseScopes(text: string): string[] {
-  return text.split(/,(?=\s*(?:read|put|name:))/)
+  return text.split(/,(?=\s*(?:read|put|name:|add:))/)
 }
 
 async function addOne(session: Session, command: Command): Promise<void> {

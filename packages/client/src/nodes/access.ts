@@ -6,7 +6,10 @@ import type { Signalled } from './types.ts'
 export interface Token {
   /** Identifies the token for removal. It is not a credential. */
   id: string
-  /** Permissions: `read`, `put`, or `name:NAME` for everything under that name. A sign-in has `all`. */
+  /**
+   * Permissions: `read`, `put`, `name:NAME` for everything under that name, or `add:BUCKET` for puts under
+   * free keys of that bucket. A sign-in has `all`.
+   */
   may: string[]
   createdMs: number
   /** Expiry, ms since 1970. Absent if the token does not expire. */

@@ -22,7 +22,7 @@ const SHORT_MAX = 100
 
 export const BLOCK_UPLOAD_ROUTE = streamRoute('send', 'POST /v1/uploads/:id/blocks', {
   summary: 'Uploads blocks. The client chooses the upload id: 32 hexadecimal digits.',
-  scopes: ['put', 'name'],
+  scopes: ['put', 'name', 'add'],
   query: PUT_QUERY,
   body: 'car',
   response: outcome,

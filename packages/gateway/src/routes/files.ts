@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { CairnNode, StoredFile } from '@cairn/node'
-import { cid, number, PIN_LABEL, PUT_QUERY, text } from '@cairn/node/routes'
+import { cid, type NodeContext, number, PIN_LABEL, PUT_QUERY, text } from '@cairn/node/routes'
 import * as z from 'zod'
 import { sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
 import { parseAddress } from '../web/address.ts'
@@ -27,7 +27,7 @@ export const FILE_ROUTES = [
   }),
   streamRoute('put-file', 'PUT /name/:name/*path', {
     summary: 'Puts a file under a name.',
-    scopes: ['name'],
+    scopes: ['name', 'add'],
     body: 'file',
     response: z.object({ name: text, key: text, cid, size: number, etag: text }),
     run: changeNamedFile
@@ -80,9 +80,15 @@ function partialUploadError(cause: unknown, pinned: number, total: number): unkn
 }
 
 /** As in the file gateway. */
-async function changeNamedFile({ node, server, req, res }: ServerContext): Promise<void> {
+async function changeNamedFile({
+  node,
+  server,
+  req,
+  res,
+  principal
+}: ServerContext & Pick<NodeContext, 'principal'>): Promise<void> {
   const address = parseAddress(req.url ?? '')
   if (address === undefined) return
   const { changeFile } = await import('../web/put.ts')
-  await changeFile(node, address, { req, res, nowMs: Date.now(), heartbeat: server.heartbeat })
+  await changeFile(node, address, { req, res, principal, nowMs: Date.now(), heartbeat: server.heartbeat })
 }

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { CairnError, fromRefName } from '@cairn/core'
 import type { OpenBucket } from '@cairn/node'
-import { bucketIn, changeObject } from '@cairn/node/routes'
+import { addObject, bucketIn, changeObject, mayOnlyAdd, type Principal } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import { conditionOf } from '../http/conditions.ts'
 import { type HeartbeatSettings, sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
@@ -16,6 +16,7 @@ type WritableSite = Pick<Site, 'files' | 'buckets' | 'network'>
 export interface WriteRequest {
   req: IncomingMessage
   res: ServerResponse
+  principal: Principal | undefined
   nowMs: number
   heartbeat: HeartbeatSettings
 }
@@ -79,7 +80,7 @@ async function openBucket({ buckets, network }: WritableSite, name: string): Pro
 async function putFile(
   site: WritableSite,
   { name, key }: Destination,
-  { req, nowMs }: WriteRequest,
+  { req, principal, nowMs }: WriteRequest,
   signal: AbortSignal
 ): Promise<PutResult> {
   const condition = conditionOf(req.headers)
@@ -91,7 +92,8 @@ async function putFile(
     const etag = Buffer.from(file.md5).toString('hex')
     const type = typeFor(req.headers['content-type'], key)
     const object = { cid, size, etag, modifiedMs: nowMs, ...(type === undefined ? {} : { type }) }
-    await changeObject(site.buckets, bucketIn({ name }), { key, object, upload: file.upload, ...condition })
+    const store = mayOnlyAdd(principal, { name }) ? addObject : changeObject
+    await store(site.buckets, bucketIn({ name }), { key, object, upload: file.upload, ...condition })
     return { name: fromRefName(name), key, cid, size, etag }
   } finally {
     await file.release()

@@ -126,9 +126,10 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   } else if (method === 'GET' || method === 'HEAD')
     await state.limitReads(res, signal, () => read(state, address, { req, res, signal }))
   else if ((method === 'PUT' || method === 'DELETE') && 'name' in address.root) {
-    checkScope(await state.checkToken(req), ['name'], address.root.name)
+    const principal = await state.checkToken(req)
+    checkScope(principal, method === 'PUT' ? ['name', 'add'] : ['name'], address.root.name)
     closeWhenRevoked(res, () => isTokenValid(state.site, req))
-    const change = { req, res, nowMs: Date.now(), heartbeat: state.heartbeat }
+    const change = { req, res, principal, nowMs: Date.now(), heartbeat: state.heartbeat }
     await state.limitWrites(res, signal, () => changeFile(state.site, address, change))
   } else {
     const allow = 'cid' in address.root ? METHODS : `${METHODS}, PUT, DELETE`

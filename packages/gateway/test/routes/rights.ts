@@ -100,8 +100,19 @@ const OPENED: Record<Right, string[]> = {
     'POST /v1/refs/:owner/:name/copies',
     'GET /v1/loss-token',
     'POST /v1/buckets/:name/restore',
-    'POST /v1/buckets/:name/move'
+    'POST /v1/buckets/:name/move',
+    'GET /v1/buckets/:name/objects'
   ],
+  // The last four routes refuse all but additions themselves: see test/client/add-only.ts.
+  'add:photos': [
+    ...ANY,
+    ...SENDS,
+    'POST /v1/refs/:owner/:name/uploads/:id',
+    'GET /v1/buckets/:name/objects',
+    'POST /v1/buckets/:name',
+    'PUT /name/:name/*path'
+  ],
+  'add:photo': [...ANY, ...SENDS],
   'name:photo': [...ANY, ...SENDS, 'GET /v1/loss-token']
 }
 

@@ -10,7 +10,10 @@ import type { GetOptions } from '../api/buckets.ts'
 import { createToken, idOf, isListed, type NewToken, tooMany } from '../home/access.ts'
 import { CREDENTIALS_MAX, type CredentialStore } from './credential-store.ts'
 
-/** Prefix of the entries. Earlier releases do not look there. A further kind of limit needs another one. */
+/**
+ * Prefix of the entries. A further scope can share it, because a node grants nothing for one that it does not
+ * know. A field that narrows a scope needs another prefix, where earlier releases do not look.
+ */
 const ENTRY = '\0token1\0'
 
 interface TokenEntry extends ListedToken {

@@ -2,9 +2,9 @@
 
 /**
  * A token's permission. `read`: read everything that needs no encryption key. `put`: store files and pins.
- * `name:photos`: modify that name.
+ * `name:photos`: modify that name. `add:photos`: store objects under free keys of that bucket.
  */
-export type Right = 'read' | 'put' | `name:${string}`
+export type Right = 'read' | 'put' | `name:${string}` | `add:${string}`
 
 export interface AccessToken {
   /** Identifies the token for listing and removal. It grants no access. */

@@ -2,7 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { CairnError, omitUndefined } from '@cairn/core'
 import * as z from 'zod'
-import type { Access, AccessToken, ListedToken, TokenRequest } from '../api/access.ts'
+import type { Access, AccessToken, ListedToken, Right, TokenRequest } from '../api/access.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 
 const TOKENS_MAX = 1_000
@@ -20,18 +20,34 @@ export interface AccessRecord {
   origins: readonly string[]
 }
 
+const storedToken = z.object({
+  id: z.string(),
+  hash: z.string(),
+  may: z.array(z.union([z.enum(['read', 'put']), z.templateLiteral(['name:', z.string()])])),
+  /** Releases before 0.5.0 ignore this field, but would not start with such a scope in `may`. */
+  mayAdd: z.array(z.templateLiteral(['add:', z.string()])).optional(),
+  createdMs: z.int(),
+  expiresMs: z.int().optional(),
+  label: z.string().optional()
+})
+
+/** Parses `access.json` into an `AccessRecord`. */
 export const ACCESS_FIELDS = {
   tokens: z.array(
-    z.object({
-      id: z.string(),
-      hash: z.string(),
-      may: z.array(z.union([z.enum(['read', 'put']), z.templateLiteral(['name:', z.string()])])),
-      createdMs: z.int(),
-      expiresMs: z.int().optional(),
-      label: z.string().optional()
-    })
+    storedToken.transform(({ mayAdd = [], ...token }) => ({ ...token, may: [...token.may, ...mayAdd] }))
   ),
   origins: z.array(z.string())
+}
+
+/** The content of `access.json`. */
+export function storedAccess({ tokens, origins }: AccessRecord): object {
+  const isAdd = (scope: Right) => scope.startsWith('add:')
+  const stored = tokens.map((token) => ({
+    ...token,
+    may: token.may.filter((scope) => !isAdd(scope)),
+    ...(token.may.some(isAdd) && { mayAdd: token.may.filter(isAdd) })
+  }))
+  return { tokens: stored, origins }
 }
 
 /** The content of `access-sync.json`: the members' token hashes, and when credentials were last used. */

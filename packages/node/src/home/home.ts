@@ -19,7 +19,14 @@ import {
 import * as z from 'zod'
 import type { Access, SharedLinks } from '../api/access.ts'
 import { makeDirectory, makePrivate, readIfExists, writeAtomically } from '../base/files.ts'
-import { ACCESS_FIELDS, type AccessRecord, createAccess, type SyncedAccess, syncedAccess } from './access.ts'
+import {
+  ACCESS_FIELDS,
+  type AccessRecord,
+  createAccess,
+  type SyncedAccess,
+  storedAccess,
+  syncedAccess
+} from './access.ts'
 import { type Blocklist, createBlocklist } from './blocklist.ts'
 import type { EgressHours, EgressLimits } from './egress-limit.ts'
 import { createForgotten, type Forgotten, type ForgottenMember } from './forgotten.ts'
@@ -254,7 +261,7 @@ export async function openHome(path: string): Promise<Home> {
       store: storeIn(home),
       identity,
       token,
-      access: createAccess(allowed, (record) => writeRecord(home, 'access.json', record)),
+      access: createAccess(allowed, (record) => writeRecord(home, 'access.json', storedAccess(record))),
       syncedAccess: () => readRecord(home, 'access-sync.json', syncedAccess),
       saveSyncedAccess: (record) => writeRecord(home, 'access-sync.json', record),
       forgotten: createForgotten(forgotten as ForgottenMember[], (members) =>

@@ -4,6 +4,7 @@ import { checkNotLost, HIDDEN, parseCid, STEP_PATTERN } from '@cairn/blocks'
 import { CairnError, checkRefName, omitUndefined, type PeerId } from '@cairn/core'
 import * as z from 'zod'
 import type { Buckets } from '../api/index.ts'
+import { addObject, checkFile, mayOnlyAdd } from './add-only.ts'
 import { bucketIn, changeObject, checkNotReserved, isHidden } from './bucket-access.ts'
 import { checkIssuedHere, route } from './route.ts'
 import { CID_TEXT, COUNT, flag, number, text } from './schemas.ts'
@@ -55,7 +56,7 @@ export const BUCKET_ROUTES = [
   }),
   route('change-object', 'POST /v1/buckets/:name', {
     summary: 'Stores an uploaded file under a key of a bucket, or deletes the key.',
-    scopes: ['name'],
+    scopes: ['name', 'add'],
     body: z.strictObject({
       key: KEY,
       object: z
@@ -69,9 +70,13 @@ export const BUCKET_ROUTES = [
       ifMatch: ETAG,
       ifNoneMatch: ETAG
     }),
-    run({ node, params, body: { object, ...change } }) {
+    async run({ node, params, principal, body: { object, ...change }, work: { signal } }) {
+      const bucket = bucketIn(params)
       const stored = object && { object: { ...object, cid: parseCid(object.cid), modifiedMs: Date.now() } }
-      return changeObject(node.buckets, bucketIn(params), { ...change, ...stored })
+      if (!mayOnlyAdd(principal, params))
+        return await changeObject(node.buckets, bucket, { ...change, ...stored })
+      if (stored) await checkFile(stored.object, (cid) => node.get(cid, omitUndefined({ signal })))
+      await addObject(node.buckets, bucket, { ...change, ...stored })
     }
   }),
   route('move-object', 'POST /v1/buckets/:name/move', {

@@ -12,6 +12,7 @@ import { TRASH_ROUTES } from './trash.ts'
 import { UPLOAD_ROUTES } from './uploads.ts'
 
 export { CREDENTIAL_FIELDS, LAST_USE, originOf } from './access.ts'
+export { addObject, mayOnlyAdd } from './add-only.ts'
 export * from './bucket-access.ts'
 export { changedQuota, KEY, QUOTA, QUOTA_QUERY } from './buckets.ts'
 export * from './match.ts'

@@ -13,8 +13,11 @@ type Method = 'GET' | 'POST' | 'PUT' | 'DELETE'
 
 export type { Principal }
 
-/** A scope that a route accepts: any token, `read`, `put`, or that of the name in its path. */
-export type Scope = 'any' | 'read' | 'put' | 'name'
+/**
+ * A scope that a route accepts: any token, `read`, `put`, or `name` or `add` for the name in its path. A
+ * route that accepts `add` must itself refuse all but additions (`add-only.ts`).
+ */
+export type Scope = 'any' | 'read' | 'put' | 'name' | 'add'
 
 /** A route, as the guard sees it. */
 export interface Route {

@@ -3,6 +3,7 @@ import { parseCid } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import * as z from 'zod'
 import type { Outcome, PutOptions } from '../api/index.ts'
+import { mayOnlyAdd } from './add-only.ts'
 import { pin } from './pins.ts'
 import { route } from './route.ts'
 import {
@@ -49,7 +50,7 @@ export const outcome = shapeOf<Outcome>()(
 export const UPLOAD_ROUTES = [
   route('keep', 'POST /v1/uploads/:id/keep', {
     summary: 'Claims blocks that are already stored, and returns those that must be sent.',
-    scopes: ['put', 'name'],
+    scopes: ['put', 'name', 'add'],
     query: PUT_QUERY,
     body: CIDS,
     bodyBytesMax: CIDS_BODY_BYTES_MAX,
@@ -59,7 +60,7 @@ export const UPLOAD_ROUTES = [
   }),
   route('check-quota', 'POST /v1/quota', {
     summary: 'Checks that blocks could fit the quota of a public network, and stores nothing.',
-    scopes: ['put', 'name'],
+    scopes: ['put', 'name', 'add'],
     body: z.strictObject({
       blocks: z.array(z.strictObject({ cid: CID_TEXT, size: COUNT })).max(CIDS_MAX),
       earlierBytes: COUNT.exactOptional().describe('neededBytes of the previous batch'),
@@ -74,14 +75,16 @@ export const UPLOAD_ROUTES = [
   }),
   route('begin-upload', 'POST /v1/refs/:owner/:name/uploads/:id', {
     summary: 'Makes a new upload claim its blocks for a name or bucket, which speeds up its commit.',
-    scopes: ['name'],
+    scopes: ['name', 'add'],
     body: z.strictObject({
       replicas: REPLICAS,
       backup: flag.exactOptional().describe('the root will also become a state of this backup')
     }),
     response: z.object({ direct: flag.describe('false if the upload has claims of its own instead') }),
-    async run({ node, params, body }) {
+    async run({ node, params, body, principal }) {
       const upload = node.upload(uploadIdIn(params))
+      // The terms of a direct upload affect the name's own claims, and the uploads of others.
+      if (mayOnlyAdd(principal, params)) return { direct: false }
       return { direct: params.owner === node.network.owner && (await upload.claimFor(params.name, body)) }
     }
   }),
@@ -104,7 +107,7 @@ export const UPLOAD_ROUTES = [
   }),
   route('end', 'POST /v1/uploads/:id/end', {
     summary: 'Ends an upload without pinning it.',
-    scopes: ['put', 'name'],
+    scopes: ['put', 'name', 'add'],
     run: ({ node, params }) => node.upload(uploadIdIn(params)).end()
   })
 ]

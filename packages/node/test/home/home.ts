@@ -155,4 +155,18 @@ home(
   })
 )
 
+home(
+  'a token that may add survives a restart, and its scope is stored where 0.4.0 ignores it',
+  scoped(async (use) => {
+    const { path } = use(await temporary())
+    const first = await openHome(path)
+    const { token } = await first.access.tokens.add({ may: ['read', 'add:album'] })
+    await first.release()
+    assert.equal(JSON.parse(await readFile(join(path, 'access.json'), 'utf8')).tokens[0].may, ['read'])
+    const second = await openHome(path)
+    await second.release()
+    assert.equal(second.access.tokens.find(token)?.may, ['read', 'add:album'])
+  })
+)
+
 home.run()
