@@ -80,7 +80,8 @@ async function files(client: Client): Promise<void> {
   same(`${(await client.putDir(client.getTree(tree.cid))).cid}`, `${tree.cid}`)
   same(`${(await client.car.import(await client.car.export(tree.cid))).cid}`, `${tree.cid}`)
   same(await (await client.get(await client.locate(`${tree.cid}/a/b.txt`))).text(), 'b')
-  same(await (await fetch((await client.link(other.cid)).url)).text(), 'blake')
+  const { url, untilMs } = await client.link(other.cid, { lifetimeMs: 3_600_000 })
+  same([await (await fetch(url)).text(), untilMs <= Date.now() + 3_600_000], ['blake', true])
 
   await client.pins.add(other.cid, { name: 'again' })
   await client.pins.rm(other.cid, { all: true })
@@ -165,6 +166,13 @@ async function encryption(
   const link = await client.share(cid)
   const guest = cairn.createClient({ ...options, secrets: [link.secret] })
   same(await (await guest.get(link.cid)).text(), 'private')
+  same(await codeOf(client.link(cid)), 'BAD_REQUEST')
+  const parts = cairn.parseLink((await client.link(cid, { fileServer: 'https://files.example/' })).url)
+  const recipient = cairn.createClient({ ...options, secrets: parts ? [parts.secret] : [] })
+  same(
+    [parts?.server, await (await recipient.get(`${parts?.cid}`)).text()],
+    ['https://files.example', 'private']
+  )
 
   const owner = cairn.createClient({ ...options, key: await cairn.refKey(cairn.newSeed()) })
   await owner.put('signed', { ref: { name: 'mine' } })

@@ -41,8 +41,9 @@ import type {
   UsageReport,
   WhatIf
 } from './nodes/types.ts'
-import type { Bucket } from './upload/bucket.ts'
+import type { Bucket } from './upload/bucket-types.ts'
 import type { PutOptions, TreeOptions } from './upload/importer.ts'
+import type { LinkOptions } from './upload/link.ts'
 import type { WithNaming } from './upload/naming.ts'
 import type { Put } from './upload/put.ts'
 import type { Shared, ShareOptions } from './upload/share.ts'
@@ -261,10 +262,11 @@ export interface Client extends AdminCalls, AdmissionCalls {
   /** A one-time sign-in URL for the first node's web UI, valid for an hour. */
   page(): Promise<string>
   /**
-   * A URL on the first node that serves a file, or a folder as a zip, without a token, for a week. A folder's
-   * entries are available below it.
+   * A URL that opens a file or folder as it is now, without a token. The first node serves plain content, and
+   * a folder as a zip with its entries below it. A link to encrypted content leads to `fileServer`, and
+   * carries a key as from `share`. @throws BAD_REQUEST, WRONG_SECRET
    */
-  link(cid: CID | string, options?: Signalled): Promise<{ url: string; untilMs: number }>
+  link(cid: CID | string, options?: LinkOptions): Promise<{ url: string; untilMs: number }>
   /** Challenges every holder of every block of the DAG to prove that it stores it. */
   prove(
     cid: CID | string,

@@ -237,10 +237,9 @@ export function clientOver(
       },
       import: (source, options = {}) => asPut(() => putCar(deps, source, options))
     },
-    async link(cid, { signal } = {}) {
-      const path = `/v1/content/${await cidAt(cid, signal)}`
-      const reply = await nodes.json(first, { method: 'POST', path, signal })
-      return { url: first.url + toText(reply, 'path'), untilMs: (reply as { untilMs: number }).untilMs }
+    async link(target, options = {}) {
+      const located = await locate(target, options.signal)
+      return await (await import('./lazy-calls.ts')).link(deps, { target, located }, options)
     },
     ...contentCalls({ nodes, fetchBlock: reader.fetchBlock, locate, recordsOf }),
     ...nodeCalls(nodes, first, decryptName),
