@@ -130,6 +130,7 @@ async function keys(bucket: Bucket, encrypt: boolean): Promise<void> {
     (await bucket.list({ prefix: 'a/' })).map(({ key }) => key),
     ['a/1']
   )
+  same((await bucket.watch({ prefix: 'a/' }).next()).value?.key, 'a/1')
   // A quota needs a node that can read the bucket.
   if (encrypt) same(await codeOf(bucket.setQuota({ objects: 1 })), 'WRONG_SECRET')
   else {

@@ -12,6 +12,7 @@ export {
 } from './bucket/change.ts'
 export { isDeltaBlock } from './bucket/delta-block.ts'
 export { writeAbove, writeBucket } from './bucket/delta-write.ts'
+export { differingKeys } from './bucket/diff.ts'
 export { createExpirySearch, type ExpiryQuery } from './bucket/expiry-search.ts'
 export { type BaseTree, treeOfBase, withoutBase } from './bucket/flatten.ts'
 export { type Folder, folderOf, hasFolder } from './bucket/folder.ts'

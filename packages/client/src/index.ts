@@ -60,9 +60,11 @@ export type {
   BucketPutOptions,
   BucketPutResult,
   CommonPrefix,
+  KeyChange,
   KeyInfo,
-  Unless
-} from './upload/bucket.ts'
+  Unless,
+  WatchOptions
+} from './upload/bucket-types.ts'
 export type { Expect } from './upload/expect.ts'
 export { type DigestedOptions, digestedBlocks, type KnownFile } from './upload/file-digests.ts'
 export type { PutOptions } from './upload/importer.ts'

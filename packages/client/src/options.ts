@@ -6,7 +6,7 @@ import type { Client, ClientOptions } from './api.ts'
 import type { GetOptions } from './download/get.ts'
 import type { RefOptions, RefSetOptions } from './names/refs.ts'
 import type { Signalled } from './nodes/types.ts'
-import type { Bucket } from './upload/bucket.ts'
+import type { Bucket } from './upload/bucket-types.ts'
 import type { PutOptions } from './upload/importer.ts'
 
 /** Requires every option of a type, so that none can be forgotten here. */
@@ -191,6 +191,7 @@ const BUCKET: Calls<Bucket> = {
   info: [1, SIGNAL],
   rm: [1, { ...SIGNAL, ...PRECONDITIONS }],
   list: [0, { ...SIGNAL, prefix: true, delimiter: true, after: true, limit: true }],
+  watch: [0, { ...SIGNAL, prefix: true, known: true, onRetry: true }],
   usage: [0, SIGNAL],
   setQuota: [1, { ...SIGNAL, only: true }]
 }

@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert'
 import { applyChanges, emptyBucket, type ObjectChange } from '../../src/bucket/change.ts'
 import { decodeDelta, isDeltaBlock } from '../../src/bucket/delta-block.ts'
 import { type WriteOptions, writeBucket } from '../../src/bucket/delta-write.ts'
+import { differingKeys } from '../../src/bucket/diff.ts'
 import { compareKeys, HIDDEN } from '../../src/bucket/keys.ts'
 import { openLayers } from '../../src/bucket/layers.ts'
 import { getObject } from '../../src/bucket/lookup.ts'
@@ -139,6 +140,47 @@ deltas('every root reads like a map, retains its files, and folds into the canon
     { seed: 1, numRuns: 6 }
   )
   assert.ok(Math.min(...Object.values(seen)) > 5, JSON.stringify(seen))
+})
+
+deltas('the comparison of any two roots finds every key that differs', async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.array(anyCommit, { minLength: 40, maxLength: 60 }), async (commits) => {
+      const bucket = new Modelled()
+      const states = [{ root: bucket.root, model: new Map(bucket.model) }]
+      await bucket.write(filled(150), 'fold')
+      for (const { changes, pace, page } of commits) {
+        await bucket.write(changes, pace)
+        const { prefix = '', limit } = page
+        const isListed = (key: string) => key.startsWith(prefix) && (prefix !== '' || !key.startsWith(HIDDEN))
+        for (const { root, model } of [
+          ...states.slice(-1),
+          ...states.slice(limit % states.length).slice(0, 1)
+        ]) {
+          const found = (await differingKeys([root, bucket.root], prefix, bucket.blocks.get)) ?? []
+          const missed = [...model.keys(), ...bucket.model.keys()]
+            .filter((key) => model.get(key)?.object?.size !== bucket.model.get(key)?.object?.size)
+            .filter((key) => isListed(key) && !found.includes(key))
+          assert.equal([missed, found.filter((key) => !isListed(key))], [[], []])
+        }
+        states.push({ root: bucket.root, model: new Map(bucket.model) })
+      }
+    }),
+    { seed: 1, numRuns: 3 }
+  )
+})
+
+deltas('the comparison of two trees reads only the paths to what differs', async () => {
+  const bucket = new Modelled(MERGE_LIMITS)
+  await bucket.write(filled(5_000), 'fold')
+  const before = bucket.root
+  await bucket.write([put(keyAt(700), 1)], 'fold')
+  const read = new Set<string>()
+  const get = (cid: CID) => {
+    read.add(`${cid}`)
+    return bucket.blocks.get(cid)
+  }
+  assert.equal(await differingKeys([before, bucket.root], '', get), [keyAt(700)])
+  assert.is(read.size, 2 * (decodeTreeNode(bucket.root, await get(bucket.root)).level + 1))
 })
 
 deltas('a fold ends although every commit brings changes', async () => {

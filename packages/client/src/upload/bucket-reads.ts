@@ -3,87 +3,71 @@
  * The client walks any other tree itself, from the signed root. It also does so for a listing of several
  * pages, which thereby shows one state.
  */
-import {
-  bucketOver,
-  getObject,
-  listedEntries,
-  type Page,
-  type PageOptions,
-  parseCid,
-  readNode,
-  type StoredObject
-} from '@cairn/blocks'
+import { getObject, listedEntries, type Page, type PageOptions, parseCid } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
-import type { CID } from 'multiformats/cid'
-import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
-import type { InliningRefs } from '../names/refs.ts'
 import type { Nodes } from '../nodes/nodes.ts'
-import { undefinedIfNotFound } from '../nodes/not-found.ts'
+import { type Found, openTree, type TreeDeps } from './bucket-tree.ts'
+import type { Bucket } from './bucket-types.ts'
+import { watchBucket } from './bucket-watch.ts'
 
-interface ReadDeps {
+interface ReadDeps extends TreeDeps {
   nodes: Nodes
-  refs: InliningRefs
-  reader: Pick<DecryptingReader, 'fetchBlock'>
 }
 
-/** A file of a directory has no attributes. */
-type Found = Pick<StoredObject, 'key' | 'cid' | 'size'> & Partial<StoredObject>
+/** `other` is a plain directory, or a name that does not exist. */
+type Kind = 'plain' | 'encrypted' | 'other'
 type Query = Partial<PageOptions> & { key?: string }
 
 export interface BucketReads {
-  /** True if a quorum confirms a plain bucket. False says nothing. @throws TOO_FEW_REPLICAS */
-  isPlain(signal?: AbortSignal): Promise<boolean>
+  /** According to a quorum. Undefined if the node does not tell. @throws TOO_FEW_REPLICAS */
+  kind(signal?: AbortSignal): Promise<Kind | undefined>
+  watch: Bucket['watch']
   info(key: string, signal?: AbortSignal): Promise<Found | undefined>
   list(options: Partial<PageOptions>, signal?: AbortSignal): AsyncGenerator<Found | { prefix: string }, void>
 }
 
-export function createBucketReads({ nodes, refs, reader }: ReadDeps, name: string): BucketReads {
+export function createBucketReads(deps: ReadDeps, name: string): BucketReads {
+  const { nodes, refs } = deps
   /** Only saves requests: reading from the root is right for every bucket. */
   let isEncrypted = false
 
-  const pageFromNode = async (query: Query, signal?: AbortSignal): Promise<Page | undefined> => {
+  const askNode = async (query: Query, signal?: AbortSignal) => {
     if (isEncrypted || (await refs.sharedOwner?.(signal)) === undefined) return undefined
     const search = new URLSearchParams(Object.entries(query).map(([key, value]) => [key, `${value}`]))
     const path = `/v1/buckets/${encodeURIComponent(toRefName(name))}/objects?${search}`
     const page = (await nodes.anyJson({ path, signal }).catch((error: unknown) => {
-      // A node of 0.3.0 lacks the route, and a token for one name may only read its ref.
+      // A node of 0.3.0 lacks the route, and a token without the scope `read` may only get the kind.
       if (!CairnError.is(error, 'NOT_FOUND') && !CairnError.is(error, 'FORBIDDEN')) throw error
-    })) as (Page & { kind: string }) | undefined
+    })) as (Page & { kind: Kind }) | undefined
     isEncrypted = page?.kind === 'encrypted'
+    return page
+  }
+
+  const pageFromNode = async (query: Query, signal?: AbortSignal): Promise<Page | undefined> => {
+    const page = await askNode(query, signal)
     if (page?.kind !== 'plain') return undefined
     const entries = page.entries.map((one) => ('key' in one ? { ...one, cid: parseCid(one.cid) } : one))
     return { entries, more: page.more }
   }
 
-  /** If a directory was put under the name, its files are the values. */
-  const openTree = async (latest: boolean, signal?: AbortSignal) => {
-    const root = (await undefinedIfNotFound(refs.get(name, { latest, signal })))?.root
-    if (root === undefined) return { entries: [] }
-    const get = (cid: CID) => reader.fetchBlock(cid, { signal })
-    const first = await get(root)
-    if (readNode(root, first).type === 'bucket') return { root, get, infoOf: (one: Found) => one }
-    const overlay = bucketOver({ cid: root, name, modifiedMs: 0 }, first)
-    return {
-      root: overlay.cid,
-      get: async (cid: CID) => (cid.equals(overlay.cid) ? overlay.bytes : await get(cid)),
-      infoOf: ({ key, cid, size }: Found): Found => ({ key, cid, size })
-    }
-  }
+  const treeOrNothing = async (latest: boolean, signal?: AbortSignal) =>
+    (await openTree(deps, name, { latest, signal })) ?? { entries: [], root: undefined }
 
   /** The complete answer, or the tree that has it. Without a quorum, that is the last known tree. */
   const open = async (query: Query, signal?: AbortSignal) => {
     try {
       const page = await pageFromNode(query, signal)
       const isComplete = page !== undefined && (!page.more || page.entries.length === query.limit)
-      return isComplete ? { entries: page.entries, root: undefined } : await openTree(true, signal)
+      return isComplete ? { entries: page.entries, root: undefined } : await treeOrNothing(true, signal)
     } catch (error) {
-      if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return await openTree(false, signal)
+      if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return await treeOrNothing(false, signal)
       throw error
     }
   }
 
   return {
-    isPlain: async (signal) => (await pageFromNode({ limit: 0 }, signal)) !== undefined,
+    kind: async (signal) => (await askNode({ limit: 0 }, signal))?.kind,
+    watch: (options = {}) => watchBucket(deps, name, options),
     async info(key, signal) {
       const found = await open({ key }, signal)
       if (found.root === undefined) return found.entries[0] as Found | undefined

@@ -73,7 +73,11 @@ export interface BucketKind {
 export interface EncryptedBucket {
   /** @throws WRONG_SECRET */
   kind(): Promise<BucketKind>
-  secretToPut(encryption: Encryption): Promise<Uint8Array | undefined>
+  /**
+   * @param isUnencrypted a node has confirmed that the name holds nothing encrypted, which suffices if the
+   * token may not read the name
+   */
+  secretToPut(encryption: Encryption, isUnencrypted: boolean): Promise<Uint8Array | undefined>
   file(secret: Uint8Array, blocks: UploadBlocks): UploadBlocks
   /** Returns false if there is a bucket already. */
   create(secret: Uint8Array): Promise<boolean>
@@ -166,7 +170,13 @@ export function createEncryptedBucket(deps: EncryptedBucketDeps, name: string): 
   }
   return {
     kind,
-    secretToPut: async (encryption) => await secretToPut(encryption, await kind()),
+    async secretToPut(encryption, isUnencrypted) {
+      const found = await kind().catch((error: unknown) => {
+        if (isUnencrypted && CairnError.is(error, 'FORBIDDEN')) return { exists: false, secret: undefined }
+        throw error
+      })
+      return await secretToPut(encryption, found)
+    },
     file: encryptedFile,
     create: async (secret) => await runTask(writer.create(await emptyEncryptedBucket(secret))),
     async change(changes, secret) {

@@ -21,7 +21,8 @@ import { withOwner } from '../nodes/missing-owners.ts'
 import { jsonPost } from '../nodes/nodes.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Signalled } from '../nodes/types.ts'
-import { type Bucket, type BucketDependencies, createBucket } from './bucket.ts'
+import { type BucketDependencies, createBucket } from './bucket.ts'
+import type { Bucket } from './bucket-types.ts'
 import { createEncryptedBucket, secretAt } from './encrypted-bucket.ts'
 
 /** Concurrent deletes, which share commits. */

@@ -1,0 +1,40 @@
+/** One state of a bucket, which the client reads itself from the signed root. */
+import { bucketOver, type GetBlock, readNode, type StoredObject } from '@cairn/blocks'
+import type { CID } from 'multiformats/cid'
+import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
+import type { InliningRefs } from '../names/refs.ts'
+import { undefinedIfNotFound } from '../nodes/not-found.ts'
+import type { Signalled } from '../nodes/types.ts'
+
+export interface TreeDeps {
+  refs: InliningRefs
+  reader: Pick<DecryptingReader, 'fetchBlock'>
+}
+
+/** A file of a directory has no attributes. */
+export type Found = Pick<StoredObject, 'key' | 'cid' | 'size'> & Partial<StoredObject>
+
+export interface BucketTree {
+  root: CID
+  get: GetBlock
+  infoOf(object: Found): Found
+}
+
+/** Undefined if there is no such name. If a directory was put under it, its files are the values. */
+export async function openTree(
+  { refs, reader }: TreeDeps,
+  name: string,
+  { latest, signal }: { latest: boolean } & Signalled
+): Promise<BucketTree | undefined> {
+  const root = (await undefinedIfNotFound(refs.get(name, { latest, signal })))?.root
+  if (root === undefined) return undefined
+  const get = (cid: CID) => reader.fetchBlock(cid, { signal })
+  const first = await get(root)
+  if (readNode(root, first).type === 'bucket') return { root, get, infoOf: (one) => one }
+  const overlay = bucketOver({ cid: root, name, modifiedMs: 0 }, first)
+  return {
+    root: overlay.cid,
+    get: async (cid) => (cid.equals(overlay.cid) ? overlay.bytes : await get(cid)),
+    infoOf: ({ key, cid, size }) => ({ key, cid, size })
+  }
+}
