@@ -53,7 +53,7 @@ application('each Node program prints the output shown in the guide', () =>
       const steps = stepsOf(PAGE.replace(/<!-- page not run[^>]*-->/, ''))
       const runs = steps.flatMap((step) => (step.type === 'command' ? [step] : []))
       const programs = runs.filter(({ command }) => command.startsWith('node '))
-      assert.is(programs.length, 5)
+      assert.is(programs.length, 7)
       for (const { command, shown = '', line } of programs) {
         const env = { ...process.env, CAIRN_URL: url, CAIRN_TOKEN: node.token }
         const args = command.split(' ').slice(1)

@@ -22,6 +22,7 @@ import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { createClient } from '@cairn/client'
 import { serveNode } from '@cairn/gateway'
 import { createNode } from '@cairn/node'
 import { build } from 'esbuild'
@@ -91,7 +92,7 @@ async function withPage(site: string, use: (page: Page, api: Api) => Promise<voi
     args: ['--host-resolver-rules=MAP *.test 127.0.0.1']
   })
   try {
-    const page = await browser.newPage()
+    const page = await (await browser.newContext()).newPage()
     await page.goto(origin)
     assert.is(await page.evaluate(() => isSecureContext), false)
     await withNode([origin], ({ url, token }) =>
@@ -194,7 +195,7 @@ test('the examples type-check without skipLibCheck, for browsers and for Node', 
   ]
   const forNode = ['--lib', 'es2022', '--types', 'node', '--typeRoots', join(ROOT, 'node_modules', '@types')]
   const checks = [
-    { cwd: alone, args: ['browser-upload/main.js', '--lib', 'es2022,dom', '--types', ''] },
+    { cwd: alone, args: ['browser-upload/main.js', 'album/main.js', '--lib', 'es2022,dom', '--types', ''] },
     { cwd: both, args: ['backend/server.js', 'test-suite/counter.test.js', ...forNode] }
   ]
   for (const { cwd, args } of checks) {
@@ -224,6 +225,36 @@ test('example: a browser upload shows its progress and the CID', async () => {
     await page.click('button')
     assert.match((await page.textContent('output:not(:empty)')) ?? '', /^Stored as baf/)
     assert.is(await page.getAttribute('progress', 'value'), '1')
+  })
+})
+
+test('example: the visitors of a shared album see what the others add, and its owner removes', async () => {
+  const site = join(alone, 'album')
+  await build({
+    entryPoints: [join(site, 'main.js')],
+    bundle: true,
+    format: 'esm',
+    outdir: join(site, 'out')
+  })
+  await withPage(site, async (page, { url, token }) => {
+    const fromHere = (remote: string) => remote.replace('node.test', '127.0.0.1')
+    const owner = createClient({ url: fromHere(url), token })
+    const visitor = await owner.tokens.add({ may: ['read', 'add:album'] })
+    writeFileSync(join(site, 'node.json'), JSON.stringify({ url, token: visitor.token }))
+    const other = await page.context().newPage()
+    other.setDefaultTimeout(120_000)
+    for (const one of [other, page]) await one.goto(page.url(), { waitUntil: 'networkidle' })
+    const photo = await page.screenshot()
+    await page.setInputFiles('input', { name: '<b>ä.png', mimeType: 'image/png', buffer: photo })
+    await other.bringToFront()
+    await other.waitForFunction(() => document.querySelector('img')?.naturalWidth)
+    assert.is(await other.textContent('figcaption span'), '<b>ä.png')
+    await other.click('button')
+    const link = (await other.textContent('output:has-text("http")')) ?? ''
+    assert.ok(photo.equals(Buffer.from(await (await fetch(fromHere(link))).arrayBuffer())))
+    const album = owner.bucket('album')
+    for (const { key } of await album.list()) await album.rm(key)
+    await other.waitForSelector('figure', { state: 'detached' })
   })
 })
 
