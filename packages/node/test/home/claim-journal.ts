@@ -40,7 +40,7 @@ journals(
     const { appendFile } = files
     files.appendFile = async function (this: FileHandle, rows) {
       this.truncate = () => Promise.reject(new Error('EPERM'))
-      await appendFile.call(this, rows.slice(0, 2))
+      await appendFile.call(this, (rows as Uint8Array).subarray(0, 2))
       throw new Error('ENOSPC')
     }
     try {
