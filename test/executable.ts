@@ -84,7 +84,6 @@ async function inImage(folder: string, command: string): Promise<void> {
   const cairn = (...args: string[]) => finished(script, args, position)
 
   assert.match((await finished(script, ['version'], { cwd: folder, env })).stderr, 'give a data directory')
-  assert.match((await cairn('start', '--join=')).stderr, '--join is empty', 'as compose with no invite')
   await whileNodeRuns(script, position, async () => {
     const [put, ready] = await Promise.all([cairn('put', '/data/hello.log'), cairn('status', '--ready')])
     assert.match(put.stdout, /^bafk/, put.stderr)

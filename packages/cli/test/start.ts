@@ -176,7 +176,7 @@ start('cairn.toml is used, and flags override it', async () => {
     await run('one', 'stop')
     await one.exited
     await writeFile(join(folder, 'one', 'cairn.toml'), 'name = "from-file"\ncapacity = "2GB"\nport = 0\n')
-    const again = await begin('one', ['start', '--name', 'flag'])
+    const again = await begin('one', ['start', '--name', 'flag', '--join=']) // as compose restarts a node
     const [status] = jsonLines((await run('one', 'status', '--json')).stdout)
     assert.is(status?.name, 'flag')
     assert.match(JSON.stringify(status), '"capacity":2000000000')
@@ -192,6 +192,9 @@ start('a failed join reports the cause with a matching exit code', async () => {
     assert.match(nonsense.stderr, /BAD_INVITE[\s\S]*try: /)
     const empty = await cairn(['join', '-', '--home', join(folder, 'two')], { stdin: '\n' })
     assert.is(empty.exit, 2)
+    const unset = await run('three', 'start', '--join=')
+    assert.is(unset.exit, 2)
+    assert.match(unset.stderr, 'has not joined a network yet')
     const both = await run('one', 'start', '--open', '--join', 'x')
     assert.is(both.exit, 2)
   })

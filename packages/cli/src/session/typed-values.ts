@@ -7,8 +7,8 @@ import type { Command } from 'commander'
 import { mayMeanMonths } from './parse.ts'
 import { outputOf, type Program } from './session.ts'
 
-/** The options and arguments for which an empty text harmlessly means "none". */
-const MAY_BE_EMPTY = ['--exclude', '--label', '--title', '--zone', 'TEXT', 'VALUE']
+/** The options and arguments for which an empty text harmlessly means "none". `start` checks --join. */
+const MAY_BE_EMPTY = ['--exclude', '--join', '--label', '--title', '--zone', 'TEXT', 'VALUE']
 
 /** Adds the checks to a command and to all below it. */
 export function checkTypedValues(command: Command, program: Program): void {

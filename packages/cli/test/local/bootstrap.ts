@@ -6,12 +6,7 @@ import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import {
-  type Bootstrap,
-  type BootstrapOptions,
-  bootstrap,
-  requireNetwork
-} from '../../src/local/bootstrap.ts'
+import { type Bootstrap, type BootstrapOptions, bootstrap } from '../../src/local/bootstrap.ts'
 
 const first = suite('bootstrap')
 
@@ -116,15 +111,6 @@ first(
     assert.match(await waiting, /^this node has left its network/)
     await rm(join(home, 'left.json'))
     assert.equal(await done, { type: 'rejoin' })
-  })
-)
-
-first(
-  'with an empty --join, a node rejoins its network but creates none',
-  inContext(async ({ home }) => {
-    assert.ok(CairnError.is(await requireNetwork(home).catch((error) => error), 'BAD_INVITE'))
-    await writeFile(join(home, 'network.json'), '{}')
-    await requireNetwork(home)
   })
 )
 

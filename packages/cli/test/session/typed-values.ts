@@ -23,10 +23,10 @@ async function complaintOf(...args: string[]): Promise<string> {
   )
 }
 
-test('only labels, titles, zones and patterns may be empty, and nothing expires at once', async () => {
+test('only a few named options may be empty, and nothing expires at once', async () => {
   for (const command of allOf(await buildProgram({} as Program, []))) {
     for (const { long = '', required } of command.options) {
-      if (!required || /^--(label|title|zone|exclude)$/.test(long)) continue
+      if (!required || /^--(label|title|zone|exclude|join)$/.test(long)) continue
       assert.is(await complaintOf(...pathOf(command), long, ''), `${long} is empty`)
       if (long === '--expires')
         assert.is(await complaintOf(...pathOf(command), long, '0s'), '--expires 0s is too short')
