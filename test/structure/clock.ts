@@ -53,12 +53,12 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'cli/commands/status.ts',
     'cli/output/log-time.ts',
     'cli/trees/backup-states.ts',
+    'page/names/links.tsx',
+    'page/sections/access.tsx',
+    'page/sections/backups.tsx',
     'page/state/names.ts',
     'page/state/polling.ts',
-    'page/state/uploads.ts',
-    'page/views/access.tsx',
-    'page/views/backups.tsx',
-    'page/views/links.tsx'
+    'page/state/uploads.ts'
   ],
   'expiry dates of tokens, links, locks and certificates': [
     'blocks/encryption/decrypt-tree.ts',

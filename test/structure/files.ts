@@ -13,7 +13,11 @@ const UNTESTED: Record<string, string> = {
   'packages/client/test/nodes/': 'needs nodes: see test/client',
   'packages/client/test/names/': 'needs nodes: see test/client and test/refs',
   'packages/page/test/state/': 'needs a browser: see test/page',
-  'packages/page/test/views/': 'needs a browser: see test/page',
+  'packages/page/test/controls/': 'needs a browser: see test/page',
+  'packages/page/test/browser/': 'needs a browser: see test/page',
+  'packages/page/test/network/': 'needs a browser: see test/page',
+  'packages/page/test/names/': 'needs a browser: see test/page',
+  'packages/page/test/sections/': 'needs a browser: see test/page',
   'packages/cli/test/commands/': 'is tested by packages/cli/test/program and test/cluster-*'
 }
 

@@ -107,8 +107,8 @@ modules('each module imports only from lower modules', () => {
 })
 
 modules('the check covers the components of the web UI', () => {
-  const views = 'packages/page/src/views'
-  assert.ok(importsBelow(views).get(`${views}/access.tsx`)?.includes(`${views}/dialog.tsx`))
+  const page = 'packages/page/src'
+  assert.ok(importsBelow(page).get(`${page}/sections/access.tsx`)?.includes(`${page}/controls/dialog.tsx`))
 })
 
 modules('there are no import cycles', () => {

@@ -79,7 +79,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   ],
   gateway: ['http', 's3', 'import', 'web', 'routes'],
   client: ['nodes', 'download', 'encryption', 'names', 'upload'],
-  page: ['text', 'state', 'views'],
+  page: ['text', 'state', 'controls', 'browser', 'network', 'names', 'sections'],
   cli: ['output', 'session', 'local', 'trees', 'commands'],
   simulator: ['engine', 'cluster', 'buckets', 'experiments', 'scenario', 'mutants']
 }

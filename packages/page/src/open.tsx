@@ -6,14 +6,14 @@ import { parseCid } from '@cairn/blocks'
 import { createClient, linkText, parseLink } from '@cairn/client'
 import { signal } from '@preact/signals'
 import { render } from 'preact'
+import { Browser, type BrowserProps } from './browser/browser.tsx'
+import { useLoaded } from './controls/action.tsx'
+import { Loading, Overlays } from './controls/layout.tsx'
 import { jsonOf } from './state/api.ts'
 import { linkSource, treeSource } from './state/source.ts'
 import { decodePath } from './text/route.ts'
 import { moment } from './text/times.ts'
 import { sentence } from './text/verdict.ts'
-import { useLoaded } from './views/action.tsx'
-import { Browser, type BrowserProps } from './views/browser.tsx'
-import { Loading, Overlays } from './views/layout.tsx'
 
 interface Shared extends Pick<BrowserProps, 'source' | 'title' | 'hrefOf'> {
   footer: string

@@ -1,5 +1,5 @@
 /** Sorts names and pins into files, buckets and backups, and hides earlier states and internal names. */
-import { BACKUP_REPORT, BUCKET_CREATED, backupReportOf, COPIES_NAME } from '@cairn/core'
+import { BACKUP_REPORT, BUCKET_CREATED, backupReportOf, COPIES_NAME, counted } from '@cairn/core'
 import type { Section } from './route.ts'
 
 /** `photos` of `photos@7` and of `photos@2026-01-31T120000`; undefined for a title of anything else. */
@@ -50,3 +50,6 @@ export function backupsIn(all: readonly Row[]) {
     return { name, states: rows.length, bytes: latest.bytes ?? 0, successMs, unread, hidden }
   })
 }
+
+export const unreadText = (unread: number): string =>
+  `${counted(unread, 'entry', 'entries')} could not be read`

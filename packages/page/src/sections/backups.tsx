@@ -1,29 +1,16 @@
 /** The Backups section. Their states are pins, so every node lists the backups of all machines. */
-import { backupReportOf, counted, fromRefName, incompleteBackups } from '@cairn/core'
+import { backupReportOf, counted, fromRefName } from '@cairn/core'
 import { Archive, CalendarClock } from 'lucide'
+import { useLoaded } from '../controls/action.tsx'
+import { Icon } from '../controls/icon.tsx'
+import { Empty, Heading } from '../controls/layout.tsx'
+import { RecordRow } from '../controls/records.tsx'
+import { copiesCell, NameTable } from '../names/name-table.tsx'
 import { api } from '../state/api.ts'
 import { backups, type NameEntry, names } from '../state/names.ts'
 import { isOwner, rights } from '../state/state.ts'
-import { printable } from '../text/printable.ts'
 import { ago, duration } from '../text/times.ts'
-import { useLoaded } from './action.tsx'
-import { Icon } from './icon.tsx'
-import { Empty, Heading } from './layout.tsx'
-import { copiesCell, NameTable } from './name-table.tsx'
-import { RecordRow } from './records.tsx'
-
-const unreadText = (unread: number): string => `${counted(unread, 'entry', 'entries')} could not be read`
-
-/** List items for the problems below the verdict. */
-export function incompleteItems() {
-  const refs = (names.value ?? []).flatMap(({ name, ref }) => (ref === undefined ? [] : [{ ...ref, name }]))
-  return incompleteBackups(refs).map(({ name, unread }) => (
-    <li key={name} class="warn">
-      The backup {printable(name)} is incomplete: {unreadText(unread)}. For details, run{' '}
-      <code>cairn backup ls</code>
-    </li>
-  ))
-}
+import { unreadText } from '../text/versions.ts'
 
 /** The report is not encrypted, so a locked backup has it too. */
 function outcomeOf({ name, ref }: NameEntry) {

@@ -2,14 +2,14 @@
 import { sized } from '@cairn/core'
 import { ChevronLeft, ChevronRight, EyeOff, FileSymlink } from 'lucide'
 import { useState } from 'preact/hooks'
+import { useKeys, useLoaded, useObjectUrl } from '../controls/action.tsx'
+import { Icon } from '../controls/icon.tsx'
+import { Empty, Loading } from '../controls/layout.tsx'
 import { naturalOrder } from '../state/listing.ts'
 import type { Item, Source } from '../state/source.ts'
 import { kindOf } from '../text/file-kinds.ts'
 import { printable } from '../text/printable.ts'
 import { moment } from '../text/times.ts'
-import { useKeys, useLoaded, useObjectUrl } from './action.tsx'
-import { Icon } from './icon.tsx'
-import { Empty, Loading } from './layout.tsx'
 
 const TEXT_BYTES_MAX = 100_000
 /** Encrypted media cannot be streamed, so it is decrypted completely before it is shown. */

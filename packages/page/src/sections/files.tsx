@@ -1,18 +1,18 @@
 /** The Files section: folders and files that are neither buckets nor backups. */
 import { FolderOpen, FolderPlus, FolderUp, Trash2, Upload } from 'lucide'
+import { NameDialog, openDialog } from '../controls/dialog.tsx'
+import { DropZone, Empty, Heading } from '../controls/layout.tsx'
+import { type Action, available } from '../controls/menu.tsx'
+import { copiesCell, NameTable } from '../names/name-table.tsx'
+import { DeletedItems } from '../names/trash.tsx'
+import { unlockToUpload } from '../names/unlock.tsx'
+import { UploadNotice, useEncryptsUploads } from '../names/upload-notice.tsx'
 import { loadNames, names } from '../state/names.ts'
 import { isOwner, mayPut } from '../state/state.ts'
 import { connected } from '../state/unlock.ts'
 import { chooseFiles, droppedIn, put } from '../state/uploads.ts'
 import { checkedName } from '../text/destination.ts'
 import type { Dropped } from '../text/upload-names.ts'
-import { NameDialog, openDialog } from './dialog.tsx'
-import { DropZone, Empty, Heading } from './layout.tsx'
-import { type Action, available } from './menu.tsx'
-import { copiesCell, NameTable } from './name-table.tsx'
-import { DeletedItems } from './trash.tsx'
-import { unlockToUpload } from './unlock.tsx'
-import { UploadNotice, useEncryptsUploads } from './upload-notice.tsx'
 
 const UPLOAD: Action = { label: 'Upload', icon: Upload, run: () => chooseFiles('files', upload) }
 const UPLOAD_FOLDER: Action = {

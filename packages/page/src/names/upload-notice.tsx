@@ -1,9 +1,9 @@
 /** The line that says, before an upload, who will be able to read it. */
 import { Lock, LockOpen } from 'lucide'
+import { useLoaded } from '../controls/action.tsx'
+import { Icon } from '../controls/icon.tsx'
 import { client } from '../state/state.ts'
 import { encryptsUploads } from '../state/unlock.ts'
-import { useLoaded } from './action.tsx'
-import { Icon } from './icon.tsx'
 
 /** Undefined until the node has answered. */
 export const useEncryptsUploads = (): boolean | undefined => useLoaded(encryptsUploads, [client.value]).value

@@ -1,11 +1,12 @@
-/** Sharing: the dialog that creates an expiring link, and a field whose text can be copied. */
-import { Check, Copy, Link } from 'lucide'
-import { useEffect, useRef, useState } from 'preact/hooks'
+/** Sharing: the dialog that creates an expiring link. */
+import { Link } from 'lucide'
+import { useState } from 'preact/hooks'
+import { Copyable } from '../controls/copyable.tsx'
+import { Dialog, openDialog } from '../controls/dialog.tsx'
+import type { Action } from '../controls/menu.tsx'
 import { linkTo } from '../state/links.ts'
 import type { Cid } from '../state/listing.ts'
 import { moment } from '../text/times.ts'
-import { Dialog, openDialog } from './dialog.tsx'
-import { type Action, ActionButton } from './menu.tsx'
 
 export const DAY_MS = 86_400_000
 const LIFETIMES_MS = { '1 hour': DAY_MS / 24, '1 day': DAY_MS, '1 week': 7 * DAY_MS, '30 days': 30 * DAY_MS }
@@ -50,41 +51,5 @@ function Share({ root, path, rootName }: { root: Cid; path: readonly string[]; r
         </select>
       </label>
     </Dialog>
-  )
-}
-
-export function Copyable({ label, text, rows = 1 }: { label: string; text: string; rows?: number }) {
-  const field = useRef<HTMLTextAreaElement>(null)
-  const [isCopied, setCopied] = useState(false)
-  const select = (): void => {
-    field.current?.select()
-    field.current?.scrollTo(0, 0)
-  }
-  useEffect(() => field.current?.focus(), [])
-  const run = (): void => {
-    select()
-    // Browsers offer the newer clipboard API only over HTTPS and on localhost.
-    setCopied(document.execCommand('copy'))
-  }
-  return (
-    <>
-      <label>
-        {label}
-        <textarea
-          ref={field}
-          readOnly
-          rows={rows}
-          wrap={rows === 1 ? 'off' : 'soft'}
-          value={text}
-          onFocus={select}
-        />
-      </label>
-      <div class="buttons">
-        <ActionButton
-          class="primary"
-          action={{ label: isCopied ? 'Copied' : 'Copy', icon: isCopied ? Check : Copy, run }}
-        />
-      </div>
-    </>
   )
 }

@@ -1,11 +1,11 @@
 /** Sign-in form and sign-out button. */
 import { LogIn, LogOut } from 'lucide'
+import { onSubmit, useAction } from '../controls/action.tsx'
+import { Dialog, openDialog } from '../controls/dialog.tsx'
+import { ActionButton } from '../controls/menu.tsx'
 import { signIn, signOut } from '../state/session.ts'
 import { rights } from '../state/state.ts'
 import { runTask } from '../state/tasks.ts'
-import { onSubmit, useAction } from './action.tsx'
-import { Dialog, openDialog } from './dialog.tsx'
-import { ActionButton } from './menu.tsx'
 
 export function SignIn() {
   const leave = () => runTask('Revoking the sign-in', () => signOut().then(() => undefined))

@@ -2,17 +2,17 @@
 import type { BucketSettings } from '@cairn/blocks'
 import { sized } from '@cairn/core'
 import { Database, Plus } from 'lucide'
+import { useLoaded } from '../controls/action.tsx'
+import { NameDialog, openDialog } from '../controls/dialog.tsx'
+import { Empty, Heading } from '../controls/layout.tsx'
+import { settingsChanges } from '../names/bucket-settings.tsx'
+import { copiesCell, type NameRow, NameTable } from '../names/name-table.tsx'
+import { unlockToCreateBucket } from '../names/unlock.tsx'
 import { api, bucketPath } from '../state/api.ts'
 import { loadNames } from '../state/names.ts'
 import { isOwner } from '../state/state.ts'
 import { writer } from '../state/unlock.ts'
 import { settingsSummary } from '../text/bucket-settings.ts'
-import { useLoaded } from './action.tsx'
-import { settingsChanges } from './bucket-settings.tsx'
-import { NameDialog, openDialog } from './dialog.tsx'
-import { Empty, Heading } from './layout.tsx'
-import { copiesCell, type NameRow, NameTable } from './name-table.tsx'
-import { unlockToCreateBucket } from './unlock.tsx'
 
 async function create(name: string): Promise<void> {
   const { to, encrypt } = await writer(unlockToCreateBucket)

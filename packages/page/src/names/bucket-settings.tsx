@@ -4,12 +4,12 @@ import { omitUndefined } from '@cairn/core'
 import { signal } from '@preact/signals'
 import { X } from 'lucide'
 import { useState } from 'preact/hooks'
+import { onSubmit, useAction, useLoaded } from '../controls/action.tsx'
+import { confirmed, Dialog } from '../controls/dialog.tsx'
+import { IconButton } from '../controls/menu.tsx'
 import { api, bucketPath } from '../state/api.ts'
 import { lifecycleText, publicReadPolicy } from '../text/bucket-settings.ts'
 import { printable } from '../text/printable.ts'
-import { onSubmit, useAction, useLoaded } from './action.tsx'
-import { confirmed, Dialog } from './dialog.tsx'
-import { IconButton } from './menu.tsx'
 
 type SettingsChange = { [Name in keyof BucketSettings]?: BucketSettings[Name] | null }
 

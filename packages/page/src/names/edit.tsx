@@ -3,6 +3,10 @@ import type { Edited } from '@cairn/blocks'
 import { counted } from '@cairn/core'
 import { ChevronRight, CornerLeftUp, FolderInput, FolderPlus, Pencil, Trash2 } from 'lucide'
 import { useState } from 'preact/hooks'
+import { useLoaded } from '../controls/action.tsx'
+import { confirmed, Dialog, NameDialog, openDialog } from '../controls/dialog.tsx'
+import { FileIcon, Icon } from '../controls/icon.tsx'
+import { type Action, ActionButton, available, IconButton } from '../controls/menu.tsx'
 import {
   createFolder,
   deleteItems,
@@ -18,10 +22,6 @@ import { notify, type Report, runTask } from '../state/tasks.ts'
 import { checkedName } from '../text/destination.ts'
 import { printable } from '../text/printable.ts'
 import type { Dropped } from '../text/upload-names.ts'
-import { useLoaded } from './action.tsx'
-import { confirmed, Dialog, NameDialog, openDialog } from './dialog.tsx'
-import { FileIcon, Icon } from './icon.tsx'
-import { type Action, ActionButton, available, IconButton } from './menu.tsx'
 
 /** Entries of one folder. */
 interface Selection {

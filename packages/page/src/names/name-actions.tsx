@@ -1,6 +1,8 @@
 /** Actions on names and pins themselves: earlier states, bucket settings, replacement and removal. */
 import { counted } from '@cairn/core'
 import { History, Replace, Settings, Trash } from 'lucide'
+import { confirmed, Dialog, openDialog } from '../controls/dialog.tsx'
+import { type Action, available } from '../controls/menu.tsx'
 import { mayWrite } from '../state/editing.ts'
 import { loadNames, type NameEntry } from '../state/names.ts'
 import { isOwner, node, route } from '../state/state.ts'
@@ -8,9 +10,7 @@ import { connected, reader } from '../state/unlock.ts'
 import { chooseFiles, put } from '../state/uploads.ts'
 import type { Dropped } from '../text/upload-names.ts'
 import { BucketSettingsDialog } from './bucket-settings.tsx'
-import { confirmed, Dialog, openDialog } from './dialog.tsx'
 import { described } from './edit.tsx'
-import { type Action, available } from './menu.tsx'
 import { unlockToUpload } from './unlock.tsx'
 import { EarlierStates, pinnedStates } from './versions.tsx'
 

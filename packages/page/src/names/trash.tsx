@@ -2,6 +2,11 @@
 import type { TrashEntry } from '@cairn/client'
 import { counted, isMarked, sized } from '@cairn/core'
 import { ArchiveRestore, FolderInput, Trash2, Undo2 } from 'lucide'
+import { useAction, useLoaded } from '../controls/action.tsx'
+import { confirmed, Dialog } from '../controls/dialog.tsx'
+import { FileIcon, Icon } from '../controls/icon.tsx'
+import { Empty } from '../controls/layout.tsx'
+import { RecordRow } from '../controls/records.tsx'
 import { mayWrite, restoreTrash } from '../state/editing.ts'
 import { entryAt, loadNames, trash } from '../state/names.ts'
 import {
@@ -14,11 +19,6 @@ import { isOwner } from '../state/state.ts'
 import { connected } from '../state/unlock.ts'
 import type { Route } from '../text/route.ts'
 import { day, moment } from '../text/times.ts'
-import { useAction, useLoaded } from './action.tsx'
-import { confirmed, Dialog } from './dialog.tsx'
-import { FileIcon, Icon } from './icon.tsx'
-import { Empty } from './layout.tsx'
-import { RecordRow } from './records.tsx'
 
 /** Entries that are shown. Older ones appear as these are restored, purged or expire. */
 const SHOWN_MAX = 200

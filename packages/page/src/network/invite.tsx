@@ -1,11 +1,11 @@
 /** Dialog for adding a node: the join command and its QR code. */
 
 import encodeQR from 'qr'
+import { useLoaded } from '../controls/action.tsx'
+import { Copyable } from '../controls/copyable.tsx'
+import { Dialog } from '../controls/dialog.tsx'
 import { node } from '../state/state.ts'
 import { connected } from '../state/unlock.ts'
-import { useLoaded } from './action.tsx'
-import { Dialog } from './dialog.tsx'
-import { Copyable } from './links.tsx'
 
 /** Quiet zone around the QR code, in modules. Some cameras need it (ISO/IEC 18004, 9.1). */
 const QUIET_ZONE = 4

@@ -4,13 +4,13 @@
  */
 import { secretOf } from '@cairn/client'
 import { KeyRound, Lock } from 'lucide'
+import type { Fields } from '../controls/action.tsx'
+import { Dialog, openDialog } from '../controls/dialog.tsx'
+import { Icon } from '../controls/icon.tsx'
+import { Empty } from '../controls/layout.tsx'
+import { ActionButton } from '../controls/menu.tsx'
 import { loadNames } from '../state/names.ts'
 import { encryptionKey } from '../state/state.ts'
-import type { Fields } from './action.tsx'
-import { Dialog, openDialog } from './dialog.tsx'
-import { Icon } from './icon.tsx'
-import { Empty } from './layout.tsx'
-import { ActionButton } from './menu.tsx'
 
 async function unlock(field: Fields): Promise<void> {
   encryptionKey.value = secretOf(field('phrase'))

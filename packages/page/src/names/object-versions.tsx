@@ -2,6 +2,10 @@
 import type { ObjectVersion } from '@cairn/blocks'
 import { sized } from '@cairn/core'
 import { ArchiveRestore, Download, Trash2 } from 'lucide'
+import { useAction, useLoaded } from '../controls/action.tsx'
+import { Dialog } from '../controls/dialog.tsx'
+import { FileIcon, Icon } from '../controls/icon.tsx'
+import { RecordRow } from '../controls/records.tsx'
 import { download } from '../state/download.ts'
 import { entryOfObject } from '../state/listing.ts'
 import { entryAt, loadNames } from '../state/names.ts'
@@ -10,10 +14,6 @@ import { plainSource, treeSource } from '../state/source.ts'
 import { connected, reader } from '../state/unlock.ts'
 import type { Route } from '../text/route.ts'
 import { moment } from '../text/times.ts'
-import { useAction, useLoaded } from './action.tsx'
-import { Dialog } from './dialog.tsx'
-import { FileIcon, Icon } from './icon.tsx'
-import { RecordRow } from './records.tsx'
 
 /** @param bucket undefined if the user may not change it */
 export function ObjectVersions({ at, bucket }: { at: Route; bucket: WritableBucket | undefined }) {

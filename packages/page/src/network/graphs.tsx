@@ -1,9 +1,9 @@
 /** Graphs of this node's disk usage and request rate, since its start and for a day at most. */
 import { counted, sized } from '@cairn/core'
+import { useLoaded } from '../controls/action.tsx'
 import { api } from '../state/api.ts'
 import { status } from '../state/state.ts'
 import { duration } from '../text/times.ts'
-import { useLoaded } from './action.tsx'
 
 const WIDTH = 600
 const HEIGHT = 64

@@ -2,6 +2,11 @@
 import { rootsKept } from '@cairn/client'
 import { isMarked, lastEdit, sized } from '@cairn/core'
 import { ArchiveRestore, History } from 'lucide'
+import { useAction } from '../controls/action.tsx'
+import { confirmed, Dialog } from '../controls/dialog.tsx'
+import { Icon } from '../controls/icon.tsx'
+import { Empty } from '../controls/layout.tsx'
+import { RecordRow } from '../controls/records.tsx'
 import { mayWrite } from '../state/editing.ts'
 import { entryAt, loadNames, type NameEntry, names } from '../state/names.ts'
 import { node } from '../state/state.ts'
@@ -10,11 +15,6 @@ import { printable } from '../text/printable.ts'
 import { hashOf, type Route } from '../text/route.ts'
 import { moment } from '../text/times.ts'
 import { nameOfState } from '../text/versions.ts'
-import { useAction } from './action.tsx'
-import { confirmed, Dialog } from './dialog.tsx'
-import { Icon } from './icon.tsx'
-import { Empty } from './layout.tsx'
-import { RecordRow } from './records.tsx'
 
 type State = Pick<NameEntry, 'root' | 'route'> & { text: string; bytes?: number | undefined }
 
