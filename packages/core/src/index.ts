@@ -422,6 +422,7 @@ export {
   recordPrimary
 } from './transfer/hedge.ts'
 export * from './transfer/min-copies.ts'
+export { repairSources } from './transfer/repair-sources.ts'
 export type { FetchPurpose } from './transfer/transfers.ts'
 export type { FetchOutcome, Tried } from './transfer/want-list.ts'
 export type { PutRequest, SendOutcome, SettledBlock } from './transfer/write.ts'

@@ -78,6 +78,7 @@ guard('only these routes answer without the token, and none of them changes anyt
     '/v1/buckets/:name/objects',
     '/v1/trash',
     '/v1/nodes/usage',
+    '/v1/nodes/traffic',
     '/v1/thumbnails/:cid',
     '/v1/encrypted-thumbnails/:id',
     '/v1/history'

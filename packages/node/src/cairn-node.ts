@@ -50,6 +50,7 @@ import { protocolStatus } from './health/protocol-level.ts'
 import { outlookOf } from './health/reachability.ts'
 import { createSafetyReporter, safetyOfDag } from './health/status.ts'
 import { proofOf } from './health/storage-proofs.ts'
+import { trafficOf } from './health/traffic.ts'
 import type { Claimer } from './home/claim-signer.ts'
 import { sealingSecrets } from './home/gatekeeper.ts'
 import { isPeerId } from './home/identity.ts'
@@ -162,6 +163,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     peers: () => peersOf(shell),
     stored: () => store.usage(),
     nodeUsages: () => nodeUsages(shell),
+    traffic: (from) => trafficOf(shell, from),
     ...quotaApi(shell),
     lending() {
       const { diskBytes, capacity } = store.usage()

@@ -39,6 +39,7 @@ import { serveNameStatus } from './health/name-status.ts'
 import { serveSettings, shareSettings } from './health/network-settings.ts'
 import { serveNodeUsage } from './health/node-usage.ts'
 import { serveReachability } from './health/reachability.ts'
+import { serveTraffic } from './health/traffic.ts'
 import { openWallClock } from './health/wall-clock.ts'
 import { withBacklog } from './home/backlog-store.ts'
 import { createBlockBacklog } from './home/block-backlog.ts'
@@ -316,6 +317,7 @@ async function start(
   serveNameStatus(shell)
   serveLossReports(shell)
   serveNodeUsage(shell)
+  serveTraffic(shell)
   serveForget(shell)
   serveRoster(shell)
   const learning = serveSettings(shell)

@@ -57,7 +57,10 @@ export function onFetched(
 
 /** Handles a delivered block. A read transfer hands the bytes to the reader without storing them. */
 function onDelivered(fetches: Fetches, want: Want, transfer: Transfer, nowMs: number): FetchAction[] {
-  if (transfer.purpose === 'repair') recordBytes(fetches.repaired, want.size, nowMs)
+  if (transfer.purpose === 'repair') {
+    recordBytes(fetches.repaired, want.size, nowMs)
+    recordBytes(loadOf(fetches.loads, transfer.from).repaired, want.size, nowMs)
+  }
   // A forwarded block is stored by the write that asked for it.
   if (transfer.purpose === 'repair' || !want.repair || isForwarded(want)) {
     const actions = endWant(fetches, want, true)

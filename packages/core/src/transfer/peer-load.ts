@@ -4,6 +4,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import type { Lines } from '../uplink/uplink.ts'
+import { createMeter, type Meter } from './throughput.ts'
 
 interface Load {
   /** Outstanding blocks. */
@@ -23,6 +24,8 @@ interface Load {
   latencyMs: number | undefined
   /** Queued repairs that it reported, counted against its share of the repair queue. */
   reported: number
+  /** The repairs that it delivers. They are only reported, and decide nothing. */
+  readonly repaired: Meter
 }
 
 export type Loads = Map<PeerId, Load>
@@ -31,7 +34,7 @@ export function loadOf(loads: Loads, peer: PeerId): Load {
   let load = loads.get(peer)
   if (load === undefined) {
     const none = { pending: 0, reading: 0, lastReplyMs: 0, latencyMs: undefined, reported: 0 }
-    load = { ...none, aliveMs: Number.NEGATIVE_INFINITY, answeredRead: 0 }
+    load = { ...none, aliveMs: Number.NEGATIVE_INFINITY, answeredRead: 0, repaired: createMeter() }
     loads.set(peer, load)
   }
   return load

@@ -13,6 +13,7 @@ import {
   onFetched,
   onWantStored
 } from '../../src/transfer/fetch.ts'
+import { repairSources } from '../../src/transfer/repair-sources.ts'
 import { recordServed } from '../../src/transfer/repair-throttle.ts'
 import type { FetchPurpose } from '../../src/transfer/transfers.ts'
 import type { FetchOutcome } from '../../src/transfer/want-list.ts'
@@ -31,6 +32,27 @@ fetching('a read asks one holder and ends when the block arrives', () => {
   one.answer(0, 'held')
   assert.equal(one.others, [{ type: 'read-finished', key, found: true, tried: [] }])
   assert.is(one.fetches.wants.byKey.size, 0)
+})
+
+fetching('repair is measured by source, and is reported only until nothing is wanted', () => {
+  const one = script()
+  const keys = keysHeldBy0(one.holders, 3)
+  for (const [i, key] of keys.entries()) one.repair(key, i + 1, 0, 4_000 * (i + 1))
+  one.tick()
+  const deliver = (source: number, nowMs: number) =>
+    one.answer(
+      one.sent.findIndex(({ from }) => from === peer(source)),
+      'held',
+      nowMs
+    )
+  deliver(1, 0)
+  deliver(2, 0)
+  assert.equal(repairSources(one.fetches, 4_000), [
+    { peer: peer(2), bytesPerSecond: 2_000 },
+    { peer: peer(1), bytesPerSecond: 1_000 }
+  ])
+  deliver(3, 4_000)
+  assert.equal(repairSources(one.fetches, 4_000), [])
 })
 
 fetching('a read tries the next member after each failure, beyond N too, and then gives up', () => {

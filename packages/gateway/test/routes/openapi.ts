@@ -82,6 +82,7 @@ const SAMPLES: Samples = (reported) => ({
     status: 400
   },
   ...{ buckets: {}, 'node-usage': {}, history: {}, 'backup-schedules': {} },
+  traffic: { query: { from: 'unknown' } },
   'replace-bucket': {
     path: { name: 'site' },
     body: { id: 'AAAAAAAA', before: CID_TEXT, root: CID_TEXT, nodes: ['AAAA'], files: [] },

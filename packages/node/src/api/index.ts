@@ -31,3 +31,4 @@ export type {
   /** @deprecated Use `RefRequest`. */
   RefRequest as RefAsked
 } from './refs.ts'
+export type * from './traffic.ts'

@@ -47,6 +47,7 @@ import type {
   RefUpdate,
   RefView
 } from './refs.ts'
+import type { Traffic } from './traffic.ts'
 
 export interface PutOptions {
   /** Replication factor. Default: the network's. */
@@ -326,6 +327,8 @@ export interface CairnNode {
   stored(): Usage
   /** Storage usage of this node and, in a private network, of the other online nodes. */
   nodeUsages(): Promise<NodeUsage[]>
+  /** The paths from one node, by default this one, and the repair that all nodes are receiving. */
+  traffic(from?: PeerId): Promise<Traffic>
   /** How other nodes connect to this one. It asks nobody. */
   connection(): Connectivity
   /** In a public network: this node's seat and quota. It asks nobody, so only `status` has the usage. */

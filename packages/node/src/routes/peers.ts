@@ -42,6 +42,13 @@ const peerInfo = shapeOf<PeerInfo>()(
   }),
   'Peer'
 )
+const path = z.object({
+  to: peer,
+  via: peer.optional(),
+  rttMs: number.optional(),
+  bytesPerSecond: number.optional()
+})
+const repairSource = z.object({ peer, bytesPerSecond: number })
 const remainingNodes = z.array(z.object({ id: text, name: text, confirmed: flag }))
 
 export const PEER_ROUTES = [
@@ -62,6 +69,18 @@ export const PEER_ROUTES = [
       nodes: z.array(z.object({ id: text, diskBytes: number, capacity: number, full: flag, readOnly: flag }))
     }),
     run: async ({ node }) => ({ nodes: await node.nodeUsages() })
+  }),
+  route('traffic', 'GET /v1/nodes/traffic', {
+    summary: "Reports one node's connections, and the repair that each node is receiving.",
+    access: 'read',
+    query: z.object({
+      from: QUERY_TEXT.describe('id of the node whose connections are listed; default: this one')
+    }),
+    response: z.object({
+      paths: z.array(path).optional().describe('absent if that node does not report them'),
+      repairs: z.array(z.object({ id: peer, bytesPerSecond: number, sources: z.array(repairSource) }))
+    }),
+    run: ({ node, query }) => node.traffic(query.from as PeerId | undefined)
   }),
   route('invite', 'GET /v1/invite', {
     summary: 'Returns an invite with which another node can join.',
