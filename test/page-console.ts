@@ -6,6 +6,7 @@ import { BACKUP_REPORT, encodeBackupReport } from '@cairn/core'
 import type { Page } from 'playwright-core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { mockNetwork } from './support/mock-network.ts'
 import {
   button,
   choose,
@@ -99,6 +100,31 @@ async function editFolder(page: Page, client: Client): Promise<void> {
   await finish(page, 'Deleted items')
 }
 
+async function exploreMap(page: Page): Promise<void> {
+  const map = page.getByRole('region', { name: 'Map of the network' })
+  const node = (text: RegExp) => map.locator('button').filter({ hasText: text })
+  const lines = (type: string) => map.locator(`.sites .${type}`)
+  await mockNetwork(page, 50)
+  await goTo(page, 'Nodes')
+  await page.reload()
+  await node(/^node-5repair 1\.0 MB\/svia relay-1 · 15 ms · 1\.3 MB\/s$/).waitFor()
+  await node(/^node-6direct · 16 ms$/).waitFor() // its rate was never measured
+  await node(/^node-4offline since \d+ \w+ 20\d\d, \d\d:\d\d$/).waitFor()
+  await node(/^<img src=x onerror=alert\(1\)>\\u\{202e\}/).waitFor()
+  await lines('relayed').first().waitFor({ state: 'attached' })
+  assert.equal(
+    await Promise.all(['direct', 'relayed', 'repair'].map((type) => lines(type).count())),
+    [25, 23, 8]
+  )
+  assert.is(await map.getByRole('list', { name: 'studio' }).locator('li').count(), 8)
+  await review(page, 'fifty-nodes')
+  await node(/^relay-1/).click()
+  await node(/^node-5.*direct · 15 ms/).waitFor()
+  await node(/^node-6/).click()
+  await map.getByText('node-6 does not report its paths').waitFor()
+  await gone(lines('direct').first())
+}
+
 for (const screen of ['desktop', 'phone'] as const) {
   test(`${screen}: files are uploaded, renamed, moved, restored and shared, and a link is revoked`, () =>
     withServedNode(async ({ client, signIn }) => {
@@ -109,6 +135,11 @@ for (const screen of ['desktop', 'phone'] as const) {
         await page.getByText('Everything is safe').waitFor()
         assert.ok(await showsFirstEntry(page))
         await review(page, 'files')
+        await choose(page, 'Show copies', 'docs')
+        await dialog(page, 'Copies of "docs"')
+          .getByRole('button', { name: /this node.*all blocks/ })
+          .waitFor()
+        await finish(page, 'Copies')
         await link(page, 'docs').click()
         await page
           .getByRole('row', { name: /a\.txt.* 5 B/ })
@@ -151,6 +182,9 @@ for (const screen of ['desktop', 'phone'] as const) {
         await recipient.reload()
         await recipient.getByText(/^This link has expired, was revoked/).waitFor()
         await review(recipient, 'dead-link')
+
+        await page.bringToFront()
+        await exploreMap(page)
       }
       await inBrowser(await signIn(), ({ page }) => flow(page), screen)
     }))
@@ -171,7 +205,10 @@ for (const screen of ['desktop', 'phone'] as const) {
         })
         await client.refs.set('laptop', later, { metadata: { [BACKUP_REPORT]: report } })
         const flow = async (page: Page): Promise<void> => {
-          await page.getByText('The backup laptop is incomplete').waitFor()
+          await page
+            .getByRole('list', { name: 'Warnings' })
+            .getByText('The backup laptop is incomplete')
+            .waitFor()
           await goTo(page, 'Buckets')
           await button(page, 'New bucket').click()
           await page.getByLabel('Name', { exact: true }).fill('photos')

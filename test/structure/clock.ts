@@ -54,6 +54,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'cli/output/log-time.ts',
     'cli/trees/backup-states.ts',
     'page/names/links.tsx',
+    'page/network/map.tsx',
     'page/sections/access.tsx',
     'page/sections/backups.tsx',
     'page/state/names.ts',

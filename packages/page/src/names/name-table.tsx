@@ -1,13 +1,14 @@
 /** The table of the names and pins of one section. */
 import { type BucketUsage, readNode } from '@cairn/blocks'
 import { BUCKET_CREATED, DEDUP_KEY } from '@cairn/core'
-import { Archive, Database, Lock } from 'lucide'
+import { Archive, Database, Lock, Network } from 'lucide'
 import type { ComponentChildren } from 'preact'
 import { useLoaded } from '../controls/action.tsx'
 import { FileIcon, Icon } from '../controls/icon.tsx'
 import { Loading } from '../controls/layout.tsx'
 import { available } from '../controls/menu.tsx'
 import { type Row, Table, type TableProps } from '../controls/table.tsx'
+import { showHolders } from '../network/holders.tsx'
 import { copiesOf, listed, type NameEntry, names, namesError } from '../state/names.ts'
 import { isOwner, node, status } from '../state/state.ts'
 import { connected, reader } from '../state/unlock.ts'
@@ -92,6 +93,7 @@ export function NameTable({ section, remarkOf, ...table }: Props) {
     const only = some.length === 1 && some[0]
     return available(
       only && only.isEncrypted === false && shareAction(only.root, [], only.name),
+      only && { label: 'Show copies', icon: Network, run: () => showHolders(only) },
       ...nameActions(some)
     )
   }
@@ -111,12 +113,18 @@ function iconOf(section: Section, { name, isLocked, isEncrypted, isFolder }: Nam
 }
 
 /** Replica count of a name. It is queried only while the network is not healthy. */
-export function copiesCell({ root, replicas }: NameEntry) {
+export function copiesCell(entry: NameEntry) {
+  const { root, replicas } = entry
   const copies = status.value?.verdict === 'healthy' ? replicas : copiesOf.value.get(`${root}`)
   if (copies === undefined) return '…'
   return (
-    <span class={copies >= replicas ? '' : copies > 1 ? 'warn' : 'bad'}>
+    <button
+      type="button"
+      class={`copies ${copies >= replicas ? '' : copies > 1 ? 'warn' : 'bad'}`}
+      title="Show the nodes that hold it"
+      onClick={() => showHolders(entry)}
+    >
       {copies} of {replicas}
-    </span>
+    </button>
   )
 }

@@ -1,11 +1,9 @@
 /** Health banner: verdict, reason, names that need attention, and repair progress. */
-import { incompleteBackups } from '@cairn/core'
-import { isEmpty, names } from '../state/names.ts'
+import { isEmpty } from '../state/names.ts'
 import { connectionError, rate, repairHistory, status } from '../state/state.ts'
 import { printable } from '../text/printable.ts'
 import { hashOfSection } from '../text/route.ts'
 import { summarize } from '../text/verdict.ts'
-import { unreadText } from '../text/versions.ts'
 import { RepairChart } from './repair-chart.tsx'
 import { Stones } from './replica-stones.tsx'
 
@@ -18,17 +16,6 @@ export function VerdictLink() {
       <span aria-live="polite">{title}</span>
     </a>
   )
-}
-
-/** List items for the problems below the verdict. */
-function incompleteItems() {
-  const refs = (names.value ?? []).flatMap(({ name, ref }) => (ref === undefined ? [] : [{ ...ref, name }]))
-  return incompleteBackups(refs).map(({ name, unread }) => (
-    <li key={name} class="warn">
-      The backup {printable(name)} is incomplete: {unreadText(unread)}. For details, run{' '}
-      <code>cairn backup ls</code>
-    </li>
-  ))
 }
 
 export function Verdict() {
@@ -60,8 +47,6 @@ export function Verdict() {
               <code>{printable(command)}</code>
             </li>
           ))}
-          {current.connection?.warning && <li>{printable(current.connection.warning)}</li>}
-          {incompleteItems()}
         </ul>
         <RepairChart history={repairHistory.value} rate={rate.value} />
       </div>

@@ -2,6 +2,7 @@
 import type { Client, NodeInfo, NodeStatus, PeerInfo } from '@cairn/client'
 import { computed, signal } from '@preact/signals'
 import { type Activity, memberLines, noLossLine, transitionOf, withLine } from '../text/activity.ts'
+import type { MapNode } from '../text/network-map.ts'
 import { printable } from '../text/printable.ts'
 import { type Point, rateOf, withPoint } from '../text/repair-history.ts'
 import type { Route, Section } from '../text/route.ts'
@@ -16,6 +17,8 @@ export interface Rights {
   issuedElsewhere?: true
 }
 
+export type Peer = PeerInfo & MapNode
+
 export const route = signal<Route | Section>('Files')
 export const client = signal<Client | undefined>(undefined)
 export const token = signal<string | undefined>(undefined)
@@ -24,7 +27,7 @@ export const encryptionKey = signal<Uint8Array | undefined>(undefined)
 export const rights = signal<Rights>({ may: [] })
 export const node = signal<NodeInfo | undefined>(undefined)
 export const status = signal<NodeStatus | undefined>(undefined)
-export const peers = signal<readonly PeerInfo[]>([])
+export const peers = signal<readonly Peer[]>([])
 export const activity = signal<readonly Activity[]>([])
 export const repairHistory = signal<readonly Point[]>([])
 /** The current connection error, and when it began. */
@@ -55,7 +58,10 @@ export function updatePeers(members: readonly PeerInfo[], atMs: number): void {
   const known = new Map(peers.value.map(({ id, state }) => [id, state]))
   if (members.some(({ id, state }) => state === 'dead' && isOnline(known.get(id)))) diedMs = performance.now()
   if (known.size > 0) for (const line of memberLines(peers.value, members, atMs)) logActivity(line)
-  peers.value = members
+  peers.value = members.map((one) => ({
+    ...one,
+    goneAtMs: one.goneMs === undefined ? undefined : atMs - one.goneMs
+  }))
 }
 
 /** Applies the result of a status poll. `atMs` is the wall-clock time for the activity log. */

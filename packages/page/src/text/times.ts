@@ -33,4 +33,8 @@ export const day = (atMs: number): string => (isDate(atMs) ? DAY.format(atMs) : 
 /** `3 May 2026, 14:03`. */
 export const moment = (atMs: number): string => (isDate(atMs) ? MOMENT.format(atMs) : '')
 
+/** `14:03` on the day of `nowMs`, and otherwise with the date. */
+export const recentMoment = (atMs: number, nowMs: number): string =>
+  day(atMs) === day(nowMs) ? clock(atMs).slice(0, 5) : moment(atMs)
+
 const isDate = (atMs: number): boolean => !Number.isNaN(new Date(atMs).getTime())

@@ -89,10 +89,23 @@ function titleOf(status: StatusFields): string {
 
 function whyOf({ verdict, reason, blocks, bytes, byCopies }: StatusFields): string {
   if (verdict === 'healthy')
-    return `${sentence(reason)} Stored: ${sized(bytes)} in ${counted(blocks, 'block')}.`
+    return `${sentence(splitReason(reason).safe)} Stored: ${sized(bytes)} in ${counted(blocks, 'block')}.`
   const gone = byCopies[0] ?? 0
   const back = gone > 0 ? ' Offline nodes may still have it: start them again.' : ''
   return sentence(reason) + back
+}
+
+/**
+ * Separates the reason of a healthy network from the reservations that the node appends to it, as in
+ * `every block has 3 copies, in 2 zones only; offline: nas`.
+ */
+export function splitReason(reason: string): { safe: string; zones?: string | undefined; others: string[] } {
+  // New blocks are compared all the time, which is no cause for concern.
+  const clauses = reason.split('; ').filter((clause) => !clause.endsWith('being compared'))
+  const [, safe, zones] = /^(every block has .+?)(?:, (in .+ only))?$/.exec(clauses[0] ?? '') ?? []
+  return safe === undefined
+    ? { safe: 'no block lacks a copy', others: clauses }
+    : { safe, zones, others: clauses.slice(1) }
 }
 
 function emptyText({ wanted, alive }: StatusFields): Pick<HealthSummary, 'tone' | 'title' | 'why'> {

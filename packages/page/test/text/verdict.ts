@@ -1,6 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { summarize } from '../../src/text/verdict.ts'
+import { warningsOf } from '../../src/text/warnings.ts'
 
 const three = { wanted: 3, alive: 4, blocks: 10, bytes: 10e6, repairing: { blocks: 0, bytes: 0 } }
 const short = { ...three, repairing: { blocks: 4, bytes: 4e6 } }
@@ -51,6 +52,26 @@ verdict('an empty network of too few machines is not called ready', () => {
   assert.equal([alone.tone, alone.title], ['warn', 'Add 2 more nodes'])
   const signedIn = { ...empty, verdict: 'at-risk', alive: 1, blocks: 2 } as const
   assert.is(summarize({ ...signedIn, byCopies: [0, 2, 0, 0] }, true).title, 'Add 2 more nodes')
+})
+
+verdict('the reservations of a healthy network are warnings, and no part of "Everything is safe"', () => {
+  const shown = (reason: string, fields = {}) => {
+    const status = { ...three, verdict: 'healthy' as const, byCopies: [0, 0, 0, 10], reason, ...fields }
+    return [summarize(status).why.split(' Stored')[0], ...warningsOf(status).map(({ text }) => text)]
+  }
+  const safe = 'Every block has 3 copies.'
+  assert.equal(shown('every block has 3 copies; some changed a moment ago and are being compared'), [safe])
+  assert.equal(shown('every block has 3 copies, in 2 zones only; offline: nas'), [
+    safe,
+    'Offline: nas.',
+    "The copies are in 2 zones only, so one site's failure can take several of them."
+  ])
+  assert.equal(shown('3 copies need 3 nodes, and 2 are online'), [
+    'No block lacks a copy.',
+    '3 copies need 3 nodes, and 2 are online.'
+  ])
+  const connection = { warning: 'vps is the only relay', onlyRelay: 'id' }
+  assert.equal(shown('every block has 3 copies', { connection }), [safe, 'The node vps is the only relay.'])
 })
 
 verdict.run()
