@@ -16,6 +16,8 @@ export type Found = Pick<StoredObject, 'key' | 'cid' | 'size'> & Partial<StoredO
 
 export interface BucketTree {
   root: CID
+  /** The name holds a directory. No node stores the root, which is an empty bucket above it. */
+  isDirectory?: true
   get: GetBlock
   infoOf(object: Found): Found
 }
@@ -34,6 +36,7 @@ export async function openTree(
   const overlay = bucketOver({ cid: root, name, modifiedMs: 0 }, first)
   return {
     root: overlay.cid,
+    isDirectory: true,
     get: async (cid) => (cid.equals(overlay.cid) ? overlay.bytes : await get(cid)),
     infoOf: ({ key, cid, size }) => ({ key, cid, size })
   }

@@ -3,9 +3,8 @@
  * caller has received. Those revisions alone decide what is reported, so a break of any length loses nothing.
  * The previous root only narrows the comparison, for as long as its blocks can be read.
  */
-import { differingKeys, type GetBlock, objectReader, walkObjects } from '@cairn/blocks'
+import { differingKeys, objectReader, walkObjects } from '@cairn/blocks'
 import { CairnError, createLru } from '@cairn/core'
-import type { CID } from 'multiformats/cid'
 import { wait } from '../nodes/wait.ts'
 import { type BucketTree, type Found, openTree, type TreeDeps } from './bucket-tree.ts'
 import type { KeyChange, WatchOptions } from './bucket-types.ts'
@@ -22,7 +21,7 @@ interface Watch {
   /** The revision of each key that the caller has. */
   readonly revisions: Map<string, string>
   /** The state that the revisions match. Undefined while a comparison is unfinished. */
-  root: CID | undefined
+  tree: BucketTree | undefined
 }
 
 export async function* watchBucket(
@@ -31,7 +30,7 @@ export async function* watchBucket(
   { prefix = '', known = [], onRetry, signal }: WatchOptions
 ): AsyncGenerator<KeyChange, void> {
   const revisions = new Map([...known].filter(([key]) => key.startsWith(prefix)))
-  const watch: Watch = { prefix, revisions, root: undefined }
+  const watch: Watch = { prefix, revisions, tree: undefined }
   const cached = withNodeCache(deps)
   let hasConnected = false
   for (let delayMs = POLL_MS; ; await wait(delayMs, signal)) {
@@ -55,9 +54,9 @@ export async function* watchBucket(
 
 /** @param tree undefined if the bucket does not exist */
 async function* changesTo(watch: Watch, tree: BucketTree | undefined): AsyncGenerator<KeyChange, void> {
-  const { revisions, root: before } = watch
-  if (tree?.root.equals(before)) return
-  watch.root = undefined
+  const { revisions, tree: before } = watch
+  if (tree?.root.equals(before?.root)) return
+  watch.tree = undefined
   for await (const [key, info] of candidatesIn(tree, watch, before)) {
     if (info === undefined) {
       if (revisions.delete(key)) yield { type: 'delete', key }
@@ -68,16 +67,16 @@ async function* changesTo(watch: Watch, tree: BucketTree | undefined): AsyncGene
     revisions.set(key, revision)
     yield { type: 'put', key, info, revision }
   }
-  watch.root = tree?.root
+  watch.tree = tree
 }
 
 /** The keys that may have changed, each with its current value. */
 async function* candidatesIn(
   tree: BucketTree | undefined,
   { prefix, revisions }: Watch,
-  before: CID | undefined
+  before: BucketTree | undefined
 ): AsyncGenerator<[key: string, info: Found | undefined], void> {
-  const keys = tree && before && (await keysBetween([before, tree.root], prefix, tree.get))
+  const keys = tree && before && (await keysBetween(before, tree, prefix))
   if (tree !== undefined && keys !== undefined) {
     const objects = objectReader(tree.root, tree.get)
     for (const key of keys) yield [key, await objects.get(key)]
@@ -93,9 +92,10 @@ async function* candidatesIn(
   for (const key of unlisted) yield [key, undefined]
 }
 
-/** Undefined if the earlier state may have been collected. A listing then reports any other failure. */
-function keysBetween(roots: [CID, CID], prefix: string, get: GetBlock): Promise<string[] | undefined> {
-  return differingKeys(roots, prefix, get).catch((error: unknown) => {
+/** Undefined if only a listing can tell, as after the earlier state was collected. */
+async function keysBetween(before: BucketTree, after: BucketTree, prefix: string) {
+  if (before.isDirectory) return undefined
+  return await differingKeys([before.root, after.root], prefix, after.get).catch((error: unknown) => {
     if (CairnError.is(error)) return undefined
     throw error
   })
