@@ -34,6 +34,8 @@ const REMOVED_MS = 300_000
  * tombstones may come from a node that has not learned of the forks. Well within the grace period.
  */
 const FORKS_RECLAIM_MS = 120_000
+/** Added to a lifetime that is measured from the clocks of other nodes, ms. It covers any wrong time zone. */
+const SKEW_MARGIN_MS = 26 * 3_600_000
 /** Timeout of an expiry poll, ms. */
 const POLL_TIMEOUT_MS = 5_000
 /** Concurrent expiry polls. */
@@ -219,31 +221,30 @@ export function isRefCollector(
 }
 
 /** Whether a record has expired by this node's clock. */
-function isOver(state: RefGc, table: RefTable, { record, receipts }: KnownRef, nowMs: number): boolean {
-  const { clock, seen } = state
-  const vote = receipts.get(table.self)
-  const known = seen.get(record.id)
-  const sinceLearnedMs = known?.hash === record.hash ? nowMs - known.sinceMs : 0
+function isOver(state: RefGc, table: RefTable, known: KnownRef, nowMs: number): boolean {
+  const { record, receipts } = known
+  if (record.lifetimeMs === 0) return false
+  const progress = state.seen.get(record.id)
   // A clock set back must not extend the lifetime for ever. A clock set forward is only one vote of several.
-  const wallMs = clock && clock.atMs + (nowMs - clock.nowMs)
-  const isDated = vote !== undefined && wallMs !== undefined && !predatesCorrection(vote.timeMs, wallMs)
-  const sinceVoteMs = isDated ? wallMs - vote.timeMs : 0
-  return record.lifetimeMs > 0 && Math.max(sinceLearnedMs, sinceVoteMs) >= record.lifetimeMs
+  if (progress?.hash === record.hash && nowMs - progress.sinceMs >= record.lifetimeMs) return true
+  const wallMs = wallTimeOf(state, nowMs)
+  if (wallMs === undefined) return false
+  const vote = receipts.get(table.self)
+  // A learner that did not vote may never run for a whole lifetime, so it goes by the times of the votes.
+  if (vote === undefined) return hasOutlived(known, wallMs, SKEW_MARGIN_MS)
+  return !predatesCorrection(vote.timeMs, wallMs) && wallMs - vote.timeMs >= record.lifetimeMs
 }
 
-/**
- * Whether this node leaves a record out of listings. A learner that did not vote starts counting anew with
- * each restart, and would list a name whose data is long gone, so it also goes by the times of the votes.
- */
+function wallTimeOf({ clock }: RefGc, nowMs: number): number | undefined {
+  return clock && clock.atMs + (nowMs - clock.nowMs)
+}
+
+/** Whether this node leaves a record out of listings. That deletes nothing, so it needs no margin. */
 export function isUnlisted(state: RefGc, table: RefTable, known: KnownRef, nowMs: number): boolean {
-  const { clock } = state
   if (known.record.lifetimeMs === 0) return false
   if (isOver(state, table, known, nowMs)) return true
-  return (
-    clock !== undefined &&
-    !known.receipts.has(table.self) &&
-    hasOutlived(known, clock.atMs + nowMs - clock.nowMs)
-  )
+  const wallMs = wallTimeOf(state, nowMs)
+  return wallMs !== undefined && !known.receipts.has(table.self) && hasOutlived(known, wallMs)
 }
 
 function startExpiryPoll(state: RefGc, table: RefTable, context: Context, record: RefRecord): RefGcAction[] {

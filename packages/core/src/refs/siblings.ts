@@ -53,9 +53,9 @@ export function needsVotersFromSibling({ siblings, holders }: SiblingContext, re
  * Whether a lifetime is over, for a node that does not store the name. Such a node must also see that no
  * learner lists the name any more, so that one wrong clock releases nothing.
  */
-export function hasOutlived({ record, receipts }: KnownRef, wallMs: number): boolean {
+export function hasOutlived({ record, receipts }: KnownRef, wallMs: number, marginMs = 0): boolean {
   const times = [...receipts.values()].map(({ timeMs }) => timeMs).sort((a, b) => a - b)
   const committedMs = times[Math.floor(times.length / 2)]
   if (committedMs === undefined || predatesCorrection(committedMs, wallMs)) return false
-  return record.lifetimeMs > 0 && wallMs >= committedMs + record.lifetimeMs
+  return record.lifetimeMs > 0 && wallMs >= committedMs + record.lifetimeMs + marginMs
 }

@@ -209,6 +209,22 @@ suiteOfUpkeep('a restarted learner that did not vote does not list an expired na
   )
 })
 
+suiteOfUpkeep(
+  'a holder that did not vote, and never runs for a whole lifetime, expires it a day late',
+  () => {
+    const { one, all, holders } = lapsing()
+    const [first, second] = all
+    assert.not(one.electorate.includes(second.id))
+    const poll = { ...ask, id: one.id, hash: one.hash }
+    const answerAfterRestartAt = (wallMs: number) => {
+      const state = createRefGc(OWNER, 0)
+      setClock(state, wallMs, 0)
+      return reported(onRefGcMessage(state, second.table, { holders, nowMs: 0 }, first.id, poll))
+    }
+    assert.equal([2 * HOUR, 28 * HOUR].map(answerAfterRestartAt), [[], ['ref-expiry-vote']])
+  }
+)
+
 suiteOfUpkeep('a lifetime that began in 1970 does not end when the clock is set', () => {
   const one = record([], { lifetimeMs: HOUR })
   const known = voted(one, ...one.electorate)
