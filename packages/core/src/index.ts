@@ -228,6 +228,7 @@ export {
   digestRoots,
   forkClaimsToMake,
   type Holding,
+  isDamageAccepted,
   isDamaged,
   LOGGED_ROOTS_MAX,
   type LoggedRoot,

@@ -17,6 +17,7 @@ import { mergeCredentialFork } from './access/credential-forks.ts'
 import type { Buckets } from './api/buckets.ts'
 import type { RefRecordView, RefRequest } from './api/refs.ts'
 import { asCairnError } from './base/errors.ts'
+import { forEachDespiteFailures } from './base/for-each.ts'
 import { runPeriodically } from './base/periodic.ts'
 import { createBucketRefs } from './buckets/bucket-refs.ts'
 import { createTrashRefs } from './buckets/trash-refs.ts'
@@ -42,18 +43,14 @@ export function startForkMerges(shell: InternalForksDeps, buckets: Buckets): () 
     invite: (name) => merge(shell, name) // both sides say that it was used
   }
   const forked = createRefWorklist()
-  const scan = async (): Promise<void> => {
-    const failures: unknown[] = []
-    for (const { entry } of refsToVisit(forked, shell.core.refs.table)) {
+  const scan = (): Promise<void> =>
+    forEachDespiteFailures(refsToVisit(forked, shell.core.refs.table), async ({ entry }) => {
       if (entry.forks.length === 0) forked.ids.delete(entry.id)
       const record = entry.forks.length > 0 ? entry.best?.record : undefined
-      if (record?.owner !== shell.claimer.id || !isCollectorOf(shell, record)) continue
+      if (record?.owner !== shell.claimer.id || !isCollectorOf(shell, record)) return
       const kind = internalRefKind(record.name)
-      if (kind !== undefined)
-        await shell.during(merges[kind](record.name)).catch((error) => failures.push(error))
-    }
-    if (failures.length > 0) throw failures[0]
-  }
+      if (kind !== undefined) await shell.during(merges[kind](record.name))
+    })
   return runPeriodically(SCAN_MS, scan, (error) =>
     shell.log('warn', `a fork was not merged, and will be tried again: ${asCairnError(error).message}`)
   )

@@ -1,4 +1,4 @@
-/** `node:child_process`. The only program on a simulated machine is Cairn, which starts itself for backups. */
+/** `node:child_process`. The only program on a machine is Cairn, which starts itself for backups. */
 import { EventEmitter } from 'node:events'
 import { PassThrough } from 'node:stream'
 import { errnoError, MAIN_PATH, type Process } from './machine.ts'

@@ -422,7 +422,7 @@ salvage('reverted settings stay, unless a lost write has changed them', async ()
 })
 
 for (const kind of ['plain', 'busy', 'encrypted']) {
-  salvage(`the dropped files of a ${kind} bucket are told apart: deleted or replaced`, async () => {
+  salvage(`the dropped files of a ${kind} bucket are classified as deleted or replaced`, async () => {
     const bucket = await Bucket.of(keysUpTo(200), { encrypted: kind === 'encrypted' })
     if (kind === 'busy') await bucket.request(await bucket.puts([keyAt(1), keyAt(2)], ' new'), 'defer')
     const earlier = bucket.root

@@ -18,6 +18,11 @@ import { type Sweeping, sweep } from './sweep.ts'
 export interface TreeCollection {
   /** Oldest first, because the root of a bucket often links to the root before it. */
   readonly released: readonly BlockLink[]
+  /**
+   * Released trees whose tombstones prove nothing. They were retained after another node had swept them, so
+   * later sweeps have passed over the blocks that they share.
+   */
+  readonly unfinished?: readonly BlockLink[] | undefined
   /** The blocks of an abandoned upload. They may not form a tree, so their links are not followed. */
   readonly abandoned?: readonly BlockKey[] | undefined
   readonly retained: readonly BlockLink[]
@@ -49,12 +54,13 @@ export function* collectTrees(collection: TreeCollection, ports: CollectorPorts)
 }
 
 function* countAndSweep(
-  { released, abandoned = [], retained, next, isDamaged }: TreeCollection,
+  { released, unfinished = [], abandoned = [], retained, next, isDamaged }: TreeCollection,
   { blocks, index, limits = COLLECTOR_LIMITS, onProgress }: CollectorPorts
 ): Task<void> {
-  const roots: BlockLink[] = abandoned.map((key) => ({ key, codec: RAW_CODEC }))
+  const roots: BlockLink[] = [...abandoned.map((key) => ({ key, codec: RAW_CODEC })), ...unfinished]
+  const listed = new Set(unfinished.map(({ key }) => key))
   // A root that was logged at two sequences waits for the later. Counting for it now would free nothing.
-  const due = released.filter(({ key }) => key !== next?.key)
+  const due = released.filter(({ key }) => key !== next?.key && !listed.has(key))
   // The tombstone of a root means that its tree is finished.
   for (const some of slices(due, limits.readNodes)) {
     const areFinished = yield* blocks.areTombstoned(some.map(({ key }) => key))

@@ -12,7 +12,8 @@ import {
   type MemoryIndex,
   RAW_CODEC,
   type ReferenceIndex,
-  type Task
+  type Task,
+  type TreeCollection
 } from '../../src/index.ts'
 
 const SMALL: CollectorLimits = { readNodes: 4, bufferEntries: 200, windowBlocks: 100, batchBlocks: 1_000 }
@@ -120,6 +121,29 @@ collector('a root that a later collection releases again costs nothing until the
   const { rowsRead, rowsWritten, tombstones } = collect([before], [after], SMALL, before)
   assert.equal([rowsRead, rowsWritten, tombstones], [0, 0, []])
 })
+
+collector(
+  'a tree that was retained after its sweep is swept again, although its root has a tombstone',
+  () => {
+    const { graph, leaf, node, memory } = createStore()
+    const [fallback, later, latest] = [node([leaf('a')]), node([leaf('a'), leaf('b')]), node([leaf('b')])]
+    const ended = new Set<BlockKey>()
+    const blocks: ClaimedBlocks = {
+      links: (nodes) => now(nodes.map(({ key }) => graph.get(key) ?? [])),
+      areTombstoned: (keys) => now(keys.map((key) => ended.has(key))),
+      isLost: () => now(false),
+      tombstone: (keys) => now(void keys.map((key) => ended.add(key)))
+    }
+    const isLeafEndedBy = (trees: Omit<TreeCollection, 'isDamaged'>): boolean => {
+      assert.ok(collectTrees({ ...trees, isDamaged: false }, { blocks, index: memory }).next().done)
+      return ended.has(leaf('a').key)
+    }
+    assert.not(isLeafEndedBy({ released: [fallback], retained: [later] }))
+    assert.not(isLeafEndedBy({ released: [later], retained: [fallback, latest] }))
+    assert.not(isLeafEndedBy({ released: [fallback], retained: [latest] }))
+    assert.ok(isLeafEndedBy({ released: [fallback], unfinished: [fallback], retained: [latest] }))
+  }
+)
 
 collector('an unreadable next root does not stop a collection', () => {
   const { graph, leaf, node, collect } = createStore()

@@ -2,6 +2,7 @@
 import type { Usage } from '@cairn/blocks'
 import { type CoreEvent, isError, type PeerId, SLOTS, type SlotSummary } from '@cairn/core'
 import type { Store, SummaryOptions } from '@cairn/store'
+import { pauseAfter } from '../base/duty-cycle.ts'
 import type { Shell } from '../shell/shell.ts'
 
 /** Quiet time before changed slots are summarized, ms. A put changes many slots. A guess. */
@@ -26,11 +27,10 @@ const ROOTS_MAX = 4_096
 export const PIECE = 1_024
 /**
  * A `sorted` fingerprint needs its whole slot, so in a large store a fast put would cause continuous reading.
- * While writes continue and no caller waits, a piece with this many blocks is followed by a pause of this
- * many times its duration. Summaries then take a tenth of the time, whatever the size of the store.
+ * While writes continue and no caller waits, a piece with this many blocks is followed by a pause.
+ * Summaries then take a tenth of the time, whatever the size of the store.
  */
 const THROTTLED_BLOCKS_MIN = 8 * PIECE
-const PAUSE_FACTOR = 9
 const PAUSE_MS_MAX = 10_000
 /** Pieces after which a throttled read ends, so that the anti-entropy requests waiting for it are served. */
 const THROTTLED_PIECES_MAX = SLOTS / PIECE
@@ -148,7 +148,7 @@ export function startSummaries(
       wasLarge = true
       if (scheme === 'sum' || !dirty || flushing > 0 || blocksIn(summaries) < THROTTLED_BLOCKS_MIN) continue
       if (++throttled > THROTTLED_PIECES_MAX) break // `dirty` schedules the rest
-      await pause(PAUSE_FACTOR * (nowMs() - startedMs))
+      await pause(pauseAfter(nowMs() - startedMs))
     }
     failed = false
     check()

@@ -13,9 +13,8 @@ import {
   type BlockKey,
   CairnError,
   checkBlock,
-  DAMAGE_ACCEPTED,
-  DAMAGED_MARK,
   isClaimGroupName,
+  isDamageAccepted,
   mergeClaims,
   type PeerId,
   type Reach,
@@ -26,12 +25,13 @@ import {
   toUtf8
 } from '@cairn/core'
 import type { ScratchSet } from '@cairn/store'
+import { pauseAfter } from '../base/duty-cycle.ts'
 import { checkedClaims, type KnownClaimsDeps } from '../blocks/known-claims.ts'
 import { addNew, hex } from '../blocks/tree-walk.ts'
 import { PROOFS_MAX } from '../channels/frame.ts'
 import { lostNameOf } from '../health/loss-text.ts'
 import { titleOf } from '../health/name-status.ts'
-import { PAUSE_FACTOR, type WalkOptions, type WalkResult } from '../health/walker.ts'
+import type { WalkOptions, WalkResult } from '../health/walker.ts'
 import { withScratchSet } from '../home/scratch.ts'
 import { hasOpenLog } from '../names/log-marks.ts'
 import { chargedTest } from '../names/own-refs.ts'
@@ -90,7 +90,7 @@ function dutyCycle(signal: AbortSignal): () => Promise<void> {
   return async () => {
     const workedMs = performance.now() - resumedMs
     if (workedMs < WORK_MS) return
-    await wait(PAUSE_FACTOR * workedMs, undefined, { signal })
+    await wait(pauseAfter(workedMs), undefined, { signal })
     resumedMs = performance.now()
   }
 }
@@ -121,9 +121,8 @@ async function listRetaining(shell: NameWalkDeps, siblings: Signers, onGap: (rea
   return all
 }
 
-function isRetaining({ name, root, metadata }: RefRecord): boolean {
-  const isAccepted = metadata.some(({ key, value }) => key === DAMAGED_MARK && value === DAMAGE_ACCEPTED)
-  return root !== undefined && !isAccepted && !isClaimGroupName(name)
+function isRetaining(record: RefRecord): boolean {
+  return record.root !== undefined && !isDamageAccepted(record) && !isClaimGroupName(record.name)
 }
 
 /** Names with the same claimants, such as the states of a backup, share a scope. */

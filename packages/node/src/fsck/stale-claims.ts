@@ -44,6 +44,7 @@ function isResponsible({ id, core }: StaleClaimsDeps): boolean {
   return storing.map((member) => member.id).sort()[0] === id
 }
 
+/** The check is a separate one, so that `cairn fsck` is not refused as already running meanwhile. */
 async function endStaleClaims(shell: StaleClaimsDeps): Promise<void> {
   const { repaired, leaked, unclaimed, unverified } = await createFsck(shell)({
     repair: true,

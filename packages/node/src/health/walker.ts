@@ -4,6 +4,7 @@
  * Between walks nothing touches the disk.
  */
 import { counted, WALK_INTERVAL_MS, walkAgeMs, walkerAmong, withVerified } from '@cairn/core'
+import { pauseAfter } from '../base/duty-cycle.ts'
 import { asCairnError, attempt } from '../base/errors.ts'
 import { within } from '../base/within.ts'
 import type { LostName } from './loss-text.ts'
@@ -11,8 +12,6 @@ import { type LossSurvey, type LossTokenDeps, lossToken, surveyLosses } from './
 
 /** How long into a walk `status` waits for its result, ms. */
 export const WAIT_MS = 3_000
-/** Work that is repeated or paced is followed by a pause of this many times its duration. */
-export const PAUSE_FACTOR = 9
 /** Interval between checks whether the background walk is due, ms. A network has settled by then. */
 const CHECK_MS = 10 * 60_000
 /** Pause after a background walk that could not check everything, ms. */
@@ -71,7 +70,7 @@ export function createWalker(
     const isIntact = result.lost.length === 0 && result.gap === undefined
     if (isIntact) losses.verifiedTokens = withVerified(losses.verifiedTokens, token)
     const nowMs = performance.now()
-    latest = { token, result, repeatAtMs: nowMs + PAUSE_FACTOR * (nowMs - startedMs) }
+    latest = { token, result, repeatAtMs: nowMs + pauseAfter(nowMs - startedMs) }
   }
   const walkAt = async (token: string, options: WalkOptions): Promise<WalkResult> => {
     try {

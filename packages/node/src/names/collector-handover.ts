@@ -64,7 +64,7 @@ export async function handOverUpload(state: State, upload: Omit<Handover, 'roots
 /** Resolves to false if it must be repeated later. A name that retains nothing needs no counts. */
 export async function handOverRoots(state: State, claims: TreeClaims, best: RefRecord): Promise<boolean> {
   const { id, sequence, roots, except } = claims
-  const endHere = () => endBesideFallbacks(state, claims, best).then(() => true)
+  const endHere = () => state.fallbacks.endClaims(best, claims).then(() => true)
   if (!state.shell().claimer.shared || except.length === 0) return await endHere()
   for (let at = 0; at < roots.length; at += BATCH_ROOTS) {
     const handover = { id, sequence, keys: [], roots: roots.slice(at, at + BATCH_ROOTS) }
@@ -96,12 +96,6 @@ async function endClaims(state: State, { id, sequence, keys, roots }: Handover):
   if (entry?.best === undefined) return false
   const records = { best: entry.best.record, forks: entry.forks.map(({ record }) => record) }
   const tombstones = uploadToAbandon(nameClaimer(state.shell()), records, { sequence, blocks: keys })
-  if (tombstones !== undefined) await endBesideFallbacks(state, { ...tombstones, roots }, records.best)
+  if (tombstones !== undefined) await state.fallbacks.endClaims(records.best, { ...tombstones, roots })
   return tombstones !== undefined
-}
-
-/** Every release by a name that still retains something passes here, so none takes a block of a fallback. */
-async function endBesideFallbacks(state: State, claims: TreeClaims, best: RefRecord): Promise<void> {
-  const fallbacks = await state.fallbacks.review(best)
-  await state.tombstones.end({ ...claims, except: [...claims.except, ...fallbacks] })
 }

@@ -12,13 +12,14 @@ import {
   claimantOf,
   continuedStates,
   createLru,
-  DAMAGE_ACCEPTED,
-  DAMAGED_MARK,
+  droppedRoots,
   earlierStates,
   equalBytes,
+  FALLBACKS_MAX,
   type FallbackPorts,
   type Fallbacks,
   fromRefName,
+  isDamageAccepted,
   type Lru,
   mayHaveFallbacks,
   mergedStates,
@@ -28,9 +29,11 @@ import {
   type RefRecord,
   reviewFallbacks,
   storingNodeCount,
+  type TreeClaims,
   uploadToAbandon
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
+import { pauseAfter } from '../base/duty-cycle.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { claimOf, type KnownClaimsDeps } from '../blocks/known-claims.ts'
 import { type FallbackFiles, isSameList, openFallbackFiles } from '../home/fallback-files.ts'
@@ -45,15 +48,20 @@ type FallbacksDeps = KnownClaimsDeps & StateCopiesDeps & DeletedLeavesDeps
 
 /** Names whose last review is remembered. Any other starts from its oldest state that is still claimed. */
 const REVIEWS_MAX = 10_000
-/** Work on fallbacks grows with their age, so it is followed by a pause of this many times its duration. */
-const PAUSE_FACTOR = 9
+/** Former fallbacks per name that wait for a sweep. Further ones are released like any other root. */
+const DROPPED_MAX = 4 * FALLBACKS_MAX
 
 export interface NameFallbacks {
   start(): void
   /** Call with each new record. */
   observe(record: RefRecord): void
-  /** The roots to retain beside those of this final record. Roots that are no longer needed are released. */
-  review(record: RefRecord): Promise<Uint8Array[]>
+  /** Decides which earlier states a final record needs. Those that are no longer needed are released. */
+  review(record: RefRecord): Promise<void>
+  /**
+   * Reviews the record, and ends these claims except on the blocks of its fallbacks. No other review runs
+   * meanwhile, so no root becomes a fallback while this node sweeps it.
+   */
+  endClaims(record: RefRecord, claims: TreeClaims): Promise<void>
   /** Ends the claims on the data of deleted files that only fallbacks have. */
   freeDeleted(record: RefRecord, forks: readonly RefRecord[]): Promise<void>
   /** For a name that was removed or has expired: has `release` end the claims on its fallbacks. */
@@ -76,6 +84,8 @@ interface Review {
   copiesVersion?: number
   /** The record and the placement's version at the last review, if too few nodes were online for it. */
   shortage?: { hash: string; version: number } | undefined
+  /** Former fallbacks that wait for a sweep. A lagging holder may have shown a swept root as claimed. */
+  dropped: readonly Uint8Array[]
   /** The root and the fallbacks for which the deleted files were last freed. */
   freed?: { root: Uint8Array; states: readonly NameState[] }
 }
@@ -111,7 +121,8 @@ export function createNameFallbacks(deps: Deps): NameFallbacks {
   return {
     start: state.peers.serve,
     observe: (record) => observe(state, record),
-    review: (record) => serial(record.id, async () => (await review(state, record)).map(({ root }) => root)),
+    review: (record) => serial(record.id, async () => void (await review(state, record))),
+    endClaims: (record, claims) => serial(record.id, () => endClaims(state, record, claims)),
     freeDeleted: (record, forks) => freeDeleted(state, record, forks),
     drop: (record, release) =>
       serial(record.id, async () => {
@@ -138,24 +149,28 @@ function availabilityFor({ core }: FallbacksDeps, { replicas }: RefRecord): Avai
   return availabilityOf(core.holders, replicas, storingNodeCount(core))
 }
 
+async function endClaims(state: State, record: RefRecord, claims: TreeClaims): Promise<void> {
+  const fallbacks = (await review(state, record)).map(({ root }) => root)
+  const known = reviewOf(state, record.id)
+  await state.tombstones.end({
+    ...claims,
+    unfinished: known.dropped,
+    except: [...claims.except, ...fallbacks]
+  })
+  known.dropped = []
+}
+
 async function review(state: State, record: RefRecord): Promise<readonly NameState[]> {
   const { shell, files, claims } = state
   const isEligible = mayHaveFallbacks(record, nameClaimer(shell()))
-  const before = isEligible ? await withCopies(state, record) : await files.get(record.id)
-  let states = after(record, before)
-  if (isEligible) {
-    const decideNow = () => decide(state, record as Rooted, before)
-    states =
-      before.length === 0
-        ? await decideNow()
-        : ((await throttled(state, 'review', record, decideNow)) ?? before)
-  }
-  const dropped = before.filter(({ root }) => !states.some((one) => equalBytes(one.root, root)))
+  const lists = isEligible ? await listsOf(state, record) : [await files.get(record.id)]
+  const before = mergedStates(lists)
+  const states = isEligible ? await decideThrottled(state, record as Rooted, before) : after(record, before)
   // First, so that a crash leaks nothing.
-  await claims.releaseLater(
-    record,
-    dropped.map(({ root }) => root)
-  )
+  const dropped = droppedRoots(lists, states)
+  await claims.releaseLater(record, dropped)
+  const known = reviewOf(state, record.id)
+  known.dropped = [...known.dropped, ...dropped].slice(-DROPPED_MAX)
   await save(state, record, { before, states })
   return states
 }
@@ -166,43 +181,58 @@ function after({ sequence }: RefRecord, states: readonly NameState[]): readonly 
 }
 
 function reviewOf({ reviews }: State, id: string): Review {
-  const found = reviews.get(id) ?? { last: {}, copies: new Map() }
+  const found = reviews.get(id) ?? { last: {}, copies: new Map(), dropped: [] }
   reviews.set(id, found)
   return found
 }
 
-/** This node's list, with what earlier collectors have left on other nodes. Strangers collect no names. */
-async function withCopies(state: State, { id }: RefRecord): Promise<readonly NameState[]> {
+/** This node's list, and those that earlier collectors have left elsewhere. Strangers collect no names. */
+async function listsOf(state: State, { id }: RefRecord): Promise<(readonly NameState[])[]> {
   const shell = state.shell()
   const known = reviewOf(state, id)
   const { version } = shell.core.holders
-  if (!shell.claimer.shared || known.copiesVersion === version) return await state.files.get(id)
+  if (!shell.claimer.shared || known.copiesVersion === version) return [await state.files.get(id)]
   const { copies, isComplete } = await state.peers.read(id)
   known.copies = copies
   if (isComplete) known.copiesVersion = version
-  return mergedStates([await state.files.get(id), ...known.copies.values()])
+  return [await state.files.get(id), ...known.copies.values()]
+}
+
+/**
+ * Only the count of copies pauses. The rest of the review precedes every release, because it adds the states
+ * that may have had their copies, and drops those that another collector has released.
+ */
+async function decideThrottled(state: State, record: Rooted, listed: readonly NameState[]) {
+  const withCount = () => decide(state, record, listed, { counts: true })
+  if (listed.length === 0) return await withCount()
+  return (
+    (await throttled(state, 'count', record, withCount)) ?? decide(state, record, listed, { counts: false })
+  )
 }
 
 async function decide(
   state: State,
   record: Rooted,
-  listed: readonly NameState[]
+  listed: readonly NameState[],
+  { counts }: { counts: boolean }
 ): Promise<readonly NameState[]> {
   const shell = state.shell()
   const known = reviewOf(state, record.id)
-  const { root, sequence, replicas, metadata } = record
+  const { root, sequence, replicas } = record
   const availability = availabilityFor(shell, record)
   const { version } = shell.core.holders
   const count = {
     replicas,
     needed: availability.needed,
     waits: listed.length === 0 && availability.writable >= availability.needed,
-    acceptsLosses: metadata.some(({ key, value }) => key === DAMAGED_MARK && value === DAMAGE_ACCEPTED)
+    acceptsLosses: isDamageAccepted(record)
   }
   const ports: FallbackPorts = {
     claimOn: (one) => promiseTask(claimOnRoot(shell, record, one, [shell.claimer.id])),
-    hasCopies: (one, base) =>
-      promiseTask(hasCopies(shell, { root: CID.decode(one), base: CID.decode(base) }, count))
+    *hasCopies(one, base) {
+      const trees = { root: CID.decode(one), base: CID.decode(base) }
+      return counts && (yield* promiseTask(hasCopies(shell, trees, count)))
+    }
   }
   const logged = known.last.counted === undefined ? await state.claims.logged(record) : []
   const before = { ...known.last, states: continuedStates(record, listed) }
@@ -269,10 +299,10 @@ function isFreed({ freed }: Review, root: Uint8Array, states: readonly NameState
   return freed !== undefined && equalBytes(freed.root, root) && isSameList(freed.states, states)
 }
 
-/** Runs the work, unless the pause after its last run still lasts. */
+/** Runs work that grows with the age of a fallback, unless the pause after its last run still lasts. */
 async function throttled<T>(
   { shell, pauses }: State,
-  kind: 'review' | 'freeing',
+  kind: 'count' | 'freeing',
   { id }: RefRecord,
   work: () => Promise<T>
 ): Promise<T | undefined> {
@@ -284,7 +314,7 @@ async function throttled<T>(
     return await work()
   } finally {
     const nowMs = performance.now()
-    pauses.set(`${kind} ${id}`, { untilMs: nowMs + PAUSE_FACTOR * (nowMs - startedMs), version })
+    pauses.set(`${kind} ${id}`, { untilMs: nowMs + pauseAfter(nowMs - startedMs), version })
   }
 }
 

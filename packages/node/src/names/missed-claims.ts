@@ -4,6 +4,7 @@
  * lost, nothing protects their copies, so the collector of such a ref looks at the claims on its root.
  */
 import { bestRef, knownEntry, type RefRecord } from '@cairn/core'
+import { forEachDespiteFailures } from '../base/for-each.ts'
 import { type CopyCheckDeps, restoreMissingClaims } from './copy-check.ts'
 import { isCollectorOf } from './ref-claims.ts'
 
@@ -32,16 +33,13 @@ export function createMissedClaims(shell: () => CopyCheckDeps): MissedClaims {
       if (!claimer.shared || root === undefined || !core.refs.table.stored.has(id)) return
       if (knownEntry(core.refs, id)?.best?.receipts.has(self) !== true) unwitnessed.add(id)
     },
-    async restore() {
-      const failures: unknown[] = []
-      for (const id of [...unwitnessed].slice(0, CHECKS_MAX)) {
+    restore: () =>
+      forEachDespiteFailures([...unwitnessed].slice(0, CHECKS_MAX), async (id) => {
         unwitnessed.delete(id)
         await check(id).catch((error: unknown) => {
           unwitnessed.add(id)
-          failures.push(error)
+          throw error
         })
-      }
-      if (failures.length > 0) throw failures[0]
-    }
+      })
   }
 }

@@ -16,6 +16,7 @@ import {
 } from '@cairn/core'
 import type { UploadTarget } from '../api/files.ts'
 import type { RefRequest } from '../api/refs.ts'
+import { forEachDespiteFailures } from '../base/for-each.ts'
 import { hasOpenLog } from './log-marks.ts'
 import { isCollectorOf } from './ref-claims.ts'
 import { readLatest } from './ref-reads.ts'
@@ -133,28 +134,22 @@ export async function claimKnownForks({ shell, claims }: State): Promise<void> {
 
 /** Ends local claims of failed and superseded proposals. @throws the first failure, after all other refs */
 export async function checkClaims(state: State): Promise<void> {
-  const failures: unknown[] = []
-  for (const id of await state.claims.due()) {
+  await forEachDespiteFailures(await state.claims.due(), async (id) => {
     const { best, forks = [] } = (await finalEntry(state, id)) ?? {}
-    if (best === undefined) continue
+    if (best === undefined) return
     const forked = forks.map(({ record }) => record)
-    await state.claims
-      .check(best.record, forked, { isCollector: isCollectorOf(state.shell(), best.record) })
-      .then((isDeferred) => (isDeferred === true ? raiseIdleHorizon(state, best.record) : undefined))
-      .catch((error: unknown) => failures.push(error))
-  }
-  if (failures.length > 0) throw failures[0]
+    const isCollector = isCollectorOf(state.shell(), best.record)
+    const isDeferred = await state.claims.check(best.record, forked, { isCollector })
+    if (isDeferred) await raiseIdleHorizon(state, best.record)
+  })
 }
 
 /** Releases the fallbacks that are no longer needed. @throws the first failure, after all other refs */
 export async function checkFallbacks(state: State): Promise<void> {
-  const failures: unknown[] = []
-  for (const id of await state.fallbacks.due()) {
+  await forEachDespiteFailures(await state.fallbacks.due(), async (id) => {
     const best = (await finalEntry(state, id))?.best?.record
-    if (best !== undefined)
-      await release(state, best, { expired: false }).catch((error) => failures.push(error))
-  }
-  if (failures.length > 0) throw failures[0]
+    if (best !== undefined) await release(state, best, { expired: false })
+  })
 }
 
 export function collectorsOf(state: State): CollectorOf {

@@ -262,8 +262,7 @@ export async function release(
   const released = claimsToEnd(nameClaimer(shell()), record, expired, forks)
   if (record.root === undefined || expired) {
     await fallbacks.drop(record, async (earlier) => {
-      for (const one of released)
-        await tombstones.end({ ...one, roots: [...earlier, ...one.roots] }, onProgress)
+      for (const one of released) await tombstones.end({ ...one, unfinished: earlier }, onProgress)
     })
     return false
   }

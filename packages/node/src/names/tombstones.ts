@@ -39,14 +39,15 @@ export function createTombstoneWriter(
 ): TombstoneWriter {
   return {
     async end(claims, onProgress) {
-      const { kind, id, roots, except, next } = claims
+      const { kind, id, roots, unfinished = [], except, next } = claims
       const collect = async (index: ReferenceIndex): Promise<void> => {
         const best = except.length === 0 ? undefined : bestRef(shell().core.refs, id)
         const collection = {
-          released: blockLinks(roots.map((root) => CID.decode(root))),
+          released: rootLinks(roots),
+          unfinished: rootLinks(unfinished),
           abandoned: claims.blocks,
-          retained: blockLinks(except.map((root) => CID.decode(root))),
-          next: next && blockLinks([CID.decode(next)])[0],
+          retained: rootLinks(except),
+          next: next && rootLinks([next])[0],
           isDamaged: best !== undefined && isDamaged(best)
         }
         await runTask(collectTrees(collection, { blocks: claimedBlocks(shell(), claims), index, onProgress }))
@@ -61,6 +62,10 @@ export function createTombstoneWriter(
 /** Blocks with an unsupported hash are never stored. */
 function blockLinks(cids: readonly CID[]): BlockLink[] {
   return cids.filter(canName).map((cid) => ({ key: keyOf(cid), codec: cid.code }))
+}
+
+function rootLinks(roots: readonly Uint8Array[]): BlockLink[] {
+  return blockLinks(roots.map((root) => CID.decode(root)))
 }
 
 function claimedBlocks(shell: TombstonesDeps, claims: TreeClaims): ClaimedBlocks {

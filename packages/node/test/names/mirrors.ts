@@ -18,8 +18,8 @@ const READ_PAUSE_MS = 500
 const SAME = Array.from({ length: 3 }, () => new Uint8Array(randomBytes(CHUNK_BYTES)))
 
 /**
- * Only blocks from other nodes count as reads of a name. The reader holds about a third of these, and the rest
- * are enough for a mirror even if the folder is read only once per report.
+ * Only blocks from other nodes count as reads of a name. The reader holds about a third of these, and the
+ * rest are enough for a mirror even if the folder is read only once per report.
  */
 const HOT_FOLDER_FILES = 200
 

@@ -191,7 +191,7 @@ status('with more suspects than a recount reads, only a real shortage is reporte
   assert.equal(survey(cluster).short, [{ copies: 2, blocks: 1, bytes: 123 }])
 })
 
-status('on slow lines, copies that are on their way are no shortage, and those that never arrive are', () => {
+status('on slow lines, copies in flight are no shortage, and those that never arrive are', () => {
   const lines = [20, 10, 5, 1, 1].map((up) => [up, 20] as [number, number])
   const cluster = simulateSites({ lines })
   let writes = 0

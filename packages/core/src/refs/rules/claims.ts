@@ -25,6 +25,10 @@ export function isDamaged({ metadata }: Pick<RefRecord, 'metadata'>): boolean {
   return metadata.some(({ key }) => key === DAMAGED_MARK)
 }
 
+export function isDamageAccepted({ metadata }: Pick<RefRecord, 'metadata'>): boolean {
+  return metadata.some(({ key, value }) => key === DAMAGED_MARK && value === DAMAGE_ACCEPTED)
+}
+
 /** The signer of names' claims on one node. */
 export interface NameClaimer {
   readonly self: PeerId
@@ -46,6 +50,8 @@ export interface TreeClaims {
   readonly replicas: number
   readonly roots: readonly Uint8Array[]
   readonly except: readonly Uint8Array[]
+  /** Former fallbacks, which are swept even if their roots have tombstones. */
+  readonly unfinished?: readonly Uint8Array[]
   /** Further blocks whose claims end, without their links. */
   readonly blocks?: readonly BlockKey[]
   /** A root that is released later, and whose blocks may therefore be left until then. */

@@ -110,6 +110,15 @@ export function mergedStates(lists: readonly (readonly NameState[])[]): NameStat
   return withinLimit(distinct(lists.flat()))
 }
 
+/** The roots to release when these states replace the lists. The lists together may exceed the limit. */
+export function droppedRoots(
+  lists: readonly (readonly NameState[])[],
+  states: readonly NameState[]
+): Uint8Array[] {
+  const retained = new Set(states.map(({ root }) => toHex(root)))
+  return distinct(lists.flat()).flatMap(({ root }) => (retained.has(toHex(root)) ? [] : [root]))
+}
+
 /**
  * Call with each new record of a name that this node collects. A burst of commits can push the states that
  * matter out of the history before the next review.

@@ -3,10 +3,12 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
   type Availability,
+  droppedRoots,
   FALLBACKS_MAX,
   type FallbackPorts,
   type Fallbacks,
   HISTORY_MAX,
+  mergedStates,
   type NameState,
   observeRecord,
   type RefRecord,
@@ -132,6 +134,14 @@ fallbacks('a collection for an old record drops none', () => {
   name.restart()
   name.online = 3
   assert.equal(name.collect(1), [1, 2])
+})
+
+fallbacks('the lists of two collectors are merged within the limit, and the rest is released', () => {
+  const listFrom = (first: number) => Array.from({ length: FALLBACKS_MAX }, (_, i) => stateAt(first + i))
+  const lists = [listFrom(1), listFrom(4)]
+  const merged = mergedStates(lists)
+  assert.is(merged.length, FALLBACKS_MAX)
+  assert.equal(droppedRoots(lists, merged).map(sequenceOf), [3, 4, 5])
 })
 
 fallbacks('after any writes, outages and restarts, a replicated state is claimed', () => {
