@@ -1,7 +1,7 @@
 /** `cairn invite`: print the string with which another machine joins, or revoke all earlier ones. */
 import { omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
-import { isLoopbackOnly, LISTEN_HINT } from '../session/addresses.ts'
+import { isLoopbackOnly, listenHint } from '../session/addresses.ts'
 import { parseExpires } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { remainingText, warnOfUnconfirmed, withConsent } from './expel.ts'
@@ -39,7 +39,7 @@ async function invite(session: Session, command: Command): Promise<void> {
   if (isLoopbackOnly((await client.node()).addresses)) {
     out.warn(
       'only nodes on this machine can use this invite: the node listens on loopback only\n' +
-        `  For other machines, restart it and invite again: cairn stop; cairn start ${LISTEN_HINT}`
+        `  For other machines, restart it and invite again: cairn stop; cairn start ${listenHint()}`
     )
     return
   }

@@ -90,8 +90,8 @@ export function nodeFlags(command: Command): Command {
     .option('-d, --detach', 'run in the background until cairn stop')
     .option(
       '--listen <ADDRESS>',
-      'address for other nodes, e.g. 0.0.0.0:4001 or NAME:4001 (repeatable; default: loopback)',
-      (text, all) => collect(parseListen(text), all as unknown as string[] | undefined)
+      'address for other nodes, e.g. 4001, IP:4001 or NAME:4001 (repeatable; default: loopback)',
+      (text, all) => [...((all as unknown as string[] | undefined) ?? []), ...parseListen(text)]
     )
     .option(
       '--advertise <HOST[:PORT]>',

@@ -10,7 +10,7 @@ import { logEvents } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, safe, size } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
-import { isLoopbackOnly, LISTEN_HINT } from '../session/addresses.ts'
+import { isLoopbackOnly, listenHint } from '../session/addresses.ts'
 import { isAlive, removeRunning, writeRunning } from '../session/home.ts'
 import { secretsOf } from '../session/secret.ts'
 import { rememberServing, type ServingSettings } from '../session/serving.ts'
@@ -275,7 +275,7 @@ function report(
     return
   }
   const isLocalOnly = network.rules === undefined && isLoopbackOnly(node.addresses())
-  const inviting = isLocalOnly ? `cairn start ${LISTEN_HINT}` : 'cairn invite'
+  const inviting = isLocalOnly ? `cairn start ${listenHint()}` : 'cairn invite'
   out.info(
     [
       `${out.prose('green', '✓')} ${name} is up    ready in ${duration(elapsedMs)}`,

@@ -184,18 +184,23 @@ export function parseChunker(text: string): 'fixed' | 'cdc' {
   throw refuse('a chunker', text, 'use fixed, or cdc for content-defined chunks')
 }
 
-/** Accepts a multiaddr, or converts `0.0.0.0:4001`, `[::1]:4001` or `nas.example.org:4001` to one. */
-export function parseListen(text: string): string {
+/**
+ * Accepts a multiaddr, or converts `0.0.0.0:4001`, `[::1]:4001` or `nas.example.org:4001` to one. A port
+ * alone stands for all interfaces of both address families.
+ */
+export function parseListen(text: string): string[] {
+  const port = /^:?(\d+)$/.exec(text.trim())?.[1]
+  if (port !== undefined) return ['/ip4/0.0.0.0', '/ip6/::'].map((host) => `${host}/tcp/${parsePort(port)}`)
   const address = multiaddrOf(text)
-  if (address !== undefined) return address
+  if (address !== undefined) return [address]
   throw refuse(
     'an address to listen on',
     text,
-    'write it as 0.0.0.0:4001, nas.example.org:4001 or /ip4/0.0.0.0/tcp/4001'
+    'write it as 4001, 0.0.0.0:4001, nas.example.org:4001 or /ip4/0.0.0.0/tcp/4001'
   )
 }
 
-/** Like `parseListen`, but the port is optional: 0 stands for the listening port. */
+/** A host and an optional port, as a multiaddr. Port 0 stands for the listening port. */
 export function parseAdvertise(text: string): string {
   const address = multiaddrOf(text, '0')
   if (address !== undefined) return address

@@ -114,7 +114,13 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   trust: texts(),
   replicas: integer('a number of replicas', { least: 1, most: REPLICAS_MAX }),
   encrypt: flag,
-  listen: texts(parseListen),
+  listen: {
+    kind: 'a port, an address, or a list of strings',
+    read: (value) =>
+      texts()
+        .read(typeof value === 'number' ? `${value}` : value)
+        ?.flatMap(parseListen)
+  },
   advertise: texts(parseAdvertise),
   seed: texts(parseSeed),
   port: integer('a port', { least: 0, most: 65_535 }),

@@ -119,12 +119,14 @@ parse('enumerated values accept only their listed words', () => {
   refused(() => parseHash('md5'), 'md5')
 })
 
-parse('an address to listen on may be HOST:PORT', () => {
-  assert.is(parseListen('0.0.0.0:4001'), '/ip4/0.0.0.0/tcp/4001')
-  assert.is(parseListen('[::1]:4001'), '/ip6/::1/tcp/4001')
-  assert.is(parseListen('/dns4/a.example/tcp/1'), '/dns4/a.example/tcp/1')
-  assert.is(parseListen('NAS.example:4001'), '/dns/nas.example/tcp/4001')
-  for (const text of ['4001', 'host', '10.0.1:4001', '0.0.0.0', '0.0.0.0:99999']) {
+parse('an address to listen on may be HOST:PORT, or a port for both families', () => {
+  assert.equal(parseListen('0.0.0.0:4001'), ['/ip4/0.0.0.0/tcp/4001'])
+  assert.equal(parseListen('[::1]:4001'), ['/ip6/::1/tcp/4001'])
+  assert.equal(parseListen('/dns4/a.example/tcp/1'), ['/dns4/a.example/tcp/1'])
+  assert.equal(parseListen('NAS.example:4001'), ['/dns/nas.example/tcp/4001'])
+  for (const text of ['4001', ' :4001'])
+    assert.equal(parseListen(text), ['/ip4/0.0.0.0/tcp/4001', '/ip6/::/tcp/4001'])
+  for (const text of ['99999', 'host', '10.0.1:4001', '0.0.0.0', '0.0.0.0:99999']) {
     refused(() => parseListen(text), text)
   }
 })

@@ -5,6 +5,7 @@
  */
 import { CairnError } from '@cairn/core'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
+import { interfaceAddresses } from '../base/interfaces.ts'
 import {
   advertisable,
   dnsNameOf,
@@ -28,10 +29,15 @@ export interface Binding {
   name?: string
 }
 
-/** Resolves the names among the listen addresses. @throws CairnError BAD_CONFIG */
+/**
+ * Resolves the names among the listen addresses. On a machine without IPv6, its wildcard is left out if there
+ * is another address. @throws CairnError BAD_CONFIG
+ */
 export async function bindingsOf(listen: readonly string[]): Promise<Binding[]> {
   checkListen(listen)
-  return (await Promise.all(listen.map(bindingsOfOne))).flat()
+  const hasIpv6 = interfaceAddresses().some(({ family }) => family === 'IPv6')
+  const usable = listen.filter((address) => hasIpv6 || hostIn(address) !== '::')
+  return (await Promise.all((usable.length > 0 ? usable : listen).map(bindingsOfOne))).flat()
 }
 
 async function bindingsOfOne(address: string): Promise<Binding[]> {
