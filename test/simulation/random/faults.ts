@@ -15,6 +15,7 @@ const WAKE_UP_MS = 15 * SECOND
 const NODES_FOR_TWO_LOSSES = 5
 
 export function crash(run: Run, host: Host, type: Crash): void {
+  run.mayHaveLostJournals ||= type !== 'kill'
   if (type === 'kill') host.kill()
   else for (const one of type === 'blackout' ? membersOf(run) : [host]) one.cutPower()
 }
@@ -97,6 +98,7 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
       if (fault.type === 'lose-disk') role.state = 'lost'
       role.snapshot = undefined
       oracle.losses++
+      run.mayHaveLostJournals = true
       return await sim.sleep(DETECTION_MS)
     case 'leave':
       return await leave(run, role)

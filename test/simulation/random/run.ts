@@ -20,6 +20,8 @@ export interface Run {
   readonly oracle: Oracle
   /** The user's own copy of each folder, as it was last put. */
   readonly folders: Map<string, Files>
+  /** Whether a power cut or a lost disk may have taken the journal of an upload. */
+  mayHaveLostJournals: boolean
 }
 
 export function hostFor(sim: Simulation, { isBehindRouter, bitsPerSecond, latencyMs }: NodePlan): Host {
@@ -38,7 +40,7 @@ export async function startRun(sim: Simulation, { nodes }: Plan): Promise<Run> {
     roles.map(({ host, plan }) => [host, flagsOf(plan)])
   )
   await roles[1]!.host.s3('PUT', `/${BUCKET}`)
-  return { sim, roles, oracle: new Oracle(sim.hosts), folders: new Map() }
+  return { sim, roles, oracle: new Oracle(sim.hosts), folders: new Map(), mayHaveLostJournals: false }
 }
 
 export function membersOf({ roles }: Run): Host[] {

@@ -2,6 +2,7 @@
  * The end of the faults, with the remedies of docs/disaster-recovery.md. Afterwards the network must be
  * connected and HEALTHY, and everything must be readable and have all its copies.
  */
+import type { FsckReport } from '@cairn/blocks'
 import { createRandom } from '../machine/random.ts'
 import { REPLICAS, Violation } from '../oracle/oracle.ts'
 import type { Host } from '../scenario/host.ts'
@@ -47,10 +48,10 @@ async function readFolder(run: Run, host: Host, name: string): Promise<string | 
   const ref = await host.cairn(`ref get ${name} --latest --json`, { exit: 'any' })
   if (ref.exit === EXIT_NOT_FOUND) return void run.oracle.checkRead(name, undefined)
   if (ref.exit !== 0) return ref.stdout
+  const { root } = JSON.parse(ref.stdout)
+  if (root === undefined) return void run.oracle.checkRead(name, undefined)
   const output = `/tmp/${run.sim.steps.length}`
-  const { exit, stderr } = await host.cairn(`get ${JSON.parse(ref.stdout).root} --output ${output}`, {
-    exit: 'any'
-  })
+  const { exit, stderr } = await host.cairn(`get ${root} --output ${output}`, { exit: 'any' })
   return exit === 0 ? void run.oracle.checkRead(name, host.readFiles(output)) : stderr
 }
 
@@ -87,6 +88,15 @@ export async function settle(run: Run, removal: 'forget' | 'expel', label: strin
   oracle.losses = 0
 }
 
+/** An upload whose journal is lost leaks claims without a name, which only `fsck --repair` ends. */
+async function endLeaksOfLostUploads(host: Host): Promise<void> {
+  const { problems = [] }: Partial<FsckReport> = JSON.parse(
+    (await host.cairn('fsck --json', { exit: 'any' })).stdout
+  )
+  if (problems.length > 0 && problems.every(({ name }) => name === undefined))
+    await host.cairn('fsck --repair')
+}
+
 /** Removes everything. Its blocks must then be freed, and fsck must find nothing. */
 export async function checkCollection(run: Run): Promise<void> {
   const { sim, oracle } = run
@@ -94,6 +104,7 @@ export async function checkCollection(run: Run): Promise<void> {
   const names = [...oracle.histories.keys()].filter((target) => !target.includes('/') && target !== BACKUP)
   for (const line of [...names.map((name) => `rm ${name}`), `backup rm ${BACKUP}`, `rm ${BUCKET} --yes`])
     await host.cairn(line, { exit: [0, EXIT_NOT_FOUND] })
+  if (run.mayHaveLostJournals) await endLeaksOfLostUploads(host)
   for (let round = 0; round < COLLECTION_ROUNDS && oracle.remainingBlocks().length > 0; round++) {
     if (round > 0) sim.jump(COLLECTION_JUMP_MS)
     await sim.sleep(CATCH_UP_MS)
