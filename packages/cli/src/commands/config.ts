@@ -74,8 +74,9 @@ function filesText({ host = '127.0.0.1', port = 7_490 }: FilesAddress): string {
 
 /** Formats limits in the syntax of `--lend`. */
 function egressText({ hourBytes, dayBytes }: EgressLimits): string {
-  const texts = [hourBytes && `${size(hourBytes)}/hour`, dayBytes && `${size(dayBytes)}/day`]
-  return texts.filter(Boolean).join(', ')
+  const limit = (bytes: number | undefined, period: string) =>
+    bytes === undefined ? [] : `${size(bytes)}/${period}`
+  return [limit(hourBytes, 'hour'), limit(dayBytes, 'day')].flat().join(', ') || 'none'
 }
 
 /** The part of `disks.json` that records settings. */

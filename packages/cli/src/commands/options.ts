@@ -6,13 +6,13 @@ import { type Command, Option } from 'commander'
 import type { NodePlan } from '../local/run-node.ts'
 import { type DiskSpec, parseDisk, withHome } from '../session/disk-spec.ts'
 import {
+  addEgressLimit,
   collect,
   type EgressLimits,
   parseAdvertise,
   parseChunker,
   parseCount,
   parseDuration,
-  parseEgressLimits,
   parseFilesAddress,
   parseHost,
   parseHostname,
@@ -123,8 +123,8 @@ export function nodeFlags(command: Command): Command {
     .addOption(new Option('--no-index-dir').hideHelp())
     .option(
       '--lend <SIZE/TIME>',
-      'limit uploads to other nodes, e.g. 50GB/day or 5GB/hour (repeatable; default: no limit)',
-      (text, before) => ({ ...(before as unknown as EgressLimits | undefined), ...parseEgressLimits([text]) })
+      'limit uploads to other nodes, e.g. 50GB/day or 5GB/hour (repeatable, remembered; default: none)',
+      (text, before: EgressLimits | undefined) => addEgressLimit(before ?? {}, text)
     )
     .addOption(settable('--zone <ZONE>', 'failure domain, e.g. a building or rack'))
     .addOption(settable('--name <NAME>', 'node name (default: two generated words)'))

@@ -29,8 +29,15 @@ function numberIn(written: string): number {
 const POWERS = ['', 'k', 'm', 'g', 't', 'p']
 const SIZE = new RegExp(`^\\s*(${NUMBER})\\s*([a-z]*)\\s*$`, 'i')
 
+/** A number without a unit means bytes. Below one disk page, its unit was forgotten. */
+const UNITLESS_BYTES_MIN = 4_096
+/** The same for an upload limit, which is of no use below one block. */
+const UNITLESS_EGRESS_BYTES_MIN = 2 ** 20
+/** The words for "no limit". */
+const NO_LIMIT = /^(?:none|off|unlimited)$/i
+
 /** `200GB`, `1,5 TiB`, `4096`, `64Mi`, `10 gigabytes` -> bytes. */
-export function parseSize(text: string, what = 'a size'): number {
+export function parseSize(text: string, what = 'a size', unitlessMin = UNITLESS_BYTES_MIN): number {
   const [, number = '', unit = ''] = SIZE.exec(text) ?? []
   const short = unit.toLowerCase().replace(/^(k|m|g|t|p)(?:ilo|ega|iga|era|eta)(?=byte)/, '$1')
   const [, power, binary = ''] = /^([kmgtp]?)(i?)(?:b|bytes?|o|octets?)?$/.exec(short) ?? []
@@ -39,12 +46,18 @@ export function parseSize(text: string, what = 'a size'): number {
   if (number === '' || !known || !Number.isSafeInteger(bytes)) {
     throw refuse(what, text, 'write it as 200GB, 1.5TB or 64MiB')
   }
+  if (unit === '' && numberIn(number) > 0 && bytes < unitlessMin) {
+    const amount = numberIn(number)
+    throw new CairnError('BAD_REQUEST', `"${text.trim()}" has no unit`, {
+      hint: `write it as ${amount}GB or ${amount}MB, or as ${amount}B if you mean bytes`
+    })
+  }
   return bytes
 }
 
 /** `20MB/s`, `50 Mbit/s`, `50Mbps` -> bytes per second. `none` and `0` -> 0, which means no limit. */
 export function parseRate(text: string): number {
-  if (/^(?:0|none|off|unlimited)$/i.test(text.trim())) return 0
+  if (text.trim() === '0' || NO_LIMIT.test(text.trim())) return 0
   const hint = 'write it as 20MB/s or 50Mbit/s, or none for no limit'
   const [, amount = '', unit = ''] =
     /^(.+?)(bits?|b)\s*(?:\/\s*|p|per )s(?:ec|econd)?$/i.exec(text.trim()) ?? []
@@ -52,7 +65,7 @@ export function parseRate(text: string): number {
   const isBits = unit.length > 1 || (unit === 'b' && /ps$/i.test(text.trim()))
   if (unit === 'b' && !isBits)
     throw new CairnError('BAD_REQUEST', `"${text}" may mean bits or bytes`, { hint })
-  return Math.ceil(parseSize(amount) / (isBits ? 8 : 1))
+  return Math.ceil(parseSize(`${amount}B`) / (isBits ? 8 : 1))
 }
 
 /** Upload limits towards other nodes. */
@@ -61,16 +74,14 @@ export interface EgressLimits {
   dayBytes?: number
 }
 
-/** `5GB/hour`, `50 GB / day`. */
-export function parseEgressLimits(texts: readonly string[]): EgressLimits {
-  const limits: EgressLimits = {}
-  for (const text of texts) {
-    const [, bytes, unit] = /^(.+?)\s*(?:\/|per|an?)\s*(hour|h|day|d)$/i.exec(text.trim()) ?? []
-    if (bytes === undefined || unit === undefined)
-      throw refuse('an upload limit', text, 'write it as 50GB/day, or 5GB/hour')
-    limits[/^h/i.test(unit) ? 'hourBytes' : 'dayBytes'] = parseSize(bytes)
-  }
-  return limits
+/** Adds `5GB/hour` or `50 GB / day` to the limits. `none` lifts them all. */
+export function addEgressLimit(limits: EgressLimits, text: string): EgressLimits {
+  if (NO_LIMIT.test(text.trim())) return {}
+  const [, amount, period] = /^(.+?)\s*(?:\/|per|an?)\s*(hour|h|day|d)$/i.exec(text.trim()) ?? []
+  if (amount === undefined || period === undefined)
+    throw refuse('an upload limit', text, 'write it as 50GB/day or 5GB/hour, or none for no limit')
+  const bytes = parseSize(amount, 'a size', UNITLESS_EGRESS_BYTES_MIN)
+  return { ...limits, [/^h/i.test(period) ? 'hourBytes' : 'dayBytes']: bytes }
 }
 
 /** Unit spellings and their lengths in milliseconds. Months are excluded because their length varies. */

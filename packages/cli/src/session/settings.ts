@@ -7,12 +7,12 @@ import { CairnError, nearest, REPLICAS_MAX } from '@cairn/core'
 import { parse, TomlError } from 'smol-toml'
 import { type DiskSpec, parseDisk, withHome } from './disk-spec.ts'
 import {
+  addEgressLimit,
   type EgressLimits,
   type FilesAddress,
   parseAdvertise,
   parseCount,
   parseDuration,
-  parseEgressLimits,
   parseFilesAddress,
   parseHost,
   parseHostname,
@@ -141,11 +141,8 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   origin: texts(),
   bulkPort: integer('a port', { least: 0, most: 65_535 }),
   lend: {
-    kind: 'a size and a time such as "50GB/day", or a list of them',
-    read: (value) => {
-      const list = texts().read(value)
-      return list === undefined ? undefined : parseEgressLimits(list)
-    }
+    kind: 'a size and a time such as "50GB/day", a list of them, or "none"',
+    read: (value) => texts().read(value)?.reduce(addEgressLimit, {})
   },
   capacity: {
     kind: 'a size such as "200GB", or 0',

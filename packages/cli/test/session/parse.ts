@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
+  addEgressLimit,
   parseAck,
   parseAdvertise,
   parseCount,
@@ -65,11 +66,21 @@ parse('sizes: decimal and binary units, with or without a blank', () => {
     '1,5,0GB',
     '1.2.3GB',
     '5iB',
+    '500',
+    '0.2',
     '5 Mbit',
     '99999PB',
     'NaN'
   ])
     refused(() => parseSize(text), text)
+})
+
+parse('upload limits add up, none lifts them, and a small amount needs a unit', () => {
+  const limitsOf = (...texts: string[]) => texts.reduce(addEgressLimit, {})
+  assert.equal(limitsOf('5GB/hour', '50 GB per day'), { hourBytes: 5e9, dayBytes: 50e9 })
+  assert.equal(limitsOf('0/h', '50000000000/day'), { hourBytes: 0, dayBytes: 50e9 })
+  assert.equal(limitsOf('5GB/hour', ' None '), {})
+  for (const text of ['50/day', '50000/day', '50GB', '0', '1TB/month']) refused(() => limitsOf(text), text)
 })
 
 parse('durations need a unit', () => {
