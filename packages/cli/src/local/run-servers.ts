@@ -65,7 +65,11 @@ export async function runServers(
     const schedules = () => scheduleStatuses(home)
     const { encrypt = node.network.rules !== undefined, s3Variables } = plan
     const provisioning =
-      s3Variables && (await import('./s3-provisioning.ts')).createProvisioning(node, s3Variables, encrypt)
+      s3Variables &&
+      (await import('./s3-provisioning.ts')).createProvisioning(node, s3Variables, {
+        encrypt,
+        warn: out.warn
+      })
     const ready = provisioning?.ready
     const options = { ...common, onStop, schedules, encrypt, ...omitUndefined({ host, freeReads, ready }) }
     const api = track(

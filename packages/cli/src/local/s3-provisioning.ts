@@ -7,6 +7,8 @@ import { createReadiness, type KeyRing, keyRingOf, type Readiness } from '@cairn
 import type { CairnNode } from '@cairn/node'
 import { ACCESS_KEY, BUCKETS, type S3Variables, SECRET_KEY } from '../session/s3-variables.ts'
 
+const REPLACE_KEY = 'choose a new access key, and then revoke the old one with cairn s3 keys rm KEY'
+
 export interface Provisioning {
   keyId: string | undefined
   /** @throws CairnError BAD_CONFIG if the key exists with another secret; a retryable one without a quorum */
@@ -18,14 +20,15 @@ export interface Provisioning {
 export function createProvisioning(
   node: CairnNode,
   { key, buckets }: S3Variables,
-  encrypt: boolean
+  { encrypt, warn }: { encrypt: boolean; warn: (text: string) => void }
 ): Provisioning {
   const ring = keyRingOf(node)
   const isKeyUsable = async (): Promise<boolean> => {
     if (key === undefined) return (await ring.list()).length > 0
     const found = await ring.find(key.id)
     return (
-      found?.secret === key.secret &&
+      found !== undefined &&
+      isSameSecret(found, key) &&
       !found.readOnly &&
       buckets.every((name) => found.buckets?.includes(name) ?? true)
     )
@@ -43,13 +46,22 @@ export function createProvisioning(
     ready: createReadiness(node, undefined, problem),
     async apply() {
       // The key comes first, so that a refused start has created nothing.
-      if (key !== undefined) await addKey(ring, { ...key, private: encrypt })
+      if (key !== undefined) await addKey(ring, { ...key, private: encrypt }, warn)
       for (const name of buckets) await node.buckets.create(name, { encrypt })
     }
   }
 }
 
-async function addKey(ring: KeyRing, key: { id: string; secret: string; private: boolean }): Promise<void> {
+/** Version 0.4.0 stored the spaces of a secret's file, and such a node must still start. */
+function isSameSecret(stored: { secret: string }, { secret }: { secret: string }): boolean {
+  return stored.secret === secret || stored.secret.trim() === secret
+}
+
+async function addKey(
+  ring: KeyRing,
+  key: { id: string; secret: string; private: boolean },
+  warn: (text: string) => void
+): Promise<void> {
   try {
     await ring.add(key)
   } catch (cause) {
@@ -57,12 +69,13 @@ async function addKey(ring: KeyRing, key: { id: string; secret: string; private:
     // Another node was faster, or the key has limits of its own, which stay.
     const existing = (await ring.list()).find(({ id }) => id === key.id)
     if (existing?.secret === key.secret) return
+    if (existing !== undefined && isSameSecret(existing, key)) {
+      const problem = `the key of ${ACCESS_KEY} was stored with spaces around its secret`
+      return warn(`${problem}, which clients must send too. To correct that, ${REPLACE_KEY}`)
+    }
     const message = existing
       ? `the key of ${ACCESS_KEY} exists with another secret than ${SECRET_KEY}`
       : `cannot add the key of ${ACCESS_KEY}: ${cause.message}`
-    throw new CairnError('BAD_CONFIG', message, {
-      cause,
-      hint: 'choose a new access key, and then revoke the old one with cairn s3 keys rm'
-    })
+    throw new CairnError('BAD_CONFIG', message, { cause, hint: REPLACE_KEY })
   }
 }

@@ -227,7 +227,7 @@ export async function findTargets(home: string, named: readonly string[]): Promi
 function namedTarget(text: string, local: readonly Target[]): Target {
   const url = nodeUrl(text)
   const known = local.find((target) => target.url === url || target.publicUrl === url)
-  return { url, ...known, token: process.env.CAIRN_TOKEN || known?.token }
+  return { url, ...known, token: process.env.CAIRN_TOKEN?.trim() || known?.token }
 }
 
 /** `127.0.0.1:7401` and `http://127.0.0.1:7401/` -> `http://127.0.0.1:7401`. */

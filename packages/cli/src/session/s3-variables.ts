@@ -37,7 +37,7 @@ export async function readS3Variables(env: NodeJS.ProcessEnv): Promise<S3Variabl
   return { key: id && secret && { id: id.value, secret: secret.value }, buckets }
 }
 
-/** The value of NAME, or the line in the file that NAME_FILE gives. */
+/** The value of NAME, or the line in the file that NAME_FILE gives, without the white space around it. */
 async function readVariable(env: NodeJS.ProcessEnv, name: string) {
   const source = `${name}_FILE`
   const [value, path] = [env[name], env[source]]
@@ -47,7 +47,7 @@ async function readVariable(env: NodeJS.ProcessEnv, name: string) {
     // The path is left out, because it may be the secret in the wrong variable.
     throw badConfig(`cannot read the file of ${source} (${code})`, 'check its path and its permissions')
   })
-  return { source, value: text.replace(/[\r\n]+$/, '') }
+  return { source, value: text.trim() }
 }
 
 function badConfig(message: string, hint: string): CairnError {

@@ -30,7 +30,7 @@ const outcomeOf = (work: Promise<unknown>): Promise<string> =>
 test('values come from variables or files, and a bad one is refused by name without the secret', () =>
   inTempFolder(async (folder) => {
     const file = join(folder, 'secret')
-    await writeFile(file, `${KEY.secret}\r\n`)
+    await writeFile(file, `\ufeff ${KEY.secret} \t\r\n\r\n`)
     assert.is(await readS3Variables({ CAIRN_S3_BUCKETS: '' }), undefined)
     assert.equal(
       await readS3Variables({ ...ENV, CAIRN_S3_SECRET_KEY: '', CAIRN_S3_SECRET_KEY_FILE: file }),
@@ -57,14 +57,16 @@ test('values come from variables or files, and a bad one is refused by name with
 test('concurrent and repeated starts agree, and readiness follows the key', async () => {
   const first = await createNode({ home: ':memory:', create: { replicas: 3 } })
   const nodes = [first]
+  const warnings: string[] = []
+  const options = { encrypt: false, warn: (text: string) => void warnings.push(text) }
   const provision = async (node = first, wanted = WANTED): Promise<void> => {
-    const s3 = await runS3(node, { port: 0 }, createProvisioning(node, wanted, false))
+    const s3 = await runS3(node, { port: 0 }, createProvisioning(node, wanted, options))
     await s3.key.finally(s3.close)
   }
   const becomes = async (expected: RegExp, node = first): Promise<void> => {
     let last = ''
     const holds = async () => {
-      last = await outcomeOf(createProvisioning(node, WANTED, false).ready())
+      last = await outcomeOf(createProvisioning(node, WANTED, options).ready())
       return expected.test(last) || undefined
     }
     await until(holds, { limitMs: 30_000 })
@@ -90,6 +92,11 @@ test('concurrent and repeated starts agree, and readiness follows the key', asyn
     await becomes(/full/, { ...first, peers: () => first.peers().map((peer) => ({ ...peer, full: true })) })
     await ring.remove(KEY.id)
     await becomes(/CAIRN_S3_ACCESS_KEY cannot write/)
+
+    assert.equal(warnings, [])
+    await ring.add({ id: 'spaced', secret: `${KEY.secret} ` })
+    await provision(first, { key: { ...KEY, id: 'spaced' }, buckets: [] })
+    assert.match(warnings.join(), 'stored with spaces around its secret')
   } finally {
     await Promise.all(nodes.map((node) => node.stop()))
   }
