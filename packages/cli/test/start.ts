@@ -4,6 +4,7 @@ import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { createNode } from '../src/library.ts'
 import { until } from '../src/local/processes.ts'
 import { EXIT } from '../src/output/failure.ts'
 import { isAlive, readRunning } from '../src/session/home.ts'
@@ -183,6 +184,18 @@ start('cairn.toml is used, and flags override it', async () => {
     await run('one', 'stop')
     assert.is((await again.exited).exit, 0)
   })
+})
+
+start('HOST:PORT joins an open network', async () => {
+  const first = await createNode({ home: ':memory:', create: { open: true, replicas: 1 } })
+  try {
+    const port = /\/tcp\/(\d+)/.exec(`${first.addresses()[0]}`)?.[1]
+    const second = await createNode({ home: ':memory:', join: `127.0.0.1:${port}` })
+    await second.stop()
+    assert.is(second.network.id, first.network.id)
+  } finally {
+    await first.stop()
+  }
 })
 
 start('a failed join reports the cause with a matching exit code', async () => {

@@ -17,13 +17,14 @@ export function addJoin(root: Command, program: Program): void {
     .command('join')
     .argument(
       '[INVITE|ADDRESS|FILE|NAME]',
-      'the output of `cairn invite`, an address, a peers file, a DNS name or testnet; - reads the ' +
-        'invite from stdin, which keeps it out of the shell history'
+      'the output of `cairn invite`, a file with it, HOST:PORT, a peers file, a DNS name or ' +
+        'testnet; - reads the invite from stdin, which keeps it out of the shell history'
     )
     .summary('start a node that joins a network')
     .description(
       'Start a node that joins a network, in the foreground unless -d is given. Identify the network by an ' +
-        "invite, a node's address (open networks), a peers file (see cairn network peers) or a DNS name. " +
+        "invite or a file with one, a node's HOST:PORT (open and public networks), a peers file (see " +
+        'cairn network peers) or a DNS name. ' +
         'The name testnet joins the network that cairn testnet runs on this machine. ' +
         'With no argument, search the local network (mDNS).'
     )

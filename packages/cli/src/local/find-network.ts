@@ -1,13 +1,15 @@
 /**
- * Resolves the argument of `cairn join` to invites: an invite, an address, a peers file, a DNS name or the
- * testnet on this machine. All sources are used, and they must agree on the network.
+ * Resolves the argument of `cairn join` to invites: an invite or a file with one, an address, a peers file,
+ * a DNS name or the testnet on this machine. All sources are used, and they must agree on the network.
  */
 import systemDns from 'node:dns'
 import { Resolver } from 'node:dns/promises'
+import { stat } from 'node:fs/promises'
+import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import type { NodeOptions } from '@cairn/node/api'
-import { parseJoin } from '../session/parse.ts'
+import { multiaddrOf, parseJoin } from '../session/parse.ts'
 import { ID, type KnownPeers, MEMBERS_MAX, parsePeers } from '../session/peers-file.ts'
 import { ifExists, readText } from '../session/text-file.ts'
 import { findTestnet, testnetName } from './testnet-beacon.ts'
@@ -22,6 +24,10 @@ const ADDRESSES_MAX = 8
 /** The marker before an invite's last component, and that component's maximum length (private networks). */
 const END_MARK = '/cairn/'
 const END_CHARS_MAX = 94
+/** A part of every invite and multiaddr. */
+const MULTIADDR = /\/(p2p|ip4|ip6|dns[46]?)\//
+/** A line of a peers file, which has multiaddrs too. */
+const TOML_KEY = /^\s*\w+\s*=/m
 const ADDRESS = 'dnsaddr='
 const NETWORK = 'cairn='
 
@@ -40,12 +46,12 @@ export interface Named {
 type Txt = Pick<Resolver, 'resolveTxt'>
 
 export interface SearchLocations {
-  /** Folders searched for NAME.toml. */
+  /** Folders searched for a file NAME with an invite, and for NAME.toml. */
   folders: readonly string[]
   dns?: Txt
 }
 
-/** Peers files are searched in the current directory and the data directory. */
+/** Files are searched in the current directory and the data directory. */
 export const searchLocationsOf = ({ home }: { home: string }): SearchLocations => ({ folders: ['.', home] })
 
 export interface Joining {
@@ -98,9 +104,13 @@ export async function withNetworkFound(
 
 /** @throws CairnError BAD_INVITE if nothing matches, WRONG_NETWORK if sources disagree, BAD_CONFIG */
 export async function findNetwork(input: string, locations: SearchLocations): Promise<string | string[]> {
-  if (/\/(p2p|ip4|ip6|dns[46]?)\//.test(input)) return inviteIn(input)
+  if (MULTIADDR.test(input)) return inviteIn(input)
+  const name = input.trim()
+  const contact =
+    (await savedInvite(name, locations.folders)) ?? (isPath(name) ? undefined : multiaddrOf(name))
+  if (contact !== undefined) return contact
   const { inviteText } = await import('@cairn/node')
-  const sources = await sourcesOf(input.trim(), locations)
+  const sources = await sourcesOf(name, locations)
   const named = sources.filter(({ peers }) => peers.network !== undefined)
   const [first] = named
   const other = named.find(({ peers }) => peers.network !== first?.peers.network)
@@ -135,6 +145,24 @@ export async function inviteIn(text: string): Promise<string> {
   return joined
 }
 
+/** The invite in the file of that name. Undefined if there is no such file, or if it is a peers file. */
+async function savedInvite(name: string, folders: readonly string[]): Promise<string | undefined> {
+  for (const path of /[\\/]/.test(name) ? [name] : folders.map((folder) => join(folder, name))) {
+    // The name may be anything that was typed, so any failure means that it is no file.
+    const entry = await stat(path).catch(() => undefined)
+    if (entry?.isFile() !== true) continue
+    const text = await readText(path)
+    if (TOML_KEY.test(text)) return undefined
+    if (MULTIADDR.test(text)) return inviteIn(text)
+    if (isPath(name) && !name.endsWith('.toml')) {
+      throw new CairnError('BAD_INVITE', `${path} contains no invite`, {
+        hint: 'create one on a node of the network: cairn invite > invite.txt'
+      })
+    }
+  }
+  return undefined
+}
+
 async function sourcesOf(name: string, { folders, dns = resolver() }: SearchLocations): Promise<Named[]> {
   const file = await fileOf(name, folders)
   const domain = file === undefined ? (isDomain(name) ? name : undefined) : file.peers.dns
@@ -160,7 +188,7 @@ async function fileOf(name: string, folders: readonly string[]): Promise<Named |
   return undefined
 }
 
-const isPath = (name: string): boolean => /[\\/]|\.toml$/.test(name)
+const isPath = (name: string): boolean => /[\\/]|\.(?:toml|txt)$/i.test(name)
 
 const isDomain = (name: string): boolean =>
   /^(?=.{1,253}$)([a-z0-9-]{1,63}\.)+[a-z][a-z0-9-]{0,62}\.?$/i.test(name)
@@ -182,7 +210,7 @@ async function askDns(name: string, dns: Txt): Promise<Named> {
   const records = await dns.resolveTxt(`_dnsaddr.${name}`).catch((cause: NodeJS.ErrnoException) => {
     throw new CairnError('BAD_INVITE', `${by} has no network records: ${cause.code ?? cause.message}`, {
       cause,
-      hint: 'check the name, or join with an invite or a peers file'
+      hint: `check the name, or use an invite; for one node, add its port: cairn join ${name}:4001`
     })
   })
   const texts = records.map((parts) => parts.join('').trim())
@@ -206,8 +234,14 @@ function noNetworkAt(name: string): CairnError {
       ].join('\n')
     })
   }
+  if (isIP(name) !== 0) {
+    const address = isIP(name) === 6 ? `'[${name}]:4001'` : `${name}:4001`
+    return new CairnError('BAD_INVITE', `the address ${name} has no port`, {
+      hint: `add the port on which that node listens: cairn join ${address}`
+    })
+  }
   return new CairnError('BAD_INVITE', `unknown network "${name}"`, {
-    hint: `give an invite, a node's address, a peers file (${name}.toml) or a DNS name`
+    hint: "give an invite or a file with one, a node's HOST:PORT, a peers file or a DNS name"
   })
 }
 

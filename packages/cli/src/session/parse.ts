@@ -227,7 +227,8 @@ export function parseSeed(text: string): string {
 /** A DNS name. Its last label starts with a letter, so a mistyped IP address is not taken for one. */
 const DNS_NAME = /^(?:\w[\w-]*\.)*[a-z][\w-]*\.?$/i
 
-function multiaddrOf(input: string, defaultPort?: string): string | undefined {
+/** Undefined if the text is neither a multiaddr nor `HOST:PORT`. */
+export function multiaddrOf(input: string, defaultPort?: string): string | undefined {
   const text = input.trim()
   if (text.startsWith('/')) return text
   const [, inBrackets, plain, port = defaultPort] = /^(?:\[([^\]]+)\]|([^:]+))(?::(\d+))?$/.exec(text) ?? []

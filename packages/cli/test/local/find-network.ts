@@ -66,9 +66,34 @@ find('an invite or address is extracted from surrounding text', async () => {
   const invite = inviteText({ addresses: [at(1)], network: A, isPublic: true })
   assert.is(await findNetwork(`"${invite}".`, { folders: [] }), invite)
   assert.is(await findNetwork(at(1), { folders: [] }), at(1))
-  const half = '/ip4/8.8.8.8/tcp/4001' // the missing part is reported when it is parsed
-  assert.is(await findNetwork(half, { folders: [] }), half)
+  for (const [typed, address] of [
+    ['/ip4/192.0.2.1/tcp/4001', '/ip4/192.0.2.1/tcp/4001'],
+    [' 192.0.2.1:4001\n', '/ip4/192.0.2.1/tcp/4001'],
+    ['[2001:db8::1]:4001', '/ip6/2001:db8::1/tcp/4001'],
+    ['NAS.example:4001', '/dns/nas.example/tcp/4001']
+  ] as const)
+    assert.is(await findNetwork(typed, { folders: [] }), address)
 })
+
+find('a saved invite is read from its file, as shells and editors write it', () =>
+  inTempFolder(async (folder) => {
+    const invite = inviteText({ addresses: [at(1), at(2)], network: A, isPublic: true })
+    const texts = {
+      'invite.txt': `${invite}\nOn the other machine: cairn join (the line above)\n`,
+      'powershell.txt': Buffer.from(`\ufeff${invite}\r\n`, 'utf16le'),
+      'wrapped.eml': `Here it is:\n> ${invite.slice(0, 60)}\n> ${invite.slice(60)}\n`,
+      invite: `${JSON.stringify({ v: 1, invite })}\n`
+    }
+    for (const [name, text] of Object.entries(texts)) {
+      await writeFile(join(folder, name), text)
+      for (const typed of [name, join(folder, name)])
+        assert.is(await findNetwork(typed, { folders: ['/nowhere', folder] }), invite, typed)
+    }
+    await writeFile(join(folder, 'empty.txt'), '\n')
+    const { message } = await failureOf(findNetwork('empty.txt', { folders: [folder] }))
+    assert.match(message, 'empty.txt contains no invite')
+  })
+)
 
 find('a DNS name supplies nodes and their network id', async () => {
   await withDns({ '_dnsaddr.net.example': ['v=spf1 -all', ...dnsRecords(inA)] }, async (dns) => {
@@ -107,7 +132,15 @@ find('an unknown network is reported with the accepted forms', async () => {
     assert.is(none.code, 'BAD_INVITE')
     assert.match(none.message, 'no testnet is running on this machine')
     assert.match(none.shellHint ?? '', /cairn testnet 10\n.*DNS name.*\n.*cairn start --public --testnet/)
-    for (const name of ['nowhere', 'nowhere.example', './gone.toml', 'constructor', '', '8.8.8.8:4001'])
+    for (const name of [
+      'nowhere',
+      'nowhere.example',
+      './gone.toml',
+      'gone.txt',
+      'constructor',
+      '',
+      '192.0.2.1'
+    ])
       assert.is((await failureOf(findNetwork(name, positions))).code, 'BAD_INVITE', name)
     assert.equal(requested, ['_dnsaddr.nowhere.example'], 'only a name is asked for')
   })

@@ -128,6 +128,13 @@ export function parseInvite(text: string): Invite {
   return mark < 0 ? { addresses } : { addresses, ...parseToken(trimmed.slice(mark + INVITE_MARK.length)) }
 }
 
+/** Like `parseInvite`, but also accepts a host and port without a node id: whichever node answers there. */
+export function parseContact(text: string): Invite {
+  const address = text.trim()
+  const isHostAndPort = /^\/(?:ip[46]|dns[46]?)\/[^/]+\/tcp\/[1-9]\d*$/.test(address)
+  return isHostAndPort && componentsOf(address) !== undefined ? { addresses: [address] } : parseInvite(text)
+}
+
 function parseToken(token: string): Omit<Invite, 'addresses'> {
   const bytes = Buffer.from(token, 'base64url')
   if (bytes.toString('base64url') !== token || bytes.length <= CHECK_BYTES) throw bad('its end is cut off')

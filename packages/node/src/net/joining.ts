@@ -6,7 +6,7 @@ import { CairnError, type CoreEvent, MEMBER_LIMITS, type PeerId } from '@cairn/c
 import { asCairnError } from '../base/errors.ts'
 import { dnsNameOf, isLoopback, readAddress, withoutPeer, worthNaming } from '../channels/address.ts'
 import { isPublicAddress } from '../channels/public-addresses.ts'
-import { type Credentials, type Network, parseInvite } from '../home/network.ts'
+import { type Credentials, type Network, parseContact } from '../home/network.ts'
 import type { Transport } from './transport-types.ts'
 
 /** Timeout of the first contact, ms. It is short because a person is waiting. */
@@ -61,7 +61,7 @@ interface ContactOptions {
 export const joinNetwork = {
   /** @throws CairnError BAD_INVITE; WRONG_NETWORK if the invites or the data directory disagree */
   credentials(known: Network | undefined, join: string | readonly string[] | undefined): JoinTarget {
-    const invites = (typeof join === 'string' ? [join] : (join ?? [])).map(parseInvite)
+    const invites = (typeof join === 'string' ? [join] : (join ?? [])).map(parseContact)
     const named = invites.filter(({ network }) => network !== undefined)
     const other = named.find(({ network }) => network !== named[0]?.network)
     if (other !== undefined) {
