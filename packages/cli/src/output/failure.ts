@@ -101,16 +101,19 @@ const SYSTEM: Record<string, { message: string; exit: number; hint?: string }> =
   }
 }
 
-/** CLI-specific hints that override the error's own. */
-const HINTS: { [code in ErrorCode]?: string } = {
-  UNAUTHORIZED: "set CAIRN_TOKEN to the contents of the file `token` in that node's data directory"
+const TOKEN_HINT = "set CAIRN_TOKEN to the contents of the file `token` in that node's data directory"
+
+/** A node that wants a token advises an HTTP header, which is of no use in a shell. */
+function hintOf(error: CairnError): string | undefined {
+  const own = error.shellHint ?? error.hint
+  return error.code === 'UNAUTHORIZED' && (own === undefined || own.includes('Bearer')) ? TOKEN_HINT : own
 }
 
 /** Converts any thrown value to a printable failure. */
 export function describeFailure(error: unknown): Failure {
   if (CairnError.is(error)) {
     const { code, message } = error
-    const hint = HINTS[code] ?? error.shellHint ?? error.hint
+    const hint = hintOf(error)
     return CairnError.from(hint === undefined ? { code, message } : { code, message, hint }).toJSON()
   }
   if (isError(error, 'TimeoutError')) {

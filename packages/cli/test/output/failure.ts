@@ -55,6 +55,12 @@ failure('an error from another copy of the package is recognised', () => {
   assert.equal([described.code, described.exit, described.hint], ['NOT_FOUND', 4, 'h'])
 })
 
+failure('only a missing or wrong token is answered with CAIRN_TOKEN', () => {
+  const hintFor = (hint: string) => describeFailure(new CairnError('UNAUTHORIZED', 'no', { hint })).hint
+  assert.match(`${hintFor('send "authorization: Bearer TOKEN"')}`, /^set CAIRN_TOKEN/)
+  assert.is(hintFor('run the command on that node'), 'run the command on that node')
+})
+
 failure('a failed start exits with the exit code of the node', () => {
   const { usage, unreachable, notFound, timeout, integrity, auth, quota, failure: plainly } = EXIT
   for (const exit of [plainly, usage, unreachable, notFound, timeout, integrity, auth, quota])
