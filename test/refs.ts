@@ -36,7 +36,7 @@ refs(
     assert.is(first.ref.sequence, 1)
     assert.ok(first.ref.receipts.length >= 2)
     await tree(path, 'second')
-    const again = await cairn([...at(one), 'put', path, '--name', 'photos'])
+    const again = await cairn([...at(one), 'put', path, '--name', 'photos', '--verbose'])
     assert.match(again.stderr, /photos {2}2 {2}bafy\w+\nacknowledged by \S+ \d\d:\d\d/)
     assert.is((await cairn([...at(one), 'cat', 'photos/a.txt'])).stdout, 'second')
     assert.is((await cairn([...at(one), 'cat', 'photos@1/a.txt'])).stdout, 'first')

@@ -101,7 +101,7 @@ start('two nodes connect by invite, one leaves, the other stops', async () => {
     const put = await cairn(['put', '-', '--home', one.home], { stdin: 'hello' })
     assert.is(put.exit, 0, put.stderr)
     assert.match(put.stdout, /2\/2 replicas/)
-    assert.match(put.stderr, /Restore with: cairn cat bafk/)
+    assert.is(put.stderr, '')
     const cid = put.stdout.split(' ')[0] as string
     assert.is((await run('two', 'cat', cid)).stdout, 'hello')
 

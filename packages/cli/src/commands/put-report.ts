@@ -20,11 +20,11 @@ const CATCH_UP = 'The missing copies are made automatically once more nodes are 
 
 export interface ReportFlags extends MetadataFlags {
   ack: ReturnType<typeof parseAck>
-  /** A backup prints its own summary instead of the put's. */
   isBackup?: boolean
   keep?: number
   lifetime?: number
   onlyCid?: boolean
+  verbose?: boolean
 }
 
 interface Report {
@@ -64,7 +64,7 @@ export function report(out: Output, flags: ReportFlags, options: Report): number
   if (named === undefined) warnOfNames(out, cid, omitUndefined({ lifetime, keep }))
   const isShort = replicas < wanted
   if (isShort) out.warn(shortText(result, ack))
-  if (onlyCid !== true && flags.isBackup !== true) {
+  if (flags.verbose === true) {
     const same = cache?.unchanged ?? { files: 0, bytes: 0 }
     const perSecond = (1_000 * (bytes - same.bytes)) / elapsedMs
     const rateText = `${plural(blocks, 'block')} in ${duration(elapsedMs)}, ${rate(perSecond)}`

@@ -86,6 +86,7 @@ export function addPut(root: Command, program: Program): void {
     .option('--no-cache', 'with --name: also read files that look unchanged')
     .addOption(keepOption())
     .addOption(lifetimeOption())
+    .option('-v, --verbose', "also print the speed, the name's receipts and the command that restores it")
     .option('-Q, --only-cid', 'print only the CID')
     .option(
       '--strict',

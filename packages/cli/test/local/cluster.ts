@@ -75,7 +75,7 @@ async function makeTree(folder: string): Promise<string> {
 cluster('a directory is stored, inspected and restored', async () => {
   await withCluster(3, async (run, nodes, home) => {
     const tree = await makeTree(join(home, '..'))
-    const put = ok(await run('put', tree))
+    const put = ok(await run('put', tree, '--verbose'))
     const [, cid = ''] =
       /^(bafy\w+) {2}tree\/ {2}2\.5 MB {2}3\/3 replicas \(.+, .+, .+\)\n$/.exec(put.stdout) ?? []
     assert.is.not(cid, '', put.stdout)
