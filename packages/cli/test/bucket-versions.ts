@@ -41,7 +41,7 @@ versions('a locked bucket refuses every command that would drop it, and is resto
       await bucket.put('later', '')
       const removed = await cairn('rm', `${name}/docs`)
       assert.is(removed.exit, 0)
-      assert.match(removed.stderr, 'To undo: cairn trash restore')
+      assert.match(removed.stderr, /To undo: cairn .*trash restore/)
 
       for (const args of [
         ['rm', name],

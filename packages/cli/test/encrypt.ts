@@ -120,7 +120,7 @@ encrypt('a link opens one folder without a node, key or token until it is revoke
       assert.equal(pins.map(({ name }) => name).sort(), ['link to mine/a.txt', 'link to mine/sub'])
       assert.is(pins.find(({ name }) => name === 'link to mine/sub')?.lifetimeMs, 2 * 3_600_000)
       await cairn('share', 'mine/sub', '--at', files.url) // the title is now ambiguous
-      assert.is((await cairn('rm', `${/cairn rm (\S+)/.exec(shared.stderr)?.[1]}`)).exit, 0)
+      assert.is((await cairn('rm', `${/To revoke it: cairn .*rm (\S+)/.exec(shared.stderr)?.[1]}`)).exit, 0)
       assert.is((await cairn('rm', 'link to mine/sub')).exit, 0)
       assert.is((await cairn('rm', 'mine')).exit, 0)
       assert.is((await cairn('gc', '--now')).exit, 0)

@@ -203,7 +203,7 @@ kept('a bucket replaced by a put is retained unless --keep 0 is given', async ()
   await inScope(async ({ folder, cairn, put, node }) => {
     for (const name of ['mistaken', 'meant']) await node.client.bucket(name).put('only/here', `of ${name}`)
     const file = join(folder, 'tree', 'a.txt')
-    assert.match((await cairn('put', file, '--name', 'mistaken')).stderr, 'cairn ref rollback mistaken')
+    assert.match((await cairn('put', file, '--name', 'mistaken')).stderr, /cairn .*ref rollback mistaken/)
     await put(file, '--name', 'meant', '--keep', '0')
     assert.equal(
       jsonLines((await cairn('pin', 'ls', '--json')).stdout).map(({ name }) => name),

@@ -20,7 +20,7 @@ trash('several paths are restored after the name was replaced and its blocks col
     assert.is((await cairn('rm', 'my photos/a.txt', 'my photos/missing')).exit, 4)
     const removed = await cairn('rm', 'my photos/sub', 'my photos/a.txt', 'my photos/sub/big')
     assert.match(removed.stdout, '3 files')
-    const id = /To undo: cairn trash restore (\w+)/.exec(removed.stderr)?.[1] as string
+    const id = /To undo: cairn .*trash restore (\w+)/.exec(removed.stderr)?.[1] as string
     assert.match((await cairn('trash', 'ls')).stdout, /my photos +deleted sub\/ and 2 more +3 +2\.5 MB/)
     for (const args of [['ls'], ['ref', 'ls']]) assert.not.match((await cairn(...args)).stdout, 'trash')
 
@@ -180,7 +180,7 @@ trash('a purge names the command that frees what the earlier state retains', () 
   inScope(async ({ folder, cairn, put }) => {
     await put(join(folder, 'tree'), '--name', 'm')
     await cairn('rm', 'm/sub')
-    assert.match((await cairn('trash', 'purge', 'm')).stderr, 'cairn ref set m m --keep 0')
+    assert.match((await cairn('trash', 'purge', 'm')).stderr, /cairn .*ref set m m --keep 0/)
     assert.is((await cairn('ref', 'set', 'm', 'm', '--keep', '0')).exit, 0)
     assert.is((await cairn('ls', 'm/sub')).exit, 4)
   })

@@ -151,7 +151,9 @@ export async function listStates(session: Session, name: string): Promise<number
   if (rows.some(({ lost }) => lost)) details.warnings.push(lostText(name))
   printDetails(session, name, details)
   if (settingsText(details.settings) !== '') out.info(`Settings: ${settingsText(details.settings)}`)
-  out.info(`${plural(states.length, 'state')}. Restore a file: cairn get ${quoted(`${latest.name}/FILE`)}`)
+  out.info(
+    `${plural(states.length, 'state')}. Restore a file: ${out.cairn} get ${quoted(`${latest.name}/FILE`)}`
+  )
   return EXIT.ok
 }
 

@@ -92,9 +92,12 @@ export async function removeObjects(
   )
   if (hadFolderModes)
     out.warn(`the folders of ${safe(name)} no longer have their modes and times; its files do`)
-  if (entry === undefined) return out.info(retainedNotice(name))
+  if (entry === undefined) return out.info(retainedNotice(out, name))
   out.info(`In the trash until ${momentText(entry.expiresMs)} (${size(entry.bytes)}).`)
-  out.info(`To undo: cairn trash restore ${entry.id}    To free the space: cairn trash purge ${entry.id}`)
+  out.info(
+    `To undo: ${out.cairn} trash restore ${entry.id}    ` +
+      `To free the space: ${out.cairn} trash purge ${entry.id}`
+  )
 }
 
 /** Whether a tree was stored with modes and times. An edit makes it a bucket, whose folders have none. */

@@ -45,7 +45,7 @@ async function share(session: Session, what: string, command: Command): Promise<
   const { linkText } = await import('@cairn/client')
   const link = linkText({ server, cid: `${cid}`, secret, path: path.slice(-1) })
   out.result({ link, cid, endsMs, name: label }, () => link)
-  out.info(`Expires on ${momentText(endsMs)}. To revoke it: cairn rm ${cid}`)
+  out.info(`Expires on ${momentText(endsMs)}. To revoke it: ${out.cairn} rm ${cid}`)
   out.info('Revoking does not affect copies that were already downloaded.')
   if (files === undefined)
     out.warn('this node does not serve files, so browsers cannot open the link: cairn start --files')

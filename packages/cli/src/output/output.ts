@@ -5,7 +5,7 @@
 import { styleText } from 'node:util'
 import { bytesIn, toHex } from '@cairn/core'
 import { createBackgroundLog, isFileIn } from './background-log.ts'
-import { fitted } from './format.ts'
+import { fitted, quoted } from './format.ts'
 import type { LogFile } from './log-file.ts'
 import { withTime } from './log-time.ts'
 import { type LiveLine, liveLine } from './progress.ts'
@@ -24,6 +24,8 @@ export interface Streams {
 export interface Output {
   readonly json: boolean
   readonly quiet: boolean
+  /** The start of a command that acts on the same node and names as this one: `cairn --home ./b`. */
+  readonly cairn: string
   readonly streams: Streams
   readonly live: LiveLine
   /** The terminal's width. Undefined if stdout is not a terminal. */
@@ -62,12 +64,14 @@ export interface OutputOptions {
   json: boolean
   quiet: boolean
   color: boolean
+  /** The typed options that select the node and the key, as arguments. */
+  context?: readonly string[]
   /** Replaces stdout and stderr. */
   logFile?: LogFile | undefined
 }
 
 export function createOutput(standard: Streams, options: OutputOptions): Output {
-  const { json, quiet, color, logFile } = options
+  const { json, quiet, color, context = [], logFile } = options
   const file = logFile?.stream as NodeJS.WriteStream | undefined
   const streams = file === undefined ? standard : { ...standard, stdout: file, stderr: file }
   const { stdout, stderr } = streams
@@ -103,6 +107,7 @@ export function createOutput(standard: Streams, options: OutputOptions): Output 
   const output: Output = {
     json,
     quiet,
+    cairn: ['cairn', ...context.map(quoted)].join(' '),
     streams,
     live,
     columns,

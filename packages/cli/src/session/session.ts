@@ -29,6 +29,9 @@ export interface GlobalOptions {
   color?: boolean
 }
 
+/** The options without which a follow-up command would act on another node, or on other names. */
+const CONTEXT = ['home', 'node', 'trust', 'key'] as const
+
 export interface Session {
   readonly home: string
   readonly out: Output
@@ -123,6 +126,7 @@ export function outputOf(streams: Streams, globals: GlobalOptions, logFile?: Log
     json: globals.json === true,
     quiet: globals.quiet === true,
     color: globals.color !== false,
+    context: CONTEXT.flatMap((name) => [globals[name] ?? []].flat().flatMap((value) => [`--${name}`, value])),
     logFile
   })
 }

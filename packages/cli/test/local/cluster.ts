@@ -80,7 +80,7 @@ cluster('a directory is stored, inspected and restored', async () => {
       /^(bafy\w+) {2}tree\/ {2}2\.5 MB {2}3\/3 replicas \(.+, .+, .+\)\n$/.exec(put.stdout) ?? []
     assert.is.not(cid, '', put.stdout)
     assert.match(put.stderr, /left out 1 entry; --hidden includes hidden files/)
-    assert.match(put.stderr, `Restore with: cairn get ${cid} -o restored-tree`)
+    assert.match(put.stderr, new RegExp(`Restore with: cairn .*get ${cid} -o restored-tree`))
     assert.is(ok(await run('cid', '-q', tree)).stdout, `${cid}\n`)
     assert.is(ok(await run('put', '-Q', '-q', tree)).stdout, `${cid}\n`)
 

@@ -20,7 +20,7 @@ test('a backup records them, and get restores them on request, repeatedly', asyn
     const saved = await cairn('backup', tree, '--name', 'b', '--hard-links', '--owners', '--encrypt')
     assert.is(saved.exit, 0, saved.stderr)
     assert.not.match(saved.stderr, 'are not stored')
-    assert.match(saved.stderr, 'Restore with: cairn restore b -o restored-tree --hard-links --owners\n')
+    assert.match(saved.stderr, /Restore with: cairn .*restore b -o restored-tree --hard-links --owners\n/)
     assert.match((await cairn('get', 'b', '-o', back)).stderr, 'add --hard-links, --owners or --xattrs')
     assert.is((await stat(join(back, 'a.txt'))).nlink, 1)
     for (const round of ['first', 'again']) {
