@@ -69,12 +69,12 @@ program('every command has help on stdout, with the global options', async () =>
   assert.match((await cairn(['help', 'rm', '--', 'x'])).stdout, /^Usage: cairn rm/)
 })
 
-program('the first help lists a dozen commands, and leads to the others', async () => {
+program('the first help lists the common commands, and leads to the others', async () => {
   for (const args of [['--help'], ['help']]) {
     const { exit, stdout } = await cairn(args)
     assert.is(exit, 0)
     const listed = [...stdout.matchAll(/^ {2}(\w+) {2}/gm)].map(([, name]) => name)
-    assert.ok(listed.length <= 12 && listed.includes('put') && listed.includes('start'), listed.join())
+    assert.ok(listed.length <= 20 && listed.includes('put') && listed.includes('start'), listed.join())
     assert.match(stdout, 'cairn help --all')
     assert.not.match(stdout, /^.{81}/m)
   }

@@ -2,8 +2,9 @@
 import type { Command } from 'commander'
 
 const COMMON: Readonly<Record<string, readonly string[]>> = {
-  'Run a network:': ['start', 'invite', 'join', 'status', 'open'],
-  'Store data:': ['put', 'get', 'ls', 'rm', 'backup', 'restore', 's3']
+  'Run a network:': ['start', 'stop', 'invite', 'join', 'status', 'open'],
+  'Try one on this machine:': ['cluster', 'testnet'],
+  'Store data:': ['put', 'get', 'cat', 'ls', 'rm', 'share', 'backup', 'restore', 'key', 's3']
 }
 /** Width of the column of names, characters. */
 const NAME_WIDTH = 9
