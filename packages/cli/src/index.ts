@@ -1,4 +1,4 @@
-/** CLI internals for scripts: the local cluster and its client. */
+/** Internals for scripts: the local cluster and its client, and the tables of commands and settings. */
 export {
   addNode,
   type ClusterNode,
@@ -12,6 +12,7 @@ export {
 export { until } from './local/processes.ts'
 export { EXIT_MEANINGS } from './output/failure.ts'
 export * as format from './output/format.ts'
+export { buildProgram, CommanderError } from './program.ts'
 export { clientOf } from './session/session.ts'
 export { keyOf } from './session/settings.ts'
 export { BY_VARIABLE, SETTINGS, variableOf } from './session/settings-table.ts'

@@ -71,7 +71,15 @@ test("rm of a path in a key's name leaves the network's name of the same spellin
 test('the restore command of a signed backup works as printed', () =>
   inScope(async ({ cairn, folder, node }) => {
     await cairn('key', 'new', 'mine')
-    const { stderr } = await cairn('--key', 'mine', 'backup', join(folder, 'tree'), '--name', 'b', '--encrypt')
+    const { stderr } = await cairn(
+      '--key',
+      'mine',
+      'backup',
+      join(folder, 'tree'),
+      '--name',
+      'b',
+      '--encrypt'
+    )
     const advised = /^Restore with: cairn (.*) restored-tree$/m.exec(stderr)?.[1] ?? ''
     const restored = await inProcess([...advised.split(' '), join(folder, 'back')], node.token)
     assert.is(restored.exit, 0, stderr + restored.stderr)

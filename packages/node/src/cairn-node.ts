@@ -428,6 +428,6 @@ function signerOf(shell: Shell, owner: PeerId): Pick<Claimer, 'id' | 'crypto'> {
   if (owner === shell.id) return shell
   if (shell.claimer.shared && owner === shell.claimer.id) return shell.claimer
   throw new CairnError('FORBIDDEN', `this node does not have the key of ${owner}`, {
-    hint: 'sign with that key: cairn ref --key NAME'
+    hint: 'sign with that key: add --key NAME'
   })
 }

@@ -35,7 +35,7 @@ async function openEncrypted(): Promise<Shared> {
     hrefOf: (path) => linkText({ ...link, path: [title, ...path] }),
     footer:
       'Your browser decrypts these files; the server cannot read them. This link expires. ' +
-      'To download everything, run cairn get with this address in quotes.'
+      'To download everything, run cairn get LINK, with this address in quotes as LINK.'
   }
 }
 

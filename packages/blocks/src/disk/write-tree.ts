@@ -203,7 +203,7 @@ async function targetPathOf(job: Job, { path }: WalkEntry): Promise<string> {
   if (name === undefined) return job.target
   const unsafe = unsafeName(name, process.platform)
   if (unsafe !== undefined) {
-    throw new CairnError('BAD_NAME', unsafe, { hint: 'fetch it under another name: cairn cat' })
+    throw new CairnError('BAD_NAME', unsafe, { hint: 'fetch it under another name: cairn cat CID > FILE' })
   }
   const fsPath = join(job.target, ...path)
   job.names.length = Math.min(job.names.length, path.length) // the walk has left the deeper directories

@@ -147,7 +147,7 @@ export function createOpener<Options>(
       return decrypted
     }
     throw new CairnError('WRONG_SECRET', `${cid} is encrypted, and no available key decrypts it`, {
-      hint: 'restore the key with cairn key recover, or ask the owner for a link: cairn share'
+      hint: 'restore the key with cairn key recover, or ask the owner for a link: cairn share NAME'
     })
   }
   return {

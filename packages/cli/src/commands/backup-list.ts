@@ -218,7 +218,7 @@ export async function removeBackup({ out, signal, ...session }: Session, name: s
   const states = await statesOf(client, name, signal)
   if (states.length === 0) {
     throw new CairnError('NOT_FOUND', `there is no backup of ${name}`, {
-      hint: 'list backups with cairn backup ls; remove other data with cairn rm'
+      hint: 'list backups with cairn backup ls; remove other data with cairn rm NAME'
     })
   }
   for (const kind of ['schedule', 'runs', 'pending'] as const) await removeRecord(session.home, kind, name)

@@ -25,7 +25,7 @@ async function find({ out, signal, ...session }: Session, digest: string): Promi
   }
   if (contents.size === 0) {
     throw new CairnError('NOT_FOUND', `no stored file has the digest ${digest}`, {
-      hint: 'only files stored with digests can be found: cairn put --digests all'
+      hint: 'only files stored with digests can be found: cairn put PATH --digests all'
     })
   }
   // A hash collision deserves a warning, since people treat digests as unique.

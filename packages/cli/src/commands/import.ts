@@ -96,7 +96,7 @@ function bucketOf(url: string): string {
   throw new CairnError('BAD_REQUEST', `${safe(url)} is not the address of a bucket`, {
     hint: path
       ? `only complete buckets are imported: cairn import s3://${bucket}`
-      : 'write cairn import s3://BUCKET --endpoint URL; for files use cairn put, for a CAR cairn car import'
+      : 'cairn import s3://BUCKET --endpoint URL · files: cairn put PATH · a CAR: cairn car import FILE'
   })
 }
 

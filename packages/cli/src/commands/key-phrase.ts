@@ -50,7 +50,8 @@ async function showPhrase(session: Session): Promise<void> {
   const others = await foreignKeys(home, secret)
   if (others.length > 0) {
     out.warn(
-      `the phrase does not restore these keys: ${others.join(', ')}\n  Save them with cairn key export.`
+      `the phrase does not restore these keys: ${others.join(', ')}\n` +
+        '  Save each: cairn key export NAME > FILE'
     )
   }
 }

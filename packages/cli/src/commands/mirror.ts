@@ -4,7 +4,7 @@ import type { Mirror, Promoted } from '@cairn/client'
 import { BUCKET_CREATED, CairnError, omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { splitOff } from '../local/mirror-split.ts'
-import { count, duration, operand, plural, safe, size } from '../output/format.ts'
+import { count, duration, operand, plural, quoted, safe, size } from '../output/format.ts'
 import { refLine } from '../output/refs.ts'
 import { parseDuration, parseSize } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -99,7 +99,7 @@ async function promoteToNewNetwork(
   const options = { home, name: name ?? mirror.name, ...omitUndefined({ capacity }) }
   const split = await splitOff({ from, mirror, ...options, signal, onProgress })
   const { lag, owner, name: old, whole } = mirror
-  const cairn = `cairn --home ${home}`
+  const cairn = `cairn --home ${quoted(home)}`
   const lineage = { owner, name: old, sequence: whole?.sequence, behind: lag }
   out.result({ network: split.network, home, ref: split.ref, from: lineage }, () => refLine(split.ref))
   const amount = `${plural(split.blocks, 'block')} (${size(split.bytes)})`

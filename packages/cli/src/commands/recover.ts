@@ -13,7 +13,7 @@ import {
 } from '@cairn/core'
 import type { Command } from 'commander'
 import { damageText, dataLost, hasLosses, lostTopText } from '../output/damage.ts'
-import { plural, quoted, safe } from '../output/format.ts'
+import { operand, plural, quoted, safe } from '../output/format.ts'
 import { recoveryRiskText } from '../output/recovery-risk.ts'
 import { acknowledgedBy, refLine } from '../output/refs.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -90,7 +90,10 @@ async function recover({ out, signal, ...session }: Session, command: Command): 
   const job: Recovery = { out, signal, client, owners, online: onlineNodes(peers), rows: new Map() }
   const lost = await withoutQuorum(job)
   for (const { name, owner } of lost.filter((ref) => !owners.includes(ref.owner))) {
-    out.warn(`${safe(name)} has no quorum and belongs to ${owner}: run cairn ref recover with that key`)
+    out.warn(
+      `${safe(name)} has no quorum and belongs to ${owner}. ` +
+        `With that key, run: cairn --key KEY ref recover ${operand(name)}`
+    )
   }
   const ours = lost.filter(({ owner }) => owners.includes(owner))
   warnOfRisk(out, ours, peers)

@@ -17,7 +17,7 @@ export async function resolveForks({ out, signal, ...session }: Session, name: s
   for (const pin of retained) {
     out.info(retainedText(pin))
     if (damaged.some(({ root }) => pin.root.equals(root)))
-      out.warn(`${safe(pin.name ?? '')} had already lost blocks; cairn get restores the rest`)
+      out.warn(`${safe(pin.name ?? '')} had already lost blocks; cairn get ${pin.root} restores the rest`)
   }
   const isRetained = (root: Ref['root']) => [resolved, ...retained].some((one) => one.root?.equals(root))
   for (const fork of forks) {

@@ -37,7 +37,9 @@ export function addRef(root: Command, program: Program): void {
     )
     .option('--if-match <CID>', 'update only if the name points to this CID')
     .option('--settle', 'override conflicting proposals that reached no quorum')
-    .action(act(program, setRef, { again: 'the change may have taken effect: check it with cairn ref get' }))
+    .action(
+      act(program, setRef, { again: 'the change may have taken effect: check it with cairn ref get NAME' })
+    )
   ref
     .command('get')
     .argument('<NAME>')

@@ -48,7 +48,7 @@ async function share(session: Session, what: string, command: Command): Promise<
   out.info(`Expires on ${momentText(endsMs)}. To revoke it: ${out.cairn} rm ${cid}`)
   out.info('Revoking does not affect copies that were already downloaded.')
   if (files === undefined)
-    out.warn('this node does not serve files, so browsers cannot open the link: cairn start --files')
+    out.warn(`this node does not serve files, so browsers cannot open the link: ${restart(out, '--files')}`)
   else if (LOOPBACK.test(server))
     out.info(
       'Only this machine can open it. For others, set files = "0.0.0.0:7490" in cairn.toml and restart.\n' +
@@ -61,14 +61,19 @@ async function sharePlain(session: Session, what: string, flags: ShareFlags): Pr
   const { out, signal } = session
   if (flags.at !== undefined || flags.expires !== undefined) {
     throw new CairnError('BAD_REQUEST', `--at and --expires need encrypted content, and ${what} is not`, {
-      hint: 'leave them out, or store it with cairn put --encrypt'
+      hint: 'leave them out, or store it with cairn put PATH --encrypt'
     })
   }
   const { url, untilMs: endsMs } = await (await session.client()).link(what, { signal })
   const link = publicLink(url, await session.targets())
   out.result({ link, endsMs }, () => link)
   out.info(`Expires on ${momentText(endsMs)}.`)
-  if (LOOPBACK.test(link)) out.info('Only this machine can open it. For others: cairn start --host 0.0.0.0')
+  if (LOOPBACK.test(link))
+    out.info(`Only this machine can open it. For others: ${restart(out, '--host 0.0.0.0')}`)
+}
+
+function restart({ cairn }: Session['out'], flags: string): string {
+  return `${cairn} stop; ${cairn} start -d ${flags}`
 }
 
 /** Replaces a wildcard host with an external address of this machine. */

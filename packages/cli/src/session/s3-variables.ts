@@ -33,7 +33,10 @@ export async function readS3Variables(env: NodeJS.ProcessEnv): Promise<S3Variabl
     throw badConfig(`${BUCKETS}: ${JSON.stringify(invalid)} is not a valid bucket name`, hint)
   }
   if (buckets.length > BUCKETS_MAX)
-    throw badConfig(`${BUCKETS} has more than ${BUCKETS_MAX} names`, 'create the others with cairn s3 bucket')
+    throw badConfig(
+      `${BUCKETS} has more than ${BUCKETS_MAX} names`,
+      'create the others with cairn s3 bucket NAME'
+    )
   return { key: id && secret && { id: id.value, secret: secret.value }, buckets }
 }
 

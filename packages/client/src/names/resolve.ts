@@ -79,7 +79,7 @@ async function findByLabel(
   return { root: pin.root, path: segmentsOf(target).slice(length), pin }
 }
 
-const USE_A_NAME = 'a title is only a label; for a name that each put updates, use cairn put --name NAME'
+const USE_A_NAME = 'a title is only a label; for a name that each put updates, use cairn put PATH --name NAME'
 
 function ambiguousName(title: string, pins: readonly Pin[]): CairnError {
   const latest = [...pins].sort((a, b) => b.createdMs - a.createdMs)

@@ -9,7 +9,7 @@ hints('translates CLI commands to library calls', () => {
   const reported = [
     ['is the node running? `cairn start` starts one', 'is the node running? createNode({ home }) starts one'],
     [
-      'cairn ref get photos/2024 shows them; cairn ref set --settle puts yours in their place',
+      'cairn ref get photos/2024 shows them; cairn ref set NAME CID --settle puts yours in their place',
       "client.refs.get('photos/2024') shows them; client.refs.set with { settle: true } puts yours"
     ],
     ['cairn status bafyx tells who should hold it', "client.status('bafyx') tells who should hold it"],

@@ -47,8 +47,8 @@ export async function isTokenValid(
 }
 
 const hint =
-  'send "authorization: Bearer TOKEN"; `cairn token add` creates one, and the full-access token is in ' +
-  'the file `token` of the data directory'
+  'send "authorization: Bearer TOKEN"; `cairn token add --may RIGHT` creates one, and the ' +
+  'full-access token is in the file `token` of the data directory'
 
 /** Runs an attempt, which fails by returning undefined. @throws CairnError BUSY after too many failures */
 export type FailureLimit = <T>(

@@ -36,7 +36,7 @@ const GROUPS: readonly { alternative: string; routes: Readonly<Record<string, st
     }
   },
   {
-    alternative: 'Every object is already replicated; for an extra copy use `cairn mirror`.',
+    alternative: 'Every object is already replicated; for an extra copy use `cairn mirror add NAME`.',
     routes: {
       DeleteBucketReplication: 'DELETE /bucket?replication',
       PutBucketReplication: 'PUT /bucket?replication'

@@ -119,6 +119,6 @@ function explainNoQuorum(outcome: string, hint: string): (cause: unknown) => nev
 
 function expired({ id, expiresMs = 0, signIn }: Principal): CairnError {
   return new CairnError('UNAUTHORIZED', `the token ${id} expired at ${new Date(expiresMs).toISOString()}`, {
-    hint: signIn ? 'sign in again: cairn open' : 'create a new one: cairn token add'
+    hint: signIn ? 'sign in again: cairn open' : 'create a new one: cairn token add --may RIGHT'
   })
 }

@@ -64,7 +64,7 @@ export function problemOf(lost: LostName, isPrivate: boolean): NameProblem {
 }
 
 function remedyOf({ name, isEarlier }: LostName, recover: string): string {
-  if (isTrashName(name)) return 'Remove it with cairn trash purge'
+  if (isTrashName(name)) return 'Remove it with cairn trash purge NAME'
   if (!isEarlier)
     return `Store the lost data again or delete it, and then run cairn ${recover} --yes --discard-lost-ranges`
   const typed = name.startsWith(HIDDEN_PREFIX) ? 'NAME' : refNameArgument(name)

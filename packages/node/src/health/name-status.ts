@@ -140,7 +140,7 @@ function describe(shell: NameStatusDeps, found: RefProblem, without: readonly Pe
   const command = remedy(found, shell.claimer.shared)
   const message =
     problem === 'fork'
-      ? `${title}: conflicting versions exist; cairn ref get lists them. ${resolution(shell, owner)}`
+      ? `${title}: conflicting versions exist; cairn ref get NAME lists them. ${resolution(shell, owner)}`
       : `${title}: no quorum ${missingVotes(shell, found, without)}, run`
   return { owner, name, title, problem, voters, offline, command, message: `${message}: ${command}` }
 }

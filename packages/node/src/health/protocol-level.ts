@@ -39,7 +39,7 @@ export function protocolStatus({ core, nameOf }: Pick<Shell, 'core' | 'nameOf'>)
 }
 
 function reasonOf(member: Member | undefined): string {
-  if (member === undefined || !isOnline(member.state)) return 'offline: start it, or run cairn forget'
+  if (member === undefined || !isOnline(member.state)) return 'offline: start it, or run cairn forget NODE'
   const [level, release] = [levelOfVersion(member.version), withoutFeatures(member.version)]
   if (level < LEVEL_MIN) return `runs ${release}, which this node refuses: stop it now, and upgrade it`
   return level < LEVEL_MAX ? `runs ${release}: upgrade it` : 'has not confirmed: run cairn status there'

@@ -68,7 +68,9 @@ async function openSetting<Value extends object>(
   const content = await readIfExists(path)
   const saved = content && parse(schema, content)
   if (content !== undefined && saved === undefined)
-    notices.push(`${path} is damaged; unless another node restores it, run cairn network set ${name} again`)
+    notices.push(
+      `${path} is damaged; unless another node restores it, run cairn network set ${name} VALUE again`
+    )
   let current = saved ?? { ...unset, changedMs: 0 }
   const serial = serialQueue()
   const merge = (value: Dated<Value>) =>

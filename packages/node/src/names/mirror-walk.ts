@@ -186,7 +186,7 @@ async function storeAll(
       'FULL',
       `a mirror may fill at most ${100 * FILL_MAX}% of the ${sized(capacity)} of this node`,
       {
-        hint: 'give this node more capacity, or remove a mirror: cairn mirror rm'
+        hint: 'give this node more capacity, or remove a mirror: cairn mirror rm NAME'
       }
     )
   }

@@ -157,7 +157,7 @@ async function addMirror(state: State, ref: RefName, request: MirrorRequest): Pr
   await dropping.get(id)
   if (mirrorOf(state, id) === undefined && shell().core.mirrors.byId.size >= MIRRORS_MAX) {
     throw new CairnError('FULL', `this node has ${MIRRORS_MAX} mirrors already`, {
-      hint: 'remove one: cairn mirror rm'
+      hint: 'remove one: cairn mirror rm NAME'
     })
   }
   const generation = generations.get(id) ?? 0

@@ -51,7 +51,9 @@ export function refFailure(
       return new CairnError(
         'REF_CONFLICT',
         `concurrent updates of ${name} conflict, and none is acknowledged: ${descriptions.join(', ')}`,
-        { hint: `cairn ref get ${argument} shows them; cairn ref set --settle replaces them with yours` }
+        {
+          hint: `cairn ref get ${argument} shows them; cairn ref set NAME CID --settle replaces them`
+        }
       )
     }
     case 'moved': {
