@@ -11,7 +11,7 @@ import { promisify } from 'node:util'
 import { type BackgroundLog, createBackgroundLog } from './background-log.ts'
 import { withTime } from './log-time.ts'
 
-/** The size at which a log is rotated, bytes: about 50,000 lines. With its predecessor it takes twice that. */
+/** The size at which a log is rotated, bytes: about 50,000 lines. Both files take twice that. */
 const LOG_BYTES_MAX = 5_000_000
 
 export interface LogFile {
