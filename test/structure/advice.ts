@@ -13,8 +13,8 @@ import { filesBelow, none, textOf } from './tree.ts'
 /** Stands for `${…}`, which may be an argument or more text. */
 const EXPRESSION = 'EXPRESSION'
 const COMMAND = /(?<![\w./@-])cairn((?: (?:[\w./@:=~…-]|,(?=\w))+)+)/g
-/** `cairn` as the program's name, or in the label of a key derivation, which ends with its version. */
-const NOT_A_COMMAND = /^(?:(?:on|that|needs|speaks|reads|could|\.\.\.|EXPRESSION)(?!\w)|(?:[a-z]+ )+1\b)/
+/** `cairn` as a name or a variable, or in the label of a key derivation, which ends with its version. */
+const NOT_A_COMMAND = /^(?:(?:on|that|needs|speaks|reads|could|=|\.\.\.|EXPRESSION)(?!\w)|(?:[a-z]+ )+1\b)/
 /** Words that continue the sentence after a command. */
 const PROSE = /^(?:and|or|to|for|with|in|if|there|again|lists|shows|restores|replaces)$/
 /** After these the command is the subject of a statement, and no advice. */

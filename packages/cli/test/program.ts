@@ -94,7 +94,7 @@ program('without a node, a command says how to start one and exits with 3', asyn
       const { exit, stderr, stdout } = await cairn(['--home', home, ...args])
       assert.is(exit, args[0] === 'cluster' ? 4 : 3, args.join(' '))
       assert.is(stdout, '')
-      assert.match(stderr, /try: .*start/)
+      assert.match(stderr, args[0] === 'cluster' ? /try: .*start/ : `try: cairn --home ${home} start`)
     }
     const { exit, stdout } = await cairn(['status', '--json'], { env: { CAIRN_HOME: home } })
     assert.is(exit, 3)

@@ -161,7 +161,7 @@ async function openSession(globals: GlobalOptions, out: Output, stopped: AbortSi
     settings,
     signal,
     targets() {
-      targets ??= findTargets(home, named)
+      targets ??= findTargets(home, named, out.cairn)
       return targets
     },
     trust: () => readTrusted({ flags: globals.trust, settings, home }),
