@@ -124,7 +124,7 @@ function endOf(error: unknown, signal: AbortSignal, report: () => number): numbe
 export function outputOf(streams: Streams, globals: GlobalOptions, logFile?: LogFile): Output {
   return createOutput(streams, {
     json: globals.json === true,
-    quiet: globals.quiet === true,
+    quiet: globals.quiet === true && logFile === undefined,
     color: globals.color !== false,
     context: CONTEXT.flatMap((name) => [globals[name] ?? []].flat().flatMap((value) => [`--${name}`, value])),
     logFile
