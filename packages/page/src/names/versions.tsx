@@ -1,14 +1,16 @@
 /** Dialog with the retained earlier states of a name: those of its history, and those that backups pinned. */
 import { rootsKept } from '@cairn/client'
 import { isMarked, lastEdit, sized } from '@cairn/core'
-import { ArchiveRestore, History } from 'lucide'
+import { ArchiveRestore, Download, History } from 'lucide'
 import { useAction } from '../controls/action.tsx'
 import { confirmed, Dialog } from '../controls/dialog.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Empty } from '../controls/layout.tsx'
 import { RecordRow } from '../controls/records.tsx'
+import { download } from '../state/download.ts'
 import { mayWrite } from '../state/editing.ts'
-import { entryAt, loadNames, type NameEntry, names } from '../state/names.ts'
+import { entryAt, listed, loadNames, type NameEntry, names } from '../state/names.ts'
+import { openSource } from '../state/open-source.ts'
 import { node } from '../state/state.ts'
 import { connected, reader } from '../state/unlock.ts'
 import { printable } from '../text/printable.ts'
@@ -40,13 +42,22 @@ function statesOf(named: NameEntry): State[] {
   return [...recorded, ...pins.map((pin) => ({ ...pin, text: moment(pin.putMs ?? 0) }))]
 }
 
+async function downloadState({ root }: State, name: string): Promise<void> {
+  const source = await openSource(root)
+  const entry = await source.list([], { prefix: '', limit: 1 }, new AbortController().signal)
+  await download(source, [{ ...entry, name, path: [] }])
+}
+
 export function EarlierStates({ at }: { at: Route }) {
   const { run, isBusy, status } = useAction(loadNames)
   const named = entryAt(at)
   const states = named === undefined ? [] : statesOf(named)
   const ref = named?.ref
   const isProtected = ref !== undefined && isMarked(ref.metadata)
-  const isRestorable = ref?.owner === node.value?.network.owner && !named?.isLocked && !isProtected
+  // Pointing a backup's name at an old state restores no file, and hides the latest one from `cairn restore`.
+  const isBackup = listed.value.some(({ key, section }) => key === named?.key && section === 'Backups')
+  const isRestorable =
+    !isBackup && ref?.owner === node.value?.network.owner && !named?.isLocked && !isProtected
   const restore = async ({ root, text: which }: State): Promise<void> => {
     if (ref === undefined) return
     const text = `Everything in "${ref.name}" is replaced by this state: ${which}. Later changes are undone.`
@@ -64,6 +75,7 @@ export function EarlierStates({ at }: { at: Route }) {
         {states.map((state) => {
           const isCurrent = state.root.equals(named?.root)
           const mayRestore = isRestorable && !isCurrent && mayWrite(at.title)
+          const save = () => run(() => downloadState(state, named?.name ?? at.title))
           return (
             <RecordRow
               key={hashOf(state.route)}
@@ -73,11 +85,19 @@ export function EarlierStates({ at }: { at: Route }) {
               badge={isCurrent && 'Current'}
               details={[state.bytes !== undefined && sized(state.bytes)]}
               isBusy={isBusy}
-              actions={[mayRestore && { label: 'Restore', icon: ArchiveRestore, run: () => restore(state) }]}
+              actions={[
+                isBackup && { label: 'Download', icon: Download, run: save },
+                mayRestore && { label: 'Restore', icon: ArchiveRestore, run: () => restore(state) }
+              ]}
             />
           )
         })}
       </ol>
+      {isBackup && (
+        <p class="soft">
+          To restore a state into a folder, with its permissions and links, use <code>cairn restore</code>.
+        </p>
+      )}
       {isProtected && (
         <p class="soft">
           This bucket is restored object by object, under Versions and Deleted items, or with{' '}

@@ -18,8 +18,9 @@ import { UploadNotice } from '../names/upload-notice.tsx'
 import { mayWrite } from '../state/editing.ts'
 import type { Cid } from '../state/listing.ts'
 import { entryAt, listed, type NameEntry, names } from '../state/names.ts'
-import { encryptedSource, type Item, plainSource, type Source } from '../state/source.ts'
-import { encryptionKey, isOwner, node, rights } from '../state/state.ts'
+import { openSource } from '../state/open-source.ts'
+import type { Item } from '../state/source.ts'
+import { encryptionKey, node, rights } from '../state/state.ts'
 import { connected, reader } from '../state/unlock.ts'
 import { chooseFiles, droppedIn } from '../state/uploads.ts'
 import { hashOf, hashOfSection, type Route, type Section } from '../text/route.ts'
@@ -29,15 +30,6 @@ import { nameOfState } from '../text/versions.ts'
 export function sectionAt(at: Route): Section {
   const { key, name = at.title } = entryAt(at) ?? {}
   return listed.value.find((one) => one.key === key || one.name === nameOfState(name))?.section ?? 'Files'
-}
-
-/** @throws CairnError WRONG_SECRET if the content is encrypted with a key that the user has not entered */
-export async function openSource(root: Cid, signal?: AbortSignal): Promise<Source> {
-  const [client, key] = [connected(reader), encryptionKey.value]
-  if (!(await client.isEncrypted(root, { signal }))) return plainSource(client, root)
-  if (key === undefined) throw new CairnError('WRONG_SECRET', 'this is encrypted')
-  await client.getBlock(root, { signal, decrypt: true })
-  return encryptedSource(client, root, key, isOwner.value || rights.value.may.includes('read'))
 }
 
 async function rootAt({ id: owner, title: name }: Route, signal: AbortSignal): Promise<Cid> {
