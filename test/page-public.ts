@@ -30,6 +30,7 @@ test("an upload asks for the phrase and is encrypted; another owner's name needs
         await link(page, 'a.txt').waitFor()
         await goTo(page, 'Nodes')
         await page.getByText('This node has a seat').waitFor()
+        assert.equal(await page.evaluate(() => Object.keys(localStorage)), ['cairn-token'], 'no phrase')
       })
     },
     { create: { open: true, replicas: 1, rules: TESTNET_RULES } }
@@ -51,11 +52,14 @@ test('with the setting, nothing is stored as plaintext unless the user has agree
 
         await upload()
         await page.getByLabel('Recovery phrase').fill(phraseOf(SECRET))
+        await page.getByLabel('Stay unlocked').check()
         await finish(page, 'Unlock to encrypt your upload', 'Unlock')
         await link(page, 'hello.txt').waitFor()
         assert.is((await mine.nameState('hello.txt'))?.encrypted, true)
         assert.is(await client.nameState('hello.txt'), undefined, 'the name is encrypted too')
 
+        await page.reload()
+        await link(page, 'hello.txt').waitFor() // its name is still readable
         await link(page, 'plain').click()
         await page.getByText('Uploads here are not encrypted').waitFor()
         await upload()
@@ -70,6 +74,11 @@ test('with the setting, nothing is stored as plaintext unless the user has agree
         await page.getByRole('dialog').getByRole('textbox').fill('vault')
         await finish(page, 'New bucket', 'Create')
         assert.is((await mine.nameState('vault'))?.encrypted, true)
+
+        await goTo(page, 'Access')
+        await button(page, 'Lock').click()
+        await button(page, 'Unlock').waitFor()
+        assert.equal(await page.evaluate(() => Object.keys(localStorage)), ['cairn-token'])
       })
     },
     { encrypt: true }

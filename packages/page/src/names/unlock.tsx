@@ -1,8 +1,4 @@
-/**
- * Entry of the recovery phrase. The key that is derived from it is never sent or stored, and is dropped on
- * reload or sign-out.
- */
-import { secretOf } from '@cairn/client'
+/** Entry of the recovery phrase. It is never sent, and is stored only if the user asks for that. */
 import { KeyRound, Lock } from 'lucide'
 import type { Fields } from '../controls/action.tsx'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
@@ -11,20 +7,28 @@ import { Empty } from '../controls/layout.tsx'
 import { ActionButton } from '../controls/menu.tsx'
 import { loadNames } from '../state/names.ts'
 import { encryptionKey } from '../state/state.ts'
+import { lock, unlock } from '../state/unlock.ts'
 
-async function unlock(field: Fields): Promise<void> {
-  encryptionKey.value = secretOf(field('phrase'))
+async function submit(field: Fields): Promise<void> {
+  unlock(field('phrase'), { isRemembered: field('remember') !== '' })
   await loadNames()
 }
 
 function open(title: string): Promise<void> {
   return openDialog(
-    <Dialog title={title} action="Unlock" submit={unlock}>
+    <Dialog title={title} action="Unlock" submit={submit}>
       <label>
         Recovery phrase
         <input name="phrase" type="password" autocomplete="off" required />
       </label>
-      <p class="soft small">The phrase stays in this tab's memory, and is not sent to any node.</p>
+      <label class="choice">
+        <input name="remember" type="checkbox" />
+        Stay unlocked in this browser
+      </label>
+      <p class="soft small">
+        The phrase is not sent to any node. If you stay unlocked, this browser stores it until you lock it or
+        sign out.
+      </p>
       {!isSecureContext && (
         <p class="warn small">This page came over plain HTTP. Use it only on a trusted network.</p>
       )}
@@ -45,6 +49,29 @@ export function UnlockBanner() {
       <p>{isLocked ? 'Some items are encrypted.' : 'Some items need another recovery phrase.'}</p>
       <ActionButton action={UNLOCK} />
     </div>
+  )
+}
+
+export function RecoveryPhrase() {
+  const relock = (): Promise<void> => {
+    lock()
+    return loadNames()
+  }
+  return (
+    <section class="card" aria-label="Your encryption key">
+      <div class="toolbar">
+        <h2>Recovery phrase</h2>
+        <ActionButton
+          action={encryptionKey.value === undefined ? UNLOCK : { label: 'Lock', icon: Lock, run: relock }}
+        />
+      </div>
+      <div class="padded">
+        <p class="soft">
+          Its 24 words open everything that was encrypted with your key, on any machine. If you lose them and
+          the machine, nobody can recover that data. To write them down, run <code>cairn key phrase</code>.
+        </p>
+      </div>
+    </section>
   )
 }
 

@@ -1,4 +1,4 @@
-/** The Access section: S3 keys, API tokens and sign-ins, and shared links. */
+/** The Access section: S3 keys, API tokens and sign-ins, shared links, and the recovery phrase. */
 import type { S3Key, Token } from '@cairn/client'
 import { fromRefName, omitUndefined } from '@cairn/core'
 import { Ban, type IconNode, KeyRound, KeySquare, Link, Lock, MonitorSmartphone, Pencil, Plus } from 'lucide'
@@ -13,6 +13,7 @@ import { ActionButton } from '../controls/menu.tsx'
 import { RecordRow } from '../controls/records.tsx'
 import { DAY_MS } from '../names/links.tsx'
 import { removeEntry } from '../names/name-actions.tsx'
+import { RecoveryPhrase } from '../names/unlock.tsx'
 import { api } from '../state/api.ts'
 import { isShareLink, loadNames, names } from '../state/names.ts'
 import { isOwner, rights } from '../state/state.ts'
@@ -122,6 +123,7 @@ export function Access() {
           <Empty icon={Lock} title="Sign in with full access to manage keys, tokens and links" />
         </div>
       )}
+      <RecoveryPhrase />
     </>
   )
 }

@@ -7,13 +7,13 @@ import {
   client,
   connectionError,
   token as currentToken,
-  encryptionKey,
   type Rights,
   rights,
   route,
   signInError
 } from './state.ts'
 import { dismissDone } from './tasks.ts'
+import { lock, unlockIfRemembered } from './unlock.ts'
 
 /** Storage key of the token. Storage is scoped to the node's address and port. */
 const TOKEN_STORAGE_KEY = 'cairn-token'
@@ -27,6 +27,7 @@ const CODE = /^#sign-in=([\w-]+)$/
 
 /** Starts with the stored token. A hidden tab makes no requests. */
 export function startSession(): void {
+  unlockIfRemembered()
   if (!CODE.test(location.hash)) void applyToken(localStorage.getItem(TOKEN_STORAGE_KEY) ?? undefined)
   onHash()
   addEventListener('hashchange', onHash)
@@ -73,7 +74,7 @@ export async function signIn(token: string): Promise<void> {
 export async function signOut(): Promise<void> {
   const { id, signIn: isSignIn } = rights.value
   localStorage.removeItem(TOKEN_STORAGE_KEY)
-  encryptionKey.value = undefined
+  lock()
   try {
     if (isSignIn && id !== undefined) await client.value?.tokens.rm(id)
   } finally {

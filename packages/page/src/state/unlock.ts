@@ -1,8 +1,28 @@
 /** Encryption and decryption in the browser, with the key from the recovery phrase. */
-import { type Client, createClient } from '@cairn/client'
+import { type Client, createClient, secretOf } from '@cairn/client'
 import { computed } from '@preact/signals'
 import { api } from './api.ts'
 import { client, encryptionKey, token } from './state.ts'
+
+/** Storage key of the recovery phrase. Storage is scoped to the node's address and port. */
+const PHRASE_STORAGE_KEY = 'cairn-phrase'
+
+/** @throws CairnError for an invalid phrase */
+export function unlock(phrase: string, { isRemembered }: { isRemembered: boolean }): void {
+  encryptionKey.value = secretOf(phrase)
+  if (isRemembered) localStorage.setItem(PHRASE_STORAGE_KEY, phrase)
+  else localStorage.removeItem(PHRASE_STORAGE_KEY)
+}
+
+export function lock(): void {
+  localStorage.removeItem(PHRASE_STORAGE_KEY)
+  encryptionKey.value = undefined
+}
+
+export function unlockIfRemembered(): void {
+  const phrase = localStorage.getItem(PHRASE_STORAGE_KEY)
+  if (phrase !== null) encryptionKey.value = secretOf(phrase)
+}
 
 /** The client for reads. Once the user has unlocked, it decrypts names and content. */
 export const reader = computed((): Client | undefined => {
