@@ -1,7 +1,7 @@
 // limit: 400 s
 // beside others
 /** Thumbnails in the web UI and behind links, and encrypted content, which only the browser reads. */
-import { createClient, linkText, phraseOf } from '@cairn/client'
+import { createClient, linkText, parseLink, phraseOf } from '@cairn/client'
 import { serveFiles } from '@cairn/gateway'
 import type { Page } from 'playwright-core'
 import { suite } from 'uvu'
@@ -130,7 +130,6 @@ test('encrypted photos get thumbnails in one browser, which the node passes on b
       await client.putDir(await album(page), { ref: { name: 'diary' }, chunker: 'cdc' })
       const { cid } = await client.putDir([{ path: 'a', content: 'a' }], { ref: { name: 'laptop' } })
       await client.pins.add(cid, { name: 'laptop@2024-05-01T030000' })
-      await client.share('diary/2024', { name: 'link to diary/2024' })
       await page.reload()
       const sent: string[] = []
       page.on('request', (request) => sent.push(`${request.url()} ${request.postData()}`))
@@ -151,6 +150,16 @@ test('encrypted photos get thumbnails in one browser, which the node passes on b
       await button(page, 'Make previews').click()
       await expectThumbnails(page)
       assert.is(await button(page, 'Upload').count(), 0, 'it would upload in the clear')
+      await choose(page, 'Share', '2024')
+      await page.getByLabel('File server').fill('files.example:7490')
+      await review(page, 'share-encrypted')
+      await button(page, 'Create link').click()
+      const shared = parseLink(await page.getByRole('textbox', { name: 'Link' }).inputValue())
+      assert.ok(shared)
+      assert.equal([shared.server, shared.path], ['http://files.example:7490', ['2024']])
+      const recipient = createClient({ url, token: node.token, secrets: [shared.secret] })
+      assert.is(await (await recipient.get(`${shared.cid}/<b>notes.txt`)).text(), RAINED)
+      await finish(page, 'Share')
       await link(page, '2024').click()
       const download = () => choose(page, 'Download', '<b>notes.txt')
       assert.equal(await saved(page, download), ['_b_notes.txt', RAINED])

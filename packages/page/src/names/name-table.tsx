@@ -92,7 +92,10 @@ export function NameTable({ section, remarkOf, ...table }: Props) {
   const actionsOf = (some: readonly NameRow[]) => {
     const only = some.length === 1 && some[0]
     return available(
-      only && only.isEncrypted === false && shareAction(only.root, [], only.name),
+      only &&
+        !only.isLocked &&
+        only.isEncrypted !== undefined &&
+        shareAction({ root: only.root, path: [], rootName: only.name, isEncrypted: only.isEncrypted }),
       only && { label: 'Show copies', icon: Network, run: () => showHolders(only) },
       ...nameActions(some)
     )

@@ -80,7 +80,7 @@ export function Browse({ at }: { at: Route }) {
   const folder = bucket === undefined ? undefined : { bucket, path: at.path }
   const hasVersions = ref !== undefined && isMarked(ref.metadata)
 
-  const share = ({ path }: Item) => isPlain && shareAction(root, path, title)
+  const share = ({ path }: Item) => shareAction({ root, path, rootName: title, isEncrypted: !isPlain })
   const versions = ({ type, path }: Item): Action | false =>
     hasVersions &&
     type === 'file' && {

@@ -6,7 +6,7 @@ import type { Cid } from './listing.ts'
 const OWN_LIFETIME_MS = 86_400_000
 
 /** A link for other people. The node lists it under its title, so that it can be revoked. */
-interface ShareOptions {
+export interface ShareOptions {
   title: string
   lifetimeMs: number
 }
