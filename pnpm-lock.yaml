@@ -328,6 +328,9 @@ importers:
       '@preact/signals':
         specifier: 2.11.4
         version: 2.11.4(preact@11.3.0)
+      client-zip:
+        specifier: 2.5.1
+        version: 2.5.1
       fzstd:
         specifier: 0.1.1
         version: 0.1.1

@@ -205,6 +205,11 @@ test('a link to encrypted content opens a folder or a file in a fresh browser, u
         await page.goto(await linkTo('album'))
         await expectThumbnails(page)
         await review(page, 'encrypted-link')
+        const [zipName, zip] = await saved(page, () => button(page, 'Download as zip').click())
+        assert.equal(
+          [zipName, zip.includes('2024/<b>notes.txt'), zip.includes(RAINED)],
+          ['album.zip', true, true]
+        )
         await link(page, '2024').click()
         await link(page, '<b>notes.txt').click()
         await page.locator('pre').getByText('it rained').waitFor()

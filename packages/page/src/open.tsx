@@ -33,9 +33,7 @@ async function openEncrypted(): Promise<Shared> {
     source: treeSource(client, root),
     title,
     hrefOf: (path) => linkText({ ...link, path: [title, ...path] }),
-    footer:
-      'Your browser decrypts these files; the server cannot read them. This link expires. ' +
-      'To download everything, run cairn get LINK, with this address in quotes as LINK.'
+    footer: 'Your browser decrypts these files; the server cannot read them. This link expires.'
   }
 }
 

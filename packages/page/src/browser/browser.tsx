@@ -38,7 +38,7 @@ export interface BrowserProps {
 const DOWNLOADS_MAX = 10
 
 export function downloadAction(source: Source, items: readonly Item[]): Action | false {
-  const isPossible = items.every(({ type }) => type === 'file' || (type === 'directory' && source.link))
+  const isPossible = items.every(({ type }) => type !== 'symlink')
   const label = items.length === 1 && items[0]?.type === 'directory' ? 'Download as zip' : 'Download'
   return (
     isPossible &&

@@ -1,4 +1,4 @@
-/** Downloads. The browser streams plain content itself; encrypted files are decrypted into a blob first. */
+/** Downloads. The browser streams plain content itself; encrypted content is decrypted into a blob first. */
 import { sized } from '@cairn/core'
 import type { Item, Source } from './source.ts'
 import { runTask } from './tasks.ts'
@@ -9,7 +9,7 @@ const SAVING_MS = 60_000
 export function download(source: Source, items: readonly Item[]): Promise<void> {
   return runTask('Downloading', async (report) => {
     for (const item of items) {
-      const { size = 0 } = item
+      const { size } = item
       const name = item.type === 'directory' ? `${item.name}.zip` : item.name
       if (source.link !== undefined) {
         // The node decodes the name twice, as file gateways do.
@@ -18,7 +18,9 @@ export function download(source: Source, items: readonly Item[]): Promise<void> 
         continue
       }
       const onBytes = (done: number) =>
-        report(`Decrypting ${name}: ${sized(done)} of ${sized(size)}`, done / size)
+        size === undefined
+          ? report(`Decrypting ${name}: ${sized(done)}`)
+          : report(`Decrypting ${name}: ${sized(done)} of ${sized(size)}`, done / size)
       const url = URL.createObjectURL(await source.read(item, { onBytes }))
       save(url, name)
       setTimeout(() => URL.revokeObjectURL(url), SAVING_MS)

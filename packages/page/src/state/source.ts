@@ -8,6 +8,7 @@ import { createLru } from '@cairn/core'
 import { api, authorization, base64Of, jsonOf } from './api.ts'
 import { linkTo } from './links.ts'
 import { type Cid, type Entry, type Listing, type ListOptions, listPath } from './listing.ts'
+import { zipOf } from './zip.ts'
 
 /** An entry with its path below the source's root. */
 export interface Item extends Entry {
@@ -23,6 +24,7 @@ interface ReadOptions {
 
 export interface Source {
   list(path: readonly string[], options: ListOptions, signal: AbortSignal): Promise<Listing>
+  /** A source without `link` also reads a folder, as a zip. */
   read(file: Item, options: ReadOptions): Promise<Blob>
   /** A URL from which the browser streams a file, or a folder as a zip. Absent for encrypted content. */
   link?(item: Item): Promise<string>
@@ -51,7 +53,8 @@ export function treeSource(client: Client, root: Cid): Source {
       }
       return listPath(root, path, getBlock, options)
     },
-    async read({ cid = root, size }, { signal, bytesMax, onBytes }) {
+    async read({ cid = root, type, path, size }, { signal, bytesMax, onBytes }) {
+      if (type === 'directory') return await assemble(zipOf(client, [root, ...path].join('/')), onBytes)
       if (size === 0) return new Blob([], OPAQUE)
       const range = bytesMax === undefined ? {} : { range: { start: 0, end: bytesMax - 1 } }
       return await assemble(await client.get(cid, { signal, ...range }), onBytes)
