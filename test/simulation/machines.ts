@@ -150,7 +150,9 @@ machines('a kill closes the sockets and stops the timers; a power cut is silent'
 machines('a call that is not simulated fails the run, even if the program catches its error', async () => {
   const run = inWorld(async (world) => {
     const process = createProcess(createMachine(world, 'a', '198.60.0.1'))
-    const require = requireOf(process, { process: {}, crypto: {}, performance: {} })
+    const require = requireOf(process, { process: {}, crypto: {}, performance: {} }, () => {
+      throw new RangeError('this program starts no other')
+    })
     assert.throws(() => (require('node:os') as typeof import('node:os')).uptime())
     await world.scheduler.sleep(1)
   })
