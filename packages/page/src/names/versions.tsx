@@ -95,7 +95,8 @@ export function EarlierStates({ at }: { at: Route }) {
       </ol>
       {isBackup && (
         <p class="soft">
-          To restore a state into a folder, with its permissions and links, use <code>cairn restore</code>.
+          To restore a state into a folder, with its permissions and links, use{' '}
+          <code>cairn restore NAME@TIME</code>.
         </p>
       )}
       {isProtected && (

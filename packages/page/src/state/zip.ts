@@ -15,7 +15,7 @@ async function* entriesOf(client: Client, target: string) {
     if (name === '') continue
     // Zip readers on Windows treat it as a separator, so the file could land outside the folder.
     if (name.includes('\\'))
-      throw new Error(`a zip file cannot hold the name "${name}". Download the folder with cairn get`)
+      throw new Error(`a zip file cannot hold the name "${name}". Download the folder with cairn get NAME`)
     const seconds = entry.attributes?.mtime?.seconds
     const header = seconds === undefined ? { name } : { name, lastModified: new Date(seconds * 1_000) }
     if (entry.type === 'directory') yield { ...header, name: `${name}/` }
