@@ -49,7 +49,7 @@ export function reasonOf(
         ? `${need}, and ${eligible.length} ${is} online: ${blocks} to copy once a node joins or comes back`
         : `${need} with a seat, and ${eligible.length} ${has} one: ${blocks} to copy once a new node ` +
           `gets one (${namesOf(shell, newcomers)})`
-    return `${wait}${offlineText(shell)}${caveat}`
+    return `${wait}${offlineText(shell, UNCOUNTED_HINT)}${caveat}`
   }
   if (verdict === 'healthy') {
     const zones = zonesText(eligible, wanted)
@@ -137,12 +137,12 @@ export function whatIfReason(
 }
 
 /** Offline nodes are named, because they may have accepted writes that are not counted here. */
-function offlineText(shell: StatusTextDeps): string {
+function offlineText(shell: StatusTextDeps, hint = ''): string {
   const offline = offlineNodes(shell)
   if (offline.length === 0) return ''
   const text = `; offline: ${namesOf(shell, offline)}`
   return members(shell.core.membership).some(({ id, state }) => id !== shell.id && isOnline(state))
-    ? text
+    ? text + hint
     : `${text}. ${isolationHint(shell, offline)}`
 }
 
@@ -151,6 +151,10 @@ function isolationHint({ transport }: StatusTextDeps, offline: readonly PeerId[]
   const connected = new Set(transport.connectedPeers())
   return offline.some((id) => connected.has(id)) ? DUPLICATE_IDENTITY_HINT : ADDRESS_CHANGE_HINT
 }
+
+const UNCOUNTED_HINT =
+  '. Blocks that only offline nodes have are not counted, and cannot be read. If a node is lost for good, ' +
+  'run cairn forget NODE'
 
 const DUPLICATE_IDENTITY_HINT =
   'They connect but do not answer, so another process may be using a copy of this data directory: ' +
