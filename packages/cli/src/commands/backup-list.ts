@@ -34,7 +34,8 @@ const resultOf = ({ lost, incomplete }: { lost: boolean; incomplete: boolean }) 
   lost ? 'DATA LOST' : incomplete ? 'INCOMPLETE' : undefined
 
 const lostText = (name: string): string =>
-  `${safe(name)} has lost data. Run the backup again, and remove the damaged states with cairn rm STATE`
+  `${safe(name)} has lost data. Run the backup again, which heals the states whose files you still have. ` +
+  'Then list the states again, and remove those that are still marked with cairn rm STATE'
 
 /** The check that follows an expired lease may take longer than a listing waits, so its state is shown. */
 async function lostStateTest({ out, signal, ...session }: Session) {
@@ -151,8 +152,10 @@ export async function listStates(session: Session, name: string): Promise<number
   if (rows.some(({ lost }) => lost)) details.warnings.push(lostText(name))
   printDetails(session, name, details)
   if (settingsText(details.settings) !== '') out.info(`Settings: ${settingsText(details.settings)}`)
+  const intact = rows.filter(({ lost }) => !lost)
+  const example = latestState(intact, Date.now()) ?? latest
   out.info(
-    `${plural(states.length, 'state')}. Restore a file: ${out.cairn} get ${quoted(`${latest.name}/FILE`)}`
+    `${plural(states.length, 'state')}. Restore a file: ${out.cairn} get ${quoted(`${example.name}/FILE`)}`
   )
   return EXIT.ok
 }
