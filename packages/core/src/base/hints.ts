@@ -32,6 +32,7 @@ const CALLS: readonly (readonly [command: string, call: string])[] = [
   ['cairn open', 'client.page()'],
   ['add --local', 'pass { local: true }'],
   ['cairn token add --may RIGHT', 'client.tokens.add(…)'],
+  ['cairn token add --may (\\S+)', "client.tokens.add({ may: ['$1'] })"],
   ['cairn token ls', 'client.tokens.list()'],
   ['cairn origin ls', 'client.origins.list()'],
   ['cairn key export NAME', 'exportKey(seed)'],

@@ -82,7 +82,7 @@ export class FreeSpace {
         'BAD_CONFIG',
         `a capacity of ${Number.isFinite(capacity) ? sized(capacity) : capacity} is too small`,
         {
-          hint: `use at least ${CAPACITY_MIN / MiB}MiB: cairn start --capacity SIZE`
+          hint: `repeat the command with a --capacity of at least ${CAPACITY_MIN / MiB}MiB`
         }
       )
     }
