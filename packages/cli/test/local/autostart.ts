@@ -1,4 +1,5 @@
 /** Service files for each platform, including the quoting of special characters. */
+// limit: 120 s
 // own process
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'

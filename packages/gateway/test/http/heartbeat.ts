@@ -1,4 +1,5 @@
 /** Keep-alive for responses whose work outlasts the client's timeout for the first byte. */
+// limit: 120 s
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { buffer } from 'node:stream/consumers'

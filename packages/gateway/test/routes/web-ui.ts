@@ -1,3 +1,4 @@
+// limit: 120 s
 import { gzipSync } from 'node:zlib'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,3 +1,4 @@
+// limit: 120 s
 import { randomBytes } from 'node:crypto'
 import { CairnError, storingNodeCount } from '@cairn/core'
 import { suite } from 'uvu'
