@@ -113,7 +113,7 @@ scrub(
     const { blocks } = (await clientOf([node]).status()).usage
     const busy = await cairn(['store', 'rebuild', '--json', '--home', node.home])
     assert.equal([busy.exit, errorOf(busy).code], [1, 'LOCKED'])
-    assert.match(errorOf(busy).hint, 'cairn stop')
+    assert.match(errorOf(busy).hint, `cairn --home ${node.home} stop`)
     await stop([node])
     const made = await cairn(['store', 'rebuild', '--json', '--home', node.home])
     assert.equal([made.exit, lastJson(made.stdout).blocks], [0, blocks], made.stdout)

@@ -163,7 +163,7 @@ mirrors(
     assert.is(sums.exit, 0, sums.stderr)
     assert.is(
       (await cairn(['--home', home, 'pin', 'ls'])).stderr,
-      'Nothing is pinned yet. Add data: cairn put PATH\n'
+      `Nothing is pinned yet. Add data: cairn --home ${home} put PATH\n`
     )
     assert.is(await rootOf(out), await rootOf(path))
     const written = await cairn(['--home', home, '--json', 'put', out, '--name', 'photos'])

@@ -55,7 +55,7 @@ function flattened(source: string): string {
     .replace(/^ *\/\*\*[\s\S]*?\*\/|(?:^| )\/\/ .*|\.replace\(\/.*/gm, '')
     .replace(FRAGMENT, '')
     .replace(/['"`] \+\s+['"`]/g, '')
-    .replace(/\$\{(?:out\.)?cairn\}/g, 'cairn')
+    .replace(/\$\{cairn\}/g, 'cairn')
   const expressions: string[] = []
   for (let before = ''; before !== text; ) {
     before = text

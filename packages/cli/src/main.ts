@@ -25,7 +25,8 @@ async function main(args: readonly string[]): Promise<number> {
     const failure = error instanceof CommanderError ? usageError(error, commandOf(args, root)) : error
     if (failure === undefined) return EXIT.ok
     // Parsing failed, so look for the output flags directly.
-    const out = outputOf(program.streams, {
+    const out = outputOf(program, {
+      ...root.opts(),
       json: args.includes('--json'),
       color: !args.includes('--no-color')
     })

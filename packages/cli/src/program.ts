@@ -96,6 +96,7 @@ const GLOBAL_FLAGS = ['--help', '-h', ...VERSION]
 /** Loads only the command that the arguments name, or all of them for help and suggestions. */
 export async function buildProgram(program: Program, args: readonly string[]): Promise<Command> {
   const root = globalProgram()
+  program.commands = GROUPS.flatMap(([, commands]) => Object.keys(commands))
   if (args.includes('--all')) root.addHelpText('after', HELP_FOOTER)
   else root.helpInformation = () => shortHelp(root)
   const name = nameIn(args, root)

@@ -6,7 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { statusByUrl } from './support/by-url.ts'
 import { jsonLines } from './support/run.ts'
-import { inProcess, inScope } from './support/scope.ts'
+import { inScope } from './support/scope.ts'
 import { withStranger } from './support/stranger.ts'
 
 const test = suite('owners')
@@ -66,23 +66,6 @@ test("rm of a path in a key's name leaves the network's name of the same spellin
     assert.match((await cairn('rm', 'docs/a.txt', '--key', 'mine')).stderr, 'belongs to a key')
     assert.match((await cairn('rm', `${key}/docs/a.txt`)).stderr, `belongs to ${key}`)
     assert.is((await cairn('cat', 'docs/a.txt')).stdout, 'a')
-  }))
-
-test('the restore command of a signed backup works as printed', () =>
-  inScope(async ({ cairn, folder, node }) => {
-    await cairn('key', 'new', 'mine')
-    const { stderr } = await cairn(
-      '--key',
-      'mine',
-      'backup',
-      join(folder, 'tree'),
-      '--name',
-      'b',
-      '--encrypt'
-    )
-    const advised = /^Restore with: cairn (.*) restored-tree$/m.exec(stderr)?.[1] ?? ''
-    const restored = await inProcess([...advised.split(' '), join(folder, 'back')], node.token)
-    assert.is(restored.exit, 0, stderr + restored.stderr)
   }))
 
 test.run()

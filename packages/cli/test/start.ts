@@ -122,7 +122,7 @@ start('two nodes connect by invite, one leaves, the other stops', async () => {
     assert.ok(await until(async () => (await known()) || undefined, { limitMs: LIMIT_MS }), 'it is known')
     const restarted = await run('two', 'start', '--port', '0')
     assert.is(restarted.exit, 2, restarted.stderr)
-    assert.match(restarted.stderr, /has left its network[\s\S]*cairn join INVITE/)
+    assert.match(restarted.stderr, /has left its network[\s\S]*cairn --home \S+ join INVITE/)
 
     const last = await run('one', 'leave')
     assert.is(last.exit, 7, last.stderr)

@@ -154,9 +154,7 @@ export async function listStates(session: Session, name: string): Promise<number
   if (settingsText(details.settings) !== '') out.info(`Settings: ${settingsText(details.settings)}`)
   const intact = rows.filter(({ lost }) => !lost)
   const example = latestState(intact, Date.now()) ?? latest
-  out.info(
-    `${plural(states.length, 'state')}. Restore a file: ${out.cairn} get ${quoted(`${example.name}/FILE`)}`
-  )
+  out.info(`${plural(states.length, 'state')}. Restore a file: cairn get ${quoted(`${example.name}/FILE`)}`)
   return EXIT.ok
 }
 

@@ -83,7 +83,7 @@ async function save(session: Session, plan: Plan): Promise<{ exit: number; pruni
     await client.pins.add(root, { name: title, hide, replicas: result.wanted, signal })
   }
   reportSettings(session, plan, settings)
-  out.info(restoreHint(out, { name, root }, sources, plan.put))
+  out.info(restoreHint({ name, root }, sources, plan.put))
   const summary = await summarize(session, put, latest)
   if (isUnchanged) {
     if (out.json) out.result({ latest: title, skipped, summary }, () => '')
@@ -165,7 +165,7 @@ async function saveWithoutName(session: Session, plan: Plan): Promise<number> {
   )
   out.warn(
     `backup saved, but the name ${safe(name)} has no quorum and is not updated yet.\n` +
-      `  The node updates it once enough nodes are online. Until then, use: ${out.cairn} get ${quoted(title)}`
+      `  The node updates it once enough nodes are online. Until then, use: cairn get ${quoted(title)}`
   )
   return exit === EXIT.ok ? EXIT.underReplicated : exit
 }

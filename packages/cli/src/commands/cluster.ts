@@ -119,8 +119,7 @@ async function start(session: Session, count: string | undefined, command: Comma
   out.info('stopping the cluster')
   await stopCluster(home)
   out.info(
-    `stopped. Restart with ${out.cairn} cluster start, ` +
-      `or delete the data with ${out.cairn} cluster stop --wipe`
+    'stopped. Restart with cairn cluster start, ' + 'or delete the data with cairn cluster stop --wipe'
   )
   return exit
 }
@@ -161,12 +160,11 @@ async function reportStart(
   }
   out.result(value, () => tableOf(nodes))
   const ready = `${plural(nodes.length, 'node')}, replication ${network.replicas}, data in ${home}/cluster`
-  const { cairn } = out
-  const stop = `${detached ? '' : 'Ctrl-C, or '}${cairn} cluster stop`
+  const stop = `${detached ? '' : 'Ctrl-C, or '}cairn cluster stop`
   out.info(`${out.prose('green', '✓')} ${ready}    ready in ${duration(elapsedMs)}`)
-  out.info(`  Try: echo hi | ${cairn} put -      Kill one: ${cairn} cluster kill 2      Stop: ${stop}`)
+  out.info(`  Try: echo hi | cairn put -      Kill one: cairn cluster kill 2      Stop: ${stop}`)
   for (const { k, tls } of nodes) if (tls) out.info(`  n${k} SHA-256 ${tls.fingerprint}`)
-  if (nodes[0]?.s3 !== undefined) out.info(`  S3 credentials: ${cairn} s3 keys`)
+  if (nodes[0]?.s3 !== undefined) out.info('  S3 credentials: cairn s3 keys')
 }
 
 function withoutToken({ token: _token, ...node }: ClusterNode): Omit<ClusterNode, 'token'> {
@@ -198,7 +196,7 @@ async function kill({ out, home }: Session, text: string): Promise<void> {
   const k = parseCount(text.replace(/^n/, ''), 'a node of the cluster', { least: 1, most: 10_000 })
   const { name, pid } = await killNode(home, k)
   out.result({ killed: k, name, pid }, () => `killed n${k} ${safe(name)} (process ${pid})`)
-  out.info(`Watch it heal: ${out.cairn} status      Bring it back: ${out.cairn} cluster start`)
+  out.info('Watch it heal: cairn status      Bring it back: cairn cluster start')
 }
 
 async function add(session: Session, command: Command): Promise<void> {

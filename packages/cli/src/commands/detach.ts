@@ -25,7 +25,7 @@ export async function detach(
 ): Promise<number> {
   const args = process.argv.slice(2)
   const { logFile } = command.opts<StartOptions>()
-  const start = () => startDetached(home, args, { signal, stdin, logFile, cairn: out.cairn })
+  const start = () => startDetached(home, args, { signal, stdin, logFile })
   const {
     pid,
     url,
@@ -40,11 +40,9 @@ export async function detach(
   for (const warning of warnings) out.warn(warning)
   out.result({ pid, url, s3, tls, log, notes }, () => `running as process ${pid}, at ${url}`)
   for (const notice of notes) out.info(`Note: ${safe(notice)}`)
-  if (s3 !== undefined) out.info(`S3 endpoint: ${s3} (credentials: ${out.cairn} s3 keys)`)
+  if (s3 !== undefined) out.info(`S3 endpoint: ${s3} (credentials: cairn s3 keys)`)
   if (tls !== undefined) out.info(`TLS certificate: ${tls.certFile}\nSHA-256 fingerprint: ${tls.fingerprint}`)
-  out.info(
-    `Log: ${log}\nStop the node with ${out.cairn} stop; start it at boot with ${out.cairn} service install.`
-  )
+  out.info(`Log: ${log}\nStop the node with cairn stop; start it at boot with cairn service install.`)
   if (files !== undefined) {
     out.info(`Files: ${files} (anyone who can reach it can read all unencrypted data, without a token)`)
   }

@@ -49,7 +49,7 @@ export function addDisk(root: Command, program: Program): void {
 async function list(session: Session): Promise<void> {
   const { out, signal } = session
   const disks = await (await session.firstClient()).disks.list({ signal })
-  out.result({ disks }, () => {
+  out.report({ disks }, () => {
     const rows = disks.map(({ path, state, moving, blocks, diskBytes, capacity }) => {
       const isOffline = state === 'missing' || state === 'failed' || state === 'drained'
       const used = isOffline ? ['-', '-'] : [count(blocks), size(diskBytes)]
@@ -67,7 +67,7 @@ async function add(session: Session, text: string): Promise<void> {
   const { out, signal } = session
   const { path, capacity } = parseDisk(text)
   const disk = await (await session.firstClient()).disks.add(fullPath(path), { capacity, signal })
-  out.result(disk, () => `${safe(disk.path)} is a disk of this node, with ${size(disk.capacity)}`)
+  out.report(disk, () => `${safe(disk.path)} is a disk of this node, with ${size(disk.capacity)}`)
   if (disk.problem !== undefined) out.warn(safe(disk.problem))
   out.info('Its share of the blocks moves to it in the background. Watch: cairn disk ls')
 }
@@ -84,7 +84,7 @@ async function drain(session: Session, text: string, command: Command): Promise<
       : force === true
         ? 'is no longer used; keep it until cairn status NAME shows that your data is complete without it'
         : 'is no longer used and can be removed'
-  out.result(disk, () => `${safe(disk.path)} ${outcome}`)
+  out.report(disk, () => `${safe(disk.path)} ${outcome}`)
 }
 
 async function untilDrained(

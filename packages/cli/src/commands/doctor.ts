@@ -34,7 +34,7 @@ async function doctor({ out, signal, ...session }: Session): Promise<number> {
     ...machineChecks(outlook, disks),
     ...(outlook.isPublic ? publicChecks(status) : networkChecks(peers, status))
   ]
-  out.result({ ...outlook, isReached, connection, advice, checks, nameProblems }, () =>
+  out.report({ ...outlook, isReached, connection, advice, checks, nameProblems }, () =>
     [
       ...outlook.seen.map(seenLine),
       ...advice.map((one) => `${isReached ? '✓' : '!'} ${one}`),

@@ -35,7 +35,7 @@ async function expel(session: Session, node: string, command: Command): Promise<
   const s3Keys = await knownKeys(session, client, done)
   const what =
     done.earlierMs === undefined ? 'and replaced the network secret' : 'earlier; nothing was changed'
-  out.result({ ...done, expelled: true, s3Keys: s3Keys ?? null }, () =>
+  out.report({ ...done, expelled: true, s3Keys: s3Keys ?? null }, () =>
     [
       `Expelled ${safe(done.name)} (${done.id}) ${what}.`,
       remainingText(done),

@@ -39,7 +39,7 @@ async function fsck(session: Session, command: Command): Promise<number> {
   const onProgress = ({ phase, blocks }: FsckProgress): void =>
     out.live.show(() => `${PHASES[phase]}: ${plural(blocks, 'block')}`)
   const report = await (await session.client()).fsck({ repair, signal, onProgress })
-  out.result(report, () => fsckText(report, repair))
+  out.report(report, () => fsckText(report, repair))
   return EXITS[report.verdict]
 }
 

@@ -27,7 +27,7 @@ async function gc(session: Session, command: Command): Promise<void> {
   const client = await session.client()
   const result = await client.gc({ signal, now: now === true })
   const caveats = now ? remainder(result) : ['Recent deletes may not be counted yet.']
-  out.result(result, () => [text(result, now === true), ...caveats].join('\n'))
+  out.report(result, () => [text(result, now === true), ...caveats].join('\n'))
 }
 
 function remainder({ failedNodes, inProgress, uncompactedBytes }: GcResult): string[] {

@@ -27,7 +27,7 @@ async function showEgress({ out, signal, ...session }: Session, command: Command
   const usage = await client.lending({ signal })
   const { diskBytes, capacity, sentInHour, sentInDay, hourBytes, dayBytes, bytesPerSecond } = usage
   const of = (limit: number | undefined) => (limit === undefined ? '' : ` of ${size(limit)}`)
-  out.result(usage, () =>
+  out.report(usage, () =>
     [
       `disk   ${size(diskBytes)} of ${size(capacity)}`,
       `upload ${size(sentInHour)}${of(hourBytes)} this hour, ${size(sentInDay)}${of(dayBytes)} in 24 hours`,

@@ -48,7 +48,7 @@ async function show(session: Session): Promise<void> {
   const client = await session.client()
   const { network } = await client.node()
   const members = (await client.peers()).filter(({ state }) => state === 'alive').length
-  session.out.result({ ...network, members }, () => {
+  session.out.report({ ...network, members }, () => {
     const kind = network.rules === undefined ? (network.open ? 'open' : 'private') : 'public'
     const copies = plural(network.replicas, 'copy', 'copies')
     const first = `${network.id}  ${kind}, ${copies} of every block, ${plural(members, 'node')} online`

@@ -60,7 +60,7 @@ export function report(out: Output, flags: ReportFlags, options: Report): number
     tookMs: Math.round(elapsedMs)
   }
   out.result(value, () => (onlyCid === true ? cid : resultLine(out, result, name)))
-  if (named !== undefined && replaced !== undefined) out.warn(replacedText(out, named.name, replaced))
+  if (named !== undefined && replaced !== undefined) out.warn(replacedText(named.name, replaced))
   if (named === undefined) warnOfNames(out, cid, omitUndefined({ lifetime, keep }))
   const isShort = replicas < wanted
   if (isShort) out.warn(shortText(result, ack))
@@ -71,7 +71,7 @@ export function report(out: Output, flags: ReportFlags, options: Report): number
     if (blocks > 0) out.info(out.prose('dim', rateText))
     if (same.files > 0) out.info(`${plural(same.files, 'file')} unchanged (${size(same.bytes)})`)
     if (named !== undefined) out.info(`${refLine(named)}\n${acknowledgedBy(named.receipts)}`)
-    out.info(restoreHint(out, { name: named && name, root: result.cid }, sources, flags))
+    out.info(restoreHint({ name: named && name, root: result.cid }, sources, flags))
   }
   if (selected.unread.length > 0) return EXIT.incomplete
   // With --ack quorum or one, missing replicas are expected and are not a failure.
@@ -80,7 +80,6 @@ export function report(out: Output, flags: ReportFlags, options: Report): number
 
 /** The target differs from the source, so that the command does not write into it. */
 export function restoreHint(
-  { cairn }: Output,
   { name, root }: { name: string | undefined; root: PutResult['cid'] },
   sources: Sources,
   flags: ReportFlags
@@ -90,7 +89,7 @@ export function restoreHint(
   const target = quoted(`restored-${basename(resolve(sources.root)) || 'root'}`)
   const how =
     sources.root === '-' ? `cat ${what}` : `${flags.isBackup ? 'restore' : 'get'} ${what} -o ${target}`
-  return `Restore with: ${[cairn, how, ...metadataOptions(flags)].join(' ')}`
+  return `Restore with: ${['cairn', how, ...metadataOptions(flags)].join(' ')}`
 }
 
 /** Warns of options that have no effect without `--name`. */
@@ -100,7 +99,7 @@ function warnOfNames(
   { lifetime, keep }: Pick<ReportFlags, 'lifetime' | 'keep'>
 ): void {
   if (lifetime !== undefined && lifetime > 0) {
-    const how = `To make it expire: ${out.cairn} pin add ${cid} --lifetime TIME`
+    const how = `To make it expire: cairn pin add ${cid} --lifetime TIME`
     out.warn(`--lifetime has no effect without --name; this pin never expires\n  ${how}`)
   }
   if (keep !== undefined) out.warn('--keep has no effect without --name')

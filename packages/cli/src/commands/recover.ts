@@ -261,7 +261,7 @@ async function printRows(job: Recovery, rows: readonly Row[]): Promise<void> {
     const { damage, error } = row
     if (damage !== undefined && !out.json) {
       const text = await reportOf(job, row, damage)
-      out.result({}, () => text)
+      out.report({}, () => text)
     }
     if (error !== undefined) out.warn(`${labelOf(row)}: ${safe(error.message)}`)
   }
@@ -324,7 +324,7 @@ export async function recoverRef(
     out.warn(`not checked for lost blocks: ${safe(error.message)}`)
   } finally {
     const losses = fallback ? lostTopText(name, fallback) : damage && damageText(name, damage)
-    out.result({ ...found, damage, fallback }, () => refLine(found) + (losses ? `\n${losses}` : ''))
+    out.report({ ...found, damage, fallback }, () => refLine(found) + (losses ? `\n${losses}` : ''))
     out.info(acknowledgedBy(found.receipts))
     out.warn(`the old voters were replaced; the name now has ${plural(found.electorate.length, 'voter')}`)
   }

@@ -118,7 +118,7 @@ async function setRef(
   }
   const set = await client.refs.set(name, root, options)
   out.result(set, () => refLine(set))
-  if (set.replaced !== undefined) out.warn(replacedText(out, set.name, set.replaced))
+  if (set.replaced !== undefined) out.warn(replacedText(set.name, set.replaced))
   out.info(acknowledgedBy(set.receipts))
   await warnOfNameCollisions(client, set, out)
 }

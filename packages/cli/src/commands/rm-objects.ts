@@ -92,11 +92,10 @@ export async function removeObjects(
   )
   if (hadFolderModes)
     out.warn(`the folders of ${safe(name)} no longer have their modes and times; its files do`)
-  if (entry === undefined) return out.info(retainedNotice(out, name))
+  if (entry === undefined) return out.info(retainedNotice(name))
   out.info(`In the trash until ${momentText(entry.expiresMs)} (${size(entry.bytes)}).`)
   out.info(
-    `To undo: ${out.cairn} trash restore ${entry.id}    ` +
-      `To free the space: ${out.cairn} trash purge ${entry.id}`
+    `To undo: cairn trash restore ${entry.id}    ` + `To free the space: cairn trash purge ${entry.id}`
   )
 }
 

@@ -72,7 +72,7 @@ async function removeNameOrPin(client: Client, removal: Removal): Promise<void> 
   const states = resolved.ref === undefined ? [] : await statesOf(client, resolved.ref.name, signal)
   if (removed.name === resolved.ref?.name && states.length > 0) {
     const still = `still kept of its backups: ${plural(states.length, 'state')}`
-    out.info(`${still}; to remove them too: ${out.cairn} backup rm ${quoted(what)}`)
+    out.info(`${still}; to remove them too: cairn backup rm ${quoted(what)}`)
   }
   if (isPart(resolved, flags)) {
     out.info(`removed its pin only; repeat the command to remove it from ${safe(resolved.ref.name)}`)

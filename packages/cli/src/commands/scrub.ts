@@ -27,19 +27,19 @@ async function scrub(session: Session, command: Command): Promise<number> {
   const onProgress = (progress: ScrubProgress): void => out.live.show(() => line(progress))
   if (network === true) {
     const result = await client.scrubNetwork({ signal, onProgress })
-    out.result(result, () => networkText(result))
+    out.report(result, () => networkText(result))
     if (!isHealed(result)) return EXIT.integrity
     return result.members.every(({ state }) => state === 'done') ? EXIT.ok : EXIT.underReplicated
   }
   if (now !== true) {
     const { name, scrub, damage } = await client.status()
-    out.result({ name, ...scrub, damage }, () =>
+    out.report({ name, ...scrub, damage }, () =>
       [scrubText(scrub, Date.now()), ...damageText(damage, Date.now())].join('\n')
     )
     return EXIT.ok
   }
   const result = await client.scrub({ signal, onProgress })
-  out.result(result, () => resultText(result))
+  out.report(result, () => resultText(result))
   return isHealed(result) ? EXIT.ok : EXIT.integrity
 }
 

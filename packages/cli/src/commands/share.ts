@@ -45,10 +45,10 @@ async function share(session: Session, what: string, command: Command): Promise<
   const { linkText } = await import('@cairn/client')
   const link = linkText({ server, cid: `${cid}`, secret, path: path.slice(-1) })
   out.result({ link, cid, endsMs, name: label }, () => link)
-  out.info(`Expires on ${momentText(endsMs)}. To revoke it: ${out.cairn} rm ${cid}`)
+  out.info(`Expires on ${momentText(endsMs)}. To revoke it: cairn rm ${cid}`)
   out.info('Revoking does not affect copies that were already downloaded.')
   if (files === undefined)
-    out.warn(`this node does not serve files, so browsers cannot open the link: ${restart(out, '--files')}`)
+    out.warn(`this node does not serve files, so browsers cannot open the link: ${restart('--files')}`)
   else if (LOOPBACK.test(server))
     out.info(
       'Only this machine can open it. For others, set files = "0.0.0.0:7490" in cairn.toml and restart.\n' +
@@ -68,12 +68,11 @@ async function sharePlain(session: Session, what: string, flags: ShareFlags): Pr
   const link = publicLink(url, await session.targets())
   out.result({ link, endsMs }, () => link)
   out.info(`Expires on ${momentText(endsMs)}.`)
-  if (LOOPBACK.test(link))
-    out.info(`Only this machine can open it. For others: ${restart(out, '--host 0.0.0.0')}`)
+  if (LOOPBACK.test(link)) out.info(`Only this machine can open it. For others: ${restart('--host 0.0.0.0')}`)
 }
 
-function restart({ cairn }: Session['out'], flags: string): string {
-  return `${cairn} stop; ${cairn} start -d ${flags}`
+function restart(flags: string): string {
+  return `cairn stop; cairn start -d ${flags}`
 }
 
 /** Replaces a wildcard host with an external address of this machine. */

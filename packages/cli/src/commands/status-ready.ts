@@ -25,7 +25,7 @@ export async function reportReadiness({ home, out, signal }: Session, command: C
     })
   })
   const reason = ((await response.json()) as { error?: { message: string } }).error?.message
-  out.result({ ready: response.ok, reason }, () =>
+  out.report({ ready: response.ok, reason }, () =>
     response.ok ? 'READY' : `NOT READY  ${safe(reason ?? '')}`
   )
   return response.ok ? EXIT.ok : EXIT.underReplicated

@@ -45,11 +45,11 @@ async function status(session: Session, text: string | undefined, command: Comma
       backupProblems(session)
     ])
     const lines = backups.map(({ message }) => `\n  ! ${message}`).join('')
-    out.result({ ...seen, backupProblems: backups }, () => networkText(out, seen) + lines)
+    out.report({ ...seen, backupProblems: backups }, () => networkText(out, seen) + lines)
     return EXITS[seen.verdict]
   }
   const dag = await client.status(await resolveState(text, client, signal), { signal })
-  out.result(dag, () => dagText(out, dag))
+  out.report(dag, () => dagText(out, dag))
   return EXITS[dag.verdict]
 }
 

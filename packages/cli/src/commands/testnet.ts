@@ -109,7 +109,7 @@ async function run(session: Session, text: string, command: Command): Promise<nu
     await Promise.race([startAll(session, testnet, others), first])
     if (withdraw === undefined)
       out.warn(
-        `cairn join testnet leads to another testnet. Join this one with: cairn join --local ${invite}`
+        `cairn join testnet leads to another testnet. Join this one with: cairn join --local ${invite} --home DIR`
       )
     else out.info('Add a node of your own: cairn join testnet --home DIR')
     const deadline = forMs === undefined ? signal : AbortSignal.any([signal, AbortSignal.timeout(forMs)])

@@ -89,7 +89,7 @@ export async function restoreFromTrash(
   out.result({ id, name, ...result }, () => `restored in ${safe(name)}: ${plural(restored, 'file')}`)
   if (present > 0) out.info(`${plural(present, 'file')} existed already, unchanged.`)
   if (skipped === 0) {
-    if (present > 0) out.info(`The entry stays in the trash. To remove it: ${out.cairn} trash purge ${id}`)
+    if (present > 0) out.info(`The entry stays in the trash. To remove it: cairn trash purge ${id}`)
     return
   }
   const why = action === 'move' ? 'changed since the move' : 'a newer file has the same path'
@@ -98,7 +98,7 @@ export async function restoreFromTrash(
     hint:
       action === 'move'
         ? `see where they are now: cairn ls ${operand(name)}`
-        : `restore into another folder: ${out.cairn} trash restore ${id} --into restored`
+        : `restore into another folder: cairn trash restore ${id} --into restored`
   })
 }
 
@@ -124,5 +124,5 @@ async function purge(session: Session, selector: string | undefined, command: Co
     const text = () => `purged ${id} of ${safe(name)}: ${plural(objects, 'file')}, ${size(bytes)}`
     out.result({ purged: id, name, objects, bytes }, text)
   }
-  out.info(retainedNotice(out, entries.every((entry) => isOf(entry, first.name)) ? first.name : undefined))
+  out.info(retainedNotice(entries.every((entry) => isOf(entry, first.name)) ? first.name : undefined))
 }

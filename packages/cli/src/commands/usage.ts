@@ -38,7 +38,7 @@ async function usage({ out, signal, ...session }: Session): Promise<void> {
     )
     return
   }
-  out.result({}, () => text(names, report))
+  out.report({}, () => text(names, report))
   const unread = names.filter((one) => one.unread > 0)
   if (unread.length > 0)
     out.warn(`some blocks could not be read in: ${unread.map(({ name }) => safe(name)).join(', ')}`)

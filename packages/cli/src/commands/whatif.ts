@@ -43,7 +43,7 @@ async function whatif(session: Session, command: Command): Promise<number> {
   const onProgress = ({ done, total }: { done: number; total: number }): void =>
     out.live.show(() => `looking at ${plural(total, 'pin or name', 'pins and names')}: ${count(done)}`)
   const result = await client.whatIf(lose, { signal, onProgress })
-  out.result(plain(result), () => whatIfText(result))
+  out.report(plain(result), () => whatIfText(result))
   return exitOf(result)
 }
 

@@ -6,7 +6,6 @@ import { CairnError } from '@cairn/core'
 import { codeOfNode, EXIT } from '../output/failure.ts'
 import { readLogSince } from '../output/log-file.ts'
 import { withoutTime } from '../output/log-time.ts'
-import type { Output } from '../output/output.ts'
 import { makeHome, type Running, readRunning } from '../session/home.ts'
 import { ownCommand } from './own-command.ts'
 import { until } from './processes.ts'
@@ -32,7 +31,7 @@ export interface Started extends Running {
   warnings: string[]
 }
 
-interface DetachOptions extends Pick<Output, 'cairn'> {
+interface DetachOptions {
   signal: AbortSignal
   stdin?: string | undefined
   logFile?: string | undefined
@@ -45,12 +44,12 @@ interface DetachOptions extends Pick<Output, 'cairn'> {
 export async function startDetached(
   home: string,
   args: readonly string[],
-  { cairn, signal, stdin, logFile: path = nodeLogPath(home) }: DetachOptions
+  { signal, stdin, logFile: path = nodeLogPath(home) }: DetachOptions
 ): Promise<Started> {
   const before = await readRunning(home)
   if (before !== undefined) {
     throw new CairnError('LOCKED', `a node is already running in ${home}: process ${before.pid}`, {
-      hint: `stop it with ${cairn} stop`
+      hint: 'stop it with cairn stop'
     })
   }
   await makeHome(home)

@@ -252,9 +252,8 @@ function report(
   const files = servers.files?.url
   const { network } = node
   const { url } = served
-  const { cairn } = out
   // Print the sign-in link only to a terminal: others might read a log while the link is valid.
-  const page = out.columns === undefined ? `${cairn} open` : `${served.signIn()}  (single-use sign-in link)`
+  const page = out.columns === undefined ? 'cairn open' : `${served.signIn()}  (single-use sign-in link)`
   const elapsedMs = performance.now() - startedMs
   const name = out.prose('bold', safe(node.name))
   const copies = plural(network.replicas, 'copy', 'copies')
@@ -276,7 +275,7 @@ function report(
     return
   }
   const isLocalOnly = network.rules === undefined && isLoopbackOnly(node.addresses())
-  const inviting = isLocalOnly ? `${cairn} start ${listenHint()}` : `${cairn} invite`
+  const inviting = isLocalOnly ? `cairn start ${listenHint()}` : 'cairn invite'
   out.info(
     [
       `${out.prose('green', '✓')} ${name} is up    ready in ${duration(elapsedMs)}`,
@@ -293,7 +292,7 @@ function report(
       ...(network.open && network.rules === undefined
         ? ['  An open network trusts every node. For untrusted nodes, use cairn start --public']
         : []),
-      `  Try: echo hi | ${cairn} put -      Another machine: ${inviting}      Stop: Ctrl-C, or ${cairn} stop`
+      `  Try: echo hi | cairn put -      Another machine: ${inviting}      Stop: Ctrl-C, or cairn stop`
     ].join('\n')
   )
 }

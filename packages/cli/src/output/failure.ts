@@ -177,10 +177,12 @@ export function reportFailure(
 }
 
 export function printFailure(
-  failure: Failure,
+  described: Failure,
   out: Output,
   options: { stdoutIsContent?: boolean } = {}
 ): void {
+  const { hint } = described
+  const failure = hint === undefined ? described : { ...described, hint: out.advice(hint) }
   const { stdout, stderr } = out.streams
   out.live.clear()
   if (out.json) {

@@ -5,7 +5,7 @@
 import { styleText } from 'node:util'
 import { bytesIn, toHex } from '@cairn/core'
 import { createBackgroundLog, isFileIn } from './background-log.ts'
-import { fitted, quoted } from './format.ts'
+import { fitted } from './format.ts'
 import type { LogFile } from './log-file.ts'
 import { withTime } from './log-time.ts'
 import { type LiveLine, liveLine } from './progress.ts'
@@ -24,14 +24,16 @@ export interface Streams {
 export interface Output {
   readonly json: boolean
   readonly quiet: boolean
-  /** The start of a command that acts on the same node and names as this one: `cairn --home ./b`. */
-  readonly cairn: string
   readonly streams: Streams
   readonly live: LiveLine
   /** The terminal's width. Undefined if stdout is not a terminal. */
   readonly columns: number | undefined
+  /** Makes the commands in a text act on the same node and names as this one. All messages pass through it. */
+  advice(text: string): string
   /** Prints a result to stdout, as JSON or as text. */
   result(value: object, text: () => string): void
+  /** Prints a result whose text is prose, and may advise commands. */
+  report(value: object, text: () => string): void
   /**
    * Prints a table once all rows are known, or streams JSON lines. A narrow terminal drops the `spare`
    * columns. Returns the number of items.
@@ -64,14 +66,13 @@ export interface OutputOptions {
   json: boolean
   quiet: boolean
   color: boolean
-  /** The typed options that select the node and the key, as arguments. */
-  context?: readonly string[]
+  advice?: Output['advice']
   /** Replaces stdout and stderr. */
   logFile?: LogFile | undefined
 }
 
 export function createOutput(standard: Streams, options: OutputOptions): Output {
-  const { json, quiet, color, context = [], logFile } = options
+  const { json, quiet, color, advice = (text) => text, logFile } = options
   const file = logFile?.stream as NodeJS.WriteStream | undefined
   const streams = file === undefined ? standard : { ...standard, stdout: file, stderr: file }
   const { stdout, stderr } = streams
@@ -94,24 +95,25 @@ export function createOutput(standard: Streams, options: OutputOptions): Output 
     info(text) {
       if (json || quiet) return
       live.clear()
-      print(stderr, format(text))
+      print(stderr, format(advice(text)))
     },
     warn(text) {
       live.clear()
       const line = json
-        ? JSON.stringify({ v: JSON_VERSION, warning: text })
-        : format(`${paint(stderr, 'yellow', 'warning:')} ${text}`)
+        ? JSON.stringify({ v: JSON_VERSION, warning: advice(text) })
+        : format(`${paint(stderr, 'yellow', 'warning:')} ${advice(text)}`)
       print(stderr, line)
     }
   })
   const output: Output = {
     json,
     quiet,
-    cairn: ['cairn', ...context.map(quoted)].join(' '),
     streams,
     live,
     columns,
+    advice,
     result,
+    report: (value, text) => result(value, () => advice(text())),
     async list(items, titles, rowOf, optionalColumns = []) {
       const rows: (readonly string[])[] = []
       for await (const item of items) {

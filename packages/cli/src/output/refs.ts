@@ -2,7 +2,6 @@
 
 import type { Pin, Ref, RefReceiptInfo, Replaced } from '@cairn/client'
 import { operand, safe, size } from './format.ts'
-import type { Output } from './output.ts'
 
 /** Printed after a removal. */
 export const GC_DELAY_NOTICE = 'Unreferenced data is deleted from every node in a few minutes (see cairn gc).'
@@ -27,21 +26,14 @@ export function untilText({ createdMs, lifetimeMs }: Pick<Pin, 'createdMs' | 'li
 }
 
 /** Warning for a replaced state that another node wrote, or that shares little with its successor. */
-export function replacedText(
-  { cairn }: Output,
-  name: string,
-  { bytes, sequence, pin, reason, foreign }: Replaced
-): string {
+export function replacedText(name: string, { bytes, sequence, pin, reason, foreign }: Replaced): string {
   const earlier = `${safe(name)}@${sequence}`
   const what =
     foreign === true
       ? `this replaced a state of ${safe(name)} (${size(bytes)}) that another node wrote`
       : `this replaced most of ${safe(name)} (${size(bytes)})`
   if (pin === undefined) return `${what}; the old state could not be retained: ${safe(reason ?? '')}`
-  const [undo, remove] = [
-    `${cairn} ref rollback ${operand(name)}`,
-    `${cairn} rm ${operand(`${name}@${sequence}`)}`
-  ]
+  const [undo, remove] = [`cairn ref rollback ${operand(name)}`, `cairn rm ${operand(`${name}@${sequence}`)}`]
   return [
     `${what}; the old state is kept until ${untilText(pin)} as ${earlier}`,
     ...(foreign === true
@@ -52,8 +44,8 @@ export function replacedText(
 }
 
 /** Printed after files of a name were deleted for good. */
-export function retainedNotice({ cairn }: Output, name: string | undefined): string {
+export function retainedNotice(name: string | undefined): string {
   const target = name === undefined ? 'NAME' : operand(name)
-  const drop = `${cairn} ref set ${target} ${target} --keep 0`
+  const drop = `cairn ref set ${target} ${target} --keep 0`
   return `Earlier states and versions keep their data. To drop the states: ${drop}\n${GC_DELAY_NOTICE}`
 }

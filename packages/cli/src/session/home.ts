@@ -213,19 +213,14 @@ async function localTargets(home: string): Promise<Target[]> {
 
 /**
  * The nodes to connect to: those named, or else the local ones.
- * @param cairn the start of the commands that the error advises
  * @throws CairnError UNREACHABLE if there is none
  */
-export async function findTargets(
-  home: string,
-  named: readonly string[],
-  cairn = 'cairn'
-): Promise<Target[]> {
+export async function findTargets(home: string, named: readonly string[]): Promise<Target[]> {
   const local = await localTargets(home)
   if (named.length > 0) return named.map((text) => namedTarget(text, local))
   if (local.length > 0) return local
   throw new CairnError('UNREACHABLE', `no node is running in ${home}`, {
-    hint: `${cairn} start · for a local cluster: ${cairn} cluster start 5 · for a remote node: --node URL`
+    hint: 'cairn start · for a local cluster: cairn cluster start 5 · for a remote node: --node URL'
   })
 }
 

@@ -7,6 +7,7 @@ import { inspect } from 'node:util'
 import type { Client, ClientOptions, Link, RefKey, WorkProgress } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
+import { withSelection } from '../output/advice.ts'
 import { EXIT, reportFailure } from '../output/failure.ts'
 import { type LogFile, openLogFile } from '../output/log-file.ts'
 import { createOutput, type Output, type Streams } from '../output/output.ts'
@@ -28,9 +29,6 @@ export interface GlobalOptions {
   direct?: boolean
   color?: boolean
 }
-
-/** The options without which a follow-up command would act on another node, or on other names. */
-const CONTEXT = ['home', 'node', 'trust', 'key'] as const
 
 export interface Session {
   readonly home: string
@@ -54,6 +52,8 @@ export interface Session {
 export interface Program {
   streams: Streams
   exit: number
+  /** The names of all commands, loaded or not. `buildProgram` sets them. */
+  commands?: readonly string[]
 }
 
 /** The abort reason after a signal. */
@@ -88,7 +88,7 @@ export function act(
     const command = args.at(-1) as Command
     const globals = command.optsWithGlobals<GlobalOptions>()
     const logPath = options.logFile?.(command)
-    const out = outputOf(program.streams, globals, logPath === undefined ? undefined : await openLog(logPath))
+    const out = outputOf(program, globals, logPath === undefined ? undefined : await openLog(logPath))
     const stop = interruptible()
     try {
       const session = await openSession(globals, out, stop.signal)
@@ -121,12 +121,16 @@ function endOf(error: unknown, signal: AbortSignal, report: () => number): numbe
   return report()
 }
 
-export function outputOf(streams: Streams, globals: GlobalOptions, logFile?: LogFile): Output {
+export function outputOf(
+  { streams, commands = [] }: Program,
+  globals: GlobalOptions,
+  logFile?: LogFile
+): Output {
   return createOutput(streams, {
     json: globals.json === true,
     quiet: globals.quiet === true && logFile === undefined,
     color: globals.color !== false,
-    context: CONTEXT.flatMap((name) => [globals[name] ?? []].flat().flatMap((value) => [`--${name}`, value])),
+    advice: (text) => withSelection(text, globals, commands),
     logFile
   })
 }
@@ -161,7 +165,7 @@ async function openSession(globals: GlobalOptions, out: Output, stopped: AbortSi
     settings,
     signal,
     targets() {
-      targets ??= findTargets(home, named, out.cairn)
+      targets ??= findTargets(home, named)
       return targets
     },
     trust: () => readTrusted({ flags: globals.trust, settings, home }),

@@ -27,7 +27,7 @@ export function checkTypedValues(command: Command, program: Program): void {
     for (const [i, text] of args.entries())
       refuseEmpty((declared[i] ?? declared.at(-1))?.name() ?? 'an argument', text)
     if (!mayMeanMonths(lifetime)) return
-    const out = outputOf(program.streams, command.optsWithGlobals())
+    const out = outputOf(program, command.optsWithGlobals())
     out.warn(`the m in --lifetime ${lifetime} means minutes; write months as days, such as 180d`)
   })
   for (const below of command.commands) checkTypedValues(below, program)

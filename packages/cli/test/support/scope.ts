@@ -33,6 +33,9 @@ export interface Scope {
   restart(whileStopped: (home: string) => Promise<void>): Promise<void>
 }
 
+/** Advised commands repeat these options. `test/simulation/advice.ts` checks that, so other tests need not. */
+const SELECTION = /(?<=\bcairn) --home \S+(?: --node \S+)?/g
+
 /** @param token the node's API token */
 export async function inProcess(args: readonly string[], token = '', input?: string): Promise<Exit> {
   const [out, err] = [new PassThrough(), new PassThrough()]
@@ -49,7 +52,7 @@ export async function inProcess(args: readonly string[], token = '', input?: str
     out.end()
     err.end()
   }
-  const [stdout, stderr] = (await Promise.all(texts)).map((parts) => parts.join(''))
+  const [stdout, stderr] = (await Promise.all(texts)).map((parts) => parts.join('').replace(SELECTION, ''))
   return { exit: program.exit, stdout: stdout as string, stderr: stderr as string }
 }
 
