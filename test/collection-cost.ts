@@ -151,7 +151,7 @@ cost(
         })
         await node.client.putDir(files, { ref: { name: 'tree', keep: 0 }, digests: [] })
       }
-      await shellOf(node).refs.releaseNow('all')
+      await shellOf(node).claims.releaseNow('all')
     }
     await quiet(net.nodes)
     assert.is(net.nodes.filter((_, i) => existsSync(join(net.home(i), 'references'))).length, 1)

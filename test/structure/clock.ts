@@ -38,7 +38,8 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/home/genesis.ts',
     'node/home/loss-history.ts',
     'node/names/fork-pins.ts',
-    'node/names/ref-gc.ts',
+    'node/claims/release-schedule.ts',
+    'node/names/horizon.ts',
     'node/names/pins.ts',
     'node/names/state-pins.ts',
     'node/routes/buckets.ts',
@@ -106,7 +107,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'gateway/s3/serve.ts',
     'node/blocks/receipts.ts',
     'node/buckets/peer-clocks.ts',
-    'node/names/reference-indexes.ts',
+    'node/claims/reference-indexes.ts',
     'node/health/clock-skew.ts'
   ]
 }

@@ -70,6 +70,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'quota',
     'files',
     'health',
+    'claims',
     'names',
     'fsck',
     'buckets',

@@ -28,6 +28,7 @@ import { checkServed } from './blocks/serving-policy.ts'
 import { createBuckets } from './buckets/buckets.ts'
 import { startCredentialCopy } from './buckets/credential-copy.ts'
 import type { Folds } from './buckets/folds.ts'
+import { checkCopiesOfName } from './claims/copy-check.ts'
 import { createFiles } from './files/files.ts'
 import { clusterOf } from './fsck/cluster.ts'
 import { createFsck } from './fsck/fsck.ts'
@@ -58,7 +59,6 @@ import { rotatingSealer, type Sealer, sealerOf } from './home/seal.ts'
 import { inProcessClient } from './in-process/client.ts'
 import { startForkMerges } from './internal-forks.ts'
 import { startLossDetection } from './loss-detection.ts'
-import { checkCopiesOfName } from './names/copy-check.ts'
 import { nameInline } from './names/inline-create.ts'
 import { createInvite } from './names/invites.ts'
 import type { LeaseRenewer } from './names/lease-renewal.ts'
@@ -101,7 +101,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   void closed.then(startStaleClaimChecks(shell))
   void closed.then(pins.stop)
   const [files, sealer] = [createFiles(shell), networkSealer(shell)]
-  const { buckets, foldAll } = createBuckets({ ...shell, refs: ownNames }, shell.refs.uploads.clients)
+  const { buckets, foldAll } = createBuckets({ ...shell, refs: ownNames }, shell.claims.uploads.clients)
   void closed.then(startForkMerges(shell, buckets))
   void closed.then(startCredentialCopy(shell))
   const shared = sharedAccessOf(shell, { files, buckets, seal: sealer.seal, open: sealer.unseal })

@@ -21,10 +21,10 @@ import { forEachDespiteFailures } from './base/for-each.ts'
 import { runPeriodically } from './base/periodic.ts'
 import { createBucketRefs } from './buckets/bucket-refs.ts'
 import { createTrashRefs } from './buckets/trash-refs.ts'
+import { isCollectorOf } from './claims/collector.ts'
 import { type ClaimGroupsDeps, createClaimGroups } from './names/claim-groups.ts'
 import { type ForkPinDeps, pinForkState } from './names/fork-pins.ts'
 import { withLossScan } from './names/loss-scan.ts'
-import { isCollectorOf } from './names/ref-claims.ts'
 
 type InternalForksDeps = ClaimGroupsDeps & ForkPinDeps
 

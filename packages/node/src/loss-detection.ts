@@ -20,6 +20,6 @@ export function startLossDetection(shell: LossDetectionDeps, lifetime: Lifetime)
   void lifetime.closed.then(walker.stop)
   const marker = createLossMarker(shell)
   const watched = withLeaseWatch(shell, { marker, check: createLossCheck(shell, walker, marker) }, lifetime)
-  shell.refs.claims.watchLosses(watched.marker.latestLoss)
+  shell.claims.watchLosses(watched.marker.latestLoss)
   return watched
 }

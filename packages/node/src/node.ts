@@ -383,6 +383,7 @@ async function startParticipating(shell: Shell, ending: Shutdown): Promise<void>
   ending.add(async () => stay())
   shell.mirrors.start()
   shell.changed()
+  shell.claims.start()
   shell.refs.start()
   const unfollow = followCopies(shell)
   ending.add(async () => unfollow())

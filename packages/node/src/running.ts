@@ -8,6 +8,7 @@ import { sumSecret } from './blocks/fingerprint-scheme.ts'
 import { createReads } from './blocks/reads.ts'
 import { startSummaries } from './blocks/slot-summaries.ts'
 import { createUploads } from './blocks/uploads.ts'
+import { createNodeClaims } from './claims/claims.ts'
 import { createClockSkewMonitor, measureClocks } from './health/clock-skew.ts'
 import { createExternalAddresses } from './health/reachability.ts'
 import { createNetworkScrubs } from './health/scrub-network.ts'
@@ -77,7 +78,8 @@ export function runningShell({
   const { core, home, store, transport, counters, log } = parts
   const uploads = createUploads(getShell, home.path)
   const reads = createReads(getShell)
-  const refs = explainingExclusion(createNodeRefs(getShell, refFiles, home.path), getShell)
+  const refs = explainingExclusion(createNodeRefs(getShell, refFiles), getShell)
+  const claims = createNodeClaims(getShell, home.path)
   const mirrors = createNodeMirrors(getShell, mirrorFiles)
   const coreRequests: Shell['coreRequests'] = new Map()
   const tasks = new Set<Promise<unknown>>()
@@ -99,6 +101,7 @@ export function runningShell({
     await summaries.stop()
     uploads.close(stopped())
     reads.close(stopped())
+    claims.close()
     refs.close(stopped())
     mirrors.close(stopped())
     for (const { reject } of coreRequests.values()) reject(stopped())
@@ -125,6 +128,7 @@ export function runningShell({
     }),
     ...{
       refs,
+      claims,
       mirrors,
       coreRequests,
       drained: settled,

@@ -7,13 +7,13 @@ import { randomBytes } from 'node:crypto'
 import type { CID } from 'multiformats/cid'
 import type { UploadTarget } from '../api/files.ts'
 import type { Upload } from '../api/node.ts'
-import { asCairnError } from '../base/errors.ts'
+import { background } from '../shell/background.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { OpenUpload } from '../shell/subsystems.ts'
 import { holdDownload } from './download-holds.ts'
 import { uploadIdleMsOf } from './uploads.ts'
 
-export type ProtectionDeps = Pick<Shell, 'core' | 'store' | 'uploads' | 'refs' | 'during' | 'log'>
+export type ProtectionDeps = Pick<Shell, 'core' | 'store' | 'uploads' | 'claims' | 'during' | 'log'>
 
 const UPLOAD_ID_BYTES = 16
 
@@ -29,22 +29,20 @@ export interface Protection {
 }
 
 export function protectionOf(shell: ProtectionDeps): Protection {
-  const background = (work: Promise<void>): void =>
-    void shell.during(work).catch((error: unknown) => shell.log('warn', asCairnError(error).message))
   const withOwnClaims = (id: string): OpenUpload => ({
     put: (blocks, options) => shell.uploads.put(id, blocks, options),
     async end() {
       await shell.uploads.finish(id)
-      background(shell.uploads.sweep())
+      background(shell, shell.uploads.sweep())
     }
   })
   return {
     openUpload: (target) =>
       target === undefined
         ? withOwnClaims(randomBytes(UPLOAD_ID_BYTES).toString('hex'))
-        : shell.refs.uploads.open(target),
+        : shell.claims.uploads.open(target),
     clientUpload(id) {
-      const [own, direct] = [withOwnClaims(id), shell.refs.uploads.clients]
+      const [own, direct] = [withOwnClaims(id), shell.claims.uploads.clients]
       return {
         claimFor: (name, options = {}) => direct.begin(id, name, options),
         put: (blocks, options) => (direct.putOf(id) ?? own.put)(blocks, options),
@@ -53,7 +51,7 @@ export function protectionOf(shell: ProtectionDeps): Protection {
     },
     hold: (root) => holdDownload(shell, root),
     async sweep() {
-      background(shell.refs.uploads.sweep())
+      background(shell, shell.claims.uploads.sweep())
       for (const id of await shell.uploads.abandon(uploadIdleMsOf(shell)))
         shell.log('warn', `deleting the blocks of a put that never finished (upload ${id})`)
       await shell.uploads.sweep()

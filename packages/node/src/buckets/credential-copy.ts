@@ -12,13 +12,13 @@ import { asCairnError } from '../base/errors.ts'
 import { makeDirectory, readdirIfExists, readIfExists, writeAtomically } from '../base/files.ts'
 import { runPeriodically } from '../base/periodic.ts'
 import { NOTHING } from '../blocks/dag.ts'
-import { batchWriter, type TreeClaimsDeps } from '../names/tree-claims.ts'
-import { nameClaimer } from '../names/trees.ts'
+import { batchWriter, type TreeClaimsDeps } from '../claims/tree-claims.ts'
+import { nameClaimer } from '../claims/trees.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { NO_CONTENT, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
-export type CredentialCopyDeps = TreeClaimsDeps & QueryDeps & Pick<Shell, 'home'>
+export type CredentialCopyDeps = TreeClaimsDeps & QueryDeps & Pick<Shell, 'home' | 'refs'>
 
 const FOLDER = 'credential-blocks'
 /** Interval between checks for a new root, ms. */

@@ -13,11 +13,11 @@ export interface EarlierState {
 
 /** Those that the name still claims, newest first. Call it after reading the name. */
 export async function earlierStatesOf(
-  { core, crypto, refs }: Pick<Shell, 'core' | 'crypto' | 'refs'>,
+  { core, crypto, claims }: Pick<Shell, 'core' | 'crypto' | 'claims'>,
   ref: RefName & { root: CID }
 ): Promise<EarlierState[]> {
   const record = bestRef(core.refs, refId(ref, crypto.sha256))
-  const states = record === undefined ? [] : await refs.claimedStates(record)
+  const states = record === undefined ? [] : await claims.claimedStates(record)
   return states
     .map(({ root, sequence }) => ({ root: CID.decode(root), sequence }))
     .filter(({ root }) => !root.equals(ref.root))

@@ -6,13 +6,13 @@ import { type Applied, keptAs, keyOf, type Transaction } from '@cairn/blocks'
 import { DAMAGED_MARK, isAboveHorizon, refId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { DirectUpload, UploadTarget } from '../api/files.ts'
-import { targetOf } from '../names/upload-targets.ts'
+import { targetOf } from '../claims/upload-targets.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { ClaimedChange, Request } from './batch.ts'
 import { type BucketRefsDeps, blocksOf, type NewRoot } from './bucket-refs.ts'
 import type { BucketRef, BucketTree } from './trees.ts'
 
-export type FileClaimsDeps = BucketRefsDeps & Pick<Shell, 'core' | 'crypto'>
+export type FileClaimsDeps = BucketRefsDeps & Pick<Shell, 'core' | 'crypto' | 'claims'>
 
 export interface FileClaims extends Pick<NewRoot, 'files' | 'claimedAt'> {
   /** Whether the commit adds a direct upload, whether or not it relies on its claims. */
@@ -91,7 +91,10 @@ export async function abandonClaims(
 ): Promise<void> {
   const keys = (await blocksOf(shell, files)).map(({ cid }) => keyOf(cid))
   const id = refId({ owner: shell.claimer.id, name }, shell.crypto.sha256)
-  await shell.refs.uploads.abandon({ id, sequence: Math.max(...files.map(({ sequence }) => sequence)) }, keys)
+  await shell.claims.uploads.abandon(
+    { id, sequence: Math.max(...files.map(({ sequence }) => sequence)) },
+    keys
+  )
 }
 
 /**

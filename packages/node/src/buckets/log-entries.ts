@@ -24,7 +24,7 @@ import {
 import { INLINE_FILE_BYTES_MAX } from '../api/files.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import { minimumOf } from '../blocks/min-copies.ts'
-import { batchWriter, type TreeClaimsDeps } from '../names/tree-claims.ts'
+import { batchWriter, type TreeClaimsDeps } from '../claims/tree-claims.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Pending } from '../shell/subsystems.ts'
 import { needMinCopies, type Request } from './batch.ts'
@@ -116,7 +116,7 @@ async function claimStored(
   try {
     await batchWriter(shell, { ...claim, kind: 'ref', live: true, alone: false }, { minCopies })(blocks)
   } catch (error) {
-    await shell.refs.uploads.abandon(
+    await shell.claims.uploads.abandon(
       claim,
       blocks.map(({ cid }) => keyOf(cid))
     )

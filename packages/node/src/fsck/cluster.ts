@@ -2,10 +2,11 @@
 import { type BlockKey, decode, encode, mergeClaims, type PeerId, type RefRecord, SLOTS } from '@cairn/core'
 import { otherNodes } from '../blocks/lost-blocks.ts'
 import { type ClusterProgress, callNodes, type QueryDeps } from '../shell/queries.ts'
+import type { Shell } from '../shell/shell.ts'
 import type { StoredBlock } from './ledger.ts'
 import { type Cursor, type FsckQuery, LOOK_UP, PROOF, RELEASE, type RpcDeps, SCAN } from './rpc.ts'
 
-export type ClusterDeps = QueryDeps & RpcDeps
+export type ClusterDeps = QueryDeps & RpcDeps & Pick<Shell, 'refs'>
 
 /** Time that a node may spend reading its index for one response, ms. */
 const READ_MS = 30_000

@@ -10,7 +10,7 @@ import {
 import type { CID } from 'multiformats/cid'
 import { NOTHING } from '../blocks/dag.ts'
 import { walkTrees } from '../blocks/tree-walk.ts'
-import { rootsOf } from '../names/trees.ts'
+import { rootsOf } from '../claims/trees.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Ledger } from './ledger.ts'
 

@@ -18,7 +18,7 @@ import type { CheckedName } from './names.ts'
 
 export type RepairDeps = Pick<
   Shell,
-  'network' | 'crypto' | 'trusted' | 'claimer' | 'uploads' | 'reads' | 'refs' | 'nameOf'
+  'network' | 'crypto' | 'trusted' | 'claimer' | 'uploads' | 'reads' | 'refs' | 'claims' | 'nameOf'
 >
 
 /**
@@ -37,7 +37,7 @@ export async function restoreClaims(
     const others = Object.entries(view.metadata).filter(([key]) => !PIN_CLAIM_KEYS.includes(key))
     const metadata = { ...Object.fromEntries(others), ...claimsAnew(view) }
     await refs.set(record.name, { root: 'same', metadata, ifSequence: record.sequence }, claimer)
-    await refs.endReplacedClaims(record)
+    await shell.claims.releaseReplaced(record)
     return true
   }
   const { id, replicas } = record

@@ -23,7 +23,16 @@ import { claimantsOf } from './names.ts'
 
 export type RpcDeps = Pick<
   Shell,
-  'claimer' | 'crypto' | 'core' | 'store' | 'rpcHandlers' | 'uploads' | 'refs' | 'during' | 'drained' | 'log'
+  | 'claimer'
+  | 'crypto'
+  | 'core'
+  | 'store'
+  | 'rpcHandlers'
+  | 'uploads'
+  | 'claims'
+  | 'during'
+  | 'drained'
+  | 'log'
 >
 
 /** Blocks and claims after which a response ends. At under 80 bytes each they fit an RPC message. */
@@ -143,14 +152,14 @@ async function release(
   shell: RpcDeps,
   scope: 'collector' | 'all'
 ): Promise<{ pending: string[]; hasFailed: boolean }> {
-  const { claimer, crypto, core, uploads, refs } = shell
+  const { claimer, crypto, core, uploads } = shell
   await shell.during(uploads.sweep()).catch((error: unknown) => {
     if (!CairnError.is(error)) throw error
     shell.log('warn', `could not release finished uploads: ${error.message}`)
   })
   const unswept = await uploads.unswept()
   await shell.drained()
-  const names = await shell.during(refs.releaseNow(scope))
+  const names = await shell.during(shell.claims.releaseNow(scope))
   const unreleased = new Set([...names.pending, ...names.withFallbacks])
   const records = [...core.refs.table.stored].flatMap(([id, { entry }]) => [
     ...entry.rivals,

@@ -10,7 +10,7 @@ import type { Shell } from '../shell/shell.ts'
 
 type GcStatusDeps = Pick<
   Shell,
-  'store' | 'dispatch' | 'summariesDelivered' | 'usable' | 'refs' | 'nameOf' | 'id' | 'core'
+  'store' | 'dispatch' | 'summariesDelivered' | 'usable' | 'claims' | 'nameOf' | 'id' | 'core'
 > & {
   /** Has the nodes write the tombstones that they have deferred. */
   release(waitMs: number): Promise<ClusterProgress>
@@ -78,7 +78,7 @@ export async function collectGarbage(
   const isDone = released.isComplete && released.failed.length === 0 && left.blocks === 0
   const failed = new Set(isDone ? [] : [...released.failed, ...otherNodes(shell).offline])
   if (failed.size > 0) total.failedNodes = [...failed].map((id) => shell.nameOf(id))
-  await shell.refs.dropUnusedIndexes()
+  await shell.claims.dropUnusedIndexes()
   const uncompactedBytes = await within(stepMs, shell.purge())
   if (isUnfinished || uncompactedBytes === undefined) return { ...total, inProgress: true }
   return uncompactedBytes > 0 ? { ...total, uncompactedBytes } : total
@@ -100,7 +100,7 @@ async function releaseDeleted(
       shell.usable()
     }
   }
-  await shell.refs.claimForks() // no grace period protects them
+  await shell.claims.claimForks() // no grace period protects them
   const steps = [await poll(shell.foldAll), await poll(() => shell.release(RELEASE_REQUEST_MS))]
   return {
     isComplete: steps.every(({ isComplete }) => isComplete),

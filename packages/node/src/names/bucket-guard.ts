@@ -26,9 +26,9 @@ import {
   withBucketMarks
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
+import { isPinMetadata } from '../claims/pin-record.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefUpdateOptions } from '../shell/subsystems.ts'
-import { isPinMetadata } from './pin-record.ts'
 
 export type BucketGuardDeps = Pick<Shell, 'claimer' | 'reads' | 'secrets'>
 

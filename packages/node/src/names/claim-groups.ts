@@ -13,10 +13,10 @@ import type { CID } from 'multiformats/cid'
 import type { RefRecordView, RefView } from '../api/refs.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { isLost, type LostBlocksDeps, otherNodes } from '../blocks/lost-blocks.ts'
+import { type TreeSize, treeSize } from '../claims/tree-diff.ts'
+import { rootsOfView } from '../claims/trees.ts'
 import type { Shell } from '../shell/shell.ts'
 import { ENTRIES_MAX, encodeIndex, type GroupEntry, readIndex } from './claim-group-index.ts'
-import { type TreeSize, treeSize } from './tree-diff.ts'
-import { rootsOfView } from './trees.ts'
 
 export type ClaimGroupsDeps = LostBlocksDeps & Pick<Shell, 'refs'>
 

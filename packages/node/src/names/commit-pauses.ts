@@ -15,9 +15,10 @@ import {
   text
 } from '@cairn/core'
 import { within } from '../base/within.ts'
+import { background } from '../shell/background.ts'
 import { NO_CONTENT, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import { background, type State } from './ref-state.ts'
+import type { State } from './ref-state.ts'
 
 type CommitPausesDeps = Pick<Shell, 'claimer' | 'core' | 'rpcHandlers' | 'refs'>
 
@@ -63,7 +64,7 @@ export function pauseFor(state: State, { owner, name }: RefWant): NetworkPause {
       await within(DRAIN_MS_MAX + 2 * distancesOf(shell.core).slackMs(), send({ name, id, isOver: false }))
     },
     end() {
-      if (id !== undefined) background(state, send({ name, id, isOver: true }))
+      if (id !== undefined) background(state.shell(), send({ name, id, isOver: true }))
       id = undefined
     }
   }

@@ -17,8 +17,8 @@ import {
   resolvesOtherForks
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
+import { isPinMetadata, pinOf } from '../claims/pin-record.ts'
 import { type LossScanDeps, withLossScan } from './loss-scan.ts'
-import { isPinMetadata, pinOf } from './pin-record.ts'
 import { change, createPinsState, type PinUpdatesDeps } from './pin-updates.ts'
 import { newPin } from './pins.ts'
 import { ask, type State } from './ref-state.ts'

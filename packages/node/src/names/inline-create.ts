@@ -8,9 +8,9 @@ import type { CID } from 'multiformats/cid'
 import type { Outcome } from '../api/node.ts'
 import type { BroughtBlocks, RefRequest, RefUpdate } from '../api/refs.ts'
 import { isLeaf, NOTHING } from '../blocks/dag.ts'
+import { rootsOf } from '../claims/trees.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { Shell } from '../shell/shell.ts'
-import { rootsOf } from './trees.ts'
 
 type InlineCreateDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs'>
 

@@ -16,8 +16,8 @@ import {
 } from '@cairn/core'
 import { cidSet } from '../base/cid-set.ts'
 import { asCairnError } from '../base/errors.ts'
+import { blocksBelow, rootsOf } from '../claims/trees.ts'
 import type { Shell } from '../shell/shell.ts'
-import { blocksBelow, rootsOf } from './trees.ts'
 
 type HandoverDeps = Pick<Shell, 'id' | 'crypto' | 'claimer' | 'core' | 'refs' | 'reads' | 'store' | 'usable'>
 

@@ -20,14 +20,24 @@ import {
 } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
+import { pinOf } from '../claims/pin-record.ts'
+import { recordOfView } from '../claims/trees.ts'
 import type { Shell } from '../shell/shell.ts'
-import { pinOf } from './pin-record.ts'
-import { recordOfView } from './ref-views.ts'
 import type { Siblings } from './siblings.ts'
 
 type LeaseRenewalDeps = Pick<
   Shell,
-  'id' | 'network' | 'crypto' | 'secrets' | 'core' | 'refs' | 'during' | 'usable' | 'nameOf' | 'log'
+  | 'id'
+  | 'network'
+  | 'crypto'
+  | 'secrets'
+  | 'core'
+  | 'refs'
+  | 'claims'
+  | 'during'
+  | 'usable'
+  | 'nameOf'
+  | 'log'
 >
 
 /**
@@ -153,7 +163,7 @@ async function renewOne(
   record: RefRecord,
   isRequested: boolean
 ): Promise<void> {
-  if (isRequested || needsRenewal(context, record.owner)) await shell.refs.claims.renew(record)
+  if (isRequested || needsRenewal(context, record.owner)) await shell.claims.claimCommitted(record)
   if (!needsVotersFromSibling(context, record)) return
   const by = siblings.signers().find(({ id }) => id === record.owner)
   await shell.refs.set(record.name, { root: 'same', settle: true }, by).catch((cause: unknown) => {
@@ -169,8 +179,8 @@ async function release(
   listed: Map<string, string>,
   siblings: readonly PeerId[]
 ): Promise<void> {
-  const { refs } = state.shell
-  for (const id of await refs.claims.claimed()) {
+  const { refs, claims } = state.shell
+  for (const id of await claims.claimedNames()) {
     if (listed.has(id) && listed.get(id) === state.listed.get(id)) continue
     const entry = await refs.finalEntry(id)
     if (entry?.best === undefined) listed.delete(id) // so that the next round tries again
@@ -178,7 +188,7 @@ async function release(
     const { record } = entry.best
     const isExpired = !listed.has(id) && hasOutlived(entry.best, Date.now())
     const forks = entry.forks.map((fork) => fork.record)
-    await refs.claims.check(isExpired ? { ...record, root: undefined } : record, forks)
+    await claims.releaseLoggedRoots({ best: isExpired ? { ...record, root: undefined } : record, forks })
   }
   state.listed = listed
 }

@@ -3,9 +3,9 @@ import { linksOf } from '@cairn/blocks'
 import { CairnError, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
+import { pinOf } from '../claims/pin-record.ts'
+import { rootsOfView } from '../claims/trees.ts'
 import type { Shell } from '../shell/shell.ts'
-import { pinOf } from './pin-record.ts'
-import { rootsOfView } from './trees.ts'
 
 /**
  * A name's root that is also pinned counts once, because a backup's name points to its newest state. Too low

@@ -2,7 +2,7 @@
  * Mark and sweep for mirrors: claims every block that the mirrored ref retains, fetching the missing ones,
  * and releases the rest. Local leaves are looked up in the index, not read.
  */
-import { cidOfKey, dagBlocks, keyOf, READ_AHEAD_BLOCKS } from '@cairn/blocks'
+import { dagBlocks, keyOf, READ_AHEAD_BLOCKS } from '@cairn/blocks'
 import {
   type BlockKey,
   CairnError,
@@ -236,11 +236,4 @@ export async function freeRest(
   }
   if (freed > 0) shell.changed()
   return freed
-}
-
-/** Reads a block from the local disk only. @throws NO_PROVIDER */
-export async function getLocal({ store }: MirrorWalkDeps, cid: CID): Promise<Uint8Array> {
-  const bytes = await store.get(keyOf(cid))
-  if (bytes !== undefined) return bytes
-  throw new CairnError('NO_PROVIDER', `${cidOfKey(keyOf(cid), 'raw')} is not on this disk`)
 }

@@ -20,6 +20,7 @@ import {
 import { CID } from 'multiformats/cid'
 import type { MirrorRequest } from '../api/mirrors.ts'
 import { asCairnError } from '../base/errors.ts'
+import { parseCid, rootsOf } from '../claims/trees.ts'
 import type { MirrorFile, MirrorFiles } from '../home/mirror-files.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -33,7 +34,6 @@ import {
   type Walked
 } from './mirror-walk.ts'
 import { type PromotionDeps, promote } from './promotion.ts'
-import { parseCid, rootsOf } from './trees.ts'
 
 type MirrorsDeps = MirrorWalkDeps & PromotionDeps & Pick<Shell, 'eventsProcessed' | 'usable'>
 

@@ -6,9 +6,9 @@
 import { type LeaseRenewal, openLabel, openName, type RenewedOwner } from '@cairn/blocks'
 import { CairnError, KEYS_BUCKET, type PeerId } from '@cairn/core'
 import type { RefRecordView } from '../api/refs.ts'
+import { pinOf } from '../claims/pin-record.ts'
 import type { Shell } from '../shell/shell.ts'
 import { isEscrow } from './key-escrow.ts'
-import { pinOf } from './pin-record.ts'
 import type { Pins } from './pins.ts'
 
 type OrphansDeps = Pick<Shell, 'id' | 'refs' | 'secrets' | 'usable' | 'nameOf'>

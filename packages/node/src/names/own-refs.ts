@@ -7,7 +7,7 @@ import type { RefRecordView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
 import { isEscrow } from './key-escrow.ts'
 
-type OwnRefsDeps = Pick<Shell, 'id' | 'network' | 'refs' | 'crypto'>
+type OwnRefsDeps = Pick<Shell, 'id' | 'network' | 'refs' | 'claims' | 'crypto'>
 type Signers = readonly { id: PeerId }[]
 
 /** In an open network, the refs of this node and its siblings. */
@@ -28,6 +28,6 @@ export async function chargedTest(
 ): Promise<(ref: RefRecordView) => boolean> {
   if (!shell.network.open) return (ref) => !isEscrow(ref)
   const owners = new Set([shell, ...siblings].map(({ id }) => id))
-  const claimed = new Set(await shell.refs.claims.claimed())
+  const claimed = new Set(await shell.claims.claimedNames())
   return (ref) => !isEscrow(ref) && (owners.has(ref.owner) || claimed.has(refId(ref, shell.crypto.sha256)))
 }

@@ -7,8 +7,8 @@ import { CairnError, groupOfPin, toHex, toUtf8 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
+import { MORE, pinOf, short } from '../claims/pin-record.ts'
 import type { Shell } from '../shell/shell.ts'
-import { MORE, pinOf, short } from './pin-record.ts'
 
 const LABEL_HASH_BYTES = 16
 const NO_BYTES = new Uint8Array()

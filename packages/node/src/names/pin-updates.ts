@@ -1,14 +1,16 @@
 /** Updates of a pin's ref, by compare-and-swap. */
+
 import { CairnError, DAMAGED_MARK, groupOfPin, hasPastClaims, omitUndefined } from '@cairn/core'
 import type { OnWork, Pin } from '../api/node.ts'
 import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
+import type { CopyCheckDeps } from '../claims/copy-check.ts'
+import { DIGESTS_MAX, MORE, metadataOf } from '../claims/pin-record.ts'
+import { background } from '../shell/background.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type ClaimGroups, createClaimGroups } from './claim-groups.ts'
-import type { CopyCheckDeps } from './copy-check.ts'
 import { type PinLocations, pinLocations } from './pin-lookup.ts'
-import { DIGESTS_MAX, MORE, metadataOf } from './pin-record.ts'
 
 export type PinUpdatesDeps = CopyCheckDeps &
   Pick<
@@ -60,10 +62,6 @@ export interface Next {
   isJoining?: boolean
 }
 
-export function background(shell: PinUpdatesDeps, work: Promise<unknown>): void {
-  void shell.during(work).catch((error: unknown) => shell.log('warn', asCairnError(error).message))
-}
-
 /**
  * Applies `next` to a pin's current state by compare-and-swap, and retries after a conflict.
  * @param next returns the pin, or undefined, to leave it unchanged
@@ -88,7 +86,7 @@ export async function change<Unchanged extends Pin | undefined>(
       throw error
     }
     if (!result.isJoining && hasPastClaims(result.claims)) {
-      background(shell, shell.refs.endReplacedClaims({ owner: shell.claimer.id, name }))
+      background(shell, shell.claims.releaseReplaced({ owner: shell.claimer.id, name }))
     }
     const before = groupOfPin(now)
     if (before !== groupOfPin({ ...result.pin, metadata: result.claims })) await leaveGroup(state, before)

@@ -3,6 +3,7 @@
  * label. In a private network the shared key owns it, so any node can remove it; in an open network the node
  * that made it does, and its siblings can change and remove it.
  */
+
 import { contentSize, stat, walk } from '@cairn/blocks'
 import {
   bestRef,
@@ -24,13 +25,14 @@ import type { OnWork, Pin, PinRequest, PinSelector } from '../api/node.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { NOTHING } from '../blocks/dag.ts'
 import { protectionOf } from '../blocks/protection.ts'
+import { checkCopies } from '../claims/copy-check.ts'
+import { digestsOf, pinOf, short } from '../claims/pin-record.ts'
+import { blocksBelow, rootsOfView } from '../claims/trees.ts'
 import type { Claimer } from '../home/claim-signer.ts'
-import { checkCopies } from './copy-check.ts'
+import { background } from '../shell/background.ts'
 import { ownRefs } from './own-refs.ts'
 import { defaultPinOf, type LocatedPin, severalPins } from './pin-lookup.ts'
-import { digestsOf, pinOf, short } from './pin-record.ts'
 import {
-  background,
   change,
   createPinsState,
   leaveGroup,
@@ -41,7 +43,6 @@ import {
   setPinRef
 } from './pin-updates.ts'
 import { createStateSweeper, joinGroup } from './state-pins.ts'
-import { blocksBelow, rootsOfView } from './trees.ts'
 
 type PinsDeps = PinUpdatesDeps
 

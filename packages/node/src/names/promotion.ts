@@ -20,10 +20,10 @@ import {
 import { CID } from 'multiformats/cid'
 import type { PromoteRequest, Promotion } from '../api/mirrors.ts'
 import type { RefView } from '../api/refs.ts'
+import { withoutPin } from '../claims/pin-record.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type BucketGuardDeps, withDerivedMarks } from './bucket-guard.ts'
-import { withoutPin } from './pin-record.ts'
 
 export type PromotionDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs' | 'dispatch'> & BucketGuardDeps
 

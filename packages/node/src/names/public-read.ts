@@ -1,8 +1,8 @@
 /** Reads of a name for API callers. "No such name" is only answered when a quorum confirms it. */
 import type { RefView } from '../api/refs.ts'
+import { parseCid } from '../claims/trees.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
-import { parseCid } from './trees.ts'
 
 /**
  * A plain read that finds no name of the network while nodes are offline is repeated as a quorum read. Pins,

@@ -1,15 +1,8 @@
 /** State shared by the ref modules of a node, and their requests to the core. */
 import { quorumCount, type RefAction, type RefEvent, refId } from '@cairn/core'
-import { asCairnError } from '../base/errors.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
-import type { NameFallbacks } from './fallbacks.ts'
-import type { MissedClaims } from './missed-claims.ts'
-import type { RefClaims } from './ref-claims.ts'
-import type { ReferenceIndexes } from './reference-indexes.ts'
-import type { ReplicaChanges } from './replica-changes.ts'
-import type { TombstoneWriter } from './tombstones.ts'
 
 export type RefStateDeps = Pick<
   Shell,
@@ -27,7 +20,7 @@ export type RefStateDeps = Pick<
   | 'uploads'
   | 'reads'
   | 'refs'
-  | 'trusted'
+  | 'claims'
   | 'changed'
   | 'events'
   | 'coreRequests'
@@ -55,17 +48,9 @@ interface Waiting {
 export interface State {
   shell(): RefStateDeps
   files: RefFiles
-  tombstones: TombstoneWriter
-  indexes: ReferenceIndexes
-  claims: RefClaims
-  fallbacks: NameFallbacks
-  missedClaims: MissedClaims
-  replicaChanges: ReplicaChanges
   /** Pending requests to the core, by id. */
   waiting: Map<number, Waiting>
   nextRequest: number
-  /** The running check of local claims. */
-  checking: Promise<void> | undefined
 }
 
 /** Sends a request to the core, and resolves with the answering action of type `T`. */
@@ -76,11 +61,6 @@ export function ask<T extends RefAction['type']>(state: State, query: CoreReques
   state.waiting.set(request, { resolve, reject })
   state.shell().dispatch({ ...query, request } as RefEvent)
   return promise as Promise<ActionOf<T>>
-}
-
-export function background({ shell }: State, work: Promise<unknown>): void {
-  const toLog = (error: unknown): void => shell().log('warn', asCairnError(error).message)
-  void shell().during(work).catch(toLog)
 }
 
 export function votersOnline({ core, crypto }: RefStateDeps, ref: RefName): ReturnType<typeof quorumCount> {

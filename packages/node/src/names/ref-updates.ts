@@ -6,7 +6,6 @@ import {
   CairnError,
   checkInternalForksRetained,
   checkRefName,
-  claimsToEnd,
   DIRECTORY_NAME,
   fromRefName,
   isClaimGroupName,
@@ -28,20 +27,20 @@ import {
 import type { RefOutcome, RefRequest, RefUpdate } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { Claimer } from '../home/claim-signer.ts'
+import { background } from '../shell/background.ts'
+import type { ReplicaChange } from '../shell/claims.ts'
 import type { RefName, RefUpdateOptions } from '../shell/subsystems.ts'
 import { guardDraft } from './bucket-guard.ts'
 import { type NetworkPause, pauseFor } from './commit-pauses.ts'
 import { retainForks } from './fork-pins.ts'
 import { endLog, hasOpenLog, withoutLogMark } from './log-marks.ts'
-import { type ActionOf, ask, background, type State, votersOnline } from './ref-state.ts'
+import { type ActionOf, ask, type State, votersOnline } from './ref-state.ts'
 import { outcomeView, rootText, updateOf } from './ref-views.ts'
-import type { ReplicaChange } from './replica-changes.ts'
-import { nameClaimer } from './trees.ts'
 
 interface Change {
   request: RefRequest
   by: Pick<Claimer, 'id' | 'crypto'>
-  means: RefUpdateOptions
+  updateOptions: RefUpdateOptions
 }
 
 /** One update, across its rounds. */
@@ -53,7 +52,7 @@ interface Attempt extends RefUpdateOptions {
 export async function setRef(
   state: State,
   name: string,
-  { request, by, means: updateOptions }: Change
+  { request, by, updateOptions }: Change
 ): Promise<RefUpdate> {
   const shell = state.shell()
   if (isReserved(name, request, updateOptions)) {
@@ -84,7 +83,7 @@ function isReserved(
 export async function proposeRef(
   state: State,
   bytes: Uint8Array,
-  { name, means: updateOptions }: { name: string | undefined; means: RefUpdateOptions }
+  { name, updateOptions }: { name: string | undefined; updateOptions: RefUpdateOptions }
 ): Promise<RefOutcome> {
   const shell = state.shell()
   const record = readRef(bytes, shell.network.id, shell.crypto)
@@ -105,7 +104,7 @@ export async function proposeRef(
   if (record.predecessors.length > 0 && !record.predecessors.includes(known?.hash ?? ''))
     await ask<'ref-read-finished'>(state, { type: 'ref-read', id: record.id, latest: true })
   await retainForks(state, record)
-  const replicaChange = state.replicaChanges.begin(record.id)
+  const replicaChange = shell.claims.beginReplicaChange(record.id)
   let outcome: Awaited<ReturnType<typeof vote>> | undefined
   try {
     outcome = await vote(state, record, { ...updateOptions, replicaChange })
@@ -121,14 +120,14 @@ async function update(
   want: RefWant,
   options: Pick<Claimer, 'crypto'> & Omit<Attempt, 'replicaChange'>
 ): Promise<RefResult> {
-  const replicaChange = state.replicaChanges.begin(refId(want, options.crypto.sha256))
+  const replicaChange = state.shell().claims.beginReplicaChange(refId(want, options.crypto.sha256))
   const attempt = { ...options, replicaChange }
   let result: RefResult | undefined
   try {
     if (isReplicaSetting(want)) await replicaChange.prepare(want.replicas)
     result = await runWriter(state, want, attempt)
     if (result.type === 'acknowledged' && replicaChange.needsSecondUpdate())
-      result = (await claimAgain(state, result.record, attempt)) ?? result
+      result = (await lowerClaims(state, result.record, attempt)) ?? result
     return result
   } finally {
     options.pause?.end()
@@ -143,7 +142,7 @@ function isReplicaSetting(want: RefWant): want is RefWant & { replicas: number }
 }
 
 /** Only an update lowers the claims of a name with a lifetime. If this one fails, the next does it. */
-async function claimAgain(
+async function lowerClaims(
   state: State,
   { owner, name, sequence }: RefRecord,
   { crypto, replicaChange }: Pick<Claimer, 'crypto'> & Attempt
@@ -210,17 +209,17 @@ async function vote(
   const shell = state.shell()
   const { outcome } = await claimAndPropose(state, record, added, replicaChange)
   if (outcome.type !== 'acknowledged') return outcome
-  shell.refs.uploads.clients.onCommitted(record, added)
+  shell.claims.uploads.clients.onCommitted(record, added)
   // A removed name is released at once. If that fails, the ref's garbage collection retries it.
   if (record.root === undefined) {
     pause?.end()
-    await release(state, record, { expired: false, onProgress }).catch((error) => {
+    await shell.claims.releaseRecord(record, onProgress).catch((error) => {
       shell.log('warn', asCairnError(error).message)
     })
   }
   // Only this node can end its own claims, and there may be no later update to trigger that.
   else if (!shell.claimer.shared && record.owner !== shell.id) {
-    background(state, release(state, record, { expired: false }))
+    background(state.shell(), shell.claims.releaseRecord(record))
   }
   return outcome
 }
@@ -239,7 +238,7 @@ export async function claimAndPropose(
   }
   const best = bestRef(shell.core.refs, record.id)
   const last = replicaChange === undefined ? best : await replicaChange.onProposal(record, best)
-  await state.claims.hold(record, last, added)
+  await shell.claims.claimProposal(record, last, added)
   return await ask<'ref-updated'>(state, { type: 'ref-propose', record })
 }
 
@@ -247,32 +246,6 @@ export function renewRef(state: State, { owner, name }: RefName): Promise<RefRes
   const shell = state.shell()
   const { crypto } = owner === shell.id ? shell : shell.claimer
   return update(state, reconfigurationOf(shell.core.refs, { owner, name }), { crypto })
-}
-
-/**
- * Writes tombstones for what a committed record and its forks do not retain. Returns true if some wait for a
- * higher collection horizon.
- */
-export async function release(
-  { shell, tombstones, claims, fallbacks }: State,
-  record: RefRecord,
-  { expired, onProgress }: { expired: boolean; onProgress?: RefUpdateOptions['onProgress'] }
-): Promise<boolean> {
-  const forks = (shell().core.refs.table.stored.get(record.id)?.entry.forks ?? []).map((fork) => fork.record)
-  const released = claimsToEnd(nameClaimer(shell()), record, expired, forks)
-  if (record.root === undefined || expired) {
-    await fallbacks.drop(record, async (earlier) => {
-      for (const one of released) await tombstones.end({ ...one, unfinished: earlier }, onProgress)
-    })
-    return false
-  }
-  const [own] = released
-  if (own === undefined) return false
-  // Also if nothing is released yet: other nodes must know the fallbacks before this one can be lost.
-  await fallbacks.review(record)
-  const isDeferred = await claims.check(record, forks, { past: own.roots })
-  await fallbacks.freeDeleted(record, forks)
-  return isDeferred
 }
 
 export function wantOf(owner: PeerId, name: string, request: RefRequest): RefWant {

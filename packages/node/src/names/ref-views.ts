@@ -9,7 +9,6 @@ import {
   type RefEntry,
   type RefRecord,
   type RefResult,
-  readRef,
   termsOf,
   type UpdateOutcome
 } from '@cairn/core'
@@ -114,12 +113,4 @@ export function outcomeView(
     case 'failed':
       return outcome
   }
-}
-
-/** The record behind a view. Its signature was verified before the view was made. */
-export function recordOfView(
-  { network, crypto }: Pick<Shell, 'network' | 'crypto'>,
-  { record }: RefRecordView
-): RefRecord {
-  return readRef(record, network.id, { ...crypto, verify: () => true })
 }

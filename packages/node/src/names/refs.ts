@@ -10,49 +10,29 @@ import {
   type RefAction,
   type RefRecord,
   refId,
-  toReplace,
   unkeptRefs
 } from '@cairn/core'
 import type { RefRecordView } from '../api/refs.ts'
-import { coalesce } from '../base/batcher.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { RefFiles } from '../home/ref-files.ts'
+import { background } from '../shell/background.ts'
 import { monotonicMs } from '../shell/loop.ts'
-import type { Shell } from '../shell/shell.ts'
-import type { NodeRefs, RefName } from '../shell/subsystems.ts'
-import { handOverRoots } from './collector-handover.ts'
+import type { ClaimsAction, NodeRefs, RefName } from '../shell/subsystems.ts'
 import { servePauses } from './commit-pauses.ts'
-import { createDirectUploads } from './direct-uploads.ts'
-import { createNameFallbacks } from './fallbacks.ts'
+import { finalEntry, finalRecord, finalRecords } from './final-records.ts'
+import { fenceUpload, raiseHorizon } from './horizon.ts'
 import { latestNames, namesIn, recordsIn } from './listing.ts'
-import { createMissedClaims } from './missed-claims.ts'
 import { createBucketLogs, listFolded, withLogFolded } from './open-logs.ts'
 import { admitInline, reportSpace } from './payload-space.ts'
 import { createRenewals } from './reconfiguration.ts'
-import { createRefClaims } from './ref-claims.ts'
-import {
-  checkClaims,
-  checkFallbacks,
-  claimForks,
-  claimKnownForks,
-  collectorsOf,
-  collectRef,
-  finalEntry
-} from './ref-gc.ts'
 import { getRef } from './ref-reads.ts'
-import { type ActionOf, ask, background, type RefStateDeps, type State } from './ref-state.ts'
+import { type ActionOf, ask, type RefStateDeps, type State } from './ref-state.ts'
 import { draftOf, proposeRef, renewRef, setRef } from './ref-updates.ts'
 import { changeOf, draftView, recordView } from './ref-views.ts'
-import { openReferenceIndexes } from './reference-indexes.ts'
-import { releaseNow } from './release-now.ts'
-import { createReplicaChanges } from './replica-changes.ts'
-import { createTombstoneWriter } from './tombstones.ts'
-import { nameClaimer } from './trees.ts'
-
-type RefsDeps = RefStateDeps & Pick<Shell, 'home' | 'counters'>
 
 /**
- * Interval between checks of local claims that may have to end, ms. A guess: other nodes end most of them.
+ * Interval between scans, ms. A scan gives the core the wall clock and the free space, and looks for claims
+ * that may have to end. A guess: the collectors end most of them sooner.
  */
 const SCAN_MS = 20_000
 
@@ -60,25 +40,8 @@ const BEHIND_TEXT =
   'the names on this node are damaged or were restored from a backup. It votes again once it has copied ' +
   'them from a majority of the other nodes'
 
-export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: string): NodeRefs {
-  const indexes = openReferenceIndexes(shell, home)
-  const tombstones = createTombstoneWriter(shell, indexes)
-  const claims = createRefClaims(shell, home, (released, best) => handOverRoots(state, released, best))
-  const fallbacks = createNameFallbacks({ shell, home, claims, tombstones })
-  const state: State = {
-    shell,
-    files,
-    tombstones,
-    indexes,
-    claims,
-    fallbacks,
-    missedClaims: createMissedClaims(shell),
-    replicaChanges: createReplicaChanges(shell, home, claims),
-    waiting: new Map(),
-    nextRequest: 1,
-    checking: undefined
-  }
-  const uploads = createDirectUploads(state, home)
+export function createNodeRefs(shell: () => RefStateDeps, files: RefFiles): NodeRefs {
+  const state: State = { shell, files, waiting: new Map(), nextRequest: 1 }
   const renew = createRenewals(
     (ref: RefName) => renewRef(state, ref),
     (text) => shell().log('warn', text),
@@ -98,10 +61,10 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
     async set(name, request, by = shell(), updateOptions = {}) {
       // This node's vote carries the time, which may have jumped since the last scan, as after a suspension.
       shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
-      return await setRef(state, name, { request, by, means: updateOptions })
+      return await setRef(state, name, { request, by, updateOptions })
     },
     draft: async (want) => draftView(await draftOf(state, want)),
-    propose: (bytes, name, updateOptions = {}) => proposeRef(state, bytes, { name, means: updateOptions }),
+    propose: (bytes, name, updateOptions = {}) => proposeRef(state, bytes, { name, updateOptions }),
     async list(owner, { latest = false, checkpoints = false } = {}) {
       const list = () => ask<'refs-listed'>(state, { type: 'ref-list', owner })
       const names = async () => namesIn(shell(), await list())
@@ -131,72 +94,56 @@ export function createNodeRefs(shell: () => RefsDeps, files: RefFiles, home: str
         if (isBehind) shell().log('warn', BEHIND_TEXT)
         else shell().log('info', 'this node has caught up on the names, and votes again')
       }
-      if (action.type === 'renew-ref') background(state, renew(action))
+      if (action.type === 'renew-ref') background(state.shell(), renew(action))
       else perform(state, action)
     },
-    async endReplacedClaims(ref) {
-      const best = bestRef(shell().core.refs, refId(ref, shell().crypto.sha256))
-      for (const one of best === undefined ? [] : toReplace(nameClaimer(shell()), best))
-        await tombstones.end(one)
-    },
-    claims,
-    claimedStates: fallbacks.claimedStates,
-    uploads,
-    releaseNow: coalesce((scope) => releaseNow(state, scope)),
-    dropUnusedIndexes: () => state.indexes.dropUnused(collectorsOf(state)),
-    claimForks: () => claimKnownForks(state),
     finalEntry: (id) => finalEntry(state, id, true),
+    finalRecords: (id, options) => finalRecords(state, id, options),
+    finalRecord: (record) => finalRecord(state, record),
+    raiseHorizon: (record, sequence) => raiseHorizon(state, record, sequence),
+    fenceUpload: (upload) => fenceUpload(state, upload),
     start() {
       shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
       reportSpace(shell(), files)
-      uploads.start()
-      fallbacks.start()
       servePauses(shell())
       timer = setInterval(() => scan(state), SCAN_MS)
       timer.unref()
     },
     close(error) {
       clearInterval(timer)
-      uploads.close()
       for (const { id, bytes } of unkeptRefs(shell().core.refs)) files.persistSoon(id, bytes)
-      background(state, files.close())
-      background(state, indexes.close())
+      background(state.shell(), files.close())
       for (const { reject } of state.waiting.values()) reject(error)
       state.waiting.clear()
     }
   }
 }
 
-function perform(state: State, action: Exclude<RefAction, { type: 'send' | 'renew-ref' }>): void {
+function perform(
+  state: State,
+  action: Exclude<RefAction, { type: 'send' | 'renew-ref' } | ClaimsAction>
+): void {
   const { files, waiting } = state
   switch (action.type) {
     case 'persist-ref':
-      if (action.awaited) background(state, confirm(state, action.token, persist(files, action)))
+      if (action.awaited) background(state.shell(), confirm(state, action.token, persist(files, action)))
       else files.persistSoon(action.id, action.bytes)
       return
     case 'log-blocks':
       state.shell().recordForeground()
-      background(state, confirm(state, action.token, files.logBlocks(action.hash, action.blocks)))
+      background(state.shell(), confirm(state, action.token, files.logBlocks(action.hash, action.blocks)))
       return
     case 'release-blocks':
       files.releaseBlocks(action.hash)
       return
     case 'drop-ref':
-      background(state, files.drop(action.id))
+      background(state.shell(), files.drop(action.id))
       return
     case 'persist-boot':
-      background(state, confirm(state, action.token, files.persistBoot(action.boot, action.bytes)))
-      return
-    case 'collect-ref':
-      background(state, collectRef(state, action))
-      return
-    case 'claim-forks':
-      background(state, claimForks(state, action))
+      background(state.shell(), confirm(state, action.token, files.persistBoot(action.boot, action.bytes)))
       return
     case 'ref-changed':
-      state.claims.standBy(action.record)
-      state.fallbacks.observe(action.record)
-      state.missedClaims.observe(action.record)
+      state.shell().claims.observe(action.record)
       state.shell().events.emit({ type: 'ref', ...changeOf(action), atMs: Date.now() })
       return
     default:
@@ -226,13 +173,5 @@ async function confirm({ shell }: State, token: number | undefined, write: Promi
 function scan(state: State): void {
   state.shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
   reportSpace(state.shell(), state.files)
-  state.checking ??= checkFallbacks(state)
-    .finally(() => checkClaims(state))
-    .finally(() => {
-      state.checking = undefined
-    })
-  background(state, state.checking)
-  background(state, state.missedClaims.restore())
-  background(state, state.replicaChanges.resume())
-  background(state, state.indexes.prune(collectorsOf(state)))
+  state.shell().claims.scan()
 }

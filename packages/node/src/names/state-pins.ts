@@ -3,6 +3,7 @@
  * converts the states that have claims of their own: those of older releases, and those saved without a
  * quorum. Each step is safe to interrupt: the group claims, then the pin joins, then its own claims end.
  */
+
 import { HIDDEN_PREFIX, hideName, openLabel } from '@cairn/blocks'
 import {
   BACKUP_STATE_LABEL,
@@ -20,12 +21,13 @@ import type { Pin, PinRequest } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import { otherNodes } from '../blocks/lost-blocks.ts'
+import { pinOf } from '../claims/pin-record.ts'
+import { rootsOfView } from '../claims/trees.ts'
+import { background } from '../shell/background.ts'
 import type { Shell } from '../shell/shell.ts'
-import { pinOf } from './pin-record.ts'
-import { background, change, type PinsState } from './pin-updates.ts'
-import { rootsOfView } from './trees.ts'
+import { change, type PinsState } from './pin-updates.ts'
 
-type StatePinsDeps = Pick<Shell, 'claimer' | 'secrets' | 'core' | 'refs'>
+type StatePinsDeps = Pick<Shell, 'claimer' | 'secrets' | 'core' | 'refs' | 'claims'>
 
 /** Creates or changes a pin as a member of a group. Undefined if it must have claims of its own instead. */
 export async function joinGroup(
@@ -104,12 +106,12 @@ async function join(
 }
 
 /** Ends the claims that a member had before it joined, and then removes their marks from its ref. */
-async function endReplacedClaims({ refs, claimer }: StatePinsDeps, name: string): Promise<void> {
+async function endReplacedClaims({ refs, claims, claimer }: StatePinsDeps, name: string): Promise<void> {
   const id = { owner: claimer.id, name }
-  const ref = refs.local(id) // the record that `endReplacedClaims` acts on
+  const ref = refs.local(id) // the record that `releaseReplaced` acts on
   const group = groupOfPin(ref)
   if (ref === undefined || group === undefined || hasOnlyGroupClaims(ref.metadata)) return
-  await refs.endReplacedClaims(id)
+  await claims.releaseReplaced(id)
   const { past: _, holds: __, ...metadata } = ref.metadata
   await refs.set(
     name,

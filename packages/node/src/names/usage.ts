@@ -10,11 +10,11 @@ import type { NameUsage, UsageReport, WorkOptions } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import { NOTHING } from '../blocks/dag.ts'
 import { hex, walkTrees } from '../blocks/tree-walk.ts'
+import { pinOf } from '../claims/pin-record.ts'
+import { rootsOfView } from '../claims/trees.ts'
 import { withScratchSet } from '../home/scratch.ts'
 import type { Shell } from '../shell/shell.ts'
 import { logicalSizeOf } from './logical-size.ts'
-import { pinOf } from './pin-record.ts'
-import { rootsOfView } from './trees.ts'
 
 type UsageDeps = Pick<Shell, 'home' | 'reads' | 'store' | 'summariesDelivered'>
 

@@ -19,6 +19,7 @@ import type { PrivateAdmission } from '../net/private-handshake.ts'
 import type { RpcResponder } from '../net/rpc.ts'
 import type { Send } from '../net/send.ts'
 import type { Transport } from '../net/transport-types.ts'
+import type { NodeClaims } from './claims.ts'
 import type {
   Clocks,
   Damage,
@@ -67,6 +68,7 @@ export interface Shell {
   readonly outside: ExternalAddresses
   readonly scrubs: NetworkScrubs
   readonly refs: NodeRefs
+  readonly claims: NodeClaims
   readonly mirrors: NodeMirrors
   readonly events: Broadcast<NodeEvent>
   /** Headers of claims whose signature was verified. */

@@ -8,10 +8,8 @@ import type {
   Change,
   CommitPauses,
   CoreAction,
-  Holding,
   Message,
   MirrorAction,
-  NameState,
   OwnerQuota,
   PeerId,
   RefAction,
@@ -231,6 +229,14 @@ export interface BucketLogs {
     }
 }
 
+/** The latest final record of a name, and the records of its forks. Together they say what it retains. */
+export interface FinalRecords {
+  readonly best: RefRecord
+  readonly forks: readonly RefRecord[]
+}
+
+export type ClaimsAction = Extract<RefAction, { type: 'collect-ref' | 'claim-forks' }>
+
 export interface NodeRefs {
   readonly logs: BucketLogs
   readonly pauses: CommitPauses
@@ -247,10 +253,10 @@ export interface NodeRefs {
     name: string,
     request: RefRequest,
     by?: Pick<Claimer, 'id' | 'crypto'>,
-    means?: RefUpdateOptions
+    options?: RefUpdateOptions
   ): Promise<RefUpdate>
   draft(want: RefWant): Promise<RefDraft>
-  propose(record: Uint8Array, name?: string, means?: RefUpdateOptions): Promise<RefOutcome>
+  propose(record: Uint8Array, name?: string, options?: RefUpdateOptions): Promise<RefOutcome>
   /** With `checkpoints`, the roots of buckets include the entries of their logs, as for `get`. */
   list(owner?: PeerId, options?: { latest?: boolean; checkpoints?: boolean }): Promise<RefRecordView[]>
   /** The records of all names, removed ones included, and the nodes that listed theirs in full. */
@@ -261,33 +267,20 @@ export interface NodeRefs {
   admit(message: Message & { type: 'ref-inline' }): boolean
   /** Writes a record with the same value and the next configuration of voters. */
   reconfigure(ref: RefName): Promise<unknown>
-  perform(action: Exclude<RefAction, { type: 'send' }>): void
-  /** Ends claims that a pin had taken over and no longer needs. */
-  endReplacedClaims(ref: { owner: PeerId; name: string }): Promise<void>
-  readonly claims: {
-    renew(record: RefRecord): Promise<void>
-    holdAll(holding: Holding): Promise<number>
-    claimed(): Promise<string[]>
-    watchLosses(latestLoss: () => Promise<number | undefined>): void
-    check(best: RefRecord, forks: readonly RefRecord[]): Promise<unknown>
-  }
-  readonly uploads: DirectUploads
-  /**
-   * Ends unneeded claims at once: those of the names that this node collects or, with `all`, also those that
-   * it has made. The latter are cheap once the collectors are done. Returns the refs that may have more,
-   * and those that retain fallbacks. A failure is logged, and does not stop the other names.
-   */
-  releaseNow(
-    scope: 'collector' | 'all'
-  ): Promise<{ pending: string[]; withFallbacks: string[]; hasFailed: boolean }>
-  /** The earlier states that a name still claims, newest first. They include its fallbacks. */
-  claimedStates(record: RefRecord): Promise<NameState[]>
-  /** Deletes the reference counts that are left from names that another node collects now. */
-  dropUnusedIndexes(): Promise<void>
-  /** Claims the blocks of all forks that this node knows, without waiting for the schedule. */
-  claimForks(): Promise<void>
+  perform(action: Exclude<RefAction, { type: 'send' } | ClaimsAction>): void
   /** Quorum read of a ref by id. Its best record is final. Undefined if it is unknown or has no quorum. */
   finalEntry(id: string): Promise<RefEntry | undefined>
+  /** The same records. Without `latest`, a final record that this node knows costs no quorum read. */
+  finalRecords(id: string, options?: { latest?: boolean }): Promise<FinalRecords | undefined>
+  /** The record, or a later one, once it is final. Undefined while there is no quorum. */
+  finalRecord(record: RefRecord): Promise<RefRecord | undefined>
+  /**
+   * Commits a successor of the record that changes only the collection horizon, by default to the record's
+   * own sequence. Does nothing if another commit comes first.
+   */
+  raiseHorizon(record: RefRecord, sequence?: number): Promise<void>
+  /** Raises the horizon to an upload's claims. A name that has never existed becomes a removed one. */
+  fenceUpload(upload: Pick<UploadTarget, 'name' | 'sequence'>): Promise<void>
   /** Resumes the work of an earlier run. */
   start(): void
   close(error: CairnError): void

@@ -125,7 +125,8 @@ const STEPS: Record<string, (shell: Shell, node: CairnNode, all: readonly Shell[
       return isReleased || best?.hash !== hash || best.root === undefined // the remover has released it
     })
   },
-  'claims of superseded proposals': async ({ refs }) => (await refs.releaseNow('all')).pending.length === 0,
+  'claims of superseded proposals': async ({ claims }) =>
+    (await claims.releaseNow('all')).pending.length === 0,
   async collection({ store, summariesDelivered, dispatch }) {
     await summariesDelivered()
     if (store.endedTotal().blocks === 0) {

@@ -24,11 +24,10 @@ import { INQUIRY_KEYS } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
 import { backupTitleOf, pinOf } from './pin-record.ts'
-import { recordOfView } from './ref-views.ts'
 import { claimTrees, type TreeClaimsDeps } from './tree-claims.ts'
-import { nameClaimer, rootsOfView } from './trees.ts'
+import { nameClaimer, recordOfView, rootsOfView } from './trees.ts'
 
-export type CopyCheckDeps = ReplicaLookupDeps & TreeClaimsDeps & Pick<Shell, 'home' | 'network' | 'crypto'>
+export type CopyCheckDeps = ReplicaLookupDeps & TreeClaimsDeps & Pick<Shell, 'home' | 'refs'>
 
 /** @throws CairnError TOO_FEW_REPLICAS or FULL if claims are missing and cannot be made */
 export async function checkCopiesOfName(
@@ -137,5 +136,5 @@ async function restoreGroupClaims(shell: CopyCheckDeps, ref: RefRecordView): Pro
 async function restoreClaims(shell: CopyCheckDeps, ref: RefRecordView): Promise<void> {
   const holding = claimsToRestore(nameClaimer(shell), recordOfView(shell, ref))
   if (holding === undefined) return
-  await (holding.kind === 'ref' ? shell.refs.claims.holdAll(holding) : claimTrees(shell, holding))
+  await (holding.kind === 'ref' ? shell.claims.claimAgain(holding) : claimTrees(shell, holding))
 }

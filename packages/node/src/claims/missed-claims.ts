@@ -5,8 +5,8 @@
  */
 import { bestRef, knownEntry, type RefRecord } from '@cairn/core'
 import { forEachDespiteFailures } from '../base/for-each.ts'
+import { isCollectorOf } from './collector.ts'
 import { type CopyCheckDeps, restoreMissingClaims } from './copy-check.ts'
-import { isCollectorOf } from './ref-claims.ts'
 
 /** Refs that one call checks, with one lookup each. The others wait for the next. */
 const CHECKS_MAX = 1_024

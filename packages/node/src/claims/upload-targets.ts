@@ -7,8 +7,7 @@ import type { Shell } from '../shell/shell.ts'
 import type { Claimant, OpenUpload } from '../shell/subsystems.ts'
 import type { DirectJournals } from './direct-journals.ts'
 import { backupTitleOf, pinOf } from './pin-record.ts'
-import { fenceUpload } from './ref-gc.ts'
-import type { State } from './ref-state.ts'
+import type { State } from './state.ts'
 import { uploadFor } from './trees.ts'
 
 /** Only nodes write the network's own names. */
@@ -66,7 +65,8 @@ async function fenceOtherReplicas(
   const { claimer, crypto } = state.shell()
   const id = refId({ owner: claimer.id, name }, crypto.sha256)
   for (const journal of await journals.list())
-    if (journal.id === id && journal.replicas > replicas) await fenceUpload(state, { ...journal, name })
+    if (journal.id === id && journal.replicas > replicas)
+      await state.shell().refs.fenceUpload({ ...journal, name })
 }
 
 /** Puts blocks under the claims of these refs, on a quorum at least. They have the same replicas. */

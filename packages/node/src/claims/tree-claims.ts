@@ -5,13 +5,27 @@ import { CID } from 'multiformats/cid'
 import { type CidSet, cidSet } from '../base/cid-set.ts'
 import { makeClaims } from '../blocks/claim-versions.ts'
 import { NOTHING } from '../blocks/dag.ts'
+import { getLocal } from '../blocks/local-read.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Added, Pending } from '../shell/subsystems.ts'
-import { getLocal, type MirrorWalkDeps } from './mirror-walk.ts'
 import { sharedBlocks } from './tree-diff.ts'
 import { blocksBelow, uploadFor } from './trees.ts'
 
-export type TreeClaimsDeps = MirrorWalkDeps & Pick<Shell, 'claimer' | 'core' | 'uploads' | 'refs'>
+export type TreeClaimsDeps = Pick<
+  Shell,
+  | 'id'
+  | 'network'
+  | 'crypto'
+  | 'claimer'
+  | 'core'
+  | 'store'
+  | 'reads'
+  | 'uploads'
+  | 'claims'
+  | 'changed'
+  | 'during'
+  | 'log'
+>
 
 /** Claims per batch. */
 const CLAIM_BLOCKS = 2_048
@@ -49,7 +63,7 @@ export async function claimTrees(shell: TreeClaimsDeps, holding: Holding): Promi
 
   const [first, ...rest] = holding.roots as [Uint8Array, ...Uint8Array[]]
   const claimed = holding.except.filter((root) => !isIncomplete(root))
-  const uploads = shell.refs.uploads.clients.claimedFor(holding)
+  const uploads = shell.claims.uploads.clients.claimedFor(holding)
   const isUploaded = (cid: CID) => uploads.some((upload) => upload.hasTree(cid))
   const unknown = holding.roots.filter((root) => !isUploaded(CID.decode(root)))
   const inBases = await claimedBlocks(shell, unknown, claimed, findAny)
@@ -84,7 +98,7 @@ export function batchWriter(
       minCopies
     })
   return async (blocks) => {
-    const uploads = shell.refs.uploads.clients.claimedFor(holding)
+    const uploads = shell.claims.uploads.clients.claimedFor(holding)
     const isNeeded = ({ cid, bytes }: Pending) => bytes !== undefined || !uploads.some((one) => one.has(cid))
     const complete = uploads.length === 0 ? blocks : blocks.filter(isNeeded)
     const batch = alone && !minCopies ? await claimLocally(shell, holding, complete) : complete

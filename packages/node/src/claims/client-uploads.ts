@@ -9,9 +9,10 @@ import type { CID } from 'multiformats/cid'
 import type { UploadTarget } from '../api/files.ts'
 import { holdUpload, type UploadHold } from '../blocks/download-holds.ts'
 import { uploadIdleMsOf } from '../blocks/uploads.ts'
+import { background } from '../shell/background.ts'
 import type { Added, ClientUploads } from '../shell/subsystems.ts'
 import type { DirectJournal, DirectJournals } from './direct-journals.ts'
-import { background, type State } from './ref-state.ts'
+import type { State } from './state.ts'
 import { rootsOf } from './trees.ts'
 import { putDirectly, targetsOfUpload } from './upload-targets.ts'
 import { type UploadedBlocks, uploadedBlocks } from './uploaded-blocks.ts'
@@ -100,15 +101,15 @@ export function createClientUploads(state: State, journals: DirectJournals): Cli
       const { target } = found[0] ?? {}
       const onCommitted = (): void => {
         for (const { upload, journal, target: own } of found)
-          if (own.sequence === target?.sequence && isFile(upload)) background(state, journal.clear())
+          if (own.sequence === target?.sequence && isFile(upload)) background(state.shell(), journal.clear())
       }
       return target && { target, cid, onCommitted }
     },
     onCommitted(record, added) {
       const passed = claimingFor(record.id).filter(({ target }) => target.sequence <= claimSequence(record))
       for (const { upload, uploadId, journal } of passed) {
-        if (upload.blocks.isBelow(blocksOfRecord(record, added))) background(state, journal.clear())
-        if (upload.isFinished) background(state, close(uploadId, upload))
+        if (upload.blocks.isBelow(blocksOfRecord(record, added))) background(state.shell(), journal.clear())
+        if (upload.isFinished) background(state.shell(), close(uploadId, upload))
       }
     },
     async end(id) {

@@ -1,7 +1,7 @@
 /** Retained roots of names as CIDs, and traversal of the blocks below them. */
 import { setImmediate as othersFirst } from 'node:timers/promises'
 import { dagBlocks, recordCids } from '@cairn/blocks'
-import { type NameClaimer, type RefRecord, retainedTrees, type TreeClaims } from '@cairn/core'
+import { type NameClaimer, type RefRecord, readRef, retainedTrees, type TreeClaims } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import type { CidSet } from '../base/cid-set.ts'
@@ -38,6 +38,14 @@ export function rootsOfView({ root, history, keep, metadata }: RefRecordView): C
   const past = history.map((one) => ({ sequence: one.sequence, root: one.root?.bytes }))
   const entries = Object.entries(metadata).map(([key, value]) => ({ key, value }))
   return rootsOf({ root: root?.bytes, history: past, keep, metadata: entries })
+}
+
+/** The record behind a view. Its signature was verified before the view was made. */
+export function recordOfView(
+  { network, crypto }: Pick<Shell, 'network' | 'crypto'>,
+  { record }: RefRecordView
+): RefRecord {
+  return readRef(record, network.id, { ...crypto, verify: () => true })
 }
 
 /** The blocks below a root that are not in `shared`. Leaves are not read: their CIDs are enough. */

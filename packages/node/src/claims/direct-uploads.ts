@@ -8,19 +8,19 @@ import { horizonWindowMs } from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
 import { holdUpload } from '../blocks/download-holds.ts'
 import { uploadIdleMsOf } from '../blocks/uploads.ts'
+import { background } from '../shell/background.ts'
 import type { DirectUploads } from '../shell/subsystems.ts'
 import { createClientUploads } from './client-uploads.ts'
 import { handOverUpload, serveHandovers } from './collector-handover.ts'
 import { type DirectJournals, openDirectJournals, type StoredJournal } from './direct-journals.ts'
-import { fenceUpload } from './ref-gc.ts'
-import { background, type State } from './ref-state.ts'
+import type { State } from './state.ts'
 import { putDirectly } from './upload-targets.ts'
 
 export function createDirectUploads(state: State, home: string): DirectUploads {
   let isClosed = false
   const journals = openDirectJournals(home, {
     delayMs: () => horizonWindowMs(state.shell().core.config),
-    onDue: () => void (isClosed || background(state, sweep('')))
+    onDue: () => void (isClosed || background(state.shell(), sweep('')))
   })
   const clients = createClientUploads(state, journals)
   const sweep = coalesce(async () => {
@@ -72,7 +72,7 @@ async function sweepJournal(state: State, journals: DirectJournals, journal: Sto
   const { id, sequence, upload, file } = journal
   const { name, batches } = await journals.read(journal)
   // The collector knows no name that has never existed.
-  if (name !== undefined) await fenceUpload(state, { name, sequence })
+  if (name !== undefined) await state.shell().refs.fenceUpload({ name, sequence })
   for (const keys of batches) if (!(await handOverUpload(state, { id, sequence, keys }))) return
   await journals.remove(file)
   if (journal.kind === 'resumable')

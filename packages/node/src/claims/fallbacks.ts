@@ -20,6 +20,7 @@ import {
   type Fallbacks,
   fromRefName,
   isDamageAccepted,
+  type LoggedRoot,
   type Lru,
   mayHaveFallbacks,
   mergedStates,
@@ -37,9 +38,10 @@ import { pauseAfter } from '../base/duty-cycle.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { claimOf, type KnownClaimsDeps } from '../blocks/known-claims.ts'
 import { type FallbackFiles, isSameList, openFallbackFiles } from '../home/fallback-files.ts'
+import type { ClaimedRoots } from './claimed-roots.ts'
+import { isCollectorOf } from './collector.ts'
 import { type DeletedLeavesDeps, releaseDeletedLeaves } from './deleted-leaves.ts'
 import { type Copies, createFallbackCopies, type FallbackCopies } from './fallback-copies.ts'
-import { isCollectorOf, type RefClaims } from './ref-claims.ts'
 import { hasCopies, type StateCopiesDeps } from './state-copies.ts'
 import type { TombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
@@ -58,8 +60,8 @@ export interface NameFallbacks {
   /** Decides which earlier states a final record needs. Those that are no longer needed are released. */
   review(record: RefRecord): Promise<void>
   /**
-   * Reviews the record, and ends these claims except on the blocks of its fallbacks. No other review runs
-   * meanwhile, so no root becomes a fallback while this node sweeps it.
+   * Reviews the record unless that has been done, and ends these claims except on the blocks of its
+   * fallbacks. No review runs meanwhile, so no root becomes a fallback while this node sweeps it.
    */
   endClaims(record: RefRecord, claims: TreeClaims): Promise<void>
   /** Ends the claims on the data of deleted files that only fallbacks have. */
@@ -82,8 +84,8 @@ interface Review {
   copies: Copies
   /** The placement's version when they were read. After a change, another node may have collected. */
   copiesVersion?: number
-  /** The record and the placement's version at the last review, if too few nodes were online for it. */
-  shortage?: { hash: string; version: number } | undefined
+  /** The record and the placement's version at the last review, and whether too few nodes were online. */
+  reviewed?: { hash: string; version: number; hadShortage: boolean } | undefined
   /** Former fallbacks that wait for a sweep. A lagging holder may have shown a swept root as claimed. */
   dropped: readonly Uint8Array[]
   /** The root and the fallbacks for which the deleted files were last freed. */
@@ -93,7 +95,7 @@ interface Review {
 interface Deps {
   shell(): FallbacksDeps
   readonly home: string
-  readonly claims: RefClaims
+  readonly claimedRoots: ClaimedRoots
   readonly tombstones: TombstoneWriter
 }
 
@@ -150,8 +152,9 @@ function availabilityFor({ core }: FallbacksDeps, { replicas }: RefRecord): Avai
 }
 
 async function endClaims(state: State, record: RefRecord, claims: TreeClaims): Promise<void> {
-  const fallbacks = (await review(state, record)).map(({ root }) => root)
   const known = reviewOf(state, record.id)
+  const states = isReviewed(state, record) ? await state.files.get(record.id) : await review(state, record)
+  const fallbacks = states.map(({ root }) => root)
   await state.tombstones.end({
     ...claims,
     unfinished: known.dropped,
@@ -160,18 +163,28 @@ async function endClaims(state: State, record: RefRecord, claims: TreeClaims): P
   known.dropped = []
 }
 
+/** Whether the last review was of this record, and no node has come or gone since. */
+function isReviewed(state: State, { id, hash }: RefRecord): boolean {
+  const { reviewed } = reviewOf(state, id)
+  return reviewed?.hash === hash && reviewed.version === state.shell().core.holders.version
+}
+
 async function review(state: State, record: RefRecord): Promise<readonly NameState[]> {
-  const { shell, files, claims } = state
+  const { shell, files, claimedRoots } = state
+  const known = reviewOf(state, record.id)
+  const { version } = shell().core.holders
+  const { online, needed } = availabilityFor(shell(), record)
+  known.reviewed = undefined
   const isEligible = mayHaveFallbacks(record, nameClaimer(shell()))
   const lists = isEligible ? await listsOf(state, record) : [await files.get(record.id)]
   const before = mergedStates(lists)
   const states = isEligible ? await decideThrottled(state, record as Rooted, before) : after(record, before)
   // First, so that a crash leaks nothing.
   const dropped = droppedRoots(lists, states)
-  await claims.releaseLater(record, dropped)
-  const known = reviewOf(state, record.id)
+  await claimedRoots.releaseLater(record, dropped)
   known.dropped = [...known.dropped, ...dropped].slice(-DROPPED_MAX)
   await save(state, record, { before, states })
+  known.reviewed = { hash: record.hash, version, hadShortage: isEligible && online < needed }
   return states
 }
 
@@ -220,7 +233,6 @@ async function decide(
   const known = reviewOf(state, record.id)
   const { root, sequence, replicas } = record
   const availability = availabilityFor(shell, record)
-  const { version } = shell.core.holders
   const count = {
     replicas,
     needed: availability.needed,
@@ -234,15 +246,19 @@ async function decide(
       return counts && (yield* promiseTask(hasCopies(shell, trees, count)))
     }
   }
-  const logged = known.last.counted === undefined ? await state.claims.logged(record) : []
+  const logged = known.last.counted === undefined ? await loggedRoots(state, record) : []
   const before = { ...known.last, states: continuedStates(record, listed) }
   const request = { latest: { root, sequence }, earlier: earlierStates(record, logged), availability }
   const { states, ...last } = await runTask(reviewFallbacks(before, request, ports))
-  known.shortage = availability.online < availability.needed ? { hash: record.hash, version } : undefined
   // A shortage may have begun during the review.
   const { beforeShortage } = known.last
   known.last = beforeShortage && beforeShortage !== before.beforeShortage ? { ...last, beforeShortage } : last
   return states
+}
+
+async function loggedRoots({ claimedRoots }: State, record: RefRecord): Promise<readonly LoggedRoot[]> {
+  await claimedRoots.takeOver(record)
+  return await claimedRoots.locked(record.id, (log) => log.read())
 }
 
 async function claimOnRoot(
@@ -321,19 +337,19 @@ async function throttled<T>(
 /** An idle name gains no copies until a node returns, so its night costs no work. */
 async function due(state: State): Promise<string[]> {
   const found: string[] = []
-  for (const { id, hash, root } of await collected(state)) {
+  for (const record of await collected(state)) {
+    const { id, root } = record
     const known = reviewOf(state, id)
-    const isUnchanged =
-      known.shortage?.hash === hash && known.shortage.version === state.shell().core.holders.version
+    const isUnchanged = isReviewed(state, record) && known.reviewed?.hadShortage === true
     if (!isUnchanged || root === undefined || !isFreed(known, root, await state.files.get(id))) found.push(id)
   }
   return found
 }
 
-async function collected({ shell, files, claims }: State): Promise<RefRecord[]> {
+async function collected({ shell, files, claimedRoots }: State): Promise<RefRecord[]> {
   const ids = await files.ids()
   // Without a shared key, each node ends the claims that it has made.
-  const claimed = new Set(ids.length === 0 || shell().claimer.shared ? [] : await claims.claimed())
+  const claimed = new Set(ids.length === 0 || shell().claimer.shared ? [] : await claimedRoots.names())
   const found: RefRecord[] = []
   for (const id of ids) {
     const best = bestRef(shell().core.refs, id)

@@ -23,8 +23,7 @@ import {
 import { withinByKey } from '../base/within.ts'
 import { BATCH_KEYS } from '../home/claim-journal.ts'
 import { serveQuery } from '../shell/queries.ts'
-import { finalEntry, raiseHorizon } from './ref-gc.ts'
-import type { State } from './ref-state.ts'
+import type { State } from './state.ts'
 import { nameClaimer } from './trees.ts'
 
 /** Roots per request, and the size limit of each CID. */
@@ -88,13 +87,13 @@ async function askCollector(state: State, handover: Handover): Promise<boolean |
 }
 
 async function endClaims(state: State, { id, sequence, keys, roots }: Handover): Promise<boolean> {
-  let entry = await finalEntry(state, id, true)
-  if (entry?.best !== undefined && isAboveHorizon(entry.best.record, sequence)) {
-    await raiseHorizon(state, entry.best.record, sequence)
-    entry = await finalEntry(state, id, true)
+  const { refs } = state.shell()
+  let records = await refs.finalRecords(id, { latest: true })
+  if (records !== undefined && isAboveHorizon(records.best, sequence)) {
+    await refs.raiseHorizon(records.best, sequence)
+    records = await refs.finalRecords(id, { latest: true })
   }
-  if (entry?.best === undefined) return false
-  const records = { best: entry.best.record, forks: entry.forks.map(({ record }) => record) }
+  if (records === undefined) return false
   const tombstones = uploadToAbandon(nameClaimer(state.shell()), records, { sequence, blocks: keys })
   if (tombstones !== undefined) await state.fallbacks.endClaims(records.best, { ...tombstones, roots })
   return tombstones !== undefined

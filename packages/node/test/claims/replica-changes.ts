@@ -6,7 +6,6 @@ import { CairnError, isRefClaim } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { RefClaims } from '../../src/names/ref-claims.ts'
 import { claimedFactors, failProposals } from '../support/failed-proposals.ts'
 import { eventually, type Nodes, openNodes, shellOf } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
@@ -57,11 +56,11 @@ changes(
     const net = use(await openNodes(3, { create: { open: false, replicas: 2 } }))
     const bucket = net.at(1).client.bucket('bkt')
     await bucket.put('before', 'before'.repeat(100))
-    const { claims } = shellOf(net.at(0)).refs as unknown as { claims: RefClaims }
-    const { holdAll } = claims
-    claims.holdAll = async (holding) => {
-      claims.holdAll = () => Promise.reject(new CairnError('UNREACHABLE', 'the test fails this walk'))
-      const missing = await holdAll(holding)
+    const { claims } = shellOf(net.at(0))
+    const { claimAgain } = claims
+    claims.claimAgain = async (holding) => {
+      claims.claimAgain = () => Promise.reject(new CairnError('UNREACHABLE', 'the test fails this walk'))
+      const missing = await claimAgain(holding)
       await bucket.put('during', 'during'.repeat(100))
       return missing
     }
@@ -71,7 +70,7 @@ changes(
     await net.restart(0)
     await net.gathered()
     const isResumed = async (): Promise<boolean> => {
-      await shellOf(net.at(0)).refs.releaseNow('all')
+      await shellOf(net.at(0)).claims.releaseNow('all')
       return (await readdir(join(net.home(0), 'replica-changes'))).length === 0
     }
     await eventually(isResumed, 'the adjustment is finished')

@@ -5,7 +5,7 @@ import { cidOf } from '@cairn/blocks'
 import { LOGGED_ROOTS_MAX } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openClaimLog } from '../../src/names/claim-log.ts'
+import { openClaimLog } from '../../src/claims/claim-log.ts'
 import { temporary } from '../support/home.ts'
 import { scoped } from '../support/scope.ts'
 

@@ -20,12 +20,12 @@ import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { type KnownClaimsDeps, knownClaims } from '../blocks/known-claims.ts'
 import { otherNodes } from '../blocks/lost-blocks.ts'
+import type { ReplicaChange } from '../shell/claims.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefClaims } from './ref-claims.ts'
 import { openReplicaIntents, type ReplicaIntents } from './replica-intents.ts'
 import { nameClaimer, rootsOf } from './trees.ts'
 
-type ReplicaChangesDeps = KnownClaimsDeps & Pick<Shell, 'refs' | 'usable'>
+type ReplicaChangesDeps = KnownClaimsDeps & Pick<Shell, 'refs' | 'claims' | 'usable'>
 
 /** Walks in a row, each of a later record, while garbage collection overtakes them. */
 const WALKS_MAX = 3
@@ -33,17 +33,6 @@ const WALKS_MAX = 3
 const RETRY_MS = 300_000
 /** Names whose delay is remembered. */
 const DELAYED_MAX = 10_000
-
-/** The part that the replication factor plays in one update. */
-export interface ReplicaChange {
-  /** For an update that keeps the root: claims a higher factor ahead of the draft. */
-  prepare(replicas: number): Promise<void>
-  /** Call before each proposal. Returns `last` with the factor that its trees are claimed with. */
-  onProposal(record: RefRecord, last: RefRecord | undefined): Promise<RefRecord | undefined>
-  needsSecondUpdate(): boolean
-  /** Call in any case. A failure is logged, and retried later. @param committed undefined if it failed */
-  finish(committed: RefRecord | undefined): Promise<void>
-}
 
 export interface ReplicaChanges {
   begin(id: string): ReplicaChange
@@ -53,16 +42,11 @@ export interface ReplicaChanges {
 
 interface Context {
   shell(): ReplicaChangesDeps
-  readonly claims: Pick<RefClaims, 'holdAll'>
   readonly intents: ReplicaIntents
 }
 
-export function createReplicaChanges(
-  shell: () => ReplicaChangesDeps,
-  home: string,
-  claims: Context['claims']
-): ReplicaChanges {
-  const context: Context = { shell, claims, intents: openReplicaIntents(home) }
+export function createReplicaChanges(shell: () => ReplicaChangesDeps, home: string): ReplicaChanges {
+  const context: Context = { shell, intents: openReplicaIntents(home) }
   const inFlight = new Set<{ id: string }>()
   const retryAtMs = createLru<string, number>({ max: DELAYED_MAX })
   const serial = serialQueueByKey()
@@ -104,7 +88,7 @@ export function createReplicaChanges(
           await addIntent(claimSequence(last) + 1)
           const holding = claimsToRaise(nameClaimer(shell()), last, replicas)
           if (holding === undefined) return
-          const missing = await claims.holdAll(holding)
+          const missing = await shell().claims.claimAgain(holding)
           // Blocks that the current record lacks are left to the proposal, which decides whether it may.
           if (missing === 0 || (await latestOf(shell(), id))?.hash !== last.hash)
             raised = { ...last, replicas }
@@ -128,7 +112,7 @@ export function createReplicaChanges(
 }
 
 async function latestOf({ refs }: ReplicaChangesDeps, id: string): Promise<RefRecord | undefined> {
-  return (await refs.finalEntry(id))?.best?.record
+  return (await refs.finalRecords(id, { latest: true }))?.best
 }
 
 /**
@@ -156,11 +140,11 @@ async function settleIntents(context: Context, id: string, exact: RefRecord | un
 }
 
 /** Returns false if a later walk may find blocks that this one missed. */
-async function adjust({ shell, claims }: Context, first: RefRecord): Promise<boolean> {
+async function adjust({ shell }: Context, first: RefRecord): Promise<boolean> {
   let record: RefRecord | undefined = first
   for (let walks = 0; record !== undefined && walks < WALKS_MAX; walks++) {
     const holding = claimsToAdjust(nameClaimer(shell()), record, await claimsOnRoots(shell(), record))
-    if (holding === undefined || (await claims.holdAll(holding)) === 0) return true
+    if (holding === undefined || (await shell().claims.claimAgain(holding)) === 0) return true
     const latest = await latestOf(shell(), record.id)
     if (latest?.hash === record.hash || isDamaged(record)) return otherNodes(shell()).offline.length === 0
     record = latest

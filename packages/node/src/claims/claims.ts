@@ -1,0 +1,130 @@
+/** Entry point of the claims subsystem: creates its parts, and routes each call to its stage. */
+import { bestRef, refId, toReplace } from '@cairn/core'
+import { coalesce } from '../base/batcher.ts'
+import { background } from '../shell/background.ts'
+import type { NodeClaims } from '../shell/claims.ts'
+import type { ClaimsAction, RefName } from '../shell/subsystems.ts'
+import { openClaimedRoots } from './claimed-roots.ts'
+import { isCollectorOf } from './collector.ts'
+import {
+  claimAgain,
+  claimCommitted,
+  claimForks,
+  claimProposal,
+  type PossibleLosses
+} from './commit-claims.ts'
+import { createDirectUploads } from './direct-uploads.ts'
+import { createNameFallbacks } from './fallbacks.ts'
+import { createMissedClaims } from './missed-claims.ts'
+import { type CollectorOf, openReferenceIndexes } from './reference-indexes.ts'
+import { releaseLoggedRoots, releaseRecord } from './release.ts'
+import { releaseNow } from './release-now.ts'
+import { collect, releaseDueFallbacks, releaseDueRoots } from './release-schedule.ts'
+import { createReplicaChanges } from './replica-changes.ts'
+import type { ClaimsDeps, State } from './state.ts'
+import { createTombstoneWriter } from './tombstones.ts'
+import { nameClaimer } from './trees.ts'
+
+export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeClaims {
+  const state = createState(shell, home)
+  const { claimedRoots, fallbacks, indexes, missedClaims, replicaChanges } = state
+  const uploads = createDirectUploads(state, home)
+  const losses: PossibleLosses = { latest: async () => undefined, reclaimed: new Map() }
+  let releasing: Promise<void> | undefined
+  return {
+    uploads,
+    claimProposal: (record, last, added) => claimProposal(state, { record, last, added }, losses),
+    claimCommitted: (record) => claimCommitted(state, record),
+    claimAgain: (holding) => claimAgain(state, holding),
+    claimForks: () => claimKnownForks(state),
+    beginReplicaChange: replicaChanges.begin,
+    watchLosses(latestLoss) {
+      losses.latest = latestLoss
+    },
+    releaseRecord: (record, onProgress) => releaseRecord(state, record, { onProgress }),
+    releaseLoggedRoots: (records) => releaseLoggedRoots(state, records),
+    releaseReplaced: (pin) => releaseReplaced(state, pin),
+    releaseNow: coalesce((scope) => releaseNow(state, scope)),
+    dropUnusedIndexes: () => indexes.dropUnused(collectorsOf(state)),
+    claimedNames: claimedRoots.names,
+    claimedStates: fallbacks.claimedStates,
+    observe(record) {
+      claimedRoots.standBy(record)
+      fallbacks.observe(record)
+      missedClaims.observe(record)
+    },
+    perform(action) {
+      background(
+        state.shell(),
+        action.type === 'collect-ref' ? collect(state, action) : protectForks(state, action)
+      )
+    },
+    scan() {
+      releasing ??= releaseDueFallbacks(state)
+        .finally(() => releaseDueRoots(state))
+        .finally(() => {
+          releasing = undefined
+        })
+      background(state.shell(), releasing)
+      background(state.shell(), missedClaims.restore())
+      background(state.shell(), replicaChanges.resume())
+      background(state.shell(), indexes.prune(collectorsOf(state)))
+    },
+    start() {
+      uploads.start()
+      fallbacks.start()
+    },
+    close() {
+      uploads.close()
+      background(state.shell(), indexes.close())
+    }
+  }
+}
+
+function createState(shell: () => ClaimsDeps, home: string): State {
+  const indexes = openReferenceIndexes(shell, home)
+  const tombstones = createTombstoneWriter(shell, indexes)
+  const claimedRoots = openClaimedRoots(shell, home)
+  return {
+    shell,
+    indexes,
+    tombstones,
+    claimedRoots,
+    fallbacks: createNameFallbacks({ shell, home, claimedRoots, tombstones }),
+    missedClaims: createMissedClaims(shell),
+    replicaChanges: createReplicaChanges(shell, home)
+  }
+}
+
+async function protectForks(state: State, action: ClaimsAction & { type: 'claim-forks' }): Promise<void> {
+  let complete = false
+  try {
+    complete = await claimForks(state, action)
+  } finally {
+    state.shell().dispatch({ type: 'forks-claimed', id: action.best.id, complete })
+  }
+}
+
+async function claimKnownForks(state: State): Promise<void> {
+  const { id, claimer, core } = state.shell()
+  for (const { entry } of [...core.refs.table.stored.values()]) {
+    const forks = entry.forks.map(({ record }) => record)
+    const best = entry.best?.record
+    if (best && forks.length > 0 && (claimer.shared || best.owner === id))
+      await claimForks(state, { best, forks })
+  }
+}
+
+async function releaseReplaced({ shell, tombstones }: State, pin: RefName): Promise<void> {
+  const best = bestRef(shell().core.refs, refId(pin, shell().crypto.sha256))
+  for (const plan of best === undefined ? [] : toReplace(nameClaimer(shell()), best))
+    await tombstones.end(plan)
+}
+
+function collectorsOf({ shell }: State): CollectorOf {
+  return (id) => {
+    const best = bestRef(shell().core.refs, id)
+    if (best !== undefined && best.root === undefined) return 'removed'
+    return best !== undefined && isCollectorOf(shell(), best) ? 'here' : 'elsewhere'
+  }
+}

@@ -1,0 +1,138 @@
+/**
+ * The claims that a name's records need. The core plans them (`refs/rules/claims.ts`). Each function here
+ * logs the roots of a plan and then claims their blocks, so that no claim exists that this node cannot end.
+ */
+import {
+  claimsToMake,
+  counted,
+  equalBytes,
+  forkClaimsToMake,
+  fromRefName,
+  type Holding,
+  isAboveHorizon,
+  type LoggedRoot,
+  type RefRecord
+} from '@cairn/core'
+import type { Added, FinalRecords } from '../shell/subsystems.ts'
+import type { RootLog } from './claimed-roots.ts'
+import type { State } from './state.ts'
+import { batchWriter, claimTrees } from './tree-claims.ts'
+import { nameClaimer } from './trees.ts'
+
+type CommitState = Pick<State, 'shell' | 'claimedRoots'>
+
+export interface Proposal {
+  readonly record: RefRecord
+  /** The latest committed record that this node knows. */
+  readonly last: RefRecord | undefined
+  /** The new blocks, if the writer has listed them. */
+  readonly added: Added | undefined
+}
+
+/** The events that may have removed claims, and the names that have been claimed in full since. */
+export interface PossibleLosses {
+  /** Changes with each such event. Undefined if there was none. */
+  latest(): Promise<number | undefined>
+  /** By the id of a name: the value of `latest` before it was last claimed in full. */
+  readonly reclaimed: Map<string, number>
+}
+
+/** The log stays locked, so that no release takes a root from it before its blocks are claimed. */
+export function claimProposal(state: CommitState, offered: Proposal, losses: PossibleLosses): Promise<void> {
+  const { record, added } = offered
+  // When another writer's proposal is finished first, the added blocks are not its own: their claims would
+  // never end.
+  const isOwn = record.root !== undefined && added !== undefined && equalBytes(added.root.bytes, record.root)
+  const proposal = isOwn ? offered : { ...offered, added: undefined }
+  return state.claimedRoots.locked(record.id, async (log) => {
+    if (!(await claimListedBlocks(state, log, proposal))) await claimByWalk(state, log, proposal, losses)
+  })
+}
+
+/**
+ * The usual case in a bucket: the writer has listed every new block. No tree is read and no file is written.
+ * Returns false, having done nothing, if the list does not suffice.
+ */
+async function claimListedBlocks(
+  { shell }: CommitState,
+  log: RootLog,
+  { record, last, added }: Proposal
+): Promise<boolean> {
+  if (added === undefined) return false
+  const plan = claimsToMake(nameClaimer(shell()), record, last, [])
+  if (plan === undefined || !coversPlan(added, plan, last)) return false
+  await log.append(plan.logged.filter(({ root }) => includes(listedTrees(added), root)))
+  await batchWriter(shell(), plan, added)(added.blocks)
+  return true
+}
+
+/** Whether every block that the plan needs is either in the writer's list or claimed already. */
+function coversPlan(added: Added, { roots, except: claimed }: Holding, last: RefRecord | undefined): boolean {
+  const { before, claimedAt, isPartial = false } = added
+  const uploadsAreClaimed = claimedAt === undefined || (last !== undefined && isAboveHorizon(last, claimedAt))
+  const baseIsClaimed = before === undefined || includes(claimed, before.bytes)
+  const hasOtherTrees = roots.some((root) => !includes(claimed, root) && !includes(listedTrees(added), root))
+  return !isPartial && uploadsAreClaimed && baseIsClaimed && !hasOtherTrees
+}
+
+function listedTrees({ root, trees = [] }: Added): Uint8Array[] {
+  return [root, ...trees].map(({ bytes }) => bytes)
+}
+
+function includes(roots: readonly Uint8Array[], root: Uint8Array): boolean {
+  return roots.some((one) => equalBytes(one, root))
+}
+
+/** Finds the new blocks by comparing the proposal's trees with those of its predecessor. */
+async function claimByWalk(
+  { shell }: CommitState,
+  log: RootLog,
+  { record, last, added }: Proposal,
+  losses: PossibleLosses
+): Promise<void> {
+  const loss = await losses.latest()
+  const mayBeLost = loss !== undefined && loss !== losses.reclaimed.get(record.id)
+  const plan = claimsToMake(nameClaimer(shell()), record, last, await log.read(), { mayBeLost })
+  if (plan === undefined) return
+  await log.replace(plan.logged)
+  // No other node has these blocks yet, and the walk needs them.
+  if (added !== undefined) await batchWriter(shell(), plan, added)(added.blocks)
+  const missing = await claimTrees(shell(), plan)
+  if (mayBeLost && missing === 0) losses.reclaimed.set(record.id, loss)
+}
+
+/** See `NodeClaims.claimCommitted`. */
+export function claimCommitted({ shell, claimedRoots }: CommitState, record: RefRecord): Promise<void> {
+  return claimedRoots.locked(record.id, async (log) => {
+    const logged = await log.read()
+    const plan = claimsToMake(nameClaimer(shell()), record, undefined, logged)
+    const known = logged.map(({ root }) => root)
+    if (plan === undefined || plan.roots.every((root) => includes(known, root))) return
+    await claimTrees(shell(), plan)
+    // Logged last, because a logged root counts as done, and an interrupted walk must be repeated.
+    await log.replace(plan.logged)
+  })
+}
+
+/** See `NodeClaims.claimAgain`. The walk runs without the lock, so that updates do not wait for it. */
+export async function claimAgain({ shell, claimedRoots }: CommitState, plan: Holding): Promise<number> {
+  const isOutranked = ({ root, sequence }: LoggedRoot): boolean =>
+    plan.logged.some((one) => one.sequence >= sequence && equalBytes(one.root, root))
+  const logRoots = () =>
+    claimedRoots.locked(plan.id, async (log) => {
+      const others = (await log.read()).filter((one) => !isOutranked(one))
+      await log.replace([...others, ...plan.logged])
+    })
+  await logRoots()
+  // Logged again, because a release may have taken these roots before the walk had claimed their blocks.
+  return await claimTrees(shell(), plan).finally(logRoots)
+}
+
+/** Claims what is left of a name's forks. Returns true if all their blocks were found. */
+export async function claimForks(state: CommitState, records: FinalRecords): Promise<boolean> {
+  const plan = forkClaimsToMake(nameClaimer(state.shell()), records, [])
+  const missing = plan === undefined ? 0 : await claimAgain(state, plan)
+  const name = fromRefName(records.best.name)
+  if (missing > 0) state.shell().log('warn', `a fork of ${name} lacks ${counted(missing, 'block')}`)
+  return missing === 0
+}

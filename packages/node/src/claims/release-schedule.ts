@@ -1,0 +1,50 @@
+/**
+ * The occasions for a release. The core schedules the collector's (`refs/gc.ts`), and each node scans for the
+ * names whose logged roots or fallbacks are due. All of them first obtain a final record.
+ */
+import { horizonWindowMs, isHorizonIdle, type RefRecord } from '@cairn/core'
+import { forEachDespiteFailures } from '../base/for-each.ts'
+import type { ClaimsAction } from '../shell/subsystems.ts'
+import { releaseLoggedRoots, releaseRecord } from './release.ts'
+import type { State } from './state.ts'
+
+export async function collect(
+  state: State,
+  { id, record, expired }: ClaimsAction & { type: 'collect-ref' }
+): Promise<void> {
+  let failed = true
+  try {
+    const final = await state.shell().refs.finalRecord(record)
+    // An expiry does not apply to a record that has superseded the expired one.
+    if (final === undefined || (expired && final.hash !== record.hash)) return
+    const { waitsForHorizon } = await releaseRecord(state, final, { expired })
+    if (waitsForHorizon) await raiseIdleHorizon(state, final)
+    failed = false
+  } finally {
+    state.shell().dispatch({ type: 'ref-collected', id, hash: record.hash, expired, failed })
+  }
+}
+
+/** Releases the fallbacks that are no longer needed. @throws the first failure, after all other names */
+export async function releaseDueFallbacks(state: State): Promise<void> {
+  await forEachDespiteFailures(await state.fallbacks.due(), async (id) => {
+    const records = await state.shell().refs.finalRecords(id)
+    if (records !== undefined) await releaseRecord(state, records.best)
+  })
+}
+
+/** Releases the roots that this node has claimed. @throws the first failure, after all other names */
+export async function releaseDueRoots(state: State): Promise<void> {
+  await forEachDespiteFailures(await state.claimedRoots.due(), async (id) => {
+    const records = await state.shell().refs.finalRecords(id)
+    if (records === undefined) return
+    const { waitsForHorizon } = await releaseLoggedRoots(state, records)
+    if (waitsForHorizon) await raiseIdleHorizon(state, records.best)
+  })
+}
+
+/** The commits of a busy bucket raise its horizon themselves, and so does the leader of a log. */
+async function raiseIdleHorizon({ shell }: State, record: RefRecord): Promise<void> {
+  const clock = { nowMs: Date.now(), windowMs: horizonWindowMs(shell().core.config) }
+  if (isHorizonIdle(record, clock)) await shell().refs.raiseHorizon(record)
+}

@@ -1,0 +1,50 @@
+/** The empty commits that raise a name's collection horizon (`refs/rules/horizon.ts` in the core). */
+import { runTask } from '@cairn/blocks'
+import {
+  CairnError,
+  claimSequence,
+  horizonWindowMs,
+  isAboveHorizon,
+  type RefRecord,
+  withRaisedHorizon
+} from '@cairn/core'
+import type { UploadTarget } from '../api/files.ts'
+import type { RefRequest } from '../api/refs.ts'
+import { hasOpenLog } from './log-marks.ts'
+import { readLatest } from './ref-reads.ts'
+import type { State } from './ref-state.ts'
+
+/** See `NodeRefs.raiseHorizon`. */
+export async function raiseHorizon(
+  state: State,
+  record: RefRecord,
+  sequence = claimSequence(record)
+): Promise<void> {
+  const { refs, core } = state.shell()
+  if (hasOpenLog(state, record))
+    return await runTask((await refs.logs.attached).checkpoint(record.name, sequence))
+  const entries = Object.fromEntries(record.metadata.map(({ key, value }) => [key, value]))
+  const windowMs = horizonWindowMs(core.config)
+  const metadata = withRaisedHorizon(record, entries, { nowMs: Date.now(), windowMs, sequence })
+  const root = record.root && 'same'
+  await commitEmpty(state, record.name, { root, metadata, ifSequence: record.sequence })
+}
+
+/** See `NodeRefs.fenceUpload`. */
+export async function fenceUpload(
+  state: State,
+  { name, sequence }: Pick<UploadTarget, 'name' | 'sequence'>
+): Promise<void> {
+  const ref = { owner: state.shell().claimer.id, name }
+  const record = await readLatest(state, ref, ({ best }) => best?.record)
+  if (record === undefined) await commitEmpty(state, name, { root: undefined, ifSequence: 0 })
+  else if (isAboveHorizon(record, sequence)) await raiseHorizon(state, record, sequence)
+}
+
+async function commitEmpty({ shell }: State, name: string, request: RefRequest): Promise<void> {
+  try {
+    await shell().refs.set(name, { ...request, settle: true }, shell().claimer, { claimGroup: true })
+  } catch (error) {
+    if (!CairnError.is(error, 'REF_STALE') && !CairnError.is(error, 'REF_CONFLICT')) throw error
+  }
+}
