@@ -11,7 +11,7 @@ import {
   readDirectory,
   stat as statOf
 } from '@cairn/blocks'
-import { CairnError, toRefName } from '@cairn/core'
+import { CairnError, isPersonal, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { post, trustingFetch } from '#post'
 import type { Client, ClientOptions } from './api.ts'
@@ -94,8 +94,8 @@ export interface ClientParts {
 
 const NO_ENCRYPTION = { secrets: [], byDefault: undefined }
 
-async function isPublic(nodes: Nodes): Promise<boolean> {
-  return toNodeInfo(await nodes.anyJson({ path: '/v1/node' })).network.rules !== undefined
+async function isPersonalNetwork(nodes: Nodes): Promise<boolean> {
+  return isPersonal(toNodeInfo(await nodes.anyJson({ path: '/v1/node' })).network)
 }
 
 /** Memoizes a successful result. */
@@ -121,7 +121,7 @@ export function clientOver(
   const first = nodes.all[0] as NodeAt
   const encryption: Encryption = {
     ...encryptionOptions,
-    isPublicNetwork: memoizeSuccess(() => isPublic(nodes))
+    isPersonalNetwork: memoizeSuccess(() => isPersonalNetwork(nodes))
   }
   const reader = createDecryptingReader(fetchBlock, encryption.secrets)
 

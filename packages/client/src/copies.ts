@@ -2,7 +2,7 @@
  * Changing the replication factor of a running network. Every name and pin records its own factor, so each is
  * updated; later puts take the default from a network-wide name that every node reads.
  */
-import { CairnError, COPIES_NAME } from '@cairn/core'
+import { CairnError, COPIES_NAME, hasOneOwner } from '@cairn/core'
 import type { Client } from './api.ts'
 import type { OpenedPin, PinOptions } from './names/pins.ts'
 import { undefinedIfNotFound } from './nodes/not-found.ts'
@@ -43,8 +43,8 @@ export async function changeCopies(
   }: { signal?: AbortSignal | undefined; onProgress?: (now: CopiesProgress) => void } = {}
 ): Promise<CopiesChanged> {
   const { network } = await client.node()
-  if (network.open) {
-    throw new CairnError('BAD_REQUEST', 'the replication factor of an open network cannot be changed', {
+  if (!hasOneOwner(network)) {
+    throw new CairnError('BAD_REQUEST', 'only a private network can change its replication factor', {
       hint: 'set the number of replicas on each of your own names'
     })
   }

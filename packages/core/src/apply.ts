@@ -4,7 +4,7 @@
  */
 
 import { onLevelPersisted } from './admission/level-agreement.ts'
-import { restrictRoster } from './admission/roster.ts'
+import { forgetOffline, restrictRoster } from './admission/roster.ts'
 import { onListed, onListFailed, onLookupResult } from './anti-entropy/listing.ts'
 import {
   forgetMergedClaims,
@@ -148,8 +148,11 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'level-persisted':
       onLevelPersisted(core, event)
       return []
+    case 'ref-forget-nodes':
+      if (core.roster !== undefined) forgetOffline(core.roster, core.holders, event.ids)
+      return []
     case 'admit-only':
-      if (core.refs.roster !== undefined) restrictRoster(core.refs.roster, event)
+      if (core.roster !== undefined) restrictRoster(core.roster, event)
       return membershipStep(core.membership, event, nowMs)
     case 'disconnected':
       reconcileRestart(reconciler, event.peer)
@@ -171,7 +174,6 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'ref-collected':
     case 'forks-claimed':
     case 'ref-clock':
-    case 'ref-forget-nodes':
       return onRefEvent(core.refs, refContext(core, dataMs), event)
     case 'mirror':
     case 'mirror-hold':

@@ -106,7 +106,7 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
   if (core.placementRecord !== ownMember(core.membership)) {
     core.placementRecord = ownMember(core.membership)
     applyMember(core.holders, core.placementRecord, dataMs)
-    if (core.refs.roster !== undefined) updateRoster(core.refs.roster, core.placementRecord)
+    if (core.roster !== undefined) updateRoster(core.roster, core.placementRecord)
     emit(updateScheme(core.reconciler, core.placementRecord))
   }
   if (core.rounds !== undefined) {
@@ -185,7 +185,7 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
   if (member.id === core.self) return []
   if (core.rounds !== undefined) observeMember(core.rounds, member, dataMs)
   applyMember(core.holders, member, dataMs)
-  if (core.refs.roster !== undefined) updateRoster(core.refs.roster, member)
+  if (core.roster !== undefined) updateRoster(core.roster, member)
   recordAttendance(core.gc.attendance, member, core.config, core.steppedMs)
   onLevelMember(core, member.id, dataMs)
   setReporting(core.uplink, member.id, isOnline(member.state) && peerLevel(core, member.id) >= LEVEL_0_4)

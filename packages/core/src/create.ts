@@ -15,7 +15,7 @@ import { createMirrorDirectory } from './mirrors/discovery.ts'
 import { createMirrors } from './mirrors/mirrors.ts'
 import { applyMember, createHolders } from './placement/holders.ts'
 import { createRefs } from './refs/refs.ts'
-import { updateRoster } from './refs/roster.ts'
+import { createNodeRoster, updateRoster } from './refs/roster.ts'
 import { createSurveys } from './safety/survey.ts'
 import { seatingFor } from './seats/rounds.ts'
 import { createRounds } from './seats/state.ts'
@@ -41,7 +41,8 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   const isAttested = (peer: PeerId): boolean => rounds?.seats.attested.has(peer) === true
   const isLocal = (peer: PeerId): boolean => uplink.isLocal(peer)
   const hasRoster = !isPublic && options.refs?.shared !== undefined
-  const isOnRoster = hasRoster ? (peer: PeerId): boolean => refs.roster?.nodes.has(peer) === true : undefined
+  const byInvite = hasRoster || options.byInvite === true
+  const isOnRoster = byInvite ? (peer: PeerId): boolean => roster?.nodes.has(peer) === true : undefined
   const membership = createMembership(
     { ...options, config, isPublic, isLocal, isVouched: isAttested, isOnRoster },
     nowMs
@@ -60,7 +61,8 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   const { tokens } = reconciler.listings
   const stored = options.refs ?? { network: NO_NETWORK, boot: 1, start: life, states: [] }
   const refs = createRefs({ ...stored, hasRoster }, { self: id, crypto, replicas: config.replicas }, nowMs)
-  if (refs.roster !== undefined) updateRoster(refs.roster, ownRecord)
+  const roster = refs.roster ?? (byInvite ? createNodeRoster() : undefined)
+  if (roster !== undefined) updateRoster(roster, ownRecord)
   const idle = { afterMs: config.auditIdleAfterMs, intervalMs: config.auditIdleIntervalMs }
   const lines: Lines = {
     uplink,
@@ -72,6 +74,7 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
     self: id,
     config,
     membership,
+    roster,
     levelAgreement: createLevelAgreement(nowMs),
     holders,
     uplink,

@@ -17,6 +17,7 @@ import type { MirrorDirectory } from './mirrors/discovery.ts'
 import type { MirrorAction, MirrorEvent, Mirrors } from './mirrors/mirrors.ts'
 import type { Holders } from './placement/holders.ts'
 import type { RefOptions } from './refs/refs.ts'
+import type { NodeRoster } from './refs/roster.ts'
 import type { RefAction, RefEvent, Refs } from './refs/state.ts'
 import type { Tally } from './safety/replica-count.ts'
 import type { ScrubAction } from './safety/scrub.ts'
@@ -77,6 +78,8 @@ export type CoreEvent =
   | { type: 'lookup-result'; token: number; found: ReadonlyMap<BlockKey, { claims: string; held: boolean }> }
   /** A local replica was corrupt and has been quarantined. */
   | { type: 'lost'; key: BlockKey; replicas: number }
+  /** An operator has declared these nodes lost for good. Nothing waits for them any more. */
+  | { type: 'ref-forget-nodes'; ids: readonly PeerId[] }
   | SurveyEvent
   | RpcEvent
   | SeatEvent
@@ -104,6 +107,8 @@ export interface CoreOptions
   refs?: RefOptions
   /** Admission rules of a public network. Absent if every member counts. */
   seats?: SeatRules
+  /** Whether nodes join by invite. A shared key in `refs` implies it. */
+  byInvite?: boolean
   /** Whether this member is founding the network, and so takes the first seat. */
   founds?: boolean
   /** The send scheduler, which the transport drives. Without it, bandwidth counts as free. */
@@ -114,6 +119,8 @@ export interface Core {
   readonly self: PeerId
   readonly config: Config
   readonly membership: Membership
+  /** Undefined if anyone may join, because nodes then come and go without notice. */
+  readonly roster: NodeRoster | undefined
   readonly levelAgreement: LevelAgreement
   readonly holders: Holders
   readonly uplink: Uplink

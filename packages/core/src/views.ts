@@ -98,7 +98,7 @@ export function membersKnown(core: Core, nowMs: number): number {
  * The number of nodes that offer space, online or not. Nodes that are leaving, have left or were forgotten do
  * not count, nor do those of a public network that have no seat.
  */
-export function storingNodeCount({ refs: { roster }, rounds, membership: { table } }: Core): number {
+export function storingNodeCount({ roster, rounds, membership: { table } }: Core): number {
   if (roster !== undefined) return [...roster.nodes.values()].filter((node) => !node.offersNoSpace).length
   const isStoring = (id: PeerId): boolean => {
     const member = table.known.get(id)?.member
@@ -202,11 +202,11 @@ export function isLeaseRenewed({ rounds, holders, self }: Core): boolean {
 
 /** Adds the seats to the persisted member list, so that a network survives a complete shutdown. */
 export function withSeats(
-  { rounds, self, refs }: Core,
+  { rounds, self, roster }: Core,
   action: CoreAction & { type: 'persist-members' },
   nowMs: number
 ): CoreAction {
-  if (refs.roster !== undefined) return { ...action, members: withRoster(refs.roster, self, action.members) }
+  if (roster !== undefined) return { ...action, members: withRoster(roster, self, action.members) }
   if (rounds === undefined) return action
   const seats = new Map(seatList(rounds, nowMs).map(({ id, knownMs, range }) => [id, { knownMs, range }]))
   const offline = new Map(absences(rounds.leaseExpiry.leases, nowMs).map((one) => [one.id, one]))
@@ -219,7 +219,7 @@ export function withSeats(
 
 /** Restores the persisted seats, and returns the members to dial. */
 export function restorePersisted(
-  { rounds, self, refs: { roster, directory } }: Core,
+  { rounds, self, roster, refs: { directory } }: Core,
   { members }: CoreEvent & { type: 'remember' },
   nowMs: number
 ): KeptMember[] {

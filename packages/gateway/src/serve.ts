@@ -4,7 +4,7 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { CairnError, omitUndefined } from '@cairn/core'
+import { CairnError, isPersonal, omitUndefined } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import { matchRoute, originOf } from '@cairn/node/routes'
 import { isTokenValid, limitFailures } from './http/bearer-token.ts'
@@ -94,7 +94,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
     thumbnails,
     metrics: createMetrics(node, options),
     schedules: options.schedules ?? (async () => []),
-    encryptsUploads: options.encrypt === true || node.network.rules !== undefined,
+    encryptsUploads: options.encrypt === true || isPersonal(node.network),
     readiness: options.ready ?? createReadiness(node),
     limitSignIns: limitFailures(nowMs),
     heartbeat: { heartbeat: options.patience ?? HEARTBEAT_TIMING, onBug },

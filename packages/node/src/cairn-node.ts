@@ -202,9 +202,10 @@ function networkInfo(
       return minCopies.value().copies
     },
     ...(claimer.shared ? { owner: claimer.id } : {}),
+    ...(network.personal && { personal: true }),
     ...(network.genesis && { rules: network.genesis.rules })
   }
-  if (network.genesis === undefined) return info
+  if (!network.personal) return info
   const get = () => siblings.signers().map(({ id }) => id)
   return Object.defineProperty(info, 'siblings', { enumerable: true, get })
 }
@@ -237,9 +238,9 @@ function ownerIn(text: string): PeerId {
   })
 }
 
-function networkSealer({ network, privateNetwork, home }: Shell): Sealer {
-  const { id, secret } = network
-  if (privateNetwork === undefined || secret === undefined) return sealerOf(network, home.identity)
+function networkSealer({ network: { id, secret }, claimer, privateNetwork, home }: Shell): Sealer {
+  if (!claimer.shared || privateNetwork === undefined || secret === undefined)
+    return sealerOf({ id }, home.identity)
   return rotatingSealer(id, () => sealingSecrets(privateNetwork.gatekeeper, secret), home.identity)
 }
 

@@ -49,6 +49,7 @@ export function coreOf(parts: CoreParts): Core {
       externalHost: settings.externalHost,
       life: incarnationOf(disk.identity),
       config: { ...options.config, replicas: network.replicas },
+      byInvite: !network.open,
       ...(network.genesis && { seats: network.genesis.rules, founds }),
       random: seeded(randomInt(2 ** 32)),
       crypto,

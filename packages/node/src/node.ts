@@ -274,7 +274,7 @@ async function start(
   const directory = { joined: settings.expectsDirectory === true }
   const refOptions = { ...refFiles.options, shared: claimer.shared ? claimer.id : undefined, directory }
   const founds = known === undefined && created !== undefined
-  if (founds && claimer.shared) await home.saveLevel(network.id, LEVEL_MAX)
+  if (founds && !network.open) await home.saveLevel(network.id, LEVEL_MAX)
   const core = coreOf({ options, settings, network, home, transport, disk, crypto, refs: refOptions, founds })
   await home.saveSettings({ ...settings, listen: stableListen(settings.listen, transport.ports()) })
   if (known === undefined && !joins) await Promise.all([compression.initialize(), minCopies.initialize()])

@@ -2,7 +2,7 @@
 import { CairnError } from '@cairn/core'
 import { withinLimit } from './base/shutdown.ts'
 import { openGatekeeper } from './home/gatekeeper.ts'
-import { type Credentials, isPrivate } from './home/network.ts'
+import { type Credentials, isByInvite } from './home/network.ts'
 import { redeemInvite } from './names/invites.ts'
 import type { PrivateAdmission } from './net/private-handshake.ts'
 import { type ExclusionDeps, ownExclusion } from './shell/exclusion.ts'
@@ -24,7 +24,7 @@ export async function openPrivateAdmission(
   }: Pick<Shell, 'home' | 'log' | 'wallClock'> & { there(): PrivateNetworkDeps }
 ): Promise<PrivateAdmission | undefined> {
   const { id } = credentials
-  if (id === undefined || !isPrivate(credentials)) return undefined
+  if (id === undefined || !isByInvite(credentials)) return undefined
   return {
     gatekeeper: await openGatekeeper(home, id),
     level: () => home.level(id),
@@ -48,7 +48,7 @@ export function followLedger(
       if (!before.expelled.has(id)) shell.log('info', `${shell.nameOf(id)} was expelled`)
     if (current[0]?.id !== before.current[0]?.id) shell.log('info', 'the network secret was replaced')
     before = gatekeeper.admission()
-    for (const id of shell.core.refs.roster?.nodes.keys() ?? [])
+    for (const id of shell.core.roster?.nodes.keys() ?? [])
       if (!gatekeeper.admits(id)) formerNames.set(id, shell.nameOf(id))
     if (members !== undefined) shell.dispatch({ type: 'admit-only', members, expelled })
   }

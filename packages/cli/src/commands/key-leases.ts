@@ -1,7 +1,7 @@
 /** `cairn key renew|adopt`: leases of the names and pins that a user stored through other nodes. */
 import type { LeaseRenewal, LeaseRenewalRequest, RenewedOwner } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
-import { CairnError, fromRefName } from '@cairn/core'
+import { CairnError, fromRefName, isPersonal } from '@cairn/core'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { plural, safe } from '../output/format.ts'
@@ -57,7 +57,7 @@ async function adopt(session: Session, id: string): Promise<number> {
 
 /** The last step of `cairn key recover`. A node that is not running does it when it starts. */
 export async function renewAfterRecovery(session: Session): Promise<number> {
-  const renewal = await renewIfPublic(
+  const renewal = await renewIfPersonal(
     session,
     { keys: await keyIds(session.home) },
     'the recovery is not complete'
@@ -72,7 +72,7 @@ export async function renewAfterRecovery(session: Session): Promise<number> {
 
 /** A restored signing key may have names whose blocks a lost node claimed. */
 export async function renewKey(session: Session, id: string): Promise<void> {
-  const renewal = await renewIfPublic(
+  const renewal = await renewIfPersonal(
     session,
     { keys: [id], offlineOnly: true },
     'its leases were not renewed'
@@ -85,17 +85,17 @@ export async function renewKey(session: Session, id: string): Promise<void> {
 
 /** Whoever writes the phrase down relies on it from then on, so the node must not wait for its next round. */
 export async function depositKey(session: Session): Promise<void> {
-  await renewIfPublic(session, { offlineOnly: true }, 'the phrase may not restore your names yet')
+  await renewIfPersonal(session, { offlineOnly: true }, 'the phrase may not restore your names yet')
 }
 
-/** Undefined unless a node of a public network is running. A failure is only a warning. */
-async function renewIfPublic(
+/** Undefined unless the node runs, and each person owns their data. A failure is only a warning. */
+async function renewIfPersonal(
   session: Session,
   request: LeaseRenewalRequest,
   consequence: string
 ): Promise<LeaseRenewal | 'failed' | undefined> {
   const { out, signal } = session
-  const client = await publicClient(session)
+  const client = await personalClient(session)
   try {
     return await client?.renewLeases({ ...request, signal })
   } catch (error) {
@@ -105,10 +105,10 @@ async function renewIfPublic(
   }
 }
 
-async function publicClient(session: Session): Promise<Client | undefined> {
+async function personalClient(session: Session): Promise<Client | undefined> {
   try {
     const client = await session.firstClient()
-    return (await client.node()).network.rules && client
+    return isPersonal((await client.node()).network) ? client : undefined
   } catch (error) {
     if (CairnError.is(error)) return undefined // keys are managed without a node
     throw error

@@ -1,6 +1,6 @@
 /** `cairn network`: show the network, change its settings, or export its peers. */
 import { changeCopies } from '@cairn/client'
-import { CairnError, type MinCopies, offersSpace, REPLICAS_MAX } from '@cairn/core'
+import { CairnError, hasOneOwner, type MinCopies, networkKind, offersSpace, REPLICAS_MAX } from '@cairn/core'
 import type { Command } from 'commander'
 import { dnsRecords } from '../local/find-network.ts'
 import { plural, safe, size } from '../output/format.ts'
@@ -33,7 +33,7 @@ export function addNetwork(root: Command, program: Program): void {
         'min-copies: S3 and the file server refuse a write that cannot get this many copies. Deletes are ' +
         'exempt. A new network needs a majority; with 1, losing one node can lose acknowledged writes.\n\n' +
         'compression: compress new blocks with zstd, on disk and between nodes. Stored blocks stay as they ' +
-        'are.\n\nIn an open or public network, min-copies and compression apply to this node only.'
+        'are.\n\nUnless the network is private, min-copies and compression apply to this node only.'
     )
     .option('--yes', 'do not ask for confirmation')
     .action(act(program, set, { again: 'run the same command again to resume' }))
@@ -49,7 +49,7 @@ async function show(session: Session): Promise<void> {
   const { network } = await client.node()
   const members = (await client.peers()).filter(({ state }) => state === 'alive').length
   session.out.report({ ...network, members }, () => {
-    const kind = network.rules === undefined ? (network.open ? 'open' : 'private') : 'public'
+    const kind = networkKind(network)
     const copies = plural(network.replicas, 'copy', 'copies')
     const first = `${network.id}  ${kind}, ${copies} of every block, ${plural(members, 'node')} online`
     const lines = [first, ...(network.rules === undefined ? [] : showRules(network.rules))]
@@ -139,7 +139,7 @@ function minCopiesText(copies: MinCopies): string {
 }
 
 async function scopeOf(client: Client): Promise<string> {
-  return (await client.node()).network.open ? 'on this node' : 'in this network'
+  return hasOneOwner((await client.node()).network) ? 'in this network' : 'on this node'
 }
 
 /** Describes the change in disk usage and fault tolerance. */

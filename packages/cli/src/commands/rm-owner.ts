@@ -3,7 +3,7 @@
  * as another owner's would hit the user's own of the same spelling.
  */
 import type { Client, Meant } from '@cairn/client'
-import { CairnError } from '@cairn/core'
+import { CairnError, hasOneOwner } from '@cairn/core'
 import { safe } from '../output/format.ts'
 
 /** @throws CairnError UNAUTHORIZED */
@@ -15,7 +15,7 @@ export async function checkOwner(
   if (ref !== undefined) {
     const isOwn = (await client.refs.owners(signal)).includes(ref.owner)
     if (!isOwn || (await client.refs.get(ref.name, { signal })).owner !== ref.owner) throw notOwner(ref)
-  } else if (pin !== undefined && (await client.node()).network.open) {
+  } else if (pin !== undefined && !hasOneOwner((await client.node()).network)) {
     if (!(await client.pins.list({ signal })).some(({ owner }) => owner === pin.owner)) throw notOwner(pin)
   }
 }

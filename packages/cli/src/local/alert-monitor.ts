@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { openName } from '@cairn/blocks'
 import { diskSpace } from '@cairn/blocks/fs'
-import { fromRefName, incompleteBackups } from '@cairn/core'
+import { fromRefName, hasOneOwner, incompleteBackups } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import type { Output } from '../output/output.ts'
 import { readSecret } from '../session/secret.ts'
@@ -39,12 +39,12 @@ async function sendAll({ deliver, waiting }: DeliveryQueue): Promise<void> {
 
 type WatchedNode = Pick<CairnNode, 'id' | 'name' | 'network' | 'status' | 'peers' | 'refs'>
 
-/** The incomplete backups of a private network, or this node's in an open one. */
+/** The incomplete backups of a private network, or this node's in any other. */
 async function listIncomplete(
   node: WatchedNode,
   home: string
 ): Promise<ReturnType<typeof incompleteBackups>> {
-  const backups = incompleteBackups(await node.refs.list(node.network.open ? node.id : undefined))
+  const backups = incompleteBackups(await node.refs.list(hasOneOwner(node.network) ? undefined : node.id))
   const secret = await readSecret(home)
   for (const one of backups)
     one.name = fromRefName((secret && (await openName(secret, one.name))) ?? one.name)

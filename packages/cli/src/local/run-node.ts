@@ -4,7 +4,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { setYoung } from '@cairn/blocks'
-import { CairnError, omitUndefined } from '@cairn/core'
+import { CairnError, isPersonal, type NetworkKind, networkKind, omitUndefined } from '@cairn/core'
 import type { CairnNode, NodeOptions } from '@cairn/node'
 import { logEvents } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
@@ -231,9 +231,11 @@ async function withinLimit(stopping: Promise<unknown>): Promise<void> {
   }
 }
 
-function kindOf({ open, rules }: CairnNode['network']): string {
-  if (rules !== undefined) return 'public: anybody may join'
-  return open ? 'open: anybody with an address may join' : 'private: joined with an invite only'
+const KIND_TEXTS: Record<NetworkKind, string> = {
+  private: 'private: joined with an invite only',
+  friends: 'friends: joined with an invite; each person owns their data',
+  open: 'open: anybody with an address may join',
+  public: 'public: anybody may join'
 }
 
 /** None for a node whose only disk is its data directory. */
@@ -257,7 +259,7 @@ function report(
   const elapsedMs = performance.now() - startedMs
   const name = out.prose('bold', safe(node.name))
   const copies = plural(network.replicas, 'copy', 'copies')
-  const kind = kindOf(network)
+  const kind = KIND_TEXTS[networkKind(network)]
   const { id, notes } = node
   const value = {
     event: 'ready',
@@ -289,7 +291,7 @@ function report(
       ...node.addresses().map((address) => `  listening  ${address}`),
       ...node.notes.map((notice) => `  note       ${safe(notice)}`),
       ...offer,
-      ...(network.open && network.rules === undefined
+      ...(network.open && !isPersonal(network)
         ? ['  An open network trusts every node. For untrusted nodes, use cairn start --public']
         : []),
       `  Try: echo hi | cairn put -      Another machine: ${inviting}      Stop: Ctrl-C, or cairn stop`

@@ -1,7 +1,7 @@
 /** The servers of a running node: HTTP API and web UI, file server and S3. They share one certificate. */
 import { isIP } from 'node:net'
 import { inspect } from 'node:util'
-import { CairnError, omitUndefined } from '@cairn/core'
+import { CairnError, isPersonal, omitUndefined } from '@cairn/core'
 import type { ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
 import { safeProse } from '../output/format.ts'
@@ -63,7 +63,7 @@ export async function runServers(
     // A host name on a loopback address means a proxy, whose clients are not local.
     const { freeReads = common.hosts.length > 0 ? false : undefined } = plan
     const schedules = () => scheduleStatuses(home)
-    const { encrypt = node.network.rules !== undefined, s3Variables } = plan
+    const { encrypt = isPersonal(node.network), s3Variables } = plan
     const provisioning =
       s3Variables &&
       (await import('./s3-provisioning.ts')).createProvisioning(node, s3Variables, {

@@ -3,7 +3,7 @@
  * kind of network. A name with encrypted content is never downgraded without `--no-encrypt`.
  */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
-import { BACKUP_SETTINGS, backupReportOf, CairnError } from '@cairn/core'
+import { BACKUP_SETTINGS, backupReportOf, CairnError, isPersonal } from '@cairn/core'
 import type { Command } from 'commander'
 import { safe } from '../output/format.ts'
 import { needSecret, readSecret } from './secret.ts'
@@ -15,7 +15,7 @@ export async function encrypts(session: Session, command: Command): Promise<bool
 }
 
 async function withKey(session: Session, requested: boolean | undefined): Promise<boolean> {
-  const isNeeded = requested ?? (await (await session.client()).node()).network.rules !== undefined
+  const isNeeded = requested ?? isPersonal((await (await session.client()).node()).network)
   if (isNeeded) await needSecret(session.home, session.out)
   return isNeeded
 }

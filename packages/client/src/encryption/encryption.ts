@@ -8,7 +8,7 @@ export interface Encryption {
   /** Whether puts encrypt by default. Undefined: only in a public network. */
   readonly byDefault: boolean | undefined
   /** Whether the network is public. Called only if nothing else decides. */
-  isPublicNetwork(): Promise<boolean>
+  isPersonalNetwork(): Promise<boolean>
 }
 
 /** Resolves with the secret to encrypt with, or undefined for an unencrypted put. */
@@ -27,7 +27,7 @@ export function secretFor(encryption: Encryption, requested = encryption.byDefau
   }
   if (requested === true) return async () => secret
   return async () => {
-    if (!(await encryption.isPublicNetwork())) return undefined
+    if (!(await encryption.isPersonalNetwork())) return undefined
     if (secret !== undefined) return secret
     throw new CairnError('BAD_REQUEST', 'anyone could read this: there is no secret to encrypt it with', {
       hint: `${SECRET_HINT}; outside a bucket, { encrypt: false } stores readable data`

@@ -4,7 +4,7 @@
  * precedence, and one that only another node has is found too. In any other network a bare name is
  * the first node's or one of its siblings', and never a stranger's.
  */
-import { CairnError, fromRefName, isLikePeerId, type PeerId } from '@cairn/core'
+import { CairnError, fromRefName, hasOneOwner, isLikePeerId, type PeerId } from '@cairn/core'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import { firstId, list, networkInfo, type RefContext, read } from './ref-read.ts'
 import type { RefState } from './ref-types.ts'
@@ -26,7 +26,7 @@ export async function trustedOwners(
   context: RefContext,
   signal: AbortSignal | undefined
 ): Promise<PeerId[] | undefined> {
-  if (!(await networkInfo(context, signal)).open) return undefined
+  if (hasOneOwner(await networkInfo(context, signal))) return undefined
   return [...(context.key === undefined ? [] : [context.key.id]), ...(await ownersByName(context, signal))]
 }
 
@@ -117,7 +117,7 @@ async function othersOf(
   name: string,
   signal: AbortSignal | undefined
 ): Promise<PeerId[]> {
-  if ((await networkInfo(context, signal)).open) return []
+  if (!hasOneOwner(await networkInfo(context, signal))) return []
   const owners = await ownersByName(context, signal)
   const refs = await list(context, { name }, signal)
   return refs.filter(({ owner }) => !owners.includes(owner)).map(({ owner }) => owner)

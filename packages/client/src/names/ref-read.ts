@@ -10,6 +10,7 @@ import {
   evictOldest,
   fromHex,
   fromRefName,
+  hasOneOwner,
   isAcknowledged,
   isError,
   type PeerId,
@@ -51,9 +52,9 @@ export interface RefContext {
 
 export interface NetworkInfo {
   id: string
-  /** Anyone can join, so other owners are strangers. */
   open: boolean
-  /** The shared key, whose names every node can update. Absent in an open network, and from older nodes. */
+  personal?: boolean
+  /** The shared key, whose names every node can update. Only a private network has one. */
   owner?: PeerId
 }
 
@@ -267,7 +268,8 @@ async function noRef(
 ): Promise<CairnError> {
   const isOwn = context.key?.id === owner
   const node = isOwn ? await firstId(context, signal).catch(() => undefined) : undefined
-  const ofOthers = context.network?.open ? "; another owner's name is written OWNER/NAME" : ''
+  const ofOthers =
+    context.network && !hasOneOwner(context.network) ? "; another owner's name is written OWNER/NAME" : ''
   const reply =
     node === undefined || node === owner
       ? ofOthers

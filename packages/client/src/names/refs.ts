@@ -2,7 +2,7 @@
  * Client API for names: verified reads from any node, updates with a node's key or the application's own, and
  * resolution of `name/path`.
  */
-import { CairnError, isLikePeerId, type PeerId, toRefName } from '@cairn/core'
+import { CairnError, hasOneOwner, isLikePeerId, type PeerId, toRefName } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { listOfAll } from '../nodes/list.ts'
 import type { Nodes } from '../nodes/nodes.ts'
@@ -82,7 +82,7 @@ async function listRefs(context: RefContext, options: RefListOptions): Promise<R
   const owners = await ownersToList(context, options)
   // Strangers may have any number of names, so those are not even fetched.
   const isNamed = (options.owner ?? context.key) !== undefined
-  const isByOwner = owners !== undefined && (isNamed || (await networkInfo(context, signal)).open)
+  const isByOwner = owners !== undefined && (isNamed || !hasOneOwner(await networkInfo(context, signal)))
   const lists = (isByOwner ? owners : [undefined]).map((owner) => list(context, { ...filter, owner }, signal))
   return (await Promise.all(lists))
     .flat()

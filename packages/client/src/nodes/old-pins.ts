@@ -1,5 +1,5 @@
 /** Pin listings of nodes up to 0.3.0. They include the pins of strangers, which only the refs tell apart. */
-import type { PeerId } from '@cairn/core'
+import { hasOneOwner, type PeerId } from '@cairn/core'
 import { infoOf } from './missing-owners.ts'
 import type { NodeAt, Nodes } from './nodes.ts'
 import type { Pin } from './types.ts'
@@ -19,7 +19,7 @@ export async function withPinOwners(
   }: { node: NodeAt; owner: string | undefined; signal: AbortSignal | undefined }
 ): Promise<Pin[]> {
   const { id, network } = await infoOf(nodes, node, signal)
-  if (!network.open && requested === undefined)
+  if (hasOneOwner(network) && requested === undefined)
     return pins.map((pin) => ({ ...pin, owner: network.owner ?? id }))
   const byKey = new Map(pins.map((pin) => [`${pin.root} ${pin.createdMs} ${pin.name}`, pin]))
   const owned: Pin[] = []

@@ -48,11 +48,14 @@ export interface NodeInfo {
   version: string
   api: number
   /**
-   * `owner`: the shared key whose names every node can update. Absent in open networks and from older nodes.
+   * `owner`: the shared key whose names every node can update. Only a private network has one.
    */
   network: {
     id: string
+    /** Anyone may join. Otherwise a node needs an invite. */
     open: boolean
+    /** Each person owns their data. Absent up to release 0.4.0, where `rules` implies it. */
+    personal?: boolean
     replicas: number
     /** Whether the node compresses new blocks. Absent up to release 0.2.0. */
     compression?: boolean
@@ -61,7 +64,7 @@ export interface NodeInfo {
     owner?: PeerId
     /** The admission rules of a public network. Absent in other networks. */
     rules?: SeatRules
-    /** In a public network: the other nodes with this node's encryption key. It can update their names. */
+    /** In a `personal` network: the other nodes with this node's encryption key. It can update their names. */
     siblings?: readonly PeerId[]
   }
   addresses: string[]

@@ -109,7 +109,7 @@ async function secretToPut(
   { exists, secret }: BucketKind
 ): Promise<Uint8Array | undefined> {
   if (!exists) return await secretFor(encryption)()
-  if (secret === undefined && encryption.byDefault !== false && (await encryption.isPublicNetwork())) {
+  if (secret === undefined && encryption.byDefault !== false && (await encryption.isPersonalNetwork())) {
     throw new CairnError('BAD_REQUEST', 'the bucket is not encrypted, so anyone could read this value', {
       hint: 'use an encrypted bucket, or pass { encrypt: false } to createClient'
     })

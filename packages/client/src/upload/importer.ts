@@ -144,7 +144,7 @@ function quotaCheck(
   { replicas, signal }: UploadOptions
 ) {
   return async (dryRun: DryRun['blocksOf']): Promise<void> => {
-    if (tree === undefined || !(await encryption.isPublicNetwork())) return
+    if (tree === undefined || !(await encryption.isPersonalNetwork())) return
     const { checkQuota } = await import('./send.ts')
     await checkQuota(nodes, { tree, blocksOf: dryRun, replicas, signal })
   }

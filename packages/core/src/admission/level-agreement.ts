@@ -4,6 +4,7 @@
  * just joined knows only a part of the roster. Any other node adopts the level from the first peer that has
  * it. A level takes effect only when it is durable. At the highest level, nothing is sent unasked.
  */
+
 import type { PeerId } from '../base/block.ts'
 import { toHex, toUtf8 } from '../base/bytes.ts'
 import { bool, hex, type Tagged, tagged, u8 } from '../base/codec.ts'
@@ -11,6 +12,7 @@ import { SHA256_BYTES } from '../base/crypto.ts'
 import { isOnline } from '../membership/member.ts'
 import { LEVEL_MAX, peerLevel } from '../membership/protocol-level.ts'
 import type { Membership } from '../membership/state.ts'
+import type { NodeRoster } from '../refs/roster.ts'
 import type { Refs } from '../refs/state.ts'
 import { directoryRecord } from '../refs/table.ts'
 
@@ -42,6 +44,7 @@ interface Node {
   self: PeerId
   membership: Membership
   refs: Refs
+  roster: NodeRoster | undefined
   levelAgreement: LevelAgreement
 }
 
@@ -50,18 +53,18 @@ export function createLevelAgreement(nowMs: number): LevelAgreement {
 }
 
 /** Until the roster of the previous run is restored, a node would seem to be alone. */
-const hasRoster = ({ refs }: Node): boolean =>
-  refs.roster !== undefined && refs.directory?.hasRoster !== false
+const hasRoster = ({ refs, roster }: Node): boolean =>
+  roster !== undefined && refs.directory?.hasRoster !== false
 
 const mayRaise = (node: Node): boolean =>
   node.membership.level < peerLevel(node, node.self) && hasRoster(node) && !node.levelAgreement.isSaving
 
 /** The roster, and the nodes that are leaving it but still serve. */
-function servingNodes({ refs, membership }: Node): PeerId[] {
+function servingNodes({ roster, membership }: Node): PeerId[] {
   const leaving = [...membership.table.known].flatMap(([id, one]) =>
     one.member.state === 'leaving' ? id : []
   )
-  return [...new Set([...(refs.roster?.nodes.keys() ?? []), ...leaving])].sort()
+  return [...new Set([...(roster?.nodes.keys() ?? []), ...leaving])].sort()
 }
 
 const rosterHash = (node: Node): string =>

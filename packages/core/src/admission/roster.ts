@@ -7,6 +7,13 @@ import { directoryPhase } from '../refs/directory.ts'
 import { type NodeRoster, removeFromRoster } from '../refs/roster.ts'
 import type { Refs } from '../refs/state.ts'
 
+interface Node {
+  refs: Refs
+  roster: NodeRoster | undefined
+  holders: Holders
+  membership: Membership
+}
+
 export type RevocationPlan =
   | { type: 'ready'; members: PeerId[] }
   /** The roster may lack members, which a revocation would lock out. */
@@ -14,13 +21,13 @@ export type RevocationPlan =
 
 /** Decides whether the secret can be replaced now, and which nodes get the new one. */
 export function planRevocation(
-  { refs, holders, membership }: { refs: Refs; holders: Holders; membership: Membership },
+  { refs, roster, holders, membership }: Node,
   target: PeerId | undefined
 ): RevocationPlan {
   if (directoryPhase(refs, holders) === 'unknown') return { type: 'incomplete' }
   const { known } = membership.table
   const leaving = [...known].flatMap(([id, { member }]) => (member.state === 'leaving' ? [id] : []))
-  const members = new Set([...(refs.roster?.nodes.keys() ?? []), ...leaving])
+  const members = new Set([...(roster?.nodes.keys() ?? []), ...leaving])
   return { type: 'ready', members: [...members].filter((id) => id !== target) }
 }
 
@@ -32,6 +39,10 @@ export function restrictRoster(
   for (const id of [...roster.nodes.keys(), ...expelled]) {
     if (!members.has(id) && !roster.removed.has(id)) removeFromRoster(roster, id)
   }
+}
+
+export function forgetOffline(roster: NodeRoster, { standing }: Holders, ids: readonly PeerId[]): void {
+  for (const id of ids) if (standing.get(id)?.online !== true) removeFromRoster(roster, id)
 }
 
 /**

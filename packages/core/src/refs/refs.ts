@@ -41,7 +41,7 @@ import { advanceUpdate, dueReconfigurations, onRefused, onUpdatePersisted, onVot
 import { onEntryReply, onUnchanged, quorumReadTick, startDraft, startRead } from './quorum-read.ts'
 import { onLookup, onRegister, onRegistered, registerAndPropose } from './registration.ts'
 import { onMark, onMarked, onVoterSaved, rollbackCheckDeadline, rollbackCheckTick } from './rollback-check.ts'
-import { createNodeRoster, removeFromRoster } from './roster.ts'
+import { createNodeRoster } from './roster.ts'
 import type { RefWant } from './rules/draft.ts'
 import type { KnownRef, RefEntry } from './rules/entry.ts'
 import { createInlineCommits } from './rules/inline.ts'
@@ -186,12 +186,6 @@ export function onRefEvent(refs: Refs, outer: RefContext, event: RefEvent): RefA
       return []
     case 'forks-claimed':
       onForksClaimed(refs.gc, event, context.nowMs)
-      return []
-    case 'ref-forget-nodes':
-      for (const id of event.ids) {
-        const isOnline = context.holders.standing.get(id)?.online === true
-        if (refs.roster !== undefined && !isOnline) removeFromRoster(refs.roster, id)
-      }
       return []
     case 'ref-clock':
       setClock(refs.gc, event.atMs, context.nowMs)

@@ -58,8 +58,6 @@ export type RefEvent =
   | ({ type: 'forks-claimed' } & ForksClaimed)
   /** Periodic reading of the wall clock. */
   | { type: 'ref-clock'; atMs: number }
-  /** An operator has declared these nodes lost for good. Names stop waiting for them. */
-  | { type: 'ref-forget-nodes'; ids: readonly PeerId[] }
 
 export type RefAction =
   | AntiEntropyAction
@@ -138,7 +136,7 @@ export interface DeferredRequest {
 
 export interface Refs {
   readonly table: RefTable
-  /** Undefined in a public network, where nodes come and go without notice. */
+  /** The core's roster, if its nodes share their names. Otherwise placement chooses the voters. */
   readonly roster: NodeRoster | undefined
   /** Undefined where there is no roster. */
   readonly directory: NameDirectory | undefined

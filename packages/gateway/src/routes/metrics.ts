@@ -5,7 +5,7 @@
  */
 import { X509Certificate } from 'node:crypto'
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
-import { CairnError, PIN_MARK } from '@cairn/core'
+import { CairnError, hasOneOwner, PIN_MARK } from '@cairn/core'
 import type { CairnNode, Counters, Mirror, NodeStatus, PeerInfo, RefRecordView, Verdict } from '@cairn/node'
 import { type Durations, observe } from '../http/histogram.ts'
 import type { TlsCertificate } from '../http/tls.ts'
@@ -85,7 +85,7 @@ function cachedNames(node: CairnNode): () => Promise<RefRecordView[] | undefined
     const startedMs = performance.now()
     if (cached !== undefined && startedMs < cached.untilMs) return cached.refs
     try {
-      const all = await node.refs.list(node.network.open ? node.id : undefined)
+      const all = await node.refs.list(hasOneOwner(node.network) ? undefined : node.id)
       const refs = all.filter(({ metadata }) => !(PIN_MARK in metadata))
       cached = { refs, untilMs: startedMs + REUSE_FACTOR * (performance.now() - startedMs) }
       return refs

@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { CairnError, isUnreadable, omitUndefined } from '@cairn/core'
+import { CairnError, hasOneOwner, isUnreadable, omitUndefined } from '@cairn/core'
 import {
   type Buckets,
   type CairnNode,
@@ -79,7 +79,7 @@ export function keyRingOf(node: CairnNode): KeyRing {
   return createKeyRing({
     ...{ files, buckets, seal, open: unseal, ownerSealers },
     clock: node.clock,
-    hasOtherReaders: () => !node.network.open && node.peers().length > 1,
+    hasOtherReaders: () => hasOneOwner(node.network) && node.peers().length > 1,
     isInMajority: () => isInMajority(node.peers())
   })
 }

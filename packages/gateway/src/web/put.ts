@@ -1,6 +1,6 @@
 /** `PUT` and `DELETE` of `/name/NAME/path`: writes of single files, chunked by the node. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { CairnError, fromRefName } from '@cairn/core'
+import { CairnError, fromRefName, isPersonal } from '@cairn/core'
 import type { OpenBucket } from '@cairn/node'
 import { addObject, bucketIn, changeObject, mayOnlyAdd, type Principal } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
@@ -72,7 +72,7 @@ async function openBucket({ buckets, network }: WritableSite, name: string): Pro
   } catch (error) {
     if (!CairnError.is(error, 'NOT_FOUND')) throw error
   }
-  if (network.rules === undefined) return undefined
+  if (!isPersonal(network)) return undefined
   await buckets.create(name)
   return await buckets.snapshot(name)
 }

@@ -33,7 +33,7 @@ export interface AccessSync {
 }
 
 export function startAccessSync(shell: AccessSyncDeps, saved: SyncedAccess | undefined): AccessSync {
-  const { home, core, privateNetwork } = shell
+  const { home, core, claimer, privateNetwork } = shell
   const lastUses = createLastUses(saved?.lastUses ?? [], () => Date.now())
   const hashes = new Map(Object.entries(saved?.tokenHashes ?? {}) as [PeerId, string][])
   /** The nodes that have this node's latest report. */
@@ -62,7 +62,7 @@ export function startAccessSync(shell: AccessSyncDeps, saved: SyncedAccess | und
     void save()
   }
   const exchange: AccessSync['exchange'] = async (peers = privatePeers(shell)) => {
-    if (privateNetwork === undefined) return
+    if (!claimer.shared) return
     for (const peer of peers) upToDate.add(peer)
     try {
       const { answers, silent } = await queryNodes(shell, SYNC, ownReport(), peers)
@@ -74,7 +74,7 @@ export function startAccessSync(shell: AccessSyncDeps, saved: SyncedAccess | und
     }
   }
 
-  if (privateNetwork !== undefined) {
+  if (claimer.shared) {
     serveQuery(shell, SYNC, (theirs, from) => {
       receive(from, theirs)
       return ownReport()
@@ -97,7 +97,7 @@ export function startAccessSync(shell: AccessSyncDeps, saved: SyncedAccess | und
     isMemberToken: (hash) =>
       [...hashes].some(
         ([id, theirs]) =>
-          theirs === hash && privateNetwork?.gatekeeper.admits(id) && core.refs.roster?.nodes.has(id)
+          theirs === hash && privateNetwork?.gatekeeper.admits(id) && core.roster?.nodes.has(id)
       ),
     stop() {
       isStopped = true

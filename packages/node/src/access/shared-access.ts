@@ -30,14 +30,14 @@ const USE_CODE = {
   workMs: 7_000
 }
 
-/** Undefined in an open or public network. */
+/** Undefined unless all nodes have one owner. */
 export function sharedAccessOf(
   shell: SharedAccessDeps,
   options: CredentialStoreOptions
 ): VersionedAccess | undefined {
   const { privateNetwork, network } = shell
   const { secret } = network
-  if (privateNetwork === undefined || secret === undefined) return undefined
+  if (!shell.claimer.shared || privateNetwork === undefined || secret === undefined) return undefined
   return {
     store: createCredentialStore({ ...options, isInMajority: () => isInMajority(peersOf(shell)) }),
     secret: () => sealingSecrets(privateNetwork.gatekeeper, secret)[0] as string,

@@ -157,11 +157,14 @@ export interface ProofOptions {
 export interface NetworkInfo {
   /** 32 hexadecimal digits. */
   id: string
+  /** Anyone may join. Otherwise a node needs an invite. */
   open: boolean
+  /** Each person owns their data. Absent up to release 0.4.0, where `rules` implies it. */
+  personal?: boolean
   replicas: number
   /**
-   * The key shared by all nodes, which lets any of them update the network's names. Absent in an open
-   * network.
+   * The key shared by all nodes, which lets any of them update the network's names. Only a private network
+   * has one.
    */
   owner?: PeerId
   /** Whether this node compresses new blocks. Absent up to release 0.2.0. */
@@ -170,7 +173,7 @@ export interface NetworkInfo {
   readonly minCopies?: number | 'majority'
   /** The admission rules of a permissionless network. Absent otherwise. */
   rules?: SeatRules
-  /** In a public network: the other nodes with this node's encryption key. It can update their names. */
+  /** In a `personal` network: the other nodes with this node's encryption key. It can update their names. */
   readonly siblings?: readonly PeerId[]
 }
 

@@ -26,9 +26,9 @@ function admit({ store }: DeleteReserveDeps, keys: readonly BlockKey[]): void {
   for (const key of keys) known.set(key, true)
 }
 
-/** Not offered in a public network, where a stranger could exhaust the reserve. */
+/** Not offered to other persons, who could exhaust the reserve. */
 export function serveDeleteReserve(shell: DeleteReserveDeps): void {
-  if (shell.network.genesis !== undefined) return
+  if (shell.network.personal) return
   shell.rpcHandlers.set(SUBJECT, async (_, message) => {
     admit(shell, decode(keysCodec, message))
     return OK

@@ -92,7 +92,7 @@ export function holdDownload({ store }: Pick<Shell, 'store'>, cid: CID): () => v
 }
 
 export function serveDownloadHolds(shell: DownloadHoldsDeps): void {
-  if (shell.network.genesis === undefined) serveQuery(shell, HOLDS, (keys) => heldLocally(shell, keys))
+  if (!shell.network.personal) serveQuery(shell, HOLDS, (keys) => heldLocally(shell, keys))
 }
 
 /**
@@ -104,7 +104,7 @@ export async function heldByDownloads(
   keys: readonly BlockKey[]
 ): Promise<Set<BlockKey>> {
   const online = [...shell.core.holders.standing].filter(([id, { online }]) => online && id !== shell.id)
-  const peers = shell.network.genesis === undefined ? online.slice(0, QUERIED_MAX).map(([id]) => id) : []
+  const peers = shell.network.personal ? [] : online.slice(0, QUERIED_MAX).map(([id]) => id)
   const held = new Set<BlockKey>()
   for (let at = 0; at < keys.length; at += KEYS_MAX) {
     const batch = keys.slice(at, at + KEYS_MAX)

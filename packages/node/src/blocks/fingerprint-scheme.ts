@@ -17,8 +17,8 @@ const USE = 'cairn fingerprint sums 1'
 const FIRST_READ_MS_MAX = 10_000
 
 /** Derived from the founding secret, which no expulsion changes: a new one would mean reading every row. */
-export function sumSecret({ id, secret }: Network): string {
-  if (secret === undefined) return ''
+export function sumSecret({ id, secret, personal }: Network): string {
+  if (secret === undefined || personal) return '' // whoever has the key can make two sums collide
   return Buffer.from(hkdfSync('sha256', Buffer.from(secret, 'base64url'), id, USE, SECRET_BYTES)).toString(
     'hex'
   )
@@ -28,8 +28,8 @@ export function sumSecret({ id, secret }: Network): string {
  * Sums need a secret. They are also withheld while the store is upgraded, so that the network compares the
  * `sorted` fingerprints that it has ready.
  */
-function ownScheme({ secret }: Network, isUpgrading: boolean): FingerprintScheme {
-  return secret === undefined || isUpgrading ? 'sorted' : 'sum'
+function ownScheme(network: Network, isUpgrading: boolean): FingerprintScheme {
+  return sumSecret(network) === '' || isUpgrading ? 'sorted' : 'sum'
 }
 
 export function gossipedVersion(network: Network, isUpgrading: boolean): string {

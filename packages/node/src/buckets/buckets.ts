@@ -99,7 +99,7 @@ export function createBuckets(
   const { folded, foldAll } = startFolds(shell, bucketRefs, committer)
 
   const create: MinCopiesParts['create'] = async (typed, options, minCopies) => {
-    const { encrypt = shell.network.genesis !== undefined } = options ?? {}
+    const { encrypt = shell.network.personal === true } = options ?? {}
     const empty = async () => {
       if (minCopies) checkCopies(shell)
       return { ...(await (encrypt ? newEncryptedBucket(shell) : newPlainBucket(typed))), minCopies }

@@ -259,7 +259,7 @@ function secretWithoutIndex(
   { name, metadata }: BucketRef,
   secrets: readonly Uint8Array[]
 ) {
-  if (COUNTED_MARK in metadata || shell.network.genesis !== undefined) return secrets[0] ?? noKey(name)
+  if (COUNTED_MARK in metadata || shell.network.personal) return secrets[0] ?? noKey(name)
   // Rules need counters, which mark an encrypted bucket. A put may have replaced a plain tree.
   const isPlain = RULES_MARK in metadata || (PLAIN_MARK in metadata && metadata.put === undefined)
   if (isPlain || name === KEYS_BUCKET) return undefined

@@ -35,7 +35,7 @@ const ROSTER = { subject: 'roster', request: NO_CONTENT, response: list(peerIdCo
 
 export function serveRoster(shell: Pick<Shell, 'privateNetwork' | 'core' | 'rpcHandlers'>): void {
   if (shell.privateNetwork === undefined) return
-  serveQuery(shell, ROSTER, () => [...(shell.core.refs.roster?.nodes.keys() ?? [])])
+  serveQuery(shell, ROSTER, () => [...(shell.core.roster?.nodes.keys() ?? [])])
 }
 
 /**
@@ -98,7 +98,7 @@ async function replaceSecret(
   const rosters = await pollRosters(shell, remainingNodes(shell, target))
   shell.usable()
   await gatekeeper.update((admission, context) => {
-    const issuer = { self: shell.id, target, roster: shell.core.refs.roster, admission }
+    const issuer = { self: shell.id, target, roster: shell.core.roster, admission }
     const poll = mergeRosters(remainingNodes(shell, target), rosters, issuer)
     if (!poll.hasMajority && force !== true) throw noMajority(shell, poll)
     return revoke(admission, { target, name: target && shell.nameOf(target), members: poll.members }, context)
@@ -130,7 +130,7 @@ async function confirmations(shell: ExpelDeps): Promise<Revocation> {
   const { gatekeeper, sync } = privateNetworkOf(shell)
   const confirm = (peer: PeerId) => sync.withPeer(peer).then(() => true)
   const { answers: confirmed } = await callNodes(shell, CONFIRMATION, privatePeers(shell), confirm)
-  const gone = shell.core.refs.roster?.removed
+  const gone = shell.core.roster?.removed
   const members = [...(gatekeeper.admission().members ?? [])].filter((id) => gone?.has(id) !== true)
   return {
     nodes: members.map((id) => ({

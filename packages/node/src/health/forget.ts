@@ -129,12 +129,12 @@ async function forgetHere(shell: ForgetDeps, lost: readonly ForgottenMember[]): 
 }
 
 /** Includes the forgotten nodes. */
-export function allNodes({ core: { membership, refs }, nameOf }: Pick<Shell, 'core' | 'nameOf'>): Member[] {
+export function allNodes({ core: { membership, roster }, nameOf }: Pick<Shell, 'core' | 'nameOf'>): Member[] {
   const unknown = { incarnation: 0, capacity: 0, full: false, version: '', zone: undefined, http: undefined }
   // Of a node that has not been seen since this node started, only the id and addresses are known.
   // The roster may have more nodes than membership remembers. Names wait for them until they are forgotten.
   const missed = new Map(missedMembers(membership).map(({ id, addresses }) => [id, addresses]))
-  const remembered = [...new Set([...missed.keys(), ...(refs.roster?.nodes.keys() ?? [])])]
+  const remembered = [...new Set([...missed.keys(), ...(roster?.nodes.keys() ?? [])])]
     .filter((id) => id !== membership.self && !membership.table.known.has(id))
     .map(
       (id): Member => ({ ...unknown, id, addresses: missed.get(id) ?? [], name: nameOf(id), state: 'dead' })

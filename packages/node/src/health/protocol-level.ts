@@ -29,9 +29,9 @@ export async function persistLevel(shell: LevelDeps, { level }: { level: number 
     if (levelOfVersion(version) < level) shell.transport.disconnect(id)
 }
 
-/** Undefined unless the network is private. */
+/** Undefined unless nodes join by invite. */
 export function protocolStatus({ core, nameOf }: Pick<Shell, 'core' | 'nameOf'>): ProtocolStatus | undefined {
-  if (core.refs.roster === undefined) return undefined
+  if (core.roster === undefined) return undefined
   const heldBackBy = levelHeldBackBy(core).map((id) => {
     return { id, name: nameOf(id), reason: reasonOf(core.membership.table.known.get(id)?.member) }
   })

@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as wait } from 'node:timers/promises'
-import { members, type PeerId, SCRUB_RUN_BYTES, type ScrubMessage } from '@cairn/core'
+import { hasOneOwner, members, type PeerId, SCRUB_RUN_BYTES, type ScrubMessage } from '@cairn/core'
 import type { CairnNode, MemberScrub, ScrubProgress } from '../api/node.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -37,7 +37,7 @@ export function createNetworkScrubs(
 
   const begin = (run: string): ScrubReply => {
     const refused: ScrubReply = { type: 'scrub-progress', run, state: 'refused', ...NO_PROGRESS }
-    if (shell().network.open || performance.now() - lastStartMs < START_INTERVAL_MS) return refused
+    if (!hasOneOwner(shell().network) || performance.now() - lastStartMs < START_INTERVAL_MS) return refused
     lastStartMs = performance.now()
     const record = (state: ScrubReply['state'], progress: Partial<ScrubProgress>): void => {
       served.set(run, { ...(served.get(run) ?? refused), state, ...progress })

@@ -1,6 +1,6 @@
 /**
  * The key that signs the claims of refs. A private network derives one shared key from the network secret, so
- * any node can end a claim even if its creator is lost. In an open network it is this node's key.
+ * any node can end a claim even if its creator is lost. In any other network it is this node's key.
  */
 import { hkdfSync } from 'node:crypto'
 import type { Crypto, PeerId } from '@cairn/core'
@@ -19,11 +19,11 @@ export interface Claimer {
 }
 
 export async function claimerOf(
-  { id, secret }: Pick<Network, 'id' | 'secret'>,
+  { id, secret, personal }: Pick<Network, 'id' | 'secret' | 'personal'>,
   own: Identity,
   cryptoFor = cryptoOf
 ): Promise<Claimer> {
-  if (secret === undefined) return { id: own.id, crypto: cryptoFor(own), shared: false }
+  if (secret === undefined || personal) return { id: own.id, crypto: cryptoFor(own), shared: false }
   const from = Buffer.from(secret, 'base64url')
   const seed = new Uint8Array(hkdfSync('sha256', from, Buffer.from(id, 'hex'), USE, SEED_BYTES))
   const identity = identityFromSeed(seed)

@@ -390,7 +390,7 @@ export async function removeRunning(home: string): Promise<void> {
 export interface HomeInfo {
   id: PeerId
   name: string
-  network: { id: string; open: boolean; replicas: number; rules?: SeatRules } | undefined
+  network: { id: string; open: boolean; personal?: true; replicas: number; rules?: SeatRules } | undefined
   /** The live process that holds the lock. */
   pid?: number
   /** The URL of its HTTP API. */
@@ -416,8 +416,8 @@ export async function readHome(path: string): Promise<HomeInfo | undefined> {
   }
 }
 
-function networkInfoOf({ id, open, replicas, genesis }: Network): NonNullable<HomeInfo['network']> {
-  return { id, open, replicas, ...(genesis && { rules: genesis.rules }) }
+function networkInfoOf({ id, open, personal, replicas, genesis }: Network): NonNullable<HomeInfo['network']> {
+  return { id, open, replicas, ...(personal && { personal }), ...(genesis && { rules: genesis.rules }) }
 }
 
 async function readRunning(home: string): Promise<Partial<Running>> {

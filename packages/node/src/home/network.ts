@@ -28,12 +28,14 @@ export interface Network {
   /** 32 hexadecimal digits. */
   id: string
   open: boolean
+  /** Each person owns their data. */
+  personal?: true
   replicas: number
   /**
    * The founding secret, base64url of 32 bytes. Absent in an open network. `gatekeeper.ts` has later ones.
    */
   secret?: string
-  /** Present only in a permissionless network, which is also `open`. */
+  /** Present only in a permissionless network, which is also `open` and `personal`. */
   genesis?: Genesis
 }
 
@@ -46,7 +48,7 @@ export type Credentials = Partial<Network> & {
 }
 
 export const isPublic = (own: Credentials): boolean => own.genesis !== undefined || own.isPublic === true
-export const isPrivate = (own: Credentials): boolean => own.secret !== undefined || own.invite !== undefined
+export const isByInvite = (own: Credentials): boolean => own.secret !== undefined || own.invite !== undefined
 
 /** Undefined until the node has joined. */
 export function completeNetwork({ isPublic: _, invite: __, ...known }: Credentials): Network | undefined {
@@ -80,7 +82,8 @@ export function newNetwork(options: {
 }
 
 export function networkOf(genesis: Genesis): Network {
-  return { id: genesisId(encodeGenesis(genesis)), open: true, replicas: genesis.replicas, genesis }
+  const id = genesisId(encodeGenesis(genesis))
+  return { id, open: true, personal: true, replicas: genesis.replicas, genesis }
 }
 
 /** The string that lets another machine join. @param addresses with `/p2p/PEER`, the best first */

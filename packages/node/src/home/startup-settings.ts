@@ -1,6 +1,6 @@
 /** Resolution of startup settings: given options, then stored settings, then defaults. */
 import { isDeepStrictEqual } from 'node:util'
-import { CairnError, counted, omitUndefined } from '@cairn/core'
+import { CairnError, counted, networkKind, omitUndefined } from '@cairn/core'
 import { CAPACITY_MIN } from '@cairn/store'
 import type { NodeOptions } from '../api/options.ts'
 import type { Home, Settings } from './home.ts'
@@ -66,8 +66,7 @@ export function warnIfIgnored({ create }: NodeOptions, known: Network | undefine
     replicas !== known.replicas ||
     (rules !== undefined && !isDeepStrictEqual({ ...rules }, { ...known.genesis?.rules }))
   if (!isOther) return
-  const kind = known.genesis === undefined ? (known.open ? 'open' : 'private') : 'public'
-  const is = `${kind}, ${counted(known.replicas, 'replica')}`
+  const is = `${networkKind(known)}, ${counted(known.replicas, 'replica')}`
   notices.push(
     `this data directory already has a network (${known.id}: ${is}), which is unchanged. ` +
       'To create another, use a new data directory: --home DIR'

@@ -30,13 +30,13 @@ const signerOf = (key: Identity): Claimer => ({ id: key.id, crypto: cryptoOf(key
 const sorted = (signers: Claimer[]): Claimer[] => signers.sort((a, b) => (a.id < b.id ? -1 : 1))
 
 export async function openSiblings(shell: SiblingsDeps): Promise<Siblings> {
-  const isPublic = shell.network.genesis !== undefined
-  let signers = isPublic ? sorted((await readSiblings(shell.home.path)).map(signerOf)) : []
+  const { personal } = shell.network
+  let signers = personal ? sorted((await readSiblings(shell.home.path)).map(signerOf)) : []
   return {
     signers: () => signers,
     async exchangeKeys() {
       const [secret] = await shell.secrets()
-      if (!isPublic || secret === undefined) return
+      if (!personal || secret === undefined) return
       const escrow = escrowOf(shell, secret)
       const keys = await escrow.keys()
       const found = keys.filter(({ id }) => id !== shell.id && !signers.some((known) => known.id === id))

@@ -6,7 +6,7 @@
 import { CairnError, isError, LEVEL_MIN, type PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import { isLoopback, isOfThisMachine, usableAddresses, withoutPeer } from '../channels/address.ts'
-import { type Credentials, isPrivate, isPublic } from '../home/network.ts'
+import { type Credentials, isByInvite, isPublic } from '../home/network.ts'
 import type { Admitted, Handshake, HandshakeContext, Role } from './handshake.ts'
 import { isUnready, wrongSecret } from './handshake-errors.ts'
 import { openHandshake } from './open-handshake.ts'
@@ -228,7 +228,7 @@ async function negotiate(state: LinkState, connection: Connection, signal: Abort
   const id = idOf(connection)
   let offers = handshakesOf(state)
   if (isPublic(credentials)) offers = [publicHandshake]
-  else if (credentials.open === undefined && !isPrivate(credentials))
+  else if (credentials.open === undefined && !isByInvite(credentials))
     offers = [publicHandshake, openHandshake]
   try {
     const protocols = offers.map(({ protocol }) => protocol)

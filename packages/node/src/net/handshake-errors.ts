@@ -1,7 +1,7 @@
 /** The reasons for which a handshake is refused, and the error that each side reports. */
 import { CairnError, type Exclusion, type PeerId } from '@cairn/core'
 import type { InviteTerms } from '../home/invite-key.ts'
-import { type Credentials, isPrivate } from '../home/network.ts'
+import { type Credentials, isByInvite } from '../home/network.ts'
 
 /** In the wire order of the private handshake. */
 export const REASONS = [
@@ -33,7 +33,7 @@ export function refusalReceived(
     case 'network':
       return wrongNetwork(credentials.id, theirNetwork)
     case 'secret':
-      if (isPrivate(credentials)) return wrongSecret(peer)
+      if (isByInvite(credentials)) return wrongSecret(peer)
       return denied(
         `${peer} belongs to a private network, which requires an invite`,
         'join with the whole line that `cairn invite` prints on a node of the network'

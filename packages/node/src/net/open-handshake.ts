@@ -10,7 +10,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { bool, fixed, oneOf, optional, PROTOCOL_VERSION, struct, u8, union } from '@cairn/core'
-import { isPrivate } from '../home/network.ts'
+import { isByInvite } from '../home/network.ts'
 import {
   addressesCodec,
   defineHandshake,
@@ -46,8 +46,8 @@ export const openHandshake = defineHandshake({
     const { network: id, open } = await exchange.receive('challenge')
     if (own.id !== undefined && own.id !== id) throw wrongNetwork(own.id, id)
     // A later release would have chosen the private handshake, which this node offered first.
-    if (!open && isPrivate(own)) return exchange.refuseOutdated()
-    if (!open || isPrivate(own)) return exchange.refuse('secret')
+    if (!open && isByInvite(own)) return exchange.refuseOutdated()
+    if (!open || isByInvite(own)) return exchange.refuse('secret')
     await exchange.send({ type: 'answer', proof: undefined, addresses: exchange.addresses })
     const { replicas, addresses } = await exchange.receive('welcome')
     return { network: { id, open, replicas }, addresses }

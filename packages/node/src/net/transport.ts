@@ -134,7 +134,7 @@ function createComponents(
         throw error
       }
     },
-    isPrivate: () => credentials.secret !== undefined
+    isPrivate: () => credentials.secret !== undefined && !credentials.personal
   })
   const uplink = createUplink(links.isLocal)
   const withScheduler = createChannelScheduler(uplink, stallMs.bulk)

@@ -77,6 +77,7 @@ export const NODE_ROUTES = [
       ...{ id: peer, name: text, version: text, api: number, addresses: z.array(text), home: text },
       network: z.object({
         ...{ id: text, open: flag, replicas: number, owner: peer.optional() },
+        personal: flag.optional(),
         compression: flag.optional(),
         minCopies: MIN_COPIES.optional(),
         rules: z.record(z.string(), number).optional(),

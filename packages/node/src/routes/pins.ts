@@ -1,5 +1,7 @@
 /** Routes of pins. */
+
 import { parseCid } from '@cairn/blocks'
+import { hasOneOwner } from '@cairn/core'
 import * as z from 'zod'
 import type { Pin } from '../api/index.ts'
 import { parseOwner } from './owner.ts'
@@ -42,7 +44,7 @@ export const PIN_ROUTES = [
     response: z.object({ pins: z.array(pin), all: flag }),
     run: async ({ node, query: { owner } }) => ({
       pins: await node.pins(owner === undefined ? undefined : parseOwner(owner, node.id)),
-      all: !node.network.open
+      all: hasOneOwner(node.network)
     })
   }),
   route('pin', 'POST /v1/pins/:cid', {

@@ -11,7 +11,7 @@ export type ExclusionDeps = Pick<Shell, 'privateNetwork' | 'core' | 'nameOf'>
 
 /** Why the other nodes refuse this one, if they do. */
 export function ownExclusion({ privateNetwork, core, nameOf }: ExclusionDeps): CairnError | undefined {
-  const { roster } = core.refs
+  const { roster } = core
   if (privateNetwork === undefined || roster === undefined) return undefined
   const refusal = credibleRefusal(privateNetwork.refusals, {
     admission: privateNetwork.gatekeeper.admission(),

@@ -6,7 +6,7 @@ import type { Ed25519PrivateKey } from '@libp2p/interface'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import type { OutEntry } from '../../src/channels/frame.ts'
 import { openGatekeeper } from '../../src/home/gatekeeper.ts'
-import { type Credentials, isPrivate, type Network, newNetwork } from '../../src/home/network.ts'
+import { type Credentials, isByInvite, type Network, newNetwork } from '../../src/home/network.ts'
 import type { BulkServer } from '../../src/net/bulk-server.ts'
 import type { PrivateAdmission } from '../../src/net/private-handshake.ts'
 import { openTransport } from '../../src/net/transport.ts'
@@ -71,7 +71,7 @@ export async function membershipOf(
     async checkClock() {},
     log() {}
   }
-  return { privateKey, admission: { ...admission }, ...(isPrivate(admission) && { privateAdmission }) }
+  return { privateKey, admission: { ...admission }, ...(isByInvite(admission) && { privateAdmission }) }
 }
 
 export async function openPeer(admission: Credentials, options: TestPeerOptions = {}): Promise<TestPeer> {
