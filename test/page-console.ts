@@ -147,6 +147,10 @@ for (const screen of ['desktop', 'phone'] as const) {
           .first()
           .waitFor({ state: 'attached' })
         assert.ok(await showsFirstEntry(page))
+        if (screen === 'phone') await choose(page, 'Show copies', 'a.txt')
+        else await button(page.getByRole('row', { name: /a\.txt/ }), '1 of 1').click()
+        await dialog(page, 'Copies of "a.txt"').getByText('5 B in 1 block, on 1 node').waitFor()
+        await finish(page, 'Copies')
         await editFolder(page, client)
 
         await pickFile(page, () => button(page, 'Upload').click(), 'b.txt', 'new')

@@ -2,8 +2,8 @@
 import { CairnError } from '@cairn/core'
 import { Download, FolderOpen, ImageDown, TriangleAlert } from 'lucide'
 import type { ComponentChildren } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
-import { useLoaded, useObjectUrl } from '../controls/action.tsx'
+import { useState } from 'preact/hooks'
+import { useLoaded, useNearScreen, useObjectUrl } from '../controls/action.tsx'
 import { FileIcon, Icon } from '../controls/icon.tsx'
 import { type Crumb, Empty, Heading, Loading } from '../controls/layout.tsx'
 import { type Action, available } from '../controls/menu.tsx'
@@ -30,6 +30,8 @@ export interface BrowserProps {
   /** Actions besides Download: on the open folder or file, and on entries of the folder. */
   actionsOfOpen?(item: Item): { primary?: Action | false; menu: Action[] }
   actionsOf?(items: readonly Item[]): Action[]
+  /** Further columns of a folder's table. */
+  columns?: Record<string, (item: Item) => ComponentChildren>
   /** Rendered in an open folder. */
   children?: ComponentChildren
 }
@@ -103,6 +105,7 @@ function Folder({
   hrefOf,
   storedMs,
   actionsOf,
+  columns = {},
   listing,
   query,
   setQuery,
@@ -127,6 +130,7 @@ function Folder({
       {needsConsent && !mayLoadOriginals.value && <Consent />}
       <Table
         rows={rows}
+        columns={columns}
         actionsOf={(items) => available(downloadAction(source, items), ...(actionsOf?.(items) ?? []))}
         empty={<Empty icon={FolderOpen} title="This folder is empty" />}
         tile={(row) => <Tile source={source} item={row} onNeedsConsent={() => setNeedsConsent(true)} />}
@@ -166,15 +170,7 @@ function Consent() {
 
 /** Holds its thumbnail only while it is near the screen. If none can be had, it shows an icon. */
 function Tile({ source, item, onNeedsConsent }: { source: Source; item: Item; onNeedsConsent(): void }) {
-  const frame = useRef<HTMLDivElement>(null)
-  const [isNear, setNear] = useState(false)
-  useEffect(() => {
-    const onChange: IntersectionObserverCallback = (changes) =>
-      setNear(changes.at(-1)?.isIntersecting === true)
-    const observer = new IntersectionObserver(onChange, { rootMargin: '200px' })
-    if (isImage(item) && frame.current) observer.observe(frame.current)
-    return () => observer.disconnect()
-  }, [])
+  const [frame, isNear] = useNearScreen<HTMLDivElement>(isImage(item))
   const { value } = useLoaded(
     async (signal) => {
       const thumbnail = isNear ? await thumbnailOf(source, item, signal) : undefined

@@ -1,5 +1,5 @@
 /** Hooks for loading data, for running a user's action with its progress and error, and for shortcuts. */
-import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type { Report } from '../state/tasks.ts'
 import { printable } from '../text/printable.ts'
 import { sentence } from '../text/verdict.ts'
@@ -49,6 +49,20 @@ export function useObjectUrl(blob: Blob | undefined): string | undefined {
   const url = useMemo(() => blob && URL.createObjectURL(blob), [blob])
   useEffect(() => () => void (url && URL.revokeObjectURL(url)), [url])
   return url
+}
+
+/** Whether the element with the returned ref is on the screen, or about to be scrolled into it. */
+export function useNearScreen<T extends Element>(isWatched = true) {
+  const element = useRef<T>(null)
+  const [isNear, setNear] = useState(false)
+  useEffect(() => {
+    const onChange: IntersectionObserverCallback = (changes) =>
+      setNear(changes.at(-1)?.isIntersecting === true)
+    const observer = new IntersectionObserver(onChange, { rootMargin: '200px' })
+    if (isWatched && element.current) observer.observe(element.current)
+    return () => observer.disconnect()
+  }, [isWatched])
+  return [element, isNear] as const
 }
 
 /** Shortcuts of the page. They do not apply in text fields, dialogs and menus. */

@@ -9,8 +9,8 @@ import { Loading } from '../controls/layout.tsx'
 import { available } from '../controls/menu.tsx'
 import { type Row, Table, type TableProps } from '../controls/table.tsx'
 import { showHolders } from '../network/holders.tsx'
-import { copiesOf, listed, type NameEntry, names, namesError } from '../state/names.ts'
-import { isOwner, node, status } from '../state/state.ts'
+import { listed, type NameEntry, names, namesError } from '../state/names.ts'
+import { isOwner, node } from '../state/state.ts'
 import { connected, reader } from '../state/unlock.ts'
 import { hashOf, type Section } from '../text/route.ts'
 import { shareAction } from './links.tsx'
@@ -113,21 +113,4 @@ function iconOf(section: Section, { name, isLocked, isEncrypted, isFolder }: Nam
   if (isLocked || isEncrypted) return <Icon of={Lock} tone="kind-locked" />
   if (section === 'Files') return <FileIcon name={name} type={isFolder ? 'directory' : 'file'} />
   return <Icon of={section === 'Buckets' ? Database : Archive} tone="kind-directory" />
-}
-
-/** Replica count of a name. It is queried only while the network is not healthy. */
-export function copiesCell(entry: NameEntry) {
-  const { root, replicas } = entry
-  const copies = status.value?.verdict === 'healthy' ? replicas : copiesOf.value.get(`${root}`)
-  if (copies === undefined) return '…'
-  return (
-    <button
-      type="button"
-      class={`copies ${copies >= replicas ? '' : copies > 1 ? 'warn' : 'bad'}`}
-      title="Show the nodes that hold it"
-      onClick={() => showHolders(entry)}
-    >
-      {copies} of {replicas}
-    </button>
-  )
 }

@@ -10,7 +10,11 @@ import { printable } from '../text/printable.ts'
 import { sentence } from '../text/verdict.ts'
 import { NetworkMap } from './map.tsx'
 
-type Content = Pick<NameEntry, 'name' | 'root'>
+export interface Content {
+  name: string
+  /** A CID or `CID/path`. */
+  root: NameEntry['root'] | string
+}
 
 export const showHolders = ({ name, root }: Content) => openDialog(<Holders name={name} root={root} />)
 

@@ -5,7 +5,8 @@ import { useLoaded } from '../controls/action.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Empty, Heading } from '../controls/layout.tsx'
 import { RecordRow } from '../controls/records.tsx'
-import { copiesCell, NameTable } from '../names/name-table.tsx'
+import { NameTable } from '../names/name-table.tsx'
+import { nameCopies } from '../network/copies.tsx'
 import { api } from '../state/api.ts'
 import { backups, type NameEntry, names } from '../state/names.ts'
 import { isOwner, rights } from '../state/state.ts'
@@ -65,7 +66,7 @@ function Schedules() {
 export function Backups() {
   const columns = {
     States: ({ name }: NameEntry) => backups.value.get(name)?.states ?? '–',
-    Copies: copiesCell
+    Copies: nameCopies
   }
   const empty = (
     <Empty icon={Archive} title="No backups yet">

@@ -1,7 +1,7 @@
 /** The file browser for a name or pin of this network, with the actions that the user's token allows. */
 import { parseCid } from '@cairn/blocks'
 import { CairnError, DEDUP_KEY, isMarked } from '@cairn/core'
-import { FolderPlus, FolderUp, History, Lock, Trash2, Upload } from 'lucide'
+import { FolderPlus, FolderUp, History, Lock, Network, Trash2, Upload } from 'lucide'
 import { Browser, Failure } from '../browser/browser.tsx'
 import { useLoaded } from '../controls/action.tsx'
 import { openDialog } from '../controls/dialog.tsx'
@@ -15,6 +15,8 @@ import { ObjectVersions } from '../names/object-versions.tsx'
 import { DeletedItems } from '../names/trash.tsx'
 import { UnlockPage } from '../names/unlock.tsx'
 import { UploadNotice } from '../names/upload-notice.tsx'
+import { EntryCopies } from '../network/copies.tsx'
+import { showHolders } from '../network/holders.tsx'
 import { mayWrite } from '../state/editing.ts'
 import type { Cid } from '../state/listing.ts'
 import { entryAt, listed, type NameEntry, names } from '../state/names.ts'
@@ -81,6 +83,14 @@ export function Browse({ at }: { at: Route }) {
   const hasVersions = ref !== undefined && isMarked(ref.metadata)
 
   const share = ({ path }: Item) => shareAction({ root, path, rootName: title, isEncrypted: !isPlain })
+  // Nodes cannot tell which blocks of encrypted content belong to one file.
+  const contentOf = ({ name, path, cid }: Item) =>
+    isPlain ? { name, root: cid ?? [root, ...path].join('/') } : { name: title, root }
+  const holders = (item: Item) => ({
+    label: 'Show copies',
+    icon: Network,
+    run: () => showHolders(contentOf(item))
+  })
   const versions = ({ type, path }: Item): Action | false =>
     hasVersions &&
     type === 'file' && {
@@ -91,7 +101,7 @@ export function Browse({ at }: { at: Route }) {
   const actionsOf = (items: readonly Item[]): Action[] => {
     const only = items.length === 1 ? items[0] : undefined
     const edits = bucket === undefined ? [] : editActions({ bucket, source, items })
-    return available(only && share(only), only && versions(only), ...edits)
+    return available(only && share(only), only && versions(only), only && holders(only), ...edits)
   }
   const actionsOfOpen = (item: Item) => {
     const isFolder = item.type === 'directory'
@@ -107,6 +117,7 @@ export function Browse({ at }: { at: Route }) {
         into && { label: 'New folder', icon: FolderPlus, run: () => newFolder(into) },
         share(item),
         at.path.length > 0 && versions(item),
+        holders(item),
         isFolder && ref && { label: 'Deleted items', icon: Trash2, run: deleted },
         ofName && bucket !== undefined && replaceAction(bucket, isFolder ? 'folder' : 'files'),
         ...(ofName ? nameActions([entry]) : [])
@@ -123,6 +134,9 @@ export function Browse({ at }: { at: Route }) {
       section={section}
       badge={!isPlain && <EncryptedBadge />}
       storedMs={storedMsOf(entry)}
+      columns={
+        entry ? { Copies: (item) => <EntryCopies content={contentOf(item)} replicas={entry.replicas} /> } : {}
+      }
       actionsOf={actionsOf}
       actionsOfOpen={actionsOfOpen}
     >

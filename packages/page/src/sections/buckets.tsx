@@ -6,8 +6,9 @@ import { useLoaded } from '../controls/action.tsx'
 import { NameDialog, openDialog } from '../controls/dialog.tsx'
 import { Empty, Heading } from '../controls/layout.tsx'
 import { settingsChanges } from '../names/bucket-settings.tsx'
-import { copiesCell, type NameRow, NameTable } from '../names/name-table.tsx'
+import { type NameRow, NameTable } from '../names/name-table.tsx'
 import { unlockToCreateBucket } from '../names/unlock.tsx'
+import { nameCopies } from '../network/copies.tsx'
 import { api, bucketPath } from '../state/api.ts'
 import { loadNames } from '../state/names.ts'
 import { isOwner } from '../state/state.ts'
@@ -27,7 +28,7 @@ const COLUMNS = {
       {usage?.noncurrentObjects ? <small>+ {sized(usage.noncurrentBytes)} in versions</small> : null}
     </>
   ),
-  Copies: copiesCell
+  Copies: nameCopies
 }
 
 export function Buckets() {

@@ -3,10 +3,11 @@ import { FolderOpen, FolderPlus, FolderUp, Trash2, Upload } from 'lucide'
 import { NameDialog, openDialog } from '../controls/dialog.tsx'
 import { DropZone, Empty, Heading } from '../controls/layout.tsx'
 import { type Action, available } from '../controls/menu.tsx'
-import { copiesCell, NameTable } from '../names/name-table.tsx'
+import { NameTable } from '../names/name-table.tsx'
 import { DeletedItems } from '../names/trash.tsx'
 import { unlockToUpload } from '../names/unlock.tsx'
 import { UploadNotice, useEncryptsUploads } from '../names/upload-notice.tsx'
+import { nameCopies } from '../network/copies.tsx'
 import { loadNames, names } from '../state/names.ts'
 import { isOwner, mayPut } from '../state/state.ts'
 import { connected } from '../state/unlock.ts'
@@ -56,7 +57,7 @@ export function Files() {
     <>
       <Heading title="Files" primary={mayPut.value && UPLOAD} menu={menu} />
       {mayPut.value && <UploadNotice isEncrypted={isEncrypted} />}
-      <NameTable section="Files" columns={{ Copies: copiesCell }} empty={empty} />
+      <NameTable section="Files" columns={{ Copies: nameCopies }} empty={empty} />
       {mayPut.value && <DropZone label="Drop to upload" onDrop={onDrop} />}
     </>
   )

@@ -6,7 +6,7 @@ import { computed, signal } from '@preact/signals'
 import { nameLines } from '../text/activity.ts'
 import type { Route } from '../text/route.ts'
 import { backupsIn, sectionOf, visibleRows } from '../text/versions.ts'
-import { client, logActivity, status } from './state.ts'
+import { logActivity, status } from './state.ts'
 import { connected, reader } from './unlock.ts'
 
 export interface NameEntry {
@@ -134,6 +134,12 @@ function ofPin(pin: NonNullable<NameEntry['pin']>): NameEntry {
   return { key, ...displayName(name), route, root, replicas, bytes, putMs, ref: undefined, pin }
 }
 
+/** The replica count of the block that has the fewest. @param target a CID or `CID/path` */
+export async function fewestCopies(target: Pin['root'] | string, signal?: AbortSignal): Promise<number> {
+  const { byCopies, blocks, wanted } = await connected().status(target, { signal })
+  return blocks === 0 ? wanted : byCopies.findIndex((count) => count > 0)
+}
+
 let counting = false
 
 /** Called after each poll. While the network is healthy, every name is fully replicated. */
@@ -143,9 +149,7 @@ export async function countCopies(): Promise<void> {
   counting = true
   try {
     for (const { root } of (names.value ?? []).slice(0, QUERIED_MAX)) {
-      const safety = await client.value?.status(root)
-      if (safety === undefined) return
-      const copies = safety.byCopies.findIndex((blocks) => blocks > 0)
+      const copies = await fewestCopies(root)
       copiesOf.value = new Map(copiesOf.value).set(`${root}`, copies)
     }
   } catch {

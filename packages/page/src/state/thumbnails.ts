@@ -5,6 +5,7 @@
 import { createLru } from '@cairn/core'
 import { signal } from '@preact/signals'
 import { ORIGINAL_BYTES_MAX, THUMBNAIL_PIXELS, THUMBNAIL_QUALITY } from '../text/thumbnail.ts'
+import { createQueue } from './queue.ts'
 import type { Item, Source } from './source.ts'
 
 /** About 1,000 photos. */
@@ -15,18 +16,8 @@ const SMALL_BYTES = 64_000
 export const mayLoadOriginals = signal(!matchMedia('(max-width: 48rem), (pointer: coarse)').matches)
 
 const made = createLru<string, Blob>({ max: CACHED_BYTES, weigh: ({ size }) => size })
-/** The end of each queue. Only tiles on the screen wait in one. */
-const queues: Promise<unknown>[] = [Promise.resolve(), Promise.resolve()]
-
-/** The node's thumbnails are queued too, so that they leave the browser connections for the rest. */
-function enqueue<T>(queue: 0 | 1, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-  const result = (queues[queue] as Promise<unknown>).then(() => {
-    signal.throwIfAborted()
-    return work()
-  })
-  queues[queue] = Promise.allSettled([result])
-  return result
-}
+/** Only tiles on the screen wait. The node's thumbnails do too, to leave the browser connections for the rest. */
+const [enqueueFetch, enqueueScaling] = [createQueue(), createQueue()]
 
 /** @returns `needs-consent` until `mayLoadOriginals` is set; undefined if the file is too large */
 export async function thumbnailOf(
@@ -36,10 +27,10 @@ export async function thumbnailOf(
 ): Promise<Blob | 'needs-consent' | undefined> {
   const { cid, path, size = 0 } = file
   const key = `${cid ?? path.join('/')}`
-  const known = made.get(key) ?? (await enqueue(0, signal, async () => source.thumbnail?.(file, signal)))
+  const known = made.get(key) ?? (await enqueueFetch(signal, async () => source.thumbnail?.(file, signal)))
   if (known !== undefined || size > ORIGINAL_BYTES_MAX) return known
   if (size > SMALL_BYTES && !mayLoadOriginals.value) return 'needs-consent'
-  return await enqueue(1, signal, async () => {
+  return await enqueueScaling(signal, async () => {
     const jpeg = await scaleDown(await source.read(file, { signal }))
     made.set(key, jpeg)
     // If the node does not take it, the only effect is that the next browser makes its own.
