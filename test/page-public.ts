@@ -5,7 +5,17 @@ import { createClient, newSeed, phraseOf, refKey } from '@cairn/client'
 import { TESTNET_RULES } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { button, finish, goTo, inBrowser, link, pickFile, review, withServedNode } from './support/web-ui.ts'
+import {
+  button,
+  finish,
+  goTo,
+  inBrowser,
+  link,
+  pickFile,
+  remote,
+  review,
+  withServedNode
+} from './support/web-ui.ts'
 
 const SECRET = new Uint8Array(32).fill(7)
 
@@ -79,6 +89,18 @@ test('with the setting, nothing is stored as plaintext unless the user has agree
         await button(page, 'Lock').click()
         await button(page, 'Unlock').waitFor()
         assert.equal(await page.evaluate(() => Object.keys(localStorage)), ['cairn-token'])
+
+        const unlocking = remote(await client.page({ secret: SECRET }))
+        await page.goto(unlocking.slice(0, -4))
+        await page.getByText('too old or too short to unlock').waitFor()
+        await page.goto(remote(await client.page({ secret: SECRET })))
+        await link(page, 'hello.txt').waitFor()
+        await page.reload()
+        await link(page, 'hello.txt').waitFor()
+        assert.is(new URL(page.url()).hash, '')
+        const stored = await page.evaluate(() => Object.values(localStorage).join())
+        for (const encoding of ['hex', 'base64url'] as const)
+          assert.not.ok((stored + unlocking).includes(Buffer.from(SECRET).toString(encoding)))
       })
     },
     { encrypt: true }

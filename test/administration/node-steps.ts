@@ -32,8 +32,9 @@ export const NODE_STEPS: Steps = {
   async 'local settings'({ client, network, node, run, request }) {
     for (const rate of ['100MB/s', 'none']) await run(`lent --upload-rate ${rate}`)
     await run('config init', { home: join(network.folder, 'new-user') })
-    const [, code] = /sign-in=(\S+)/.exec(await run('open --no-browser')) ?? []
+    const [, code] = /sign-in=([\w-]+)/.exec(await run('open --no-browser')) ?? []
     await request('POST', '/v1/sign-in', { code })
+    await request('POST', '/v1/wrapping-key', {})
     const { cid } = await client.put('unwanted'.repeat(30))
     await client.pins.rm(cid)
     await run(`refuse ${cid}`)

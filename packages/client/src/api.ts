@@ -259,8 +259,11 @@ export interface Client extends AdminCalls, AdmissionCalls {
   }
   /** Removes a dead node from the node list. It reappears if it comes back online. */
   forget(id: string, options?: Signalled): Promise<void>
-  /** A one-time sign-in URL for the first node's web UI, valid for an hour. */
-  page(): Promise<string>
+  /**
+   * A one-time sign-in URL for the first node's web UI, valid for an hour. With `secret`, it also unlocks the
+   * browser that opens it within five minutes. The secret is encrypted in the URL, and sent to no node.
+   */
+  page(options?: { secret?: Uint8Array | undefined }): Promise<string>
   /**
    * A URL that opens a file or folder as it is now, without a token. The first node serves plain content, and
    * a folder as a zip with its entries below it. A link to encrypted content leads to `fileServer`, and

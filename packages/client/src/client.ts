@@ -37,7 +37,7 @@ import { withCache } from './names/tree-cache.ts'
 import { createOrigins, createTokens } from './nodes/access.ts'
 import { adminCalls } from './nodes/admin-calls.ts'
 import { admissionCalls } from './nodes/admission.ts'
-import { toDagStatus, toGcResult, toNodeInfo, toNodeStatus, toPeers, toText, toUsage } from './nodes/json.ts'
+import { toDagStatus, toGcResult, toNodeInfo, toNodeStatus, toPeers, toUsage } from './nodes/json.ts'
 import { listOf, listOfAll } from './nodes/list.ts'
 import { createNodes, type Fetch, jsonPost, type NodeAt, type Nodes, type Post } from './nodes/nodes.ts'
 import { receiveBuffers } from './nodes/receive-buffers.ts'
@@ -316,10 +316,7 @@ function nodeCalls(nodes: Nodes, first: NodeAt, decryptName: ReturnType<typeof n
     async forget(id, { signal } = {}) {
       await nodes.json(first, { method: 'DELETE', path: `/v1/peers/${encodeURIComponent(id)}`, signal })
     },
-    async page() {
-      const reply = await nodes.json(first, { method: 'POST', path: '/v1/sign-ins' })
-      return first.url + toText(reply, 'path')
-    },
+    page: async ({ secret } = {}) => (await import('./lazy-calls.ts')).signInLink(nodes, first, secret),
     safetyWithout: async (lose, { signal } = {}) =>
       withPlainNames(await (await import('./lazy-calls.ts')).safetyWithout(nodes, lose, signal), decryptName),
     ...adminCalls(nodes, first),

@@ -151,6 +151,7 @@ const CALLS: Calls<Client> = {
   kept: [1, { ...SIGNAL, cache: true, entriesMax: true, onTooLarge: true }],
   spare: [2, SIGNAL],
   share: [1, { ...SIGNAL, lifetimeMs: true, name: true }],
+  page: [0, { secret: true }],
   link: [1, { ...SIGNAL, lifetimeMs: true, fileServer: true }],
   car: { export: [1, SIGNAL], import: [1, CAR] },
   prove: [1, WITH_PROGRESS],

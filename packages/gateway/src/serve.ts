@@ -31,6 +31,7 @@ import { createContentLinks } from './routes/signed-links.ts'
 import { DEFINITIONS } from './routes/table.ts'
 import { createThumbnails } from './routes/thumbnails.ts'
 import { sendPage, wantsPage } from './routes/web-ui.ts'
+import { createWrappingKeys } from './routes/wrapping-keys.ts'
 import { keyRingOf } from './s3/access-keys.ts'
 import { requestTotalsOf } from './s3/request-records.ts'
 
@@ -92,6 +93,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
     keyRing: keyRingOf(node),
     links: createContentLinks(node, thumbnails, Date.now),
     thumbnails,
+    wrappingKeys: createWrappingKeys(node),
     metrics: createMetrics(node, options),
     schedules: options.schedules ?? (async () => []),
     encryptsUploads: options.encrypt === true || isPersonal(node.network),
@@ -117,7 +119,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
   return {
     url,
     localUrl,
-    signIn: () => url + pathToSignIn(node),
+    signIn: () => url + pathToSignIn(node.credentials.addSignInCode()),
     held: () => ({ sending: api.bulk.uploadMemory.used(), answering: api.bulk.downloadMemory.used }),
     async close() {
       api.metrics.close()

@@ -1,7 +1,8 @@
 /** `cairn open`: open the node's web UI with a single-use sign-in link. */
 import { spawn } from 'node:child_process'
 import type { Command } from 'commander'
-import { publicLink } from '../session/home.ts'
+import { localTargets, publicLink } from '../session/home.ts'
+import { readSecret } from '../session/secret.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 export function addOpen(root: Command, program: Program): void {
@@ -10,6 +11,7 @@ export function addOpen(root: Command, program: Program): void {
     .summary('open the web UI in a browser')
     .description(
       "Open the node's web UI and print a sign-in link, valid for one browser for one hour. " +
+        "Within five minutes, a link to this machine's node also unlocks your encrypted files. " +
         'Without the link, the web UI asks for a token when it needs one.'
     )
     .option('--no-browser', 'only print the link')
@@ -17,9 +19,15 @@ export function addOpen(root: Command, program: Program): void {
 }
 
 async function open(session: Session, command: Command): Promise<void> {
-  const { out } = session
-  const url = publicLink(await (await session.firstClient()).page(), await session.targets())
+  const { home, out } = session
+  const targets = await session.targets()
+  // A node supplies the script of its web UI, so another machine's could read the key.
+  const isLocal = (await localTargets(home)).some(({ url }) => url === targets[0]?.url)
+  const secret = isLocal ? await readSecret(home) : undefined
+  const url = publicLink(await (await session.firstClient()).page({ secret }), targets)
   out.result({ url }, () => url)
+  if (new URL(url).hash.includes('&unlock='))
+    out.info('For five minutes, this link also unlocks your encrypted files. Do not pass it on.')
   if (command.opts<{ browser: boolean }>().browser && !(await startBrowser(url)))
     out.info('Could not start a browser. Open the link above in one.')
 }

@@ -204,7 +204,7 @@ export function publicLink(link: string, targets: readonly Target[]): string {
 }
 
 /** The data directory's own node, or else all running nodes of its cluster, for failover. */
-async function localTargets(home: string): Promise<Target[]> {
+export async function localTargets(home: string): Promise<Target[]> {
   const own = await targetOf(home)
   if (own !== undefined) return [own]
   const cluster = await Promise.all((await clusterHomes(home)).map((node) => targetOf(node.home)))

@@ -1,7 +1,6 @@
 /** Routes of the credentials that replace a token: S3 access keys, sign-in codes and links. */
 import { parseCid } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
-import type { CairnNode, Principal } from '@cairn/node'
 import { CREDENTIAL_FIELDS, checkIssuedHere, flag, LAST_USE, number, text } from '@cairn/node/routes'
 import * as z from 'zod'
 import { noSuchKey } from '../s3/access-keys.ts'
@@ -22,10 +21,8 @@ const s3Key = z.object({
   lastUsedMs: LAST_USE
 })
 
-/** The web UI's path with a new code. Browsers never send the fragment, and the page removes it at once. */
-export function pathToSignIn({ credentials }: Pick<CairnNode, 'credentials'>, by?: Principal): string {
-  return `/#sign-in=${credentials.addSignInCode(by)}`
-}
+/** The web UI's path with a code. Browsers never send the fragment, and the page removes it at once. */
+export const pathToSignIn = (code: string): string => `/#sign-in=${code}`
 
 export const CREDENTIAL_ROUTES = [
   jsonRoute('s3-keys', 'GET /v1/s3/keys', {
@@ -75,21 +72,35 @@ export const CREDENTIAL_ROUTES = [
   }),
   jsonRoute('add-sign-in', 'POST /v1/sign-ins', {
     summary: 'Creates a single-use sign-in link for the web UI, valid for an hour.',
-    response: z.object({ path: text }),
-    run: ({ node, principal }) => ({ path: pathToSignIn(node, principal) })
+    response: z.object({
+      path: text,
+      wrappingKey: text.describe('the browser that uses the link within five minutes receives it too')
+    }),
+    run({ node, server, principal }) {
+      const code = node.credentials.addSignInCode(principal)
+      return { path: pathToSignIn(code), wrappingKey: server.wrappingKeys.add(code) }
+    }
   }),
   jsonRoute('sign-in', 'POST /v1/sign-in', {
     summary: 'Exchanges a sign-in code for a token with full access.',
     access: 'open',
     body: z.strictObject({ code: text.max(64) }),
-    response: z.object({ token: text }),
+    response: z.object({ token: text, wrappingKey: text.optional() }),
     async run({ node, server, req, body }) {
       const token = await server.limitSignIns(req, () => node.credentials.signIn(body.code))
-      if (token !== undefined) return { token }
+      if (token !== undefined) return { token, wrappingKey: server.wrappingKeys.take(body.code) }
       throw new CairnError('UNAUTHORIZED', 'this sign-in link was already used, or is older than an hour', {
         hint: 'run cairn open for a new link'
       })
     }
+  }),
+  jsonRoute('wrapping-key', 'POST /v1/wrapping-key', {
+    summary: 'Returns the key under which the web UI stores the encryption key, for this token only.',
+    scopes: ['any'],
+    body: z.strictObject({ sealed: text.max(1_024).exactOptional().describe('from the first response') }),
+    response: z.object({ wrappingKey: text, sealed: text }),
+    run: ({ server, req, body }) =>
+      server.wrappingKeys.forStorage(`${req.headers.authorization}`, body.sealed)
   }),
   jsonRoute('link-content', 'POST /v1/content/:cid', {
     summary: 'Creates an expiring link that opens one file or folder without a token.',

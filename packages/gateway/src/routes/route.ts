@@ -11,6 +11,7 @@ import type { History } from './history.ts'
 import type { Metrics, MetricsOptions } from './metrics.ts'
 import type { ContentLinks } from './signed-links.ts'
 import type { Thumbnails } from './thumbnails.ts'
+import type { WrappingKeys } from './wrapping-keys.ts'
 
 export interface ApiServer {
   routes: readonly (Route & { doc: RouteDoc })[]
@@ -25,6 +26,7 @@ export interface ApiServer {
   /** A wrong sign-in code costs a request to every node. */
   limitSignIns: FailureLimit
   thumbnails: Thumbnails
+  wrappingKeys: WrappingKeys
   heartbeat: HeartbeatSettings
   eventStreams: number
   /** Called once the response to `stop` or `leave` has been sent. */

@@ -139,6 +139,7 @@ const SAMPLES: Samples = (reported) => ({
   expel: { body: { node: 'unknown' }, status: 404 },
   'add-sign-in': {},
   'sign-in': { body: { code: String(reported['add-sign-in']?.path).split('=')[1] } },
+  'wrapping-key': { body: {} },
   'link-content': { path: { cid: CID_TEXT }, query: { title: 'a.bin' } },
   content: {
     path: { key: String(reported['link-content']?.path).split('/')[3] ?? '', path: CID_TEXT },

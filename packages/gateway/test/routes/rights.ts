@@ -77,7 +77,7 @@ const READS = [
   ...['/v1/buckets', '/v1/buckets/:name/objects', '/v1/history', '/v1/nodes/usage', '/v1/trash'],
   ...['/v1/nodes/traffic', '/v1/thumbnails/:cid', '/v1/encrypted-thumbnails/:id']
 ]
-const ANY = ['GET /v1/node', 'GET /v1/token', 'GET /v1/upload-settings']
+const ANY = ['POST /v1/wrapping-key', 'GET /v1/node', 'GET /v1/token', 'GET /v1/upload-settings']
 const SENDS = [
   'POST /v1/quota',
   'POST /v1/uploads/:id/blocks',

@@ -166,4 +166,40 @@ links('a code signs one browser in, once', async () => {
   }
 })
 
+links('a wrapping key goes to the browser that uses the code, and later only to its token', async () => {
+  const node = loneNode()
+  const serving = await serveNode(node, { onStop: () => {} })
+  try {
+    const post = async (path: string, body: object, token = node.token) => {
+      const headers = { 'content-type': 'application/json', authorization: `Bearer ${token}` }
+      const answer = await fetch(`${serving.url}/v1/${path}`, {
+        method: 'POST',
+        headers,
+        body: JSON.stringify(body)
+      })
+      return (await answer.json()) as { path: string; wrappingKey?: string; sealed: string }
+    }
+    const { path, wrappingKey } = await post('sign-ins', {})
+    assert.ok(wrappingKey)
+    for (const expected of [wrappingKey, undefined])
+      assert.is((await post('sign-in', { code: path.split('=')[1] })).wrappingKey, expected)
+
+    const { id, token } = await node.credentials.addToken({ may: ['read'] })
+    const first = await post('wrapping-key', {}, token)
+    const open = async (sealed: string, by: string) =>
+      (await post('wrapping-key', { sealed }, by)).wrappingKey
+    assert.ok(first.wrappingKey)
+    assert.is(await open(first.sealed, token), first.wrappingKey)
+    assert.is(await open(first.sealed, node.token), undefined)
+    assert.is(
+      await open(Buffer.from(node.seal(Buffer.from('an S3 key'))).toString('base64url'), token),
+      undefined
+    )
+    await node.credentials.removeToken(id)
+    assert.is(await open(first.sealed, token), undefined)
+  } finally {
+    await serving.close()
+  }
+})
+
 links.run()

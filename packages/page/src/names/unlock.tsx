@@ -1,4 +1,5 @@
-/** Entry of the recovery phrase. It is never sent, and is stored only if the user asks for that. */
+/** Entry of the recovery phrase. It is never sent or stored. */
+import { secretOf } from '@cairn/client'
 import { KeyRound, Lock } from 'lucide'
 import type { Fields } from '../controls/action.tsx'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
@@ -6,11 +7,11 @@ import { Icon } from '../controls/icon.tsx'
 import { Empty } from '../controls/layout.tsx'
 import { ActionButton } from '../controls/menu.tsx'
 import { loadNames } from '../state/names.ts'
-import { encryptionKey } from '../state/state.ts'
+import { encryptionKey, token } from '../state/state.ts'
 import { lock, unlock } from '../state/unlock.ts'
 
 async function submit(field: Fields): Promise<void> {
-  unlock(field('phrase'), { isRemembered: field('remember') !== '' })
+  await unlock(secretOf(field('phrase')), { isRemembered: field('remember') !== '' })
   await loadNames()
 }
 
@@ -21,13 +22,15 @@ function open(title: string): Promise<void> {
         Recovery phrase
         <input name="phrase" type="password" autocomplete="off" required />
       </label>
-      <label class="choice">
-        <input name="remember" type="checkbox" />
-        Stay unlocked in this browser
-      </label>
+      {token.value !== undefined && (
+        <label class="choice">
+          <input name="remember" type="checkbox" />
+          Stay unlocked until I sign out
+        </label>
+      )}
       <p class="soft small">
-        The phrase is not sent to any node. If you stay unlocked, this browser stores it until you lock it or
-        sign out.
+        The phrase is not sent to any node. On a machine that has the key, <code>cairn open</code> unlocks
+        without it.
       </p>
       {!isSecureContext && (
         <p class="warn small">This page came over plain HTTP. Use it only on a trusted network.</p>
@@ -80,7 +83,7 @@ export function UnlockPage() {
   return (
     <div class="card locked">
       <Empty icon={Lock} title={isLocked ? 'This is encrypted' : 'That phrase does not open this'}>
-        Enter its recovery phrase to open it in this browser.
+        Enter its recovery phrase, or run <code>cairn open</code> on a machine that has the key.
       </Empty>
       <ActionButton action={UNLOCK} class="primary" />
     </div>

@@ -1,4 +1,5 @@
 /** Sign-in state: the node's token, a restricted token, or none. */
+import { unwrapSecret } from '@cairn/blocks'
 import { CairnError, createClient } from '@cairn/client'
 import { parseRoute } from '../text/route.ts'
 import { loadNames } from './names.ts'
@@ -13,7 +14,7 @@ import {
   signInError
 } from './state.ts'
 import { dismissDone } from './tasks.ts'
-import { lock, unlockIfRemembered } from './unlock.ts'
+import { forgetStoredKey, lock, unlock, unlockIfRemembered } from './unlock.ts'
 
 /** Storage key of the token. Storage is scoped to the node's address and port. */
 const TOKEN_STORAGE_KEY = 'cairn-token'
@@ -22,12 +23,11 @@ const RETRY_MS = 5_000
 
 let polling: AbortController | undefined
 
-/** The single-use sign-in code that `cairn open` and `cairn start` put into the URL. */
-const CODE = /^#sign-in=([\w-]+)$/
+/** The single-use sign-in code that `cairn open` and `cairn start` put into the URL, and the wrapped key. */
+const CODE = /^#sign-in=([\w-]+)(?:&unlock=(.*))?$/
 
 /** Starts with the stored token. A hidden tab makes no requests. */
 export function startSession(): void {
-  unlockIfRemembered()
   if (!CODE.test(location.hash)) void applyToken(localStorage.getItem(TOKEN_STORAGE_KEY) ?? undefined)
   onHash()
   addEventListener('hashchange', onHash)
@@ -38,27 +38,54 @@ export function startSession(): void {
 }
 
 function onHash(): void {
-  const [, code] = CODE.exec(location.hash) ?? []
-  if (code === undefined) {
-    dismissDone()
-    route.value = parseRoute(location.hash)
-    return
-  }
-  history.replaceState(undefined, '', '/') // first, so that the code stays out of the browser history
-  exchange(code).then(signIn, (error: Error) => {
-    signInError.value = error.message
-    void applyToken(localStorage.getItem(TOKEN_STORAGE_KEY) ?? undefined)
-  })
+  const [, code, wrapped] = CODE.exec(location.hash) ?? []
+  if (code !== undefined) history.replaceState(undefined, '', '/') // keeps it out of the browser history
+  dismissDone()
+  route.value = parseRoute(location.hash)
+  if (code === undefined) return
+  exchange(code).then(
+    (reply) => useSignInLink(reply, wrapped),
+    (error: Error) => {
+      signInError.value = error.message
+      void applyToken(localStorage.getItem(TOKEN_STORAGE_KEY) ?? undefined)
+    }
+  )
 }
 
-async function exchange(code: string): Promise<string> {
+interface SignInReply {
+  token: string
+  wrappingKey?: string | undefined
+}
+
+async function useSignInLink(
+  { token, wrappingKey }: SignInReply,
+  wrapped: string | undefined
+): Promise<void> {
+  try {
+    await signIn(token)
+    if (wrapped === undefined) return
+    const secret = wrappingKey === undefined ? undefined : await unwrapSecret(wrapped, wrappingKey)
+    if (secret === undefined)
+      throw new Error(
+        'you are signed in, but the link is too old or too short to unlock. Run cairn open again'
+      )
+    await unlock(secret, { isRemembered: true })
+    await loadNames()
+  } catch (error) {
+    signInError.value = (error as Error).message
+  }
+}
+
+async function exchange(code: string): Promise<SignInReply> {
   const response = await fetch('/v1/sign-in', {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ code })
   })
-  const reply = (await response.json()) as { token?: string; error?: { message: string; hint?: string } }
-  if (reply.token !== undefined) return reply.token
+  const reply = (await response.json()) as Partial<SignInReply> & {
+    error?: { message: string; hint?: string }
+  }
+  if (reply.token !== undefined) return { token: reply.token, wrappingKey: reply.wrappingKey }
   throw new CairnError('UNAUTHORIZED', [reply.error?.message, reply.error?.hint].filter(Boolean).join('; '))
 }
 
@@ -66,6 +93,7 @@ async function exchange(code: string): Promise<string> {
 export async function signIn(token: string): Promise<void> {
   rights.value = await rightsOf(token)
   signInError.value = ''
+  if (token !== localStorage.getItem(TOKEN_STORAGE_KEY)) forgetStoredKey() // it opens only with the old token
   localStorage.setItem(TOKEN_STORAGE_KEY, token)
   await applyToken(token)
 }
@@ -99,7 +127,12 @@ async function loadRights(token: string): Promise<void> {
     if (!CairnError.is(error, 'UNAUTHORIZED')) setTimeout(() => loadRights(token), RETRY_MS)
     return { may: [] }
   })
-  if (currentToken.value === token) rights.value = loaded
+  if (currentToken.value !== token) return
+  rights.value = loaded
+  if (loaded.may.length === 0) return
+  await unlockIfRemembered().then(loadNames, (error: Error) => {
+    signInError.value = `encrypted files stay locked: ${error.message}`
+  })
 }
 
 function restartPolling(): void {

@@ -22,7 +22,7 @@ export type Peer = PeerInfo & MapNode
 export const route = signal<Route | Section>('Files')
 export const client = signal<Client | undefined>(undefined)
 export const token = signal<string | undefined>(undefined)
-/** Derived from the recovery phrase. It is stored only if the user asks for that. */
+/** From `cairn open` or the recovery phrase. It is never stored in the clear. */
 export const encryptionKey = signal<Uint8Array | undefined>(undefined)
 export const rights = signal<Rights>({ may: [] })
 export const node = signal<NodeInfo | undefined>(undefined)

@@ -1,27 +1,43 @@
-/** Encryption and decryption in the browser, with the key from the recovery phrase. */
-import { type Client, createClient, secretOf } from '@cairn/client'
+/** Encryption and decryption in the browser, with the key from `cairn open` or from the recovery phrase. */
+import { unwrapSecret, wrapSecret } from '@cairn/blocks'
+import { type Client, createClient } from '@cairn/client'
 import { computed } from '@preact/signals'
 import { api } from './api.ts'
 import { client, encryptionKey, token } from './state.ts'
 
-/** Storage key of the recovery phrase. Storage is scoped to the node's address and port. */
-const PHRASE_STORAGE_KEY = 'cairn-phrase'
+/** Storage key of the wrapped encryption key. Storage is scoped to the node's address and port. */
+const KEY_STORAGE_KEY = 'cairn-wrapped-key'
 
-/** @throws CairnError for an invalid phrase */
-export function unlock(phrase: string, { isRemembered }: { isRemembered: boolean }): void {
-  encryptionKey.value = secretOf(phrase)
-  if (isRemembered) localStorage.setItem(PHRASE_STORAGE_KEY, phrase)
-  else localStorage.removeItem(PHRASE_STORAGE_KEY)
+/** Only the node can open `sealed`, and it does so only while this browser's token is valid. */
+const wrappingKeyOf = (earlier: { sealed?: string }) =>
+  api<{ wrappingKey: string; sealed: string }>('POST', 'wrapping-key', earlier)
+
+/** @param isRemembered needs a token */
+export async function unlock(secret: Uint8Array, { isRemembered }: { isRemembered: boolean }): Promise<void> {
+  if (isRemembered) {
+    const { wrappingKey, sealed } = await wrappingKeyOf({})
+    localStorage.setItem(KEY_STORAGE_KEY, `${sealed} ${await wrapSecret(secret, wrappingKey)}`)
+  } else forgetStoredKey()
+  encryptionKey.value = secret
+}
+
+export function forgetStoredKey(): void {
+  localStorage.removeItem(KEY_STORAGE_KEY)
 }
 
 export function lock(): void {
-  localStorage.removeItem(PHRASE_STORAGE_KEY)
+  forgetStoredKey()
   encryptionKey.value = undefined
 }
 
-export function unlockIfRemembered(): void {
-  const phrase = localStorage.getItem(PHRASE_STORAGE_KEY)
-  if (phrase !== null) encryptionKey.value = secretOf(phrase)
+/** @throws Error if the node does not open the wrapping key */
+export async function unlockIfRemembered(): Promise<void> {
+  const stored = localStorage.getItem(KEY_STORAGE_KEY)
+  if (stored === null) return
+  const [sealed = '', wrapped = ''] = stored.split(' ')
+  const secret = await unwrapSecret(wrapped, (await wrappingKeyOf({ sealed })).wrappingKey)
+  // The user may have locked or signed out meanwhile.
+  if (localStorage.getItem(KEY_STORAGE_KEY) === stored) encryptionKey.value = secret
 }
 
 /** The client for reads. Once the user has unlocked, it decrypts names and content. */
