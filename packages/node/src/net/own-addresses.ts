@@ -108,7 +108,7 @@ export interface OwnAddresses {
 
 export interface OwnAddressesOptions {
   bindings: readonly Binding[]
-  /** If not empty, replaces the bound addresses. Port 0 stands for the port that this node listens on. */
+  /** If not empty, replaces the bound addresses outside the LAN. Port 0 stands for the listening port. */
   advertise: readonly string[]
   bound(): Multiaddr[]
   isPublicNetwork(): boolean
@@ -130,8 +130,13 @@ export function createOwnAddresses(options: OwnAddressesOptions): OwnAddresses {
     const name = bindings.find((one) => hostIn(one.address) === hostIn(address))?.name
     return name === undefined ? address : `${name}/tcp/${portIn(address)}`
   }
+  // Many routers do not loop their outside address back, so neighbours need the address in the LAN.
+  const forNeighbours = (): string[] => {
+    if (advertise.some((one) => isOfThisMachine(multiaddr(one)))) return []
+    return bound().filter((one) => !isLoopback(multiaddr(one)) && !isPublicAddress(one))
+  }
   const chosen = (): string[] => {
-    if (advertise.length > 0) return isPublicNetwork() ? resolved : withPorts()
+    if (advertise.length > 0) return isPublicNetwork() ? resolved : [...withPorts(), ...forNeighbours()]
     return isPublicNetwork() ? bound() : bound().map(byName)
   }
   const configured = (): Multiaddr[] => {
