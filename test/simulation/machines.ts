@@ -97,7 +97,9 @@ machines('a database is locked until its process ends, and a power cut drops who
 machines('a router translates outgoing connections, and drops incoming ones', () =>
   inWorld(async (world) => {
     const server = createMachine(world, 'server', '198.60.0.1')
-    const home = createMachine(world, 'home', '192.168.1.2', { router: { address: '198.61.0.1' } })
+    const home = createMachine(world, 'home', '192.168.1.2', {
+      router: { address: '198.61.0.1', kind: 'cone' }
+    })
     const { received } = listening(server)
     listening(home)
     dial(home, server).write('hello')

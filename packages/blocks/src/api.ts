@@ -440,6 +440,10 @@ export interface PeerInfo extends Omit<Member, 'signature'> {
   relays?: PeerId[] | undefined
   /** The relay of this node's connection to it. Absent if that is direct. */
   via?: PeerId | undefined
+  /** How this node is connected to it. `punched` is direct, through routers. Absent without a connection. */
+  path?: 'lan' | 'direct' | 'punched' | 'relayed' | undefined
+  /** Why the path is relayed or absent. Absent until a search for a path has failed. */
+  pathReason?: string | undefined
   connected: boolean
   self: boolean
   /** Time since the peer was last online, ms. Absent while it is online, or if it was never seen. */

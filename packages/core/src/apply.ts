@@ -19,6 +19,7 @@ import { recordRemoved, recordStored } from './audits/prover.ts'
 import { slotOf } from './base/block.ts'
 import { onStoreAnswer } from './base/store-requests.ts'
 import { cancelDeletion, isGcEvent, onGcEvent, onLost } from './gc/gc.ts'
+import { relayTo } from './membership/routes.ts'
 import { step as membershipStep } from './membership/swim.ts'
 import { mirrorsOf, recordRead } from './mirrors/discovery.ts'
 import { onMirrorEvent, recheckMirrors } from './mirrors/mirrors.ts'
@@ -153,6 +154,10 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       return []
     case 'admit-only':
       if (core.roster !== undefined) restrictRoster(core.roster, event)
+      return membershipStep(core.membership, event, nowMs)
+    case 'path':
+      // The rate and the delay of a relay say nothing of a direct path.
+      if (relayTo(core.membership, event.peer) !== undefined) core.uplink.paths.delete(event.peer)
       return membershipStep(core.membership, event, nowMs)
     case 'disconnected':
       reconcileRestart(reconciler, event.peer)

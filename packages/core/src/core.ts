@@ -156,7 +156,7 @@ function compareTick(core: Core, dataMs: number): CompareAction[] {
  */
 function scopeOf(core: Core, event: CoreEvent): 'nothing' | 'comparing' | 'all' {
   if (event.type === 'tick' || event.type === 'served' || event.type === 'fetch-progress') return 'nothing'
-  if (event.type === 'path') return 'nothing'
+  if (event.type === 'path' || event.type === 'path-failed') return 'nothing'
   if (event.type !== 'message') return 'all'
   if (isGossip(event.message)) return 'nothing'
   const { type } = event.message

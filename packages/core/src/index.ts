@@ -137,6 +137,7 @@ export { missedMembers } from './membership/join.ts'
 export * from './membership/member.ts'
 export * from './membership/messages.ts'
 export { BEHIND_ROUTER, directAddressesOf, isBehindNat, siteOf } from './membership/nat-record.ts'
+export { type PathStatus, pathTo } from './membership/path-search.ts'
 export {
   LEVEL_0_4,
   LEVEL_MAX,
@@ -147,15 +148,17 @@ export {
 } from './membership/protocol-level.ts'
 export { RESERVATION_RENEWAL_MS } from './membership/relays.ts'
 export { shortestRoundTripMs } from './membership/round-trips.ts'
-export { type DialRoute, dialRoutes, onlineRelaysOf, relayTo } from './membership/routes.ts'
+export { dialRoutes, observersOf, onlineRelaysOf, relayTo } from './membership/routes.ts'
 export { type Rumour, rumourCodec } from './membership/rumour.ts'
 export { hasSigned, metadataStatement, signMetadata } from './membership/signed-metadata.ts'
 export type {
   ConnectionPath,
+  DialRoute,
   DiscoveryMode,
   KeptMember,
   Membership,
-  MembershipAction
+  MembershipAction,
+  RouteFailures
 } from './membership/state.ts'
 export * from './membership/swim.ts'
 export { enterKnown, type Known } from './membership/table.ts'

@@ -72,6 +72,7 @@ export function transportEvents(to: {
     },
     relayLimited: (reason) => log('warn', `relaying only gossip and votes, because ${reason}`),
     path: (peer, path) => dispatch({ type: 'path', peer, path }),
+    pathFailed: (peer, reasons) => dispatch({ type: 'path-failed', peer, reasons }),
     unreached: (peer) => dispatch({ type: 'unreached', peer }),
     disconnected: (peer) => dispatch({ type: 'disconnected', peer }),
     found(peer, addresses) {

@@ -13,6 +13,7 @@ import {
   dialRoutes,
   isError,
   LEVEL_MAX,
+  observersOf,
   shortestRoundTripMs
 } from '@cairn/core'
 import { type AccessSync, startAccessSync } from './access/access-sync.ts'
@@ -80,7 +81,7 @@ import { openTransport } from './net/transport.ts'
 import { perform } from './perform.ts'
 import { followLedger, openPrivateAdmission, refusalAt } from './private-network.ts'
 import { runningShell } from './running.ts'
-import { countingCrypto, countingResponder, createCounters } from './shell/counters.ts'
+import { countingCrypto, countingResponder, countPunch, createCounters } from './shell/counters.ts'
 import type { PrivateNetwork, Shell } from './shell/shell.ts'
 
 /** Limit on events buffered before the core exists, from connections made while joining. */
@@ -223,11 +224,13 @@ async function start(
     timeoutFactor: timeoutFactorOf(options.config),
     bulkPort: options.bulkPort,
     routesTo: (peer, at) => shell && dialRoutes(shell.core.membership, peer, at),
+    observers: () => (shell ? observersOf(shell.core.membership) : []),
     isBehindNat: () => shell?.core.membership.reach.isHidden === true,
     shortestRttMs: (peer) => shell && shortestRoundTripMs(shell.core.membership.probing.roundTrips, peer),
     egress: () => shell?.egress,
     on: {
       ...on,
+      punched: (outcome) => countPunch(counters, outcome),
       connected(peer, at) {
         on.connected(peer, at)
         privateNetwork?.sync.connected(peer)

@@ -33,6 +33,9 @@ const HANDLERS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction &
     // Failures are not reported: the core notices the silence and retries.
     transport.dial(addresses, peer).catch(() => undefined)
   },
+  'improve-path': ({ transport }, { peer, routes }) => transport.improvePath(peer, routes),
+  // Not returned, because shutdown must not wait for a silent peer.
+  'check-path': ({ transport }, { peer }) => void transport.checkPath(peer),
   async 'dial-anew'({ transport, dispatch }, { peer }) {
     dispatch({
       type: 'dialled-anew',

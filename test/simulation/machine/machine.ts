@@ -28,6 +28,11 @@ export interface World {
 /** A NAT router. It translates the source of outgoing connections, and drops incoming ones. */
 export interface Router {
   address: string
+  /**
+   * A `cone` keeps the local port, so it can be punched. A `symmetric` router gives each connection another
+   * one, so that homes behind it stay relayed.
+   */
+  readonly kind: 'cone' | 'symmetric'
 }
 
 /** A machine's link to the network. Only the upload direction has a limited rate. */
@@ -57,6 +62,8 @@ export interface Machine {
   lastPid: number
   lastPort: number
   readonly listeners: Map<number, Listener>
+  /** The sockets that are dialling from a chosen port. */
+  readonly punching: Set<Socket>
   readonly processes: Map<number, Process>
 }
 
@@ -101,6 +108,7 @@ export function createMachine(
     lastPid: 1,
     lastPort: EPHEMERAL_PORT_MIN,
     listeners: new Map(),
+    punching: new Set(),
     processes: new Map()
   }
   world.machines.push(machine)

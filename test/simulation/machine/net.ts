@@ -2,7 +2,7 @@
 import { EventEmitter } from 'node:events'
 import { isIP, isIPv4, isIPv6 } from 'node:net'
 import { errnoError, later, type Process } from './machine.ts'
-import { isLoopback, LOOPBACK, latencyMs, routeTo } from './routes.ts'
+import { isLoopback, LOOPBACK, latencyMs, publicAddressOf, publicPortOf, routeTo } from './routes.ts'
 import { Socket, type SocketOptions } from './socket.ts'
 
 const ANY = '0.0.0.0'
@@ -15,18 +15,27 @@ export interface Endpoint {
   port?: number | string
 }
 
-export function connect(process: Process, options: Endpoint & SocketOptions): Socket {
+export function connect(
+  process: Process,
+  options: Endpoint & SocketOptions & { localPort?: number }
+): Socket {
   const { machine } = process
   const { host = LOOPBACK } = options
   const socket = new Socket(process, options)
   socket.remoteAddress = host
   socket.remotePort = Number(options.port)
   socket.localAddress = isLoopback(host) ? LOOPBACK : machine.address
-  socket.localPort = ++machine.lastPort
+  socket.localPort = options.localPort ?? ++machine.lastPort
+  if (options.localPort !== undefined) {
+    machine.punching.add(socket)
+    socket.once('close', () => machine.punching.delete(socket))
+  }
   const sendSyn = (retryMs: number): void => {
+    const other = counterpartOf(socket)
+    if (other !== undefined) openSimultaneously(socket, other)
     const to = routeTo(machine, host)?.to
     later(process, to === undefined ? retryMs : latencyMs(machine, to), () => {
-      if (socket.destroyed) return
+      if (socket.readyState !== 'opening') return
       if (to !== undefined && routeTo(machine, host) !== undefined) answerSyn(socket)
       else if (retryMs < SYN_RETRY_MS_MAX) sendSyn(2 * retryMs)
       else socket.destroy(errnoError('ETIMEDOUT', host))
@@ -34,6 +43,34 @@ export function connect(process: Process, options: Endpoint & SocketOptions): So
   }
   sendSyn(SYN_RETRY_MS_MIN)
   return socket
+}
+
+/** The address and port under which a socket's destination sees it. */
+function sourceOf({ process: { machine }, localPort, remoteAddress, remotePort }: Socket): string {
+  return `${publicAddressOf(machine)}:${publicPortOf(machine, localPort, `${remoteAddress}:${remotePort}`)}`
+}
+
+const isDialling = ({ readyState, process }: Socket) =>
+  readyState === 'opening' && !process.isDead && !process.machine.line.isCut
+
+/** The socket that is dialling this one. Its SYN has opened its router. Routers loop no address back. */
+function counterpartOf(socket: Socket): Socket | undefined {
+  const { machine } = socket.process
+  if (!machine.punching.has(socket) || !isDialling(socket)) return undefined
+  const dials = (from: Socket, to: Socket) => `${from.remoteAddress}:${from.remotePort}` === sourceOf(to)
+  return machine.world.machines
+    .filter((one) => publicAddressOf(one) !== publicAddressOf(machine))
+    .flatMap(({ punching }) => [...punching])
+    .find((other) => isDialling(other) && dials(socket, other) && dials(other, socket))
+}
+
+function openSimultaneously(a: Socket, b: Socket): void {
+  later(a.process, latencyMs(a.process.machine, b.process.machine), () => {
+    if (!isDialling(a) || !isDialling(b)) return
+    a.attach(b)
+    b.attach(a)
+    for (const end of [a, b]) later(end.process, 0, () => end.destroyed || end.emit('connect'))
+  })
 }
 
 function answerSyn(caller: Socket): void {
@@ -64,7 +101,8 @@ export function asServer<T extends EventEmitter>(
   const accept = (caller: Socket): void => {
     const socket = new Socket(process, options)
     socket.remoteAddress = routeTo(caller.process.machine, caller.remoteAddress)!.source
-    socket.remotePort = caller.localPort
+    const isTranslated = socket.remoteAddress === caller.process.machine.router?.address
+    socket.remotePort = isTranslated ? Number(sourceOf(caller).split(':')[1]) : caller.localPort
     socket.localAddress = caller.remoteAddress
     socket.localPort = caller.remotePort
     socket.attach(caller)

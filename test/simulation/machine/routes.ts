@@ -1,4 +1,5 @@
 /** Routing between machines: who can dial whom, under which source address, and with which latency. */
+import { createHash } from 'node:crypto'
 import type { Machine } from './machine.ts'
 
 export const LOOPBACK = '127.0.0.1'
@@ -13,6 +14,12 @@ export function isLoopback(address: string): boolean {
 
 export function publicAddressOf({ router, address }: Machine): string {
   return router?.address ?? address
+}
+
+/** The source port that a destination outside sees. */
+export function publicPortOf({ router }: Machine, localPort: number, destination: string): number {
+  if (router?.kind !== 'symmetric') return localPort
+  return 1_024 + (createHash('sha256').update(`${localPort} ${destination}`).digest().readUInt16BE() % 30_000)
 }
 
 function areNeighbours(a: Machine, b: Machine): boolean {

@@ -45,8 +45,8 @@ export class Simulation {
     return host
   }
 
-  router(): Router {
-    return { address: this.publicAddress() }
+  router({ kind = 'symmetric' }: Partial<Pick<Router, 'kind'>> = {}): Router {
+    return { address: this.publicAddress(), kind }
   }
 
   /** A new address, in a subnet of its own. Like all addresses, it exists only in the simulation. */

@@ -12,11 +12,12 @@ export function addPeers(root: Command, program: Program): void {
 async function peers(session: Session): Promise<void> {
   const { out } = session
   const seen = await (await session.client()).peers()
-  const columns = ['NAME', 'STATE', '>RTT', '>RATE', '>CAPACITY', 'ZONE', '>PROVED', 'ID', 'ADDRESS']
+  const columns = ['NAME', 'STATE', 'PATH', '>RTT', '>RATE', '>CAPACITY', 'ZONE', '>PROVED', 'ID', 'ADDRESS']
   const nameOf = (id: string) => safe(seen.find((peer) => peer.id === id)?.name ?? id)
   const row = (peer: PeerInfo): string[] => [
     safe(peer.name ?? '-'),
-    peer.self ? 'this node' : `${peer.state}${peer.via === undefined ? '' : ` via ${nameOf(peer.via)}`}`,
+    peer.self ? 'this node' : peer.state,
+    peer.via === undefined ? pathText(peer) : `relayed via ${nameOf(peer.via)}`,
     peer.rttMs === undefined ? '-' : `${peer.rttMs.toFixed(1)} ms`,
     peer.bytesPerSecond === undefined ? '-' : `${size(peer.bytesPerSecond)}/s`,
     size(peer.capacity),
@@ -27,6 +28,10 @@ async function peers(session: Session): Promise<void> {
   ]
   await out.list(seen, columns, row, ['ADDRESS', 'ID', '>PROVED', 'ZONE'])
   if (!out.json) for (const fault of seen.flatMap(faultOf)) out.result({}, () => fault)
+}
+
+function pathText({ path }: PeerInfo): string {
+  return path === 'lan' ? 'direct LAN' : (path ?? '-')
 }
 
 /** Audit challenges from this node that the peer passed, out of those it answered. */

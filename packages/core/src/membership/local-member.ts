@@ -20,11 +20,14 @@ import { sampleIds } from './table.ts'
 export function locationOf({
   reach,
   reservations,
+  paths,
   isPublic
 }: Membership): Pick<Member, 'addresses' | 'zone'> {
   const { configured, isHidden, host } = reach
   if (!isHidden) return configured
-  const addresses = withNatStatus(configured.addresses, { host, relays: [...reservations.held.keys()] })
+  const isPunched = [...paths.values()].some(({ type }) => type === 'punched')
+  const relays = [...reservations.held.keys()]
+  const addresses = withNatStatus(configured.addresses, { host, relays, isPunched })
   if (isPublic) return { ...configured, addresses }
   return { addresses, zone: host === undefined ? BEHIND_ROUTER : (configured.zone ?? siteOf({ addresses })) }
 }

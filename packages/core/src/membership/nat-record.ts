@@ -1,7 +1,7 @@
 /**
  * NAT status in a member record. A member that cannot be dialled adds addresses without a port, which every
  * release gossips and none dials: `HOST/p2p-circuit` with the host that peers observe, if it is known, and
- * `/p2p/RELAY/p2p-circuit` for each of its relays.
+ * `/p2p/RELAY/p2p-circuit` for each of its relays. `/punched/p2p-circuit` says that it has a punched path.
  */
 import type { PeerId } from '../base/block.ts'
 import { MEMBER_LIMITS } from '../base/limits.ts'
@@ -12,6 +12,7 @@ export const BEHIND_ROUTER = 'behind a router'
 export const RELAYS_PER_MEMBER = 2
 
 const CIRCUIT = '/p2p-circuit'
+const PUNCHED = '/punched'
 const RELAY_ADDRESS = /^\/p2p\/([^/]+)\/p2p-circuit$/
 const IP_HOST = /^\/(?:ip4\/[\d.]{7,15}|ip6\/[\da-f:.]{2,45})$/
 
@@ -24,6 +25,7 @@ export interface NatStatus {
   /** The router's outside address, such as `/ip4/203.0.113.7`. */
   host: string | undefined
   relays: readonly PeerId[]
+  isPunched: boolean
 }
 
 const isNatAddress = (address: string): boolean => address.endsWith(CIRCUIT)
@@ -34,6 +36,11 @@ export function isIpHost(text: string | undefined): text is string {
 
 export function isBehindNat({ addresses, zone }: Addressed): boolean {
   return zone === BEHIND_ROUTER || addresses.some(isNatAddress)
+}
+
+/** Whether its router has let a punch through. Two such members probably need no relay. */
+export function hasPunched({ addresses }: Addressed): boolean {
+  return addresses.includes(PUNCHED + CIRCUIT)
 }
 
 export function directAddressesOf({ addresses }: Addressed): string[] {
@@ -58,7 +65,9 @@ export function isSameSite(a: Addressed, b: Addressed): boolean {
 }
 
 /** The addresses of a record. The last direct ones give way, and one position is left for the signature. */
-export function withNatStatus(direct: readonly string[], { host = '', relays }: NatStatus): string[] {
-  const added = [host, ...relays.map((relay) => `/p2p/${relay}`)].map((prefix) => prefix + CIRCUIT)
+export function withNatStatus(direct: readonly string[], status: NatStatus): string[] {
+  const { host = '', relays, isPunched } = status
+  const prefixes = [host, ...relays.map((relay) => `/p2p/${relay}`), ...(isPunched ? [PUNCHED] : [])]
+  const added = prefixes.map((prefix) => prefix + CIRCUIT)
   return [...direct.slice(0, MEMBER_LIMITS.addresses - 1 - added.length), ...added]
 }

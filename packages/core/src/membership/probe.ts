@@ -11,6 +11,7 @@ import { pick, type Random, shuffle } from '../base/random.ts'
 import { accuse, lowerLocalHealth, piggyback } from './gossip.ts'
 import { isOnline } from './member.ts'
 import { isSmall, neighboursOf } from './neighbours.ts'
+import { onIndirectAck } from './path-search.ts'
 import {
   createRoundTrips,
   isDistant,
@@ -85,8 +86,10 @@ export function onAck(state: Membership, from: PeerId, seq: number, nowMs: numbe
 export function onProbed(state: Membership, from: PeerId, answer: { seq: number; reached: boolean }): void {
   const probe = state.probing.probes.get(answer.seq)
   if (probe?.helpers === undefined || !probe.helpers.includes(from)) return
-  if (answer.reached) succeed(state, probe)
-  else probe.nacks++
+  if (answer.reached) {
+    onIndirectAck(state, probe.target, from)
+    succeed(state, probe)
+  } else probe.nacks++
 }
 
 /** Probes `target` for `requester`. Without an ack, sends a nack before the asker times out (Lifeguard). */

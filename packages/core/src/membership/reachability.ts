@@ -74,11 +74,12 @@ export function tickReach(state: Membership, nowMs: number): void {
   else reach.dueMs = nowMs + ROUND_TIMEOUT_MS
 }
 
-/** The members that can judge. One behind the same router would always succeed. */
+/** The members that can judge. One behind the same router would always succeed, and a punched one fail. */
 function judgesOf(state: Membership): PeerId[] {
   return [...state.connected].filter((id) => {
     const member = onlineMember(state, id)
-    return member !== undefined && isDirect(state, id) && !isSameSite(ownMember(state), member)
+    const isDialled = isDirect(state, id) && state.paths.get(id)?.type !== 'punched'
+    return member !== undefined && isDialled && !isSameSite(ownMember(state), member)
   })
 }
 
@@ -105,10 +106,12 @@ function isElsewhere(state: Membership, id: PeerId): boolean {
 
 function endRound(state: Membership, nowMs: number): void {
   const { reach } = state
-  const answers = [...reach.answers.values()].filter((answer) => answer !== undefined)
+  const answers = [...reach.answers].flatMap(([by, answer]) => (answer ? [{ ...answer, by }] : []))
+  // Relays and sites concern the world outside, so the own LAN decides only if nobody else has replied.
+  const outside = state.isPublic ? answers : answers.filter(({ by }) => state.paths.get(by)?.type !== 'lan')
   reach.answers.clear()
   reach.replies = answers.length
-  if (answers.length > 0) conclude(state, answers, nowMs)
+  if (answers.length > 0) conclude(state, outside.length > 0 ? outside : answers, nowMs)
   const hasEnoughReplies = reach.replies >= Math.min(DIAL_BACKS, state.connected.size)
   if (reach.replies > 0 && reach.rounds > 0) reach.pauseMs = CONFIRM_DELAY_MS
   else reach.pauseMs = hasEnoughReplies ? STABLE_INTERVAL_MS : Math.min(STABLE_INTERVAL_MS, 2 * reach.pauseMs)
@@ -130,7 +133,7 @@ function conclude(state: Membership, answers: readonly DialBack[], nowMs: number
 }
 
 function isUndialable({ isPublic, reach, paths }: Membership, answers: readonly DialBack[]): boolean {
-  // Peers on the same LAN observe another host than those outside, and cannot outvote them.
+  // Peers that observe another host, as in a VPN or by IPv6, cannot outvote those that meet the router.
   const observing = (host: string | undefined) => answers.filter((answer) => answer.host === host)
   if (!isPublic) return answers.some(({ host }) => haveFailed(observing(host), reach.isHidden))
   // Liars could otherwise take honest witnesses off their panels.

@@ -33,6 +33,10 @@ export type MembershipAction =
   | { type: 'send'; to: PeerId; message: Gossip }
   /** Connect, unless there is a connection: to `peer` if it is given, else to any peer at these addresses. */
   | { type: 'dial'; peer: PeerId | undefined; addresses: readonly string[] }
+  /** Race these routes to a connected peer. Reply with `path` or `path-failed`. */
+  | { type: 'improve-path'; peer: PeerId; routes: DialRoute[] }
+  /** Close the connection to a peer if it is silent. Others have reached the peer. */
+  | { type: 'check-path'; peer: PeerId }
   /** Dial a member's addresses even if it is connected. Reply with `dialled-anew`. */
   | { type: 'dial-anew'; peer: PeerId }
   /** Dial-backs to the advertised addresses failed. Look for another address that peers can reach. */
@@ -77,6 +81,10 @@ export interface Membership {
   readonly connected: Set<PeerId>
   /** The paths of connected peers. One without an entry is direct. */
   readonly paths: Map<PeerId, ConnectionPath>
+  /** For the peers whose last path was indirect, or whose dial has failed. */
+  readonly searches: Map<PeerId, PathSearch>
+  /** Lower bound on the next search for a better path. */
+  searchesDueMs: number
   readonly probing: Probing
   readonly exchange: Exchange
   readonly joining: Joining
@@ -112,8 +120,36 @@ export function onlineMember({ table }: Membership, id: PeerId): Member | undefi
   return member !== undefined && isOnline(member.state) ? member : undefined
 }
 
-/** `inbound` is direct too: the peer has dialled from a public address, which proves this member dialable. */
-export type ConnectionPath = { type: 'direct' | 'inbound' } | { type: 'relayed'; relay: PeerId }
+/**
+ * The first three are direct, and better than `punched`, which is better than `relayed`. With `inbound`, the
+ * peer has dialled from a public address, which proves this member dialable.
+ */
+export type ConnectionPath =
+  | { type: 'lan' | 'direct' | 'inbound' | 'punched' }
+  | { type: 'relayed'; relay: PeerId }
+
+/** A way to connect to a peer. */
+export type DialRoute =
+  /** All its known addresses, unless others are given. */
+  | { type: 'direct'; addresses?: readonly string[] }
+  /** The peer is asked to dial this member, by the event `unreached`. */
+  | { type: 'reversal' }
+  | { type: 'relay'; relay: PeerId }
+  /** Hole punching, which is coordinated over a relayed connection. */
+  | { type: 'punch' }
+
+/** Why each kind of route has failed, in words for the operator. */
+export type RouteFailures = Partial<Record<DialRoute['type'], string>>
+
+/** The search for a path to one peer, or for a better one. */
+export interface PathSearch {
+  /** Failed searches since the path last changed. */
+  failures: number
+  reasons: RouteFailures
+  /** Members that have reached the peer when this one could not, the latest first. */
+  commonPeers: PeerId[]
+  dueMs: number
+}
 
 /** Whether a peer is connected without a relay. */
 export function isDirect({ connected, paths }: Membership, id: PeerId): boolean {

@@ -25,6 +25,7 @@ import { announceState, describe, leaveNow, locationOf } from './local-member.ts
 import { checkMetadata, isOnline, type Member, type MemberMetadata } from './member.ts'
 import type { Gossip } from './messages.ts'
 import { isNeighbour } from './neighbours.ts'
+import { onPath, onPathFailed, onPathLost, searchDiscovered, tickSearches } from './path-search.ts'
 import { persistMembers, sweep, sweepMs } from './persistence.ts'
 import {
   createProbing,
@@ -59,6 +60,7 @@ import {
   type MembershipAction,
   onlineCount,
   probeSoon,
+  type RouteFailures,
   send
 } from './state.ts'
 import { createTable, digestOf, put, sampleIds } from './table.ts'
@@ -68,8 +70,10 @@ export type MembershipEvent =
   | { type: 'tick' }
   | { type: 'message'; from: PeerId; message: Gossip }
   | { type: 'connected'; peer: PeerId }
-  /** The path to a connected peer may have changed. */
+  /** Another connection has become the best one to a connected peer. */
   | { type: 'path'; peer: PeerId; path: ConnectionPath }
+  /** All routes of a dial or of an `improve-path` have failed. */
+  | { type: 'path-failed'; peer: PeerId; reasons: RouteFailures }
   /** The last connection to a member was closed. */
   | { type: 'disconnected'; peer: PeerId }
   /** Addresses of members that are not known yet. */
@@ -140,6 +144,8 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     suspicions: new Map(),
     connected: new Set(),
     paths: new Map(),
+    searches: new Map(),
+    searchesDueMs: Number.POSITIVE_INFINITY,
     probing: createProbing(random, nowMs, options.isLocal),
     exchange: { dueMs: nowMs, size: 0 },
     joining: createJoining(nowMs + config.lookAfterMs),
@@ -189,6 +195,7 @@ export function deadline(state: Membership): number {
     state.joining.discoveryDueMs,
     state.reach.dueMs,
     state.reservations.dueMs,
+    state.searchesDueMs,
     state.suspicionsDueMs,
     state.newsDueMs,
     state.persistDueMs,
@@ -228,11 +235,15 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
       if (!isAlive(state, event.peer)) introduce(state, event.peer)
       return
     case 'path':
-      if (state.connected.has(event.peer)) state.paths.set(event.peer, event.path)
+      onPath(state, event.peer, event.path, nowMs)
+      return
+    case 'path-failed':
+      onPathFailed(state, event.peer, event.reasons, nowMs)
+      startUrgent(state, nowMs)
       return
     case 'disconnected':
       state.connected.delete(event.peer)
-      state.paths.delete(event.peer)
+      onPathLost(state, event.peer)
       // non-neighbours learn of a death by gossip
       if (isNeighbour(state, event.peer)) probeSoon(state, event.peer)
       startUrgent(state, nowMs)
@@ -257,6 +268,7 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
       return
     case 'found':
       dialDiscovered(state, event.members, nowMs)
+      searchDiscovered(state, event.members)
       return
     case 'admit-only':
       admitOnly(state, event.members, nowMs)
@@ -349,6 +361,7 @@ function tick(state: Membership, nowMs: number): void {
   tickJoining(state, nowMs)
   tickDiscovery(state, nowMs)
   tickReach(state, nowMs)
+  tickSearches(state, nowMs)
   if (nowMs >= state.reservations.dueMs) reviewRelays(state, nowMs)
   if (nowMs >= state.newsDueMs) pushRumours(state, nowMs)
   if (nowMs >= state.persistDueMs) persistMembers(state, nowMs)
@@ -395,6 +408,7 @@ function recoverFromStall(state: Membership, lateMs: number, nowMs: number): voi
   state.persistDueMs = Math.max(state.persistDueMs, nowMs)
   state.sweepDueMs = Math.max(state.sweepDueMs, nowMs)
   state.reservations.dueMs = Math.max(state.reservations.dueMs, nowMs)
+  state.searchesDueMs = Math.max(state.searchesDueMs, nowMs)
   delayReach(state.reach, nowMs)
   delayJoining(state.joining, nowMs)
 }

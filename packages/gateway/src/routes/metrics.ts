@@ -20,6 +20,7 @@ const REUSE_FACTOR = 20
 const LOOP_SAMPLE_MS = 20
 const LOOP_QUANTILES = [0.5, 0.99, 1]
 const VERDICTS: readonly Verdict[] = ['healthy', 'under-replicated', 'at-risk', 'lost']
+const PATHS = ['lan', 'direct', 'punched', 'relayed'] as const
 const STATES: readonly PeerInfo['state'][] = ['alive', 'suspect', 'dead', 'leaving', 'left']
 
 export interface MetricsOptions {
@@ -192,6 +193,11 @@ function memberMetrics(peers: readonly PeerInfo[]): Metric[] {
       count(({ connected, self }) => connected && !self)
     ),
     gauge(
+      'cairn_paths',
+      'Connected nodes by the path to them.',
+      PATHS.map((path) => [{ path }, count((peer) => peer.path === path)])
+    ),
+    gauge(
       'cairn_members_faulty',
       'Nodes that failed a storage audit.',
       count(({ audit }) => audit?.fault !== undefined)
@@ -247,7 +253,13 @@ function workMetrics(counters: Counters): Metric[] {
   const rows = by('operation', { read: counters.indexRowsRead, write: counters.indexRowsWritten })
   const messages = by('kind', { work: counters.messagesSent, periodic: counters.periodicMessagesSent })
   const signatures = by('operation', { sign: counters.signaturesMade, verify: counters.signaturesVerified })
+  const punches = by('outcome', {
+    succeeded: counters.punchesSucceeded,
+    failed: counters.punchesFailed,
+    impossible: counters.punchesImpossible
+  })
   return [
+    counter('cairn_hole_punches_total', 'Attempts to replace a relayed path by a punched one.', punches),
     counter('cairn_blocks_read_total', 'Blocks read from disk, except by the scrub.', counters.blocksRead),
     counter('cairn_index_rows_total', 'Index rows read and written.', rows),
     counter('cairn_appended_bytes_total', 'Bytes appended to segments and logs.', counters.bytesAppended),

@@ -18,6 +18,10 @@ export interface Counters {
   messageBytesSent: number
   /** Messages that a timer sends: probes, gossip, voters' marks, and the root hashes of anti-entropy. */
   periodicMessagesSent: number
+  /** Hole punches that this node started. `Impossible`: an end was too old or had no outside address. */
+  punchesSucceeded: number
+  punchesFailed: number
+  punchesImpossible: number
   signaturesMade: number
   /** Includes those whose result was cached. */
   signaturesVerified: number

@@ -10,6 +10,9 @@ export interface InterfaceAddress {
   address: string
   family: 'IPv4' | 'IPv6'
   internal: boolean
+  /** The address with the length of its prefix. */
+  cidr: string | null
+  mac: string
 }
 
 /** Wraps a query of the system, so that it repeats its last result when the system refuses. */

@@ -8,8 +8,10 @@ import {
   type Multiaddr,
   multiaddr
 } from '@multiformats/multiaddr'
+import ipaddr from 'ipaddr.js'
 import { errnoOf } from '../base/files.ts'
 import { interfaceAddresses } from '../base/interfaces.ts'
+import { isPublicIp } from './public-addresses.ts'
 
 /** Parses a TCP multiaddr. Returns undefined for anything else, because peers may send any text. */
 export function readAddress(text: string): Multiaddr | undefined {
@@ -36,6 +38,21 @@ export function withoutPeer(address: Multiaddr): string {
   return address.decapsulateCode(CODE_P2P).toString()
 }
 
+/** Groups addresses by peer. Those of one peer are tried together, and peers one after another. */
+export function groupByPeer(texts: readonly string[], expected: PeerId | undefined) {
+  const groups = new Map<PeerId | undefined, Multiaddr[]>()
+  for (const text of texts) {
+    const address = readAddress(text)
+    if (address === undefined) continue
+    const id = peerOf(address) ?? expected
+    if (expected !== undefined && id !== expected) continue
+    const full =
+      id !== undefined && peerOf(address) === undefined ? address.encapsulate(`/p2p/${id}`) : address
+    groups.set(id, [...(groups.get(id) ?? []), full])
+  }
+  return [...groups].map(([peer, addresses]) => ({ peer, addresses }))
+}
+
 /** The host of a multiaddr, if it is a DNS name. */
 export function dnsNameOf(address: string): string | undefined {
   return /^\/dns[46]?\/([^/]+)/.exec(address)?.[1]
@@ -51,6 +68,25 @@ export function isLoopback(address: Multiaddr): boolean {
   if (relayIn(address) !== undefined) return false
   const host = address.getComponents()[0]?.value ?? ''
   return host.startsWith('127.') || host === '::1' || host === 'localhost'
+}
+
+/** The hardware address of a tunnel, such as that of a VPN. */
+const NO_MAC = '00:00:00:00:00:00'
+
+/**
+ * Whether a host is on this machine or in one of its LANs. A public IPv4 subnet is no LAN: it may hold a
+ * provider's other customers.
+ */
+export function isInLan(address: Multiaddr): boolean {
+  const host = address.getComponents()[0]?.value ?? ''
+  if (isLoopback(address)) return true
+  if (relayIn(address) !== undefined || !ipaddr.isValid(host)) return false
+  const ip = ipaddr.process(host)
+  if (ip.kind() === 'ipv4' && isPublicIp(host)) return false
+  return interfaceAddresses().some(({ cidr, mac }) => {
+    const subnet = cidr && mac !== NO_MAC ? ipaddr.parseCIDR(cidr) : undefined
+    return subnet?.[0].kind() === ip.kind() && ip.match(subnet)
+  })
 }
 
 /** The bridges of containers and virtual machines, which other machines seldom reach. */
@@ -118,6 +154,12 @@ function explain(causes: readonly unknown[]): { message: string; hint: string } 
     return {
       message: 'nothing listens there',
       hint: 'check that the node is running, and check its address and port'
+    }
+  }
+  if (any(/ENETUNREACH/)) {
+    return {
+      message: 'this machine has no route there',
+      hint: 'check the network connection, and that both machines have IPv4, or both IPv6'
     }
   }
   return { message: 'no answer', hint: 'check the address, the network connection and any firewall' }

@@ -78,7 +78,7 @@ function circuitAddressOf({ remoteAddr, remotePeer }: Connection): Multiaddr {
 export interface RelayClient {
   /** Makes or renews a reservation. @throws if the relay refuses or is silent */
   reserve(relay: Connection): Promise<void>
-  /** Connects to a peer that has a reservation, with Noise from end to end. */
+  /** Connects to a peer of the relay, with Noise from end to end. A relay of 0.4.0 needs its reservation. */
   dial(relay: Connection, peer: string): Promise<Connection>
   /** Accepts the circuit that a relay offers on this stream. */
   accept(stream: Stream, relay: Connection): Promise<void>
@@ -158,6 +158,7 @@ export async function startHopServer(components: RelayComponents, options: HopOp
     }
   })(isolated)
   replaceExpiry(server.reservations, options.reservationMs)
+  allowUnreserved(server)
   await start(server)
   return {
     async serve(stream, connection) {
@@ -186,6 +187,15 @@ function replaceExpiry(reservations: CircuitRelayService['reservations'], ms: nu
     })
     set(peer, reservation)
   }
+}
+
+/**
+ * Lets a circuit lead to any connected peer. A dialable one has no reservation, yet some peers may have no
+ * other path to it. Such a circuit ends only with its connections.
+ */
+function allowUnreserved(server: CircuitRelayService): void {
+  const store = Reflect.get(server, 'reservationStore') as { get(peer: PeerId): object }
+  store.get = (peer) => server.reservations.get(peer) ?? { signal: new AbortController().signal }
 }
 
 function renewableSignal(ms: number): AbortSignal & { reset(): void; clear(): void } {

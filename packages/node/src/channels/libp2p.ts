@@ -22,6 +22,7 @@ import { readAddress } from './address.ts'
 import { CIRCUITS_PER_PEER_MAX, type RelayComponents } from './circuit-relay.ts'
 import { createHostLimit } from './host-limit.ts'
 import { lowCopyNoise, withCachedSignature } from './noise.ts'
+import { createPortDialler, type PortDialler } from './port-dialler.ts'
 import { withBatchedWindowUpdates } from './yamux-window.ts'
 
 const CONNECTIONS_MAX = 1_024
@@ -51,6 +52,7 @@ export interface Extensions extends Record<string, unknown> {
   listeners: { addresses(): Multiaddr[] }
   /** Connects to one address, past libp2p's dial queue, which tries the addresses of a peer one by one. */
   dialling: { dial(address: Multiaddr, signal: AbortSignal): Promise<Connection> }
+  punching: { dialFromPort: PortDialler }
   relaying: { components: RelayComponents }
 }
 
@@ -117,6 +119,7 @@ export async function makeLibp2p(options: {
           return transportManager.dial(address, { signal })
         }
       }),
+      punching: (components) => ({ dialFromPort: createPortDialler(components) }),
       relaying: (components) => ({ components })
     }
   })

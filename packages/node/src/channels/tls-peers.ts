@@ -10,6 +10,7 @@ import { CODE_IP4, CODE_IP6, CODE_IP6ZONE, type Multiaddr } from '@multiformats/
 import { readAddress, relayIn } from './address.ts'
 import type { ByteChannel } from './channel.ts'
 import { STREAMS_PER_PROTOCOL_MAX } from './libp2p.ts'
+import { isIndirect } from './path-rank.ts'
 import type { DialPolicy } from './public-addresses.ts'
 import {
   createTickets,
@@ -159,7 +160,7 @@ async function openTo(
   )
     return undefined
   const connection = await state.connection(peer)
-  if (relayIn(connection.remoteAddr) !== undefined) return undefined
+  if (isIndirect(connection)) return undefined
   const accepted = prefersDialBack ? await requestDialBack(state, peer, { connection, signal }) : undefined
   signal.throwIfAborted()
   if (accepted !== undefined || isHidden || isBackedOff(dialBackoff, peer)) return accepted

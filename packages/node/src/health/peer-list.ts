@@ -5,6 +5,8 @@ import {
   isBehindNat,
   offersSpace,
   onlineRelaysOf,
+  type PeerId,
+  pathTo,
   relayTo,
   seatIn,
   stateAgeMs,
@@ -18,7 +20,9 @@ import { listedNodes } from './forget.ts'
 
 type PeerListDeps = Parameters<typeof auditOf>[0] &
   Parameters<typeof listedNodes>[0] &
-  Pick<Shell, 'id' | 'core' | 'transport'>
+  Pick<Shell, 'id' | 'core' | 'transport' | 'nameOf'>
+
+const NODE_ID = /12D3KooW\w+/g
 
 export function peersOf(shell: PeerListDeps): PeerInfo[] {
   const { id, core, transport } = shell
@@ -27,6 +31,7 @@ export function peersOf(shell: PeerListDeps): PeerInfo[] {
   return listedNodes(shell).map(({ signature: _, ...member }) => {
     const self = member.id === id
     const rttMs = self ? 0 : (roundTrips.byPeer.get(member.id)?.lastMs ?? transport.rttMs(member.id))
+    const path = pathTo(core.membership, member.id)
     const audit = auditOf(shell, member.id)
     const isGone = member.state !== 'alive' && member.state !== 'leaving'
     const goneMs = isGone ? stateAgeMs(core.membership, member.id, performance.now()) : undefined
@@ -40,6 +45,8 @@ export function peersOf(shell: PeerListDeps): PeerInfo[] {
       addresses: directAddressesOf(member),
       relays: isBehindNat(member) ? onlineRelaysOf(core.membership, member) : undefined,
       via: relayTo(core.membership, member.id),
+      path: path.type,
+      pathReason: path.reason?.replace(NODE_ID, (one) => shell.nameOf(one as PeerId)),
       rttMs,
       bytesPerSecond: deliveryBytesPerSecond(core.uplink, member.id),
       connected: self || connected.has(member.id),

@@ -6,18 +6,18 @@
 import { CairnError, isError, LEVEL_MIN, type PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import { isLoopback, isOfThisMachine, usableAddresses, withoutPeer } from '../channels/address.ts'
+import { isIndirect, isRelayed, rankOf } from '../channels/path-rank.ts'
 import { type Credentials, isByInvite, isPublic } from '../home/network.ts'
 import type { Admitted, Handshake, HandshakeContext, Role } from './handshake.ts'
 import { isUnready, wrongSecret } from './handshake-errors.ts'
 import { openHandshake } from './open-handshake.ts'
-import { dropLostConnections, dropStaleBulk, reviewPath } from './paths.ts'
+import { dropLostConnections, dropStaleBulk, updatePath } from './paths.ts'
 import {
+  bestConnection,
   connectionCount,
   connectionLost,
-  directConnection,
   ensurePeer,
   idOf,
-  isRelayed,
   type LinkState,
   notPublicError,
   recordRefusal
@@ -79,7 +79,7 @@ function admit(state: LinkState, connection: Connection, result: Admitted): void
   const before = connectionCount(peer)
   if (before >= CONNECTIONS_PER_PEER_MAX) throw new CairnError('BUSY', `${id} has too many connections`)
   const advertised = usableAddresses(result.addresses, connection.remoteAddr)
-  const isDialled = connection.direction === 'outbound' && !isRelayed(connection)
+  const isDialled = connection.direction === 'outbound' && !isIndirect(connection)
   const dialled = isDialled ? [withoutPeer(connection.remoteAddr)] : []
   peer.addresses = [...new Set([...dialled, ...advertised])]
   peer.rttMs = result.rttMs
@@ -95,20 +95,18 @@ function admit(state: LinkState, connection: Connection, result: Admitted): void
   connection.addEventListener('close', () => {
     list.splice(list.indexOf(connection), 1)
     if (state.closing.aborted) return
-    if (result.role === 'control') reviewPath(state, id)
+    if (result.role === 'control') updatePath(state, id)
     if (connectionCount(peer) === 0) state.on.disconnected(id)
     else if (result.role === 'control') dropStaleBulk(state, peer)
   })
   if (before === 0) state.on.connected(id, [...peer.addresses])
-  if (result.role !== 'control') return
-  reviewPath(state, id)
-  peer.onConnected?.(connection)
+  if (result.role === 'control') updatePath(state, id)
 }
 
 /**
  * Admits an outbound connection, and returns the one to use. Concurrent dials may reach a peer more than
- * once. A further direct control connection is closed before its handshake, because a peer takes it for a
- * replacement of the first.
+ * once. A further control connection that is no better is closed before its handshake, because a peer takes
+ * it for a replacement of the first.
  */
 export async function admitOutbound(
   state: LinkState,
@@ -117,8 +115,11 @@ export async function admitOutbound(
 ): Promise<Connection> {
   const id = idOf(connection)
   const admitted = () => startHandshake(state, connection, role).then(() => connection)
-  if (role === 'bulk' || isRelayed(connection)) return admitted()
-  const first = directConnection(state, id) ?? state.admitting.get(id)
+  if (role === 'bulk') return admitted()
+  const best = bestConnection(state.peers.get(id), 'control')
+  const isBetter = rankOf(connection) > rankOf(best)
+  if (isBetter && isRelayed(connection)) return admitted()
+  const first = isBetter ? state.admitting.get(id) : best
   if (first !== undefined) {
     connection.abort(new Error('already connected'))
     return first

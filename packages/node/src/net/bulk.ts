@@ -51,7 +51,7 @@ export function createBulk(options: LaneOptions & { isConstrained(peer: PeerId):
   }
 
   const laneOf = (peer: PeerId, purpose: Purpose): Promise<Lane> => {
-    const name = `${purpose} ${peer}`
+    const name = `${purpose} ${peer} ${options.pathGeneration(peer)}`
     const known = lanes.get(name)
     if (known !== undefined) return known
     const mode = { isPush: purpose.endsWith('push'), isSmall: purpose.startsWith('small') }

@@ -21,7 +21,8 @@ interface CallLane extends Lane {
   repliedMs: number
 }
 
-type Lanes = Map<PeerId, CallLane | 'opening'>
+/** By peer and generation of its path. */
+type Lanes = Map<string, CallLane | 'opening'>
 
 export interface Calls {
   /** Like `Rpc.ask`. */
@@ -36,23 +37,24 @@ export function createCalls(
   const [near, distant]: [Lanes, Lanes] = [new Map(), new Map()]
   const closing = new AbortController()
   const stop = (lane: Lane) => lane.channel.abort(new CairnError('UNREACHABLE', 'this node is stopping'))
-  const open = (lanes: Lanes, peer: PeerId): void => {
-    const forget = () => void lanes.delete(peer)
-    lanes.set(peer, 'opening')
+  const open = (lanes: Lanes, key: string, peer: PeerId): void => {
+    const forget = () => void lanes.delete(key)
+    lanes.set(key, 'opening')
     const isSmall = lanes === distant
     // The request that goes the other way reports why the peer is unreachable.
     openLane(peer, options, { signal: closing.signal, isPush: false, isSmall }).then((lane) => {
       if (closing.signal.aborted) stop(lane)
       if (lane.channel.gone.aborted) return forget()
-      lanes.set(peer, Object.assign(lane, { repliedMs: 0 }))
+      lanes.set(key, Object.assign(lane, { repliedMs: 0 }))
       lane.channel.gone.addEventListener('abort', forget)
     }, forget)
   }
   return {
     call(peer, subject, content) {
       const lanes = options.isDistant(peer) ? distant : near
-      const lane = lanes.get(peer)
-      if (lane === undefined && !closing.signal.aborted) open(lanes, peer)
+      const key = `${peer} ${options.pathGeneration(peer)}`
+      const lane = lanes.get(key)
+      if (lane === undefined && !closing.signal.aborted) open(lanes, key, peer)
       return typeof lane === 'object' && (lanes === distant || !isSilent(lane))
         ? callOn(lane, subject, content)
         : options.fallback(peer, subject, content)

@@ -6,7 +6,7 @@ import { CairnError } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
 import { type Multiaddr, multiaddr } from '@multiformats/multiaddr'
 import { createSemaphore, type Semaphore } from '../base/semaphore.ts'
-import { isLoopback, isOtherNode, peerOf, withoutPeer, worthNaming } from '../channels/address.ts'
+import { isInLan, isLoopback, isOtherNode, peerOf, withoutPeer, worthNaming } from '../channels/address.ts'
 import { isPublicAddress } from '../channels/public-addresses.ts'
 import { raceAddresses } from './address-race.ts'
 import { admitOutbound } from './admission.ts'
@@ -73,8 +73,11 @@ function candidatesOf({ gate, self, peers, bound }: LinkState, known: readonly M
   const others = allowed.filter((address) => peerOf(address) !== self && !own.includes(withoutPeer(address)))
   const id = peerOf(allowed[0] as Multiaddr)
   const isRemote = id !== undefined && peers.get(id)?.isRemote === true
-  const loopback = isRemote ? [] : others.filter(isLoopback)
-  const candidates = [...others.filter((address) => !isLoopback(address)), ...loopback]
+  // The LAN comes first, because a router that loops its outside address back would carry every byte.
+  const orderOf = (address: Multiaddr) => (isLoopback(address) ? 2 : Number(!isInLan(address)))
+  const candidates = others
+    .filter((address) => !(isRemote && isLoopback(address)))
+    .sort((a, b) => orderOf(a) - orderOf(b))
   if (candidates.length > 0) return candidates
   if (isRemote) throw new CairnError('UNREACHABLE', `${id} has no address that this machine can dial`)
   const where = worthNaming(allowed).map(withoutPeer).join(', ')

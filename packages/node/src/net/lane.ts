@@ -35,6 +35,8 @@ export interface LaneMode {
 export interface LaneOptions {
   /** Opens a stream to the peer that carries only bulk. */
   open(peer: PeerId, mode: LaneMode): Promise<ScheduledChannel>
+  /** Changes when the peer gets a better path. Its lanes then finish their transfers, and take no more. */
+  pathGeneration(peer: PeerId): number
   /** Whether the peer has the feature `delivery-reports`. */
   isReporting(peer: PeerId): boolean
   /** Requested blocks are arriving slowly. With 0 bytes, they are waiting for other transfers of the peer. */
@@ -73,12 +75,17 @@ export interface Lane {
 }
 
 export async function openLane(peer: PeerId, options: LaneOptions, openOptions: LaneMode): Promise<Lane> {
+  const generation = options.pathGeneration(peer)
   const channel = await options.open(peer, openOptions)
   const { isPush, isSmall = false, carriesBlocks = false } = openOptions
   const isReported = carriesBlocks && options.isReporting(peer)
   if (isReported) {
     channel.startReports(isPush ? 'sender' : 'receiver')
     channel.send([encodeHeader({ type: 'open', sender: isPush ? 'client' : 'server' })]).catch(channel.abort)
+  }
+  const idleMs = (): number => {
+    if (options.pathGeneration(peer) !== generation) return options.stallMs
+    return isSmall ? Number.POSITIVE_INFINITY : IDLE_MS
   }
   const lane: Lane = {
     peer,
@@ -92,7 +99,7 @@ export async function openLane(peer: PeerId, options: LaneOptions, openOptions: 
     pushCredit: createSemaphore(PUSH_CREDIT_BYTES),
     wants: createSemaphore(isSmall ? SMALL_WANTS_MAX : WANTS_MAX),
     stallTimer: setInterval(
-      watchStalls(() => lane, options.stallMs, isSmall ? Number.POSITIVE_INFINITY : IDLE_MS),
+      watchStalls(() => lane, options.stallMs, idleMs),
       options.stallMs / 4
     )
   }
@@ -110,7 +117,7 @@ export async function openLane(peer: PeerId, options: LaneOptions, openOptions: 
 }
 
 /** Fails stalled transfers, and closes the lane when it is idle. */
-function watchStalls(laneOf: () => Lane, stallMs: number, idleMs: number): () => void {
+function watchStalls(laneOf: () => Lane, stallMs: number, idleMs: () => number): () => void {
   let lastBytes = -1
   let progressMs = performance.now()
   let usedMs = performance.now()
@@ -121,7 +128,7 @@ function watchStalls(laneOf: () => Lane, stallMs: number, idleMs: number): () =>
     if (bytes !== lastBytes) progressMs = now
     lastBytes = bytes
     if (lane.pending.size > 0) usedMs = now
-    else if (now - usedMs > idleMs) lane.channel.abort(new CairnError('UNREACHABLE', 'closed when idle'))
+    else if (now - usedMs > idleMs()) lane.channel.abort(new CairnError('UNREACHABLE', 'closed when idle'))
     for (const pending of [...lane.pending.values()]) {
       const quietMs = pending.busy ? 0 : now - pending.lastMessageMs
       const stuck = quietMs > stallMs && now - progressMs > stallMs

@@ -1,9 +1,9 @@
 /**
- * Peer connections, one for control and one for bulk. They are dialled on demand (`dials.ts`) and carry
- * nothing until the handshake admits them (`admission.ts`). A peer is connected while it has at least one
- * admitted connection.
+ * Peer connections, one for control and one for bulk. They are dialled on demand (`path-search.ts`) and
+ * carry nothing until the handshake admits them (`admission.ts`). A peer is connected while it has at least
+ * one admitted connection.
  */
-import { CairnError, type PeerId } from '@cairn/core'
+import { CairnError, type DialRoute, type PeerId } from '@cairn/core'
 import { type Connection, setMaxListeners } from '@libp2p/interface'
 import { serialQueue } from '../base/serial-queue.ts'
 import { createHostLimit } from '../channels/host-limit.ts'
@@ -23,10 +23,12 @@ import {
   observeHost,
   probeAddresses,
   probePort,
-  reserve,
-  tryDirect
+  reserve
 } from './dials.ts'
 import type { Role } from './handshake.ts'
+import { serveObservations } from './observe.ts'
+import { improvePath } from './path-search.ts'
+import { dropIfSilent } from './paths.ts'
 import {
   connectionCount,
   createPeerCache,
@@ -37,6 +39,7 @@ import {
   recordRefusal,
   setAddresses
 } from './peers.ts'
+import { createPunchLimits, servePunches } from './punch.ts'
 
 /** Inbound connections per host that are awaiting admission. */
 const UNADMITTED_PER_HOST_MAX = 128
@@ -59,8 +62,12 @@ export interface Links {
   roleOf(connection: Connection): Role | undefined
   /** The control connection to a peer, unless it is relayed. */
   directConnection(peer: PeerId): Connection | undefined
-  /** Tries to replace the relayed connection to a peer by one to these addresses. */
-  tryDirect(peer: PeerId, addresses: readonly string[]): void
+  /** Races routes to a connected peer, in the background. A better connection replaces the present one. */
+  improvePath(peer: PeerId, routes: readonly DialRoute[]): void
+  /** Changes when a better connection replaces one that is still open. Streams on that one should end. */
+  pathGeneration(peer: PeerId): number
+  /** Closes the connections to a peer if it does not answer on them. Resolves with whether it did so. */
+  dropIfSilent(peer: PeerId): Promise<boolean>
   /** Makes or renews a reservation on a relay. Resolves with whether it was granted. */
   reserve(relay: PeerId): Promise<boolean>
   /** Whether a peer can be dialled at its addresses. */
@@ -72,7 +79,7 @@ export interface Links {
   rttMs(peer: PeerId): number | undefined
   /** Serves a protocol on the connections that are admitted for a role. */
   serve(protocol: string, role: Role | 'any', streamsMax: number, server: StreamServer): Promise<void>
-  /** Starts to answer handshakes. */
+  /** Starts to answer handshakes, and requests to observe and to punch. */
   listen(): Promise<void>
   /** Disconnects and refuses an outdated peer that has passed the handshake. */
   refuseOutdated(peer: PeerId, error: CairnError): void
@@ -100,8 +107,11 @@ export function createLinks(options: LinkOptions): Links {
     timeoutFactor,
     handshakeMs: timeoutFactor * handshakeMs,
     peers: new Map(),
-    dials: new Map(),
+    ...createPunchLimits(),
+    searches: new Map(),
     dialPermits: createDialPermits(),
+    checked: new WeakSet(),
+    shared: new WeakSet(),
     admitting: new Map(),
     admitted: new WeakMap(),
     handshakes: new WeakMap(),
@@ -110,7 +120,6 @@ export function createLinks(options: LinkOptions): Links {
     unadmitted: new Map(),
     hostLimit: createHostLimit(UNADMITTED_PER_HOST_MAX),
     serialize: serialQueue(),
-    tryDirect: (id) => tryDirect(state, id),
     closing: closing.signal
   }
   const { peers } = state
@@ -133,7 +142,9 @@ export function createLinks(options: LinkOptions): Links {
     isHidden: (id) => peers.get(id)?.isHidden === true,
     roleOf: (connection) => state.admitted.get(connection)?.role,
     directConnection: (id) => directConnection(state, id),
-    tryDirect: (id, addresses) => tryDirect(state, id, addresses),
+    improvePath: (id, routes) => improvePath(state, id, routes),
+    pathGeneration: (id) => peers.get(id)?.pathGeneration ?? 0,
+    dropIfSilent: (id) => dropIfSilent(state, id),
     reserve: (relay) => reserve(state, relay),
     observeHost: (id) => observeHost(state, id),
     canDial: (id) => canDial(state, id),
@@ -144,6 +155,8 @@ export function createLinks(options: LinkOptions): Links {
       state.libp2p.handle(protocol, onlyAdmitted(state, role, server), { maxInboundStreams }),
     async listen() {
       for (const handshake of handshakesOf(state)) await serveHandshake(state, handshake)
+      await serveObservations(state)
+      await servePunches(state)
     },
     refuseOutdated(id, error) {
       state.outdated.set(id, error)

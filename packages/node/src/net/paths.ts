@@ -1,46 +1,94 @@
 /**
- * Changes of the path to a peer behind NAT. A direct connection replaces a relayed one, and a new connection
- * replaces those that the peer has lost without notice, as when its router restarts.
+ * Changes of the path to a peer. A better connection takes all new streams, and the one that it replaces is
+ * closed when its last stream has ended. Connections that were lost without notice, as when a router
+ * restarts, are closed too: their streams would swallow frames until TCP gives up.
  */
 import type { ConnectionPath, PeerId } from '@cairn/core'
 import type { Connection } from '@libp2p/interface'
-import { relayIn } from '../channels/address.ts'
+import { isInLan, relayIn } from '../channels/address.ts'
+import { isPunched, rankOf } from '../channels/path-rank.ts'
 import { isPublicAddress } from '../channels/public-addresses.ts'
 import { CONTROL_PROTOCOL } from './control.ts'
-import { bestConnection, DIAL_MS, ensurePeer, isRelayed, type LinkState, type Peer } from './peers.ts'
+import { bestConnection, DIAL_MS, ensurePeer, isOpen, type LinkState, type Peer } from './peers.ts'
 
 /** Connections that open within this time of each other may stem from concurrent dials, ms. */
 const CONCURRENT_MS = 10_000
-/** Time for requests on a relayed connection to finish once there is a direct one, ms. */
-const DRAIN_MS = 10_000
-/** Interval between attempts to replace a relayed connection, ms. Routers seldom change. */
-const DIRECT_RETRY_MS = 300_000
+/** Interval between checks whether a replaced connection is still in use, ms. */
+const DRAIN_CHECK_MS = 10_000
+/** Time for its transfers to finish, ms: a lane's credit of 16 MiB takes nine minutes at 256 kbit/s. */
+const DRAIN_MS_MAX = 600_000
 
-/**
- * Call before a control connection is added. A peer dials only if it has none, or only a relayed one. Streams
- * on a lost connection would swallow frames until TCP gives up, while indirect probes keep the peer alive.
- */
-export function dropLostConnections({ timeoutFactor }: LinkState, peer: Peer, fresh: Connection): void {
+/** Call after a control connection was added or removed. */
+export function updatePath(state: LinkState, id: PeerId): void {
+  const peer = ensurePeer(state, id)
+  const [previous, best] = [peer.path, bestConnection(peer, 'control')]
+  peer.path = best
+  for (const search of [...(state.searches.get(id) ?? [])]) if (search.rank !== rankOf(best)) search.end(best)
+  drainReplaced(peer, performance.now() + DRAIN_MS_MAX)
+  if (best === undefined || best === previous) return
+  if (previous !== undefined && isOpen(previous) && rankOf(previous) < rankOf(best)) peer.pathGeneration++
+  state.on.path?.(id, pathOf(best))
+}
+
+function pathOf(connection: Connection): ConnectionPath {
+  const { remoteAddr, direction } = connection
+  const relay = relayIn(remoteAddr)
+  if (relay !== undefined) return { type: 'relayed', relay }
+  if (isPunched(connection)) return { type: 'punched' }
+  if (isInLan(remoteAddr)) return { type: 'lan' }
+  return { type: direction === 'inbound' && isPublicAddress(remoteAddr) ? 'inbound' : 'direct' }
+}
+
+function drainReplaced(peer: Peer, deadlineMs: number): void {
+  clearTimeout(peer.drainTimer)
+  const replaced = peer.connections.control.filter((one) => isOpen(one) && rankOf(one) < rankOf(peer.path))
+  if (replaced.length === 0) return
+  peer.drainTimer = setTimeout(() => {
+    for (const connection of replaced) {
+      if (connection.streams.length === 0 || performance.now() > deadlineMs)
+        connection.abort(new Error('replaced by a better connection'))
+    }
+    drainReplaced(peer, deadlineMs)
+  }, DRAIN_CHECK_MS).unref()
+}
+
+/** Call before a control connection is added. A peer dials only if it has none that is as good. */
+export function dropLostConnections(state: LinkState, peer: Peer, fresh: Connection): void {
   const nowMs = performance.now()
   const isRedial = peer.isHidden && nowMs > peer.admittedMs + CONCURRENT_MS
   peer.admittedMs = nowMs
   if (fresh.direction === 'outbound') return
-  const control = peer.connections.control.filter((old) => isRelayed(fresh) || !isRelayed(old))
-  const bulk = [...peer.connections.bulk]
-  const drop = (lost: Connection[]): void => {
-    for (const old of [...lost, ...bulk]) old.abort(new Error('the peer has connected again'))
-  }
-  if (isRedial) drop(control)
-  else for (const old of control) whenSilent(old, timeoutFactor * DIAL_MS, () => drop([old]))
+  const control = peer.connections.control.filter((old) => rankOf(old) >= rankOf(fresh))
+  const { bulk } = peer.connections
+  if (isRedial) abortAll([...control, ...bulk], 'the peer has connected again')
+  else for (const old of control) void abortIfSilent(state, old, [...bulk])
+}
+
+/** Resolves with whether the connections to a peer were closed. */
+export async function dropIfSilent(state: LinkState, id: PeerId): Promise<boolean> {
+  const peer = state.peers.get(id)
+  return peer?.path !== undefined && abortIfSilent(state, peer.path, [...peer.connections.bulk])
 }
 
 /** Opens an empty stream, which takes one round trip. A refusal is an answer too. */
-function whenSilent(connection: Connection, timeoutMs: number, onSilence: () => void): void {
-  const signal = AbortSignal.timeout(timeoutMs)
-  connection
+async function abortIfSilent(
+  { checked, timeoutFactor }: LinkState,
+  control: Connection,
+  bulk: readonly Connection[]
+): Promise<boolean> {
+  if (checked.has(control)) return false
+  checked.add(control)
+  const signal = AbortSignal.timeout(timeoutFactor * DIAL_MS)
+  const isSilent = await control
     .newStream(CONTROL_PROTOCOL, { signal })
     .then((stream) => stream.close())
-    .catch(() => signal.aborted && onSilence())
+    .then(
+      () => false,
+      () => signal.aborted
+    )
+  checked.delete(control)
+  if (isSilent) abortAll([control, ...bulk], 'the connection is silent')
+  return isSilent
 }
 
 /**
@@ -49,29 +97,9 @@ function whenSilent(connection: Connection, timeoutMs: number, onSilence: () => 
  */
 export function dropStaleBulk({ isBehindNat }: LinkState, { connections }: Peer): void {
   if (connections.control.length > 0 || isBehindNat?.() !== true) return
-  for (const bulk of [...connections.bulk]) bulk.abort(new Error('the control connection was lost'))
+  abortAll([...connections.bulk], 'the control connection was lost')
 }
 
-/** Call after a control connection was added or removed. */
-export function reviewPath(state: LinkState, id: PeerId): void {
-  const peer = ensurePeer(state, id)
-  const best = bestConnection(peer, 'control')
-  clearTimeout(peer.pathTimer)
-  if (best === undefined) return
-  state.on.path?.(id, pathOf(best))
-  const relayed = peer.connections.control.filter(isRelayed)
-  if (isRelayed(best)) {
-    state.tryDirect(id)
-    peer.pathTimer = setTimeout(() => state.closing.aborted || reviewPath(state, id), DIRECT_RETRY_MS).unref()
-  } else if (relayed.length > 0) {
-    peer.pathTimer = setTimeout(() => {
-      for (const connection of relayed) connection.abort(new Error('replaced by a direct connection'))
-    }, DRAIN_MS).unref()
-  }
-}
-
-function pathOf({ remoteAddr, direction }: Connection): ConnectionPath {
-  const relay = relayIn(remoteAddr)
-  if (relay !== undefined) return { type: 'relayed', relay }
-  return { type: direction === 'inbound' && isPublicAddress(remoteAddr) ? 'inbound' : 'direct' }
+function abortAll(connections: readonly Connection[], reason: string): void {
+  for (const connection of connections) connection.abort(new Error(reason))
 }

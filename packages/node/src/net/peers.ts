@@ -8,14 +8,17 @@ import {
   createLru,
   type DialRoute,
   type Lru,
-  type PeerId
+  type PeerId,
+  type RouteFailures
 } from '@cairn/core'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Semaphore } from '../base/semaphore.ts'
-import { readAddress, relayIn, withoutPeer } from '../channels/address.ts'
+import { readAddress, withoutPeer } from '../channels/address.ts'
 import type { RelayClient } from '../channels/circuit-relay.ts'
 import type { HostLimit } from '../channels/host-limit.ts'
+import { isRelayed, rankOf } from '../channels/path-rank.ts'
+import type { PortDialler } from '../channels/port-dialler.ts'
 import type { DialPolicy } from '../channels/public-addresses.ts'
 import type { Credentials } from '../home/network.ts'
 import type { Admitted, Role } from './handshake.ts'
@@ -31,11 +34,18 @@ const REFUSED_MAX = 1_000
 /** How long an outdated peer is expected to dial again, ms. It usually takes a second. */
 export const OUTDATED_MS = 30_000
 
+/** `impossible`: nothing was dialled, because an end is too old or has not learnt its outside address. */
+export type PunchOutcome = 'succeeded' | 'failed' | 'impossible'
+
 export interface LinkEvents {
   /** The first connection to a peer was admitted. Addresses have no `/p2p`; a working one is first. */
   connected(peer: PeerId, addresses: string[]): void
-  /** The path to a connected peer may have changed. */
+  /** Another connection has become the best one to a connected peer. */
   path?(peer: PeerId, path: ConnectionPath): void
+  /** All routes of a search for a path have failed. */
+  pathFailed?(peer: PeerId, reasons: RouteFailures): void
+  /** A punch that this node started is over. */
+  punched?(outcome: PunchOutcome): void
   /** The last connection to a peer was closed. */
   disconnected(peer: PeerId): void
   /** A peer is needed but cannot be dialled. It may still dial this node. */
@@ -51,21 +61,35 @@ export interface Peer {
   isLocal?: boolean
   /** Whether its last direct connection came from, or led to, another machine. */
   isRemote?: boolean
-  dialling: Partial<Record<Role, Promise<Connection>>>
+  bulkDial?: Promise<Connection> | undefined
   notBeforeMs: number
   isHidden: boolean
   /** When its last control connection was admitted. */
   admittedMs: number
-  /** The next step in replacing a relayed connection. */
-  pathTimer?: NodeJS.Timeout
-  /** Callback for the peer's next control connection, while one is being dialled. */
-  onConnected: ((connection: Connection) => void) | undefined
+  /** The control connection that was last reported as the best. */
+  path?: Connection | undefined
+  /** Counts the times that a better connection has replaced an open one. */
+  pathGeneration: number
+  /** The next check whether the replaced connections are still in use. */
+  drainTimer?: NodeJS.Timeout
+}
+
+/** A race of routes in progress. */
+export interface Search {
+  /** Equal requests share a search. */
+  key: string
+  /** The rank of the path that it is to improve on. */
+  rank: number
+  result: Promise<Connection>
+  /** Ends the race, because the path has changed. */
+  end(best: Connection | undefined): void
 }
 
 export interface LinkOptions {
   libp2p: Libp2p
   /** Opens an encrypted connection to one IP address. */
   dial(address: Multiaddr, signal: AbortSignal): Promise<Connection>
+  dialFromPort: PortDialler
   /** The IP addresses and ports on which this node listens. */
   bound(): Multiaddr[]
   self: PeerId
@@ -80,6 +104,8 @@ export interface LinkOptions {
   isBehindNat?: (() => boolean) | undefined
   /** The core's `dialRoutes`. Without it, peers are dialled directly. */
   routesTo?: ((peer: PeerId, addresses?: readonly string[]) => DialRoute[] | undefined) | undefined
+  /** The core's `observersOf`. */
+  observers?: (() => PeerId[]) | undefined
   /** Called after joining a permissionless network, before the connection is admitted. */
   onJoinedPublic?: (() => Promise<void>) | undefined
   addresses(): string[]
@@ -89,13 +115,20 @@ export interface LinkOptions {
   timeoutFactor?: number | undefined
 }
 
-/** The state shared by `dials.ts`, `connect.ts`, `admission.ts` and `links.ts`. */
+/** The state shared by the parts of `links.ts`. */
 export interface LinkState extends LinkOptions {
   timeoutFactor: number
   peers: Map<PeerId, Peer>
-  /** Dials in progress that the membership protocol requested. */
-  dials: Map<PeerId, Promise<Connection>>
+  searches: Map<PeerId, Set<Search>>
   dialPermits: Semaphore
+  /** Punches in progress that this node has started, and rounds of those that it answers. */
+  punchPermits: Record<'started' | 'answered', Semaphore>
+  /** The rounds that each peer has requested lately. */
+  punchRounds: Lru<PeerId, { count: number }>
+  /** Connections whose silence is being tested. */
+  checked: WeakSet<Connection>
+  /** Inbound control connections that carry bulk too, because their peer could not be dialled. */
+  shared: WeakSet<Connection>
   /** Direct control connections of this node's dials, during their handshake. */
   admitting: Map<PeerId, Promise<Connection>>
   admitted: WeakMap<Connection, Admitted>
@@ -108,8 +141,6 @@ export interface LinkState extends LinkOptions {
   hostLimit: HostLimit
   /** Runs outbound handshakes one at a time. */
   serialize<T>(work: () => Promise<T>): Promise<T>
-  /** Tries to replace a relayed connection, in the background. */
-  tryDirect(peer: PeerId): void
   /** Aborts when the links are closed. */
   closing: AbortSignal
 }
@@ -122,11 +153,10 @@ export function ensurePeer({ peers }: LinkState, id: PeerId): Peer {
     connections,
     addresses: [],
     rttMs: undefined,
-    dialling: {},
     notBeforeMs: 0,
     isHidden: false,
     admittedMs: 0,
-    onConnected: undefined
+    pathGeneration: 0
   }
   peers.set(id, fresh)
   return fresh
@@ -158,16 +188,16 @@ export const idOf = (connection: Connection) => connection.remotePeer.toString()
 
 export const isOpen = (connection: Connection) => connection.status === 'open'
 
-export const isRelayed = ({ remoteAddr }: Connection) => relayIn(remoteAddr) !== undefined
-
-/** The newest open connection of a role, a direct one if there is one. */
-export function bestConnection({ connections }: Peer, role: Role): Connection | undefined {
-  const open = connections[role].filter(isOpen)
-  return open.length === 1 ? open[0] : (open.findLast((one) => !isRelayed(one)) ?? open.at(-1))
+/** The open connection of a role with the best path. Among equals, the newest. */
+export function bestConnection(peer: Peer | undefined, role: Role): Connection | undefined {
+  const open = peer?.connections[role].filter(isOpen) ?? []
+  return open.length < 2 ? open[0] : open.reduce((best, one) => (rankOf(one) >= rankOf(best) ? one : best))
 }
 
+/** The control connection, unless it is relayed. */
 export function directConnection({ peers }: LinkState, id: PeerId): Connection | undefined {
-  return peers.get(id)?.connections.control.findLast((one) => isOpen(one) && !isRelayed(one))
+  const best = bestConnection(peers.get(id), 'control')
+  return best && !isRelayed(best) ? best : undefined
 }
 
 export const connectionCount = ({ connections }: Peer) => connections.control.length + connections.bulk.length

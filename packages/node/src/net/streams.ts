@@ -29,18 +29,24 @@ export async function openChannel(
   return channel
 }
 
-/** Caches one channel per peer, and reopens it after it ends. */
+/** Caches one channel per peer. Reopens it after it ends, and when there is a better path. */
 export function cacheChannels(
-  open: (peer: PeerId) => Promise<ByteChannel>
+  open: (peer: PeerId) => Promise<ByteChannel>,
+  pathGeneration: Links['pathGeneration']
 ): (peer: PeerId) => Promise<ByteChannel> {
-  const channels = new Map<PeerId, ByteChannel>()
+  const channels = new Map<PeerId, { channel: ByteChannel; generation: number }>()
   return async (peer) => {
+    const generation = pathGeneration(peer)
     const cached = channels.get(peer)
-    if (cached !== undefined && !cached.gone.aborted) return cached
+    if (cached !== undefined && !cached.channel.gone.aborted) {
+      if (cached.generation === generation) return cached.channel
+      channels.delete(peer)
+      void cached.channel.close()
+    }
     const channel = await open(peer)
-    channels.set(peer, channel)
+    channels.set(peer, { channel, generation })
     channel.gone.addEventListener('abort', () => {
-      if (channels.get(peer) === channel) channels.delete(peer)
+      if (channels.get(peer)?.channel === channel) channels.delete(peer)
     })
     return channel
   }

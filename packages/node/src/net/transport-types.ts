@@ -31,7 +31,7 @@ export interface TransportEvents extends LinkEvents {
   fetchProgress?: LaneOptions['onFetchProgress']
 }
 
-export interface TransportOptions extends Pick<LinkOptions, 'routesTo' | 'isBehindNat'> {
+export interface TransportOptions extends Pick<LinkOptions, 'routesTo' | 'observers' | 'isBehindNat'> {
   /** From probes. A handshake takes longer, even in a LAN. */
   shortestRttMs?(peer: PeerId): number | undefined
   privateKey: Ed25519PrivateKey
@@ -71,7 +71,7 @@ export interface TransportOptions extends Pick<LinkOptions, 'routesTo' | 'isBehi
 
 export interface Transport
   extends Pick<Links, 'dial' | 'disconnect' | 'setAddresses' | 'connectedPeers' | 'rttMs' | 'hostOf'>,
-    Pick<Links, 'probeAddresses' | 'probePort' | 'canDial' | 'observeHost' | 'reserve'>,
+    Pick<Links, 'probeAddresses' | 'probePort' | 'canDial' | 'observeHost' | 'reserve' | 'improvePath'>,
     Pick<OwnAddresses, 'lacksAddress' | 'setExternal'>,
     Pick<Bulk, 'sendBlocks' | 'fetchBlocks'>,
     Pick<Calls, 'call'>,
@@ -84,6 +84,8 @@ export interface Transport
   /** The advertised addresses, with `/p2p`. Those that others can use are first. */
   addresses(): string[]
   relayRefusal: RelayRefusal
+  /** Closes the connections to a peer if it does not answer on them. */
+  checkPath(peer: PeerId): Promise<void>
   /** The network, once its credentials are complete. */
   network(): Network | undefined
   /** The ports on which this node listens for peers. */

@@ -103,6 +103,8 @@ function createComponents(
   const links = createLinks({
     ...{ libp2p, self: id, credentials, privateAdmission, gate, relayClient, routesTo: options.routesTo },
     dial: libp2p.services.dialling.dial,
+    dialFromPort: libp2p.services.punching.dialFromPort,
+    observers: options.observers,
     bound,
     relayRefusal,
     isBehindNat: options.isBehindNat,
@@ -125,7 +127,10 @@ function createComponents(
   })
   const connection = (peer: PeerId) => links.connection(peer, 'control')
   const control = createControl({
-    open: cacheChannels((peer) => openChannel(links, peer, 'control', { stallMs: stallMs.control })),
+    open: cacheChannels(
+      (peer) => openChannel(links, peer, 'control', { stallMs: stallMs.control }),
+      links.pathGeneration
+    ),
     deliver(peer, bytes) {
       try {
         on.message(peer, bytes)
@@ -181,6 +186,7 @@ function createComponents(
       const direct = options.bulkPort === false ? undefined : await tls.open(peer, mode)
       return withScheduler(direct ?? (await openChannel(links, peer, 'bulk', limits)), peer)
     },
+    pathGeneration: links.pathGeneration,
     isReporting: (peer) => uplink.reporting.has(peer),
     onFetchProgress: (peer, bytes) => on.fetchProgress?.(peer, bytes),
     rejected: on.rejected,
@@ -205,7 +211,6 @@ function createComponents(
     found(peer, addresses) {
       if (peer === id || links.recentRefusal(peer) !== undefined) return
       for (const address of addresses) gate.found(address)
-      links.tryDirect(peer, addresses)
       on.found(peer, [...addresses])
     },
     failed: (error) => on.rejected('the local network', error)
@@ -329,6 +334,10 @@ function transportOf(
     },
     observeHost: links.observeHost,
     reserve: links.reserve,
+    improvePath: links.improvePath,
+    async checkPath(peer) {
+      if (await links.dropIfSilent(peer)) tls.disconnect(peer)
+    },
     relayRefusal,
     network: () => completeNetwork(credentials),
     lacksAddress: own.lacksAddress,

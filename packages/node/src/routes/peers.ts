@@ -25,6 +25,8 @@ const peerInfo = shapeOf<PeerInfo>()(
     bytesPerSecond: number.optional(),
     relays: z.array(peer).optional(),
     via: peer.optional(),
+    path: z.enum(['lan', 'direct', 'punched', 'relayed']).optional(),
+    pathReason: text.optional(),
     connected: flag,
     self: flag,
     goneMs: number.optional(),

@@ -2,6 +2,7 @@
 import { type Crypto, isGossip, type Message } from '@cairn/core'
 import { createStoreCounters } from '@cairn/store'
 import type { Counters } from '../api/counters.ts'
+import type { PunchOutcome } from '../net/peers.ts'
 import type { RpcResponder } from '../net/rpc.ts'
 import type { Transport } from '../net/transport-types.ts'
 
@@ -25,7 +26,8 @@ const REQUESTS: ReadonlySet<Message['type']> = new Set([
 
 export function createCounters(): Counters {
   const messages = { messagesSent: 0, requestsSent: 0, messageBytesSent: 0, periodicMessagesSent: 0 }
-  return { ...createStoreCounters(), ...messages, signaturesMade: 0, signaturesVerified: 0 }
+  const punches = { punchesSucceeded: 0, punchesFailed: 0, punchesImpossible: 0 }
+  return { ...createStoreCounters(), ...messages, ...punches, signaturesMade: 0, signaturesVerified: 0 }
 }
 
 /** A copy of the counters, with the bytes of block transfers, which the transport counts. */
@@ -38,6 +40,12 @@ export function countControlMessage(counters: Counters, message: Message, bytes:
   if (isGossip(message) || PERIODIC.has(message.type)) counters.periodicMessagesSent++
   else if (REQUESTS.has(message.type)) countRequest(counters, bytes)
   else countMessage(counters, bytes)
+}
+
+export function countPunch(counters: Counters, outcome: PunchOutcome): void {
+  if (outcome === 'succeeded') counters.punchesSucceeded++
+  else if (outcome === 'failed') counters.punchesFailed++
+  else counters.punchesImpossible++
 }
 
 function countRequest(counters: Counters, bytes = 0): void {

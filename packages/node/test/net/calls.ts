@@ -47,6 +47,7 @@ calls('a lane that takes requests and answers none is bypassed, and then closed'
   }
   const { call, close } = createCalls({
     open: async () => channel as unknown as ScheduledChannel,
+    pathGeneration: () => 0,
     isReporting: () => false,
     isDistant: () => false,
     onFetchProgress() {},
@@ -69,6 +70,7 @@ calls('a peer that turns out to be near gets a lane outside the control connecti
   const distances = [true, true, false, false]
   const { call, close } = createCalls({
     open: (_, { isSmall }) => new Promise(() => opened.push(isSmall)),
+    pathGeneration: () => 0,
     isReporting: () => false,
     isDistant: () => distances.shift() === true,
     onFetchProgress() {},

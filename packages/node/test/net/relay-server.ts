@@ -3,12 +3,14 @@ import { randomBytes } from 'node:crypto'
 import { mock } from 'node:test'
 import type { DialRoute } from '@cairn/core'
 import { generateKeyPair } from '@libp2p/crypto/keys'
+import { lpStream } from '@libp2p/utils'
 import { multiaddr } from '@multiformats/multiaddr'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createRelayClient } from '../../src/channels/circuit-relay.ts'
 import { makeLibp2p } from '../../src/channels/libp2p.ts'
 import { newNetwork } from '../../src/home/network.ts'
+import { OBSERVE_PROTOCOL } from '../../src/net/observe.ts'
 import { RESERVATION_MS } from '../../src/net/relay-server.ts'
 import { codeOf, entryOf, openPeer, type TestPeer, until } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
@@ -84,6 +86,28 @@ relaying(
 )
 
 relaying(
+  'a better path takes new transfers and frames, while the circuit finishes its own',
+  scoped(async (use) => {
+    const { relay, a, b, push } = await openRelayed(use)
+    await push(randomBytes(100))
+    a.transport.send(b.id, Buffer.from('relayed'))
+    await until(() => b.messages.length === 1, 'a frame arrives')
+    relay.transport.uplink.limitBytesPerSecond = 4_000
+    const slow = push(randomBytes(MIB))
+    a.transport.improvePath(b.id, [{ type: 'direct', addresses: b.transport.addresses() }])
+    await until(() => a.transport.hostOf(b.id) !== undefined, 'they are connected directly')
+    await push(randomBytes(MIB))
+    a.transport.send(b.id, Buffer.from('direct'))
+    await until(() => b.messages.length === 2, 'a frame arrives')
+    assert.is(b.blocks.size, 2, 'both have overtaken the relayed block')
+    relay.transport.uplink.limitBytesPerSecond = Number.POSITIVE_INFINITY
+    await slow
+    assert.is(b.blocks.size, 3)
+    assert.not(a.log.join().includes('disconnected'))
+  })
+)
+
+relaying(
   'a circuit avoids a relay at its limit if there is another',
   scoped(async (use) => {
     const network = newNetwork({ open: false })
@@ -102,10 +126,10 @@ relaying(
 )
 
 relaying(
-  'serves no peer that has not passed the handshake, and no target without a reservation',
+  'serves no peer that has not passed the handshake, and any connected target without a reservation',
   scoped(async (use) => {
     const { relay, a, b } = await openRelayed(use)
-    assert.is(await codeOf(b.transport.dial([], a.id)), 'UNREACHABLE')
+    assert.is(await b.transport.dial([], a.id), a.id)
     const stranger = await makeLibp2p({ privateKey: await generateKeyPair('Ed25519'), listen: [] })
     await stranger.start()
     try {
@@ -113,6 +137,8 @@ relaying(
       const connection = await stranger.dial(multiaddr(relay.transport.addresses()[0]))
       assert.is.not(await codeOf(client.reserve(connection)), 'resolved')
       assert.is.not(await codeOf(client.dial(connection, b.id)), 'resolved')
+      const observation = connection.newStream(OBSERVE_PROTOCOL).then((stream) => lpStream(stream).read())
+      assert.is.not(await codeOf(observation), 'resolved')
     } finally {
       await stranger.stop()
     }
@@ -140,7 +166,6 @@ relaying(
       assert.not(a.log.join().includes('disconnected'))
       last?.abort()
       await until(() => a.log.join().includes('disconnected'), 'the circuit ends')
-      assert.is(await codeOf(a.transport.dial([], b.id)), 'UNREACHABLE')
     } finally {
       timeouts.mock.restore()
     }
