@@ -175,7 +175,7 @@ direct(
       )
     await commit(node, 'early', early)
     await node.buckets.change(BUCKET, [{ key: 'early' }])
-    await claims.releaseNow('all')
+    await shellOf(node).claims.releaseNow('all')
     await node.gc({ now: true })
     mayGoOn.resolve()
     await commit(node, 'late', await late)

@@ -84,14 +84,13 @@ function failing(node: CairnNode, fails: (name: string) => boolean): Shell {
   const check = async (name: string) => {
     if (fails(name)) throw new CairnError('TOO_FEW_REPLICAS', 'interrupted')
   }
-  const { set, endReplacedClaims } = shell.refs
   return {
     ...shell,
     log() {},
-    refs: {
-      ...shell.refs,
-      set: (name, ...rest) => check(name).then(() => set(name, ...rest)),
-      endReplacedClaims: (ref) => check(ref.name).then(() => endReplacedClaims(ref))
+    refs: { ...shell.refs, set: (name, ...rest) => check(name).then(() => shell.refs.set(name, ...rest)) },
+    claims: {
+      ...shell.claims,
+      releaseReplaced: (ref) => check(ref.name).then(() => shell.claims.releaseReplaced(ref))
     }
   }
 }
