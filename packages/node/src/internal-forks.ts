@@ -1,6 +1,7 @@
 /**
- * Merge of the forks of internal refs, by each ref's collector. What a fork retains is first added to the
- * current state, and only then is the fork resolved, so an interrupted merge loses nothing and is repeated.
+ * Merge of the forks of internal refs and pins, by each ref's collector. What a fork retains is first added
+ * to the current state, and only then is the fork resolved, so an interrupted merge loses nothing and is
+ * repeated.
  */
 import { trashEntryOf } from '@cairn/blocks'
 import {
@@ -22,9 +23,11 @@ import { runPeriodically } from './base/periodic.ts'
 import { createBucketRefs } from './buckets/bucket-refs.ts'
 import { createTrashRefs } from './buckets/trash-refs.ts'
 import { isCollectorOf } from './claims/collector.ts'
+import { isPinMetadata } from './claims/pin-record.ts'
 import { type ClaimGroupsDeps, createClaimGroups } from './names/claim-groups.ts'
 import { type ForkPinDeps, pinForkState } from './names/fork-pins.ts'
 import { withLossScan } from './names/loss-scan.ts'
+import { mergePinFork } from './names/pin-forks.ts'
 
 type InternalForksDeps = ClaimGroupsDeps & ForkPinDeps
 
@@ -35,11 +38,12 @@ type Fork = RefRecordView & { root: CID }
 
 /** Returns the function that stops the merging. */
 export function startForkMerges(shell: InternalForksDeps, buckets: Buckets): () => void {
-  const merges: Record<InternalRefKind, (name: string) => Promise<void>> = {
+  const merges: Record<InternalRefKind | 'pin', (name: string) => Promise<void>> = {
     'claim-group': createClaimGroups(shell).reconcile,
     credentials: (name) => merge(shell, name, ({ root }) => mergeCredentialFork(shell, buckets, root)),
     trash: (name) => merge(shell, name, (fork) => mergeTrashEntry(shell, fork)),
     'replication-factor': (name) => merge(shell, name, (fork) => mergeReplicationFactor(shell, fork)),
+    pin: (name) => merge(shell, name, (fork, current) => mergePinFork(shell, current, fork)),
     invite: (name) => merge(shell, name) // both sides say that it was used
   }
   const forked = createRefWorklist()
@@ -48,7 +52,7 @@ export function startForkMerges(shell: InternalForksDeps, buckets: Buckets): () 
       if (entry.forks.length === 0) forked.ids.delete(entry.id)
       const record = entry.forks.length > 0 ? entry.best?.record : undefined
       if (record?.owner !== shell.claimer.id || !isCollectorOf(shell, record)) return
-      const kind = internalRefKind(record.name)
+      const kind = isPinMetadata(record.metadata) ? 'pin' : internalRefKind(record.name)
       if (kind !== undefined) await shell.during(merges[kind](record.name))
     })
   return runPeriodically(SCAN_MS, scan, (error) =>
@@ -70,12 +74,13 @@ async function swap(
 async function merge(
   shell: InternalForksDeps,
   name: string,
-  add?: (fork: Fork) => Promise<void>
+  add?: (fork: Fork, current: RefRecordView) => Promise<void>
 ): Promise<void> {
-  const { forks = [] } = (await latest(shell, name)) ?? {}
-  for (const { root, ...fork } of forks) if (root !== undefined) await add?.({ ...fork, root })
-  const ref = await latest(shell, name)
-  if (ref === undefined || forks.length === 0) return
+  const before = await latest(shell, name)
+  if (before === undefined || before.forks.length === 0) return
+  const { forks } = before
+  for (const { root, ...fork } of forks) if (root !== undefined) await add?.({ ...fork, root }, before)
+  const ref = (await latest(shell, name)) ?? before
   await swap(shell, ref, { root: ref.root && 'same', metadata: resolvingForks(ref.metadata, forks) })
 }
 

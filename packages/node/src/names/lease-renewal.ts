@@ -20,9 +20,10 @@ import {
 } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
-import { pinOf } from '../claims/pin-record.ts'
+import { isPinMetadata, pinOf } from '../claims/pin-record.ts'
 import { recordOfView } from '../claims/trees.ts'
 import type { Shell } from '../shell/shell.ts'
+import { setPinRef } from './pin-updates.ts'
 import type { Siblings } from './siblings.ts'
 
 type LeaseRenewalDeps = Pick<
@@ -166,6 +167,9 @@ async function renewOne(
   if (isRequested || needsRenewal(context, record.owner)) await shell.claims.claimCommitted(record)
   if (!needsVotersFromSibling(context, record)) return
   const by = siblings.signers().find(({ id }) => id === record.owner)
+  // A pin that was made at night may have had few voters, and needs no quorum.
+  if (by !== undefined && isPinMetadata(record.metadata))
+    return await setPinRef({ refs: shell.refs, claimer: by }, record.name, { root: 'same' })
   await shell.refs.set(record.name, { root: 'same', settle: true }, by).catch((cause: unknown) => {
     if (!CairnError.is(cause, 'TOO_FEW_REPLICAS')) throw cause
     const remedy = 'if its offline voters are lost for good, run cairn recover'
