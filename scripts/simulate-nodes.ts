@@ -1,11 +1,15 @@
 /**
  * `npm run simulate:nodes`: plays random runs of the shipped node, one seed after the other. Results go to
- * stdout and progress to stderr. It exits with 1 if a seed fails, and with 2 for invalid options.
+ * stdout and progress to stderr. It exits with 1 if a seed fails or too few mutants are found, and with 2
+ * for invalid options.
  */
 import { parseArgs } from 'node:util'
-import { drawPlan, type Plan } from '../test/simulation/random/plan.ts'
+import { compile, type Program } from '../test/simulation/machine/bundle.ts'
+import { MUTANTS } from '../test/simulation/random/mutants.ts'
+import { drawPlan } from '../test/simulation/random/plan.ts'
 import { type Failure, play } from '../test/simulation/random/play.ts'
 import { shrink } from '../test/simulation/random/shrink.ts'
+import type { Plan } from '../test/simulation/random/steps.ts'
 
 const HELP = `npm run simulate:nodes -- [options]
 
@@ -13,14 +17,21 @@ const HELP = `npm run simulate:nodes -- [options]
   --first-seed S   first seed (default 1)
   --steps LIST     play only these steps of each seed, such as 3,17,20, or none
   --shrink RUNS    runs to spend on shrinking each failure (default 30)
+  --teeth          play up to N seeds on each mutant, and report how many it takes to find it
+  --mutant NAME    play the seeds on this mutant; with --teeth, only on this one
 
 CAIRN_TRACE=steps prints each step as it is played, and CAIRN_TRACE=all the output of the nodes too.`
+
+/** Some fixes have a second line of defence, which hides their mutants. */
+const FOUND_SHARE_MIN = 0.75
 
 const OPTIONS = {
   seeds: { type: 'string', default: '10' },
   'first-seed': { type: 'string', default: '1' },
   steps: { type: 'string' },
   shrink: { type: 'string', default: '30' },
+  teeth: { type: 'boolean' },
+  mutant: { type: 'string' },
   help: { type: 'boolean' }
 } as const
 
@@ -32,7 +43,11 @@ function count(text: string): number {
 function readOptions() {
   try {
     const { values } = parseArgs({ options: OPTIONS })
+    if (values.mutant !== undefined && !Object.hasOwn(MUTANTS, values.mutant))
+      throw new RangeError(`no such mutant; choose one of ${Object.keys(MUTANTS).join(', ')}`)
     return {
+      teeth: values.teeth,
+      mutant: values.mutant,
       seeds: count(values.seeds),
       firstSeed: count(values['first-seed']),
       steps: values.steps === 'none' ? [] : values.steps?.split(',').map(count),
@@ -45,39 +60,86 @@ function readOptions() {
   }
 }
 
-async function shrunkReport(plan: Plan, failure: Failure, runs: number): Promise<string> {
+type Options = ReturnType<typeof readOptions>
+
+function* plansOf({ seeds, firstSeed, steps }: Options): Generator<Plan> {
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
+    const drawn = drawPlan(seed)
+    yield { ...drawn, steps: drawn.steps.filter(({ id }) => steps?.includes(id) ?? true) }
+  }
+}
+
+function replayCommand({ seed, steps }: Plan, mutant: string | undefined): string {
+  const words = [`npm run simulate:nodes -- --first-seed ${seed} --seeds 1 --shrink 0`]
+  if (steps.length < drawPlan(seed).steps.length)
+    words.push(`--steps ${steps.map(({ id }) => id).join(',') || 'none'}`)
+  if (mutant !== undefined) words.push(`--mutant ${mutant}`)
+  return words.join(' ')
+}
+
+async function shrunkReport(
+  plan: Plan,
+  failure: Failure,
+  program: Program,
+  options: Options
+): Promise<string> {
   let { report } = failure
   const stillFails = async (steps: Plan['steps']): Promise<boolean> => {
     console.error(`shrinking seed ${plan.seed}: trying ${steps.length} steps`)
-    const result = await play({ ...plan, steps })
+    const result = await play({ ...plan, steps }, program)
     if (result?.kind === failure.kind) report = result.report
     return result?.kind === failure.kind
   }
-  const steps = await shrink(plan.steps, stillFails, runs)
-  const list =
-    steps.length === drawPlan(plan.seed).steps.length
-      ? ''
-      : ` --steps ${steps.map(({ id }) => id).join(',') || 'none'}`
-  const nodes = plan.nodes.map((node, i) => `n${i}: ${JSON.stringify(node)}`)
-  const replay = `replay: npm run simulate:nodes -- --first-seed ${plan.seed} --seeds 1 --shrink 0${list}`
-  return [report, ...nodes, replay].join('\n')
+  const steps = await shrink(plan.steps, stillFails, options.shrinkRuns)
+  const { nodes, ...network } = plan.network
+  return [
+    report,
+    `network: ${JSON.stringify(network)}`,
+    ...nodes.map((node, i) => `n${i}: ${JSON.stringify(node)}`),
+    `replay: ${replayCommand({ ...plan, steps }, options.mutant)}`
+  ].join('\n')
 }
 
-async function main(): Promise<void> {
-  const { seeds, firstSeed, steps, shrinkRuns, help } = readOptions()
-  if (help) return console.log(HELP)
+/** Resolves to true if all seeds pass. */
+async function playSeeds(options: Options): Promise<boolean> {
+  const program = await compile(options.mutant === undefined ? [] : MUTANTS[options.mutant])
   let failed = 0
-  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
-    const drawn = drawPlan(seed)
-    const plan = { ...drawn, steps: drawn.steps.filter(({ id }) => steps?.includes(id) ?? true) }
-    const failure = await play(plan)
-    console.log(`seed ${seed}: ${failure === undefined ? 'passed' : `FAILED, ${failure.kind}`}`)
+  for (const plan of plansOf(options)) {
+    const failure = await play(plan, program)
+    console.log(`seed ${plan.seed}: ${failure === undefined ? 'passed' : `FAILED, ${failure.kind}`}`)
     if (failure === undefined) continue
     failed++
-    console.log(await shrunkReport(plan, failure, shrinkRuns))
+    console.log(await shrunkReport(plan, failure, program, options))
   }
-  console.log(`${seeds - failed} passed, ${failed} failed`)
-  process.exitCode = failed > 0 ? 1 : 0
+  console.log(`${options.seeds - failed} passed, ${failed} failed`)
+  return failed === 0
 }
 
-await main()
+/** A seed that fails on the shipped program too says nothing about the mutant. */
+async function findMutant(name: string, options: Options): Promise<string | undefined> {
+  const program = await compile(MUTANTS[name])
+  for (const plan of plansOf(options)) {
+    console.error(`${name}: seed ${plan.seed}`)
+    const failure = await play(plan, program)
+    if (failure === undefined || (await play(plan)) !== undefined) continue
+    return `found after ${plan.seed - options.firstSeed + 1} seeds, by seed ${plan.seed}: ${failure.kind}`
+  }
+  return undefined
+}
+
+/** Resolves to true if enough mutants are found. */
+async function findMutants(options: Options): Promise<boolean> {
+  const names = options.mutant === undefined ? Object.keys(MUTANTS) : [options.mutant]
+  let found = 0
+  for (const name of names) {
+    const result = await findMutant(name, options)
+    if (result !== undefined) found++
+    console.log(`${name}: ${result ?? `NOT FOUND in ${options.seeds} seeds`}`)
+  }
+  console.log(`${found} of ${names.length} mutants found`)
+  return found >= FOUND_SHARE_MIN * names.length
+}
+
+const options = readOptions()
+if (options.help) console.log(HELP)
+else process.exitCode = (await (options.teeth ? findMutants : playSeeds)(options)) ? 0 : 1

@@ -2,8 +2,10 @@
 /** The oracle and the shrinker, on histories and disks that are made by hand. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { editedSource } from './machine/bundle.ts'
 import type { Version } from './oracle/history.ts'
 import { Oracle } from './oracle/oracle.ts'
+import { MUTANTS } from './random/mutants.ts'
 import { drawPlan } from './random/plan.ts'
 import { shrink } from './random/shrink.ts'
 
@@ -54,6 +56,10 @@ checks('content that is on no disk contradicts an acknowledgement, HEALTHY and i
 checks('a plan depends only on its seed', () => {
   assert.equal(drawPlan(7), drawPlan(7))
   assert.not.equal(drawPlan(7).steps, drawPlan(8).steps)
+})
+
+checks('each mutant fits the sources', () => {
+  for (const edit of Object.values(MUTANTS).flat()) assert.not.throws(() => editedSource(edit), edit.find)
 })
 
 checks('shrinking leaves the steps that a failure needs, and stops at its limit', async () => {

@@ -63,11 +63,6 @@ restarts('no claim leaks', () =>
     await hosts[0]!.cairn('gc --now')
     const { stdout } = await hosts[0]!.cairn('fsck --json', { exit: 'any' })
     const { leaked, pending } = JSON.parse(stdout)
-    console.log(
-      SEED,
-      stdout.slice(0, 140),
-      hosts.flatMap((h) => h.log).filter((l) => /earlier state/.test(l)).length
-    )
     assert.equal({ leaked, pending }, { leaked: 0, pending: 0 })
   })
 )

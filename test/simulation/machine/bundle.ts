@@ -2,7 +2,9 @@
  * The shipped sources and their libraries, compiled into one function whose parameters shadow Node's
  * globals. Each call is a fresh instance with module state of its own. No real global is patched.
  */
+import { readFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
+import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { compileFunction } from 'node:vm'
 import type * as client from '@cairn/client'
@@ -50,7 +52,42 @@ const seams: Plugin = {
   }
 }
 
-async function compile(): Promise<Program> {
+/** Replaces one passage of a source file. */
+export interface Edit {
+  /** Below `packages/`. */
+  readonly file: string
+  readonly find: string
+  readonly put: string
+}
+
+/** @throws RangeError unless the passage occurs exactly once */
+export function editedSource({ file, find, put }: Edit, source = sourceOf(file)): string {
+  const parts = source.split(find)
+  if (parts.length !== 2) throw new RangeError(`${file} has ${parts.length - 1} times: ${find}`)
+  return parts.join(put)
+}
+
+function sourceOf(file: string): string {
+  return readFileSync(join(ROOT, 'packages', file), 'utf8')
+}
+
+function editing(edits: readonly Edit[]): Plugin {
+  return {
+    name: 'edits',
+    setup({ onLoad }) {
+      if (edits.length === 0) return
+      onLoad({ filter: /\.ts$/ }, ({ path }) => {
+        const own = edits.filter(({ file }) => path === join(ROOT, 'packages', file))
+        if (own.length === 0) return undefined
+        const contents = own.reduce((source, edit) => editedSource(edit, source), sourceOf(own[0]!.file))
+        return { contents, loader: 'ts' }
+      })
+    }
+  }
+}
+
+/** The program, with these edits of its sources. */
+export async function compile(edits: readonly Edit[] = []): Promise<Program> {
   const { outputFiles } = await build({
     stdin: { contents: ENTRY, resolveDir: ROOT },
     absWorkingDir: ROOT,
@@ -61,7 +98,7 @@ async function compile(): Promise<Program> {
     target: 'node22',
     conditions: ['cairn-src'],
     logLevel: 'error',
-    plugins: [seams],
+    plugins: [seams, editing(edits)],
     define: {
       'Math.random': 'simulatedRandom',
       'import.meta.url': JSON.stringify(`file://${MAIN_PATH}`),

@@ -1,5 +1,5 @@
 /** A count of copies over the disks of all hosts, whether they are switched on or not. */
-import { linksOf } from '@cairn/blocks'
+import { isInlined, linksOf } from '@cairn/blocks'
 import { CID } from 'multiformats/cid'
 import type { Files, Host } from '../scenario/host.ts'
 import { isInJournal, keyOfBytes, storedBlocks } from './stored-blocks.ts'
@@ -21,21 +21,29 @@ export function takeCensus(hosts: readonly Host[]) {
       .filter(({ blocks, disk }) => blocks.has(key) || isInJournal(disk, bytes))
       .map(({ name }) => name)
   }
-  const copiesBelow = (cid: CID): number => {
+  const bytesOf = (key: string) => stores.find(({ blocks }) => blocks.has(key))?.blocks.get(key)
+  /** The keys of a tree, as far as its blocks are on some disk. */
+  const keysBelow = (cid: CID): string[] => {
+    if (isInlined(cid)) return []
     const key = Buffer.from(cid.multihash.bytes).toString('hex')
-    const bytes = stores.find(({ blocks }) => blocks.has(key))?.blocks.get(key)
-    if (bytes === undefined) return 0
-    return Math.min(holdersOf(bytes).length, ...linksOf(cid, bytes).map((link) => copiesBelow(link.cid)))
+    const bytes = bytesOf(key)
+    return [key, ...(bytes === undefined ? [] : linksOf(cid, bytes)).flatMap((link) => keysBelow(link.cid))]
+  }
+  const copiesOfKey = (key: string): number => {
+    const bytes = bytesOf(key)
+    return bytes === undefined ? 0 : holdersOf(bytes).length
   }
   return {
     /** The hosts whose stores have this block. */
     storesWith: (key: string): string[] =>
       stores.filter(({ blocks }) => blocks.has(key)).map(({ name }) => name),
     blockCountOf: (host: Host): number => stores[hosts.indexOf(host)]?.blocks.size ?? 0,
+    /** The keys of a folder's blocks. */
+    blocksOf: ({ root }: Content): string[] => (root === undefined ? [] : keysBelow(CID.parse(root))),
     /** The copies of the content's rarest block. */
     copiesOf: ({ files, root }: Content): number =>
       root === undefined
         ? Math.min(...Object.values(files).map((bytes) => holdersOf(bytes).length))
-        : copiesBelow(CID.parse(root))
+        : Math.min(...keysBelow(CID.parse(root)).map(copiesOfKey))
   }
 }

@@ -18,6 +18,8 @@ export class History {
   /** The last version that had all its copies, and the acknowledged ones since. */
   #sinceReplicated: Version[] = [this.#current]
   readonly #unacknowledged = new Set<Version>()
+  /** The versions that were current when a deletion began. */
+  readonly #deleted = new Set<Version>()
 
   get current(): Version {
     return this.#current
@@ -38,7 +40,18 @@ export class History {
     return this.recoverable.every(({ content }) => content !== undefined)
   }
 
+  /** Whether the current version has had all its copies. */
+  get isReplicated(): boolean {
+    return this.#sinceReplicated[0] === this.#current
+  }
+
+  /** A restore from the trash may bring back whatever has been deleted. */
+  mayRevive(): void {
+    for (const version of this.#deleted) if (version.content !== undefined) this.#unacknowledged.add(version)
+  }
+
   begin(version: Version): void {
+    if (version.content === undefined) for (const one of this.latest) this.#deleted.add(one)
     this.#unacknowledged.add(version)
   }
 

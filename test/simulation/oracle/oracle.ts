@@ -7,9 +7,6 @@ import { type Census, type Content, takeCensus } from './census.ts'
 import { History, isVersionOf, type Version } from './history.ts'
 import { keyOfBytes } from './stored-blocks.ts'
 
-export const REPLICAS = 3
-export const MAJORITY = 2
-
 export class Violation extends Error {
   override readonly name = 'Violation'
   readonly guarantee: string
@@ -25,12 +22,19 @@ export class Oracle {
   readonly histories = new Map<string, History>()
   /** Disks that were lost or restored since everything last had all its copies. */
   losses = 0
+  /** The copies that S3's 200 stands for. */
+  readonly majority: number
   readonly #hosts: readonly Host[]
+  readonly #replicas: number
+  /** After a forced recovery of a node that was only cut off: the last write of each side to each target. */
+  #split: Map<string, Version> | undefined
   /** The step that first wrote each block, by key. */
   readonly #written = new Map<string, string>()
 
-  constructor(hosts: readonly Host[]) {
+  constructor(hosts: readonly Host[], replicas = 3) {
     this.#hosts = hosts
+    this.#replicas = replicas
+    this.majority = Math.floor(replicas / 2) + 1
   }
 
   historyOf(target: string): History {
@@ -45,24 +49,68 @@ export class Oracle {
       if (!this.#written.has(keyOfBytes(bytes))) this.#written.set(keyOfBytes(bytes), version.label)
   }
 
-  /** @param promised the copies that the acknowledgement stands for */
-  acknowledge(target: string, version: Version, promised: number): void {
+  /**
+   * @param promised the copies that the acknowledgement stands for
+   * @param side tells apart the two sides of a split
+   */
+  acknowledge(target: string, version: Version, promised: number, { side = false } = {}): void {
+    const { content, label } = version
     this.historyOf(target).confirm(version)
-    if (version.content === undefined) return
-    const copies = takeCensus(this.#hosts).copiesOf(version.content)
+    this.#split?.set(`${target} on the ${side ? 'small' : 'large'} side`, version)
+    if (content === undefined) return
+    const census = takeCensus(this.#hosts)
+    for (const key of census.blocksOf(content)) if (!this.#written.has(key)) this.#written.set(key, label)
+    const copies = census.copiesOf(content)
     if (copies < promised)
       throw new Violation(
         'copies are counted',
         `${target} was acknowledged with ${promised}, but has ${copies}`
       )
     // The census does not see the index of a bucket, so only a folder is known to be whole.
-    if (promised === REPLICAS && version.content.root !== undefined) this.historyOf(target).markReplicated()
+    const isWhole = promised === this.#replicas && content.root !== undefined
+    if (isWhole && this.#split === undefined) this.historyOf(target).markReplicated()
+  }
+
+  /** From now on reads are not linearizable, and each side may release what it has replaced. */
+  beginSplit(): void {
+    this.#split = new Map()
+  }
+
+  /** The forks have been resolved and garbage has been collected. */
+  checkBothSidesRetained(): void {
+    const census = takeCensus(this.#hosts)
+    for (const [what, { content, label }] of this.#split ?? []) {
+      if (content !== undefined && census.copiesOf(content) === 0)
+        throw new Violation('no advice discards acknowledged writes', `${what} (${label}) is gone`)
+    }
+  }
+
+  /** The owner's lease has ended, which is as bad as the loss of every holder. */
+  expireEverything(): void {
+    this.losses = this.#replicas
+  }
+
+  markAllReplicated(): void {
+    for (const history of this.histories.values()) history.markReplicated()
+    this.losses = 0
+    this.#split = undefined
+  }
+
+  /** Whether the faults since everything last had all its copies may have destroyed some content. */
+  mayHaveLost({ wasReplicated }: { wasReplicated: boolean }): boolean {
+    return this.losses >= (wasReplicated ? this.#replicas : 1)
+  }
+
+  /** The versions that a name or key may have now. */
+  #possible(history: History): Version[] {
+    const isLinearizable = this.losses === 0 && this.#split === undefined
+    return isLinearizable ? history.latest : [history.current, ...history.recoverable]
   }
 
   /** @param files undefined if the answer was "not found" */
   checkRead(target: string, files: Files | undefined): void {
     const history = this.historyOf(target)
-    const allowed = this.losses === 0 ? history.latest : [history.current, ...history.recoverable]
+    const allowed = this.#possible(history)
     const found = allowed.find((version) => isVersionOf(version, files))
     if (found === undefined) {
       const result = files === undefined ? 'was not found' : 'has other content'
@@ -73,15 +121,17 @@ export class Oracle {
 
   /** A read has failed although every node is online, and `recover` has run. */
   checkUnreadable(target: string, reason: string): void {
-    if (this.losses === 0 || this.historyOf(target).isProtected)
+    if (!this.mayHaveLost({ wasReplicated: this.historyOf(target).isProtected }))
       throw new Violation('a write endangers only itself', `${target} cannot be read: ${reason}`)
   }
 
   /** Always true: a version that had all its copies, or a later one, lacks only those of lost disks. */
   checkCopies(): void {
     const census = takeCensus(this.#hosts)
+    // The sides of a split each take themselves for the whole network.
+    const needed = this.#split === undefined ? this.#replicas - this.losses : 1
     for (const [target, { isProtected, recoverable }] of this.histories) {
-      if (!isProtected || mostCopies(census, recoverable) >= REPLICAS - this.losses) continue
+      if (!isProtected || mostCopies(census, recoverable) >= needed) continue
       const evidence = `${target} has ${mostCopies(census, recoverable)} copies after ${this.losses} losses`
       throw new Violation('a write endangers only itself', `${evidence} (${labelsOf(recoverable)})`)
     }
@@ -90,7 +140,8 @@ export class Oracle {
   /** A node says HEALTHY, so whatever the names retain must have at least this many copies. */
   checkHealthy(observer: Pick<Host, 'name'>, copies: number): void {
     const census = takeCensus(this.#hosts)
-    for (const [target, { latest }] of this.histories) {
+    for (const [target, history] of this.histories) {
+      const latest = this.#split === undefined ? history.latest : this.#possible(history)
       if (mostCopies(census, latest) >= copies) continue
       const evidence = `${target} has ${mostCopies(census, latest)} copies (${labelsOf(latest)})`
       throw new Violation('HEALTHY is earned', `${observer.name} says HEALTHY, but ${evidence}`)
@@ -112,7 +163,8 @@ export class Oracle {
 
 /** A deletion needs no copies, so it counts as having all. */
 function mostCopies(census: Census, versions: readonly Version[]): number {
-  const copiesOf = (content: Content | undefined) => (content ? census.copiesOf(content) : REPLICAS)
+  const copiesOf = (content: Content | undefined) =>
+    content ? census.copiesOf(content) : Number.POSITIVE_INFINITY
   return Math.max(...versions.map(({ content }) => copiesOf(content)))
 }
 

@@ -1,21 +1,23 @@
 /**
- * The faults of a random run. They last until the network settles. No more disks are lost in between than
- * the guarantees allow.
+ * The faults of a random run. They last until a morning, or until the network settles. No more disks are lost
+ * in between than the guarantees allow.
  */
+import { wallClockMs } from '../machine/machine.ts'
 import type { Host } from '../scenario/host.ts'
+import { outlastLeases } from '../scenario/network.ts'
 import { SECOND } from '../scenario/simulate.ts'
-import type { Crash, Fault } from './plan.ts'
-import { membersOf, type Role, type Run, runningFrom } from './run.ts'
+import { membersOf, type Role, type Run, workersOf } from './run.ts'
+import type { Crash, Fault } from './steps.ts'
 
 /** Long enough for the others to miss a node, and to replace it as a voter. */
 const DETECTION_MS = 25 * SECOND
-/** After a jump, long enough for the overdue timers to take effect. */
+/** After a jump or a start, long enough for the overdue timers to take effect. */
 const WAKE_UP_MS = 15 * SECOND
 /** With fewer nodes, names survive only the loss of a minority. */
 const NODES_FOR_TWO_LOSSES = 5
 
 export function crash(run: Run, host: Host, type: Crash): void {
-  run.mayHaveLostJournals ||= type !== 'kill'
+  run.mayLeakClaims ||= type !== 'kill' // the journal of an upload may be lost
   if (type === 'kill') host.kill()
   else for (const one of type === 'blackout' ? membersOf(run) : [host]) one.cutPower()
 }
@@ -31,27 +33,73 @@ export async function repair(host: Host): Promise<void> {
   if (!host.isRunning) await host.start('start')
 }
 
+function isSound({ host: { isRunning, machine } }: Role): boolean {
+  return isRunning && !machine.line.isCut && machine.disk.writeError === undefined
+}
+
 function mayLoseDisk(run: Run, role: Role): boolean {
   const allowed = run.roles.length >= NODES_FOR_TWO_LOSSES ? 2 : 1
   const hasOneLeft = run.roles.some(({ state }) => state === 'left')
-  return role !== run.roles[0] && run.oracle.losses < allowed && !hasOneLeft
+  return role !== run.roles[0] && run.oracle.losses < allowed && !hasOneLeft && run.splitOff === undefined
+}
+
+async function replaceDisk(run: Run, role: Role, disk: Role['snapshot']): Promise<void> {
+  if (!mayLoseDisk(run, role)) return
+  role.host.replaceDisk(disk)
+  if (disk === undefined) role.state = 'lost'
+  role.snapshot = undefined
+  run.oracle.losses++
+  run.mayLeakClaims = true
+  await run.sim.sleep(DETECTION_MS)
 }
 
 async function leave(run: Run, role: Role): Promise<void> {
-  const storing = run.roles.filter(({ plan }) => plan.capacity !== '0' && plan.capacity !== '32MiB')
-  const isSound = ({ host: { isRunning, machine } }: Role) =>
-    isRunning && !machine.line.isCut && machine.disk.writeError === undefined
-  if (role === run.roles[0] || storing.length <= 3 || run.oracle.losses > 0 || !run.roles.every(isSound))
-    return
+  const large = run.roles.filter(({ plan }) => plan.capacity !== '0' && plan.capacity !== '32MiB')
+  const isNeeded = role === run.roles[0] || large.length <= run.network.replicas
+  const isOwner = run.network.kind === 'public' && workersOf(run).includes(role)
+  if (isNeeded || isOwner || run.oracle.losses > 0 || !run.roles.every(isSound)) return
   await role.host.cairn('leave')
   role.state = 'left'
   role.host.replaceDisk()
 }
 
+/** Only this node and the first stay on. They go off one by one, so that the voters can be replaced. */
+async function night(run: Run, awake: Host): Promise<void> {
+  for (const other of membersOf(run).slice(1)) {
+    if (other === awake || !other.isRunning) continue
+    await other.shutDown()
+    await run.sim.sleep(DETECTION_MS)
+  }
+}
+
+/** The user takes the others for lost, although only the line is cut. */
+async function split(run: Run, { host }: Role): Promise<void> {
+  if (run.oracle.losses > 0 || !run.roles.every(isSound)) return
+  host.setLine({ isCut: true })
+  await run.sim.sleep(DETECTION_MS)
+  run.splitOff = host
+  run.oracle.beginSplit()
+  run.mayLeakClaims = true
+  await host.cairn('recover --yes', { exit: 'any' })
+}
+
+/** The owner stays away until the others have deleted its data. */
+async function outstayLease({ sim, oracle }: Run, owner: Host): Promise<void> {
+  await owner.shutDown()
+  await sim.sleep(DETECTION_MS)
+  oracle.expireEverything()
+  await outlastLeases(sim)
+  await repair(owner)
+  await sim.sleep(WAKE_UP_MS)
+}
+
+/** In a public network these strike the owner, because no other node writes. */
+const FAULTS_OF_A_WRITER: readonly Fault['type'][] = ['night', 'lose-disk', 'boot-in-1970', 'outstay-lease']
+
 export async function playFault(run: Run, index: number, fault: Fault): Promise<void> {
-  const { sim, roles, oracle } = run
-  // A lost disk is most dangerous on a node that was writing.
-  const role = (fault.type === 'lose-disk' && runningFrom(run, index || 1)) || roles[index]!
+  const { sim } = run
+  const strikesOwner = run.network.kind === 'public' && FAULTS_OF_A_WRITER.includes(fault.type)
+  const role = strikesOwner ? workersOf(run)[0]! : run.roles[index]!
   const { host } = role
   if (role.state !== 'member') return
   switch (fault.type) {
@@ -61,16 +109,11 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
       return crash(run, host, fault.type)
     case 'shut-down':
       return await host.shutDown()
-    case 'start':
-      return await repair(host)
     case 'night':
-      // Only this node and the first stay on.
-      for (const other of membersOf(run).slice(1)) {
-        if (other === roles[index || 1]?.host || !other.isRunning) continue
-        await other.shutDown()
-        await sim.sleep(DETECTION_MS)
-      }
-      return
+      return await night(run, host)
+    case 'morning':
+      await Promise.all(membersOf(run).map(repair))
+      return await sim.sleep(WAKE_UP_MS)
     case 'cut-line':
       return host.setLine({ isCut: true })
     case 'new-address':
@@ -80,6 +123,11 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
       return host.setWriteError(fault.type === 'disk-full' ? 'ENOSPC' : 'EIO')
     case 'wrong-clock':
       return host.setClock(fault.ms)
+    case 'boot-in-1970':
+      await host.shutDown()
+      host.setWriteError(undefined)
+      host.setClock(host.machine.clockOffsetMs - wallClockMs(host.machine))
+      return await host.start('start')
     case 'sleep':
       return await sim.sleep(fault.ms)
     case 'jump':
@@ -91,16 +139,14 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
       role.snapshot = host.machine.disk.snapshot()
       return await repair(host)
     case 'lose-disk':
+      return await replaceDisk(run, role, undefined)
     case 'restore-snapshot':
-      if (!mayLoseDisk(run, role) || (fault.type === 'restore-snapshot' && role.snapshot === undefined))
-        return
-      host.replaceDisk(fault.type === 'lose-disk' ? undefined : role.snapshot)
-      if (fault.type === 'lose-disk') role.state = 'lost'
-      role.snapshot = undefined
-      oracle.losses++
-      run.mayHaveLostJournals = true
-      return await sim.sleep(DETECTION_MS)
+      return role.snapshot && (await replaceDisk(run, role, role.snapshot))
     case 'leave':
       return await leave(run, role)
+    case 'split':
+      return await split(run, role)
+    case 'outstay-lease':
+      return await outstayLease(run, host)
   }
 }

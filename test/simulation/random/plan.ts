@@ -1,113 +1,184 @@
 /**
- * A random run as plain data: a network and a list of steps. The plan depends only on its seed. A step that
- * cannot be played, such as a put on a machine that is off, is skipped, so any subset of steps is a plan too.
+ * The plan of a seed. Its steps come in episodes, such as a night with its writes and its morning, because
+ * independent steps rarely line up to a danger. Each seed also leaves out some kinds of work, so that the
+ * others meet more often (swarm testing, Groce et al. 2012).
  */
 import { createRandom, type Random } from '../machine/random.ts'
 import { DAY, HOUR, MINUTE, SECOND } from '../scenario/simulate.ts'
+import {
+  type Action,
+  type Crash,
+  type Fault,
+  FOLDERS,
+  KEYS,
+  type NetworkPlan,
+  type NodePlan,
+  type Plan,
+  type Work
+} from './steps.ts'
 
-export const NAMES = ['photos', 'site']
-export const BACKUP = 'letters'
-export const BUCKET = 'bkt'
-export const KEYS = ['k0', 'k1', 'k2', 'k3', 'k4', 'k5']
+const EPISODES = 3
+/** The share of the kinds of work that a seed uses. */
+const WORK_SHARE = 0.6
 /** Objects below 16 KiB travel with their commit, those up to 128 KiB may, and larger ones never do. */
 const OBJECT_BYTES = [2_000, 40_000, 140_000]
-const STEPS = 40
 
-export interface NodePlan {
-  readonly capacity: string
-  readonly isBehindRouter: boolean
-  readonly bitsPerSecond: number
-  readonly latencyMs: number
-}
-
-export type Crash = 'kill' | 'power-cut' | 'blackout'
-
-export type Work =
-  | { type: 'put'; name: string; change: 'none' | 'one-file' | 'large' }
-  | { type: 'backup'; change: 'none' | 'one-file' }
-  | { type: 'remove'; name: string }
-  | { type: 's3-put' | 's3-multipart' | 'library-put'; key: string; bytes: number }
-  | { type: 's3-get' | 's3-delete' | 'trash'; key: string }
-  | { type: 'gc' | 'status' }
-
-export type Fault =
-  | {
-      type: Crash | 'shut-down' | 'start' | 'night' | 'cut-line' | 'new-address' | 'disk-full' | 'disk-error'
-    }
-  | { type: 'lose-disk' | 'snapshot' | 'restore-snapshot' | 'leave' }
-  | { type: 'wrong-clock' | 'sleep' | 'jump'; ms: number }
-
-export type Action = Work | Fault | { type: 'settle'; removal: 'forget' | 'expel' }
-
-export type Step = Action & {
-  /** Its position in the whole plan, which also seeds its data. */
-  readonly id: number
-  /** Work runs on the next node from this index on that is up. */
-  readonly node: number
-  /** Strikes that node while the work is in progress. */
-  readonly crash?: { type: Crash; afterMs: number }
-}
-
-export interface Plan {
-  readonly seed: number
-  /** The first can always be dialled, and keeps its disk and address. */
-  readonly nodes: readonly NodePlan[]
-  readonly steps: readonly Step[]
-}
-
-type Weighted<T> = readonly (readonly [weight: number, draw: (random: Random) => T])[]
+type Weighted<T> = readonly (readonly [weight: number, value: T])[]
+type DrawWork = (random: Random) => Work
 
 const object = (random: Random) => ({ key: random.pick(KEYS), bytes: random.pick(OBJECT_BYTES) })
 
-const WORK: Weighted<Work> = [
-  [6, ({ pick }) => ({ type: 'put', name: pick(NAMES), change: pick(['none', 'one-file', 'one-file']) })],
-  [0.3, ({ pick }) => ({ type: 'put', name: pick(NAMES), change: 'large' })],
-  [4, ({ pick }) => ({ type: 'backup', change: pick(['none', 'one-file', 'one-file']) })],
-  [1, ({ pick }) => ({ type: 'remove', name: pick(NAMES) })],
-  [6, (random) => ({ type: 's3-put', ...object(random) })],
-  [1, (random) => ({ type: 's3-multipart', ...object(random) })],
-  [5, (random) => ({ type: 'library-put', ...object(random) })],
-  [3, ({ pick }) => ({ type: 's3-get', key: pick(KEYS) })],
-  [2, ({ pick }) => ({ type: pick(['s3-delete', 'trash']), key: pick(KEYS) })],
-  [3, () => ({ type: 'gc' })],
-  [3, () => ({ type: 'status' })]
+/** Every seed has these. */
+const BASIC_WORK: Weighted<DrawWork> = [
+  [5, ({ pick }) => ({ type: 'put', name: pick(FOLDERS), change: pick(['none', 'one-file', 'one-file']) })],
+  [1, () => ({ type: 'status' })]
 ]
 
-const FAULTS: Weighted<Action> = [
-  [3, () => ({ type: 'night' })],
-  [3, () => ({ type: 'lose-disk' })],
+const ANY_NETWORK_WORK: Weighted<DrawWork> = [
+  [5, ({ pick }) => ({ type: 'backup', change: pick(['none', 'one-file', 'one-file']) })],
+  [2, ({ pick }) => ({ type: 'remove', name: pick(FOLDERS) })],
+  [2, ({ pick }) => ({ type: 'pin', name: pick(FOLDERS) })],
+  [0.2, ({ pick }) => ({ type: 'put', name: pick(FOLDERS), change: 'large' })],
+  [2, ({ pick }) => ({ type: pick(['gc', 'gc', 'scrub']) })]
+]
+
+const PRIVATE_NETWORK_WORK: Weighted<DrawWork> = [
+  [6, (random) => ({ type: 's3-put', ...object(random) })],
+  [2, (random) => ({ type: 's3-multipart', ...object(random) })],
+  [3, (random) => ({ type: 's3-version', ...object(random) })],
+  [5, (random) => ({ type: 'library-put', ...object(random) })],
+  [2, ({ pick }) => ({ type: 's3-get', key: pick(KEYS) })],
+  [2, ({ pick }) => ({ type: pick(['s3-delete', 's3-delete-version']), key: pick(KEYS) })],
+  [3, ({ pick }) => pick<Work>([{ type: 'trash', key: pick(KEYS) }, { type: 'untrash' }])],
+  [3, ({ pick }) => ({ type: pick(['set-keep', 'set-keep', 'set-replicas', 'set-compression']) })],
+  [1, () => ({ type: 'fsck' })]
+]
+
+const SINGLE_FAULTS: Weighted<(random: Random) => Fault> = [
   [3, ({ pick }) => ({ type: pick(['shut-down', 'kill', 'power-cut']) })],
-  [3, () => ({ type: 'start' })],
   [2, ({ pick }) => ({ type: pick(['cut-line', 'new-address']) })],
-  [1, ({ pick }) => ({ type: pick(['disk-full', 'disk-error']) })],
-  [2, ({ pick }) => ({ type: pick(['snapshot', 'restore-snapshot']) })],
+  [2, ({ pick }) => ({ type: pick(['disk-full', 'disk-error']) })],
+  [1, () => ({ type: 'lose-disk' })],
   [1, () => ({ type: 'leave' })],
   [1, ({ pick }) => ({ type: 'wrong-clock', ms: pick([-DAY, -10 * MINUTE, HOUR, DAY]) })],
-  [2, ({ pick }) => ({ type: 'sleep', ms: pick([3 * SECOND, 30 * SECOND]) })],
-  [2, ({ pick }) => ({ type: 'jump', ms: pick([HOUR, DAY, 9 * DAY]) })],
-  [2, ({ pick }) => ({ type: 'settle', removal: pick(['forget', 'forget', 'expel']) })]
+  [1, ({ pick }) => ({ type: 'sleep', ms: pick([3 * SECOND, 30 * SECOND]) })]
 ]
 
-export function isWork(action: Action): action is Work {
-  return /^(?:put|backup|remove|s3-.*|library-put|trash|gc|status)$/.test(action.type)
+/** A step is for the node of its episode, for the first node, or for any. */
+type Placed = Action & { on: 'this' | 'first' | 'any' }
+
+interface Draws {
+  readonly random: Random
+  /** Between `least` and `most` steps of work. */
+  work(on: Placed['on'], least: number, most: number): Placed[]
+}
+
+const fault = (one: Fault): Placed => ({ fault: one, on: 'this' })
+const doWork = (work: Work, on: Placed['on'] = 'this'): Placed => ({ work, on })
+const settle = ({ pick }: Random): Placed => ({ settle: pick(['forget', 'forget', 'expel']), on: 'this' })
+const MORNING: Placed = { fault: { type: 'morning' }, on: 'first' }
+/** The user stores everything again, unchanged. */
+const REPEATS = [
+  ...FOLDERS.map((name) => doWork({ type: 'put', name, change: 'none' }, 'any')),
+  doWork({ type: 'backup', change: 'none' }, 'any')
+]
+
+type Episode = (draws: Draws) => Placed[]
+
+/** Most machines are off, and one writes. It may not see the morning. */
+const night: Episode = ({ random, work }) => [
+  fault({ type: 'night' }),
+  ...work('this', 2, 4),
+  doWork({ type: 'gc' }),
+  ...random.pick<Placed[]>([
+    [MORNING],
+    [fault({ type: 'jump', ms: 9 * DAY }), MORNING],
+    [fault({ type: 'lose-disk' }), settle(random)],
+    [fault({ type: 'lose-disk' }), MORNING, ...REPEATS, settle(random)]
+  ])
+]
+
+/** One machine is off for weeks, while the others write, delete and collect. */
+const holiday: Episode = ({ random, work }) => {
+  const week = [fault({ type: 'jump', ms: 9 * DAY }), doWork({ type: 'gc' }, 'any')]
+  const departure: Placed = { fault: { type: 'shut-down' }, on: random.pick(['this', 'first']) }
+  return [departure, ...work('any', 2, 3), doWork({ type: 'gc' }), ...week, ...week, MORNING]
+}
+
+const day: Episode = ({ work }) => work('any', 3, 5)
+
+const crashes: Episode = ({ random, work }) =>
+  work('any', 2, 3).flatMap((step) => {
+    const type = random.pick<Crash>(['kill', 'power-cut', 'blackout'])
+    return [{ ...step, crash: { type, afterMs: random.below(random.pick([50, 500, 1_500])) } }, MORNING]
+  })
+
+const singleFault: Episode = ({ random, work }) => [
+  fault(drawFrom(SINGLE_FAULTS, random)(random)),
+  ...work('any', 2, 4)
+]
+
+const restoredNode: Episode = ({ work }) => [
+  fault({ type: 'snapshot' }),
+  ...work('any', 1, 3),
+  fault({ type: 'restore-snapshot' }),
+  MORNING,
+  ...work('any', 1, 2)
+]
+
+/** A node that is only cut off is recovered as if the others were lost, and both sides write. */
+const split: Episode = ({ random, work }) => [
+  fault({ type: 'split' }),
+  ...work('this', 1, 3),
+  ...work('any', 2, 4),
+  settle(random)
+]
+
+const flatBattery: Episode = () => [
+  fault({ type: 'jump', ms: DAY }),
+  fault({ type: 'boot-in-1970' }),
+  doWork({ type: 'use-token' }),
+  doWork({ type: 'backup', change: 'one-file' }),
+  MORNING
+]
+
+const expiredLease: Episode = ({ random, work }) => [
+  fault({ type: 'outstay-lease' }),
+  ...random.pick([REPEATS, work('this', 1, 2)]),
+  settle(random)
+]
+
+const ANY_NETWORK_EPISODES: Weighted<Episode> = [
+  [1, day],
+  [5, night],
+  [2, holiday],
+  [3, crashes],
+  [4, singleFault],
+  [1, flatBattery]
+]
+
+const EPISODES_BY_KIND: Record<NetworkPlan['kind'], Weighted<Episode>> = {
+  private: [...ANY_NETWORK_EPISODES, [1, restoredNode], [2, split]],
+  public: [...ANY_NETWORK_EPISODES, [3, expiredLease]]
 }
 
 function drawFrom<T>(choices: Weighted<T>, random: Random): T {
   let rest = random.fraction() * choices.reduce((sum, [weight]) => sum + weight, 0)
-  for (const [weight, draw] of choices) {
+  for (const [weight, value] of choices) {
     rest -= weight
-    if (rest < 0) return draw(random)
+    if (rest < 0) return value
   }
-  return choices[0]![1](random)
+  return choices[0]![1]
 }
 
-function drawNodes(random: Random): NodePlan[] {
-  const storing = random.pick([3, 3, 3, 4, 5, 6])
-  const hasRelayOnly = random.below(2) === 0
-  const routerShare = random.pick([0, 0.5, 1, 1])
-  return Array.from({ length: storing + Number(hasRelayOnly) }, (_, index) => {
+function drawNetwork(random: Random): NetworkPlan {
+  const kind = random.below(6) === 0 ? 'public' : 'private'
+  const storing = kind === 'public' ? random.pick([3, 4]) : random.pick([2, 3, 3, 3, 3, 3, 4, 4, 5, 6])
+  const hasRelayOnly = kind === 'private' && storing > 2 && random.below(2) === 0
+  const routerShare = random.pick([0, 0, 0.5, 1])
+  const nodes = Array.from({ length: storing + Number(hasRelayOnly) }, (_, index): NodePlan => {
     // Three copies must fit without the small node, which a large put fills.
-    const isSmall = storing > 3 && index === 1
+    const isSmall = kind === 'private' && storing > 3 && index === 1
     return {
       capacity: hasRelayOnly && index === 0 ? '0' : isSmall ? '32MiB' : random.pick(['256MiB', '512MiB']),
       isBehindRouter: index > 0 && random.fraction() < routerShare,
@@ -115,18 +186,27 @@ function drawNodes(random: Random): NodePlan[] {
       latencyMs: random.pick([1, 5, 20])
     }
   })
+  return { kind, replicas: Math.min(3, storing), encrypts: kind === 'public' || random.below(4) === 0, nodes }
 }
 
-export function drawPlan(seed: number): Plan {
+export function drawPlan(seed: number, episodes = EPISODES): Plan {
   const random = createRandom(`${seed} plan`)
-  const nodes = drawNodes(random)
-  const steps = Array.from({ length: STEPS }, (_, id): Step => {
-    const node = random.below(nodes.length)
-    if (random.below(3) === 0) return { id, node, ...drawFrom(FAULTS, random) }
-    const step = { id, node, ...drawFrom(WORK, random) }
-    if (random.below(10) > 0) return step
-    const type = random.pick<Crash>(['kill', 'power-cut', 'blackout'])
-    return { ...step, crash: { type, afterMs: random.below(random.pick([50, 500])) } }
+  const network = drawNetwork(random)
+  const optional = [...ANY_NETWORK_WORK, ...(network.kind === 'private' ? PRIVATE_NETWORK_WORK : [])]
+  const kindsOfWork = [...BASIC_WORK, ...optional.filter(() => random.fraction() < WORK_SHARE)]
+  const work: Draws['work'] = (on, least, most) =>
+    Array.from({ length: least + random.below(most - least + 1) }, () =>
+      doWork(drawFrom(kindsOfWork, random)(random), on)
+    )
+  const anyNode = () => random.below(network.nodes.length)
+  const steps = Array.from({ length: episodes }, () => {
+    // The first node stays on at night, so another must be the one that writes.
+    const node = anyNode() || 1
+    const episode = drawFrom(EPISODES_BY_KIND[network.kind], random)({ random, work })
+    return episode.map(({ on, ...action }) => ({
+      ...action,
+      node: on === 'any' ? anyNode() : on === 'this' ? node : 0
+    }))
   })
-  return { seed, nodes, steps }
+  return { seed, network, steps: steps.flat().map((step, id) => ({ ...step, id })) }
 }

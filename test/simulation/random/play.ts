@@ -1,17 +1,22 @@
 /** Plays a plan, and has the oracle check the disks after every step. */
+import type { Program } from '../machine/bundle.ts'
 import { Violation } from '../oracle/oracle.ts'
 import { SimulationFailure, simulate } from '../scenario/simulate.ts'
+import { checkCollection } from './collection.ts'
 import { crash, playFault } from './faults.ts'
-import { isWork, KEYS, NAMES, type Plan, type Step, type Work } from './plan.ts'
+import { createVersionedBucket } from './objects.ts'
 import { type Run, runningFrom, startRun } from './run.ts'
-import { checkCollection, settle } from './settle.ts'
+import { settle, untilReplicated } from './settle.ts'
+import { FOLDERS, KEYS, type Plan, type Step, type Work } from './steps.ts'
 import { playWork } from './work.ts'
 
-/** Every run begins with data that has all its copies. */
-const FIRST_WRITES: readonly Work[] = [
-  { type: 'put', name: NAMES[0]!, change: 'none' },
-  { type: 'backup', change: 'none' },
-  ...KEYS.slice(2).map((key, i): Work => ({ type: 's3-put', key, bytes: i % 2 ? 2_000 : 140_000 }))
+const FIRST_FOLDERS: readonly Work[] = [
+  { type: 'put', name: FOLDERS[0]!, change: 'none' },
+  { type: 'backup', change: 'none' }
+]
+const FIRST_OBJECTS: readonly Work[] = [
+  { type: 's3-put', key: KEYS[0]!, bytes: 2_000 },
+  { type: 's3-put', key: KEYS[1]!, bytes: 140_000 }
 ]
 
 export interface Failure {
@@ -20,36 +25,48 @@ export interface Failure {
   readonly report: string
 }
 
+/** Every run begins with data that has all its copies. */
+async function storeFirstData(run: Run, { steps }: Plan): Promise<void> {
+  const { host } = run.roles[1]!
+  const works = [...FIRST_FOLDERS, ...(run.network.kind === 'private' ? FIRST_OBJECTS : [])]
+  if (steps.some((step) => 'work' in step && step.work.type === 's3-version'))
+    await createVersionedBucket(run, host)
+  for (const [i, work] of works.entries()) await playWork({ run, host, label: `first write ${i}` }, work)
+  await untilReplicated(run, host)
+}
+
 async function playStep(run: Run, step: Step): Promise<void> {
   const label = `step ${step.id}`
-  run.sim.record(`-- ${label}: ${step.type}`)
-  if (step.type === 'settle') return await settle(run, step.removal, label)
-  if (!isWork(step)) return await playFault(run, step.node, step)
+  run.sim.record(
+    `-- ${label}: ${'work' in step ? step.work.type : 'fault' in step ? step.fault.type : 'settle'}`
+  )
+  if ('settle' in step) return await settle(run, step.settle, label)
+  if ('fault' in step || step.crash !== undefined) run.isCalm = false
+  if ('fault' in step) return await playFault(run, step.node, step.fault)
   const host = runningFrom(run, step.node)?.host
   if (host === undefined) return
   const { scheduler } = run.sim.world
   const { crash: planned } = step
   const crashed = planned && scheduler.sleep(planned.afterMs).then(() => crash(run, host, planned.type))
-  await Promise.all([playWork(run, host, step, label), crashed])
+  await Promise.all([playWork({ run, host, label }, step.work), crashed])
 }
 
-/** Resolves to undefined if every check passes. */
-export async function play(plan: Plan): Promise<Failure | undefined> {
+async function playPlan(run: Run, plan: Plan): Promise<void> {
+  await storeFirstData(run, plan)
+  for (const step of plan.steps) {
+    await playStep(run, step)
+    run.oracle.checkCopies()
+    for (const { host, plan: node } of run.roles) if (node.capacity === '0') run.oracle.checkEmpty(host)
+  }
+  run.sim.record('-- the faults end')
+  if (!('settle' in (plan.steps.at(-1) ?? {}))) await settle(run, 'forget', 'the end')
+  await checkCollection(run)
+}
+
+/** Resolves to undefined if every check passes. @param program by default the shipped one */
+export async function play(plan: Plan, program?: Program): Promise<Failure | undefined> {
   try {
-    await simulate(plan.seed, async (sim) => {
-      const run = await startRun(sim, plan)
-      for (const [i, work] of FIRST_WRITES.entries())
-        await playWork(run, run.roles[1]!.host, work, `first write ${i}`)
-      await settle(run, 'forget', 'the start')
-      for (const step of plan.steps) {
-        await playStep(run, step)
-        run.oracle.checkCopies()
-        for (const { host, plan } of run.roles) if (plan.capacity === '0') run.oracle.checkEmpty(host)
-      }
-      sim.record('-- the faults end')
-      await settle(run, 'forget', 'the end')
-      await checkCollection(run)
-    })
+    await simulate(plan.seed, async (sim) => playPlan(await startRun(sim, plan.network), plan), program)
     return undefined
   } catch (error) {
     if (!(error instanceof SimulationFailure)) throw error

@@ -1,10 +1,12 @@
 /** The state of a random run: its hosts, and what the faults have done to them. */
 import type { Disk } from '../machine/disk.ts'
+import { wallClockMs } from '../machine/machine.ts'
+import type { Content } from '../oracle/census.ts'
 import { Oracle } from '../oracle/oracle.ts'
-import type { Files, Host } from '../scenario/host.ts'
-import { formNetwork } from '../scenario/network.ts'
-import type { Simulation } from '../scenario/simulate.ts'
-import { BUCKET, type NodePlan, type Plan } from './plan.ts'
+import type { Host } from '../scenario/host.ts'
+import { formNetwork, formPublicNetwork } from '../scenario/network.ts'
+import { HOUR, type Simulation } from '../scenario/simulate.ts'
+import { BUCKET, type NetworkPlan, type NodePlan } from './steps.ts'
 
 /** One node of the plan. A new host takes its role when it is lost or has left. */
 export interface Role {
@@ -14,14 +16,36 @@ export interface Role {
   snapshot?: Disk | undefined
 }
 
+export interface Pin {
+  readonly content: Content
+  readonly isAcknowledged: boolean
+  /** Whether its blocks had all their copies when it was made. */
+  wasReplicated: boolean
+}
+
 export interface Run {
   readonly sim: Simulation
+  readonly network: NetworkPlan
   readonly roles: readonly Role[]
   readonly oracle: Oracle
+  /** The recovery phrase that every node has, if the run encrypts. */
+  readonly phrase: string | undefined
   /** The user's own copy of each folder, as it was last put. */
-  readonly folders: Map<string, Files>
-  /** Whether a power cut or a lost disk may have taken the journal of an upload. */
-  mayHaveLostJournals: boolean
+  readonly folders: Map<string, Content>
+  /** By title. */
+  readonly pins: Map<string, Pin>
+  /** A token of a private network that expires an hour after the start. */
+  readonly token: { text: string; expiresMs: number } | undefined
+  /** Whether no fault has struck since the network was last HEALTHY. Every write must then succeed. */
+  isCalm: boolean
+  /** Whether the versioned bucket has been set up. */
+  hasVersions: boolean
+  /** Whether the replication factor of the bucket may be above that of the network. */
+  hasRaisedFactor: boolean
+  /** The node that has forced a recovery while the others were running. */
+  splitOff: Host | undefined
+  /** Whether something has happened after which the manual advises `fsck --repair`. */
+  mayLeakClaims: boolean
 }
 
 export function hostFor(sim: Simulation, { isBehindRouter, bitsPerSecond, latencyMs }: NodePlan): Host {
@@ -33,21 +57,56 @@ export function flagsOf({ capacity }: NodePlan): string {
   return `--capacity ${capacity}`
 }
 
-export async function startRun(sim: Simulation, { nodes }: Plan): Promise<Run> {
-  const roles = nodes.map((plan): Role => ({ plan, host: hostFor(sim, plan), state: 'member' }))
-  await formNetwork(
+export async function startRun(sim: Simulation, network: NetworkPlan): Promise<Run> {
+  const roles = network.nodes.map((plan): Role => ({ plan, host: hostFor(sim, plan), state: 'member' }))
+  const isPrivate = network.kind === 'private'
+  const flagsByHost = roles.map(({ host, plan }, index): [Host, string] => {
+    return [host, index === 0 ? `${flagsOf(plan)} --replicas ${network.replicas}` : flagsOf(plan)]
+  })
+  await (isPrivate ? formNetwork : formPublicNetwork)(sim, flagsByHost)
+  const user = roles[1]!.host
+  if (isPrivate) await user.s3('PUT', `/${BUCKET}`)
+  const run: Run = {
     sim,
-    roles.map(({ host, plan }) => [host, flagsOf(plan)])
-  )
-  await roles[1]!.host.s3('PUT', `/${BUCKET}`)
-  return { sim, roles, oracle: new Oracle(sim.hosts), folders: new Map(), mayHaveLostJournals: false }
+    network,
+    roles,
+    oracle: new Oracle(sim.hosts, network.replicas),
+    phrase: network.encrypts ? JSON.parse((await user.cairn('key phrase --json')).stdout).phrase : undefined,
+    folders: new Map(),
+    pins: new Map(),
+    token: isPrivate ? await expiringToken(user) : undefined,
+    isCalm: false,
+    hasVersions: false,
+    hasRaisedFactor: false,
+    splitOff: undefined,
+    mayLeakClaims: false
+  }
+  for (const role of roles) if (role.host !== user) await recoverKey(run, role)
+  return run
+}
+
+async function expiringToken(host: Host): Promise<Run['token']> {
+  const { token } = JSON.parse((await host.cairn('token add --may put --expires 1h --json')).stdout)
+  return { text: token, expiresMs: wallClockMs(host.machine) + HOUR }
+}
+
+/** Gives the encryption key to a node that works with encrypted data. */
+export async function recoverKey(run: Run, role: Role): Promise<void> {
+  if (run.phrase !== undefined && workersOf(run).includes(role))
+    await role.host.cairn('key recover', { stdin: run.phrase })
+}
+
+/** The roles through which users work. */
+export function workersOf({ network, roles }: Run): readonly Role[] {
+  return network.kind === 'public' ? roles.slice(1, 2) : roles
 }
 
 export function membersOf({ roles }: Run): Host[] {
   return roles.filter(({ state }) => state === 'member').map(({ host }) => host)
 }
 
-/** The first role from this index on whose node runs. */
-export function runningFrom({ roles }: Run, index: number): Role | undefined {
-  return [...roles.slice(index), ...roles.slice(0, index)].find(({ host }) => host.isRunning)
+/** The first worker from this index on whose node runs. */
+export function runningFrom(run: Run, index: number): Role | undefined {
+  const inTurn = [...run.roles.slice(index), ...run.roles.slice(0, index)]
+  return inTurn.find((role) => role.host.isRunning && workersOf(run).includes(role))
 }

@@ -2,117 +2,126 @@
  * The end of the faults, with the remedies of docs/disaster-recovery.md. Afterwards the network must be
  * connected and HEALTHY, and everything must be readable and have all its copies.
  */
-import type { FsckReport } from '@cairn/blocks'
 import { createRandom } from '../machine/random.ts'
-import { REPLICAS, Violation } from '../oracle/oracle.ts'
+import { Violation } from '../oracle/oracle.ts'
 import type { Host } from '../scenario/host.ts'
 import { join, untilConnected, untilHealthy, untilOffline, verdictOf } from '../scenario/network.ts'
 import { DAY, SECOND } from '../scenario/simulate.ts'
+import { setReplicas } from './administration.ts'
+import { EXIT } from './exit-codes.ts'
 import { repair } from './faults.ts'
-import { BACKUP, BUCKET } from './plan.ts'
-import { flagsOf, hostFor, membersOf, type Run } from './run.ts'
-import { putObject, readObject, storeFolder } from './work.ts'
+import { readFolder, readPins, storeFolder } from './folders.ts'
+import { deleteObject, isVersion, putObject, readObject } from './objects.ts'
+import { flagsOf, hostFor, membersOf, type Role, type Run, recoverKey } from './run.ts'
+import { BUCKET, VERSIONED_BUCKET } from './steps.ts'
+import type { Writer } from './write.ts'
 
-const EXIT_NOT_FOUND = 4
-const EXIT_INTEGRITY = 7
 /** For the nodes to exchange what they missed, before anybody reads. */
-const CATCH_UP_MS = 15 * SECOND
-/** Longer than the trash, abandoned uploads and tombstones last. */
-const COLLECTION_JUMP_MS = 9 * DAY
-/** Four jumps outlast what is retained for 30 days. The rounds after them collect it. */
-const COLLECTION_ROUNDS = 8
+export const CATCH_UP_MS = 15 * SECOND
 
-async function reassemble(run: Run, removal: 'forget' | 'expel'): Promise<void> {
+type Removal = 'forget' | 'expel'
+
+async function replace(run: Run, role: Role, removal: Removal): Promise<void> {
+  const { sim, roles, network } = run
+  const first = roles[0]!.host
+  if (role.state === 'lost') await untilOffline(sim, first, [role.host])
+  if (role.state === 'lost' && network.kind === 'private') {
+    // After a long jump the node has already been dropped from the list.
+    const line = removal === 'expel' ? `expel ${role.host.name} --yes` : `forget ${role.host.name}`
+    await first.cairn(line, { exit: [0, EXIT.notFound] })
+  }
+  role.host = hostFor(sim, role.plan)
+  role.state = 'member'
+  role.snapshot = undefined
+  await join(role.host, first, flagsOf(role.plan))
+  await recoverKey(run, role)
+}
+
+async function reassemble(run: Run, removal: Removal): Promise<void> {
   const { sim, roles } = run
   await Promise.all(membersOf(run).map(repair))
   await untilConnected(sim, membersOf(run))
-  const first = roles[0]!.host
-  for (const role of roles.filter(({ state }) => state !== 'member')) {
-    if (role.state === 'lost') {
-      await untilOffline(sim, first, [role.host])
-      // After a long jump the node has already been dropped from the list.
-      const line = removal === 'expel' ? `expel ${role.host.name} --yes` : `forget ${role.host.name}`
-      await first.cairn(line, { exit: [0, EXIT_NOT_FOUND] })
-    }
-    role.host = hostFor(sim, role.plan)
-    role.state = 'member'
-    role.snapshot = undefined
-    await join(role.host, first, flagsOf(role.plan))
-  }
+  for (const role of roles) if (role.state !== 'member') await replace(run, role, removal)
   await untilConnected(sim, membersOf(run))
   await sim.sleep(CATCH_UP_MS)
 }
 
-/** Resolves to the reason if the read fails. */
-async function readFolder(run: Run, host: Host, name: string): Promise<string | undefined> {
-  const ref = await host.cairn(`ref get ${name} --latest --json`, { exit: 'any' })
-  if (ref.exit === EXIT_NOT_FOUND) return void run.oracle.checkRead(name, undefined)
-  if (ref.exit !== 0) return ref.stdout
-  const { root } = JSON.parse(ref.stdout)
-  if (root === undefined) return void run.oracle.checkRead(name, undefined)
-  const output = `/tmp/${run.sim.steps.length}`
-  const { exit, stderr } = await host.cairn(`get ${root} --output ${output}`, { exit: 'any' })
-  return exit === 0 ? void run.oracle.checkRead(name, host.readFiles(output)) : stderr
+/** The user's names: folders, backups and buckets. */
+export function namesOf({ network, folders, hasVersions }: Run): string[] {
+  const buckets = network.kind === 'private' ? [BUCKET] : []
+  return [...folders.keys(), ...buckets, ...(hasVersions ? [VERSIONED_BUCKET] : [])]
+}
+
+/** A name without a fork refuses the command, and one that the other side has created may be missing. */
+async function resolveForks(run: Run, host: Host): Promise<void> {
+  const { sim, oracle } = run
+  for (const name of namesOf(run))
+    await host.cairn(`ref resolve ${name}`, { exit: [0, EXIT.usage, EXIT.notFound] })
+  sim.jump(DAY)
+  await sim.sleep(CATCH_UP_MS)
+  for (const one of membersOf(run)) await one.cairn('gc --now')
+  oracle.checkBothSidesRetained()
+}
+
+async function recover(run: Run, host: Host, flags = ''): Promise<void> {
+  const lines =
+    run.network.kind === 'private' ? ['recover'] : namesOf(run).map((name) => `ref recover ${name}`)
+  for (const line of lines)
+    await host.cairn(`${line} --yes ${flags}`.trim(), { exit: [0, EXIT.integrity, EXIT.notFound] })
+}
+
+function read({ run, host }: Writer, target: string): Promise<string | undefined> {
+  return target.includes('/') ? readObject(run, host, target) : readFolder(run, host, target)
+}
+
+/** A version cannot be written a second time, so it is deleted. */
+function storeAgain(writer: Writer, target: string): Promise<void> {
+  const [, key] = target.split('/')
+  if (key === undefined) return storeFolder(writer, target, writer.run.folders.get(target)!.files)
+  if (isVersion(target)) return deleteObject(writer, target)
+  return putObject(writer, key, createRandom(`${writer.label} ${key}`).bytes(2_000))
 }
 
 /** Reads everything, and stores again what was allowed to be lost. */
-async function readAll(run: Run, host: Host, label: string): Promise<void> {
+async function readAll(writer: Writer): Promise<void> {
+  const { run, host } = writer
   for (const target of run.oracle.histories.keys()) {
-    const [, key] = target.split('/')
-    const failure = key === undefined ? await readFolder(run, host, target) : await readObject(run, host, key)
+    const failure = await read(writer, target)
     if (failure === undefined) continue
     run.oracle.checkUnreadable(target, failure)
-    if (key === undefined) await storeFolder(run, host, target, run.folders.get(target)!, label)
-    else await putObject(run, host, key, createRandom(`${label} ${key}`).bytes(2_000), label)
-    const again = key === undefined ? await readFolder(run, host, target) : await readObject(run, host, key)
+    await storeAgain(writer, target)
+    const again = await read(writer, target)
     if (again !== undefined) throw new Violation('storing again heals', `${target} cannot be read: ${again}`)
   }
+  await readPins(run, host)
 }
 
-export async function settle(run: Run, removal: 'forget' | 'expel', label: string): Promise<void> {
-  const { sim, oracle } = run
-  await reassemble(run, removal)
-  const host = run.roles[1]!.host
-  if (oracle.losses > 0) {
-    for (const one of membersOf(run)) if ((await verdictOf(one)) === 'healthy') oracle.checkHealthy(one, 1)
-    await host.cairn('recover --yes', { exit: [0, EXIT_INTEGRITY] })
-  }
-  await readAll(run, host, label)
-  if (oracle.losses > 0)
-    await host.cairn('recover --yes --discard-lost-ranges --accept-losses', { exit: [0, EXIT_INTEGRITY] })
+/** Once a node says HEALTHY, everything must have all its copies. */
+export async function untilReplicated(run: Run, host: Host): Promise<void> {
+  const { sim, oracle, network } = run
   await untilHealthy(sim, host)
   // A write in flight is no shortage, so HEALTHY may come a moment before the last copy.
   await sim.sleep(CATCH_UP_MS)
-  oracle.checkHealthy(host, REPLICAS)
-  for (const history of oracle.histories.values()) history.markReplicated()
-  oracle.losses = 0
+  oracle.checkHealthy(host, network.replicas)
+  oracle.markAllReplicated()
+  run.isCalm = true
 }
 
-/** An upload whose journal is lost leaks claims without a name, which only `fsck --repair` ends. */
-async function endLeaksOfLostUploads(host: Host): Promise<void> {
-  const { problems = [] }: Partial<FsckReport> = JSON.parse(
-    (await host.cairn('fsck --json', { exit: 'any' })).stdout
-  )
-  if (problems.length > 0 && problems.every(({ name }) => name === undefined))
-    await host.cairn('fsck --repair')
-}
-
-/** Removes everything. Its blocks must then be freed, and fsck must find nothing. */
-export async function checkCollection(run: Run): Promise<void> {
-  const { sim, oracle } = run
+export async function settle(run: Run, removal: Removal, label: string): Promise<void> {
+  const { oracle, network } = run
+  await reassemble(run, removal)
   const host = run.roles[1]!.host
-  const names = [...oracle.histories.keys()].filter((target) => !target.includes('/') && target !== BACKUP)
-  for (const line of [...names.map((name) => `rm ${name}`), `backup rm ${BACKUP}`, `rm ${BUCKET} --yes`])
-    await host.cairn(line, { exit: [0, EXIT_NOT_FOUND] })
-  if (run.mayHaveLostJournals) await endLeaksOfLostUploads(host)
-  for (let round = 0; round < COLLECTION_ROUNDS && oracle.remainingBlocks().length > 0; round++) {
-    if (round > 0) sim.jump(COLLECTION_JUMP_MS)
-    await sim.sleep(CATCH_UP_MS)
-    for (const one of membersOf(run)) await one.cairn('gc --now')
+  if (run.splitOff !== undefined) await resolveForks(run, host)
+  const needsRecovery = oracle.losses > 0 || run.splitOff !== undefined
+  run.splitOff = undefined
+  if (needsRecovery) {
+    const observers = network.kind === 'private' ? membersOf(run) : [host]
+    for (const one of observers) if ((await verdictOf(one)) === 'healthy') oracle.checkHealthy(one, 1)
+    await recover(run, host)
   }
-  const fsck = await host.cairn('fsck', { exit: 'any' })
-  const remaining = oracle.remainingBlocks()
-  if (remaining.length > 0)
-    throw new Violation('deleted data is freed', `blocks remain of ${remaining.join('; ')}\n${fsck.stdout}`)
-  if (fsck.exit !== 0) throw new Violation('fsck is clean', `${fsck.stdout}\n${fsck.stderr}`)
+  if (run.hasRaisedFactor) await host.cairn(setReplicas(network.replicas))
+  run.hasRaisedFactor = false
+  await readAll({ run, host, label })
+  if (needsRecovery) await recover(run, host, '--discard-lost-ranges --accept-losses')
+  await untilReplicated(run, host)
 }

@@ -116,6 +116,13 @@ export class Host {
     return JSON.parse(await this.#get(path))
   }
 
+  /** The status with which its node answers an empty POST that carries this token. */
+  async postWithToken(path: string, token: string): Promise<number> {
+    this.#record(`POST ${path} with a token`)
+    const headers = { authorization: `Bearer ${token}` }
+    return (await this.#request(this.#endpoints().url + path, { method: 'POST', headers })).status
+  }
+
   /** The value of one of its node's metrics that has no labels. */
   async metric(name: string): Promise<number> {
     const line = (await this.#get('/metrics')).split('\n').find((one) => one.startsWith(`${name} `))

@@ -1,28 +1,66 @@
 /** The steps that most scenarios share: forming a network as the manual does, and waiting for it. */
 import type { NodeStatus, PeerInfo } from '@cairn/client'
 import type { Files, Host } from './host.ts'
-import type { Simulation } from './simulate.ts'
+import { MINUTE, type Simulation } from './simulate.ts'
 
-/** The flags of every node. */
-export const SERVING = '--listen 0.0.0.0:4001 --s3'
+const LISTEN = '--listen 0.0.0.0:4001'
+/** Longer than the absences of a random run. Holders count no time that they were suspended for. */
+const LEASE_MINUTES = 6
 
+/** The new node serves S3 if the inviting one does. */
 export async function join(host: Host, via: Host, flags = ''): Promise<void> {
   const { stdout: invite } = await via.cairn('invite')
-  await host.start(`join ${invite} --name ${host.name} ${SERVING} ${flags}`.trim())
+  const s3 = via.s3Key === undefined ? '' : '--s3'
+  await host.start(words(`join ${invite} --name ${host.name}`, LISTEN, s3, flags))
   host.s3Key = via.s3Key
 }
 
-/** The first host creates a private network, the others join it, and all get one S3 key. */
-export async function formNetwork(sim: Simulation, flagsByHost: readonly (readonly [Host, string])[]) {
+const words = (...parts: string[]): string => parts.filter((part) => part !== '').join(' ')
+
+type FlagsByHost = readonly (readonly [Host, string])[]
+
+async function assemble(sim: Simulation, flagsByHost: FlagsByHost, foundingFlags = ''): Promise<Host[]> {
   const hosts = flagsByHost.map(([host]) => host)
   const first = hosts[0]!
   for (const [host, flags] of flagsByHost) {
-    if (host === first) await host.start(`start --name ${host.name} ${SERVING} ${flags}`.trim())
+    if (host === first) await host.start(words(`start --name ${host.name}`, LISTEN, foundingFlags, flags))
     else await join(host, first, flags)
   }
   await untilConnected(sim, hosts)
+  return hosts
+}
+
+/** The first host creates a private network, the others join it, and all get one S3 key. */
+export async function formNetwork(sim: Simulation, flagsByHost: FlagsByHost): Promise<void> {
+  const hosts = await assemble(
+    sim,
+    flagsByHost.map(([host, flags]) => [host, words('--s3', flags)])
+  )
   const key = JSON.parse((await hosts.at(-1)!.cairn('s3 keys add --json')).stdout)
   for (const host of hosts) host.s3Key = key
+}
+
+/** The same for a public network with the shortest probation. Resolves once every node has its seat. */
+export async function formPublicNetwork(sim: Simulation, flagsByHost: FlagsByHost): Promise<void> {
+  const rules = [
+    'ageing=1min',
+    'round=20s',
+    `lease-least=${LEASE_MINUTES}min`,
+    `lease-most=${LEASE_MINUTES}min`
+  ]
+  const hosts = await assemble(sim, flagsByHost, words('--public', ...rules.map((rule) => `--rule ${rule}`)))
+  for (const host of hosts) await untilSeated(sim, host)
+}
+
+/** Lets the leases of the offline owners end, and their holders delete the data. */
+export function outlastLeases(sim: Simulation): Promise<void> {
+  return sim.sleep((LEASE_MINUTES + 1) * MINUTE)
+}
+
+function untilSeated(sim: Simulation, host: Host): Promise<void> {
+  return sim.until(`${host.name} has a seat`, async () => {
+    return (await host.api<NodeStatus>('/v1/status')).seat?.state === 'seated'
+  })
 }
 
 export async function peersOf(host: Host): Promise<PeerInfo[]> {
@@ -49,8 +87,13 @@ export function untilOffline(sim: Simulation, observer: Host, absent: readonly H
   })
 }
 
-export function untilHealthy(sim: Simulation, host: Host): Promise<void> {
-  return sim.until(`${host.name} says HEALTHY`, async () => (await verdictOf(host)) === 'healthy')
+export async function untilHealthy(sim: Simulation, host: Host): Promise<void> {
+  try {
+    await sim.until(`${host.name} says HEALTHY`, async () => (await verdictOf(host)) === 'healthy')
+  } catch (error) {
+    const { stdout } = await host.cairn('status', { exit: 'any' })
+    throw new Error(`${(error as Error).message}\n${stdout}`)
+  }
 }
 
 /** Files of random bytes, named by a prefix and a number. */

@@ -114,9 +114,13 @@ function failWhenStuck({ world: { scheduler }, steps }: Simulation): void {
   check(0, 0)
 }
 
-/** @throws SimulationFailure */
-export async function simulate<T>(seed: number, scenario: (sim: Simulation) => Promise<T>): Promise<T> {
-  const sim = new Simulation(seed, await shippedProgram())
+/** @param program by default the shipped one @throws SimulationFailure */
+export async function simulate<T>(
+  seed: number,
+  scenario: (sim: Simulation) => Promise<T>,
+  program?: Program
+): Promise<T> {
+  const sim = new Simulation(seed, program ?? (await shippedProgram()))
   failWhenStuck(sim)
   try {
     return await sim.world.scheduler.run(() => scenario(sim))

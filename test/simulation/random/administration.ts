@@ -1,0 +1,78 @@
+/** The commands of `test/administration` in a random run. None may change what a read returns. */
+import { wallClockMs } from '../machine/machine.ts'
+import { createRandom } from '../machine/random.ts'
+import { Violation } from '../oracle/oracle.ts'
+import { verdictOf } from '../scenario/network.ts'
+import { putObject, readObject } from './objects.ts'
+import { type Run, runningFrom } from './run.ts'
+import { type Administration, BUCKET, KEYS } from './steps.ts'
+import { attempt, type Writer } from './write.ts'
+
+/** Writes beside one command. */
+const WRITES_MAX = 8
+
+export async function playAdministration(writer: Writer, { type }: Administration): Promise<void> {
+  const { run, host } = writer
+  const tryCommand = async (line: string): Promise<void> => void (await host.cairn(line, { exit: 'any' }))
+  switch (type) {
+    case 'gc':
+      return await tryCommand('gc --now')
+    case 'scrub':
+      return await tryCommand('scrub --now')
+    case 'fsck':
+      return await tryCommand('fsck --repair')
+    case 'status':
+      if ((await attempt(run, verdictOf(host))) === 'healthy') run.oracle.checkHealthy(host, 1)
+      return
+    case 'use-token':
+      return await useToken(writer)
+    case 'untrash':
+      // It brings back whatever was last moved there, at any time, since the command may fail late.
+      for (const key of KEYS) run.oracle.histories.get(`${BUCKET}/${key}`)?.mayRevive()
+      return await tryCommand(`trash restore ${BUCKET}`)
+    case 'set-keep':
+      return await besideWrites(writer, () => tryCommand(`ref set ${BUCKET} ${BUCKET} --keep 0`))
+    case 'set-compression':
+      return await besideWrites(writer, () => tryCommand('network set compression off'))
+    case 'set-replicas':
+      run.hasRaisedFactor = true
+      return await besideWrites(writer, async () => {
+        await tryCommand(setReplicas(run.network.replicas + 1))
+        await tryCommand(setReplicas(run.network.replicas))
+      })
+  }
+}
+
+export function setReplicas(replicas: number): string {
+  return `ref set ${BUCKET} ${BUCKET} --replicas ${replicas}`
+}
+
+/** Writes through another node while the command runs, and then reads each key back. */
+async function besideWrites({ run, host, label }: Writer, command: () => Promise<void>): Promise<void> {
+  const next = run.roles.findIndex((role) => role.host === host) + 1
+  const other = runningFrom(run, next)?.host ?? host
+  let isRunning = true
+  const writing = async (): Promise<void> => {
+    for (let i = 0; isRunning && i < WRITES_MAX; i++) {
+      const writer = { run, host: other, label: `${label}.${i}` }
+      await putObject(writer, KEYS[i % KEYS.length]!, createRandom(writer.label).bytes(2_000))
+    }
+  }
+  const stop = () => (isRunning = false)
+  await Promise.all([command().finally(stop), writing()])
+  if (other.isRunning) for (const key of KEYS) await readObject(run, other, `${BUCKET}/${key}`)
+}
+
+/** Only after a boot in 1970, because a clock that is a little behind cannot know of the expiry. */
+async function useToken({ run, host }: Writer): Promise<void> {
+  const { token } = run
+  if (token === undefined || !hasExpired(run, token.expiresMs)) return
+  const status = await attempt(run, host.postWithToken(`/v1/uploads/${'ab'.repeat(16)}/end`, token.text))
+  if (status !== undefined && status < 300)
+    throw new Violation('any absence ends well', `${host.name} honours an expired token`)
+}
+
+function hasExpired({ roles }: Run, expiresMs: number): boolean {
+  const { machine } = roles[0]!.host
+  return wallClockMs(machine) - machine.clockOffsetMs > expiresMs
+}

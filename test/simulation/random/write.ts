@@ -1,0 +1,41 @@
+/** A write in a random run. Any write may fail; the oracle checks the successful ones. */
+import type { Version } from '../oracle/history.ts'
+import { Violation } from '../oracle/oracle.ts'
+import type { Host } from '../scenario/host.ts'
+import type { Run } from './run.ts'
+
+/** Who writes, and the step that does so. */
+export interface Writer {
+  readonly run: Run
+  readonly host: Host
+  readonly label: string
+}
+
+/** @param send resolves to the copies that its acknowledgement stands for, or to undefined without one */
+export async function write(
+  { run, host, label }: Writer,
+  target: string,
+  content: Version['content'],
+  send: () => PromiseLike<number | undefined>
+): Promise<void> {
+  const version = { label, content }
+  run.oracle.beginWrite(target, version)
+  const promised = await send()
+  if (promised === undefined && content !== undefined && run.isCalm)
+    throw new Violation('a sound network is available', `${target} could not be written`)
+  if (promised !== undefined)
+    run.oracle.acknowledge(target, version, promised, { side: host === run.splitOff })
+}
+
+/** Removes a name, or moves an object to the trash. */
+export function remove(writer: Writer, target: string): Promise<void> {
+  return write(writer, target, undefined, async () => {
+    const { exit } = await writer.host.cairn(`rm ${target}`, { exit: 'any' })
+    return exit === 0 ? 0 : undefined
+  })
+}
+
+/** A failed connection or library call leaves the outcome unknown. A failed check is not caught here. */
+export function attempt<T>({ sim }: Run, operation: PromiseLike<T>): PromiseLike<T | undefined> {
+  return operation.then(undefined, (error: Error) => void sim.record(`  failed: ${error.message}`))
+}
