@@ -3,7 +3,7 @@ import { open } from 'node:fs/promises'
 import { join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { CairnError } from '@cairn/core'
-import { codeOfNode, EXIT } from '../output/failure.ts'
+import { codeOfNode, EXIT, lastFailureIn } from '../output/failure.ts'
 import { readLogSince } from '../output/log-file.ts'
 import { withoutTime } from '../output/log-time.ts'
 import { makeHome, type Running, readRunning } from '../session/home.ts'
@@ -55,7 +55,7 @@ export async function startDetached(
   await makeHome(home)
   const log = await open(path, 'a', 0o600)
   const { size } = await log.stat()
-  const logged = async () => withoutTime(await readLogSince(path, size))
+  const logged = async () => withoutTime(stripVTControlCharacters(await readLogSince(path, size)))
   const own = ownCommand()
   const { spawn } = await import('node:child_process') // the node itself never needs it
   const child = spawn(own.command, [...own.args, ...args], {
@@ -86,10 +86,7 @@ export async function startDetached(
   })
   child.unref()
   if (seen === 'ended') {
-    const tail = (await logged()).trim().split('\n').slice(-TAIL_LINES).join('\n')
-    throw new CairnError(codeOfNode(child.exitCode), `the node did not start:\n${tail || end}`, {
-      hint: `fix the cause and run the command again; the full log is in ${path}`
-    })
+    throw startFailure((await logged()).trim() || `${end}`, child.exitCode, path)
   }
   if (seen !== undefined) return { ...seen, log: path, warnings: warningsIn(await logged()) }
   throw new CairnError('TIMEOUT', 'the node is not ready yet; it is still starting in the background', {
@@ -97,9 +94,22 @@ export async function startDetached(
   })
 }
 
+/** The node's own error, or else the end of its output, as after a crash. */
+function startFailure(output: string, exit: number | null, logPath: string): CairnError {
+  const {
+    code,
+    message = output.split('\n').slice(-TAIL_LINES).join('\n'),
+    hint = `fix the cause and run the command again; the full log is in ${logPath}`
+  } = lastFailureIn(output) ?? {}
+  const described = { message: `the node did not start: ${message}`, hint }
+  const own = CairnError.from({ ...described, code: code ?? 'INTERNAL' })
+  // A system error has no code of Cairn's, but still determines the exit code.
+  return own.code === 'INTERNAL' ? CairnError.from({ ...described, code: codeOfNode(exit) }) : own
+}
+
 /** The complete lines that `Output.warn` wrote, as text or as JSON. */
 function warningsIn(log: string): string[] {
-  return stripVTControlCharacters(log)
+  return log
     .split('\n')
     .slice(0, -1)
     .flatMap((line) => {

@@ -278,6 +278,7 @@ function report(
   }
   const isLocalOnly = network.rules === undefined && isLoopbackOnly(node.addresses())
   const inviting = isLocalOnly ? `cairn start ${listenHint()}` : 'cairn invite'
+  const stopping = out.streams.stderr.isTTY === true ? 'Ctrl-C, or cairn stop' : 'cairn stop'
   out.info(
     [
       `${out.prose('green', '✓')} ${name} is up    ready in ${duration(elapsedMs)}`,
@@ -294,7 +295,7 @@ function report(
       ...(network.open && !isPersonal(network)
         ? ['  An open network trusts every node. For untrusted nodes, use cairn start --public']
         : []),
-      `  Try: echo hi | cairn put -      Another machine: ${inviting}      Stop: Ctrl-C, or cairn stop`
+      `  Try: echo hi | cairn put -      Another machine: ${inviting}      Stop: ${stopping}`
     ].join('\n')
   )
 }

@@ -3,7 +3,7 @@
  * code or `error.code`, never on the wording.
  */
 import { systemCode, systemErrorText } from '@cairn/blocks/fs'
-import { CairnError, type ErrorCode, isError } from '@cairn/core'
+import { CairnError, type ErrorCode, isError, omitUndefined } from '@cairn/core'
 import { safeProse } from './format.ts'
 import { JSON_VERSION, type Output } from './output.ts'
 
@@ -159,6 +159,22 @@ export function failureText(failure: Failure, out: Pick<Output, 'prose'>): strin
     lines.push(`  try: ${hint}`, ...more.map((line) => `       ${line}`))
   }
   return lines.join('\n')
+}
+
+/** The failure with which the output of a command ends, as text or as JSON. The inverse of `printFailure`. */
+export function lastFailureIn(output: string): Partial<Failure> | undefined {
+  const lines = output.trimEnd().split('\n')
+  const last = lines.at(-1) ?? ''
+  if (/^\{"v":\d+,"error":\{.*\}$/.test(last)) return (JSON.parse(last) as { error: Failure }).error
+  const [head = '', ...indented] = lines.slice(lines.findLastIndex((line) => !line.startsWith('  ')))
+  const [, first, code] = /^error: (.*?)(?: {2,}([A-Z_]+))?$/.exec(head) ?? []
+  if (first === undefined) return undefined
+  const [message = '', hint] = [first, ...indented].join('\n').split('\n  try: ')
+  return omitUndefined({
+    code,
+    message: message.replaceAll('\n  ', '\n'),
+    hint: hint?.replace(/\n +/g, '\n')
+  })
 }
 
 /**

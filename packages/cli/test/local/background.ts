@@ -24,6 +24,7 @@ online('start -d shows the notes of the node', async () => {
     await mkdir(join(folder, 'disk'))
     const started = await cairn(['start', '-d', '--port', '0', '--disk', `${folder}/disk:4000TB`], { env })
     await cairn(['stop'], { env })
+    assert.match(await readFile(join(folder, 'home', 'node.log'), 'utf8'), /Stop: cairn stop$/m)
     assert.match(started.stderr, /Note: the disk .* free, less than its size/)
   })
 })
@@ -66,7 +67,7 @@ online('start -d returns once the node is up; config shows the source of each va
       const { port } = taken.address() as AddressInfo
       const failed = await cairn(['start', '-d', '--port', String(port)], { env })
       assert.is(failed.exit, 1)
-      assert.match(failed.stderr, /^error: the node did not start: [\s\S]*PORT_IN_USE/)
+      assert.match(failed.stderr, /^error: the node did not start: (?!.*error:).*PORT_IN_USE\n {2}try: .*\n$/)
       assert.not.match(failed.stderr, '"event"', 'only the lines of this start are shown')
       const log = await readFile(join(home, 'node.log'), 'utf8')
       assert.match(log, /"event":"ready".*"time":"\d{4}-.*^\d{4}-\S+Z error: [^\n]*PORT_IN_USE/ms)

@@ -1,7 +1,7 @@
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { codeOfNode, describeFailure, EXIT, failureText } from '../../src/output/failure.ts'
+import { codeOfNode, describeFailure, EXIT, failureText, lastFailureIn } from '../../src/output/failure.ts'
 
 const failure = suite('failure')
 const plain = { prose: (_style: string, text: string) => text }
@@ -66,6 +66,15 @@ failure('a failed start exits with the exit code of the node', () => {
   for (const exit of [plainly, usage, unreachable, notFound, timeout, integrity, auth, quota])
     assert.is(new CairnError(codeOfNode(exit), 'it ended').exit, exit)
   assert.is(codeOfNode(null), 'INTERNAL', 'it was killed')
+})
+
+failure('the failure at the end of a log is read back, and a crash is no failure', () => {
+  const failure = { code: 'LOCKED', message: 'two\nlines', hint: 'this\nor that' }
+  const text = failureText(describeFailure(CairnError.from(failure)), plain)
+  assert.equal(lastFailureIn(`starting\n${text}\n`), failure)
+  assert.equal(lastFailureIn(`starting\n${JSON.stringify({ v: 1, error: failure })}\n`), failure)
+  assert.equal(lastFailureIn('error: /a: permission denied\n'), { message: '/a: permission denied' })
+  assert.is(lastFailureIn(`${text}\ncrashed: TypeError\n    at main\n`), undefined)
 })
 
 failure.run()

@@ -35,8 +35,8 @@ export function refusalReceived(
     case 'secret':
       if (isByInvite(credentials)) return wrongSecret(peer)
       return denied(
-        `${peer} belongs to a private network, which requires an invite`,
-        'join with the whole line that `cairn invite` prints on a node of the network'
+        'that node belongs to a private network, which requires an invite',
+        'run cairn invite there, and join with the whole line that it prints: cairn join INVITE'
       )
     case 'unready':
       return new CairnError('BUSY', `${peer} has not joined a network itself yet`, {
