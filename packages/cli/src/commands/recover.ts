@@ -12,12 +12,12 @@ import {
   KEYS_BUCKET
 } from '@cairn/core'
 import type { Command } from 'commander'
-import { damageText, dataLost, hasLosses, lostTopText } from '../output/damage.ts'
+import { damageText, dataLost, hasLosses, lostTopText, type Remedies } from '../output/damage.ts'
 import { operand, plural, quoted, safe } from '../output/format.ts'
 import { recoveryRiskText } from '../output/recovery-risk.ts'
 import { acknowledgedBy, refLine } from '../output/refs.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { type Fallback, type FallbackJob, fallBack, isTopLost } from './recover-fallback.ts'
+import { type Fallback, fallBack, isTopLost } from './recover-fallback.ts'
 
 const LABELS = new Map([
   [KEYS_BUCKET, '(S3 keys)'],
@@ -75,7 +75,7 @@ interface Row {
   error?: CairnError
 }
 
-interface Recovery extends Pick<Session, 'out' | 'signal'> {
+interface Recovery extends Pick<Session, 'out' | 'signal'>, Remedies {
   readonly client: Client
   readonly owners: readonly string[]
   readonly online: ReadonlySet<string>
@@ -87,7 +87,15 @@ async function recover({ out, signal, ...session }: Session, command: Command): 
   const { yes, ...options } = flagsOf(command)
   const client = await session.firstClient()
   const [owners, peers] = [await client.refs.owners(signal), await client.peers()]
-  const job: Recovery = { out, signal, client, owners, online: onlineNodes(peers), rows: new Map() }
+  const job: Recovery = {
+    out,
+    signal,
+    client,
+    owners,
+    online: onlineNodes(peers),
+    rows: new Map(),
+    discardRanges: options.discardRanges
+  }
   const lost = await withoutQuorum(job)
   for (const { name, owner } of lost.filter((ref) => !owners.includes(ref.owner))) {
     out.warn(
@@ -121,10 +129,19 @@ async function recover({ out, signal, ...session }: Session, command: Command): 
   if (rows.some(({ damage, error }) => damage ?? error)) await labelPins({ ...job, client: reader }, rows)
   await printRows({ ...job, client: reader }, rows)
   if (yes) return conclude(job, rows)
-  if (rows.length === 0) return out.info('Nothing to recover. To search for lost blocks, add --yes.')
+  if (rows.length === 0) return reportAllQuorums(job)
   const offline = [...new Set(rows.flatMap((row) => row.offline))].join(', ')
   throw new CairnError('BAD_REQUEST', 'nothing was recovered: updates after these sequences may be lost', {
     hint: `start ${safe(offline) || 'all offline nodes'}; if they are lost for good, run cairn recover --yes`
+  })
+}
+
+/** @throws CairnError DATA_LOST if the status reports a loss, which only `--yes` looks into */
+async function reportAllQuorums({ client, out }: Recovery): Promise<void> {
+  if ((await client.status()).verdict !== 'lost')
+    return out.info('Nothing to recover. To search for lost blocks, add --yes.')
+  throw new CairnError('DATA_LOST', 'no name lacks a quorum, but data is lost; nothing was changed', {
+    hint: 'start any offline nodes; to list the losses and restore what is left, run cairn recover --yes'
   })
 }
 
@@ -239,12 +256,12 @@ async function labelPins({ client, signal }: Recovery, rows: readonly Row[]): Pr
   for (const row of rows) row.label = labels.get(row.name.replace(/~.*/, ''))
 }
 
-async function reportOf(job: FallbackJob, row: Row, damage: Damage): Promise<string> {
+async function reportOf(job: Recovery, row: Row, damage: Damage): Promise<string> {
   const name = titleOf(row)
   if (row.fallback !== undefined) return lostTopText(name, row.fallback)
   // A bucket has a new root by now.
   const isUnreadable = damage.ranges.length === 0 && (await isTopLost(job, `${row.root}`))
-  return isUnreadable ? lostTopText(name) : damageText(name, damage)
+  return isUnreadable ? lostTopText(name) : damageText(name, damage, job)
 }
 
 async function printRows(job: Recovery, rows: readonly Row[]): Promise<void> {
@@ -268,7 +285,7 @@ async function printRows(job: Recovery, rows: readonly Row[]): Promise<void> {
 }
 
 /** @throws the first failure of a name, or else DATA_LOST for a new loss */
-function conclude({ out }: Recovery, rows: readonly Row[]): void {
+function conclude({ out, discardRanges }: Recovery, rows: readonly Row[]): void {
   const recovered = rows.filter((row) => row.recovered)
   const names = plural(recovered.filter(({ name }) => name !== DIRECTORY_NAME).length, 'name')
   const directory = recovered.some(({ name }) => name === DIRECTORY_NAME) ? ' and the directory of names' : ''
@@ -287,7 +304,8 @@ function conclude({ out }: Recovery, rows: readonly Row[]): void {
   if (damaged.length > 0)
     throw dataLost(
       damaged.map(labelOf),
-      damaged.flatMap(({ damage }) => damage ?? [])
+      damaged.flatMap(({ damage }) => damage ?? []),
+      { discardRanges }
     )
   if (recovered.length === 0) out.info(rows.length === 0 ? 'Nothing to recover.' : 'Nothing more to recover.')
 }
@@ -323,10 +341,10 @@ export async function recoverRef(
     if (!CairnError.is(error, 'FORBIDDEN') && !CairnError.is(error, 'NOT_FOUND')) throw error
     out.warn(`not checked for lost blocks: ${safe(error.message)}`)
   } finally {
-    const losses = fallback ? lostTopText(name, fallback) : damage && damageText(name, damage)
+    const losses = fallback ? lostTopText(name, fallback) : damage && damageText(name, damage, options)
     out.report({ ...found, damage, fallback }, () => refLine(found) + (losses ? `\n${losses}` : ''))
     out.info(acknowledgedBy(found.receipts))
     out.warn(`the old voters were replaced; the name now has ${plural(found.electorate.length, 'voter')}`)
   }
-  if (damage && (damage.isNew || fallback?.isSet)) throw dataLost([safe(name)], [damage])
+  if (damage && (damage.isNew || fallback?.isSet)) throw dataLost([safe(name)], [damage], options)
 }

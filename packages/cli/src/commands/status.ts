@@ -56,9 +56,11 @@ async function status(session: Session, text: string | undefined, command: Comma
 /** `UNDER-REPLICATED  2 of 3 copies (1,204 blocks; 18 have 1)  repairing, ETA 40 s`, and why. */
 function safetyText(out: Pick<Output, 'style'>, safety: Safety): string {
   const { verdict, reason, blocks, bytes, wanted, repairing, etaSeconds } = safety
+  // The size of a lost block is only known from its parent.
+  const amount = bytes === 0 && verdict === 'lost' ? '' : ` (${size(bytes)})`
   const parts = [
     out.style(COLOURS[verdict], verdict.toUpperCase()),
-    `${plural(blocks, 'block')} (${size(bytes)}), ${plural(wanted, 'copy', 'copies')} of each wanted`
+    `${plural(blocks, 'block')}${amount}, ${plural(wanted, 'copy', 'copies')} of each wanted`
   ]
   const below = belowText(safety)
   if (below !== '') parts.push(below)

@@ -3,7 +3,12 @@ import { type Damage, describeKeys } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { momentText, operand, plural, safe } from './format.ts'
 
-export function damageText(name: string, damage: Damage): string {
+export interface Remedies {
+  /** The command had `--discard-lost-ranges`. */
+  discardRanges: boolean
+}
+
+export function damageText(name: string, damage: Damage, { discardRanges }: Remedies): string {
   const { blocks, objects, objectCount, ranges, settings, earlier } = damage
   const lines = [
     ...objects.map(({ key, versionId }) => `lost: ${key}${versionId ? ` (version ${versionId})` : ''}`),
@@ -21,7 +26,9 @@ export function damageText(name: string, damage: Damage): string {
     lines.push(
       `earlier states, metadata or encrypted files are affected; check with: cairn get ${operand(name)}`
     )
-  if (ranges.some(({ revertedToMs }) => revertedToMs !== undefined))
+  if (discardRanges && ranges.length > 0)
+    lines.push('the lost key ranges were discarded: their keys count as deleted')
+  else if (ranges.some(({ revertedToMs }) => revertedToMs !== undefined))
     lines.push('after storing them again, end this report: cairn recover --yes --discard-lost-ranges')
   if (earlier !== undefined)
     lines.push(`to read the last complete state, of sequence ${earlier.sequence}: cairn get ${earlier.root}`)
@@ -46,11 +53,15 @@ export function lostTopText(name: string, fallback?: { state: string; isSet: boo
 
 export const hasLosses = ({ blocks, objectCount }: Damage): boolean => blocks > 0 || objectCount > 0
 
-export function dataLost(names: readonly string[], damages: readonly Damage[]): CairnError {
+export function dataLost(
+  names: readonly string[],
+  damages: readonly Damage[],
+  { discardRanges }: Remedies
+): CairnError {
   const discard = '; listings stop at a lost key range until you add --discard-lost-ranges'
-  const hasRanges = damages.some(({ ranges }) =>
-    ranges.some(({ revertedToMs }) => revertedToMs === undefined)
-  )
+  const hasRanges =
+    !discardRanges &&
+    damages.some(({ ranges }) => ranges.some(({ revertedToMs }) => revertedToMs === undefined))
   return new CairnError(
     'DATA_LOST',
     `data was lost in ${names.join(', ')}; everything else can be used again`,

@@ -29,12 +29,14 @@ function Holders({ name, root }: Content) {
 
 function Report({ dag: { reason, blocks, bytes, holders } }: { dag: DagStatus }) {
   const sorted = holders.toSorted((a, b) => b.blocks - a.blocks || a.name.localeCompare(b.name))
+  // Without a holder, not even the size is known.
+  const amount = `${sized(bytes)} in ${counted(blocks, 'block')}, on ${counted(holders.length, 'node')}.`
   const shareOf = (held: number): string => (held === blocks ? 'all blocks' : `${held} of ${blocks} blocks`)
   return (
     <>
       <div>
         <p>
-          {sized(bytes)} in {counted(blocks, 'block')}, on {counted(holders.length, 'node')}.{' '}
+          {holders.length > 0 && `${amount} `}
           {printable(sentence(reason))}
         </p>
         <ul class="badges" aria-label="Holders">
