@@ -42,7 +42,8 @@ lostRelay('a new server reunites the homes, at the old address or at another', (
 
     first.replaceDisk()
     await untilOffline(sim, a, [first, b])
-    await a.cairn('status', { exit: [6, 7], prints: /Replace a lost relay/ })
+    const status = await a.cairn('status', { exit: [6, 7], prints: /bkt: no quorum.+Replace a lost relay/ })
+    assert.not.match(status.stdout, /cairn (ref )?recover/)
     await join(first, a, FLAGS)
     await untilConnected(sim, [first, a, b])
     assert.is(await untilServed(b, 'GET'), 'before')

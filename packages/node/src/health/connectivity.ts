@@ -7,6 +7,7 @@ import {
   type Member,
   members,
   onlineRelaysOf,
+  type PeerId,
   peerLevel,
   relayTo,
   siteOf
@@ -86,8 +87,18 @@ function relayWarning(
   return { warning, onlyRelay: first }
 }
 
+const isStoppedServer = (one: Member): boolean => one.state === 'dead' && !isBehindNat(one)
+
+/** The offline relay without which this node cannot reach the other sites. They may well be running. */
+export function lostRelayOf(shell: Ports): PeerId | undefined {
+  const [own, ...others] = members(shell.core.membership) as [Member, ...Member[]]
+  const { warning, onlyRelay } = relayWarning(shell, own, others)
+  const isCutOff = isBehindNat(own) && warning !== undefined && onlyRelay === undefined
+  return isCutOff ? others.find(isStoppedServer)?.id : undefined
+}
+
 function remedyFor({ core, nameOf }: Ports, others: readonly Member[]): string {
-  const stopped = others.find((one) => one.state === 'dead' && !isBehindNat(one))
+  const stopped = others.find(isStoppedServer)
   if (stopped !== undefined) {
     const replacing = 'If it is lost for good, do not run recover: see "Replace a lost relay" in the manual'
     return `start ${nameOf(stopped.id)}, or another node with an open port. ${replacing}`

@@ -41,6 +41,7 @@ import { otherNodes } from '../blocks/lost-blocks.ts'
 import { lockoutText } from '../shell/exclusion.ts'
 import { onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
+import { lostRelayOf } from './connectivity.ts'
 
 export type NameStatusDeps = QueryDeps & Pick<Shell, 'privateNetwork' | 'home'>
 
@@ -130,6 +131,14 @@ function describe(shell: NameStatusDeps, found: RefProblem, without: readonly Pe
   const lockout = problem === 'fork' ? undefined : lockoutText(shell, found.offline)
   if (lockout !== undefined) {
     const [command, message] = ['cairn invite', `${title}: no quorum. Voters are ${lockout}`]
+    return { owner, name, title, problem, voters, offline, command, message: `${message}: ${command}` }
+  }
+  const relay = problem === 'fork' || without.length > 0 ? undefined : lostRelayOf(shell)
+  if (relay !== undefined) {
+    const command = 'cairn invite'
+    const message =
+      `${title}: no quorum while the relay ${shell.nameOf(relay)} is offline. Start it. If it is lost for ` +
+      'good, follow "Replace a lost relay" in the manual, which begins with'
     return { owner, name, title, problem, voters, offline, command, message: `${message}: ${command}` }
   }
   if (problem === 'fork' && internalRefKind(name) !== undefined) {
