@@ -7,7 +7,7 @@ import { type PeerId, slotOf } from '../base/block.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
 import { BYTES_PER_MS_MIN, FAST_BYTES_PER_MS } from '../uplink/uplink.ts'
 import type { Fetches } from './fetch-state.ts'
-import { loadOf, slowRateOf } from './peer-load.ts'
+import { type Load, loadOf, slowRateOf } from './peer-load.ts'
 import type { Transfer } from './transfers.ts'
 import { isForwarded, type Want } from './want-list.ts'
 
@@ -91,9 +91,13 @@ export function isLineBound(
 /** The present rate of all blocks that arrive slowly. */
 export function arrivingBytesPerMs({ loads }: Fetches, nowMs: number): number {
   let sum = 0
-  for (const { arrival, bytesPerMs = 0 } of loads.values())
-    if (arrival !== undefined && nowMs <= arrival.lastMs + PERIOD_MS) sum += bytesPerMs
+  for (const load of loads.values()) sum += arrivingFrom(load, nowMs)
   return sum
+}
+
+/** The same for one peer, bytes per ms. */
+export function arrivingFrom({ arrival, bytesPerMs = 0 }: Load, nowMs: number): number {
+  return arrival !== undefined && nowMs <= arrival.lastMs + PERIOD_MS ? bytesPerMs : 0
 }
 
 function fastestOtherHolder({ loads, wants }: Fetches, holders: Holders, { keys, from }: Transfer): number {

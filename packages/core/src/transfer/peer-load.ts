@@ -6,7 +6,7 @@ import type { PeerId } from '../base/block.ts'
 import type { Lines } from '../uplink/uplink.ts'
 import { createMeter, type Meter } from './throughput.ts'
 
-interface Load {
+export interface Load {
   /** Outstanding blocks. */
   pending: number
   /** Of these, the blocks that only a read waits for. */

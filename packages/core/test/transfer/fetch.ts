@@ -13,6 +13,7 @@ import {
   onFetched,
   onWantStored
 } from '../../src/transfer/fetch.ts'
+import { onFetchProgress } from '../../src/transfer/fetch-progress.ts'
 import { repairSources } from '../../src/transfer/repair-sources.ts'
 import { recordServed } from '../../src/transfer/repair-throttle.ts'
 import type { FetchPurpose } from '../../src/transfer/transfers.ts'
@@ -53,6 +54,16 @@ fetching('repair is measured by source, and is reported only until nothing is wa
   ])
   deliver(3, 4_000)
   assert.equal(repairSources(one.fetches, 4_000), [])
+})
+
+fetching('on a slow line, the rate of a repair includes the blocks that are still arriving', () => {
+  const one = script()
+  one.fetches.lines.uplink.isLocal = () => false
+  for (const key of keysHeldBy0(one.holders, 1)) one.repair(key, 1, 0, 1_000_000)
+  one.tick()
+  for (const nowMs of [0, 500, 1_000])
+    onFetchProgress(one.fetches, one.holders, { from: peer(1), bytes: 50_000 }, nowMs)
+  assert.equal(repairSources(one.fetches, 1_000), [{ peer: peer(1), bytesPerSecond: 100_000 }])
 })
 
 fetching('a read tries the next member after each failure, beyond N too, and then gives up', () => {

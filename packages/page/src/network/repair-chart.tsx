@@ -7,7 +7,7 @@ const HEIGHT = 64
 /** Minimum time span, so that a short repair is not drawn as a long one. */
 const SPAN_MS_MIN = 60_000
 
-export function RepairChart({ history, rate }: { history: readonly Point[]; rate: number }) {
+export function RepairChart({ history }: { history: readonly Point[] }) {
   const peak = Math.max(0, ...history.map(({ bytes }) => bytes))
   const [first, last] = [history.find(({ bytes }) => bytes > 0), history.at(-1)]
   if (first === undefined || last === undefined) return null
@@ -20,8 +20,7 @@ export function RepairChart({ history, rate }: { history: readonly Point[]; rate
     ({ atMs, bytes }, i) => `${i === 0 ? 'M' : 'L'}${x(atMs).toFixed(1)} ${y(bytes).toFixed(1)}`
   )
   const start = x(visible[0]?.atMs ?? last.atMs).toFixed(1)
-  const rateText = rate > 0 ? `, ${sized(rate)} a second` : ''
-  const label = last.bytes > 0 ? `${sized(last.bytes)} to repair${rateText}` : `${sized(peak)} repaired`
+  const label = last.bytes > 0 ? `${sized(last.bytes)} to repair` : `${sized(peak)} repaired`
   return (
     <figure class="course">
       <svg viewBox={`0 0 ${WIDTH} ${HEIGHT}`} preserveAspectRatio="none" role="img" aria-label={label}>

@@ -1,6 +1,6 @@
 /** Health banner: verdict, reason, names that need attention, and repair progress. */
 import { isEmpty } from '../state/names.ts'
-import { connectionError, rate, repairHistory, status } from '../state/state.ts'
+import { connectionError, repairHistory, status } from '../state/state.ts'
 import { printable } from '../text/printable.ts'
 import { hashOfSection } from '../text/route.ts'
 import { summarize } from '../text/verdict.ts'
@@ -48,7 +48,7 @@ export function Verdict() {
             </li>
           ))}
         </ul>
-        <RepairChart history={repairHistory.value} rate={rate.value} />
+        <RepairChart history={repairHistory.value} />
       </div>
     </section>
   )

@@ -4,7 +4,7 @@ import { computed, signal } from '@preact/signals'
 import { type Activity, memberLines, noLossLine, transitionOf, withLine } from '../text/activity.ts'
 import type { MapNode } from '../text/network-map.ts'
 import { printable } from '../text/printable.ts'
-import { type Point, rateOf, withPoint } from '../text/repair-history.ts'
+import { type Point, withPoint } from '../text/repair-history.ts'
 import type { Route, Section } from '../text/route.ts'
 
 /** Permissions of the token: `all`, `read`, `put`, `name:NAME`. Empty without a token. */
@@ -37,7 +37,6 @@ export const connectionError = signal<{ sinceMs: number; text: string; needsToke
 
 export const signInError = signal('')
 
-export const rate = computed(() => rateOf(repairHistory.value))
 export const isOwner = computed(() => rights.value.may.includes('all'))
 export const mayPut = computed(() => isOwner.value || rights.value.may.includes('put'))
 

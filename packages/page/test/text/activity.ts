@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { memberLines, nameLines } from '../../src/text/activity.ts'
-import { type Point, rateOf, withPoint } from '../../src/text/repair-history.ts'
+import { type Point, withPoint } from '../../src/text/repair-history.ts'
 
 const story = suite('story')
 
@@ -30,13 +30,10 @@ story('added, changed and removed names are logged', () => {
   )
 })
 
-story('the rate of a repair counts from the loss, not from before it', () => {
-  const attempts = [0, 0, 90, 80, 60, 40].map(
-    (mb, i): Point => ({ atMs: 1_000 * i, blocks: 1, bytes: 1e6 * mb })
-  )
-  const course = attempts.reduce(withPoint, [] as readonly Point[])
-  assert.is(rateOf(course), 50e6 / 3)
-  assert.is(rateOf(course.slice(0, 3)), 0)
+story('a loss is drawn as a step, not as a slope since the previous poll', () => {
+  const polls = [0, 90, 80].map((bytes, i): Point => ({ atMs: 1_000 * i, blocks: 1, bytes }))
+  const course = polls.reduce(withPoint, [] as readonly Point[])
+  assert.is(course.map(({ atMs, bytes }) => `${atMs}:${bytes}`).join(' '), '0:0 999:0 1000:90 2000:80')
 })
 
 story.run()
