@@ -86,7 +86,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'cli/local/schedule-status.ts',
     'gateway/routes/metrics.ts',
     'node/health/lease-watch.ts',
-    'node/home/claim-journal.ts',
+    'node/home/shared-journal.ts',
     'node/home/upload-journal.ts',
     'node/names/lease-renewal.ts',
     'node/names/public-read.ts',

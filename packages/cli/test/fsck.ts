@@ -19,7 +19,7 @@ fsck('a leak exits with 7 until it is repaired', () =>
     assert.is(open.exit, 0)
     assert.match(open.stdout, /checked: no problems found\n1 claim skipped/)
 
-    // A power cut may lose the journal of an upload.
+    // The journal of an upload is lost.
     await scope.restart((home) => rm(join(home, 'uploads'), { recursive: true }))
     const found = await cairn('fsck')
     assert.is(found.exit, 7)

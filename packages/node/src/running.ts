@@ -3,7 +3,7 @@ import { cidOfKey } from '@cairn/blocks'
 import { type BlockKey, CairnError, type CoreAction, isError, trustedHeaders } from '@cairn/core'
 import type { CairnNode } from './api/node.ts'
 import { asCairnError } from './base/errors.ts'
-import type { Shutdown } from './base/shutdown.ts'
+import { type Shutdown, withinLimit } from './base/shutdown.ts'
 import { sumSecret } from './blocks/fingerprint-scheme.ts'
 import { createReads } from './blocks/reads.ts'
 import { startSummaries } from './blocks/slot-summaries.ts'
@@ -96,6 +96,7 @@ export function runningShell({
   const secret = sumSecret(parts.network)
   const options = () => ({ scheme: core.reconciler.scheme, secret })
   const summaries = startSummaries(store, loop.dispatch, log, { options })
+  ending.add(() => withinLimit(uploads.journal.close()))
   ending.add(async () => {
     loop.stop()
     await summaries.stop()

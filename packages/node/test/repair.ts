@@ -6,7 +6,16 @@ import { type Block, cidOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode, NodeEvent } from '../src/api/node.ts'
-import { blocksOf, copiesIn, eventsOf, eventually, onDisk, openNodes, uploadOn } from './support/nodes.ts'
+import {
+  blocksOf,
+  copiesIn,
+  eventsOf,
+  eventually,
+  onDisk,
+  openNodes,
+  uploadJournalsOf,
+  uploadOn
+} from './support/nodes.ts'
 import { codeOf, until } from './support/peers.ts'
 import { scoped } from './support/scope.ts'
 
@@ -158,7 +167,7 @@ repair(
     await net.at(1).unpin(block.cid)
     await eventually(async () => (await net.at(0).pins()).length === 0, 'the others hear of it')
     assert.is(await codeOf(net.at(0).unpin(block.cid)), 'NOT_FOUND', 'any member may')
-    const open = async () => (await readdir(join(net.home(0), 'uploads'))).length
+    const open = async () => (await uploadJournalsOf(net.at(0))).length
     await eventually(async () => (await open()) === 0, 'the second upload is over too')
     await net.stopAll()
     for (const i of [0, 1, 2]) {

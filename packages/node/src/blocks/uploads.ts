@@ -24,6 +24,7 @@ import type { CID } from 'multiformats/cid'
 import type { HeldReceipt, Outcome } from '../api/node.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { OutEntry } from '../channels/frame.ts'
+import { openSharedJournal } from '../home/shared-journal.ts'
 import { openUploadJournal } from '../home/upload-journal.ts'
 import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -90,7 +91,8 @@ interface State {
 }
 
 export function createUploads(shell: () => UploadsDeps, home: string): Uploads {
-  const journal = openUploadJournal(home, async (upload, keys, { begun: startedAt, replicas }) => {
+  const shared = openSharedJournal(home, (text) => shell().log('warn', text))
+  const journal = openUploadJournal(home, shared, async (upload, keys, { begun: startedAt, replicas }) => {
     const id = idOf(shell(), upload, startedAt)
     const claim = { ...claimOf(shell(), id), sequence: UPLOAD_TOMBSTONE_SEQUENCE, live: false }
     await putBlocks(state, { upload, blocks: [], keys }, { replicas, ack: 'quorum', claim })
@@ -98,6 +100,7 @@ export function createUploads(shell: () => UploadsDeps, home: string): Uploads {
   const puts: State['puts'] = new Map()
   const state: State = { shell, journal, puts, nextPut: 1, compress: createUploadCompressor() }
   return {
+    journal: shared,
     async adopt(upload) {
       const startedAt = await journal.adopt(upload)
       return startedAt === undefined ? undefined : idOf(shell(), upload, startedAt)

@@ -28,7 +28,7 @@ import { nameClaimer } from './trees.ts'
 export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeClaims {
   const state = createState(shell, home)
   const { claimedRoots, fallbacks, indexes, missedClaims, replicaChanges } = state
-  const uploads = createDirectUploads(state, home)
+  const uploads = createDirectUploads(state)
   const losses: PossibleLosses = { latest: async () => undefined, reclaimed: new Map() }
   let releasing: Promise<void> | undefined
   return {

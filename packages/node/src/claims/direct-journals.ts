@@ -3,12 +3,10 @@
  * The journal of a committed upload is deleted. Any other becomes due, and its claims are then ended.
  */
 import { randomBytes } from 'node:crypto'
-import { join } from 'node:path'
 import { type BlockKey, toUtf8 } from '@cairn/core'
 import type { UploadTarget } from '../api/files.ts'
-import { unlessHung } from '../base/disk-reserve.ts'
 import { serialQueue } from '../base/serial-queue.ts'
-import { KEY_ROWS, openClaimJournal } from '../home/claim-journal.ts'
+import type { SharedJournal } from '../home/shared-journal.ts'
 import { OPEN_SUFFIX } from '../home/upload-journal.ts'
 
 /** A journal's name: the ref's id, the sequence, a random id, a client's upload id and N, and the kind. */
@@ -19,7 +17,7 @@ export type ClaimsOfRef = Pick<UploadTarget, 'id' | 'sequence'>
 
 export interface DirectJournal {
   record(keys: readonly BlockKey[]): Promise<void>
-  /** Deletes the keys recorded so far. */
+  /** Deletes the keys recorded so far. It waits for a sync to share, so call it in the background. */
   clear(): Promise<void>
   /** Makes the journal due after a delay, unless it is empty. */
   close(): Promise<void>
@@ -54,30 +52,32 @@ export interface JournalTiming {
   onDue(): void
 }
 
-export function openDirectJournals(home: string, { delayMs, onDue }: JournalTiming): DirectJournals {
-  const directory = join(home, 'uploads')
+export function openDirectJournals(
+  stored: () => SharedJournal,
+  { delayMs, onDue }: JournalTiming
+): DirectJournals {
   /** This run's journals that are not due, by file. */
   const active = new Map<string, 'open' | 'closed'>()
-  const stored = openClaimJournal(directory, KEY_ROWS)
   const newStem = ({ id, sequence }: ClaimsOfRef) =>
     `${id}.${sequence}.${randomBytes(RANDOM_ID_BYTES).toString('hex')}`
 
   const journalAt = (file: string, closedFile: string, header?: Uint8Array): DirectJournal => {
     const isResumable = file !== closedFile
-    const serial = serialQueue()
-    const run = (work: () => Promise<void>) => unlessHung(directory, () => serial(work))
+    const run = serialQueue()
     let isEmpty = true
     return {
       record: (keys) =>
         run(async () => {
           if (!isResumable) active.set(file, 'open')
-          await stored.append(file, keys, header)
+          await stored().append(file, keys, header)
           isEmpty = false
         }),
       clear: () =>
         run(async () => {
           isEmpty = true
-          await stored.remove(file).finally(() => active.delete(file))
+          await stored()
+            .remove(file, { isDeferred: true })
+            .finally(() => active.delete(file))
         }),
       close: () =>
         run(async () => {
@@ -87,7 +87,7 @@ export function openDirectJournals(home: string, { delayMs, onDue }: JournalTimi
             active.delete(closedFile)
             onDue()
           }, delayMs()).unref()
-          if (isResumable) await stored.rename(file, closedFile)
+          if (isResumable) await stored().rename(file, closedFile)
         })
     }
   }
@@ -109,27 +109,27 @@ export function openDirectJournals(home: string, { delayMs, onDue }: JournalTimi
       const name = toUtf8(target.name)
       return journalAt(`${stem}.resumable`, `${stem}.closed`, Uint8Array.of(name.length, ...name))
     },
-    list: async () => parse(await stored.files()),
+    list: async () => parse(await stored().files()),
     async due(idleMs) {
-      const files = await stored.files()
+      const files = await stored().files()
       const journals = parse(files)
       const claimsOf = ({ id, sequence }: ClaimsOfRef) => `${id} ${sequence}`
       // Uploads of one sequence make the same claims, so ending those of one would undo the others.
       const inUse = new Set<string>()
       for (const journal of journals.filter(({ kind }) => kind === 'resumable')) {
-        const ageMs = await stored.idleMs(journal.file)
+        const ageMs = await stored().idleMs(journal.file)
         // After a restart, an upload continues under claims of its own.
         if (ageMs < idleMs || files.includes(journal.upload + OPEN_SUFFIX)) inUse.add(claimsOf(journal))
       }
       return journals.filter((journal) => !active.has(journal.file) && !inUse.has(claimsOf(journal)))
     },
     async read({ file, kind }) {
-      const nameBytes = kind === 'direct' ? undefined : (await stored.header(file, 1))?.[0]
-      if (nameBytes === undefined) return { name: undefined, batches: await stored.read(file) }
-      const header = await stored.header(file, 1 + nameBytes)
-      return { name: header?.subarray(1).toString(), batches: await stored.read(file, 1 + nameBytes) }
+      const nameBytes = kind === 'direct' ? undefined : (await stored().header(file, 1))?.[0]
+      if (nameBytes === undefined) return { name: undefined, batches: await stored().read(file) }
+      const header = await stored().header(file, 1 + nameBytes)
+      return { name: header?.subarray(1).toString(), batches: await stored().read(file, 1 + nameBytes) }
     },
-    remove: stored.remove,
+    remove: (file) => stored().remove(file),
     skipDelays() {
       for (const [file, status] of active) if (status === 'closed') active.delete(file)
     }

@@ -16,9 +16,9 @@ import { type DirectJournals, openDirectJournals, type StoredJournal } from './d
 import type { State } from './state.ts'
 import { putDirectly } from './upload-targets.ts'
 
-export function createDirectUploads(state: State, home: string): DirectUploads {
+export function createDirectUploads(state: State): DirectUploads {
   let isClosed = false
-  const journals = openDirectJournals(home, {
+  const journals = openDirectJournals(() => state.shell().uploads.journal, {
     delayMs: () => horizonWindowMs(state.shell().core.config),
     onDue: () => void (isClosed || background(state.shell(), sweep('')))
   })
@@ -47,7 +47,8 @@ export function createDirectUploads(state: State, home: string): DirectUploads {
         },
         async end(isCommitted) {
           hold.release()
-          await (isCommitted ? journal.clear() : journal.close())
+          if (isCommitted) background(shell, journal.clear())
+          else await journal.close()
         }
       }
     },

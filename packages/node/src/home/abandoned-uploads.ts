@@ -6,6 +6,7 @@
 import { join } from 'node:path'
 import { evictOldest } from '@cairn/core'
 import { readIfExists, writeAtomically } from '../base/files.ts'
+import { serialQueue } from '../base/serial-queue.ts'
 
 /** Limit of the list. The oldest entry is evicted first. */
 const ABANDONED_MAX = 1_000
@@ -18,6 +19,7 @@ export interface AbandonedUploads {
 
 export function openAbandonedUploads(home: string): AbandonedUploads {
   const path = join(home, 'given-up')
+  const serial = serialQueue()
   let read: Promise<Set<string>> | undefined
   const known = (): Promise<Set<string>> => {
     read ??= readIfExists(path).then((text) => new Set(text?.toString().split('\n').filter(Boolean)))
@@ -29,7 +31,7 @@ export function openAbandonedUploads(home: string): AbandonedUploads {
       const all = await known()
       all.add(upload)
       evictOldest(all, ABANDONED_MAX)
-      await writeAtomically(path, `${[...all].join('\n')}\n`)
+      await serial(() => writeAtomically(path, `${[...all].join('\n')}\n`))
     }
   }
 }

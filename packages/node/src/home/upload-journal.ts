@@ -1,15 +1,14 @@
 /**
- * Uploads with claims of their own, each a file of the claim journal. The claims end when a ref takes over or
- * the upload is abandoned.
+ * Uploads with claims of their own, each with a journal (`shared-journal.ts`). The claims end when a ref
+ * takes over or the upload is abandoned.
  */
-import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { BlockKey } from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
-import { unlessHung } from '../base/disk-reserve.ts'
-import { serialQueue } from '../base/serial-queue.ts'
+import { serialQueueByKey } from '../base/serial-queue.ts'
 import { openAbandonedUploads } from './abandoned-uploads.ts'
-import { BATCH_KEYS, KEY_ROWS, openClaimJournal } from './claim-journal.ts'
+import { BATCH_KEYS } from './claim-journal.ts'
+import type { SharedJournal } from './shared-journal.ts'
 
 /** A sweep pauses after each full batch for as long as the batch took, up to this time, ms. An estimate. */
 const PAUSE_MS_MAX = 250
@@ -45,17 +44,13 @@ export type EndBatch = (
   options: { begun: number; replicas: number }
 ) => Promise<void>
 
-export function openUploadJournal(home: string, end: EndBatch): UploadJournal {
-  const directory = join(home, 'uploads')
+export function openUploadJournal(home: string, journal: SharedJournal, end: EndBatch): UploadJournal {
   const abandoned = openAbandonedUploads(home)
-  const journal = openClaimJournal(directory, KEY_ROWS)
   /** The start times of this run's open uploads. */
   const starts = new Map<string, number>()
   let last = 0
-  /** Serializes journal operations, so that an append never races with a rename. */
-  const serial = serialQueue()
-  const serialUnlessHung = <T>(work: () => Promise<T>): Promise<T> =>
-    unlessHung(directory, () => serial(work))
+  /** Serializes the operations of each upload, so that an append never races with a rename. */
+  const serial = serialQueueByKey()
 
   const headOf = async (file: string) => {
     const head = await journal.header(file, HEAD_BYTES)
@@ -64,14 +59,14 @@ export function openUploadJournal(home: string, end: EndBatch): UploadJournal {
   const startOf = async (upload: string) => starts.get(upload) ?? (await headOf(upload + OPEN_SUFFIX))?.begun
   const finish = async (upload: string): Promise<void> => {
     const begun = await startOf(upload)
-    starts.delete(upload)
     if (begun === undefined) return // it is on another node, or already finished
     await journal.rename(upload + OPEN_SUFFIX, `${upload}.${begun}.ending`)
+    starts.delete(upload)
   }
   const discard = async (upload: string): Promise<void> => {
     await abandoned.add(upload) // first, so that a crash in between only distrusts the claims
     await finish(upload)
-    await journal.remove(upload + OPEN_SUFFIX) // a failed first write leaves a file without a header
+    await journal.remove(upload + OPEN_SUFFIX) // 0.4.0 may have left a file without a header
   }
   const sharedSweep = coalesce(async () => {
     let sincePause = 0
@@ -94,7 +89,7 @@ export function openUploadJournal(home: string, end: EndBatch): UploadJournal {
   })
   return {
     record: (upload, keys, replicas) =>
-      serialUnlessHung(async () => {
+      serial(upload, async () => {
         const begun = (await startOf(upload)) ?? Math.max(last + 1, Date.now())
         last = Math.max(last, begun)
         const head = Buffer.alloc(HEAD_BYTES)
@@ -105,21 +100,21 @@ export function openUploadJournal(home: string, end: EndBatch): UploadJournal {
         return begun
       }),
     adopt: (upload) =>
-      serialUnlessHung(async () => {
+      serial(upload, async () => {
         if (await abandoned.has(upload)) return undefined
         const begun = await startOf(upload)
         starts.delete(upload)
         await journal.remove(upload + OPEN_SUFFIX)
         return begun
       }),
-    finish: (upload) => serialUnlessHung(() => finish(upload)),
-    discard: (upload) => serialUnlessHung(() => discard(upload)),
+    finish: (upload) => serial(upload, () => finish(upload)),
+    discard: (upload) => serial(upload, () => discard(upload)),
     async abandon(idleMs) {
       const finished: string[] = []
       for (const name of await journal.files()) {
         const upload = OPEN.exec(name)?.[1]
         if (upload === undefined) continue
-        const isOver = await serial(async () => {
+        const isOver = await serial(upload, async () => {
           if ((await journal.idleMs(name)) < idleMs) return false
           await discard(upload)
           return true
@@ -128,16 +123,18 @@ export function openUploadJournal(home: string, end: EndBatch): UploadJournal {
       }
       return finished
     },
-    list: () =>
-      serialUnlessHung(async () => {
-        const uploads: { upload: string; begun: number }[] = []
-        for (const name of await journal.files()) {
-          const upload = (OPEN.exec(name) ?? ENDING.exec(name))?.[1]
-          const head = upload && (await headOf(name))
-          if (head) uploads.push({ upload, begun: head.begun })
-        }
-        return uploads
-      }),
+    async list() {
+      // An open upload may finish meanwhile, and then has no journal of that name.
+      const uploads = [...starts].map(([upload, begun]) => ({ upload, begun }))
+      const listed = new Set(starts.keys())
+      for (const name of await journal.files()) {
+        const [, upload, ending] = OPEN.exec(name) ?? ENDING.exec(name) ?? []
+        if (upload === undefined || (ending === undefined && listed.has(upload))) continue
+        const begun = ending === undefined ? (await headOf(name))?.begun : Number(ending)
+        if (begun !== undefined) uploads.push({ upload, begun })
+      }
+      return uploads
+    },
     sweep: () => sharedSweep('')
   }
 }

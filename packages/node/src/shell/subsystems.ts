@@ -36,6 +36,7 @@ import type {
 import type { RefDraft, RefOutcome, RefRecordView, RefRequest, RefUpdate, RefView } from '../api/refs.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { RefFiles } from '../home/ref-files.ts'
+import type { SharedJournal } from '../home/shared-journal.ts'
 
 export interface Reads {
   /**
@@ -72,6 +73,8 @@ export interface WriteMode {
 }
 
 export interface Uploads {
+  /** The keys that uploads have claimed, under claims of their own or for a ref. */
+  readonly journal: SharedJournal
   /** Puts blocks. For those without bytes, it only claims them. */
   put(
     upload: string,

@@ -1,11 +1,9 @@
 // limit: 180 s
 /** A put that pauses until its node abandons it, as on a sleeping machine, and then resumes. */
-import { readdir } from 'node:fs/promises'
-import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { fileOf } from '../support/file.ts'
-import { copiesIn, eventually, openNodes } from '../support/nodes.ts'
+import { copiesIn, eventually, openNodes, uploadJournalsOf } from '../support/nodes.ts'
 import { codeOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -21,7 +19,7 @@ abandoned(
     const { root, blocks } = await fileOf([], 4)
     const upload = net.at(0).upload(UPLOAD)
     await upload.put(blocks)
-    const names = () => readdir(join(net.home(0), 'uploads'))
+    const names = () => uploadJournalsOf(net.at(0))
     await eventually(async () => (await names()).length === 0, 'what it claimed has ended')
     const goOn = async () => {
       await upload.put(blocks.slice(-1))

@@ -1,8 +1,6 @@
 // limit: 300 s
 /** Uploads of clients that claim directly for a name, and for the states of its backup. */
 import { randomBytes } from 'node:crypto'
-import { readdir } from 'node:fs/promises'
-import { join } from 'node:path'
 import { type Block, CHUNK_BYTES, keyOf } from '@cairn/blocks'
 import { type BlockKey, type PeerId, replicasOf } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -14,7 +12,13 @@ import { inProcessClient } from '../../src/in-process/client.ts'
 import { recordClaims } from '../support/claims.ts'
 import { fileOf } from '../support/file.ts'
 import { assertConsistent } from '../support/fsck.ts'
-import { eventually, type Nodes, openNodes, blocksOf as randomBlocks, shellOf } from '../support/nodes.ts'
+import {
+  eventually,
+  openNodes,
+  blocksOf as randomBlocks,
+  shellOf,
+  uploadJournalsOf
+} from '../support/nodes.ts'
 import { codeOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -36,7 +40,6 @@ async function keysOf(node: CairnNode, ...roots: (CID | undefined)[]): Promise<B
   return (await blocksOf(shellOf(node), files)).map(({ cid }) => keyOf(cid))
 }
 
-const journalsOf = (net: Nodes) => readdir(join(net.home(0), 'uploads'))
 const newUpload = (node: CairnNode) => node.upload(randomBytes(16).toString('hex'))
 const setName = (node: CairnNode, name: string, root: CID | undefined, request = {}) =>
   node.refs.set(name, { root, keep: 0, ...request }, node.network.owner as PeerId)
@@ -81,7 +84,7 @@ test(
         if (digests) expected.push({ title: `digests of ${name}`, keys: [keyOf(digests)], claims: 1 })
       }
       await shellOf(node).drained()
-      assert.equal(await journalsOf(net), [])
+      assert.equal(await uploadJournalsOf(net.at(0)), [])
       for (const { title, keys, claims } of expected)
         assert.equal(costOf(keys), { claims, tombstones: 0 }, `${title} on day ${day}`)
     }
@@ -112,7 +115,7 @@ test(
 
     await net.at(0).stop()
     await net.restart(0, { config: { uploadIdleMs: 200 } })
-    await eventually(async () => (await journalsOf(net)).length === 0, 'the journals are swept')
+    await eventually(async () => (await uploadJournalsOf(net.at(0))).length === 0, 'the journals are swept')
     const isFreed = async () =>
       (await net.at(0).gc({ now: true })) && !(await storedAmong(net.at(0), unneeded))
     await eventually(isFreed, 'the unneeded blocks are freed')

@@ -1,7 +1,5 @@
 // limit: 180 s
 /** Retention and garbage collection of names, pins and uploads on real nodes. */
-import { readdir } from 'node:fs/promises'
-import { join } from 'node:path'
 import { type Block, CHUNK_BYTES, fileBlocks } from '@cairn/blocks'
 import type { PeerId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -10,7 +8,15 @@ import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
 import type { RefRequest } from '../../src/api/refs.ts'
 import { assertConsistent } from '../support/fsck.ts'
-import { blocksOf, copiesIn, eventually, type Nodes, openNodes, sameBytes } from '../support/nodes.ts'
+import {
+  blocksOf,
+  copiesIn,
+  eventually,
+  type Nodes,
+  openNodes,
+  sameBytes,
+  uploadJournalsOf
+} from '../support/nodes.ts'
 import { codeOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -84,7 +90,7 @@ retains(
     const fromMs = performance.now()
     await net.at(3).pin(root, { lifetimeMs })
     await net.at(3).upload(id).end()
-    const open = async () => (await readdir(join(net.home(3), 'uploads'))).length
+    const open = async () => (await uploadJournalsOf(net.at(3))).length
     await eventually(async () => (await open()) === 0, 'the upload is over')
     await net.at(3).stop()
     const others = async () => {
@@ -185,7 +191,7 @@ retains(
     const net = use(await network(3))
     await net.at(0).upload(nextUpload()).put(blocksOf(5))
     assert.is(await copiesIn(net), 15)
-    const names = () => readdir(join(net.home(0), 'uploads'))
+    const names = () => uploadJournalsOf(net.at(0))
     assert.is((await names()).length, 1)
     await net.at(0).stop()
     await net.restart(0, { config: { ...config, uploadIdleMs: 500 }, join: net.at(1).invite() })

@@ -10,21 +10,17 @@ import { scoped } from '../support/scope.ts'
 const journals = suite('claim journal')
 
 journals(
-  'a file that is cut at any byte yields its complete rows, and a torn header is written again',
+  'a file that is cut at any byte yields its complete rows',
   scoped(async (use) => {
     const directory = join(use(await temporary()).path, 'new')
     const [journal, path] = [openClaimJournal(directory, KEY_ROWS), join(directory, 'file')]
-    const [keys, header] = [['aabb', 'ccdd'] as BlockKey[], Buffer.of(7, 8)]
-    for (const key of keys) await journal.append('file', [key], header)
-    assert.is(await readFile(path, 'hex'), '070802aabb02ccdd')
-    for (let bytes = 8; bytes >= 2; bytes--) {
+    const keys = ['aabb', 'ccdd'] as BlockKey[]
+    for (const key of keys) await journal.append('file', [key])
+    assert.is(await readFile(path, 'hex'), '02aabb02ccdd')
+    for (let bytes = 6; bytes >= 0; bytes--) {
       await truncate(path, bytes)
-      assert.equal([...(await journal.read('file', 2))].flat(), keys.slice(0, Math.floor((bytes - 2) / 3)))
+      assert.equal([...(await journal.read('file'))].flat(), keys.slice(0, Math.floor(bytes / 3)))
     }
-    await truncate(path, 1)
-    assert.is(await journal.header('file', 2), undefined)
-    await journal.append('file', keys, header)
-    assert.is(await readFile(path, 'hex'), '070802aabb02ccdd')
   })
 )
 

@@ -1,11 +1,9 @@
 // limit: 120 s
-import { readdir } from 'node:fs/promises'
-import { join } from 'node:path'
 import { cidOf, fileBlocks } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
-import { eventually, type Nodes, openNodes } from '../support/nodes.ts'
+import { eventually, type Nodes, openNodes, uploadJournalsOf } from '../support/nodes.ts'
 import { codeOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
@@ -24,7 +22,7 @@ brought(
     assert.equal([put.ref?.name, put.ref?.sequence, put.ref?.metadata.by], ['my notes/today', 1, 'me'])
     assert.is(await (await client.get('my notes/today')).text(), 'a note')
     assert.ok(Object.keys((await client.stat(put.cid)).digests).length > 0, 'its digests are kept, too')
-    const uploads = await readdir(join(net.home(0), 'uploads')).catch(() => [])
+    const uploads = await uploadJournalsOf(net.at(0))
     assert.equal(uploads, [], 'no upload has claims that must end')
     await net.at(0).gc({ now: true })
     assert.is(net.at(0).stored().blocks, 2)

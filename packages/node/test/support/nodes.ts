@@ -46,6 +46,9 @@ export function shellOf(node: CairnNode): Shell {
   return shell()
 }
 
+/** The names of the journals of a node's uploads, with or without a file. */
+export const uploadJournalsOf = (node: CairnNode): Promise<string[]> => shellOf(node).uploads.journal.files()
+
 /** A restart reuses the node's port, which another socket may take meanwhile if it is ephemeral. */
 async function stableAddress({ mdns, local }: Partial<NodeOptions>, { create }: Partial<NodeOptions>) {
   const listensOnAll = mdns === true || (create?.rules !== undefined && local !== true)
