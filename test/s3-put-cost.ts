@@ -2,6 +2,8 @@
 // limit: 300 s
 // beside others
 import { hash, randomBytes } from 'node:crypto'
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { S3 } from '@aws-sdk/client-s3'
 import { CHUNK_BYTES } from '@cairn/blocks'
@@ -17,15 +19,21 @@ import { scoped } from '../packages/node/test/support/scope.ts'
 
 const Bucket = 'b'
 const BYTES = 1_000_000
+/** It is hashed without a thread, so files of this size stay in step. */
+const GROUPED_BYTES = 20_001
 const PUTS_MAX = 6
 const BUSY_MS_MAX = 120_000
+
+async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes
+}
 
 const test = suite('cost of large S3 PUTs')
 
 test(
   'a body costs one transfer per holder, one sync, one write and one hash per node, and no signature',
   scoped(async (use) => {
-    const { nodes, at } = use(await openNodes(3))
+    const { nodes, at, home } = use(await openNodes(3))
     const { files } = at(0)
     let onCommit = (): void => {}
     const change: Buckets['change'] = (...all) => {
@@ -110,6 +118,20 @@ test(
       () => `a PUT of three round trips, not ${JSON.stringify(counts)}`,
       BUSY_MS_MAX
     )
+
+    // Files that wait for the same upload share its transfers, and none gets a file for its journal.
+    const bucket = (await at(0).buckets.snapshot(Bucket)).uploadTarget?.()
+    const { uploads } = shellOf(at(0))
+    const [{ put }, batches] = [uploads, [] as number[]]
+    uploads.put = (upload, blocks, options) => {
+      if (blocks[0]?.bytes?.length === GROUPED_BYTES) batches.push(blocks.length)
+      return put(upload, blocks, options)
+    }
+    const bodies = Array.from({ length: 16 }, () => randomBytes(GROUPED_BYTES))
+    const stored = await Promise.all(bodies.map((body) => files.put(once(body), { bucket })))
+    assert.equal(batches, [1, 15])
+    assert.equal(await readdir(join(home(0), 'uploads')), ['00000001.journal'])
+    for (const file of stored) await file.release()
 
     // The block's hash stands in for the payload's, which must still match.
     for (const bytes of [100, BYTES]) {

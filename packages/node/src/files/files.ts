@@ -15,6 +15,7 @@ import {
   sealFile
 } from '@cairn/blocks'
 import { createUploadWindow, type UploadWindow } from '@cairn/client/parts'
+import { distancesOf } from '@cairn/core'
 import { blockBuffers } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import type { FileOptions, Files, PutFileOptions, StoredFile } from '../api/files.ts'
@@ -82,7 +83,7 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
     await put(blocks).catch(abort)
     return release
   }
-  const storeSmall = grouped(store)
+  const storeSmall = grouped(store, distancesOf(shell.core).isDistant)
 
   const storeLarge = async (
     first: readonly Block[],

@@ -1,6 +1,7 @@
 /**
- * Batching of one-block files into a shared upload. A claim update costs one signature and a write one sync
- * regardless of the block count, so files that arrive while several are in flight share the next upload.
+ * Group commit of one-block files. An upload costs a sync of its journal, and a transfer and a sync for each
+ * holder, regardless of its block count. Files that arrive while one is in flight therefore share the next,
+ * and then reach their bucket's commit together.
  */
 import { type Block, createGroupCommit, type GroupCommit } from '@cairn/blocks'
 import { omitUndefined } from '@cairn/core'
@@ -10,8 +11,8 @@ import type { OpenUpload } from '../shell/subsystems.ts'
 /** Limits of one shared upload. */
 const BLOCKS_MAX = 256
 const BYTES_MAX = 8 * 1024 * 1024
-/** While fewer files are being stored, the next does not wait for their round trip. */
-const UNBATCHED_MAX = 4
+/** Between sites, a file does not wait for the round trip of others while fewer than these are in flight. */
+const PIPELINED_FILES_MAX = 4
 
 type FileOptions = Pick<PutFileOptions, 'replicas' | 'ack' | 'bucket'>
 export type Release = OpenUpload['end']
@@ -19,8 +20,14 @@ export type Release = OpenUpload['end']
 /** Stores and claims blocks. Resolves with the function that releases the claim. */
 export type StoreBlocks = (blocks: readonly Block[], options: FileOptions) => Promise<Release>
 
-/** Stores one block per call, with a separate queue for each combination of options. */
-export function grouped(store: StoreBlocks): (block: Block, options: FileOptions) => Promise<Release> {
+/**
+ * Stores one block per call, with a separate queue for each combination of options.
+ * @param isDistant whether some node is at another site
+ */
+export function grouped(
+  store: StoreBlocks,
+  isDistant: () => boolean
+): (block: Block, options: FileOptions) => Promise<Release> {
   const queues = new Map<string, GroupCommit<Block, Release>>()
   return (block, { replicas, ack, bucket }) => {
     const key = `${replicas} ${ack} ${bucket?.id} ${bucket?.sequence} ${bucket?.minCopies}`
@@ -28,6 +35,7 @@ export function grouped(store: StoreBlocks): (block: Block, options: FileOptions
       queues.get(key) ??
       createQueue(
         (blocks) => store(blocks, omitUndefined({ replicas, ack, bucket })),
+        isDistant,
         () => queues.delete(key)
       )
     queues.set(key, queue)
@@ -35,14 +43,19 @@ export function grouped(store: StoreBlocks): (block: Block, options: FileOptions
   }
 }
 
-function createQueue(store: (blocks: readonly Block[]) => Promise<Release>, onIdle: () => void) {
+function createQueue(
+  store: (blocks: readonly Block[]) => Promise<Release>,
+  isDistant: () => boolean,
+  onIdle: () => void
+) {
   let storing = 0
   let startNext: (() => void) | undefined
+  const mayStart = (): boolean => storing === 0 || (storing < PIPELINED_FILES_MAX && isDistant())
   const queue: GroupCommit<Block, Release> = createGroupCommit({
     fit: batchLength,
     concurrent: true,
     linger() {
-      if (storing < UNBATCHED_MAX) return undefined
+      if (mayStart()) return undefined
       return new Promise((resolve) => {
         startNext = resolve
       })
@@ -53,7 +66,7 @@ function createQueue(store: (blocks: readonly Block[]) => Promise<Release>, onId
         return blocks.map(shared(blocks.length, await store(blocks)))
       } finally {
         storing -= blocks.length
-        if (storing < UNBATCHED_MAX) startNext?.()
+        if (mayStart()) startNext?.()
         if (storing === 0 && queue.isIdle()) onIdle()
       }
     }
