@@ -93,7 +93,8 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
       if (action.type === 'member')
         emit([...memberChanged(core, action.member, dataMs), ...updateScheme(core.reconciler, action.member)])
       if (action.type === 'forget') core.gc.attendance.delete(action.id)
-      if (action.type === 'forget' && core.rounds !== undefined) forgetMember(core.rounds, action.id)
+      if (action.type === 'forget' && core.rounds !== undefined)
+        forgetMember(core.rounds, seatContext(core), action.id)
     }
   }
   emit(apply(core, event, nowMs, dataMs))

@@ -26,6 +26,11 @@ const RESYNC_SEATS_DIVISOR = 8
 const BOOTSTRAP_TICK_MS = 200
 /** An elder that is offline for less than this, or than a round, stays one, ms. It covers a reboot. */
 const ELDER_GRACE_MS = 300_000
+/**
+ * A member that reaches nobody cannot tell who is gone, so it takes no seat away. Once it has company again,
+ * the members that it has missed have this many rounds to show up: a week, by the default rules.
+ */
+const MISSED_ROUNDS = 7
 /** Delay before changed member records apply to the seating, whose computation visits all seats. */
 const REVIEW = { ms: 1_000, msPerSeat: 20 }
 
@@ -82,9 +87,27 @@ export function ownLeaseMs({ seats, self }: Rounds, nowMs: number): number {
   return leaseMs(seats.rules, nowMs - (knownSinceMs(seats, self) ?? nowMs))
 }
 
-export function forgetMember({ seats, unreached }: Rounds, id: PeerId): void {
+export function forgetMember(rounds: Rounds, context: SeatContext, id: PeerId): void {
+  const { seats, unreached, missed } = rounds
   unreached.delete(id)
-  forget(seats, id)
+  if (seats.attested.has(id) && isAlone(rounds, context)) missed.set(id, MISSED_ROUNDS)
+  else forget(seats, id)
+}
+
+function isAlone({ self }: Rounds, { members }: SeatContext): boolean {
+  return !members().some(({ id, state }) => id !== self && isOnline(state))
+}
+
+/** Call once per round. Members that have returned keep their seats, and the others lose them in time. */
+function reviewMissed(rounds: Rounds, context: SeatContext): void {
+  const { missed, seats } = rounds
+  if (missed.size === 0 || isAlone(rounds, context)) return
+  for (const [id, roundsLeft] of missed) {
+    const isBack = context.memberOf(id) !== undefined
+    if (!isBack && roundsLeft === 0) forget(seats, id)
+    if (isBack || roundsLeft === 0) missed.delete(id)
+    else missed.set(id, roundsLeft - 1)
+  }
 }
 
 export function roundsDeadline(rounds: Rounds): number {
@@ -198,6 +221,7 @@ function applySeating(rounds: Rounds, { holders, members }: SeatContext, nowMs: 
 }
 
 function beginRound(rounds: Rounds, context: SeatContext, nowMs: number): SeatAction[] {
+  reviewMissed(rounds, context)
   const { memberOf, neighbours } = context
   const { seats, self } = rounds
   const isUp = (id: PeerId) => isOnline(memberOf(id)?.state ?? 'dead')

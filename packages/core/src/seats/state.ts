@@ -35,6 +35,8 @@ export interface Rounds {
   readonly reached: Map<PeerId, { readonly range: string; readonly untilMs: number }>
   /** Vouched members whose last dial failed. */
   readonly unreached: Set<PeerId>
+  /** Vouched members that left the member table while this one was alone, and the rounds left to each. */
+  readonly missed: Map<PeerId, number>
   /** When each member's `ask-seats` was last answered. */
   readonly answered: Map<PeerId, number>
   /** This round's vouchers, held until `announceMs` so that the other members have begun the round too. */
@@ -86,6 +88,7 @@ export function createRounds(
     dialling: new Map(),
     reached: new Map(),
     unreached: new Set<PeerId>(),
+    missed: new Map(),
     answered: new Map(),
     vouchers: [],
     announceMs: nowMs,

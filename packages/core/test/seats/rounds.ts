@@ -5,7 +5,7 @@ import { createHolders } from '../../src/placement/holders.ts'
 import type { SeatAction, Voucher } from '../../src/seats/messages.ts'
 import { panelOf, witnessesAmong } from '../../src/seats/panel.ts'
 import { onSeatMessage, restoreSeats, seatList } from '../../src/seats/receive.ts'
-import { roundsDeadline, roundsTick, seatingFor } from '../../src/seats/rounds.ts'
+import { forgetMember, roundsDeadline, roundsTick, seatingFor } from '../../src/seats/rounds.ts'
 import { SEAT_RULES as RULES } from '../../src/seats/rules.ts'
 import { createRounds, type SeatContext } from '../../src/seats/state.ts'
 import { peer } from '../support/data.ts'
@@ -93,6 +93,31 @@ rounds('a member that has fallen behind resyncs once, and keeps the vouchers of 
   runTo(nextMs + RULES.roundMs + 1)
   assert.ok(rounds.seats.attested.has(peer(SEATED + 1)), 'a whole panel vouched for it in this round')
   assert.is(requested.length, 1, `asked at ${requested}`)
+})
+
+rounds('a member that was cut off for a week keeps the seats of those that it then meets again', () => {
+  const { rounds, context } = settled()
+  const all = context.members()
+  const seeing = (members: readonly Member[]): SeatContext => ({
+    ...context,
+    members: () => members,
+    memberOf: (id) => members.find((one) => one.id === id),
+    neighbours: () => undefined
+  })
+  const runTo = (untilMs: number, seen: SeatContext) => {
+    while (roundsDeadline(rounds) <= untilMs) roundsTick(rounds, seen, roundsDeadline(rounds))
+  }
+  const hasSeat = (n: number) => rounds.seats.attested.has(peer(n))
+  const alone = seeing(all.slice(0, 1))
+  for (const n of [1, 2]) forgetMember(rounds, alone, peer(n))
+  runTo(20 * DAY_MS, alone)
+  assert.equal([1, 2].map(hasSeat), [true, true])
+
+  const reunited = seeing(all.slice(0, 2))
+  runTo(30 * DAY_MS, reunited)
+  assert.equal([1, 2].map(hasSeat), [true, false])
+  forgetMember(rounds, reunited, peer(3))
+  assert.not(hasSeat(3), 'with company, an absence costs the seat at once')
 })
 
 rounds.run()
