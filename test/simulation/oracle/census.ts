@@ -9,6 +9,8 @@ export interface Content {
   readonly files: Files
   /** The folder's CID, if a command has printed it. */
   root?: string | undefined
+  /** Its blocks can then be found only through the root. */
+  readonly isEncrypted?: boolean
 }
 
 export type Census = ReturnType<typeof takeCensus>
@@ -40,10 +42,11 @@ export function takeCensus(hosts: readonly Host[]) {
     blockCountOf: (host: Host): number => stores[hosts.indexOf(host)]?.blocks.size ?? 0,
     /** The keys of a folder's blocks. */
     blocksOf: ({ root }: Content): string[] => (root === undefined ? [] : keysBelow(CID.parse(root))),
-    /** The copies of the content's rarest block. */
-    copiesOf: ({ files, root }: Content): number =>
-      root === undefined
-        ? Math.min(...Object.values(files).map((bytes) => holdersOf(bytes).length))
-        : Math.min(...keysBelow(CID.parse(root)).map(copiesOfKey))
+    /** The copies of the content's rarest block. Infinite if its blocks are unknown. */
+    copiesOf({ files, root, isEncrypted }: Content): number {
+      if (root !== undefined) return Math.min(...keysBelow(CID.parse(root)).map(copiesOfKey))
+      if (isEncrypted) return Number.POSITIVE_INFINITY
+      return Math.min(...Object.values(files).map((bytes) => holdersOf(bytes).length))
+    }
   }
 }

@@ -62,6 +62,11 @@ export class History {
     this.#current = version
   }
 
+  settle(): void {
+    this.#unacknowledged.clear()
+    this.markReplicated()
+  }
+
   markReplicated(): void {
     this.#sinceReplicated = [this.#current]
   }

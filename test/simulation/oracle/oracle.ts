@@ -90,8 +90,9 @@ export class Oracle {
     this.losses = this.#replicas
   }
 
+  /** Call once everything has been read and has all its copies. No earlier write can take effect any more. */
   markAllReplicated(): void {
-    for (const history of this.histories.values()) history.markReplicated()
+    for (const history of this.histories.values()) history.settle()
     this.losses = 0
     this.#split = undefined
   }
@@ -108,7 +109,7 @@ export class Oracle {
   }
 
   /** @param files undefined if the answer was "not found" */
-  checkRead(target: string, files: Files | undefined): void {
+  checkRead(target: string, files: Files | undefined): Version {
     const history = this.historyOf(target)
     const allowed = this.#possible(history)
     const found = allowed.find((version) => isVersionOf(version, files))
@@ -117,6 +118,7 @@ export class Oracle {
       throw new Violation('reads are linearizable', `${target} ${result}; expected ${labelsOf(allowed)}`)
     }
     history.confirm(found)
+    return found
   }
 
   /** A read has failed although every node is online, and `recover` has run. */

@@ -44,7 +44,7 @@ function changedFolder(previous: Files | undefined, change: string, label: strin
 
 export function storeFolder(writer: Writer, name: string, files: Files): Promise<void> {
   const { run, host } = writer
-  const content: Content = { files }
+  const content: Content = { files, isEncrypted: run.network.encrypts }
   run.folders.set(name, content)
   host.writeFiles(`/${name}`, files)
   return write(writer, name, content, async () => {
@@ -85,7 +85,10 @@ export async function readFolder(run: Run, host: Host, name: string): Promise<st
   if (ref.exit !== 0 && ref.exit !== EXIT.notFound) return ref.stdout
   const { root } = JSON.parse(ref.stdout)
   const read = root === undefined ? { files: undefined } : await download(run, host, root)
-  return typeof read === 'string' ? read : void run.oracle.checkRead(name, read.files)
+  if (typeof read === 'string') return read
+  const { content } = run.oracle.checkRead(name, read.files)
+  if (content !== undefined) content.root = root
+  return undefined
 }
 
 /** The pins of the run that the network lists, by title. */

@@ -22,6 +22,8 @@ const EPISODES = 3
 const WORK_SHARE = 0.6
 /** Objects below 16 KiB travel with their commit, those up to 128 KiB may, and larger ones never do. */
 const OBJECT_BYTES = [2_000, 40_000, 140_000]
+/** A crash before this time would strike a command that has sent nothing yet. */
+const COMMAND_START_MS = 10
 
 type Weighted<T> = readonly (readonly [weight: number, value: T])[]
 type DrawWork = (random: Random) => Work
@@ -110,7 +112,10 @@ const day: Episode = ({ work }) => work('any', 3, 5)
 const crashes: Episode = ({ random, work }) =>
   work('any', 2, 3).flatMap((step) => {
     const type = random.pick<Crash>(['kill', 'power-cut', 'blackout'])
-    return [{ ...step, crash: { type, afterMs: random.below(random.pick([50, 500, 1_500])) } }, MORNING]
+    return [
+      { ...step, crash: { type, afterMs: COMMAND_START_MS + random.below(random.pick([50, 500, 1_500])) } },
+      MORNING
+    ]
   })
 
 const singleFault: Episode = ({ random, work }) => [

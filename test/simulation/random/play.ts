@@ -1,7 +1,7 @@
 /** Plays a plan, and has the oracle check the disks after every step. */
 import type { Program } from '../machine/bundle.ts'
 import { Violation } from '../oracle/oracle.ts'
-import { SimulationFailure, simulate } from '../scenario/simulate.ts'
+import { type Simulation, SimulationFailure, simulate } from '../scenario/simulate.ts'
 import { checkCollection } from './collection.ts'
 import { crash, playFault } from './faults.ts'
 import { createVersionedBucket } from './objects.ts'
@@ -63,10 +63,23 @@ async function playPlan(run: Run, plan: Plan): Promise<void> {
   await checkCollection(run)
 }
 
+/** After a failure, the list of steps ends with what one node has to say. */
+async function playAndDiagnose(sim: Simulation, plan: Plan): Promise<void> {
+  const run = await startRun(sim, plan.network)
+  try {
+    await playPlan(run, plan)
+  } catch (error) {
+    const host = runningFrom(run, 1)?.host
+    for (const line of host === undefined ? [] : ['status', 'peers'])
+      sim.record((await host!.cairn(line, { exit: 'any' })).stdout)
+    throw error
+  }
+}
+
 /** Resolves to undefined if every check passes. @param program by default the shipped one */
 export async function play(plan: Plan, program?: Program): Promise<Failure | undefined> {
   try {
-    await simulate(plan.seed, async (sim) => playPlan(await startRun(sim, plan.network), plan), program)
+    await simulate(plan.seed, (sim) => playAndDiagnose(sim, plan), program)
     return undefined
   } catch (error) {
     if (!(error instanceof SimulationFailure)) throw error

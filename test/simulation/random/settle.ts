@@ -63,11 +63,8 @@ async function resolveForks(run: Run, host: Host): Promise<void> {
   oracle.checkBothSidesRetained()
 }
 
-async function recover(run: Run, host: Host, flags = ''): Promise<void> {
-  const lines =
-    run.network.kind === 'private' ? ['recover'] : namesOf(run).map((name) => `ref recover ${name}`)
-  for (const line of lines)
-    await host.cairn(`${line} --yes ${flags}`.trim(), { exit: [0, EXIT.integrity, EXIT.notFound] })
+async function recover(host: Host, flags = ''): Promise<void> {
+  await host.cairn(`recover --yes ${flags}`.trim(), { exit: [0, EXIT.integrity] })
 }
 
 function read({ run, host }: Writer, target: string): Promise<string | undefined> {
@@ -117,11 +114,11 @@ export async function settle(run: Run, removal: Removal, label: string): Promise
   if (needsRecovery) {
     const observers = network.kind === 'private' ? membersOf(run) : [host]
     for (const one of observers) if ((await verdictOf(one)) === 'healthy') oracle.checkHealthy(one, 1)
-    await recover(run, host)
+    await recover(host)
   }
   if (run.hasRaisedFactor) await host.cairn(setReplicas(network.replicas))
   run.hasRaisedFactor = false
   await readAll({ run, host, label })
-  if (needsRecovery) await recover(run, host, '--discard-lost-ranges --accept-losses')
+  if (needsRecovery) await recover(host, '--discard-lost-ranges --accept-losses')
   await untilReplicated(run, host)
 }

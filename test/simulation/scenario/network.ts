@@ -87,13 +87,8 @@ export function untilOffline(sim: Simulation, observer: Host, absent: readonly H
   })
 }
 
-export async function untilHealthy(sim: Simulation, host: Host): Promise<void> {
-  try {
-    await sim.until(`${host.name} says HEALTHY`, async () => (await verdictOf(host)) === 'healthy')
-  } catch (error) {
-    const { stdout } = await host.cairn('status', { exit: 'any' })
-    throw new Error(`${(error as Error).message}\n${stdout}`)
-  }
+export function untilHealthy(sim: Simulation, host: Host): Promise<void> {
+  return sim.until(`${host.name} says HEALTHY`, async () => (await verdictOf(host)) === 'healthy')
 }
 
 /** Files of random bytes, named by a prefix and a number. */
