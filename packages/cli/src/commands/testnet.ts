@@ -1,6 +1,6 @@
 /** `cairn testnet`: a local public network of up to hundreds of real nodes, with churn. */
 import { CairnError, TESTNET_RULES } from '@cairn/core'
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { noCluster, runningNodes, targetsOf } from '../local/cluster.ts'
 import { until } from '../local/processes.ts'
 import { type NodePlan, runNode } from '../local/run-node.ts'
@@ -50,18 +50,16 @@ export function addTestnet(root: Command, program: Program): void {
         'Data is stored in HOME/cluster; delete it with cairn cluster stop --wipe.'
     )
     .helpCommand(false)
-    .option(
-      '--churn <TIME>',
-      'interval at which a tenth of the nodes stop and restart (1h)',
-      (text) => parseDuration(text),
-      3_600_000
+    .addOption(
+      new Option('--churn <TIME>', 'interval at which a tenth of the nodes stop and restart')
+        .argParser((text) => parseDuration(text))
+        .default(3_600_000, '1h')
     )
     .option('--for <TIME>', 'stop this long after all nodes are up', (text) => parseDuration(text))
-    .option(
-      '--capacity <SIZE>',
-      'capacity of each node (256MiB)',
-      (text) => parseSize(text),
-      TESTNET_CAPACITY_BYTES
+    .addOption(
+      new Option('--capacity <SIZE>', 'capacity of each node')
+        .argParser((text) => parseSize(text))
+        .default(TESTNET_CAPACITY_BYTES, '256MiB')
     )
     .action(act(program, run))
   testnet
