@@ -106,9 +106,7 @@ async function run(session: Session, text: string, command: Command): Promise<nu
     const others = Array.from({ length: count - 1 }, (_, i) => i + 2)
     await Promise.race([startAll(session, testnet, others), first])
     if (withdraw === undefined)
-      out.warn(
-        `cairn join testnet leads to another testnet. Join this one with: cairn join --local ${invite} --home DIR`
-      )
+      out.warn(`cairn join testnet leads to another testnet. Use: cairn join --local ${invite} --home DIR`)
     else out.info('Add a node of your own: cairn join testnet --home DIR')
     const deadline = forMs === undefined ? signal : AbortSignal.any([signal, AbortSignal.timeout(forMs)])
     const reportCost = measureCost(session, testnet, count)

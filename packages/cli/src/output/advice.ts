@@ -1,6 +1,6 @@
 /**
- * Completion of advised commands. Messages are written with plain commands such as `cairn status`, also by the
- * node, which cannot know what the user typed. This adds the options that select the node and the key, so
+ * Completion of advised commands. Messages are written with plain commands such as `cairn status`, also by
+ * the node, which cannot know what the user typed. This adds the options that select the node and the key, so
  * that each command works as printed.
  */
 import { quoted } from './format.ts'
@@ -20,8 +20,12 @@ const LOCAL_COMMANDS = ['start', 'stop', 'join', 'cluster', 'testnet', 'service'
 const COMMAND = /(?<![\w./@-])cairn(?= (--key \S+ )?([a-z\d]+)(?![\w-]))|(?<!\w)'[^'\n]*'|"[^"\n]*"/g
 const CLAUSE_END = /(?<!:)\n|[.;] | · |, (?:and|or) | \(| {6}/
 /** The wordings of a clause whose command is for another machine. */
-const ELSEWHERE =
-  /\b(?:(?:on|from) (?:a|another|the other|its) (?:running )?(?:node|machine)|cairn \w+ on(?! this)|there(?! is| are)|others join|ssh)\b/i
+const ELSEWHERE = [
+  /\b(?:on|from) (?:a|another|the other|its) (?:running )?(?:node|machine)\b/i,
+  /\bcairn \w+ on\b(?! this)/,
+  /\bthere\b(?! is| are)/i,
+  /\b(?:others join|ssh)\b/i
+]
 /** A command with one of these is complete. */
 const COMPLETE = / --(?:home|help)\b/
 
@@ -31,7 +35,7 @@ export function withSelection(text: string, selection: Selection, commands: read
     if (name === undefined || !commands.includes(name)) return match
     const before = text.slice(0, at).split(CLAUSE_END).at(-1)
     const [rest = ''] = text.slice(at).split(CLAUSE_END, 1)
-    if (ELSEWHERE.test(before + rest) || COMPLETE.test(rest)) return match
+    if (ELSEWHERE.some((wording) => wording.test(before + rest)) || COMPLETE.test(rest)) return match
     const { home, node = [], trust = [], key } = selection
     const words = [match, ...option('home', home)]
     if (LOCAL_COMMANDS.includes(name)) return words.join(' ')

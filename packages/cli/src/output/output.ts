@@ -28,7 +28,7 @@ export interface Output {
   readonly live: LiveLine
   /** The terminal's width. Undefined if stdout is not a terminal. */
   readonly columns: number | undefined
-  /** Makes the commands in a text act on the same node and names as this one. All messages pass through it. */
+  /** Makes the commands in a text act on the same node and names as this one. All messages use it. */
   advice(text: string): string
   /** Prints a result to stdout, as JSON or as text. */
   result(value: object, text: () => string): void

@@ -20,8 +20,8 @@ advice('each command gets the options that it uses, once', () => {
     'create it with cairn key new mine': `create it with cairn ${NODES} key new mine`,
     'cairn --key KEY ref recover a': `cairn ${NODES} --key KEY ref recover a`,
     "cairn get 'my cairn status'": `cairn ${NODES} --key mine get 'my cairn status'`,
-    'run cairn invite on nas, and then cairn join INVITE': `run cairn invite on nas, and then cairn ${HOME} join INVITE`,
-    'cairn join ADDRESS (`cairn invite` prints it there)': `cairn ${HOME} join ADDRESS (\`cairn invite\` prints it there)`
+    'cairn invite on nas, and cairn join X': `cairn invite on nas, and cairn ${HOME} join X`,
+    'cairn join X (run cairn invite there)': `cairn ${HOME} join X (run cairn invite there)`
   })) {
     assert.is(advised(text), expected)
     assert.is(advised(expected), expected)

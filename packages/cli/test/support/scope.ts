@@ -33,7 +33,7 @@ export interface Scope {
   restart(whileStopped: (home: string) => Promise<void>): Promise<void>
 }
 
-/** Advised commands repeat these options. `test/simulation/advice.ts` checks that, so other tests need not. */
+/** Advised commands repeat these options. Only `test/simulation/advice.ts` checks that. */
 const SELECTION = /(?<=\bcairn) --home \S+(?: --node \S+)?/g
 
 /** @param token the node's API token */
