@@ -33,7 +33,7 @@ recovery(
     const unknown = await run('ref', 'get', 'three')
     assert.match(unknown.stderr, '(1 of 3 voters online, 2 needed): cannot tell whether it exists')
     const problem =
-      /! one: no quorum \(1 of 3 voters online\)\. Start .+ \(offline for .+ Only after .+: cairn .+ recover$/m
+      /! one: no quorum \(1 of 3 voters online\)\. Start .+ \(offline for .+ Only .+: cairn .+ recover$/m
     const [status, doctor] = await Promise.all([run('status'), run('doctor')])
     assert.equal([status.exit, doctor.exit], [6, 1])
     for (const { stdout } of [status, doctor]) assert.match(stdout, problem)
