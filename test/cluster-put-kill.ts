@@ -2,6 +2,7 @@
  * A node is killed during a put. The put either achieves the durability it reports, or reports the failure.
  */
 // limit: 300 s
+// release only
 // beside others
 
 import type { Put, PutResult } from '@cairn/client'

@@ -1,5 +1,6 @@
 /** Rolling restart under load, and restart after all nodes crash at once. */
 // limit: 480 s
+// release only
 // campaign
 // beside others
 import { writeFile } from 'node:fs/promises'

@@ -5,6 +5,7 @@
  * nodes keep two cores busy, so no other test then runs beside this one.
  */
 // limit: 480 s
+// release only
 // campaign
 import { randomBytes } from 'node:crypto'
 import { rm } from 'node:fs/promises'

@@ -1,0 +1,26 @@
+// limit: 600 s
+// own process
+// beside others
+// campaign
+/** Whole random runs. The sample has a lost writer, a forced recovery, and a public network. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { sampleOf } from '../support/campaign.ts'
+import { drawPlan } from './random/plan.ts'
+import { play } from './random/play.ts'
+
+const SEEDS = sampleOf(
+  [3, 12, 26],
+  Array.from({ length: 30 }, (_, i) => i + 1)
+)
+
+const runs = suite('random runs')
+
+for (const seed of SEEDS) {
+  runs(`seed ${seed}`, async () => {
+    const replay = `npm run simulate:nodes -- --first-seed ${seed} --seeds 1`
+    assert.is((await play(drawPlan(seed)))?.report, undefined, replay)
+  })
+}
+
+runs.run()
