@@ -17,7 +17,6 @@ const WAKE_UP_MS = 15 * SECOND
 const NODES_FOR_TWO_LOSSES = 5
 
 export function crash(run: Run, host: Host, type: Crash): void {
-  run.mayLeakClaims ||= type !== 'kill' // the journal of an upload may be lost
   if (type === 'kill') host.kill()
   else for (const one of type === 'blackout' ? membersOf(run) : [host]) one.cutPower()
 }
@@ -72,6 +71,15 @@ async function night(run: Run, awake: Host): Promise<void> {
   }
 }
 
+/** Once its absence has been noticed, a node that is not needed as a relay must not be missed. */
+async function goAway(run: Run, role: Role, wasCalm: boolean): Promise<void> {
+  const { network, roles, sim } = run
+  await role.host.shutDown()
+  await sim.sleep(DETECTION_MS)
+  const isRelay = role === roles[0] && roles.some(({ plan }) => plan.router !== undefined)
+  run.isCalm = wasCalm && network.kind === 'private' && roles.length > 2 && !isRelay
+}
+
 /** The user takes the others for lost, although only the line is cut. */
 async function split(run: Run, { host }: Role): Promise<void> {
   if (run.oracle.losses > 0 || !run.roles.every(isSound)) return
@@ -97,7 +105,8 @@ async function outstayLease({ sim, oracle }: Run, owner: Host): Promise<void> {
 const FAULTS_OF_A_WRITER: readonly Fault['type'][] = ['night', 'lose-disk', 'boot-in-1970', 'outstay-lease']
 
 export async function playFault(run: Run, index: number, fault: Fault): Promise<void> {
-  const { sim } = run
+  const { sim, isCalm } = run
+  run.isCalm = false
   const strikesOwner = run.network.kind === 'public' && FAULTS_OF_A_WRITER.includes(fault.type)
   const role = strikesOwner ? workersOf(run)[0]! : run.roles[index]!
   const { host } = role
@@ -109,6 +118,8 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
       return crash(run, host, fault.type)
     case 'shut-down':
       return await host.shutDown()
+    case 'go-away':
+      return await goAway(run, role, isCalm)
     case 'night':
       return await night(run, host)
     case 'morning':
@@ -117,7 +128,7 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
     case 'cut-line':
       return host.setLine({ isCut: true })
     case 'new-address':
-      return role.plan.isBehindRouter ? host.changeAddress() : undefined
+      return role.plan.router && host.changeAddress()
     case 'disk-full':
     case 'disk-error':
       return host.setWriteError(fault.type === 'disk-full' ? 'ENOSPC' : 'EIO')

@@ -103,7 +103,7 @@ const night: Episode = ({ random, work }) => [
 /** One machine is off for weeks, while the others write, delete and collect. */
 const holiday: Episode = ({ random, work }) => {
   const week = [fault({ type: 'jump', ms: 9 * DAY }), doWork({ type: 'gc' }, 'any')]
-  const departure: Placed = { fault: { type: 'shut-down' }, on: random.pick(['this', 'first']) }
+  const departure: Placed = { fault: { type: 'go-away' }, on: random.pick(['this', 'first']) }
   return [departure, ...work('any', 2, 3), doWork({ type: 'gc' }), ...week, ...week, MORNING]
 }
 
@@ -176,6 +176,11 @@ function drawFrom<T>(choices: Weighted<T>, random: Random): T {
   return choices[0]![1]
 }
 
+/** A node is behind a router for a draw below 1. Two of three routers can be punched. */
+function routerOf(draw: number): NodePlan['router'] {
+  return draw < 2 / 3 ? 'cone' : draw < 1 ? 'symmetric' : undefined
+}
+
 function drawNetwork(random: Random): NetworkPlan {
   const kind = random.below(6) === 0 ? 'public' : 'private'
   const storing = kind === 'public' ? random.pick([3, 4]) : random.pick([2, 3, 3, 3, 3, 3, 4, 4, 5, 6])
@@ -186,7 +191,7 @@ function drawNetwork(random: Random): NetworkPlan {
     const isSmall = kind === 'private' && storing > 3 && index === 1
     return {
       capacity: hasRelayOnly && index === 0 ? '0' : isSmall ? '32MiB' : random.pick(['256MiB', '512MiB']),
-      isBehindRouter: index > 0 && random.fraction() < routerShare,
+      router: index > 0 ? routerOf(random.fraction() / routerShare) : undefined,
       bitsPerSecond: index === 0 ? 100e6 : random.pick([10e6, 100e6]),
       latencyMs: random.pick([1, 5, 20])
     }

@@ -41,8 +41,8 @@ async function playStep(run: Run, step: Step): Promise<void> {
     `-- ${label}: ${'work' in step ? step.work.type : 'fault' in step ? step.fault.type : 'settle'}`
   )
   if ('settle' in step) return await settle(run, step.settle, label)
-  if ('fault' in step || step.crash !== undefined) run.isCalm = false
   if ('fault' in step) return await playFault(run, step.node, step.fault)
+  if (step.crash !== undefined) run.isCalm = false
   const host = runningFrom(run, step.node)?.host
   if (host === undefined) return
   const { scheduler } = run.sim.world

@@ -36,7 +36,7 @@ export interface Run {
   readonly pins: Map<string, Pin>
   /** A token of a private network that expires an hour after the start. */
   readonly token: { text: string; expiresMs: number } | undefined
-  /** Whether no fault has struck since the network was last HEALTHY. Every write must then succeed. */
+  /** Whether every write must succeed: since the network was last HEALTHY, at most one node has gone away. */
   isCalm: boolean
   /** Whether the versioned bucket has been set up. */
   hasVersions: boolean
@@ -48,8 +48,8 @@ export interface Run {
   mayLeakClaims: boolean
 }
 
-export function hostFor(sim: Simulation, { isBehindRouter, bitsPerSecond, latencyMs }: NodePlan): Host {
-  const router = isBehindRouter ? sim.router() : undefined
+export function hostFor(sim: Simulation, { router: kind, bitsPerSecond, latencyMs }: NodePlan): Host {
+  const router = kind && sim.router({ kind })
   return sim.host(`n${sim.hosts.length}`, { router, line: { bitsPerSecond, latencyMs } })
 }
 

@@ -2,6 +2,7 @@
  * A random run as plain data: a network and a list of steps. A step that cannot be played, such as the loss of
  * one disk too many, is skipped, so any subset of the steps is a plan too.
  */
+import type { Router } from '../machine/machine.ts'
 
 export const FOLDERS = ['photos', 'site']
 export const BACKUP = 'letters'
@@ -11,7 +12,7 @@ export const KEYS = ['k0', 'k1', 'k2', 'k3']
 
 export interface NodePlan {
   readonly capacity: string
-  readonly isBehindRouter: boolean
+  readonly router: Router['kind'] | undefined
   readonly bitsPerSecond: number
   readonly latencyMs: number
 }
@@ -45,7 +46,7 @@ export type Administration =
 export type Work = FolderWork | ObjectWork | Administration
 
 export type Fault =
-  | { type: Crash | 'shut-down' | 'night' | 'morning' | 'cut-line' | 'new-address' }
+  | { type: Crash | 'shut-down' | 'go-away' | 'night' | 'morning' | 'cut-line' | 'new-address' }
   | { type: 'disk-full' | 'disk-error' | 'lose-disk' | 'snapshot' | 'restore-snapshot' }
   | { type: 'leave' | 'split' | 'boot-in-1970' | 'outstay-lease' }
   | { type: 'wrong-clock' | 'sleep' | 'jump'; ms: number }
