@@ -1,6 +1,6 @@
 /**
  * Level-triggered repair, which maintains the replication invariant:
- * > A member holds a claimed block exactly when it is a holder of the block's slot, or mirrors it. It
+ * > A member stores a claimed block when it is a holder of the block's slot, or mirrors it. It
  * > fetches missing blocks from any member that has them, and deletes a surplus replica only after N holders
  * > have promised to keep theirs.
  * Writes, recovery from a loss, filling a new node and draining a leaving one all apply this rule to the
