@@ -32,8 +32,11 @@ export interface BatchTransport<Request> {
   readonly timing?: {
     /** Undefined if the node does not report its commit time. */
     commitMs(peer: PeerId): Task<number | undefined>
-    /** Sends a request that the node answers at once, without the padding. */
-    echo(peer: PeerId, paddingBytes: number): Task<void>
+    /**
+     * Sends a request that the node answers at once, without the padding. Returns the time of its arrival on
+     * that node's monotonic clock, which 0.4.0 does not report.
+     */
+    echo(peer: PeerId, paddingBytes: number): Task<number | undefined> | Task<void>
   }
 }
 

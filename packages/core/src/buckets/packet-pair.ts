@@ -1,7 +1,7 @@
 /**
  * Packet-pair estimate of this node's uplink, which needs no upload to have filled it. A padded request
- * follows an empty one. Both meet the same queues, so the gap between their replies is the time that the
- * padding takes on the line.
+ * follows an empty one. Both meet the same queues, so the gap between their arrivals is the time that the
+ * padding takes on the line. The peer's clock measures it, because a full downlink bunches the replies.
  */
 import type { PeerId } from '../base/block.ts'
 import { type Runtime, startTask, type Task } from '../base/task.ts'
@@ -15,7 +15,8 @@ const PACING_SHARE = 1 / 3
 
 export interface PairPorts extends Pick<Runtime, 'nowMs'> {
   shortestMs(peer: PeerId): number
-  echo(peer: PeerId, paddingBytes: number): Task<void>
+  /** Returns the time of the arrival as a number, if the peer reports it. */
+  echo(peer: PeerId, paddingBytes: number): Task<unknown>
 }
 
 /** The best rate to any peer, because a downlink may be the slower. Infinite if none shows a limit. */
@@ -31,11 +32,16 @@ export function* probeBytesPerMs(ports: PairPorts, peers: readonly PeerId[]): Ta
 }
 
 function* gapMs({ echo, nowMs, shortestMs }: PairPorts, peer: PeerId): Task<number> {
-  let firstMs = Number.POSITIVE_INFINITY
-  const onFirst = (): void => {
-    firstMs = nowMs()
+  let first: { repliedMs: number; arrivedMs: unknown } | undefined
+  const onFirst = (arrivedMs: unknown): void => {
+    first = { repliedMs: nowMs(), arrivedMs }
   }
-  startTask(echo(peer, 0), onFirst, () => {}) // without its reply, the pair shows no gap
-  yield* echo(peer, PADDING_BYTES)
-  return Math.max(0, nowMs() - firstMs - PACING_SHARE * shortestMs(peer))
+  startTask(echo(peer, 0), onFirst, () => {})
+  const arrivedMs = yield* echo(peer, PADDING_BYTES)
+  if (first === undefined) return 0 // without its reply, the pair shows no gap
+  const elapsedMs =
+    typeof arrivedMs === 'number' && typeof first.arrivedMs === 'number'
+      ? arrivedMs - first.arrivedMs
+      : nowMs() - first.repliedMs
+  return Math.max(0, elapsedMs - PACING_SHARE * shortestMs(peer))
 }

@@ -16,6 +16,8 @@ const MARGIN_MS = 30
 /** Minimum time between comparisons, and for which a node declines, ms. */
 const COMPARE_MS = 30_000
 const DECLINE_MS = 300_000
+/** The same while there is nothing to compare, as in the seconds after a join, ms: one round of probes. */
+const RECHECK_MS = 1_000
 /** The nodes that are compared: all voters of a small network, and a sample of a large one. */
 const SAMPLE_NODES = 4
 /** The nodes to which the uplink is probed, and how long the result is used, ms. */
@@ -83,10 +85,11 @@ export function createSlownessCheck(
     commitMs,
     isSlow() {
       if (timing === undefined || nowMs() < dueMs) return isSlow
-      dueMs = nowMs() + COMPARE_MS
       // It takes two other nodes to form a majority without this one.
-      if (!view.isDistant() || sample(2).length < 2) resume()
-      else startTask(commitMs(), (ownMs) => compare(timing.commitMs, ownMs), resume)
+      const isComparable = view.isDistant() && sample(2).length === 2
+      dueMs = nowMs() + (isComparable ? COMPARE_MS : RECHECK_MS)
+      if (isComparable) startTask(commitMs(), (ownMs) => compare(timing.commitMs, ownMs), resume)
+      else resume()
       return isSlow
     }
   }

@@ -50,7 +50,7 @@ export function createBatchTransport(
   if (shell.claimer.shared) {
     shell.rpcHandlers.set(SUBJECT, onBatch)
     shell.rpcHandlers.set(COMMIT_TIME, async () => encode(varint, await runTask(leader().commitMs())))
-    shell.rpcHandlers.set(ECHO, async () => PING)
+    shell.rpcHandlers.set(ECHO, async () => encode(varint, Math.ceil(performance.now())))
   }
   const call = (peer: PeerId, content: Uint8Array) =>
     shell.transport.call(peer, SUBJECT, content).catch((error: unknown) => {
@@ -63,7 +63,9 @@ export function createBatchTransport(
       return answer && decode(varint, answer)
     },
     *echo(peer: PeerId, paddingBytes: number) {
-      yield* promiseTask(shell.transport.call(peer, ECHO, new Uint8Array(PING.length + paddingBytes)))
+      const request = new Uint8Array(PING.length + paddingBytes)
+      const answer = yield* promiseTask(shell.transport.call(peer, ECHO, request))
+      return (answer && decode(varint, answer)) || undefined // 0.4.0 answers 0
     }
   }
   return {

@@ -137,7 +137,7 @@ function createHost(world: BucketWorld, node: number): Host {
         *echo(peer, paddingBytes) {
           const bytesPerMs = world.cluster.network.rates[node] ?? Number.POSITIVE_INFINITY
           yield* sleep(process, Math.round(paddingBytes / bytesPerMs))
-          yield* query(peer, () => undefined)
+          return yield* query(peer, (other) => other.process.nowMs())
         }
       }
     },
