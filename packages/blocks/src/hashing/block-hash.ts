@@ -103,7 +103,7 @@ export function hashOffThread(name: HashName, bytes: Uint8Array, isRead = false)
   }
   return new Promise((resolve) => {
     pool.waiting.add({ name, bytes, resolve })
-    dispatch(pool)
+    queueMicrotask(() => dispatch(pool)) // the other blocks of the same frame share the message
   })
 }
 

@@ -10,6 +10,8 @@ const WAIT_MS = 12
 export const SKIP_WAIT_BATCHES = 8
 /** A shorter block is hashed in far less time than a wait would take. */
 const WAIT_BYTES_MIN = 256 * 1024
+/** Without SIMD, shorter blocks share a batch up to this size, and so its hand-off to the thread. */
+const SHARED_BYTES_MAX = 1024 * 1024
 
 export class SimdBatchQueue<T extends { bytes: Uint8Array }> {
   readonly #width: number
@@ -47,7 +49,16 @@ export class SimdBatchQueue<T extends { bytes: Uint8Array }> {
 
   take(): T[] {
     if (this.#skippedWaits > 0) this.#skippedWaits = this.isComplete ? 0 : this.#skippedWaits - 1
-    return this.#waiting.splice(0, this.#width)
+    return this.#waiting.splice(0, this.#width > 1 ? this.#width : this.#sharedLength())
+  }
+
+  #sharedLength(): number {
+    let total = 0
+    const end = this.#waiting.findIndex(({ bytes }, i) => {
+      total += bytes.length
+      return i > 0 && total > SHARED_BYTES_MAX
+    })
+    return end < 0 ? this.length : end
   }
 
   #endWait(): void {

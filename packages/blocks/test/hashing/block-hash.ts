@@ -1,5 +1,6 @@
 // own process
 import { hash, randomBytes } from 'node:crypto'
+import { Worker } from 'node:worker_threads'
 import { endWarmUp } from '@cairn/blocks/hashing'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -17,6 +18,21 @@ hashing('concurrent blocks of any length get the right digests', async () => {
     found,
     all.flatMap((bytes) => names.map((name) => hash(name, bytes)))
   )
+})
+
+hashing('short blocks that arrive together go to a thread in one message', async () => {
+  const { postMessage } = Worker.prototype
+  let messages = 0
+  Worker.prototype.postMessage = function (this: Worker, job) {
+    messages++
+    postMessage.call(this, job)
+  }
+  try {
+    await Promise.all([1, 2, 3, 4].map(() => hashOffThread('sha256', randomBytes(140_000))))
+  } finally {
+    Worker.prototype.postMessage = postMessage
+  }
+  assert.is(messages, 1)
 })
 
 hashing('input larger than a block is hashed too', async () => {

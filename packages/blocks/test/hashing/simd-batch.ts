@@ -60,4 +60,14 @@ gathering('a short block ends the wait, and a width of one never waits', () => {
   assert.equal([wide.waiting.isDue, narrow.waiting.isDue], [true, true])
 })
 
+gathering('with a width of one, short blocks share a batch of up to 1 MiB', () => {
+  const { waiting, add } = open(1)
+  for (let i = 0; i < 4; i++) waiting.add({ bytes: new Uint8Array(300_000) })
+  add(2)
+  assert.equal(
+    [1, 2, 3, 4].map(() => waiting.take().length),
+    [3, 1, 1, 1]
+  )
+})
+
 gathering.run()
