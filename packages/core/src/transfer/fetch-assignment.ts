@@ -95,7 +95,7 @@ function knownReplicasOf({ config, self }: Fetches, holders: Holders, want: Want
 
 function assign(fetches: Fetches, holders: Holders, want: Want, pass: AssignmentPass): void {
   const { key, read, repair, replicas, pending, requestedFrom } = want
-  if (pending.size > 0 && (read ? !allSilent(want) : isInFlight(want))) return
+  if (pending.size > 0 && (read ? !want.isOutpaced && !allSilent(want) : isInFlight(want))) return
   if (!read && !mayFetch(holders, fetches.self, slotOf(key), replicas)) {
     pass.actions.push(...endWant(fetches, want, false)) // another holder came back, or this member is full
     return
@@ -112,6 +112,7 @@ function assign(fetches: Fetches, holders: Holders, want: Want, pass: Assignment
   if (!read) chargeLimit(fetches.throttle, want.size, fetches.config.repairBytesPerSecond, pass.nowMs)
   else if (!isForwarded(want)) countRequest(fetches, want)
   requestedFrom.add(from)
+  want.isOutpaced = false
   removeFromReady(fetches.wants, want)
   const purpose = repair && !isForwarded(want) ? 'repair' : 'read'
   reserveWindow(fetches, { from, purpose, bytes: want.size }, pass.nowMs)

@@ -46,6 +46,31 @@ export function onFetchProgress(
     transfer.progressMs = nowMs
     load.lastReplyMs = nowMs
   }
+  if (isRateCurrent) markOutpaced(fetches, holders, transfers, nowMs)
+}
+
+/**
+ * Work stealing. Before any rate is known, a slow member gets as many reads as the others, and the reader's
+ * window then stalls on them. So those that wait in its queue are also requested where they arrive much sooner.
+ * @param queue the transfers of one member, in order
+ */
+function markOutpaced(fetches: Fetches, holders: Holders, queue: readonly Transfer[], nowMs: number): void {
+  /** The time for the member's queue up to this position, if all blocks have the same size. */
+  const delayAt = (peer: PeerId, position: number): number =>
+    position / (slowRateOf(fetches, peer, nowMs) ?? 0)
+  let [position, marked] = [0, 0]
+  for (const { from, keys, purpose } of queue) {
+    for (const key of purpose === 'read' ? keys.keys() : []) {
+      const want = fetches.wants.byKey.get(key)
+      if (++position === 1 || !want?.read || want.pending.size !== 1 || isForwarded(want)) continue
+      const delays = actingHolders(holders, slotOf(key), want.replicas)
+        .filter((peer) => !want.requestedFrom.has(peer))
+        .map((peer) => delayAt(peer, (fetches.loads.get(peer)?.pending ?? 0) + marked + 1))
+      want.isOutpaced = delayAt(from, position) > READER_FACTOR * Math.min(...delays)
+      if (want.isOutpaced) marked++
+    }
+  }
+  if (marked > 0) fetches.wakeMs = nowMs
 }
 
 /** When a member last made progress that was asked for a block, or will be once its window has space. */

@@ -45,6 +45,8 @@ export interface Want {
   notBeforeMs: number
   /** Until when its repair waits for a put that has announced it. Set once, so no member can prolong it. */
   expectedUntilMs?: number
+  /** Its read waits far back in a slow member's queue, so another member is to be asked as well. */
+  isOutpaced?: boolean
   /** In backoff after all candidates failed. */
   resting: boolean
   deadlineMs: number

@@ -219,6 +219,18 @@ sites('a slow uplink is avoided as a forwarder, and a reader uses the other hold
   assertReadOnce(cluster, upload, 30)
 })
 
+sites('a read from uplinks of 20, 10 and 2 Mbit/s reaches 0.9 of their sum, with no rate known', () => {
+  const cluster = simulateSites({ lines: [200, 20, 10, 2].map((up) => [up, 200]) })
+  const upload = startUpload(cluster, 0, 256)
+  finishUploads(cluster, [upload])
+  const { receivedBytes } = cluster.network
+  receivedBytes[0] = 0
+  const { tookMs, blocks, failed } = download(cluster, 0, upload.keys)
+  const share = (blocks * CHUNK_BYTES) / tookMs / bytesPerMsOf(32)
+  const copies = receivedBytes[0] / blocks / CHUNK_BYTES
+  assert.ok(failed === 0 && share >= 0.9 && copies <= 1.05, JSON.stringify({ failed, share, copies }))
+})
+
 sites('a read after a put does not wait for the copies that a slow site is passing on', () => {
   const slowBlockMs = CHUNK_BYTES / bytesPerMsOf(1)
   for (const seed of [1, 4]) {
