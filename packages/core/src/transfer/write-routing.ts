@@ -9,6 +9,7 @@ import { hasUnusedBandwidth } from '../uplink/scheduler.ts'
 import {
   distanceAllowanceMs,
   isConstrained,
+  nearestRoundTripMs,
   pathBytesPerMs,
   SMALL_REQUEST_BYTES,
   uplinkBytesPerMs
@@ -38,6 +39,8 @@ const TRANSFER_BYTES_MIN = SMALL_REQUEST_BYTES + 1
 const FORWARDED_BYTES_MIN = 512
 /** A put of this size is never forwarded, and a small one only behind a backlog that takes longer. */
 const DIRECT = { bytes: 16 * 1024, backlogMs: 200 }
+/** Forwarding adds this many round trips to a put, so a backlog that takes less does not justify it either. */
+const FORWARDING_ROUND_TRIPS = 2
 /** The work that one forwarder or recipient may have outstanding, and its limits: 2 to 8 chunks. */
 const FORWARD_WINDOW = { ms: 1_000, bytesMin: 2 * 1024 * 1024, bytesMax: 8 * 1024 * 1024 }
 /** A forwarder is slow once it has taken this many times as long as the writer would, plus a margin. */
@@ -78,7 +81,8 @@ function isBacklogged({ puts, lines: { uplink } }: Writes, addedBytes: number): 
   if (!uplink.bottleneck.isMeasured && !Number.isFinite(uplink.limitBytesPerSecond)) return false
   let bytes = addedBytes
   for (const put of puts.values()) if (!put.settled) bytes += put.bytes
-  return bytes > DIRECT.backlogMs * uplinkBytesPerMs(uplink)
+  const backlogMs = bytes / uplinkBytesPerMs(uplink)
+  return backlogMs > DIRECT.backlogMs && backlogMs > FORWARDING_ROUND_TRIPS * nearestRoundTripMs(uplink)
 }
 
 export function mustQueue(writes: Writes, put: Put, { size }: BlockWrite, to: PeerId): boolean {

@@ -163,6 +163,14 @@ export function pathBytesPerMs(uplink: Uplink, peer: PeerId): number {
   return Math.min(measured, uplinkBytesPerMs(uplink))
 }
 
+/** The round trip to the nearest peer that was sent blocks, without queues. 0 if there is none. */
+export function nearestRoundTripMs({ paths }: Uplink): number {
+  const known = [...paths.values()].flatMap(({ delay }) =>
+    delay.baseMs === undefined ? [] : delay.shortestMs
+  )
+  return known.length === 0 ? 0 : Math.min(...known)
+}
+
 /** The latest rate of deliveries to a peer. Undefined while too little was sent to show it. */
 export function deliveryBytesPerSecond(
   { paths, limitBytesPerSecond }: Uplink,

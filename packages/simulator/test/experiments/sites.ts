@@ -231,6 +231,18 @@ sites('a read from uplinks of 20, 10 and 2 Mbit/s reaches 0.9 of their sum, with
   assert.ok(failed === 0 && share >= 0.9 && copies <= 1.05, JSON.stringify({ failed, share, copies }))
 })
 
+sites('a lone put between distant sites is not forwarded, which would add two round trips', () => {
+  const [roundTripMs, size] = [400, 200_000]
+  const cluster = simulateSites({ lines: times(5, () => [5, 50]), roundTripMs })
+  measure(cluster, [startUpload(cluster, 0, 8)])
+  const limitMs = 1.5 * roundTripMs + (3 * size) / bytesPerMsOf(5)
+  for (let i = 0; i < 5; i++) {
+    const { tookMs } = finishUploads(cluster, [startUpload(cluster, 0, 1, { ...S3, size })])
+    assert.ok(tookMs < limitMs, `${tookMs} ms`)
+    runTo(cluster, cluster.nowMs + 2 * roundTripMs)
+  }
+})
+
 sites('a read after a put does not wait for the copies that a slow site is passing on', () => {
   const slowBlockMs = CHUNK_BYTES / bytesPerMsOf(1)
   for (const seed of [1, 4]) {
