@@ -48,6 +48,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'memory',
     'zstd',
     'hashing',
+    'compression',
     'text',
     'dag',
     'digests',

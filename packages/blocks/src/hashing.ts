@@ -1,4 +1,7 @@
 /** Node-only entry point: hashing and compression in worker threads, and shared block buffers. */
+export { type Compressor, createCompressor } from './compression/compressor.ts'
+export { type Compressed, compress, uncompressed, unpooled } from './compression/frames.ts'
+export { isWorthCompressing } from './compression/probe.ts'
 export {
   endWarmUp,
   type HashName,

@@ -1,6 +1,14 @@
 /** Block storage: blocks and their claims on one or several disks, or in memory. */
 
-export { blockBuffers } from '@cairn/blocks/hashing'
+export {
+  blockBuffers,
+  type Compressed,
+  type Compressor,
+  compress,
+  createCompressor,
+  isWorthCompressing,
+  unpooled
+} from '@cairn/blocks/hashing'
 export { type Blockstore, type BlockstoreOptions, type BlockstorePair, blockstoreOf } from './blockstore.ts'
 export { createScratchSet, type ScratchSet } from './catalog/scratch.ts'
 export { type CheckedTable, openCheckedTable } from './checked-table.ts'
@@ -19,9 +27,6 @@ export type { ScrubReport } from './maintenance/scrub.ts'
 export * from './memory/memory.ts'
 export { type OpenOptions, openStore, rebuildStore } from './open.ts'
 export { type DisksOptions, openDisks } from './open-disks.ts'
-export { blockSize, type Compressed, compress, unpooled } from './segments/compression.ts'
-export { isWorthCompressing } from './segments/compression-probe.ts'
-export { type Compressor, createCompressor } from './segments/compressor.ts'
 export { createStoreCounters, type StoreCounters } from './segments/counters.ts'
 export { CAPACITY_MIN, dropBallast } from './segments/free-space.ts'
 export type { Identity } from './segments/identity.ts'

@@ -1,9 +1,13 @@
 /** Conversions between blocks and the form in which they are stored, which may be compressed. */
-import { blockBuffers } from '@cairn/blocks/hashing'
+import {
+  blockBuffers,
+  type Compressed,
+  createCompressor,
+  uncompressed,
+  unpooled
+} from '@cairn/blocks/hashing'
 import type { BlockKey } from '@cairn/core'
 import type { Entry, StoredBytes } from '../contract/store.ts'
-import { type Compressed, uncompressed, unpooled } from '../segments/compression.ts'
-import { createCompressor } from '../segments/compressor.ts'
 import {
   isSmallUnverified,
   matchesInWorker,

@@ -30,6 +30,11 @@ export interface StoredBytes {
   uncompressedSize?: number | undefined
 }
 
+/** The size of the block itself. */
+export function blockSize({ bytes, uncompressedSize }: StoredBytes): number {
+  return uncompressedSize ?? bytes.length
+}
+
 export interface Entry extends Pick<StoredBytes, 'uncompressedSize'> {
   key: BlockKey
   /** Omit to add claims to a block that is already held. Must not be modified until `put` settles. */

@@ -5,10 +5,9 @@
  */
 import { hash } from 'node:crypto'
 import { verifyBlock } from '@cairn/blocks'
-import { blockBuffers, hashOffThread, OFF_THREAD_BYTES_MIN } from '@cairn/blocks/hashing'
+import { blockBuffers, hashOffThread, OFF_THREAD_BYTES_MIN, uncompressed } from '@cairn/blocks/hashing'
 import { BLOCK_BYTES_MAX, type BlockKey, CairnError } from '@cairn/core'
 import type { Entry, StoredBytes } from '../contract/store.ts'
-import { uncompressed } from './compression.ts'
 import { readSection } from './format.ts'
 
 /** Bytes hashed per event loop turn: 1.3 ms on a slow core. */

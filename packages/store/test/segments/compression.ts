@@ -1,12 +1,10 @@
 import { hash } from 'node:crypto'
 import { zstdCompressSync } from 'node:zlib'
-import { endWarmUp } from '@cairn/blocks/hashing'
+import { type Compressed, compress, endWarmUp, isWorthCompressing, uncompressed } from '@cairn/blocks/hashing'
 import { BLOCK_BYTES_MAX, seeded } from '@cairn/core'
 import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Compressed, compress, uncompressed } from '../../src/segments/compression.ts'
-import { isWorthCompressing } from '../../src/segments/compression-probe.ts'
 import { verifiedBlock } from '../../src/segments/verify.ts'
 import { sampleBlock } from '../conformance/samples.ts'
 

@@ -1,29 +1,24 @@
 /**
- * Block compression: one Zstandard frame (RFC 8878) per block, in the same form on disk and between nodes.
+ * Block compression: one Zstandard frame (RFC 8878) per block, in the same form on disk and on the wire.
  * A block's key stays the hash of its uncompressed bytes. Results may be returned to `blockBuffers`.
  */
 import { setImmediate as nextTick } from 'node:timers/promises'
-import { copyInto } from '@cairn/blocks'
-import {
-  blockBuffers,
-  OFF_THREAD_BYTES_MIN,
-  type ZstdJob,
-  zstdInline,
-  zstdOffThread
-} from '@cairn/blocks/hashing'
 import { BLOCK_BYTES_MAX } from '@cairn/core'
-import type { StoredBytes } from '../contract/store.ts'
+import { OFF_THREAD_BYTES_MIN, zstdOffThread } from '../hashing/block-hash.ts'
+import { blockBuffers } from '../hashing/buffers.ts'
+import { copyInto } from '../memory/copy.ts'
+import { zstdInline } from '../zstd/inline.ts'
+import type { ZstdJob } from '../zstd/jobs.ts'
 
 /** The share of a block that compression must save to be worth decompressing on every read. */
 const SAVING_MIN = 1 / 16
 /** Bytes of small jobs that are processed before other events get the event loop: about 2 ms. */
 const BYTES_PER_TICK = 256 * 1024
 
-export type Compressed = StoredBytes & { uncompressedSize: number }
-
-/** The size of the block itself. */
-export function blockSize({ bytes, uncompressedSize }: StoredBytes): number {
-  return uncompressedSize ?? bytes.length
+/** A zstd frame, and the size of the block in it. */
+export interface Compressed {
+  bytes: Uint8Array
+  uncompressedSize: number
 }
 
 /** Undefined if too little is saved. */

@@ -2,9 +2,9 @@
  * Compression of a sequence of blocks, such as an upload, with backoff. The probe can be wrong about a whole
  * file. After a few attempts that save nothing, blocks that look no better are therefore only sampled.
  */
-import { hasBlockThreads, OFF_THREAD_BYTES_MIN } from '@cairn/blocks/hashing'
-import { type Compressed, compressTogether } from './compression.ts'
-import { REDUNDANCY_MIN, redundancyOf } from './compression-probe.ts'
+import { hasBlockThreads, OFF_THREAD_BYTES_MIN } from '../hashing/block-hash.ts'
+import { type Compressed, compressTogether } from './frames.ts'
+import { REDUNDANCY_MIN, redundancyOf } from './probe.ts'
 
 /** Small blocks share a job. It goes to a thread only if those run already, because they take 30 MB. */
 const JOB_BYTES = { inline: OFF_THREAD_BYTES_MIN - 1, inThread: 256 * 1024 }
