@@ -20,5 +20,6 @@ export { CRCS, createSum, openSum, type RunningSum, type Sum, type SumName } fro
 export { type CrcKind, joinCrcs } from './hashing/crc.ts'
 export { chooseLanes, createLanes, hashBeside, hasShaInstructions } from './hashing/simd-sha256.ts'
 export { type LeavesOptions, leavesAhead } from './tree/leaf-pipeline.ts'
-export { zstd, zstdInline } from './zstd/inline.ts'
+export { isSingleFrame } from './zstd/codec.ts'
+export { HAS_ZSTD, zstd, zstdInline } from './zstd/inline.ts'
 export type { ZstdJob } from './zstd/jobs.ts'

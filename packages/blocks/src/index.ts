@@ -151,7 +151,15 @@ export { decodeText, type TextOptions } from './text/text.ts'
 export type { Edited, PathEdit, TrashUpdate } from './trash/edit.ts'
 export { encodeTrashEntry, type TrashEntry, trashEntryOf } from './trash/entry.ts'
 export type { Restored } from './trash/restore.ts'
-export { CAR_ROOTS_MAX, type Car, carLength, carOf, readCar } from './tree/car.ts'
+export {
+  CAR_ROOTS_MAX,
+  type Car,
+  type CarSection,
+  COMPRESSED_CAR_TYPE,
+  carLength,
+  carOf,
+  readCar
+} from './tree/car.ts'
 export { type Cdc, type CdcOptions, createCdc } from './tree/cdc.ts'
 export { type Completeness, completeness } from './tree/completeness.ts'
 export { contentSize } from './tree/content-size.ts'

@@ -1,7 +1,8 @@
 /** Block upload and download as CAR files. */
 // limit: 120 s
 import { request } from 'node:http'
-import { type Block, carOf, readCar } from '@cairn/blocks'
+import { zstdCompressSync } from 'node:zlib'
+import { type Block, type CarSection, COMPRESSED_CAR_TYPE, carOf, readCar } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -81,6 +82,41 @@ blocks(
     large.flushHeaders()
     assert.is(await promise, 413)
     large.destroy()
+  })
+)
+
+const frameOf = ({ cid, bytes }: Block) => ({
+  cid,
+  bytes: zstdCompressSync(bytes),
+  uncompressedSize: bytes.length
+})
+
+blocks(
+  'a frame is refused unless it is exactly one frame of its block, at its stated size',
+  during(async (at) => {
+    const sendAll = async (sections: CarSection[], query = '') =>
+      send(at, await collect(carOf([], sections)), query, COMPRESSED_CAR_TYPE)
+    const skippable = Uint8Array.of(0x50, 0x2a, 0x4d, 0x18, 0, 0, 0, 0)
+    for (const size of [1_000, 300_000]) {
+      const [good, other] = someBlocks(2, size).map(frameOf) as [CarSection, CarSection]
+      const damaged: Record<string, Partial<CarSection>> = {
+        'another block': { bytes: other.bytes },
+        truncated: { bytes: good.bytes.subarray(0, -1) },
+        'not zstd': { bytes: new Uint8Array(20) },
+        'followed by a skippable frame': { bytes: Buffer.concat([good.bytes, skippable]) },
+        'larger than stated': { uncompressedSize: size - 1 },
+        'smaller than stated': { uncompressedSize: size + 1 }
+      }
+      for (const [how, change] of Object.entries(damaged))
+        assert.is(errorOf(await sendAll([other, { ...good, ...change }])), 'BLOCK_CORRUPT', how)
+      assert.is(errorOf(await sendAll([good, other], `?uncompressedBytes=${2 * size - 1}`)), 'TOO_LARGE')
+      assert.is(errorOf(await send(at, await collect(carOf([], [good])))), 'BAD_CAR', 'in a plain CAR')
+    }
+    assert.is(at.node.blocks.size, 0)
+
+    const sent = await sendAll(someBlocks(20, 1_000_000).map(frameOf))
+    assert.is(JSON.parse(sent.body).bytes, 20_000_000)
+    assert.equal(at.node.calls, ['put 17', 'put 3'], 'a batch is limited by its blocks, not by its frames')
   })
 )
 

@@ -158,7 +158,15 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
       const bytes = await shell.reads.get(cid, signal, ref, asItIs)
       return lent ? bytes : new Uint8Array(bytes)
     },
-    sizes: async (cids) => (await store.heads(cids.map(keyOf))).map((head) => head?.size),
+    async getStored(cid, options = {}) {
+      checkServed(shell, cid)
+      shell.recordForeground()
+      return await shell.reads.stored(cid, options)
+    },
+    async sizes(cids, { skipCompressed = false } = {}) {
+      const heads = await store.heads(cids.map(keyOf))
+      return heads.map((head) => (skipCompressed && head?.compressed ? undefined : head?.size))
+    },
     ...healthApi(shell, pins, lifecycle, foldAll),
     peers: () => peersOf(shell),
     stored: () => store.usage(),

@@ -2,6 +2,10 @@
  * Streaming CAR codec. Writes version 1; reads versions 1 and 2, ignoring the untrusted index of version 2.
  * Every block is verified as it is read, and memory is bounded by one section.
  * Spec: https://ipld.io/specs/transport/car/
+ *
+ * A *compressed CAR* is Cairn's extension, used only between a client and a node. A section may follow a zero
+ * byte and the size of its block as a varint, and then has a zstd frame in place of the block. No section of
+ * a CAR begins with a zero, so other readers refuse it.
  */
 
 import { BLOCK_BYTES_MAX, CairnError, concat, equalBytes, pieceBytes } from '@cairn/core'
@@ -28,7 +32,15 @@ const V2_PRAGMA = Uint8Array.of(0xa1, 0x67, 0x76, 0x65, 0x72, 0x73, 0x69, 0x6f, 
 const V2_HEADER_BYTES = 40
 const V2_PRAGMA_BYTES = 1 + V2_PRAGMA.length
 
-type Section = Block & { flush?: true }
+export const COMPRESSED_CAR_TYPE = 'application/vnd.cairn.compressed-car'
+const FRAME_MARK = 0
+
+export interface CarSection extends Block {
+  /** If present, `bytes` is a zstd frame, and this is the size of the block in it. */
+  readonly uncompressedSize?: number | undefined
+}
+
+type Section = CarSection & { flush?: true }
 
 /** Encodes a version 1 CAR as a stream. A block with `flush` is not held back for coalescing. */
 export async function* carOf(
@@ -39,7 +51,8 @@ export async function* carOf(
   const header = encodeHeader(roots)
   let parts: Uint8Array[] = [varintBytes(header.length), header]
   let buffered = header.length
-  for await (const { cid, bytes, flush } of blocks) {
+  for await (const { cid, bytes, uncompressedSize, flush } of blocks) {
+    if (uncompressedSize !== undefined) parts.push(Uint8Array.of(FRAME_MARK), varintBytes(uncompressedSize))
     const prefix = [varintBytes(cid.bytes.length + bytes.length), cid.bytes]
     parts.push(...prefix)
     buffered += cid.bytes.length
@@ -72,13 +85,15 @@ export interface ReadCarOptions {
   reused?: boolean
   /** Replaces `verifyBlock`. Callers that verify elsewhere get blocks before they are known to be good. */
   verify?: (cid: CID, bytes: Uint8Array) => void
+  /** Accepts a compressed CAR. Its frames bypass `verify`: the caller must decompress and verify them. */
+  compressed?: boolean
 }
 
 export interface Car {
   readonly version: 1 | 2
   readonly roots: readonly CID[]
   /** The blocks in the order of the file, to be read once. Each went through `verify`. */
-  readonly blocks: AsyncGenerator<Block, void>
+  readonly blocks: AsyncGenerator<CarSection, void>
 }
 
 /**
@@ -88,11 +103,10 @@ export interface Car {
  */
 export async function readCar(source: ByteSource, options: ReadCarOptions = {}): Promise<Car> {
   const input = new Input(source, options)
-  const { verify = verifyBlock } = options
   try {
     const first = await input.header()
     if (!equalBytes(first, V2_PRAGMA))
-      return { version: 1, roots: decodeHeader(first), blocks: sections(input, verify) }
+      return { version: 1, roots: decodeHeader(first), blocks: sections(input, options) }
     const header = await input.take(V2_HEADER_BYTES)
     const view = new DataView(header.buffer, header.byteOffset, header.length)
     const offset = view.getBigUint64(16, true)
@@ -102,7 +116,7 @@ export async function readCar(source: ByteSource, options: ReadCarOptions = {}):
       badCar('its header has an invalid data offset')
     await input.skip(Number(skip))
     input.remaining = Number(size)
-    return { version: 2, roots: decodeHeader(await input.header()), blocks: sections(input, verify) }
+    return { version: 2, roots: decodeHeader(await input.header()), blocks: sections(input, options) }
   } catch (error) {
     await input.close()
     throw error
@@ -111,18 +125,25 @@ export async function readCar(source: ByteSource, options: ReadCarOptions = {}):
 
 async function* sections(
   input: Input,
-  verify: (cid: CID, bytes: Uint8Array) => void
-): AsyncGenerator<Block, void> {
+  { verify = verifyBlock, compressed = false }: ReadCarOptions
+): AsyncGenerator<CarSection, void> {
   try {
     while (!(await input.isAtEnd())) {
+      const size = compressed && input.skipIf(FRAME_MARK) ? await input.varint() : undefined
       const block = input.bufferedBlock() ?? (await nextBlock(input))
       if (block.cid.multihash.code !== HASHES['sha2-256']) await loadHashOf(block.cid)
-      verify(block.cid, block.bytes)
-      yield block
+      if (size === undefined) verify(block.cid, block.bytes)
+      yield size === undefined ? block : frameSection(block, size)
     }
   } finally {
     await input.close()
   }
+}
+
+function frameSection({ cid, bytes }: Block, uncompressedSize: number): CarSection {
+  if (uncompressedSize <= bytes.length || uncompressedSize > BLOCK_BYTES_MAX)
+    badCar(`a frame of ${bytes.length} bytes states a block of ${uncompressedSize} bytes`)
+  return { cid, bytes, uncompressedSize }
 }
 
 async function nextBlock(input: Input): Promise<Block> {
@@ -209,6 +230,14 @@ class Input {
     if (this.remaining === 0) return true
     if (await this.#fill()) return false
     return this.remaining === Number.POSITIVE_INFINITY || badCar('it is truncated')
+  }
+
+  /** Skips the next byte if it has this value. Call it after `isAtEnd`, which buffers that byte. */
+  skipIf(byte: number): boolean {
+    if (this.#piece[0] !== byte) return false
+    this.remaining--
+    this.#consume(1)
+    return true
   }
 
   /** Synchronous fast path for a small block that is completely buffered. */

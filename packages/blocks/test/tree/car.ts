@@ -11,6 +11,7 @@ import { varintBytes } from '../../src/dag/dag-pb.ts'
 import {
   type Block,
   CAR_ROOTS_MAX,
+  type CarSection,
   carLength,
   carOf,
   cidOf,
@@ -311,5 +312,69 @@ car('the length can be computed in advance', async () => {
   const options = some.map(({ cid, bytes }) => ({ cid, size: bytes.length }))
   assert.is(carLength(roots, options), (await bytesOf(carOf(roots, some))).length)
 })
+
+/** The codec never looks into a frame, so any bytes stand for one. */
+const SECTIONS = fc.array(
+  fc
+    .tuple(
+      fc.oneof(fc.nat(300), fc.integer({ min: 65_400, max: 65_600 })),
+      fc.option(fc.integer({ min: 1, max: BLOCK_BYTES_MAX - 65_600 }), { nil: undefined, freq: 3 })
+    )
+    .map(([length, saved]): CarSection => {
+      const block = blockOf(noise(length))
+      return saved === undefined ? block : { ...block, uncompressedSize: length + saved }
+    }),
+  { maxLength: 5 }
+)
+
+async function readCompressed(source: Uint8Array[], reused = false): Promise<CarSection[]> {
+  return listed((await readCar(source, { compressed: true, reused })).blocks)
+}
+
+car('a compressed CAR round-trips in pieces of any size, and only for a reader that accepts it', async () => {
+  const describe = ({ cid, bytes, uncompressedSize }: CarSection) =>
+    `${cid} ${cidOf(bytes)} ${uncompressedSize}`
+  const pieces = fc.constantFrom(40, 5_000, 100_000)
+  const property = fc.asyncProperty(SECTIONS, pieces, fc.boolean(), async (sections, most, reused) => {
+    const bytes = await bytesOf(carOf([], sections))
+    assert.equal((await readCompressed(cut(bytes, most), reused)).map(describe), sections.map(describe))
+    if (sections.some(({ uncompressedSize }) => uncompressedSize !== undefined))
+      await rejects(() => read([bytes]), 'BAD_CAR')
+  })
+  await fc.assert(property, { seed: 1, numRuns: 60 })
+})
+
+car(
+  'a damaged compressed CAR is refused, or yields verified blocks and frames of a possible size',
+  async () => {
+    const property = fc.asyncProperty(
+      SECTIONS,
+      fc.nat(),
+      fc.nat(255),
+      fc.boolean(),
+      async (sections, at, byte, isCut) => {
+        const bytes = new Uint8Array(await bytesOf(carOf([], sections)))
+        const position = at % Math.min(bytes.length, 70) // the framing of the first section
+        bytes[position] = byte
+        const found = await readCompressed([isCut ? bytes.subarray(0, position) : bytes]).catch(
+          (error: unknown) => {
+            assert.ok(CairnError.is(error), `${error}`)
+            return []
+          }
+        )
+        for (const { cid, bytes, uncompressedSize: size } of found) {
+          if (size === undefined) assert.equal(cidOf(bytes).multihash.digest, cid.multihash.digest)
+          else assert.ok(size > bytes.length && size <= BLOCK_BYTES_MAX)
+        }
+      }
+    )
+    await fc.assert(property, { seed: 2, numRuns: 300 })
+    for (const uncompressedSize of [0, 100, BLOCK_BYTES_MAX + 1]) {
+      const section = { ...blockOf(noise(100)), uncompressedSize }
+      const bytes = await bytesOf(carOf([], [section]))
+      await rejects(() => readCompressed([bytes]), 'BAD_CAR', /states a block/)
+    }
+  }
+)
 
 car.run()

@@ -16,7 +16,9 @@ import {
   slotOf
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
+import { compressionFor } from '#compression'
 import { toNodeInfo, toPeers } from '../nodes/json.ts'
+import { isLoopback } from '../nodes/loopback.ts'
 import { AVOID_MS, type NodeAt, type Nodes } from '../nodes/nodes.ts'
 import { placementMembers } from '../nodes/placement.ts'
 
@@ -124,7 +126,8 @@ export function createDirect(nodes: Nodes, onChange: () => void): Direct {
       url,
       token: undefined,
       avoidUntilMs: 0,
-      hasAnswered: false
+      hasAnswered: false,
+      compression: compressionFor(url)
     }
     const signal = AbortSignal.timeout(CHECK_MS)
     const reply = await nodes
@@ -213,10 +216,6 @@ function urlOf(http: string | null | undefined, isLocal: boolean): string | unde
   const url = URL.parse(http ?? '')
   if (url === null || !/^https?:$/.test(url.protocol) || url.pathname !== '/') return undefined
   return isLoopback(url) && !isLocal ? undefined : url.origin
-}
-
-function isLoopback({ hostname }: URL): boolean {
-  return hostname === 'localhost' || hostname === '[::1]' || /^127\.\d+\.\d+\.\d+$/.test(hostname)
 }
 
 /** Undefined for an unsupported hash. The node then reports the error. */

@@ -3,7 +3,7 @@
  * verified against its CID. A corrupt, missing, truncated or late block is retried on the next node; a
  * response's order and length are never trusted.
  */
-import { type Block, textOfCid } from '@cairn/blocks'
+import { type Block, COMPRESSED_CAR_TYPE, textOfCid } from '@cairn/blocks'
 import { BLOCK_BYTES_MAX, CairnError, recordPrimary } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { BACKOFF_MS, createDirect, slotFor } from '#direct'
@@ -140,15 +140,17 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
     ? hedgeWhenSlow(queue.direct.hedge, { undelivered, idleMs: () => guard.idleMs, sendHedge })
     : undefined
   try {
+    const { compression } = node
     const { pieces, lasts } = await queue.nodes.pieces(node, {
       // A holder may skip verification, since it happens here. A configured node must verify.
       path: `${BLOCKS_PATH}?${source === undefined ? 'heartbeat=1' : 'verify=reader'}`,
       body: JSON.stringify({ cids: blocks.map(({ cid }) => textOfCid(cid.bytes)), ref: blocks[0]?.ref }),
+      accept: compression && COMPRESSED_CAR_TYPE,
       signal: guard.signal
     })
     hasResponse = true
     startedMs = performance.now() // exclude the fixed request latency from the time per block
-    await deliverVerified({ pieces: guard.watch(pieces), isStable: lasts }, (block) => {
+    await deliverVerified({ pieces: guard.watch(pieces), isStable: lasts, compression }, (block) => {
       if (!block.cid.equals(blocks[delivered]?.cid)) {
         if (heartbeats?.accept(block, delivered)) return guard.extend()
         throw unexpectedBlock(node, block, blocks[delivered])

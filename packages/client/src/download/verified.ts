@@ -1,7 +1,8 @@
 /** Pipelined verification of a block response. Blocks are delivered in order, and only once verified. */
-import { type Block, readCar } from '@cairn/blocks'
+import { type Block, type CarSection, readCar } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import { verifySoon } from '#aside'
+import type { Compression } from '../nodes/nodes.ts'
 import { receiveBuffers } from '../nodes/receive-buffers.ts'
 
 /** Blocks of one response that may await verification: as many as a worker hashes in parallel. */
@@ -11,6 +12,8 @@ interface Answer {
   pieces: AsyncIterable<Uint8Array>
   /** Whether a piece stays valid after the next one is requested. */
   isStable: boolean
+  /** Set if the response may be a compressed CAR. */
+  compression?: Compression | undefined
 }
 
 /**
@@ -18,7 +21,7 @@ interface Answer {
  * @throws the first error of `readCar` or `onBlock`
  */
 export async function deliverVerified(
-  { pieces, isStable }: Answer,
+  { pieces, isStable, compression }: Answer,
   onBlock: (block: Block) => void
 ): Promise<void> {
   let verdict: Promise<void> | undefined
@@ -39,9 +42,18 @@ export async function deliverVerified(
       receiveBuffers.give(block.bytes)
     }
   }
+  const blockOf = (section: CarSection): Block => {
+    const { cid, uncompressedSize } = section
+    if (compression === undefined || uncompressedSize === undefined) return section
+    const bytes = compression.decompress(cid, section.bytes, uncompressedSize)
+    verify(cid, bytes)
+    return { cid, bytes }
+  }
   const verifications: Promise<void>[] = []
   try {
-    for await (const block of (await readCar(pieces, { reused: !isStable, verify })).blocks) {
+    const car = await readCar(pieces, { reused: !isStable, verify, compressed: compression !== undefined })
+    for await (const section of car.blocks) {
+      const block = blockOf(section)
       if (verdict === undefined && verifications.length === 0) onBlock(block)
       else {
         const verification = verifyInOrder(block, verifications.at(-1), verdict)

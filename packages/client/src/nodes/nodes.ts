@@ -2,7 +2,10 @@
  * HTTP transport to the configured nodes: ranking, failover, and liveness probes of silent nodes. Every
  * failure is a CairnError that names the node.
  */
+import type { Block, CarSection, COMPRESSED_CAR_TYPE } from '@cairn/blocks'
 import { CairnError, type ErrorCode } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import { compressionFor } from '#compression'
 import { probeLiveness } from './liveness.ts'
 import { errorOf, JSON_ACCEPTED, jsonOf, piecesOf, type RawResponse, reasonOf } from './responses.ts'
 import type { WorkProgress } from './types.ts'
@@ -35,20 +38,33 @@ export type Post = (
   }
 ) => Promise<RawResponse>
 
+/** Replaces the blocks that are worth it by their frames. It learns from the earlier blocks of its upload. */
+export type BlockCompressor = (blocks: readonly Block[]) => Promise<CarSection[]>
+
+export interface Compression {
+  createCompressor(): BlockCompressor
+  /** The block in a frame, unverified. @throws CairnError BLOCK_CORRUPT unless it has exactly this size */
+  decompress(cid: CID, frame: Uint8Array, size: number): Uint8Array
+}
+
 export interface NodeAt {
   readonly url: string
   readonly token: string | undefined
   /** Until this time the node is ranked last. */
   avoidUntilMs: number
   hasAnswered: boolean
+  /** Set if blocks should travel compressed to and from this node. */
+  readonly compression?: Compression | undefined
+  /** Whether its last response to an upload offered to store frames. */
+  acceptsCompressed?: boolean
 }
 
 export interface Call {
   method?: 'GET' | 'POST' | 'DELETE'
   path: string
   body?: Uint8Array | string
-  type?: 'application/json' | 'application/vnd.ipld.car'
-  accept?: string
+  type?: 'application/json' | 'application/vnd.ipld.car' | typeof COMPRESSED_CAR_TYPE
+  accept?: string | undefined
   signal?: AbortSignal | undefined
   /** Set if the caller detects stalls itself. */
   unwatched?: boolean
@@ -66,6 +82,7 @@ export function jsonPost(path: string, request: object, signal?: AbortSignal): C
 export interface JsonRequest {
   path: string
   body: string
+  accept?: string | undefined
   signal: AbortSignal
 }
 
@@ -125,7 +142,8 @@ export function createNodes(
     url: baseOf(url),
     token: tokenOf(token),
     avoidUntilMs: 0,
-    hasAnswered: false
+    hasAnswered: false,
+    compression: compressionFor(baseOf(url))
   }))
   if (all.length === 0) throw new TypeError('a client needs the url of at least one node')
 

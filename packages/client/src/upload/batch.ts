@@ -106,3 +106,13 @@ export function carBody(batch: Batch, only?: ReadonlySet<string>): Uint8Array {
   }
   return body.subarray(0, at)
 }
+
+/** The blocks in `only`, or all. Valid until the buffer is given back. */
+export function blocksOf({ cids, ends, buffer, headerBytes }: Batch, only?: ReadonlySet<string>): Block[] {
+  return cids.flatMap((cid, i) => {
+    if (only?.has(textOfCid(cid.bytes)) === false) return []
+    const start = ends[i - 1] ?? headerBytes
+    const [, prefixBytes] = varint.decode(buffer, start)
+    return { cid, bytes: buffer.subarray(start + prefixBytes + cid.bytes.length, ends[i]) }
+  })
+}

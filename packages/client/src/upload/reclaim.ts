@@ -2,9 +2,9 @@
 import { CairnError } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { NodeAt } from '../nodes/nodes.ts'
-import { addBlock, BATCH_BLOCKS, carBody, createBuffers, isFull, newBatch } from './batch.ts'
+import { addBlock, BATCH_BLOCKS, createBuffers, isFull, newBatch } from './batch.ts'
 import { addShort, checkCopies } from './outcome.ts'
-import { claimStored, sendCar } from './requests.ts'
+import { claimStored, sendBlocks } from './requests.ts'
 import type { Upload } from './state.ts'
 
 /**
@@ -46,11 +46,11 @@ async function resend(upload: Upload, node: NodeAt, cids: readonly CID[]): Promi
     })
     addBlock(batch, { cid, bytes })
     if (!isFull(batch)) continue
-    await sendCar(upload, node, carBody(batch))
+    await sendBlocks(upload, node, { batch })
     buffers.give(batch.buffer)
     batch = await newBatch(buffers)
   }
-  if (batch.cids.length > 0) await sendCar(upload, node, carBody(batch))
+  if (batch.cids.length > 0) await sendBlocks(upload, node, { batch })
 }
 
 function cidsOf(bytes: Uint8Array): CID[] {

@@ -1,14 +1,13 @@
 /** The requests of an upload: claim blocks that a node already has, and send those it lacks. */
-import { CairnError } from '@cairn/core'
+import { COMPRESSED_CAR_TYPE, carOf } from '@cairn/blocks'
+import { CairnError, concat } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { toOutcome } from '../nodes/json.ts'
-import type { NodeAt } from '../nodes/nodes.ts'
+import type { Call, Compression, NodeAt } from '../nodes/nodes.ts'
 import type { Outcome } from '../nodes/types.ts'
 import { wait } from '../nodes/wait.ts'
-import type { Upload } from './state.ts'
-
-/** All upload requests are idempotent under the upload's id. */
-export const POST = { method: 'POST', repeatable: true } as const
+import { type Batch, blocksOf, carBody } from './batch.ts'
+import { POST, type Upload } from './state.ts'
 
 /** A browser opens six connections to a node. If uploads took all, its liveness probes would never leave. */
 const CARS_MAX = 'location' in globalThis ? 3 : Number.POSITIVE_INFINITY
@@ -16,14 +15,54 @@ const CARS_MAX = 'location' in globalThis ? 3 : Number.POSITIVE_INFINITY
 const CAR_POLL_MS = 25
 let carsInFlight = 0
 
-export async function sendCar(upload: Upload, node: NodeAt, body: Uint8Array): Promise<Outcome> {
-  const path = `/v1/uploads/${upload.id}/blocks${upload.query}`
+/** The blocks of a batch whose CIDs are in `only`, or all. */
+interface Selection {
+  batch: Batch
+  only?: ReadonlySet<string> | undefined
+}
+
+type CarRequest = Required<Pick<Call, 'type' | 'body'>> & { query: string }
+
+/** Sends blocks, compressed if the node has offered to store them so. */
+export async function sendBlocks(upload: Upload, node: NodeAt, selection: Selection): Promise<Outcome> {
+  if (node.compression !== undefined && node.acceptsCompressed === true) {
+    try {
+      return await sendCar(upload, node, await compressedCar(upload, node.compression, selection))
+    } catch (error) {
+      // Behind a load balancer, or after a downgrade, a node before 0.5.0 may answer at the same URL.
+      if (!CairnError.is(error, 'BAD_REQUEST')) throw error
+    }
+  }
+  const body = carBody(selection.batch, selection.only)
+  return await sendCar(upload, node, { type: 'application/vnd.ipld.car', body, query: upload.query })
+}
+
+/** Even without a frame it has that type, so that the node does not try to compress the blocks again. */
+async function compressedCar(
+  upload: Upload,
+  compression: Compression,
+  { batch, only }: Selection
+): Promise<CarRequest> {
+  const blocks = blocksOf(batch, only)
+  upload.compressor ??= compression.createCompressor()
+  const sections = await upload.compressor(blocks)
+  const parameters = new URLSearchParams(upload.query)
+  parameters.set('uncompressedBytes', `${blocks.reduce((sum, { bytes }) => sum + bytes.length, 0)}`)
+  const request = { type: COMPRESSED_CAR_TYPE, query: `?${parameters}` } as const
+  if (sections.every(({ uncompressedSize }) => uncompressedSize === undefined))
+    return { ...request, body: carBody(batch, only) }
+  const parts: Uint8Array[] = []
+  for await (const part of carOf([], sections)) parts.push(part)
+  return { ...request, body: concat(parts) }
+}
+
+async function sendCar(upload: Upload, node: NodeAt, { type, body, query }: CarRequest): Promise<Outcome> {
   const { signal } = upload
-  const request = { path, type: 'application/vnd.ipld.car', body, signal } as const
+  const request = { path: `/v1/uploads/${upload.id}/blocks${query}`, type, body, signal }
   while (carsInFlight >= CARS_MAX) await wait(CAR_POLL_MS, signal)
   carsInFlight++
   try {
-    return reportReceipts(upload, toOutcome(await upload.nodes.json(node, { ...request, ...POST })))
+    return readOutcome(upload, node, await upload.nodes.json(node, { ...request, ...POST }))
   } finally {
     carsInFlight--
   }
@@ -34,10 +73,13 @@ export async function claimStored(upload: Upload, node: NodeAt, cids: readonly C
   const body = JSON.stringify({ cids: cids.map(String) })
   const { signal } = upload
   const request = { path, type: 'application/json', body, signal } as const
-  return reportReceipts(upload, toOutcome(await upload.nodes.json(node, { ...request, ...POST })))
+  return readOutcome(upload, node, await upload.nodes.json(node, { ...request, ...POST }))
 }
 
-function reportReceipts(upload: Upload, outcome: Outcome): Outcome {
+/** Also reports the receipts, and records whether the node accepts compressed blocks. */
+function readOutcome(upload: Upload, node: NodeAt, reply: unknown): Outcome {
+  const outcome = toOutcome(reply)
+  node.acceptsCompressed = (reply as { acceptsCompressed?: unknown }).acceptsCompressed === true
   for (const receipt of outcome.receipts ?? []) upload.onReceipt?.(receipt)
   return outcome
 }

@@ -5,10 +5,10 @@ import { pipe } from 'it-pipe'
 import type { NodeAt, Nodes } from '../nodes/nodes.ts'
 import type { Outcome } from '../nodes/types.ts'
 import type { UploadBlock, UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
-import { addBlock, type Batch, carBody, createBuffers, isFull, newBatch } from './batch.ts'
+import { addBlock, type Batch, createBuffers, isFull, newBatch } from './batch.ts'
 import { withFailover } from './failover.ts'
 import { addOutcomes, checkCopies } from './outcome.ts'
-import { claimForName, claimStored, sendCar } from './requests.ts'
+import { claimForName, claimStored, sendBlocks } from './requests.ts'
 import { inBatches, sendWindowed } from './stages.ts'
 import type { Upload } from './state.ts'
 import { createUploadWindow, type UploadWindow } from './window.ts'
@@ -16,6 +16,7 @@ import { createUploadWindow, type UploadWindow } from './window.ts'
 // Loaded with this module, because each further chunk enlarges a web page's first download.
 export { readLossToken } from '../names/copy-count.ts'
 export { checkQuota } from './quota-check.ts'
+export { reclaimOn } from './reclaim.ts'
 export { pointNew, pointRef } from './set-name.ts'
 export { checkState } from './state-copies.ts'
 
@@ -131,14 +132,14 @@ async function sendTo(
   node: NodeAt,
   { batch, checksStored }: { batch: Batch; checksStored: boolean }
 ): Promise<Outcome[]> {
-  if (!checksStored) return [await sendCar(upload, node, carBody(batch))]
+  if (!checksStored) return [await sendBlocks(upload, node, { batch })]
   const claimed = await claimStored(upload, node, batch.cids)
   const absent = new Set(claimed.absent.map(String))
   const isNew = absent.size > 0 && claimed.absent.length === claimed.blocks
   upload.isAllNew = isNew && (isFull(batch) || batch.cids.length >= DEDUP_SAMPLE_BLOCKS)
   upload.first.resolve()
   if (absent.size === 0) return [claimed]
-  const sent = await sendCar(upload, node, carBody(batch, isNew ? undefined : absent))
+  const sent = await sendBlocks(upload, node, { batch, only: isNew ? undefined : absent })
   if (isNew) return [sent]
   // The absent blocks count with the receipts that they have got since.
   const short = claimed.short.filter(({ cid }) => !absent.has(`${cid}`))

@@ -3,9 +3,12 @@
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import type { SharedName } from '../names/ref-types.ts'
 import type { Kept } from '../names/retained-blocks.ts'
-import type { NodeAt, Nodes } from '../nodes/nodes.ts'
+import type { BlockCompressor, NodeAt, Nodes } from '../nodes/nodes.ts'
 import type { HeldReceipt } from '../nodes/types.ts'
 import type { Tally } from './outcome.ts'
+
+/** All upload requests are idempotent under the upload's id. */
+export const POST = { method: 'POST', repeatable: true } as const
 
 /** Progress callbacks. They count file bytes only, so they add up to the put's size. */
 export interface UploadWatcher {
@@ -63,4 +66,6 @@ export interface Upload {
   readonly first: PromiseWithResolvers<void>
   /** Whether the last deduplication check found nothing of a full batch stored. */
   isAllNew: boolean
+  /** Created for the first batch that is sent compressed. */
+  compressor?: BlockCompressor
 }

@@ -15,10 +15,8 @@ import { type Batch, carBody } from './batch.ts'
 import { claimTargetOf, type TargetOptions } from './claim-target.ts'
 import { withFailover } from './failover.ts'
 import { newTally, type Tally } from './outcome.ts'
-import { reclaimOn } from './reclaim.ts'
-import { POST } from './requests.ts'
 import type { PointDependencies, RefSetResult, RefToPoint } from './set-name.ts'
-import type { Upload, UploadWatcher } from './state.ts'
+import { POST, type Upload, type UploadWatcher } from './state.ts'
 
 /** A put below this size is inlined in the request that creates its name. */
 const INLINE_BYTES_MAX = 64 * 1024
@@ -121,7 +119,7 @@ export async function upload(
     const first = blocks.next()
     first.catch(() => {}) // `sendAll` awaits it
     // A page that only reads does not load it.
-    const { confirm, pointNew, sendAll } = await import('./send.ts')
+    const { confirm, pointNew, reclaimOn, sendAll } = await import('./send.ts')
     let named: RefWithReceipts | undefined
     const isPlain =
       retainRoot === undefined && onReceipt === undefined && rest.replicas === ref?.replicas && !ref?.backup
@@ -179,6 +177,7 @@ async function finish(
   const path = `/v1/uploads/${isLoose ? newUploadId() : upload.id}/finish${replicasQuery}`
   const body = JSON.stringify(options)
   const { signal } = upload
+  const { reclaimOn } = await import('./send.ts')
   const pin = await withFailover(upload, async (node) => {
     upload.nodesUsed.add(node)
     await reclaimOn(upload, node)
@@ -213,8 +212,8 @@ async function point(
   ref: RefToPoint,
   root: UploadRoot
 ): Promise<RefSetResult> {
+  const { checkState, pointRef, reclaimOn } = await import('./send.ts')
   await withFailover(upload, (node) => reclaimOn(upload, node))
-  const { checkState, pointRef } = await import('./send.ts')
   const state = await checkState(upload, ref, root)
   const pointed = await pointRef(deps, { ...ref, signal: upload.signal }, { root, state })
   await endClaims(upload)

@@ -21,6 +21,11 @@ const SLOW_MS = 500
 
 export const CONTENT_TYPES = { json: 'application/json', car: 'application/vnd.ipld.car' } as const
 
+/** A Content-Type, or an entry of Accept, in lower case and without its parameters. */
+export function mediaTypeOf(header: string | undefined): string | undefined {
+  return header?.split(';')[0]?.trim().toLowerCase()
+}
+
 const NOTHING = new Uint8Array(0)
 
 /** Security headers of every API response: no rendering as a page, no framing, no type sniffing. */

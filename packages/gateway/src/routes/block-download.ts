@@ -1,6 +1,9 @@
-/** Block download route: streams the requested blocks as a CAR, with read-ahead in bounded memory. */
+/**
+ * Block download route: streams the requested blocks as a CAR, with read-ahead in bounded memory. A client
+ * that accepts a compressed CAR gets each block in the form in which it is stored.
+ */
 
-import { type Block, carLength, carOf, cidOf, parseCid } from '@cairn/blocks'
+import { type CarSection, COMPRESSED_CAR_TYPE, carLength, carOf, cidOf, parseCid } from '@cairn/blocks'
 import { isRefName, NOT_WANTED, type PeerId, REF_NAME_BYTES_MAX } from '@cairn/core'
 import { blockBuffers, type CairnNode, type Semaphore, toJson } from '@cairn/node'
 import { CID_CHARS_MAX, CID_TEXT, check } from '@cairn/node/routes'
@@ -8,9 +11,17 @@ import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
 import type { TrackedTransfer } from '../http/admission.ts'
 import { fillWhileIdle } from '../http/idle-filler.ts'
-import { CONTENT_TYPES, disconnectSignal, flushed, readJson, toCairnError, write } from '../http/streams.ts'
+import {
+  CONTENT_TYPES,
+  disconnectSignal,
+  flushed,
+  mediaTypeOf,
+  readJson,
+  toCairnError,
+  write
+} from '../http/streams.ts'
 import { NEXT_BLOCK_BYTES } from '../http/upload-memory.ts'
-import { prefetchRemote } from './block-prefetch.ts'
+import { type GetBlock, prefetchRemote } from './block-prefetch.ts'
 import { type ServerContext, streamRoute } from './route.ts'
 
 /** Limit on the CIDs of a request, and so on the blocks of its response. */
@@ -36,7 +47,7 @@ const BODY = z.strictObject({
 
 // A read in spite of its method: the list of CIDs does not fit a URL.
 export const BLOCK_DOWNLOAD_ROUTE = streamRoute('blocks', 'POST /v1/blocks', {
-  summary: 'Returns blocks as a CAR, in the order requested.',
+  summary: 'Returns blocks as a CAR, in the order requested; compressed only if Accept names that type.',
   access: 'read',
   query: z.object({
     verify: z
@@ -51,7 +62,7 @@ export const BLOCK_DOWNLOAD_ROUTE = streamRoute('blocks', 'POST /v1/blocks', {
       )
   }),
   body: BODY,
-  response: { contentType: CONTENT_TYPES.car },
+  response: { contentType: [CONTENT_TYPES.car, COMPRESSED_CAR_TYPE] },
   run(request) {
     // Readers are identified by their connection, which usually stays open across retries.
     const { remoteAddress, remotePort } = request.req.socket
@@ -72,8 +83,6 @@ function messageBlock(message: object) {
 
 const HEARTBEAT = messageBlock({ type: 'heartbeat' })
 
-type Blocks = ReturnType<typeof parseBody>
-
 function parseBody(body: unknown) {
   const { cids, ref } = check(BODY, body)
   const [owner, name] = ref?.split('/') ?? []
@@ -89,24 +98,37 @@ async function sendBlocks(
   const signal = disconnectSignal(res)
   const memory = server.bulk.downloadMemory
   transfer.awaitClient()
-  const request = parseBody(await readJson(req, BODY_BYTES_MAX))
+  const { cids, ref } = parseBody(await readJson(req, BODY_BYTES_MAX))
   transfer.resume()
   signal.throwIfAborted() // a listener handles later aborts
-  const { blocks: fetched, dropReadAhead } = readAhead(node, request, { memory, signal, skipVerify })
+  const getPlain: GetBlock = async (cid, signal) => {
+    return { cid, bytes: await node.get(cid, { signal, ref, lent: true, asItIs: skipVerify }) }
+  }
+  const getStored: GetBlock = async (cid, signal) => {
+    return { cid, ...(await node.getStored(cid, { signal, ref, asItIs: skipVerify })) }
+  }
+  const compressed = acceptsCompressed(req.headers.accept)
+  const getBlock = compressed ? getStored : getPlain
+  const { blocks: fetched, dropReadAhead } = readAhead(node, cids, { getBlock, memory, signal })
   const { heartbeat, onBug } = server.heartbeat
   let length: number | undefined
   const filler = () => (length === undefined ? [HEARTBEAT] : [])
-  const blocks = heartbeats ? fillWhileIdle<Block>(fetched, heartbeat.signMs, filler) : fetched
+  const blocks = heartbeats ? fillWhileIdle<CarSection>(fetched, heartbeat.signMs, filler) : fetched
   try {
     // The first block is fetched before the headers are sent, so that a failure gets a proper error response.
     const first = await blocks.next()
     if (first.done !== true && first.value !== HEARTBEAT)
-      length = await lengthOf(node, request.cids, first.value)
+      length = await lengthOf(node, cids, { first: first.value, compressed })
     const lengthHeader = length === undefined ? {} : { 'content-length': length }
-    res.writeHead(200, { 'content-type': CONTENT_TYPES.car, ...lengthHeader })
+    const type = compressed && length === undefined ? COMPRESSED_CAR_TYPE : CONTENT_TYPES.car
+    res.writeHead(200, { 'content-type': type, ...lengthHeader })
     const failure: { error?: unknown } = {}
-    async function* sections(): AsyncGenerator<Block> {
-      yield* untilError(first, blocks, failure)
+    async function* sections(): AsyncGenerator<CarSection> {
+      for await (const section of untilError(first, blocks, failure)) {
+        // The length counts no frames, but a corrupt local copy may be replaced by a holder's compressed one.
+        const fits = length === undefined || section.uncompressedSize === undefined
+        yield fits ? section : await getPlain(section.cid, signal)
+      }
       if (!('error' in failure) || first.value !== HEARTBEAT) return
       yield messageBlock({ error: toCairnError(failure.error, onBug) }) // in place of the error response
       delete failure.error
@@ -127,11 +149,21 @@ async function sendBlocks(
   }
 }
 
-/** Content length, if all blocks are local. It lets the client allocate one buffer. */
-async function lengthOf(node: CairnNode, cids: readonly CID[], first: Block): Promise<number | undefined> {
+function acceptsCompressed(accept = ''): boolean {
+  const isRefused = (entry: string): boolean => /;\s*q=0(?:\.0*)?\s*$/i.test(entry)
+  return accept.split(',').some((entry) => mediaTypeOf(entry) === COMPRESSED_CAR_TYPE && !isRefused(entry))
+}
+
+/** Content length, if all blocks are local and uncompressed. It lets the client allocate one buffer. */
+async function lengthOf(
+  node: CairnNode,
+  cids: readonly CID[],
+  { first, compressed }: { first: CarSection; compressed: boolean }
+): Promise<number | undefined> {
+  if (first.uncompressedSize !== undefined) return undefined
   if (cids.length === 1) return carLength([], [{ cid: first.cid, size: first.bytes.length }])
   if (first.bytes.length < LOOKUP_BYTES_MIN) return undefined
-  const sizes = await node.sizes(cids)
+  const sizes = await node.sizes(cids, { skipCompressed: compressed })
   const blocks = cids.flatMap((cid, i) => {
     const size = sizes[i]
     return size === undefined ? [] : [{ cid, size }]
@@ -146,9 +178,9 @@ async function lengthOf(node: CairnNode, cids: readonly CID[], first: Block): Pr
  */
 function readAhead(
   node: CairnNode,
-  { cids, ref }: Blocks,
-  { memory, signal, skipVerify }: { memory: Semaphore; signal: AbortSignal; skipVerify: boolean }
-): { blocks: AsyncGenerator<Block, void>; dropReadAhead: () => void } {
+  cids: readonly CID[],
+  { getBlock, memory, signal }: { getBlock: GetBlock; memory: Semaphore; signal: AbortSignal }
+): { blocks: AsyncGenerator<CarSection, void>; dropReadAhead: () => void } {
   let fetching: Promise<Fetched>[] = []
   let lastReservation: Promise<unknown> = Promise.resolve()
   let next = 0
@@ -158,8 +190,6 @@ function readAhead(
   let controller = new AbortController()
   const onAbort = (): void => controller.abort(signal.reason)
   signal.addEventListener('abort', onAbort)
-  const getBlock = (cid: CID, signal: AbortSignal) =>
-    node.get(cid, { signal, ref, lent: true, asItIs: skipVerify })
   const remote = prefetchRemote(node, cids, getBlock, signal)
 
   const prefetch = (cid: CID): void => {
@@ -173,9 +203,9 @@ function readAhead(
     lastReservation = permit.catch(() => {}) // its own waiter below gets the error
     const fetched = permit.then(async (release) => {
       try {
-        const bytes = await remote.get(cid, prefetchSignal)
-        release(Math.max(0, NEXT_BLOCK_BYTES - bytes.length))
-        return { block: { cid, bytes }, release }
+        const block = await remote.get(cid, prefetchSignal)
+        release(Math.max(0, NEXT_BLOCK_BYTES - block.bytes.length))
+        return { block, release }
       } catch (error) {
         release()
         throw error
@@ -197,7 +227,7 @@ function readAhead(
     }
     fetching = []
   }
-  async function* blocks(): AsyncGenerator<Block, void> {
+  async function* blocks(): AsyncGenerator<CarSection, void> {
     try {
       while (next < cids.length || fetching.length > 0) {
         while (fetching.length < windowSize && next < cids.length) prefetch(cids[next++] as CID)
@@ -231,16 +261,16 @@ function readAhead(
 }
 
 interface Fetched {
-  block: Block
+  block: CarSection
   release: () => void
 }
 
 /** Yields `first` and the rest. An error goes to `failure`, because throwing would drop buffered output. */
 async function* untilError(
-  first: IteratorResult<Block, void>,
-  pending: AsyncGenerator<Block, void>,
+  first: IteratorResult<CarSection, void>,
+  pending: AsyncGenerator<CarSection, void>,
   failure: { error?: unknown }
-): AsyncGenerator<Block> {
+): AsyncGenerator<CarSection> {
   if (first.done === true) return
   yield first.value
   try {

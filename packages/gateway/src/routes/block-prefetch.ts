@@ -4,6 +4,7 @@
  * memory is taken as they arrive. The first that does not fit ends the prefetch.
  */
 import { setMaxListeners } from 'node:events'
+import type { CarSection } from '@cairn/blocks'
 import { NOT_WANTED } from '@cairn/core'
 import { blockBuffers, type CairnNode, createSemaphore, type Release } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
@@ -17,8 +18,8 @@ const LARGE_BYTES = 512 * 1024
 /** The prefetch begins when no block has been requested for this long, ms. On a LAN it would gain nothing. */
 const WAIT_MS = 20
 
-type GetBlock = (cid: CID, signal: AbortSignal) => Promise<Uint8Array>
-type Prefetched = { bytes: Uint8Array; release: Release } | undefined
+export type GetBlock = (cid: CID, signal: AbortSignal) => Promise<CarSection>
+type Prefetched = { section: CarSection; release: Release } | undefined
 
 /** `get` expects the very objects of `cids`, in their order. */
 export function prefetchRemote(
@@ -32,10 +33,10 @@ export function prefetchRemote(
   const prefetched = new Map<CID, Promise<Prefetched>>()
   const stopped = new AbortController()
   const stop = (): void => stopped.abort(NOT_WANTED)
-  const admit = (bytes: Uint8Array): Prefetched => {
-    const release = memory.tryAcquire(bytes.length)
-    if (release !== undefined) return { bytes, release }
-    blockBuffers.give(bytes)
+  const admit = (section: CarSection): Prefetched => {
+    const release = memory.tryAcquire(section.bytes.length)
+    if (release !== undefined) return { section, release }
+    blockBuffers.give(section.bytes)
     return void stop()
   }
   // After a failure, `get` reads the block itself, and reports the error.
@@ -62,9 +63,9 @@ export function prefetchRemote(
       prefetched.delete(cid)
       const block = await pending
       block?.release()
-      const bytes = block?.bytes ?? (await getBlock(cid, signal))
-      if (bytes.length >= LARGE_BYTES) clearTimeout(timer)
-      return bytes
+      const section = block?.section ?? (await getBlock(cid, signal))
+      if (section.bytes.length >= LARGE_BYTES) clearTimeout(timer)
+      return section
     },
     end() {
       clearTimeout(timer)
@@ -77,6 +78,6 @@ export function prefetchRemote(
 
 function discard(block: Prefetched): void {
   if (block === undefined) return
-  blockBuffers.give(block.bytes)
+  blockBuffers.give(block.section.bytes)
   block.release()
 }

@@ -1,13 +1,18 @@
-/** Block upload route: verifies the blocks of a CAR as they arrive, and stores them in batches. */
+/**
+ * Block upload route: verifies the blocks of a CAR, and stores them in batches. The frames of a compressed
+ * CAR are stored as they are, but every limit counts the blocks in them.
+ */
 
-import { type Block, keyOf, readCar } from '@cairn/blocks'
+import { type CarSection, COMPRESSED_CAR_TYPE, keyOf, readCar } from '@cairn/blocks'
+import { isSingleFrame, uncompressed } from '@cairn/blocks/hashing'
 import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
 import { blockBuffers, type Outcome, type PutBlock, type PutOptions, verifySoon } from '@cairn/node'
-import { outcome, PUT_QUERY, putOptionsIn, uploadIdIn } from '@cairn/node/routes'
+import { PUT_QUERY, putOptionsIn, uploadIdIn, uploadOutcome, withCompressionOffer } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
+import * as z from 'zod'
 import type { TrackedTransfer } from '../http/admission.ts'
 import { sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
-import { COPIED, readBody, tooLarge, withSizeLimit } from '../http/streams.ts'
+import { COPIED, mediaTypeOf, readBody, tooLarge, withSizeLimit } from '../http/streams.ts'
 import type { MemoryLease } from '../http/upload-memory.ts'
 import { type ServerContext, streamRoute } from './route.ts'
 
@@ -23,14 +28,25 @@ const SHORT_MAX = 100
 export const BLOCK_UPLOAD_ROUTE = streamRoute('send', 'POST /v1/uploads/:id/blocks', {
   summary: 'Uploads blocks. The client chooses the upload id: 32 hexadecimal digits.',
   scopes: ['put', 'name', 'add'],
-  query: PUT_QUERY,
+  query: PUT_QUERY.extend({
+    uncompressedBytes: z.coerce
+      .number()
+      .int()
+      .min(0)
+      .max(CAR_BYTES_MAX)
+      .optional()
+      .describe('of a compressed CAR: the total size of its blocks. Without it, more memory is reserved')
+  }),
   body: 'car',
-  response: outcome,
+  response: uploadOutcome,
   run(request) {
-    const { server, res, params, query } = request
+    const { node, server, res, params } = request
+    const { uncompressedBytes = CAR_BYTES_MAX, ...query } = request.query
     return server.bulk.admit(params.id, request, (transfer) => {
-      const store = ({ signal }: WorkContext) =>
-        receive(request, transfer, { ...putOptionsIn(query), signal })
+      const store = async ({ signal }: WorkContext) => {
+        const options = { ...putOptionsIn(query), signal }
+        return withCompressionOffer(node, await receive(request, transfer, { options, uncompressedBytes }))
+      }
       return sendWithHeartbeat(res, store, { ...server.heartbeat, afterBody: true })
     })
   }
@@ -39,26 +55,33 @@ export const BLOCK_UPLOAD_ROUTE = streamRoute('send', 'POST /v1/uploads/:id/bloc
 async function receive(
   { node, server, req, params }: ServerContext & { params: { id: string } },
   transfer: TrackedTransfer,
-  options: PutOptions & { signal: AbortSignal }
+  { options, uncompressedBytes }: { options: PutOptions & { signal: AbortSignal }; uncompressedBytes: number }
 ): Promise<Outcome> {
   const upload = node.upload(uploadIdIn(params))
   const bytesMax = CAR_BYTES_MAX + CAR_SLACK_BYTES
   const declared = Number(req.headers['content-length'] ?? bytesMax)
   if (declared > bytesMax) throw tooLarge(bytesMax)
+  const compressed = mediaTypeOf(req.headers['content-type']) === COMPRESSED_CAR_TYPE
+  const blockBytesMax = compressed ? uncompressedBytes : declared
 
   // A waiting request holds only its socket buffer, and an idle one reserves no memory.
   const body = await awaitFirstBytes(
     withIdleTracking(withSizeLimit(readBody(req, COPIED), bytesMax), transfer)
   )
-  const announcedBytes = Math.min(declared, BATCH_BYTES + BLOCK_BYTES_MAX)
+  const announcedBytes = Math.min(blockBytesMax, BATCH_BYTES + BLOCK_BYTES_MAX)
   const memory = await server.bulk.uploadMemory.reserve(transfer, options.signal, announcedBytes)
   try {
     const outcomes: Outcome[] = []
     const { verify, allVerified } = createVerifier()
-    const { blocks } = await readCar(body, { memory: blockBuffers.take, reused: true, verify })
-    for await (const batch of batchesOf(blocks, memory)) {
+    const { blocks } = await readCar(body, { memory: blockBuffers.take, reused: true, verify, compressed })
+    for await (const sections of batchesOf(blocks, memory, blockBytesMax)) {
       memory.pause()
       await allVerified()
+      const batch: PutBlock[] = compressed
+        ? await Promise.all(
+            sections.map((section) => finalBlockOf(section, node.network.compression === true))
+          )
+        : sections.map((block) => ({ ...block, verified: true }))
       const onReleased = (): void => {
         for (const { bytes } of batch) blockBuffers.give(bytes)
       }
@@ -121,14 +144,53 @@ function createVerifier(): {
   }
 }
 
-/** Splits the blocks into batches, each verified before it is yielded. */
-async function* batchesOf(blocks: AsyncIterable<Block>, memory: MemoryLease): AsyncGenerator<PutBlock[]> {
-  let batch: PutBlock[] = []
+/**
+ * The block of a section whose sender has decided whether to compress it. Anything but one whole frame is
+ * refused, because versions of Node disagree about it, and a holder might later take it for a corrupt copy.
+ * @throws CairnError BLOCK_CORRUPT, BUSY
+ */
+async function finalBlockOf(
+  { cid, bytes, uncompressedSize }: CarSection,
+  retainsFrame: boolean
+): Promise<PutBlock> {
+  if (uncompressedSize === undefined) return { cid, bytes, verified: true, isFinal: true }
+  const compressed = { bytes, uncompressedSize }
+  const block = isSingleFrame(bytes) ? await uncompressed(compressed) : undefined
+  if (block === undefined) {
+    throw new CairnError(
+      'BLOCK_CORRUPT',
+      `the frame of ${cid} does not decompress to ${uncompressedSize} bytes`,
+      {
+        hint: 'send it again, as one zstd frame without a checksum or dictionary, or uncompressed'
+      }
+    )
+  }
+  await verifySoon(keyOf(cid), block)
+  if (retainsFrame) return { cid, bytes: block, compressed, verified: true }
+  blockBuffers.give(bytes)
+  return { cid, bytes: block, verified: true }
+}
+
+/** Splits the sections into batches. @throws CairnError TOO_LARGE if their blocks exceed `bytesMax` */
+async function* batchesOf(
+  sections: AsyncIterable<CarSection>,
+  memory: MemoryLease,
+  bytesMax: number
+): AsyncGenerator<CarSection[]> {
+  let batch: CarSection[] = []
   let bytes = 0
-  for await (const block of blocks) {
-    batch.push({ ...block, verified: true })
-    bytes += block.bytes.length
-    const hasCapacity = memory.add(block.bytes.length)
+  let totalBytes = 0
+  for await (const section of sections) {
+    const size = section.uncompressedSize ?? section.bytes.length
+    totalBytes += size
+    if (totalBytes > bytesMax) {
+      throw new CairnError('TOO_LARGE', `the blocks of the CAR exceed ${bytesMax} bytes uncompressed`, {
+        hint: 'send fewer blocks at once, and give their total size as uncompressedBytes'
+      })
+    }
+    batch.push(section)
+    bytes += size
+    const hasCapacity = memory.add(size)
     if (hasCapacity && bytes < BATCH_BYTES && batch.length < BATCH_BLOCKS) continue
     yield batch
     batch = []

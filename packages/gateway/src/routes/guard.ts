@@ -4,12 +4,13 @@
  * guessing. The only state is the failure count, whose clock is injected.
  */
 import type { IncomingMessage } from 'node:http'
+import { COMPRESSED_CAR_TYPE } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import type { Match, Principal, Route } from '@cairn/node/routes'
 import { createTokenCheck } from '../http/bearer-token.ts'
 import { hostName, isAddress, LOOPBACK, schemeOf } from '../http/host.ts'
-import { CONTENT_TYPES } from '../http/streams.ts'
+import { CONTENT_TYPES, mediaTypeOf } from '../http/streams.ts'
 import { checkScope } from '../http/token-scopes.ts'
 
 /** Types that a cross-site form or `fetch` can send without asking first (Fetch standard, 2.2.2). */
@@ -77,13 +78,13 @@ function targetName({ route, params: { name } }: Match): string | undefined {
 
 function checkContentType(contentType: string | undefined, route: Route): void {
   if (route.method === 'GET' || route.body === 'file') return // a cross-site form cannot send the token
-  const type = contentType?.split(';')[0]?.trim().toLowerCase()
+  const type = mediaTypeOf(contentType)
   if (route.body === 'none') {
     if (type === undefined || !FORM_TYPES.includes(type)) return
     throw new CairnError('BAD_REQUEST', 'this route takes no form', { hint: 'send no body' })
   }
   const wanted = CONTENT_TYPES[route.body]
-  if (type === wanted) return
+  if (type === wanted || (route.body === 'car' && type === COMPRESSED_CAR_TYPE)) return
   throw new CairnError('BAD_REQUEST', `the content type must be ${wanted}, but is ${type ?? 'missing'}`, {
     hint: `send "content-type: ${wanted}"`
   })

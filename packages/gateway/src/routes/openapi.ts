@@ -1,4 +1,5 @@
 /** OpenAPI 3.1 description, generated from the route definitions. */
+import { COMPRESSED_CAR_TYPE } from '@cairn/blocks'
 import type { Route, RouteDoc } from '@cairn/node/routes'
 import * as z from 'zod'
 import { LINES_TYPE } from '../http/heartbeat.ts'
@@ -115,13 +116,14 @@ function queryParameters(query: z.ZodObject | undefined, schemas: Named): Operat
 
 function bodyOf(body: NonNullable<RouteDoc['body']>, schemas: Named): Content {
   if (typeof body === 'object') return { [CONTENT_TYPES.json]: { schema: schemaOf(body, schemas) } }
-  if (body === 'car') return { [CONTENT_TYPES.car]: {} }
+  if (body === 'car') return { [CONTENT_TYPES.car]: {}, [COMPRESSED_CAR_TYPE]: {} }
   return { 'application/octet-stream': {}, ...(body === 'files' ? { 'multipart/form-data': {} } : {}) }
 }
 
 function contentOf(response: NonNullable<RouteDoc['response']>, schemas: Named): Content | undefined {
   if (response === 'no-content') return undefined
-  if ('contentType' in response) return { [response.contentType]: {} }
+  if ('contentType' in response)
+    return Object.fromEntries([response.contentType].flat().map((type) => [type, {}]))
   if ('lines' in response) return { [LINES_TYPE]: { schema: schemaOf(response.lines, schemas) } }
   return { [CONTENT_TYPES.json]: { schema: schemaOf(response, schemas) } }
 }

@@ -266,7 +266,8 @@ function checkAnswer(
   { status, type, body }: Answer
 ): void {
   const { content = {} } = operation.responses[status] ?? operation.responses.default ?? {}
-  assert.equal(type === undefined ? [] : [type], Object.keys(content), operation.operationId)
+  // Any further type is sent only on request.
+  assert.equal(type === undefined ? [] : [type], Object.keys(content).slice(0, 1), operation.operationId)
   const schema = content[type ?? '']?.schema
   if (schema === undefined || body === undefined || operation.operationId === 'openapi') return
   const full = JSON.stringify({ ...schema, $defs: components.schemas })

@@ -221,6 +221,7 @@ export function loneNode({
       if (bytes === undefined) throw new CairnError('NO_PROVIDER', `no member holds ${cid}`, { hint: 'wait' })
       return bytes
     },
+    getStored: async (cid, options) => ({ bytes: await lone.get(cid, options) }),
     sizes: async (cids) => cids.map((cid) => blocks.get(keyOf(cid))?.length),
     status: async () => ({
       ...safety(),

@@ -113,8 +113,13 @@ export function someBlocks(count: number, size: number): Block[] {
   })
 }
 
-export function send(at: Served, body: Uint8Array, query = ''): Promise<Answer> {
-  const headers = { authorization: `Bearer ${at.node.token}`, 'content-type': 'application/vnd.ipld.car' }
+export function send(
+  at: Served,
+  body: Uint8Array,
+  query = '',
+  type = 'application/vnd.ipld.car'
+): Promise<Answer> {
+  const headers = { authorization: `Bearer ${at.node.token}`, 'content-type': type }
   return ask(`${at.url}/v1/uploads/${ID}/blocks${query}`, { method: 'POST', headers, body })
 }
 

@@ -3,6 +3,7 @@
 import type {
   Ack,
   Block,
+  CarSection,
   Connectivity,
   DagStatus,
   FsckProgress,
@@ -66,6 +67,13 @@ export interface PutOptions {
 /** A block to store. The store verifies it against its CID unless the caller just did and sets `verified`. */
 export interface PutBlock extends Block {
   verified?: true
+  /**
+   * The same block as one zstd frame, which the holders store instead. `verified` covers it too. The node
+   * takes over its buffer.
+   */
+  compressed?: { bytes: Uint8Array; uncompressedSize: number }
+  /** The sender has decided whether to compress the block, so the node does not try. */
+  isFinal?: true
 }
 
 export interface ClaimForOptions extends Pick<PutOptions, 'replicas'> {
@@ -246,8 +254,10 @@ export interface CairnNode {
    * @throws NO_PROVIDER, BLOCK_CORRUPT, or the signal's reason
    */
   get(cid: CID, options?: GetBlockOptions): Promise<Uint8Array>
-  /** The size in bytes of each block that is on this disk. */
-  sizes(cids: readonly CID[]): Promise<(number | undefined)[]>
+  /** Like `get` with `lent`, but a block that is stored compressed is returned as its zstd frame. */
+  getStored(cid: CID, options?: Omit<GetBlockOptions, 'lent'>): Promise<Omit<CarSection, 'cid'>>
+  /** The size in bytes of each block that is on this disk. `skipCompressed` omits those stored compressed. */
+  sizes(cids: readonly CID[], options?: { skipCompressed?: boolean }): Promise<(number | undefined)[]>
   /** The storage retained by each name and pin, for all owners. @throws TOO_LARGE */
   usage(options?: WorkOptions): Promise<UsageReport>
   /** Refs: mutable, replicated pointers to content. */

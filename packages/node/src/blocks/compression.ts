@@ -1,6 +1,7 @@
 /**
  * Compression of a put's blocks on the node where they enter the network. Holders store each block in the
- * form in which it arrives, so compression is attempted once however many replicas there are.
+ * form in which it arrives, so compression is attempted once however many replicas there are. A
+ * client that has made that attempt itself marks its blocks as final.
  */
 import { createLru } from '@cairn/core'
 import { type Compressed, type Compressor, createCompressor } from '@cairn/store'
@@ -19,7 +20,9 @@ export function createUploadCompressor(): UploadCompressor {
   return async (upload, blocks) => {
     const compressor = compressors.get(upload) ?? createCompressor()
     compressors.set(upload, compressor)
-    const frames = await compressor(blocks.map(({ bytes }) => bytes))
+    const frames = await compressor(
+      blocks.map(({ bytes, compressed, isFinal }) => (compressed || isFinal ? undefined : bytes))
+    )
     return blocks.map((block, i) => (frames[i] === undefined ? block : { ...block, compressed: frames[i] }))
   }
 }

@@ -72,6 +72,8 @@ interface State {
   readLocal(key: BlockKey): Promise<Uint8Array | undefined>
   /** Reads a local block without verifying it. */
   readUnverified(key: BlockKey): Promise<Uint8Array | undefined>
+  /** Reads a local block as it is stored, without verifying it. */
+  readStored(key: BlockKey): Promise<StoredBytes | undefined>
   /** Asks core to fetch a block from other nodes. */
   want(block: Wanted): void
 }
@@ -128,11 +130,22 @@ export function createReads(shell: () => ReadsDeps): Reads {
     ),
     readLocal: readLocal(false),
     readUnverified: readLocal(true),
+    readStored: batched((keys: readonly BlockKey[]) => shell().store.read(keys), {
+      max: LOOKUP_BATCH_MAX,
+      schedule: setImmediate
+    }),
     want: (wanted) => void want(wanted)
   }
   return {
     get: async (cid, signal, ref, asItIs = false) =>
       (await readBlock(state, cid, { key: keyOf(cid), ref }, { signal, asItIs })).bytes,
+    stored: (cid, { signal, ref, asItIs = false }) =>
+      readBlock(
+        state,
+        cid,
+        { key: keyOf(cid), ref },
+        { signal, asItIs, isReplica: true, retainsFrame: true }
+      ),
     forwarded: (key, forwarder, signal) =>
       readBlock(state, cidOfKey(key, 'raw'), { key, forwarder }, { signal, isReplica: true }),
     replica: (cid, signal) => readBlock(state, cid, { key: keyOf(cid) }, { signal, isReplica: true }),
@@ -167,21 +180,46 @@ function wantAll(shell: ReadsDeps, blocks: readonly Wanted[]): void {
   }
 }
 
+interface ReadOptions {
+  signal: AbortSignal | undefined
+  /** A local block is not verified. */
+  asItIs?: boolean
+  /** A local block is not decompressed. */
+  retainsFrame?: boolean
+  /** As in `Waiting`. */
+  isReplica?: boolean
+}
+
+/** A local block in its stored form. Undefined if it is absent or corrupt. */
+async function storedLocally(state: State, key: BlockKey, asItIs: boolean): Promise<StoredBytes | undefined> {
+  const held = await state.readStored(key)
+  if (held === undefined) return undefined
+  const stored = { bytes: held.bytes, uncompressedSize: held.uncompressedSize }
+  if (asItIs) return stored
+  const block = await verifiedBlock(key, stored, true)
+  if (block !== undefined && block !== stored.bytes) blockBuffers.give(block)
+  if (block !== undefined) return stored
+  // The store's own verification retries the read, and deletes and reports a corrupt copy.
+  const bytes = await state.readLocal(key)
+  return bytes && { bytes }
+}
+
 async function readBlock(
   state: State,
   cid: CID,
   wanted: Wanted,
-  {
-    signal,
-    asItIs,
-    isReplica = false
-  }: { signal: AbortSignal | undefined; asItIs?: boolean; isReplica?: boolean }
+  { signal, asItIs = false, retainsFrame = false, isReplica = false }: ReadOptions
 ): Promise<StoredBytes> {
   signal?.throwIfAborted()
   state.shell().usable()
   const { key, forwarder } = wanted
-  const local = await (asItIs ? state.readUnverified(key) : state.readLocal(key))
-  if (local !== undefined) return { bytes: local }
+  if (retainsFrame) {
+    const stored = await storedLocally(state, key, asItIs)
+    if (stored !== undefined) return stored
+  } else {
+    const bytes = await (asItIs ? state.readUnverified(key) : state.readLocal(key))
+    if (bytes !== undefined) return { bytes }
+  }
   signal?.throwIfAborted() // it may have been aborted meanwhile, before there was a listener
   state.shell().usable()
   const { promise, resolve, reject } = Promise.withResolvers<StoredBytes>()

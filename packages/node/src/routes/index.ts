@@ -19,7 +19,14 @@ export * from './match.ts'
 export { API_VERSION } from './node.ts'
 export * from './route.ts'
 export * from './schemas.ts'
-export { outcome, PUT_QUERY, putOptionsIn, uploadIdIn } from './uploads.ts'
+export {
+  outcome,
+  PUT_QUERY,
+  putOptionsIn,
+  uploadIdIn,
+  uploadOutcome,
+  withCompressionOffer
+} from './uploads.ts'
 
 export const SHARED_ROUTES = [
   ...NODE_ROUTES,

@@ -42,10 +42,10 @@ export interface Route {
 export interface RouteDoc<Query = z.ZodObject, Body = z.ZodType> {
   summary: string
   query?: Query
-  /** The schema of a JSON body, or the kind of a raw one. `files` is a file or a multipart form. */
+  /** The schema of a JSON body, or the kind of a raw one. `car` may be compressed; `files` may be a form. */
   body?: Body | 'car' | 'file' | 'files'
   /** JSON, by default `{}`; NDJSON, whose last line is this or an `error`; bytes of a type; or status 204. */
-  response?: z.ZodType | { lines: z.ZodType } | { contentType: string } | 'no-content'
+  response?: z.ZodType | { lines: z.ZodType } | { contentType: string | readonly string[] } | 'no-content'
 }
 
 /** A request that has matched a route, before validation. */

@@ -2,7 +2,7 @@
 import { parseCid } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import * as z from 'zod'
-import type { Outcome, PutOptions } from '../api/index.ts'
+import type { CairnNode, Outcome, PutOptions } from '../api/index.ts'
 import { mayOnlyAdd } from './add-only.ts'
 import { pin } from './pins.ts'
 import { route } from './route.ts'
@@ -47,6 +47,15 @@ export const outcome = shapeOf<Outcome>()(
   'Outcome'
 )
 
+/** The response of `keep` and `send`, from which a client learns whether to compress its next blocks. */
+export const uploadOutcome = outcome.extend({
+  acceptsCompressed: flag.optional().describe('whether the node stores the frames of a compressed CAR')
+})
+
+export function withCompressionOffer({ network }: Pick<CairnNode, 'network'>, result: Outcome) {
+  return network.compression === true ? { ...result, acceptsCompressed: true } : result
+}
+
 export const UPLOAD_ROUTES = [
   route('keep', 'POST /v1/uploads/:id/keep', {
     summary: 'Claims blocks that are already stored, and returns those that must be sent.',
@@ -54,9 +63,12 @@ export const UPLOAD_ROUTES = [
     query: PUT_QUERY,
     body: CIDS,
     bodyBytesMax: CIDS_BODY_BYTES_MAX,
-    response: outcome,
-    run: ({ node, params, query, body, work }) =>
-      node.upload(uploadIdIn(params)).keep(body.cids.map(parseCid), { ...putOptionsIn(query), ...work })
+    response: uploadOutcome,
+    async run({ node, params, query, body, work }) {
+      const upload = node.upload(uploadIdIn(params))
+      const kept = await upload.keep(body.cids.map(parseCid), { ...putOptionsIn(query), ...work })
+      return withCompressionOffer(node, kept)
+    }
   }),
   route('check-quota', 'POST /v1/quota', {
     summary: 'Checks that blocks could fit the quota of a public network, and stores nothing.',

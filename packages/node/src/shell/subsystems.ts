@@ -25,10 +25,12 @@ import type { MirrorRequest, PromoteRequest, Promotion } from '../api/mirrors.ts
 import type {
   ClaimForOptions,
   DamageStatus,
+  GetBlockOptions,
   NetworkScrub,
   NodeClock,
   OnWork,
   Outcome,
+  PutBlock,
   PutOptions,
   ScrubOptions,
   SizedBlock
@@ -45,6 +47,8 @@ export interface Reads {
    * @throws CairnError NO_PROVIDER, BLOCK_CORRUPT
    */
   get(cid: CID, signal?: AbortSignal, ref?: RefName, asItIs?: boolean): Promise<Uint8Array>
+  /** Like `get`, but the block keeps the form in which it is stored, here or on another node. */
+  stored(cid: CID, options: Omit<GetBlockOptions, 'lent'>): Promise<StoredBytes>
   /**
    * Reads a block of a write from its forwarder: verified, but in the form in which it is stored.
    * @throws CairnError NO_PROVIDER, BLOCK_CORRUPT
@@ -169,7 +173,7 @@ export type Claimant = Pick<Change, 'kind' | 'id' | 'sequence' | 'live'> & {
 }
 
 /** A block to store. Without bytes, its holders must already have it. */
-export interface Pending {
+export interface Pending extends Pick<PutBlock, 'compressed' | 'isFinal'> {
   cid: CID
   bytes?: Uint8Array
   /** The bytes were just verified against the CID. */

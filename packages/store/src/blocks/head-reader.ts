@@ -65,8 +65,10 @@ export class HeadReader {
     if (row?.block === undefined || this.#isLost(key)) return undefined
     const { block } = row
     const claims = sharedClaims(row.claims)
-    const head = { key, size: logicalSize(block), replicas: replicasOf(claims), claims }
-    return isMirrored(row.claims) ? { ...head, mirrored: true } : head
+    const head: BlockHead = { key, size: logicalSize(block), replicas: replicasOf(claims), claims }
+    if (isMirrored(row.claims)) head.mirrored = true
+    if (block.uncompressedSize) head.compressed = true
+    return head
   }
 
   async mirroredSizes(keys: readonly BlockKey[], claimant: string): Promise<(number | undefined)[]> {

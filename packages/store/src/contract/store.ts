@@ -62,6 +62,8 @@ export interface BlockHead {
   claims: readonly ClaimHead[]
   /** A local mirror retains the block, so it must not be trimmed. */
   mirrored?: true
+  /** It is stored as a zstd frame. `size` is still that of the block. */
+  compressed?: true
 }
 
 /** A block as it is sent to another node. */
