@@ -40,6 +40,7 @@ import { knownOf, performCollect } from './collect.ts'
 import { createDisk, listSlot, SYNC_MS } from './disk.ts'
 import { performExpiry, proofBy } from './lease-expiry.ts'
 import { createMirrorWorld, performMirror } from './mirrors.ts'
+import { checkPath, closeIfSevered, improvePath } from './paths.ts'
 import { createRefWorld, performRef, refsOf } from './refs.ts'
 import { performRelease, recordReleaseMessages, runIdOf } from './release.ts'
 import { addressOf, reach, reserve } from './routers.ts'
@@ -326,6 +327,8 @@ const ACTS: Acts = {
   'forget-claims': performCollect,
   reach,
   reserve,
+  'improve-path': improvePath,
+  'check-path': checkPath,
   'put-settled': ({ puts }, _node, { put: id, blocks }) => {
     const done = puts.get(id) as Put
     done.settled = blocks
@@ -358,7 +361,9 @@ const ACTS: Acts = {
   'make-challenge': performAudit,
   prove: performAudit,
   fault: performAudit,
-  member({ deaths, nowMs }, node, { member: { state, id }, was }) {
+  member(cluster, node, { member: { state, id }, was }) {
+    const { deaths, nowMs } = cluster
+    if (state === 'dead') closeIfSevered(cluster, node, id)
     if (state === 'dead' && was !== state) deaths.push({ by: node, of: nodeOf(id), atMs: nowMs })
   },
   'read-finished': ({ mirrors, reads, nodes, forwarded }, node, { key, found }) => {

@@ -1,18 +1,16 @@
 /** Simulated reservations on relays, witnesses' observations, and restarts of routers. */
 import type { PeerId } from '@cairn/core'
-import { canDial, observedHost } from '../engine/nat.ts'
-import { disconnectAll, reaches } from '../engine/network.ts'
+import { canDial, observedHost, pairOf } from '../engine/nat.ts'
+import { disconnect, reaches } from '../engine/network.ts'
 import { dial, feed, nodeOf, peerOf } from '../engine/simulation.ts'
 import { type Cluster, later } from './state.ts'
 
 export function reserve(cluster: Cluster, node: number, { relay }: { relay: PeerId }): void {
   const { network, nowMs } = cluster
-  const { reservations } = network.nat
   const to = nodeOf(relay)
   const readyMs = canDial(network.nat, node, to) ? dial(cluster, node, to) : undefined
   later(cluster, node, (readyMs ?? nowMs) - nowMs + 2 * network.link.delayMsMax, () => {
     const isGranted = readyMs !== undefined && cluster.nodes[to]?.up === true && reaches(network, node, to)
-    if (isGranted) reservations.set(to, (reservations.get(to) ?? new Set<number>()).add(node))
     feed(cluster, node, { type: 'reserved', relay, isGranted })
   })
 }
@@ -31,13 +29,18 @@ export function reach(cluster: Cluster, node: number, { peer }: { peer: PeerId }
   })
 }
 
-/** Breaks all connections of the nodes behind a router, which then has the address of the router `next`. */
+/**
+ * Breaks all connections of the nodes behind a router, which then has the address of the router `next`.
+ * Nobody notices the end of a punched one.
+ */
 export function restartRouter(cluster: Cluster, router: number, next = router): void {
   const { network } = cluster
   for (const [node, own] of network.nat.routers) {
     if (own !== router) continue
     network.nat.routers.set(node, next)
-    for (const peer of disconnectAll(network, node)) {
+    for (const peer of [...(network.links[node] ?? [])]) {
+      if (network.nat.punched.delete(pairOf(node, peer))) continue
+      disconnect(network, node, peer)
       later(cluster, node, 0, () => feed(cluster, node, { type: 'disconnected', peer: peerOf(peer) }))
       later(cluster, peer, 0, () => feed(cluster, peer, { type: 'disconnected', peer: peerOf(node) }))
     }

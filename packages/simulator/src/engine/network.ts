@@ -3,7 +3,7 @@
  */
 
 import { pick, type Random } from '@cairn/core'
-import { createNat, type Nat, needsCircuit, relayBetween } from './nat.ts'
+import { closePath, createNat, isSevered, type Nat, relayBetween } from './nat.ts'
 
 export interface Link {
   delayMsMin: number
@@ -128,10 +128,13 @@ export function occupy(
 }
 
 export function reaches(network: Network, from: number, to: number): boolean {
-  if (network.nat.routers.size > 0 && needsCircuit(network.nat, from, to)) {
-    const relay = relayBetween(network.nat, from, to)
-    return relay !== undefined && reaches(network, from, relay) && reaches(network, relay, to)
-  }
+  if (isSevered(network.nat, from, to)) return false
+  const relay = relayBetween(network.nat, from, to)
+  if (relay === undefined) return isUncut(network, from, to)
+  return isUncut(network, from, relay) && isUncut(network, relay, to)
+}
+
+function isUncut(network: Network, from: number, to: number): boolean {
   return network.sides[from] === network.sides[to] && !network.cuts.has(from * network.sides.length + to)
 }
 
@@ -189,6 +192,7 @@ export function connect(network: Network, a: number, b: number): void {
 export function disconnect(network: Network, a: number, b: number): void {
   network.links[a]?.delete(b)
   network.links[b]?.delete(a)
+  closePath(network.nat, a, b)
 }
 
 /** Closes all connections of a node and returns its former peers. */

@@ -10,14 +10,16 @@ import {
   type DialRoute,
   dequeue,
   enqueue,
+  judgeRelayed,
   nextMs,
   type PeerId,
   type Queue,
   type Random,
+  type RouteFailures,
   seeded
 } from '@cairn/core'
 import { FNV_PRIME, folded } from './hash.ts'
-import { canDial, needsCircuit, observedHost, openCircuit, relayBetween, stopRelaying } from './nat.ts'
+import { canDial, circuitsThrough, needsCircuit, observedHost, openCircuit, relayBetween } from './nat.ts'
 import {
   connect,
   copies,
@@ -41,6 +43,7 @@ export type NetworkEvent<Message> =
   | { type: 'disconnected'; peer: PeerId }
   | { type: 'dialled-anew'; peer: PeerId; reached: boolean; host?: string | undefined }
   | { type: 'path'; peer: PeerId; path: ConnectionPath }
+  | { type: 'path-failed'; peer: PeerId; reasons: RouteFailures }
   | { type: 'unreached'; peer: PeerId }
 
 /** The actions that the simulator performs for a core. Others only go to `observe`. */
@@ -186,11 +189,11 @@ export function kill<M, E, A>(sim: Simulation<M, E, A>, node: number): void {
   record(sim, node, 'kill')
   state.up = false
   state.boot++
-  for (const peer of disconnectAll(sim.network, node)) {
-    // Otherwise the peer's socket stays open and silent.
-    if (reaches(sim.network, node, peer)) reportClosed(sim, peer, node)
-  }
-  for (const [a, b] of stopRelaying(sim.network.nat, node)) {
+  // The sockets of the other peers stay open and silent.
+  const reached = [...(sim.network.links[node] ?? [])].filter((peer) => reaches(sim.network, node, peer))
+  disconnectAll(sim.network, node)
+  for (const peer of reached) reportClosed(sim, peer, node)
+  for (const [a, b] of circuitsThrough(sim.network.nat, node)) {
     disconnect(sim.network, a, b)
     reportClosed(sim, a, b)
     reportClosed(sim, b, a)
@@ -337,7 +340,7 @@ function send<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number, messa
 }
 
 function transmit<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number, bytes: Uint8Array): void {
-  if (!isConnected(sim.network, from, to)) return
+  if (!isConnected(sim.network, from, to) || isRefusedByRelay(sim, from, to, bytes.length)) return
   const { boot } = at(sim, to)
   occupyRouters(sim.network, { from, to, bytes: bytes.length }, sim.nowMs)
   for (const delay of copies(sim.network, from, to)) {
@@ -348,6 +351,12 @@ function transmit<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number, b
       deliver(sim, to, { type: 'message', from: peerOf(from), message })
     })
   }
+}
+
+function isRefusedByRelay<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number, bytes: number) {
+  const { nat } = sim.network
+  const allowance = nat.allowances.get(relayBetween(nat, from, to) ?? -1)
+  return allowance !== undefined && judgeRelayed(allowance, peerOf(to), bytes, sim.nowMs) === 'refused'
 }
 
 /** Connects two nodes if necessary. Returns when the connection is ready, or undefined if unreachable. */
@@ -365,7 +374,11 @@ export function dial<M, E, A>(
   if (!callee.up || callee.frozenUntilMs > sim.nowMs) return undefined
   if (!canDial(network.nat, from, to)) {
     const route = caller.core.routesTo?.(peerOf(to), addresses).find((one) => mayUse(sim, from, to, one))
-    if (route === undefined) return undefined
+    if (route === undefined) {
+      const failure = { type: 'path-failed', peer: peerOf(to), reasons: { direct: 'no answer' } } as const
+      enqueue(sim.queue, sim.nowMs + 1, () => isConnected(network, from, to) || deliver(sim, from, failure))
+      return undefined
+    }
     if (route.type !== 'relay') return requestReversal(sim, from, to)
     // Otherwise the callee replaces the circuit at once.
     if (needsCircuit(network.nat, from, to)) openCircuit(network.nat, from, to, nodeOf(route.relay))
@@ -395,8 +408,11 @@ function mayUse<M, E, A>(sim: Simulation<M, E, A>, from: number, to: number, rou
   const { network } = sim
   if (route.type !== 'relay') return route.type === 'reversal' && canDial(network.nat, to, from)
   const relay = nodeOf(route.relay)
-  const isReserved = network.nat.reservations.get(relay)?.has(to) && isConnected(network, relay, to)
-  return isReserved === true && canDial(network.nat, from, relay) && dial(sim, from, relay) !== undefined
+  const isLeg = (end: number) =>
+    isConnected(network, relay, end) && relayBetween(network.nat, relay, end) === undefined
+  return (
+    isLeg(to) && (isLeg(from) || (canDial(network.nat, from, relay) && dial(sim, from, relay) !== undefined))
+  )
 }
 
 /** Returns when the callee should have connected: after two messages and up to two dials. */
