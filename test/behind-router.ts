@@ -1,6 +1,6 @@
 /**
- * Three homes behind different kinds of NAT, and a server with one open port and almost no space. Needs root,
- * iproute2 and nftables; no packet leaves the namespaces.
+ * Three homes behind different kinds of NAT, on lines of different lengths, and a server with one open port
+ * and almost no space. Needs root, iproute2 and nftables; no packet leaves the namespaces.
  */
 // limit: 480 s
 // beside others
@@ -13,7 +13,7 @@ import { expectCopies, makeTree, treeOf } from './support/data.ts'
 import { eventually } from './support/eventually.ts'
 import { run, WHY_NO_SPACES } from './support/netns.ts'
 import { cairn, kill, type Node, stop, withNodes } from './support/nodes.ts'
-import { HOME_IP, OUTSIDE_IP, type Site, withRouters } from './support/router.ts'
+import { OUTSIDE_IP, type Site, withRouters } from './support/router.ts'
 
 const REPAIR_MS = 120_000
 /** Half a minute to notice a lost connection, and several rounds of reachability checks of up to 20 s. */
@@ -37,18 +37,25 @@ async function peersOf(node: Node): Promise<PeerInfo[]> {
     .map((line) => JSON.parse(line) as PeerInfo)
 }
 
-/** Waits until a node sees each of these nodes at its site, connected by the expected path. */
+function bestPath(a: Site | undefined, b: Site): PeerInfo['path'] {
+  if (a === b) return 'lan'
+  return a?.kind === 'random' || b.kind === 'random' ? 'relayed' : 'punched'
+}
+
+/** Waits until a node sees each of the others at its site, connected by the best path. */
 async function expectPaths(by: Node, relay: Node, sites: ReadonlyMap<Node, Site>): Promise<void> {
-  const expected = [...sites].map(([{ id }, site]) => {
-    const via = site === sites.get(by) ? undefined : relay.id
-    return JSON.stringify([id, 'alive', true, `site ${site.externalIp}`, [relay.id], via])
+  const others = [...sites].filter(([node]) => node !== by)
+  const expected = others.map(([{ id }, site]) => {
+    const path = bestPath(sites.get(by), site)
+    const via = path === 'relayed' ? relay.id : undefined
+    return JSON.stringify([id, 'alive', path, `site ${site.externalIp}`, [relay.id], via])
   })
   await eventually(
     `${by.name} is connected to all homes`,
     NOTICE_MS,
     async (report) => {
-      const seen = (await peersOf(by)).map(({ id, state, connected, zone, relays, via }) =>
-        JSON.stringify([id, state, connected, zone, relays, via])
+      const seen = (await peersOf(by)).map(({ id, state, path, zone, relays, via }) =>
+        JSON.stringify([id, state, path, zone, relays, via])
       )
       report(seen.join('\n'))
       return expected.every((one) => seen.includes(one)) ? true : undefined
@@ -72,13 +79,19 @@ async function healthy(node: Node): Promise<void> {
 
 const router = suite('behind a router')
 
-router('homes store for each other through a relay, also after its restart and a new address', async () => {
+router('homes punch or use a relay, also after its restart and a new address', async () => {
   if (WHY_NO_SPACES !== undefined) return console.log(`SKIPPED: ${WHY_NO_SPACES}`)
-  await withRouters(['ordinary', 'random', 'double'], (outside, all) =>
+  await withRouters(['resetting', 'random', 'double'], (outside, all) =>
     withNodes(async (world) => {
-      const [ordinary, random, double] = all as [Site, Site, Site]
+      const [resetting, random, double] = all as [Site, Site, Site]
       const firewall = 'type filter hook input priority 0; iif != lo tcp dport != 4001 ct state new drop;'
       run('ip', 'netns', 'exec', outside, 'nft', `table ip wall { chain in { ${firewall} }; }`)
+      // Every home has the same addresses in its LAN, and on the bridge of its virtual machines.
+      for (const { home } of all) {
+        run('ip', '-n', home, 'link', 'add', 'virbr0', 'up', 'type', 'veth', 'peer', 'name', 'guest')
+        run('ip', '-n', home, 'link', 'set', 'guest', 'up')
+        run('ip', '-n', home, 'address', 'add', '192.168.122.1/24', 'dev', 'virbr0')
+      }
       const flags = ['--capacity', '32MiB', '--listen', `${OUTSIDE_IP}:4001`]
       const server = await world.start('server', { netns: outside, flags })
       const invite = (await ask(server, 'invite')).stdout.trim()
@@ -87,14 +100,14 @@ router('homes store for each other through a relay, also after its restart and a
         const node = await world.start(name, {
           netns: site.home,
           join: invite,
-          flags: ['--listen', `${HOME_IP}:${port}`]
+          flags: ['--listen', `0.0.0.0:${port}`]
         })
         sites.set(node, site)
         return node
       }
       const [desk, attic, second, third] = await Promise.all([
-        joined('desk', ordinary),
-        joined('attic', ordinary, 4002),
+        joined('desk', resetting),
+        joined('attic', resetting, 4002),
         joined('second', random),
         joined('third', double)
       ])
@@ -116,9 +129,11 @@ router('homes store for each other through a relay, also after its restart and a
       )
       assert.match(advice, `may only seem offline: start ${server.name}`)
       assert.not.match(advice, `forget ${second.name}`)
+      assert.is((await peersOf(third)).find(({ id }) => id === desk.id)?.path, 'punched')
       const again = await world.restart(server)
       await expectPaths(second, server, sites)
       random.renumber()
+      double.renumber()
       await expectPaths(third, server, sites)
       await healthy(second)
       await expectPaths(second, server, sites)
@@ -131,6 +146,17 @@ router('homes store for each other through a relay, also after its restart and a
       assert.is(got.exit, 0, got.stderr)
       assert.ok((await readFile(join(out, 'large'))).equals(await readFile(join(tree.path, 'large'))))
       await healthy(desk)
+      await eventually(
+        'a relayed home knows why',
+        NOTICE_MS,
+        async (report) => {
+          const reasons = (await peersOf(second)).map(({ pathReason }) => pathReason).join('\n')
+          report(reasons)
+          return reasons.includes('hole punching failed: a router changes ports') ? true : undefined
+        },
+        POLL_MS
+      )
+      assert.match((await ask(second, 'peers')).stdout, `relayed via ${server.name}`)
       await stop([again, desk, attic, second, third])
       // Losing the home with two nodes costs one of three copies.
       await expectCopies([again.home, second.home, third.home], tree.keys, 2)
