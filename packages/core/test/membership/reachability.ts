@@ -70,6 +70,13 @@ reach('peers behind the same router delay NAT detection only briefly', () => {
   }
 })
 
+reach('a neighbour in the LAN cannot outvote a peer outside', () => {
+  const self = among(['a', 'b'])
+  self.on({ type: 'path', peer: peer('a'), path: { type: 'lan' } })
+  runOn(self, 10_000, (by) => by === 'b')
+  assert.equal([self.state.reach.hasResult, self.state.reach.isHidden], [true, false])
+})
+
 reach('a round starts again when a relay reconnects, because its request may be lost', () => {
   const self = among(['a'])
   const requestsUntil = (untilMs: number): number => {

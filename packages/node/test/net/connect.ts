@@ -12,6 +12,7 @@ import { advertisable } from '../../src/channels/address.ts'
 import { createDialPolicy } from '../../src/channels/public-addresses.ts'
 import { newNetwork } from '../../src/home/network.ts'
 import { connectTo, createDialPermits } from '../../src/net/connect.ts'
+import { createOwnAddresses } from '../../src/net/own-addresses.ts'
 import type { LinkState } from '../../src/net/peers.ts'
 import { race } from '../../src/net/race.ts'
 import { fakeHosts } from '../support/hosts.ts'
@@ -115,6 +116,22 @@ test('a VPN address is advertised before container bridges', () => {
     listing.mock.restore()
     syncBuiltinESMExports()
   }
+})
+
+test('an address of the router is advertised before those of the LAN, and one of this machine alone', () => {
+  const bound = ['127.0.0.1', '192.168.201.2', '11.0.0.9'].map((host) => multiaddr(`/ip4/${host}/tcp/1`))
+  const hostsWith = (host: string) =>
+    createOwnAddresses({
+      bindings: [],
+      advertise: [`/ip4/${host}/tcp/1`],
+      bound: () => bound,
+      isPublicNetwork: () => false,
+      isStrict: () => false
+    })
+      .all()
+      .map((address) => `${address}`.split('/')[2])
+  assert.equal(hostsWith('11.0.0.1'), ['11.0.0.1', '192.168.201.2'])
+  assert.equal(hostsWith('127.0.0.1'), ['127.0.0.1'])
 })
 
 test('a race gives up on an attempt at its limit, and discards a late success', async () => {
