@@ -273,7 +273,10 @@ export function loneNode({
     counters: () => ({
       ...{ blocksRead: 1, indexRowsRead: 2, indexRowsWritten: 3, bytesAppended: 4, messagesSent: 5 },
       ...{ syncs: 10, requestsSent: 11 },
-      ...{ messageBytesSent: 6, periodicMessagesSent: 7, signaturesMade: 8, signaturesVerified: 9 }
+      ...{ messageBytesSent: 6, periodicMessagesSent: 7, signaturesMade: 8, signaturesVerified: 9 },
+      punchesSucceeded: 12,
+      punchesFailed: 13,
+      punchesImpossible: 14
     }),
     events: (signal) => listen(listeners, signal),
     async proofOf(root) {

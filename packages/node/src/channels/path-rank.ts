@@ -1,4 +1,4 @@
-/** The kinds of connection to a peer, and their order: direct is better than punched, and that than relayed. */
+/** The kinds of connection to a peer, from the best: direct, punched and relayed. */
 import type { Connection } from '@libp2p/interface'
 import { relayIn } from './address.ts'
 

@@ -19,7 +19,7 @@ export const FAMILIES = ['/ip6/', '/ip4/'] as const
 export const ADDRESS_BYTES_MAX = 64
 export const addressCodec = text(ADDRESS_BYTES_MAX)
 
-/** Timeout of an observation, and the head start of one observer over the next, ms. It takes 5 round trips. */
+/** Timeout of an observation, which takes five round trips, and the head start of an observer, ms. */
 const OBSERVE_MS = 5_000
 const OBSERVER_STAGGER_MS = 2_000
 /** The dynamic ports of RFC 6335. A listening port cannot be dialled from. */

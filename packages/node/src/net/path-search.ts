@@ -73,6 +73,7 @@ function search(
   routes: readonly DialRoute[]
 ): Promise<Connection> {
   const { searches, closing } = state
+  if (closing.aborted) return Promise.reject(closing.reason)
   const running = searches.get(id) ?? new Set()
   for (const one of running) if (one.key === key) return one.result
   const { promise, resolve, reject } = Promise.withResolvers<Connection>()
@@ -98,7 +99,6 @@ function search(
     state.on.pathFailed?.(id, reasonsOf(routes, errors))
     reject(errors[0]) // the first route is the most promising, so its failure explains the most
   }
-  if (closing.aborted) return Promise.reject(closing.reason)
   closing.addEventListener('abort', onClosing)
   searches.set(id, running.add(own))
   const options = { staggerMs: state.timeoutFactor * ROUTE_STAGGER_MS, signal: stop.signal }

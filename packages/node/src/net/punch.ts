@@ -16,7 +16,7 @@ import { admitOutbound, onlyAdmitted } from './admission.ts'
 import { ADDRESS_BYTES_MAX, addressCodec, FAMILIES, type Mapping, observeMappings } from './observe.ts'
 import { bestConnection, connectionLost, createPeerCache, DIAL_MS, type LinkState } from './peers.ts'
 
-export const PUNCH_PROTOCOL = '/cairn/punch/1'
+const PUNCH_PROTOCOL = '/cairn/punch/1'
 
 /**
  * How much later than the other end the opener dials in each round, ms. A router that tracks unsolicited

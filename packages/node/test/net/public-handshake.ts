@@ -107,6 +107,7 @@ function recording(isStrict: boolean): { links: Links; dialled: string[] } {
       dialled.push(`${address}`)
       throw new Error('not here')
     },
+    dialFromPort: () => Promise.reject(new Error('not here')),
     bound: () => [],
     self: 'self' as never,
     credentials: {},
