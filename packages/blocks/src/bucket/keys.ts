@@ -12,20 +12,7 @@ export const HIDDEN = '\0'
 export const FIRST_KEY = '\x01'
 export const HIDDEN_BYTES_MAX = 1100
 
-/** Compares by the bytes of UTF-8. JavaScript's own order differs where surrogates meet U+E000 to U+FFFF. */
-export function compareKeys(a: string, b: string): number {
-  const length = Math.min(a.length, b.length)
-  for (let i = 0; i < length; i++) {
-    const x = a.charCodeAt(i)
-    const y = b.charCodeAt(i)
-    if (x !== y) return rank(x) - rank(y)
-  }
-  return a.length - b.length
-}
-
-function rank(unit: number): number {
-  return unit >= 0xd800 && unit < 0xe000 ? unit + 0x10000 : unit
-}
+export { compareNames as compareKeys } from '../dag/names.ts'
 
 /** @throws CairnError BAD_NAME */
 export function checkKey(key: string): void {

@@ -8,7 +8,8 @@ import { bytesAt, CODECS, type GetBlock } from './cid.ts'
 import { badDag, type Link } from './dag-pb.ts'
 import { depthFirst } from './depth-first.ts'
 import { hashName, labelOf, levelsOf, slotIndexOf } from './hamt.ts'
-import { badName, type LeaveOut } from './names.ts'
+import { badName, compareNames, type LeaveOut } from './names.ts'
+import { checkRange, type NameRange, rangeOf } from './ranges.ts'
 import { checkReadable, cidOfLink, readNode, type ShardNode, TYPE_NAMES, type UnixfsNode } from './unixfs.ts'
 
 export interface Entry {
@@ -28,6 +29,8 @@ export interface ShardPart {
   readonly bits: number | undefined
   /** The slot indexes that lead here, one per level. */
   readonly slotPath: readonly number[]
+  /** Below a shard by ranges: the names that belong here. */
+  readonly range?: NameRange
 }
 
 interface Listing {
@@ -38,7 +41,7 @@ interface Listing {
 const NO_ENTRIES: Listing = { entries: [], shards: [] }
 
 /**
- * Yields the entries of a directory, in hash order if it is sharded. For a bucket it yields nothing and
+ * Yields the entries of a directory, in hash order if it is a HAMT. For a bucket it yields nothing and
  * returns 'bucket'.
  * @throws CairnError BAD_DAG
  */
@@ -72,11 +75,14 @@ export async function* directoryEntries(
 
 /** The entries and child shards in one directory block. Bad entries are skipped. */
 export function listing(part: ShardPart, node: UnixfsNode, leaveOut: LeaveOut): Listing {
-  if (node.type === 'directory' && part.depth === 0)
+  if (node.type === 'directory' && (part.depth === 0 || part.range !== undefined)) {
+    if (part.range !== undefined) checkRange(node.links, part.range, part.depth)
     return { entries: validEntries(node.links, leaveOut), shards: [] }
+  }
   if (node.type !== 'shard')
     return badDag(`${part.cid} is a ${TYPE_NAMES[node.type]}, not ${part.depth ? 'a shard' : 'a directory'}`)
   checkShard(part, node)
+  if (node.bits === 0) return { entries: [], shards: node.links.map((_, i) => rangePart(part, node, i)) }
   const links: Link[] = []
   const shards: ShardPart[] = []
   const width = labelOf(0, node.bits).length
@@ -105,9 +111,15 @@ function validEntries(links: readonly Link[], leaveOut: LeaveOut): Entry[] {
   })
 }
 
-function checkShard({ depth, bits }: ShardPart, node: ShardNode): void {
+function checkShard({ depth, bits, range }: ShardPart, node: ShardNode): void {
   if (bits !== undefined && bits !== node.bits) badDag('a sharded directory has inconsistent fanouts')
-  if (depth >= levelsOf(node.bits)) badDag('a sharded directory is deeper than its hash allows')
+  if (node.bits === 0) checkRange(node.links, range, depth)
+  else if (depth >= levelsOf(node.bits)) badDag('a sharded directory is deeper than its hash allows')
+}
+
+function rangePart({ depth, range }: ShardPart, { links }: ShardNode, index: number): ShardPart {
+  const cid = cidOfLink(links[index] as Link)
+  return { cid, depth: depth + 1, bits: 0, slotPath: [], range: rangeOf(links, index, range) }
 }
 
 function shardOf({ depth, slotPath }: ShardPart, { bits }: ShardNode, link: Link, slot: number): ShardPart {
@@ -146,6 +158,8 @@ export async function lookUp(
   if (node.type === 'bucket') return 'bucket'
   if (badName(name) !== undefined) return undefined
   if (node.type === 'directory') return node.links.find((link) => link.name === name)
+  if (node.type === 'shard' && node.bits === 0)
+    return await lookUpInRanges({ cid, depth: 0, bits: 0, slotPath: [] }, node, name, getBlock)
   const hash = hashName(name)
   let bits: number | undefined
   for (let depth = 0; node.type === 'shard'; depth++) {
@@ -158,6 +172,18 @@ export async function lookUp(
   }
   if (bits !== undefined) badDag(`${cid} has a ${TYPE_NAMES[node.type]} where a shard is expected`)
   return undefined
+}
+
+async function lookUpInRanges(
+  part: ShardPart,
+  node: UnixfsNode,
+  name: string,
+  getBlock: GetBlock
+): Promise<Link | undefined> {
+  const { shards } = listing(part, node, () => {})
+  if (node.type === 'directory') return node.links.find((link) => link.name === name)
+  const next = shards.findLast(({ range }) => compareNames((range as NameRange).first, name) <= 0)
+  return next && (await lookUpInRanges(next, await getNode(next.cid, getBlock), name, getBlock))
 }
 
 async function getNode(cid: CID, getBlock: GetBlock): Promise<UnixfsNode> {

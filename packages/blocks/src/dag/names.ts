@@ -1,4 +1,4 @@
-/** Validation of directory entry names, for both writing and reading. */
+/** Validation and order of directory entry names, for both writing and reading. */
 import { CairnError } from '@cairn/core'
 
 /** Maximum directory depth. PATH_MAX allows more on Linux, but real trees stay far below it. */
@@ -24,4 +24,19 @@ export function badName(name: string): string | undefined {
   if (name.includes('\0')) return 'it contains a NUL'
   if (!name.isWellFormed()) return 'it contains an unpaired surrogate'
   return undefined
+}
+
+/** Compares by the bytes of UTF-8. JavaScript's own order differs where surrogates meet U+E000 to U+FFFF. */
+export function compareNames(a: string, b: string): number {
+  const length = Math.min(a.length, b.length)
+  for (let i = 0; i < length; i++) {
+    const x = a.charCodeAt(i)
+    const y = b.charCodeAt(i)
+    if (x !== y) return rank(x) - rank(y)
+  }
+  return a.length - b.length
+}
+
+function rank(unit: number): number {
+  return unit >= 0xd800 && unit < 0xe000 ? unit + 0x10000 : unit
 }

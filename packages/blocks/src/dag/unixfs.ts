@@ -29,8 +29,10 @@ const TYPES = { raw: 0, directory: 1, file: 2, symlink: 4, shard: 5 } as const
 
 /** Cairn's UnixFS extension field, which other readers ignore. */
 const BUCKET_FIELD = 15
-/** murmur3-x64-64, the only hash that a sharded directory may use. */
+/** murmur3-x64-64, the only hash that a HAMT may use. */
 const HAMT_HASH = 0x22
+/** The identity, which marks Cairn's shards by ranges of names (`ranges.ts`). */
+const RANGES_HASH = 0
 /** IPIP-0499 fixes 256, but other fanouts exist. The limit is ten bits, as in Kubo. */
 const FANOUT_MAX = 1024
 
@@ -57,7 +59,7 @@ export interface DirectoryNode extends WithAttributes {
 export interface ShardNode extends WithAttributes {
   readonly type: 'shard'
   readonly links: readonly Link[]
-  /** The number of hash bits that select a slot in this shard. */
+  /** The number of hash bits that select a slot in this shard. 0 if its links are ranges of names. */
   readonly bits: number
 }
 
@@ -211,6 +213,7 @@ function fileNode({ links }: PbNode, { data, blockSizes, fileSize }: Message): F
 }
 
 function shardNode({ links }: PbNode, { data, hashType, fanout }: Message): ShardNode {
+  if (hashType === RANGES_HASH && fanout === undefined) return { type: 'shard', links, bits: 0 }
   if (hashType !== HAMT_HASH) badDag(`a sharded directory uses the unsupported hash ${hashType}`)
   if (fanout === undefined || fanout < 2 || fanout > FANOUT_MAX || (fanout & (fanout - 1)) !== 0) {
     badDag(`a sharded directory has the unsupported fanout ${fanout}`)
@@ -278,6 +281,12 @@ export function encodeShard(
     .bytes(2, bitmap.subarray(first))
     .varint(5, HAMT_HASH)
     .varint(6, fanout)
+  return encodeNode(links, addAttributes(message, attributes, DIRECTORY_MODE_BITS).end())
+}
+
+/** @param links each with the first name below it */
+export function encodeRanges(links: readonly Link[], attributes?: Attributes): Uint8Array {
+  const message = new Fields().varint(1, TYPES.shard).varint(5, RANGES_HASH)
   return encodeNode(links, addAttributes(message, attributes, DIRECTORY_MODE_BITS).end())
 }
 

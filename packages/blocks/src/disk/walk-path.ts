@@ -182,14 +182,18 @@ function fileAt(fullPath: string, path: readonly string[], flags: number, option
     fsPath,
     flags,
     memory,
-    onRead: (stats, openedMs) => onRead?.(path, stats, openedMs)
+    onRead(stats, openedMs) {
+      // A known file is read only to rewrite its page, and keeps its root whatever that read finds.
+      if (entry.known === undefined) onRead?.(path, stats, openedMs)
+    }
   }
   const content = atOnce === true ? contentSync(fullPath, readOptions) : contentOf(fullPath, readOptions)
   const skip =
     onUnread === undefined || path.length === 0
       ? {}
       : { skip: (cause: unknown) => isLeftOut(fullPath, cause, options) }
-  return { type: 'file', path, content, ...skip }
+  const entry: FileEntry = { type: 'file', path, content, ...skip }
+  return entry
 }
 
 function needsStats({ known, preserve }: WalkPathOptions): boolean {

@@ -11,9 +11,9 @@ import { hmacOf } from './keys.ts'
 
 /**
  * The forms of a text, and what its trailer counts: accesses of version 1; the plain bytes of a compressed
- * leaf; the bytes of accesses that each follow their length.
+ * leaf; the bytes of accesses that each follow their length; the hashes and keys of a compressed node.
  */
-export const FORMS = { plain: 0, compressed: 2, node: 3 } as const
+export const FORMS = { plain: 0, compressed: 2, node: 3, compressedNode: 4 } as const
 /** The trailer after the padding: the block's length (4), the form (1) and a count (3). */
 export const TRAILER_BYTES = 8
 const TAG_BYTES = 16
@@ -121,7 +121,7 @@ export function readText(text: Uint8Array): Decrypted & Trailer {
   const end = view.getUint32(0)
   const [form, count] = [view.getUint8(4), view.getUint32(4) % 2 ** 24]
   if (!Object.values<number>(FORMS).includes(form)) badDag(`an encrypted block has the unknown form ${form}`)
-  const belowEnd = end + (form === FORMS.plain ? count * ACCESS_BYTES : form === FORMS.node ? count : 0)
+  const belowEnd = end + (form === FORMS.compressed ? 0 : form === FORMS.node ? count : count * ACCESS_BYTES)
   if (belowEnd > length) return badDag('an encrypted block declares more bytes than it has')
   return { bytes: text.subarray(0, end), below: text.subarray(end, belowEnd), form, count }
 }

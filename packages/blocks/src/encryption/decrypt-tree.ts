@@ -9,6 +9,7 @@ import { CODECS, cidOfDigest } from '../dag/cid.ts'
 import { badDag, decodeNode } from '../dag/dag-pb.ts'
 import { encodeFile } from '../dag/unixfs.ts'
 import { HASH_BYTES, inlinedIn, inlinesFile, NO_ACCESS } from './access.ts'
+import type { BlockReader, Memory } from './block-reader.ts'
 import type { BlockAccess, Head } from './head.ts'
 import type { DecryptedNode } from './node.ts'
 import { ciphertextIn } from './node-ciphertext.ts'
@@ -63,7 +64,7 @@ export function accessAt(cid: Uint8Array): Uint8Array | undefined {
   return access === NODE ? NO_ACCESS : access
 }
 
-/** The CID under which the block is stored: the ciphertext's for an encrypted leaf, otherwise unchanged. */
+/** The CID under which the block is stored: that of its ciphertext or page, if it is encrypted. */
 export function keptAs(cid: CID): CID {
   const access = accessTo(cid)
   return access === undefined ? cid : cidOfDigest(access.slice(0, HASH_BYTES), CODECS.raw)
@@ -91,14 +92,6 @@ const accessOrNode = (access: Uint8Array): Uint8Array => (access.every((byte) =>
 
 type Fetch<Options> = (cid: CID, options?: Options) => Promise<Uint8Array>
 
-export interface Memory {
-  take(length: number): Uint8Array
-  /** Returns a buffer that is no longer used. */
-  give(bytes: Uint8Array): void
-  /** Whether the caller owns this pooled buffer, so that it can be decrypted in place. */
-  has(bytes: Uint8Array): boolean
-}
-
 export interface Opener<Options> {
   /** Fetches a block, decrypting it if needed. @throws CairnError WRONG_SECRET, BAD_DAG */
   fetch: Fetch<Options>
@@ -116,24 +109,15 @@ export function createOpener<Options>(
   memory: Memory
 ): Opener<Options> {
   const roots = createLru<string, Uint8Array>({ max: ROOTS_MAX })
+  let readBlock: BlockReader<Options> | undefined
 
   const open = async (cid: CID, access: Uint8Array, options?: Options): Promise<Uint8Array> => {
-    const isLeaf = cid.code === CODECS.raw
-    const inlined = isLeaf ? undefined : inlinedIn(access)
+    const inlined = cid.code === CODECS.raw ? undefined : inlinedIn(access)
     if (inlined !== undefined) return registerAccesses(inlined.node, [inlined.child])
-    const ciphertext = await fetch(cidOfDigest(access.slice(0, HASH_BYTES), CODECS.raw), options)
-    const { accessesIn, decompressLeaf, decryptBlock, FORMS } = await decryption()
-    const isInBuffer = isLeaf && memory.has(ciphertext)
-    const into = isInBuffer
-      ? ciphertext
-      : isLeaf
-        ? memory.take(ciphertext.length)
-        : newMemory(ciphertext.length)
-    const text = await decryptBlock(access, ciphertext, into)
-    if (!isInBuffer) memory.give(ciphertext)
-    if (!isLeaf) return registerAccesses(text.bytes, accessesIn(text))
-    if (text.form !== FORMS.compressed) return text.bytes
-    return await decompressLeaf(cid, text.bytes, text.count).finally(() => memory.give(into))
+    const { createBlockReader } = await decryption()
+    readBlock ??= createBlockReader(fetch, memory)
+    const { bytes, children } = await readBlock(cid, access, options)
+    return children === undefined ? bytes : registerAccesses(bytes, children)
   }
   const headOf = async (cid: CID, { head, version }: EncryptedRoot, options?: Options): Promise<Head> => {
     const ciphertext = await fetch(head, options)
@@ -206,9 +190,6 @@ function registerAccess({ cid: { multihash }, access }: BlockAccess): void {
   const { buffer, byteOffset, length } = multihash.digest
   accessesByBuffer.set(buffer, new Map([[byteOffset + length, accessOrNode(access)]]))
 }
-
-/** An unpooled buffer, because accesses are looked up by buffer identity. */
-const newMemory = (length: number): Uint8Array => new Uint8Array(length)
 
 /** Returns `bytes`. @throws CairnError BAD_DAG */
 export function registerAccesses(bytes: Uint8Array, children: readonly Uint8Array[]): Uint8Array {

@@ -1,6 +1,6 @@
 /**
  * Streaming encryption of a tree, children before parents, followed by the block set and root. Empty padding
- * blocks hide the lengths of uncompressed files. A node has version 2 only if one of its children does.
+ * blocks hide the lengths of uncompressed files. A node has the highest version of its children.
  */
 
 import { concat, toHex } from '@cairn/core'
@@ -13,6 +13,7 @@ import {
   HASH_BYTES,
   inlineNode,
   inlinesFile,
+  isPacked,
   isVersion1,
   storedBytesOf,
   uint32,
@@ -29,9 +30,11 @@ import {
 } from './block.ts'
 import { bytesIn, hashIn, newBlockSet, setBlocks, splitSetBlocks } from './block-set.ts'
 import { compressedText } from './compressed-leaf.ts'
+import { compressedNodeText } from './compressed-node.ts'
 import { accessTo } from './decrypt-tree.ts'
 import { headBlock, versionOf } from './head.ts'
 import { keyFor } from './keys.ts'
+import { createPackedLinks } from './packed-links.ts'
 import { rootBlock } from './root.ts'
 
 /** Up to this size, a file's length is hidden by padding its last block; above it, by whole blocks. */
@@ -48,14 +51,22 @@ export interface Sealer {
    * @param block `beside` marks one of the digest record
    */
   seal(block: Block & { readonly beside?: boolean }): AsyncGenerator<Block, void>
-  /** For a leaf that is already stored encrypted: yields only its padding block, if any. */
+  /** For a leaf that is already stored in a block of its own: yields only its padding block, if any. */
   keep(leaf: KeptLeaf): AsyncGenerator<Block, void>
-  /** For a stored file whose access contains its node, and so all that is needed. False for any other. */
+  /** For a stored file whose access contains its node. False for any other, and for a packed one. */
   reuseInlined(cid: CID): boolean
+  /** Encrypts a page. Its bytes are valid until the next block. */
+  sealPage(text: Plaintext): Promise<{ block: Block; access: Uint8Array }>
+  /** Supplies a packed file for the directory whose nodes come next. Its page must hold no other's files. */
+  addPacked(cid: Uint8Array, access: Uint8Array): void
   /** The links of a node whose blocks have not been supplied. They must be before it is encrypted. */
   missing(node: Uint8Array): readonly Link[]
   /** Call after the last block. Yields the remaining blocks, the root last. */
-  end(root: Pick<Root, 'cid' | 'size'>, digests?: CID): AsyncGenerator<Block, Root>
+  end(
+    root: Pick<Root, 'cid' | 'size'>,
+    digests?: CID,
+    hasUnpackedFiles?: boolean
+  ): AsyncGenerator<Block, Root>
 }
 
 export interface KeptLeaf {
@@ -87,6 +98,7 @@ export function createSealer(
   const unlinked = new Map<string, { access: Uint8Array; linksLeft: number; entries: number }>()
   /** The hashes of the large directories and of the digest record's blocks. */
   const index = new Set<string>()
+  const packed = createPackedLinks(set)
   let hasVersion1Leaves = false
 
   const record = (cid: CID, access: Uint8Array, entries = 0): void => {
@@ -95,6 +107,8 @@ export function createSealer(
   }
   const claimChild = (cid: Uint8Array): Uint8Array => {
     const id = idOfCid(cid)
+    const inPage = packed.take(id)
+    if (inPage !== undefined) return inPage
     const found = unlinked.get(id)
     if (found === undefined) throw new RangeError('a block links to a block that was not supplied before it')
     if (--found.linksLeft === 0) unlinked.delete(id)
@@ -117,7 +131,7 @@ export function createSealer(
     version: 1 | 2
   ): Promise<Block> => {
     const { block, access } = await encryptAndAdd(text)
-    record(cid, version === 1 ? access : concat([access, uint32(block.bytes.length)]), entries)
+    record(cid, version === 1 ? access : sizedAccess(access, block), entries)
     if (beside === true || entries >= INDEX_ENTRIES_MIN) index.add(toHex(block.cid.multihash.digest))
     return block
   }
@@ -140,13 +154,14 @@ export function createSealer(
         )
       }
       if (await compresses?.(cid))
-        return yield encryptLinked({ cid, beside }, compressedText({ cid, bytes }), 2)
+        return yield encryptLinked({ cid, beside }, compressedText(bytes, cid.bytes), 2)
       hasVersion1Leaves = true
       const { length, extraPadding } = leafLength(start, bytes.length)
       yield encryptLinked({ cid, beside }, { keyInfo: [cid.bytes], bytes, accesses: NO_BYTES, length }, 1)
       if (extraPadding > 0) yield encryptPadding(paddedLength(extraPadding), cid.bytes)
     },
     async *keep({ cid, access, start, bytes, beside }) {
+      if (isPacked(access)) throw new RangeError('a packed leaf would give access to its neighbours')
       record(cid, access)
       const hash = access.subarray(0, HASH_BYTES)
       if (beside === true) index.add(toHex(hash))
@@ -158,21 +173,26 @@ export function createSealer(
     },
     reuseInlined(cid) {
       const access = accessTo(cid)
-      if (access === undefined || !inlinesFile(access)) return false
+      if (access === undefined || isPacked(access) || !inlinesFile(access)) return false
       record(cid, access)
       set.add(access.subarray(0, HASH_BYTES), storedBytesOf(access))
       return true
     },
+    async sealPage(text) {
+      const { block, access } = await encryptBlock(key, text, scratch)
+      return { block, access: sizedAccess(access, block) }
+    },
+    addPacked: packed.add,
     missing(node) {
       const wanted = new Map<string, number>()
       return decodeNode(node).links.filter(({ cid }) => {
         const id = idOfCid(cid)
         const links = (wanted.get(id) ?? 0) + 1
         wanted.set(id, links)
-        return links > (unlinked.get(id)?.linksLeft ?? 0)
+        return links > packed.count(id) + (unlinked.get(id)?.linksLeft ?? 0)
       })
     },
-    async *end({ cid, size }, digests) {
+    async *end({ cid, size }, digests, hasUnpackedFiles = false) {
       const locations = {
         root: { cid, access: claimChild(cid.bytes) },
         digests: digests === undefined ? undefined : { cid: digests, access: claimChild(digests.bytes) }
@@ -183,9 +203,9 @@ export function createSealer(
       for (let i = fullChunks.length; i < roundedUp(fullChunks.length); i++) {
         yield encryptPadding(CHUNK_BYTES, name, uint32(i - fullChunks.length))
       }
-      const text = { ...locations, size, endsMs, hasVersion1Leaves }
-      const head = await headBlock(headSecret, text)
-      const version = versionOf(text)
+      const text = { ...locations, size, endsMs, hasVersion1Leaves, hasUnpackedFiles }
+      const version = versionOf(text, packed.hasPages())
+      const head = await headBlock(headSecret, text, version)
       const all = yield* version === 1 ? setBlocks(set.entries()) : splitSetBlocks(set.entries(), index)
       yield head
       const { block, root } = rootBlock(all, head, version)
@@ -195,7 +215,12 @@ export function createSealer(
   }
 }
 
+const sizedAccess = (access: Uint8Array, { bytes }: Block): Uint8Array =>
+  concat([access, uint32(bytes.length)])
+
 function nodeText({ cid, bytes }: Block, children: Uint8Array[], version: 1 | 2): Plaintext {
+  const compressed = children.some(isPacked) ? compressedNodeText(bytes, children) : undefined
+  if (compressed !== undefined) return compressed
   const accesses = concat(version === 1 ? children : children.map(withLength))
   const text = { bytes, accesses, length: paddedLength(bytes.length + accesses.length) }
   if (version === 1) return { ...text, keyInfo: [cid.bytes] }

@@ -10,6 +10,8 @@ import type { Version } from './root.ts'
 /** Plaintext size of a head: two numbers, two CIDs with their accesses, and zero padding. */
 const HEAD_BYTES = 512
 const NUMBERS_BYTES = 16
+/** The bits of the last byte. */
+const FLAGS = { version1Leaves: 1, unpackedFiles: 2 }
 const NO_BYTES = new Uint8Array(0)
 
 /** The CID of a plain block, and its access. */
@@ -28,10 +30,13 @@ export interface Head {
   readonly digests: BlockAccess | undefined
   /** Whether a leaf may be of version 1, which a later upload should reproduce instead of storing anew. */
   readonly hasVersion1Leaves?: boolean
+  /** Whether a small file may have a block of its own, which a later upload should reproduce too. */
+  readonly hasUnpackedFiles?: boolean
 }
 
-/** A tree has version 2 only if it needs it. One such block makes the accesses to all its ancestors so. */
-export function versionOf({ root, digests = root }: Head): Version {
+/** A tree has the lowest version that it can. A block of version 2 makes its ancestors' accesses so. */
+export function versionOf({ root, digests = root }: Head, hasPages: boolean): Version {
+  if (hasPages) return 3
   return isVersion1(root.access) && isVersion1(digests.access) ? 1 : 2
 }
 
@@ -40,15 +45,16 @@ const contextOf = (version: Version) => ({
   aad: version === 1 ? NO_BYTES : Uint8Array.of(version)
 })
 
-export async function headBlock(secret: Uint8Array, head: Head): Promise<Block> {
+export async function headBlock(secret: Uint8Array, head: Head, version: Version): Promise<Block> {
   const { root, size, endsMs, digests } = head
-  const version = versionOf(head)
   const bytes = new Uint8Array(HEAD_BYTES)
   const view = new DataView(bytes.buffer)
   view.setBigUint64(0, BigInt(size))
   view.setBigUint64(8, BigInt(endsMs))
   bytes.set(concat([accessBytes(root, version), accessBytes(digests, version)]), NUMBERS_BYTES)
-  if (version > 1 && head.hasVersion1Leaves === true) bytes[HEAD_BYTES - 1] = 1
+  bytes[HEAD_BYTES - 1] =
+    (version > 1 && head.hasVersion1Leaves === true ? FLAGS.version1Leaves : 0) |
+    (version > 2 && head.hasUnpackedFiles === true ? FLAGS.unpackedFiles : 0)
   const ciphertext = await encryptSmall(secret, bytes, contextOf(version))
   return { cid: cidOf(ciphertext), bytes: ciphertext }
 }
@@ -72,8 +78,10 @@ export async function decryptHead(
   const [size, endsMs] = [Number(view.getBigUint64(0)), Number(view.getBigUint64(8))]
   const at = { offset: NUMBERS_BYTES }
   const root = accessIn(bytes, at, version) ?? badDag('an encrypted tree without a root')
-  const hasVersion1Leaves = version === 1 || bytes[HEAD_BYTES - 1] === 1
-  return { root, size, endsMs, digests: accessIn(bytes, at, version), hasVersion1Leaves }
+  const flags = bytes[HEAD_BYTES - 1] as number
+  const hasVersion1Leaves = version === 1 || (flags & FLAGS.version1Leaves) !== 0
+  const hasUnpackedFiles = version < 3 || (flags & FLAGS.unpackedFiles) !== 0
+  return { root, size, endsMs, digests: accessIn(bytes, at, version), hasVersion1Leaves, hasUnpackedFiles }
 }
 
 function accessIn(bytes: Uint8Array, at: { offset: number }, version: Version): BlockAccess | undefined {

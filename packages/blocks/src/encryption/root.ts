@@ -10,7 +10,7 @@ import type { Root } from '../tree/file.ts'
 
 /** The name of the head ends with the version of the format. */
 const HEAD_PREFIX = 'cairn-encrypted-'
-const VERSIONS = [1, 2] as const
+const VERSIONS = [1, 2, 3] as const
 export type Version = (typeof VERSIONS)[number]
 const SET_NAME = 'blocks'
 /** A root has only two links, so a larger directory is not one. */

@@ -7,8 +7,8 @@ import { CID } from 'multiformats/cid'
 import type { Attributes } from '../dag/attributes.ts'
 import type { Block, HashName } from '../dag/cid.ts'
 import { type Link, linkLength, utf8 } from '../dag/dag-pb.ts'
-import { compareBytes, shardBlocks } from '../dag/hamt.ts'
-import { checkName, NESTING_MAX } from '../dag/names.ts'
+import { shardBlocks } from '../dag/hamt.ts'
+import { checkName, compareNames, NESTING_MAX } from '../dag/names.ts'
 import {
   DIRECTORY_BYTES,
   encodeDirectory,
@@ -83,14 +83,31 @@ export type TreeEntry =
       readonly content: ByteSource
       /** The expected size. It is only a hint. */
       readonly size?: number
-      /** The content's root, if it is already stored. The content is then not read. */
+      /** The content's root, if it is already stored. The content is then not needed. */
       readonly known?: Root
       /** Called when reading the content fails. Return true to continue without this file. */
       readonly skip?: (cause: unknown) => boolean
     })
   | (InTree & { readonly type: 'symlink'; readonly target: string | Uint8Array })
 
+/** Yields the blocks of a directory, its root last, and returns the link to that. */
+export type ShardWriter = typeof shardBlocks
+
+/** Follows an import, and chooses how its directories are sharded. */
+export interface DirectoryLayout {
+  openDirectory(): void
+  /**
+   * Called for each file of the innermost open directory, after its last block.
+   * @param unread the content of a known file, which had no blocks
+   */
+  addFile(name: string, file: Root, unread: ByteSource | undefined): void
+  /** Called before the directory's blocks. Returns their writer, unless it is the usual one. */
+  closeDirectory(): ShardWriter | undefined
+}
+
 export interface TreeOptions extends WriteOptions {
+  /** Only for encrypted trees, whose directories no other software reads. */
+  layout?: DirectoryLayout | undefined
   /** Chooses each file's `chunker`. It must not split a file of at most `CHUNK_BYTES`. */
   chunkerFor?: ((file: { path: readonly string[]; size?: number }) => Promise<Chunker>) | undefined
   /** Called for each file after its last block. */
@@ -109,7 +126,7 @@ export async function* treeBlocks(
   tree: AsyncIterable<TreeEntry> | Iterable<TreeEntry>,
   options: TreeOptions = {}
 ): AsyncGenerator<Block, Root> {
-  const hash = options.hash ?? 'sha2-256'
+  const { hash = 'sha2-256', layout } = options
   const open: OpenDirectory[] = []
   for await (const entry of tree) {
     const { path } = entry
@@ -119,8 +136,8 @@ export async function* treeBlocks(
     }
     const parents = entry.type === 'directory' ? path : path.slice(0, -1)
     const common = commonDepth(open, parents)
-    while (open.length > common) yield* closeLast(open, hash)
-    for (let depth = open.length; depth <= parents.length; depth++) openNext(open, parents, depth)
+    while (open.length > common) yield* closeLast(open, hash, layout)
+    for (let depth = open.length; depth <= parents.length; depth++) openNext(open, parents, depth, layout)
     if (entry.type === 'directory') setAttributes(open.at(-1) as OpenDirectory, entry.attributes)
     else {
       const parent = open.at(-1) as OpenDirectory
@@ -131,12 +148,13 @@ export async function* treeBlocks(
       const root = small === undefined ? yield* unlessSkipped(entry, options) : small.root
       if (root === undefined) continue
       if (small !== undefined) options.onFile?.(path, root)
+      if (entry.type === 'file') layout?.addFile(name, root, entry.known && entry.content)
       addEntry(parent, name, root)
     }
   }
-  if (open.length === 0) openNext(open, [], 0)
-  while (open.length > 1) yield* closeLast(open, hash)
-  return yield* close(open[0] as OpenDirectory, hash)
+  if (open.length === 0) openNext(open, [], 0, layout)
+  while (open.length > 1) yield* closeLast(open, hash, layout)
+  return yield* close(open[0] as OpenDirectory, hash, layout)
 }
 
 type Leaf = Exclude<TreeEntry, { type: 'directory' }>
@@ -248,12 +266,18 @@ function setAttributes(directory: OpenDirectory, attributes: Attributes | undefi
   directory.blockBytes += encodeDirectory([], attributes).length - DIRECTORY_BYTES
 }
 
-function openNext(open: OpenDirectory[], path: readonly string[], depth: number): void {
+function openNext(
+  open: OpenDirectory[],
+  path: readonly string[],
+  depth: number,
+  layout?: DirectoryLayout
+): void {
   if (depth > NESTING_MAX) {
     throw new CairnError('BAD_NAME', `directories are nested more than ${NESTING_MAX} levels deep`, {
       hint: `flatten ${path.slice(0, 8).join('/')}/…`
     })
   }
+  layout?.openDirectory()
   if (depth === 0) return void open.push(openDirectory(''))
   const name = path[depth - 1] as string
   reserve(open.at(-1) as OpenDirectory, name)
@@ -267,9 +291,9 @@ function commonDepth(open: readonly OpenDirectory[], path: readonly string[]): n
   return depth
 }
 
-function* closeLast(open: OpenDirectory[], hash: HashName): Generator<Block> {
+function* closeLast(open: OpenDirectory[], hash: HashName, layout?: DirectoryLayout): Generator<Block> {
   const last = open.pop() as OpenDirectory
-  addEntry(open.at(-1) as OpenDirectory, last.name, yield* close(last, hash))
+  addEntry(open.at(-1) as OpenDirectory, last.name, yield* close(last, hash, layout))
 }
 
 function reserve(directory: OpenDirectory, name: string): void {
@@ -289,10 +313,11 @@ function addEntry(directory: OpenDirectory, name: string, root: Root): void {
   directory.size += root.size
 }
 
-function* close(directory: OpenDirectory, hash: HashName): Generator<Block, Root> {
+function* close(directory: OpenDirectory, hash: HashName, layout?: DirectoryLayout): Generator<Block, Root> {
   const { links, size, blockBytes, attributes } = directory
-  if (blockBytes > DIRECTORY_BYTES_MAX) {
-    const root = yield* shardBlocks(links, (bytes) => makeBlock(bytes, 'dag-pb', hash), attributes)
+  const shards = layout?.closeDirectory() ?? (blockBytes > DIRECTORY_BYTES_MAX ? shardBlocks : undefined)
+  if (shards !== undefined) {
+    const root = yield* shards(links, (bytes) => makeBlock(bytes, 'dag-pb', hash), attributes)
     return { cid: CID.decode(root.cid), size, dagSize: root.size }
   }
   const block = makeBlock(encodeDirectory(sortedByName(links), attributes), 'dag-pb', hash)
@@ -300,8 +325,7 @@ function* close(directory: OpenDirectory, hash: HashName): Generator<Block, Root
   return { cid: block.cid, size, dagSize: links.reduce((sum, link) => sum + link.size, block.bytes.length) }
 }
 
-/** Sorts by the names' UTF-8 bytes, as dag-pb requires. JavaScript's order differs outside the BMP. */
+/** Sorts by the names' UTF-8 bytes, as dag-pb requires. */
 function sortedByName(links: readonly Link[]): Link[] {
-  const keyed = links.map((link) => ({ link, key: utf8.encode(link.name) }))
-  return keyed.sort((a, b) => compareBytes(a.key, b.key)).map(({ link }) => link)
+  return [...links].sort((a, b) => compareNames(a.name, b.name))
 }

@@ -42,7 +42,7 @@ function sizeOf(node: UnixfsNode): number | undefined {
 }
 
 /**
- * The entries of a directory; those of a sharded one in hash order. Invalid entries are reported to
+ * The entries of a directory; those of a HAMT in hash order. Invalid entries are reported to
  * `onLeftOut`, or else by an error after all others.
  * @throws CairnError BAD_DAG, UNSAFE_PATH
  */

@@ -108,9 +108,8 @@ test('blocks are compressed and padded, and a small file takes one', async () =>
 
 test('another frame of the same leaf gets another key', async () => {
   const bytes = letters(50_000)
-  const leaf = { cid: cidOf(bytes), bytes }
   const { compress } = zstd
-  const encrypt = () => encryptBlock(SECRET, compressedText(leaf), newScratch())
+  const encrypt = () => encryptBlock(SECRET, compressedText(bytes, cidOf(bytes).bytes), newScratch())
   const usual = await encrypt()
   const params = { [zlib.constants.ZSTD_c_compressionLevel]: 6, [zlib.constants.ZSTD_c_checksumFlag]: 1 }
   zstd.compress = (input, output) =>
@@ -155,7 +154,7 @@ test('a damaged, truncated or oversized frame is refused, and never inflates bey
 })
 
 test('an unknown form and a malformed access are refused', async () => {
-  await rejects(() => readText(Uint8Array.of(0, 0, 0, 0, 4, 0, 0, 0)), 'BAD_DAG', /unknown form/)
+  await rejects(() => readText(Uint8Array.of(0, 0, 0, 0, 5, 0, 0, 0)), 'BAD_DAG', /unknown form/)
   for (const below of [Uint8Array.of(0), Uint8Array.of(65, ...noise(65)), Uint8Array.of(68, ...noise(67))])
     await rejects(() => accessesIn({ below, form: FORMS.node }), 'BAD_DAG', /malformed access/)
 })

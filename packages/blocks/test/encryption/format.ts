@@ -10,17 +10,20 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { encryptBlock, newScratch, paddedLength } from '../../src/encryption/block.ts'
 import {
+  accessTo,
   carOf,
   cidOf,
+  createOpener,
   dagBlocks,
   emptyEncryptedBucket,
   hideName,
   keyFor,
+  resolvePath,
   sealLabel,
   type TreeEntry
 } from '../../src/index.ts'
 import { inScratch, letters, listed, noise } from '../support/dag.ts'
-import { putCompressed, putEncrypted } from '../support/encrypted.ts'
+import { putCompressed, putEncrypted, putPacked } from '../support/encrypted.ts'
 
 const PAGE = fileURLToPath(new URL('../../../../docs/encrypted-format.md', import.meta.url))
 const SECRET = Uint8Array.from({ length: 32 }, (_, i) => i)
@@ -39,10 +42,15 @@ test('the output matches the test vectors in the format page', async () => {
   const { block, access } = await encryptBlock(keyFor(SECRET, 'blocks'), text, newScratch())
   const { root } = await putEncrypted([{ type: 'file', path: ['hello.txt'], content: [bytes] }], SECRET)
   const attributes = { mode: 0o644 }
-  const version2 = await putCompressed(
-    [{ type: 'file', path: ['hello.txt'], content: [bytes], attributes }],
-    SECRET
-  )
+  const tree: TreeEntry[] = [{ type: 'file', path: ['hello.txt'], content: [bytes], attributes }]
+  const version2 = await putCompressed(tree, SECRET)
+  const { root: version3, blocks } = await putPacked(tree, SECRET)
+  const { fetch } = createOpener(blocks.get, [SECRET], {
+    take: (n) => new Uint8Array(n),
+    give() {},
+    has: () => false
+  })
+  const packed = accessTo(await resolvePath(version3.cid, 'hello.txt', fetch)) as Uint8Array
   const vectors = [
     `secret                         ${toHex(SECRET)}`,
     `key(blocks)                    ${toHex(keyFor(SECRET, 'blocks'))}`,
@@ -51,6 +59,7 @@ test('the output matches the test vectors in the format page', async () => {
     `its block, encrypted\n    ${inLines(toHex(block.bytes))}`,
     `root of hello.txt with it      ${root.cid}`,
     `the same, mode 644, version 2  ${version2.root.cid}`,
+    `access to it in version 3\n    ${inLines(toHex(packed))}`,
     `its label "hello.txt"\n    ${inLines(await sealLabel(SECRET, root.cid, 'hello.txt'))}`,
     `root of an empty bucket        ${(await emptyEncryptedBucket(SECRET)).root}`,
     `the name "photos"\n    ${await hideName(SECRET, 'photos')}`
@@ -98,6 +107,11 @@ test('a Python program written from the format page alone reads a tree of each v
     await save(await putCompressed(entries, SECRET, async (leaf) => !leaf.equals(cidOf(files.old))))
     for (const [name, bytes] of Object.entries(files))
       assert.ok((await read(`a/${name}`)).equals(bytes), name)
+
+    await save(await putPacked([...entries, ...many.slice(0, 600)], SECRET))
+    for (const [name, bytes] of Object.entries(files))
+      assert.ok((await read(`a/${name}`)).equals(bytes), name)
+    assert.is(`${await read('many/a file with a long name, 432')}`, '432')
   })
 })
 

@@ -2,6 +2,7 @@
 import {
   type Block,
   createCdc,
+  createPacker,
   createSealer,
   keyFor,
   type Root,
@@ -15,7 +16,7 @@ export function putEncrypted(tree: readonly TreeEntry[], secret: Uint8Array): Re
   return collect(encrypted(treeBlocks(tree), secret))
 }
 
-/** Version 2, as `chunker: 'cdc'` writes it. */
+/** Version 2, as `chunker: 'cdc'` writes it for a tree without small files. */
 export function putCompressed(
   tree: readonly TreeEntry[],
   secret: Uint8Array,
@@ -23,6 +24,24 @@ export function putCompressed(
 ): ReturnType<typeof collect> {
   const chunker = createCdc({ key: keyFor(secret, 'chunks') }).chunker()
   return collect(encrypted(treeBlocks(tree, { chunker }), secret, { compresses }))
+}
+
+/** Version 3. */
+export function putPacked(tree: readonly TreeEntry[], secret: Uint8Array): ReturnType<typeof collect> {
+  async function* packed(): AsyncGenerator<Block, Root> {
+    const sealer = createSealer(secret, { compresses: async () => true })
+    const layout = createPacker(secret, sealer, { packs: async () => true })
+    const blocks = treeBlocks(tree, { layout })
+    let next = await blocks.next()
+    for (; next.done !== true; next = await blocks.next()) {
+      const isTaken = await layout.take(next.value)
+      const pages = layout.pages()
+      if (pages !== undefined) yield* copied(pages)
+      if (!isTaken) yield* copied(sealer.seal(next.value))
+    }
+    return yield* copied(sealer.end(next.value))
+  }
+  return collect(packed())
 }
 
 async function* encrypted(

@@ -2,17 +2,12 @@
 import {
   accessTo,
   CODECS,
-  cidOfLink,
   createOpener,
   folderOf,
-  type GetBlock,
   isEncrypted,
-  isLeafFile,
   type Opener,
   openPart,
-  parseCid,
-  readNode,
-  textOfCid
+  parseCid
 } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -20,7 +15,6 @@ import type { FetchBlock, FetchOptions } from '../download/fetch-blocks.ts'
 import { locate } from '../download/get.ts'
 import { receiveBuffers } from '../nodes/receive-buffers.ts'
 import type { BareRoot, Pin } from '../nodes/types.ts'
-import { decodeLazy, fileMap, type LazyCid } from './file-map.ts'
 
 export interface DecryptingReader {
   /** Fetches a block, decrypting it if needed. @throws CairnError WRONG_SECRET */
@@ -28,11 +22,6 @@ export interface DecryptingReader {
   head: Opener<FetchOptions>['head']
   /** The plaintext CID at a path in an encrypted tree or bucket. Undefined for unencrypted content. */
   plaintextCid(target: CID | string, signal?: AbortSignal): Promise<CID | undefined>
-  /**
-   * The readable CIDs of an encrypted tree's files and of its digest record's leaves, by plaintext CID.
-   * Undefined for unencrypted content.
-   */
-  files(root: CID, signal?: AbortSignal): Promise<ReadonlyMap<string, CID> | undefined>
   /**
    * The pins whose digest records are searched: only the embedded record for an encrypted root, otherwise
    * those of all retained content.
@@ -51,9 +40,6 @@ export interface DecryptingReader {
 
 /** Browsers always zero new memory, so a buffer pool saves nothing there. */
 const UNPOOLED = { take: (length: number) => new Uint8Array(length), give: () => {}, has: () => false }
-
-/** Concurrent reads of a tree's nodes: one client batch. */
-const READS_MAX = 64
 
 export function createDecryptingReader(
   fetchBlock: FetchBlock,
@@ -75,16 +61,6 @@ export function createDecryptingReader(
       const part = await openPart(secrets, root, await fetchBlock(root, { signal }))
       return part === undefined ? (await opener.head(root, { signal }))?.root.cid : cid
     },
-    async files(root, signal) {
-      const head = secrets.length === 0 ? undefined : await opener.head(root, { signal })
-      if (head === undefined) return undefined
-      const getBlock: GetBlock = (cid) => opener.fetch(cid, { signal })
-      const files = await filesBelow(root, getBlock)
-      const { dagBlocks } = await import('../download/walks.ts')
-      for await (const { cid } of head.digests ? dagBlocks(head.digests.cid, getBlock, { unread: true }) : [])
-        if (cid.code === CODECS.raw) files.set(textOfCid(cid.bytes), cid)
-      return fileMap(files)
-    },
     async *records(retained, root, options) {
       const head = root && (await opener.head(root, options))
       if (root !== undefined && head !== undefined) return yield pinOf(root, head.digests?.cid)
@@ -96,28 +72,6 @@ export function createDecryptingReader(
       return checkStored(await locate(opener.fetch, target, signal))
     }
   }
-}
-
-/** The files of a tree by the text of their CIDs. Most need no read, which makes this faster than a walk. */
-async function filesBelow(root: CID, getBlock: GetBlock): Promise<Map<string, LazyCid>> {
-  const files = new Map<string, LazyCid>()
-  const visited = new Set<string>()
-  const pending: LazyCid[] = [root]
-  const visit = async (lazy: LazyCid): Promise<void> => {
-    const cid = decodeLazy(lazy)
-    const text = textOfCid(cid.bytes)
-    if (visited.has(text)) return
-    visited.add(text)
-    const node = readNode(cid, await getBlock(cid))
-    if (node.type === 'file') files.set(text, lazy)
-    if (node.type !== 'directory' && node.type !== 'shard') return
-    for (const link of node.links) {
-      if (isLeafFile(cidOfLink(link))) files.set(textOfCid(link.cid), link.cid)
-      else pending.push(link.cid)
-    }
-  }
-  while (pending.length > 0) await Promise.all(pending.splice(-READS_MAX).map(visit))
-  return files
 }
 
 /** Adds the embedded digest record to the pin of an encrypted tree, if it can be decrypted. */

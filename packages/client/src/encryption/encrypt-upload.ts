@@ -3,7 +3,11 @@ import {
   accessTo,
   type Block,
   CODECS,
+  createPacker,
   createSealer,
+  type DirectoryLayout,
+  isPacked,
+  type PackerOptions,
   type Sealer,
   type SealerOptions,
   sealLabel,
@@ -16,34 +20,61 @@ import { type EncryptContext, reuseSubtree } from './subtree.ts'
 /** Files that were skipped because they are already stored encrypted. */
 export interface StoredFiles extends Pick<EncryptContext, 'reader' | 'signal'> {
   files: ReadonlyMap<string, CID>
+  /** Default: through `reader`. */
+  readLeaf?: (leaf: CID) => Promise<Uint8Array>
+}
+
+/** Starts the import of the plain tree. */
+export type PlainBlocks = (layout?: DirectoryLayout) => UploadBlocks
+
+interface EncryptOptions extends Pick<SealerOptions, 'compresses'> {
+  stored: StoredFiles | undefined
+  /** Selects the small files that share pages. By default, none. */
+  packs?: PackerOptions['packs'] | undefined
 }
 
 export async function* encrypted(
-  blocks: UploadBlocks,
+  plain: PlainBlocks,
   secret: Uint8Array,
-  { stored, compresses }: { stored: StoredFiles | undefined } & Pick<SealerOptions, 'compresses'>
+  { stored, compresses, packs }: EncryptOptions
 ): UploadBlocks {
   const sealer = createSealer(secret, { compresses })
+  const packer = packs && createPacker(secret, sealer, { packs, stored: stored && storedPages(stored) })
+  const blocks = plain(packer)
+  const unreported = { bytes: 0 }
   try {
     let next = await blocks.next()
     for (; next.done !== true; next = await blocks.next()) {
       const { cid, bytes, beside } = next.value
+      if (beside !== true && cid.code === CODECS.raw) unreported.bytes += bytes.length
+      if (packer !== undefined && beside !== true) {
+        const isTaken = await packer.take(next.value)
+        const pages = packer.pages()
+        if (pages !== undefined) yield* withProgress(pages, unreported)
+        if (isTaken) continue
+      }
       if (stored !== undefined && cid.code !== CODECS.raw) yield* reuseStoredChildren(bytes, sealer, stored)
       // Most leaves of the digest record are unchanged, and need not be compressed and encrypted again.
       const previous = beside === true ? stored?.files.get(textOfCid(cid.bytes)) : undefined
       const access = previous && accessTo(previous)
       const output =
-        access === undefined
+        access === undefined || isPacked(access)
           ? sealer.seal(next.value)
           : sealer.keep({ cid, access, start: 0, bytes: bytes.length, beside: true })
-      const isFileData = beside !== true && cid.code === CODECS.raw
-      yield* withProgress(output, isFileData ? bytes.length : 0, cid.code !== CODECS.raw)
+      yield* withProgress(output, unreported, cid.code !== CODECS.raw)
     }
     const { size, digests } = next.value
-    const root = yield* withProgress(sealer.end(next.value, digests), 0)
+    const root = yield* withProgress(sealer.end(next.value, digests, packer?.hasUnpackedFiles()), unreported)
     return { ...root, encrypted: { size, label: (name) => sealLabel(secret, root.cid, name) } }
   } finally {
     await blocks.return(undefined as never) // the source is closed even if the reader stops early
+  }
+}
+
+function storedPages({ files, reader, readLeaf, signal }: StoredFiles): PackerOptions['stored'] {
+  return {
+    find: (file) => files.get(textOfCid(file.bytes)),
+    read: readLeaf ?? ((leaf) => reader.fetchBlock(leaf, { signal }))
   }
 }
 
@@ -62,14 +93,17 @@ export async function* reuseStoredChildren(
   }
 }
 
-/** Attributes the file bytes to the first block, for progress reporting. */
+/** Attributes the file bytes that were read to the next block, for progress reporting. */
 async function* withProgress<T>(
   blocks: AsyncGenerator<Block, T>,
-  bytes: number,
+  unreported: { bytes: number },
   isInterior = false
 ): AsyncGenerator<UploadBlock, T> {
   let next = await blocks.next()
-  for (let fileBytes = bytes; next.done !== true; next = await blocks.next(), fileBytes = 0)
+  for (; next.done !== true; next = await blocks.next()) {
+    const fileBytes = unreported.bytes
+    unreported.bytes = 0
     yield { ...next.value, fileBytes, isInterior }
+  }
   return next.value
 }

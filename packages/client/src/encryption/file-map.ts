@@ -2,8 +2,12 @@
  * Compact map of an encrypted tree's files. A CID object takes several times the memory of its bytes, so it
  * is decoded on each lookup.
  */
-import { cidOfLink } from '@cairn/blocks'
+import { CODECS, cidOfLink, dagBlocks, type GetBlock, isLeafFile, readNode, textOfCid } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
+import type { DecryptingReader } from './decrypting-reader.ts'
+
+/** Concurrent reads of a tree's nodes: one client batch. */
+const READS_MAX = 64
 
 /** In an encrypted tree, bytes must be a view of the decrypted directory, whose buffer has the accesses. */
 export type LazyCid = CID | Uint8Array
@@ -11,7 +15,47 @@ export type LazyCid = CID | Uint8Array
 export const decodeLazy = (cid: LazyCid): CID =>
   ArrayBuffer.isView(cid) ? cidOfLink({ name: '', cid, size: 0 }) : cid
 
-export function fileMap(files: ReadonlyMap<string, LazyCid>): ReadonlyMap<string, CID> {
+/**
+ * The readable CIDs of an encrypted tree's files and of its digest record's leaves, by plaintext CID.
+ * Undefined for unencrypted content.
+ */
+export async function encryptedFiles(
+  reader: DecryptingReader,
+  root: CID,
+  signal?: AbortSignal
+): Promise<ReadonlyMap<string, CID> | undefined> {
+  const head = await reader.head(root, { signal })
+  if (head === undefined) return undefined
+  const getBlock: GetBlock = (cid) => reader.fetchBlock(cid, { signal })
+  const files = await filesBelow(root, getBlock)
+  for await (const { cid } of head.digests ? dagBlocks(head.digests.cid, getBlock, { unread: true }) : [])
+    if (cid.code === CODECS.raw) files.set(textOfCid(cid.bytes), cid)
+  return fileMap(files)
+}
+
+/** The files of a tree by the text of their CIDs. Most need no read, which makes this faster than a walk. */
+async function filesBelow(root: CID, getBlock: GetBlock): Promise<Map<string, LazyCid>> {
+  const files = new Map<string, LazyCid>()
+  const visited = new Set<string>()
+  const pending: LazyCid[] = [root]
+  const visit = async (lazy: LazyCid): Promise<void> => {
+    const cid = decodeLazy(lazy)
+    const text = textOfCid(cid.bytes)
+    if (visited.has(text)) return
+    visited.add(text)
+    const node = readNode(cid, await getBlock(cid))
+    if (node.type === 'file') files.set(text, lazy)
+    if (node.type !== 'directory' && node.type !== 'shard') return
+    for (const link of node.links) {
+      if (isLeafFile(cidOfLink(link))) files.set(textOfCid(link.cid), link.cid)
+      else pending.push(link.cid)
+    }
+  }
+  while (pending.length > 0) await Promise.all(pending.splice(-READS_MAX).map(visit))
+  return files
+}
+
+function fileMap(files: ReadonlyMap<string, LazyCid>): ReadonlyMap<string, CID> {
   const map: ReadonlyMap<string, CID> = {
     size: files.size,
     has: (key) => files.has(key),

@@ -1,5 +1,8 @@
-/** Reuse of an encrypted subtree in another tree, without reading or re-encrypting its leaves. */
-import { accessTo, CODECS, cidOfLink, readNode, type Sealer } from '@cairn/blocks'
+/**
+ * Reuse of an encrypted subtree in another tree, without reading or re-encrypting its leaves. A page is
+ * reused only with its directory: a packed file by itself gets a new block, which reveals no neighbour.
+ */
+import { accessTo, CODECS, cidOfLink, isPacked, readNode, type Sealer, spanOf } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import type { UploadBlock } from '../nodes/upload-blocks.ts'
 import type { DecryptingReader } from './decrypting-reader.ts'
@@ -26,20 +29,31 @@ export async function* reuseSubtree(
 ): AsyncGenerator<UploadBlock, number> {
   const { reader, sealer, signal } = context
   if (cid.code === CODECS.raw) {
-    yield* sealer.keep({ cid, access: accessTo(cid) as Uint8Array, start, bytes })
+    const access = accessTo(cid) as Uint8Array
+    if (isPacked(access)) yield* sealer.seal({ cid, bytes: await reader.fetchBlock(cid, { signal }) })
+    else yield* sealer.keep({ cid, access, start, bytes })
     return bytes
   }
   const block = await reader.fetchBlock(cid, { signal })
   const node = readNode(cid, block)
   const links = node.type === 'symlink' ? [] : node.links
   let size = 0
+  const packed: { cid: Uint8Array; access: Uint8Array }[] = []
   for (const [i, link] of links.entries()) {
+    const child = cidOfLink(link)
+    const access = accessTo(child) as Uint8Array
+    if (node.type !== 'file' && isPacked(access)) {
+      packed.push({ cid: link.cid, access })
+      size += spanOf(access).length
+      continue
+    }
     const part =
       node.type === 'file'
         ? { start: start + size, bytes: node.sizes[i] as number }
         : { start: 0, bytes: link.size }
-    size += yield* reuseSubtree(context, { cid: cidOfLink(link), ...part })
+    size += yield* reuseSubtree(context, { cid: child, ...part })
   }
+  for (const file of packed) sealer.addPacked(file.cid, file.access)
   yield* sealer.seal({ cid, bytes: block })
   return size
 }

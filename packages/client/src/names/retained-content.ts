@@ -7,7 +7,7 @@ import { CairnError, DAMAGED_MARK } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { createDecryptingReader } from '../encryption/decrypting-reader.ts'
-import { decodeLazy, type LazyCid } from '../encryption/file-map.ts'
+import { decodeLazy, encryptedFiles, type LazyCid } from '../encryption/file-map.ts'
 import type { Nodes } from '../nodes/nodes.ts'
 import { checkTrees, countByStatus, readLossToken } from './copy-count.ts'
 import { hasProof } from './put-metadata.ts'
@@ -51,7 +51,8 @@ export async function retainedContentOf(
     for (const record of records)
       for await (const { cid } of dagBlocks(record, getBlock, { unread: true }))
         retained.add(idOfCid(cid.bytes))
-    const encrypted = await createDecryptingReader(fetchBlock, secrets).files(root, signal)
+    const reader = createDecryptingReader(fetchBlock, secrets)
+    const encrypted = secrets.length === 0 ? undefined : await encryptedFiles(reader, root, signal)
     return { sequence, has: (cid) => retained.has(idOfCid(cid.bytes)), encrypted, copies }
   } catch (error) {
     if (CairnError.is(error) && EXPECTED.includes(error.code)) return undefined

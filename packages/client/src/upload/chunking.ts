@@ -1,10 +1,11 @@
-/** Content-defined chunking of an upload, with keyed boundaries and compression if it is encrypted. */
+/** Content-defined chunking of an upload, with keyed boundaries, compression and pages if it is encrypted. */
 import {
   CHUNK_BYTES,
   cidOf,
   createCdc,
   type HashName,
   keyFor,
+  type PackerOptions,
   type SealerOptions,
   type TreeOptions
 } from '@cairn/blocks'
@@ -23,13 +24,14 @@ export interface ChunkingRequest {
 export function contentDefined(
   { reader, signal, parentOf, onParentTooLarge }: ChunkingRequest,
   { secret, hash = 'sha2-256' }: { secret: Uint8Array | undefined; hash: HashName | undefined }
-): Pick<TreeOptions, 'chunkerFor'> & Pick<SealerOptions, 'compresses'> {
+): Pick<TreeOptions, 'chunkerFor'> & Pick<SealerOptions, 'compresses'> & Pick<PackerOptions, 'packs'> {
   const cdc = createCdc({ key: secret && keyFor(secret, 'chunks') })
   /** Plain and encrypted trees share no blocks. */
   const reusableRoot = async (): Promise<CID | undefined> => {
     const root = await parentOf()
     const head = root && (await reader.head(root, { signal }))
-    return (secret === undefined ? head === undefined : head?.hasVersion1Leaves) ? root : undefined
+    if (secret === undefined) return head === undefined ? root : undefined
+    return head?.hasVersion1Leaves || head?.hasUnpackedFiles ? root : undefined
   }
   const parent = parentTree(reusableRoot, (cid) => reader.fetchBlock(cid, { signal }), onParentTooLarge)
   return {
@@ -38,6 +40,7 @@ export function contentDefined(
       if (!isLarge || !(await parent.hasFixedFile(path, size))) return cdc.chunker()
       return cdc.chunker((chunk) => parent.hasFixedLeaf(cidOf(chunk, { hash })))
     },
-    compresses: async (leaf) => !(await parent.hasVersion1Leaf(leaf))
+    compresses: async (leaf) => !(await parent.hasVersion1Leaf(leaf)),
+    packs: async (leaf) => !(await parent.hasUnpackedLeaf(leaf))
   }
 }

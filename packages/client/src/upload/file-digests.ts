@@ -32,18 +32,20 @@ export interface DigestedOptions {
   onFile?: ((path: readonly string[], file: Root, digests: Digests) => void) | undefined
   hash?: HashName
   chunkerFor?: TreeOptions['chunkerFor']
+  layout?: TreeOptions['layout']
 }
 
 /** @throws CairnError DIGEST_MISMATCH before returning the root, so that nothing is pinned */
 export async function* digestedBlocks(
   tree: AsyncIterable<TreeEntry> | Iterable<TreeEntry>,
-  { names, expected, rootName, hash, onFile, chunkerFor }: DigestedOptions
+  { names, expected, rootName, hash, onFile, chunkerFor, layout }: DigestedOptions
 ): UploadBlocks {
   let loose = false
   const named = hash === undefined ? {} : { hash }
   const options = {
     ...named,
     chunkerFor,
+    layout,
     leaves: hash === undefined || hash === 'sha2-256' ? leavesOf : undefined,
     onLoose() {
       loose = true

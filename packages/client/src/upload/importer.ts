@@ -2,7 +2,7 @@
 import { DEFAULT_DIGESTS, type DigestName, type HashName, loadHash, type TreeEntry } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import { createDecryptingReader, type DecryptingReader } from '../encryption/decrypting-reader.ts'
-import type { StoredFiles } from '../encryption/encrypt-upload.ts'
+import type { PlainBlocks, StoredFiles } from '../encryption/encrypt-upload.ts'
 import { type Encryption, type SecretOf, secretFor } from '../encryption/encryption.ts'
 import { currentRef } from '../names/read-before-update.ts'
 import { type Kept, withoutRetained } from '../names/retained-blocks.ts'
@@ -23,7 +23,8 @@ export interface PutOptions extends UploadOptions {
   hash?: HashName
   /**
    * `fixed`, the default, gives the same CIDs as IPFS. `cdc` cuts files where their content says so: versions
-   * of a file then share blocks even after an insertion. With `encrypt`, it also compresses.
+   * of a file then share blocks even after an insertion. With `encrypt`, it also compresses, and packs
+   * the small files of each directory.
    */
   chunker?: 'fixed' | 'cdc'
   /** With `cdc`: an earlier root whose fixed chunks are reused where they still match. Default: the ref's. */
@@ -106,7 +107,8 @@ export function putTree(
   const secretOf = secretForPut(deps, encrypt, options)
   const { signal } = options
   const reader = createDecryptingReader(withCache(deps.fetchBlock, cache), deps.encryption.secrets)
-  const stored = kept?.encrypted && { files: kept.encrypted, reader, signal }
+  const readLeaf = (leaf: CID) => deps.reader.fetchBlock(leaf, { signal }) // pages stay out of the cache
+  const stored = kept?.encrypted && { files: kept.encrypted, reader, readLeaf, signal }
   const imported = blocksOf(treeOf(entries), {
     hash,
     digests,
@@ -195,17 +197,23 @@ async function* blocksOf(
   const expected = expect === undefined ? undefined : (await import('./expect.ts')).expectation(expect, name)
   if (hash !== undefined) await loadHash(hash)
   const chunking = cdc && (await import('./chunking.ts')).contentDefined(cdc, { secret, hash })
-  const blocks = digestedBlocks(tree, {
-    chunkerFor: chunking?.chunkerFor,
-    names,
-    expected,
-    rootName: name,
-    onFile,
-    ...(hash === undefined ? {} : { hash })
-  })
-  if (secret === undefined) return yield* blocks
+  const blocks: PlainBlocks = (layout) =>
+    digestedBlocks(tree, {
+      chunkerFor: chunking?.chunkerFor,
+      layout,
+      names,
+      expected,
+      rootName: name,
+      onFile,
+      ...(hash === undefined ? {} : { hash })
+    })
+  if (secret === undefined) return yield* blocks()
   const { encrypted } = await import('../encryption/encrypt-upload.ts')
-  return yield* encrypted(blocks, secret, { stored, compresses: chunking?.compresses })
+  return yield* encrypted(blocks, secret, {
+    stored,
+    compresses: chunking?.compresses,
+    packs: chunking?.packs
+  })
 }
 
 export function putCar(deps: UploadDependencies, source: Source, options: UploadOptions): Put {

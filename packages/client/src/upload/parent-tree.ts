@@ -1,7 +1,8 @@
 /**
- * The leaves of fixed size or of encryption version 1 in the tree that an upload replaces. Content-defined
- * chunking reproduces them, so that switching to it stores no unchanged file again, even one that was touched
- * or renamed. This is only a hint: they are uploaded as usual, and deduplicated. The tree is read lazily.
+ * The leaves of older formats in the tree that an upload replaces: of fixed size, of encryption version 1, or
+ * small and in no page. The upload reproduces them, so that a newer format stores no unchanged file again,
+ * even one that was touched or renamed. This is only a hint: they are uploaded as usual, and deduplicated.
+ * The tree is read lazily.
  */
 import {
   accessTo,
@@ -10,8 +11,10 @@ import {
   cidOfLink,
   FILE_DEPTH_MAX,
   type GetBlock,
+  isPacked,
   isVersion1,
   linksOf,
+  PACKED_BYTES_LIMIT,
   readNode,
   walk
 } from '@cairn/blocks'
@@ -29,6 +32,8 @@ export interface ParentTree {
   hasFixedLeaf(cid: CID): boolean
   /** Whether this leaf is encrypted in version 1, in a small file or one that was read. */
   hasVersion1Leaf(cid: CID): Promise<boolean>
+  /** Whether this small leaf has an encrypted block of its own. */
+  hasUnpackedLeaf(cid: CID): Promise<boolean>
 }
 
 /** @param onTooLarge called once if the tree exceeds a limit */
@@ -40,6 +45,7 @@ export function parentTree(
 ): ParentTree {
   const fixedLeaves = new Set<number>()
   const version1Leaves = new Set<number>()
+  const unpackedLeaves = new Set<number>()
   const byPath = new Map<string, CID>()
   const bySize = new Map<number, { unread: CID[]; hasFixed: boolean }>()
   let indexed: Promise<unknown> | undefined
@@ -57,9 +63,11 @@ export function parentTree(
   }
   const getBlock: GetBlock = async (cid) => {
     const bytes = await fetchBlock(cid)
-    for (const { cid: child } of linksOf(cid, bytes)) {
+    for (const { cid: child, size = 0 } of linksOf(cid, bytes)) {
       const access = accessTo(child)
-      if (child.code === CODECS.raw && access !== undefined && isVersion1(access)) add(version1Leaves, child)
+      if (child.code !== CODECS.raw || access === undefined || isPacked(access)) continue
+      if (isVersion1(access)) add(version1Leaves, child)
+      if (size < PACKED_BYTES_LIMIT) add(unpackedLeaves, child)
     }
     return bytes
   }
@@ -105,6 +113,10 @@ export function parentTree(
     async hasVersion1Leaf(cid) {
       await indexOnce()
       return version1Leaves.has(prefixOf(cid))
+    },
+    async hasUnpackedLeaf(cid) {
+      await indexOnce()
+      return unpackedLeaves.has(prefixOf(cid))
     }
   }
 }

@@ -4,6 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createDecryptingReader } from '../../src/encryption/decrypting-reader.ts'
 import { encrypted, type StoredFiles } from '../../src/encryption/encrypt-upload.ts'
+import { encryptedFiles } from '../../src/encryption/file-map.ts'
 import { digestedBlocks, type KnownFile } from '../../src/upload/file-digests.ts'
 
 const test = suite('encrypted update')
@@ -26,7 +27,7 @@ for (const isCompressed of [true, false]) {
         rootName: '-',
         onFile: (path, file, digests) => known.set(path.join('/'), { ...file, digests })
       })
-      const upload = encrypted(plain, SECRET, { stored, compresses: async () => isCompressed })
+      const upload = encrypted(() => plain, SECRET, { stored, compresses: async () => isCompressed })
       for (let leaves = 0; ; ) {
         const { done, value } = await upload.next()
         if (done === true) return { root: value.cid, leaves }
@@ -36,7 +37,7 @@ for (const isCompressed of [true, false]) {
     }
     const first = await put()
     const reader = createDecryptingReader(async (cid) => blocks.get(`${cid}`) as Uint8Array, [SECRET])
-    const files = (await reader.files(first.root)) ?? new Map()
+    const files = (await encryptedFiles(reader, first.root)) ?? new Map()
     assert.is(new Map(files).size, files.size)
     assert.equal([...files.values()].map(String), [...files.keys()])
     files.forEach((cid, text) => {

@@ -1,0 +1,181 @@
+/**
+ * Packing of small files into pages, for version 3. A page holds consecutive files of one directory and
+ * nothing else, so whoever may read the directory may read the page, and the page is freed with it. Pages
+ * depend only on the current files: a change rewrites its page, and nothing is ever repacked.
+ * Each open directory holds the content of at most two pages in memory.
+ */
+import { CairnError, equalBytes } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import { type Block, CODECS, cidOf, hashOf } from '../dag/cid.ts'
+import { decodeLinks, type Link } from '../dag/dag-pb.ts'
+import { cidOfLink } from '../dag/unixfs.ts'
+import type { DirectoryLayout } from '../tree/directory.ts'
+import type { ByteSource, Root } from '../tree/file.ts'
+import { inlinedNodeIn, isPacked } from './access.ts'
+import { createGrouper, type Grouper } from './boundaries.ts'
+import { accessTo, cidWith } from './decrypt-tree.ts'
+import type { Sealer } from './encrypt-tree.ts'
+import { keyFor } from './keys.ts'
+import { type Page, packedAccess, pageIn } from './packed-access.ts'
+import { pageIdOf, pageText } from './page.ts'
+import { rangeShards } from './range-shards.ts'
+
+/** A file below this size is packed. Larger ones compress about as well alone. */
+export const PACKED_BYTES_LIMIT = 64 * 1024
+/** With its directories and digests, a rewritten page of this size stays below 150 kB. */
+const PAGE_WEIGHT_MAX = 96 * 1024
+/** The weight of a file besides its bytes. It limits the entries that a rewritten page changes. */
+const FILE_WEIGHT = 256
+/** With fewer packed files, a directory is sharded as before, so that an older backup keeps its shards. */
+const RANGED_FILES_MIN = 8
+
+export interface PackerOptions {
+  /** False for a leaf that is already stored in a block of its own. */
+  packs(leaf: CID): Promise<boolean>
+  /** The files of the previous tree. */
+  stored?: StoredPages | undefined
+}
+
+export interface StoredPages {
+  /** The same CID with its access, if the tree has that file. */
+  find(file: CID): CID | undefined
+  /** Reads a leaf from its page. */
+  read(leaf: CID): Promise<Uint8Array>
+}
+
+/** Pass it to `treeBlocks`. For each block of that, call `take`, then `pages`, then seal it unless taken. */
+export interface Packer extends DirectoryLayout {
+  /** Holds the block back if it belongs to a small file. */
+  take(block: Block): Promise<boolean>
+  /** Encrypts the pages that are complete. The bytes of one are valid until the next. */
+  pages(): AsyncGenerator<Block, void> | undefined
+  /** Whether a small file has kept a block of its own. */
+  hasUnpackedFiles(): boolean
+}
+
+interface SmallFile {
+  readonly leaf: CID
+  /** The node with its attributes. */
+  node: Uint8Array | undefined
+  /** Its bytes if it was read, and otherwise where to read them again. */
+  readonly content: Uint8Array | ByteSource
+}
+
+interface Member extends SmallFile {
+  readonly root: Root
+  /** Its access in the previous tree, if it was packed there. */
+  readonly stored: Uint8Array | undefined
+}
+
+/** The files of a page with their accesses. Empty until the page is written. */
+type PageLinks = { cid: Uint8Array; access: Uint8Array }[]
+
+interface Directory {
+  readonly grouper: Grouper<Member>
+  readonly pages: PageLinks[]
+  files: number
+}
+
+export function createPacker(secret: Uint8Array, sealer: Sealer, { packs, stored }: PackerOptions): Packer {
+  const key = keyFor(secret, 'pages')
+  const open: Directory[] = []
+  /** The groups that need a new page. */
+  const unwritten: { id: Uint8Array; members: Member[]; links: PageLinks }[] = []
+  /** The directory whose nodes come next. */
+  let closed: Directory | undefined
+  /** The file whose blocks were taken last, until it is added. */
+  let taken: SmallFile | undefined
+  let hasUnpackedFiles = false
+
+  const addGroups = (directory: Directory, groups: readonly Member[][]): void => {
+    for (const members of groups) {
+      const id = pageIdOf(members.map(({ leaf }) => leaf))
+      const pages = members.map(({ stored }) => stored && pageIn(stored))
+      const same = pages.find((page) => page !== undefined && equalBytes(page.id, id))
+      const links = same === undefined ? [] : linksInto(same, members)
+      if (same === undefined) unwritten.push({ id, members, links })
+      directory.pages.push(links)
+    }
+  }
+  const bytesOf = async ({ leaf, content, stored: access }: Member): Promise<Uint8Array> => {
+    if (ArrayBuffer.isView(content)) return content
+    // Only a file of the previous tree comes without its bytes.
+    return readAgain(leaf, content) ?? (stored as StoredPages).read(cidWith(leaf.bytes, access as Uint8Array))
+  }
+  async function* writePages(): AsyncGenerator<Block, void> {
+    for (const { id, members, links } of unwritten.splice(0)) {
+      const { block, access } = await sealer.sealPage(pageText(id, await Promise.all(members.map(bytesOf))))
+      links.push(...linksInto({ access, id }, members))
+      yield block
+    }
+    for (const { cid, access } of closed?.pages.flat() ?? []) sealer.addPacked(cid, access)
+    closed = undefined
+  }
+
+  return {
+    openDirectory() {
+      open.push({ grouper: createGrouper(key, PAGE_WEIGHT_MAX), pages: [], files: 0 })
+    },
+    addFile(name, root, unread) {
+      const previous = stored?.find(root.cid)
+      const found = previous && accessTo(previous)
+      const access = found !== undefined && isPacked(found) ? found : undefined
+      const file = taken ?? (access && unread && storedFile(root.cid, access, unread))
+      taken = undefined
+      if (file === undefined) {
+        hasUnpackedFiles ||= root.size < PACKED_BYTES_LIMIT
+        return
+      }
+      const directory = open.at(-1) as Directory
+      directory.files++
+      const member = { leaf: file.leaf, node: file.node, content: file.content, root, stored: access }
+      addGroups(directory, directory.grouper.add(member, name, root.size + FILE_WEIGHT))
+    },
+    closeDirectory() {
+      closed = open.pop() as Directory
+      addGroups(closed, closed.grouper.end())
+      return closed.files < RANGED_FILES_MIN ? undefined : rangeShards(key)
+    },
+    async take({ cid, bytes, start }) {
+      if (cid.code !== CODECS.raw) {
+        if (taken !== undefined) taken.node = bytes
+        return taken !== undefined
+      }
+      // The first chunk of a longer file is larger.
+      if (open.length === 0 || start !== 0 || bytes.length >= PACKED_BYTES_LIMIT) return false
+      if (await packs(cid)) taken = { leaf: cid, node: undefined, content: new Uint8Array(bytes) }
+      return taken !== undefined
+    },
+    pages() {
+      // Files are read again only while no block is in the buffers that the walk reads into.
+      const isDue = closed !== undefined || (taken !== undefined && unwritten.length > 0)
+      return isDue ? writePages() : undefined
+    },
+    hasUnpackedFiles: () => hasUnpackedFiles
+  }
+}
+
+function linksInto(page: Page, members: readonly Member[]): PageLinks {
+  let start = 0
+  return members.map(({ root, node }) => {
+    const access = packedAccess(page, { start, length: root.size }, node)
+    start += root.size
+    return { cid: root.cid.bytes, access }
+  })
+}
+
+function storedFile(cid: CID, access: Uint8Array, content: ByteSource): SmallFile {
+  const node = inlinedNodeIn(access)
+  return { leaf: node === undefined ? cid : cidOfLink(decodeLinks(node)[0] as Link), node, content }
+}
+
+/** Reads an unchanged neighbour from the local disk, so that its page needs no download. */
+function readAgain(leaf: CID, content: ByteSource): Uint8Array | undefined {
+  try {
+    const bytes = 'readSmall' in content ? content.readSmall() : undefined
+    return bytes && cidOf(bytes, { hash: hashOf(leaf) }).equals(leaf) ? new Uint8Array(bytes) : undefined
+  } catch (error) {
+    if (CairnError.is(error)) return undefined // it has just vanished, but its page still has it
+    throw error
+  }
+}
