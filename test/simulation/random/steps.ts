@@ -1,6 +1,6 @@
 /**
- * A random run as plain data: a network and a list of steps. A step that cannot be played, such as the loss of
- * one disk too many, is skipped, so any subset of the steps is a plan too.
+ * A random run as plain data: a network and a list of steps. A step that cannot be played, such as the loss
+ * of one disk too many, is skipped, so any subset of the steps is a plan too.
  */
 import type { Router } from '../machine/machine.ts'
 

@@ -27,6 +27,7 @@ import {
   type Refs,
   sendTo
 } from './state.ts'
+import { isStrandedPin } from './stranded-pins.ts'
 import { ensureRef, knownRef, mayHaveMoreVoters, onlineLearners, onlineSlotLearners } from './table.ts'
 import { releaseVote, voteAtOnce } from './voter.ts'
 import { refsToVisit } from './worklist.ts'
@@ -216,6 +217,8 @@ function isReconfigurationDue(
   // A removed name stays in the directory, and its voters decide whether it exists.
   if (root === undefined && (directory === undefined || !isListed(record))) return false
   const isPin = metadata.some(({ key }) => key === PIN_MARK)
+  const isResponsible = () => owner === table.self || onlineSlotLearners(table, holders, id)[0] === table.self
+  if (isStrandedPin(roster, record)) return isResponsible()
   // There may be thousands of pins. None is reconfigured for a mere restart, or if that would restart its
   // lifetime.
   if (isPin && owner !== table.self && lifetimeMs > 0) return false
@@ -225,8 +228,7 @@ function isReconfigurationDue(
     roster === undefined || lifetimeMs > 0 || isPin
       ? mayHaveMoreVoters(holders, record, isPin)
       : needsReconfiguration({ holders, roster }, record, Math.max(record.replicas, table.replicas))
-  if (!isNeeded) return false
-  return owner === table.self || onlineSlotLearners(table, holders, id)[0] === table.self
+  return isNeeded && isResponsible()
 }
 
 /** The local write of a proposed record has finished or failed. */

@@ -59,6 +59,7 @@ import {
   type Refs,
   sendTo
 } from './state.ts'
+import { isStrandedPin } from './stranded-pins.ts'
 import { createRefTable, knownRef, loadRef, type RefTable } from './table.ts'
 import { onPropose, onVotePersisted } from './voter.ts'
 import { createVoterState, witnessOf } from './voter-state.ts'
@@ -148,6 +149,7 @@ export function reconfigurationOf(refs: Refs, { owner, name }: Pick<RefWant, 'ow
   const best = bestRef(refs, refId({ owner, name }, refs.table.crypto.sha256))
   // Pending proposals under the shared key may be superseded.
   const want = { owner, name, settle: owner !== refs.table.self }
+  if (best !== undefined && isStrandedPin(refs.roster, best)) return { ...want, root: 'same', recover: true }
   const isRemoved = best !== undefined && best.root === undefined
   return isRemoved ? { ...want, root: undefined, ifSequence: best.sequence } : { ...want, root: 'same' }
 }

@@ -6,6 +6,7 @@ import { canName, keyOf } from '@cairn/blocks'
 import type { CopyCount } from '@cairn/blocks/api'
 import {
   adoptedUploads,
+  CairnError,
   claimantOf,
   claimGroupName,
   claimsToRestore,
@@ -68,8 +69,11 @@ export async function restoreMissingClaims(shell: CopyCheckDeps, known: RefRecor
     )
   }
   if (!(await isUnclaimed(known))) return
-  // A later record may have released that root.
-  const latest = await shell.refs.get(known, { latest: true })
+  // A later record may have released that root. Without a quorum it is claimed anyway, which loses no data.
+  const latest = await shell.refs.get(known, { latest: true }).catch((error: unknown) => {
+    if (!CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
+    return known
+  })
   if (latest === undefined || !(await isUnclaimed(latest))) return
   await (groupOfPin(latest) === undefined ? restoreClaims : restoreGroupClaims)(shell, latest)
 }

@@ -1,11 +1,10 @@
 /**
  * Claims that this node has missed. A pin or name that is made while most nodes are off claims existing
  * blocks only on the node that is on. The others learn its record from a voter. If that node is then away or
- * lost, nothing protects their copies, so the collector of such a ref looks at the claims on its root.
+ * lost, nothing protects their copies, so the first of them looks at the claims on the ref's root.
  */
-import { bestRef, knownEntry, type RefRecord } from '@cairn/core'
+import { knownEntry, onlineSlotLearners, type RefRecord } from '@cairn/core'
 import { forEachDespiteFailures } from '../base/for-each.ts'
-import { isCollectorOf } from './collector.ts'
 import { type CopyCheckDeps, restoreMissingClaims } from './copy-check.ts'
 
 /** Refs that one call checks, with one lookup each. The others wait for the next. */
@@ -23,8 +22,12 @@ export function createMissedClaims(shell: () => CopyCheckDeps): MissedClaims {
   /** The refs with a record that was committed without this node's vote. */
   const unwitnessed = new Set<string>()
   const check = async (id: string): Promise<void> => {
-    const record = bestRef(shell().core.refs, id)
-    const ref = record && isCollectorOf(shell(), record) ? shell().refs.local(record) : undefined
+    const { id: self, core, refs } = shell()
+    const best = knownEntry(core.refs, id)?.best
+    // Not simply the collector: that may be a relay, which was on all night and has no claims.
+    const learners = onlineSlotLearners(core.refs.table, core.holders, id)
+    const isFirst = learners.find((peer) => best?.receipts.has(peer) === false) === self
+    const ref = best && isFirst ? refs.local(best.record) : undefined
     if (ref !== undefined) await restoreMissingClaims(shell(), ref)
   }
   return {

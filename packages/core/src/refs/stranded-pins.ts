@@ -1,0 +1,17 @@
+/**
+ * Pins whose quorum is gone for good. A pin gets the voters that are online when it is made, which at night
+ * may be two. If one of them is then forgotten, the pin could never be read, expired or released again. Any
+ * update of a pin may skip the quorum, so its reconfiguration does that too.
+ *
+ * Voters that are merely offline strand nothing: on their side of a partition the pin may have been removed.
+ */
+import type { NodeRoster } from './roster.ts'
+import { hasMajorities } from './rules/directory.ts'
+import { PIN_MARK, type RefRecord } from './rules/record.ts'
+
+export function isStrandedPin(roster: NodeRoster | undefined, record: RefRecord): boolean {
+  const { root, metadata, electorate } = record
+  if (roster === undefined || root === undefined || !metadata.some(({ key }) => key === PIN_MARK))
+    return false
+  return !hasMajorities([electorate], (peer) => roster.nodes.has(peer))
+}

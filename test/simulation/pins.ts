@@ -1,0 +1,84 @@
+// limit: 300 s
+// own process
+// beside others
+/** Pins need no quorum, so a partition can fork them and a lost node can take their quorum along. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { takeCensus } from './oracle/census.ts'
+import { formNetwork, randomFiles, untilConnected, untilHealthy, untilOffline } from './scenario/network.ts'
+import { DAY, SECOND, simulate } from './scenario/simulate.ts'
+
+const SEED = Number(process.env.CAIRN_SEED ?? 1)
+
+const pins = suite('pins')
+
+pins('after a partition the longer lifetime wins, and a removal frees the space', () =>
+  simulate(SEED, async (sim) => {
+    const [a, b, c] = [sim.host('a'), sim.host('b'), sim.host('c')]
+    const hosts = [a, b, c]
+    await formNetwork(
+      sim,
+      hosts.map((host) => [host, '--capacity 32MiB'])
+    )
+    const files = randomFiles(sim, 'photo', 2, 20_000)
+    a.writeFiles('/photos', files)
+    const { stdout: root } = await a.cairn('put /photos --only-cid')
+    await a.cairn(`pin add ${root} --lifetime 3d`)
+
+    a.setLine({ isCut: true })
+    await untilOffline(sim, a, [b, c])
+    await untilOffline(sim, b, [a])
+    await a.cairn(`pin add ${root} --lifetime 2d`)
+    await b.cairn(`pin add ${root} --lifetime 20d`)
+    a.setLine({ isCut: false })
+    await untilConnected(sim, hosts)
+    await sim.until('the pin is merged', async () => {
+      const listed = await a.api<{ pins: { lifetimeMs: number }[] }>('/v1/pins')
+      return listed.pins[0]?.lifetimeMs === 20 * DAY
+    })
+    await untilHealthy(sim, a)
+    await sim.sleep(10 * SECOND)
+
+    await b.cairn(`pin rm ${root}`)
+    for (const host of hosts) await host.cairn('gc --now')
+    assert.is(takeCensus(hosts).copiesOf({ files }), 0)
+  })
+)
+
+pins('a pin from the night protects its blocks without a quorum, and outlives its forgotten node', () =>
+  simulate(SEED, async (sim) => {
+    const [relay, a, b, c] = [sim.host('relay'), sim.host('a'), sim.host('b'), sim.host('c')]
+    await formNetwork(sim, [
+      [relay, '--capacity 0'],
+      ...[a, b, c].map((host) => [host, '--capacity 32MiB'] as const)
+    ])
+    const files = randomFiles(sim, 'photo', 2, 20_000)
+    a.writeFiles('/photos', files)
+    const { stdout: root } = await a.cairn('put /photos --name photos --only-cid')
+    for (const host of [b, c]) {
+      await host.shutDown()
+      await untilOffline(sim, a, [host])
+      await sim.sleep(30 * SECOND)
+    }
+    await a.cairn(`pin add ${root} --title trip --lifetime 30d`)
+    await relay.cairn('pin ls', { prints: /trip/ })
+    a.replaceDisk()
+
+    await Promise.all([b.start('start'), c.start('start')])
+    await untilConnected(sim, [relay, b, c])
+    await sim.sleep(60 * SECOND)
+    await b.cairn('pin ls', { prints: /trip/ })
+    await b.cairn('rm photos')
+    for (const host of [b, c]) await host.cairn('gc --now', { exit: 'any' })
+    assert.is(takeCensus(sim.hosts).copiesOf({ files, root }), 2)
+
+    await b.cairn('forget a')
+    await sim.until(
+      'fsck can read the pin',
+      async () => (await b.cairn('fsck', { exit: 'any' })).exit === 0,
+      60 * SECOND
+    )
+  })
+)
+
+pins.run()
