@@ -73,7 +73,7 @@ const folder = await mkdtemp(join(tmpdir(), 'cairn-arm64-'))
 try {
   const pack = [...process.execArgv, join(ROOT, 'scripts', 'pack.ts'), '--out', folder]
   const command = await installWithNpm(folder, await outputOf(process.execPath, pack, ROOT), '--cpu=arm64')
-  const node = [...EMULATOR, nodeBinary(ROOT, 'linux-arm64', join(folder, 'node'))]
+  const node = [...EMULATOR, nodeBinary(22, 'linux-arm64', join(folder, 'node'))]
   assert.equal(await outputOf(QEMU, [...node, '-e', USE_ADDONS], folder), 'arm64 af1349b9f5f9a1a6 true')
   console.log('ok  the optional addons work')
 

@@ -1,6 +1,6 @@
 /**
  * Script launcher that works in a fresh clone with only Node 20 and npm. Installs the locked dependencies if
- * necessary, then runs the script from source on the pinned Node. Plain JavaScript with no package imports,
+ * necessary, then runs the script from source on a pinned Node. Plain JavaScript with no package imports,
  * because it runs before any package is installed.
  */
 import { spawn, spawnSync } from 'node:child_process'
@@ -9,6 +9,7 @@ import { constants } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { makeCommand } from './made.mjs'
+import { pinnedNode, preferredMajor } from './runtimes.mjs'
 
 /** pnpm 11 does not run on Node 20; 12 is a native binary and needs no Node at all. */
 const PNPM = 'pnpm@12.21.0'
@@ -21,14 +22,15 @@ const NODE_LEAST = [22, 18]
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const bin = join(root, 'node_modules', '.bin')
-const pinned = join(root, 'node_modules', `node-${process.platform}-${process.arch}`, 'bin', 'node')
+/** Tests and builds run on the oldest supported Node, so that nothing comes to need a newer one. */
+const pinned = pinnedNode(22)
 /**
  * `npx cairn` spends a second of CPU time reading every package below the root before it runs the root's own
  * command. It skips a directory that it cannot list, such as one that contains a file named like a scope.
  */
 const unlisted = join(root, 'node_modules', '@npx')
 
-/** Scripts that start nodes and so benefit from the bundled CLI. For tests, `test.ts` decides. */
+/** Scripts that start nodes. They get the bundled CLI and the fastest Node. For tests, `test.ts` decides. */
 const START_NODES = ['packages/cli/src/main.ts', 'scripts/testnet.ts', 'scripts/bench.ts']
 
 function fail(message, next) {
@@ -141,8 +143,11 @@ const together = pathToFileURL(join(root, 'scripts', 'together.mjs')).href
 const imports = ['--import', stripped, '--import', together]
 const flags = ['--disable-warning=ExperimentalWarning', ...imports, '--conditions=cairn-src']
 const node = nodeToUse()
-if (START_NODES.includes(entry)) makeCommand(node, flags)
-process.exitCode = await run(node, [...flags, join(root, entry), ...args], {
+const startsNodes = START_NODES.includes(entry)
+if (startsNodes) makeCommand(node, flags)
+const major = startsNodes ? preferredMajor() : undefined
+const runtime = major === undefined ? node : pinnedNode(major)
+process.exitCode = await run(runtime, [...flags, join(root, entry), ...args], {
   stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
   env,
   cwd: process.cwd()

@@ -3,6 +3,7 @@
  * dependencies.
  *
  *   npm run executable -- --for linux-arm64    or win32-x64; macOS builds must be signed on a Mac
+ *   npm run executable -- --node 24            for a Linux without libatomic, which Node 26 needs
  *   npm run executable -- --out DIR
  *   npm run executable -- --root DIR           container root file system: executable, files and libraries
  */
@@ -16,12 +17,14 @@ import { layFolder } from './pack/folder.ts'
 import { inject } from './pack/inject.ts'
 import { layBlake3, layLevel } from './pack/native.ts'
 import { nodeBinary } from './pack/node-binary.ts'
+import { PREFERRED, preferredMajor } from './runtimes.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const own = `${process.platform}-${process.arch}`
 const { values } = parseArgs({
   options: {
     for: { type: 'string', default: own },
+    node: { type: 'string' },
     out: { type: 'string', default: join(root, 'dist') },
     root: { type: 'string' }
   }
@@ -37,6 +40,14 @@ if (values.root !== undefined && (system !== own || process.platform !== 'linux'
   process.stderr.write("hint: build it on Linux with the image's architecture, and without --for\n")
   process.exit(2)
 }
+const major = Number(values.node ?? preferredMajor() ?? PREFERRED[0])
+if (!PREFERRED.includes(major)) {
+  process.stderr.write(`error: there is no executable with Node ${values.node}\n`)
+  process.stderr.write(`hint: give --node ${PREFERRED.join(' or ')}\n`)
+  process.exit(2)
+}
+if (major === 26 && system.startsWith('linux') && values.root === undefined)
+  process.stderr.write('note: it needs libatomic; for a machine without that library, add --node 24\n')
 const scratch = mkdtempSync(join(tmpdir(), 'cairn-executable-'))
 try {
   const folder = join(scratch, 'files')
@@ -50,7 +61,9 @@ try {
   const name = `cairn-${version}-${system}${system.startsWith('win32') ? '.exe' : ''}`
   const out = join(resolve(values.out), name)
   mkdirSync(resolve(values.out), { recursive: true })
-  await inject({ root, folder, scratch, binary: nodeBinary(root, system, join(scratch, 'node')), isMac, out })
+  const binary = nodeBinary(major, system, join(scratch, 'node'))
+  const builder = system === own ? binary : nodeBinary(major, own, join(scratch, 'builder'))
+  await inject({ root, folder, scratch, binary, builder, isMac, out })
   if (values.root !== undefined) layRoot(out, resolve(values.root))
   process.stdout.write(`${out}\n`)
 } finally {

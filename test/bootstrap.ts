@@ -44,7 +44,7 @@ async function bootstrap(
 async function inClone(npx: string | undefined, use: (root: string, bin: string) => Promise<void>) {
   const root = mkdtempSync(join(tmpdir(), 'clone-'))
   for (const name of ['scripts', 'bin']) mkdirSync(join(root, name))
-  for (const name of ['bootstrap.mjs', 'made.mjs', 'stripped.mjs', 'together.mjs']) {
+  for (const name of ['bootstrap.mjs', 'made.mjs', 'runtimes.mjs', 'stripped.mjs', 'together.mjs']) {
     copyFileSync(join(ROOT, 'scripts', name), join(root, 'scripts', name))
   }
   copyFileSync(join(ROOT, 'test', 'fixtures', 'entry.ts'), join(root, 'scripts', 'entry.ts'))
@@ -103,6 +103,24 @@ starts('missing dependencies are installed without writing to stdout', () =>
     writeFileSync(join(root, 'pnpm-lock.yaml'), 'lockfileVersion: 9\n# changed\n')
     const third = await bootstrap(root, ['scripts/entry.ts'], { path })
     assert.match(third.stderr, /^installing /)
+  })
+)
+
+starts('a script that starts nodes gets the first preferred Node that starts, and others the oldest', () =>
+  inClone(INSTALL, async (root, bin) => {
+    const path = [bin, process.env.PATH].join(delimiter)
+    const install = (folder: string, script: string): void => {
+      const directory = join(root, folder, 'node_modules', `node-${process.platform}-${process.arch}`, 'bin')
+      mkdirSync(directory, { recursive: true })
+      writeFileSync(join(directory, 'node'), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
+    }
+    const runtimeOf = async (entry: string) => (await bootstrap(root, [entry], { path })).stdout.trim()
+    install('scripts', 'echo 22')
+    install('test/node24', 'echo 24')
+    install('test/node26', 'echo 26')
+    assert.equal([await runtimeOf('scripts/testnet.ts'), await runtimeOf('scripts/test.ts')], ['26', '22'])
+    install('test/node26', 'exit 127') // as the loader exits when libatomic is missing
+    assert.is(await runtimeOf('scripts/testnet.ts'), '24')
   })
 )
 

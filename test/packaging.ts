@@ -148,8 +148,8 @@ packaging('the published package installs outside the clone, and works as CLI an
     if (process.platform === 'linux') {
       await Promise.all((['refusing', 'silent'] as const).map((kind) => mustGiveUp(command, folder, kind)))
       const helped = await finished(process.execPath, ['--import', AS_NODE_20, command, 'version'], position)
-      assert.match(helped.stdout, /^cairn .*node 22\./, helped.stderr)
-      assert.match(helped.stderr, /^fetching Node 22\S+ for cairn, since this is 20\.19\.0/)
+      assert.match(helped.stdout, /^cairn .*node 26\./, helped.stderr)
+      assert.match(helped.stderr, /^fetching Node 26\S+ for cairn, since this is 20\.19\.0/)
     }
 
     await whileNodeRuns(command, position, async (url) => {

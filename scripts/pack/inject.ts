@@ -16,11 +16,21 @@ export interface Injected {
   scratch: string
   /** The Node binary of the target platform. */
   binary: string
+  /** The same version for this machine. The format of the blob that it writes depends on the version. */
+  builder: string
   isMac: boolean
   out: string
 }
 
-export async function inject({ root, folder, scratch, binary, isMac, out }: Injected): Promise<void> {
+export async function inject({
+  root,
+  folder,
+  scratch,
+  binary,
+  builder,
+  isMac,
+  out
+}: Injected): Promise<void> {
   const main = join(scratch, 'main.cjs')
   await build({
     entryPoints: [join(root, 'packages', 'cli', 'src', 'unpack.ts')],
@@ -54,7 +64,7 @@ export async function inject({ root, folder, scratch, binary, isMac, out }: Inje
       assets: { contents, ...assets }
     })
   )
-  execFileSync(process.execPath, ['--experimental-sea-config', config], {
+  execFileSync(builder, ['--experimental-sea-config', config], {
     stdio: ['ignore', 'ignore', 'pipe']
   })
   copyFileSync(binary, out)

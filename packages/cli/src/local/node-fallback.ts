@@ -1,5 +1,5 @@
 /**
- * Fallback for an old Node: npm fetches the tested version once, for Cairn's use only. Imports nothing that
+ * Fallback for an old Node: npm fetches a tested version once, for Cairn's use only. Imports nothing that
  * an old Node lacks.
  */
 import { spawn, spawnSync } from 'node:child_process'
@@ -8,26 +8,37 @@ import { constants } from 'node:os'
 import { join } from 'node:path'
 import { cacheFolder } from './caches.ts'
 
-/** As in scripts/package.json. */
-const VERSION = '22.23.3'
+/** The preferred versions of scripts/runtimes.mjs. The first is faster, but needs libatomic. */
+export const VERSIONS = ['26.15.1', '24.21.0']
 /** Timeout of the registry check, ms. npm by itself retries for minutes. */
 const PING_MS = 8_000
 
-/** Undefined if there is no build for this platform or npm cannot fetch it. */
+/** Undefined if no build starts on this machine, or npm cannot fetch one. */
 export function newerNode(): string | undefined {
   // Before 20.16, Node lacks `getBuiltinModule`, which the published code needs.
   if (process.platform !== 'linux' || process.getBuiltinModule === undefined) return undefined
   const cache = cacheFolder()
   if (cache === undefined) return undefined
-  const folder = join(cache, `node-${VERSION}`)
+  let reason = `this is ${process.versions.node}`
+  for (const version of VERSIONS) {
+    const node = installedNode(cache, version, reason)
+    if (node === undefined || spawnSync(node, ['--version'], { stdio: 'ignore' }).status === 0) return node
+    reason = `Node ${version} does not start here, probably for lack of libatomic`
+  }
+  return undefined
+}
+
+/** Fetches this version unless the cache has it. Undefined if npm cannot. */
+function installedNode(cache: string, version: string, reason: string): string | undefined {
+  const folder = join(cache, `node-${version}`)
   const name = `node-linux-${process.arch}`
   const node = join(folder, 'node_modules', name, 'bin', 'node')
   if (existsSync(node)) return node
-  process.stderr.write(`fetching Node ${VERSION} for cairn, since this is ${process.versions.node} (once)\n`)
+  process.stderr.write(`fetching Node ${version} for cairn, since ${reason} (once)\n`)
   const flags = ['--no-audit', '--no-fund', '--no-update-notifier', '--loglevel=error', '--prefix', folder]
   const isOnline = registryAnswers()
   // Without a registry, npm's cache may still have the package.
-  const args = ['install', ...flags, ...(isOnline ? [] : ['--offline']), `${name}@${VERSION}`]
+  const args = ['install', ...flags, ...(isOnline ? [] : ['--offline']), `${name}@${version}`]
   spawnSync('npm', args, { stdio: isOnline ? ['ignore', 2, 2] : 'ignore' })
   if (existsSync(node)) return node
   if (!isOnline) process.stderr.write('could not fetch it: npm is missing, or its registry does not answer\n')

@@ -1,0 +1,4 @@
+export const PREFERRED: readonly [number, ...number[]]
+export function pinnedVersion(major: number): string
+export function pinnedNode(major: number, system?: string): string
+export function preferredMajor(): number | undefined
