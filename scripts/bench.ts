@@ -14,7 +14,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   large: 'put rate, memory, restart and replacement with many tiny blocks [--blocks N] [--fast] [--window S]',
   'large-bucket':
     'disk, CPU and memory of small objects [--objects N] [--clients N] [--keep] [--now] [--bulk]',
-  backup: 'size and speed of backups, beside restic [--seeds N] [--only INPUTS] [--restic PATH]',
+  backup: 'backups, beside restic [--seeds N] [--only INPUTS] [--scale X] [--restic PATH] [--docs]',
   chunker: 'speed of content-defined chunking in Node.js and Chromium',
   repair: 'time to full redundancy after one of five nodes is killed or paused [--mib N] [--how kill|stop]',
   spinning: 'seeks, syncs and repair rate on modelled spinning disks [--mib N] [--only store|repair]',
@@ -22,7 +22,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   churn: 'copies made when nodes come and go, beside the optimum, simulated [--nodes N] [--drawn]'
 }
 
-const ISOLATED = ['compare', 's3', 'sites', 'soak']
+const ISOLATED = ['compare', 's3', 'sites', 'soak', 'backup']
 
 const input = process.argv.slice(2)
 const overall = input[0] === undefined || (input[0].startsWith('-') && input[0] !== '--help')

@@ -6,6 +6,14 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import {
+  LAPTOP_TITLE,
+  type Rows,
+  SMALL_FILES_TITLE,
+  SOURCES_TITLE,
+  tablesOf,
+  withBackupHeadline
+} from '../scripts/bench/backup-report.ts'
 import { pageOf, type Results, type Sample, withHeadline } from '../scripts/bench/report.ts'
 
 const BENCH = fileURLToPath(new URL('../scripts/bench.ts', import.meta.url))
@@ -51,6 +59,24 @@ bench('tables show medians and ranges, and mark the best system of each row', ()
   assert.match(readme, '| in op/s | 2 op/s | **3 op/s** |')
   assert.not.match(readme, 'STALE')
   assert.throws(() => withHeadline('no markers', results), /benchmark: begin/)
+})
+
+bench("the README's table of backups takes its rows from the measured ones", () => {
+  const rowsOf = (...titles: string[]): Rows => new Map(titles.map((title) => [title, [[3e6], [1e6], [2e6]]]))
+  const steps = (title: string) => [`${title}: first backup`, `${title}: restore`]
+  const results = {
+    machine: 'm',
+    resticVersion: '1',
+    sizes: rowsOf(SMALL_FILES_TITLE),
+    traffic: rowsOf(...steps(LAPTOP_TITLE)),
+    times: rowsOf(...steps(LAPTOP_TITLE), ...steps(SOURCES_TITLE))
+  }
+  assert.match(tablesOf(results), `| ${LAPTOP_TITLE}: restore | 3 MB | 1 MB | 2 MB | 1.50, 0.50 |`)
+  const stale = '<!-- backups: begin -->\nSTALE\n<!-- backups: end -->'
+  const readme = withBackupHeadline(stale, results)
+  assert.match(readme, '| backup over 20 Mbit/s: bytes sent | 3 MB | 1 MB | 2 MB |')
+  assert.not.match(readme, 'STALE')
+  assert.throws(() => withBackupHeadline(stale, { ...results, sizes: rowsOf() }), /not measured/)
 })
 
 bench.run()

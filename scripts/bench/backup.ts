@@ -1,14 +1,18 @@
 /**
  * Backups on one node with one replica, plain and encrypted, beside restic with a local repository: the bytes
- * that each adds on disk, and the times of a first backup, an unchanged one and a restore.
+ * that each adds on disk, and the times of a first backup, an unchanged one and a restore. `laptop` adds
+ * the bytes and times on a slow line, and `--docs` writes the main rows into the README.
  *
- * Run: npm run bench -- backup [--seeds 4] [--only random,dump,sources,small] [--restic PATH]
+ * Run: npm run bench -- backup [--seeds 4] [--only random,dump,sources,small,laptop] [--scale 1]
+ *   [--restic PATH] [--docs]
  */
-import { mkdir, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { availableParallelism, cpus, tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import { INPUTS, type Input } from './backup-inputs.ts'
+import { INPUTS, type Input, writeSources } from './backup-inputs.ts'
+import { measureFromLaptop } from './backup-laptop.ts'
+import { type BackupResults, LAPTOP_TITLE, record, tablesOf, withBackupHeadline } from './backup-report.ts'
 import { createDaemons, type Daemons, run } from './daemons.ts'
 import { flagsOf } from './flags.ts'
 import { versionIn } from './system.ts'
@@ -25,32 +29,46 @@ interface Tool {
 /** Cairn reads a file again if it was younger than 2.5 s at the previous backup. */
 const SETTLE_MS = 2_600
 
-const flags = flagsOf({ seeds: 4, only: undefined, restic: 'restic' })
-const version = versionIn(await run(flags.restic, ['version']))
-const COLUMNS = ['Cairn', 'Cairn, encrypted', `restic ${version}`]
-/** The samples of each row, by column. */
-const sizes = new Map<string, number[][]>()
-const times = new Map<string, number[][]>()
+const flags = flagsOf({ seeds: 4, only: undefined, scale: 1, restic: 'restic', docs: false })
+if (!(flags.scale > 0 && flags.scale <= 1)) throw new Error('--scale must be above 0, and at most 1')
+if (flags.docs && flags.scale !== 1) throw new Error('--docs needs the full inputs: omit --scale')
+const results: BackupResults = {
+  machine: `${availableParallelism()} cores of ${cpus()[0]?.model.trim()}, Node.js ${process.versions.node}`,
+  resticVersion: versionIn(await run(flags.restic, ['version'])),
+  sizes: new Map(),
+  traffic: new Map(),
+  times: new Map()
+}
+const { sizes, times } = results
 
-for (const name of flags.only?.split(',') ?? Object.keys(INPUTS)) {
+const known = [...Object.keys(INPUTS), 'laptop']
+const names = flags.only?.split(',') ?? known
+if (!names.every((name) => known.includes(name))) throw new Error(`--only takes some of ${known}`)
+for (const name of names) {
   const input = INPUTS[name]
-  if (input === undefined) throw new Error(`--only takes some of ${Object.keys(INPUTS)}, not ${name}`)
-  console.error(input.title)
+  console.error(input?.title ?? LAPTOP_TITLE)
   const scratch = await mkdtemp(join(tmpdir(), 'cairn-bench-'))
   const daemons = createDaemons(scratch)
   try {
-    await measure(input, scratch, daemons)
+    await (input === undefined ? measureLaptop(scratch, daemons) : measure(input, scratch, daemons))
   } finally {
     await daemons.close()
     await rm(scratch, { recursive: true })
   }
 }
-console.log(
-  `${availableParallelism()} cores of ${cpus()[0]?.model.trim()}, Node.js ${process.versions.node}\n`
-)
-console.log(`${tableOf('bytes added on disk', sizes, 1e6, 'MB')}\n`)
-if (flags.seeds > 1) console.log(`Ranges are over ${flags.seeds} seeds, after their mean.\n`)
-console.log(tableOf('time', times, 1_000, 's'))
+console.log(`${results.machine}\n\n${tablesOf(results)}`)
+if (flags.seeds > 1) console.log(`\nRanges are over ${flags.seeds} seeds, after their mean.`)
+if (flags.scale !== 1) console.log(`\nThe inputs had about ${flags.scale} of the sizes in their titles.`)
+if (flags.docs) {
+  const readme = new URL('../../README.md', import.meta.url)
+  await writeFile(readme, withBackupHeadline(await readFile(readme, 'utf8'), results))
+}
+
+async function measureLaptop(scratch: string, daemons: Daemons): Promise<void> {
+  const folder = join(scratch, 'input')
+  await writeSources(folder, flags.scale)
+  await measureFromLaptop({ folder, scratch, daemons, restic: flags.restic }, results)
+}
 
 async function measure(input: Input, scratch: string, daemons: Daemons): Promise<void> {
   const tools = await Promise.all([
@@ -74,7 +92,7 @@ async function measure(input: Input, scratch: string, daemons: Daemons): Promise
     const folder = join(scratch, `input-${seed}`)
     const backUp = (tool: Tool) => tool.backUp(folder)
     await mkdir(folder)
-    await input.write(folder, seed)
+    await input.write(folder, seed, flags.scale)
     await Promise.all([daemons.idle(), seed === 0 && wait(SETTLE_MS)])
     await step({ size: title, time: `${title}: first backup` }, backUp)
     if (seed === 0) {
@@ -117,33 +135,4 @@ async function bytesIn(folder: string): Promise<number> {
   const paths = await readdir(folder, { recursive: true })
   const all = await Promise.all(paths.map((path) => stat(join(folder, path))))
   return all.reduce((sum, stats) => sum + (stats.isFile() ? stats.size : 0), 0)
-}
-
-function record(
-  rows: Map<string, number[][]>,
-  title: string | undefined,
-  column: number,
-  value: number
-): void {
-  if (title === undefined) return
-  const row = rows.get(title) ?? COLUMNS.map((): number[] => [])
-  row[column]?.push(value)
-  rows.set(title, row)
-}
-
-function tableOf(heading: string, rows: Map<string, number[][]>, divisor: number, unit: string): string {
-  const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
-  const number = (value: number) => (value / divisor).toLocaleString('en-US', { maximumSignificantDigits: 3 })
-  const meanOf = (values: number[] = []): number =>
-    values.reduce((sum, value) => sum + value, 0) / values.length
-  const cellOf = (values: number[]): string => {
-    const [least, most] = [number(Math.min(...values)), number(Math.max(...values))]
-    return `${number(meanOf(values))} ${unit}${least === most ? '' : ` (${least}–${most})`}`
-  }
-  const body = [...rows].map(([title, columns]) => {
-    const ratios = columns.slice(0, -1).map((values) => (meanOf(values) / meanOf(columns.at(-1))).toFixed(2))
-    return line([title, ...columns.map(cellOf), ratios.join(', ')])
-  })
-  const head = [heading, ...COLUMNS, 'ratios to restic']
-  return [line(head), line(head.map((_, i) => (i === 0 ? '---' : '---:'))), ...body].join('\n')
 }
