@@ -85,7 +85,7 @@ blocks(
   })
 )
 
-const frameOf = ({ cid, bytes }: Block) => ({
+const frameOf = ({ cid, bytes }: Block): CarSection => ({
   cid,
   bytes: zstdCompressSync(bytes),
   uncompressedSize: bytes.length

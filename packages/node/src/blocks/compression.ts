@@ -1,7 +1,7 @@
 /**
  * Compression of a put's blocks on the node where they enter the network. Holders store each block in the
- * form in which it arrives, so compression is attempted once however many replicas there are. A
- * client that has made that attempt itself marks its blocks as final.
+ * form in which it arrives, so compression is attempted once however many replicas there are. A client
+ * that has made that attempt itself marks its blocks as final.
  */
 import { createLru } from '@cairn/core'
 import { type Compressed, type Compressor, createCompressor } from '@cairn/store'
