@@ -12,6 +12,7 @@ import { createDaemons } from './daemons.ts'
 import { flagsOf } from './flags.ts'
 import { SYSTEMS } from './sites/clusters.ts'
 import { withSites } from './sites/emulator.ts'
+import { unevenHolders } from './sites/uneven-holders.ts'
 import { WORKLOADS, type Workload } from './sites/workloads.ts'
 
 const { rows, only, scale, up, down, rtt, queue, loss } = flagsOf({
@@ -29,7 +30,8 @@ if (!(Math.min(scale, up, down) > 0 && Math.min(rtt, queue, loss) >= 0))
     '--scale, --up and --down must be numbers above 0, and --rtt, --queue and --loss at least 0'
   )
 const line = { upMbit: up, downMbit: down, rttMs: rtt, queueMs: queue, loss: loss / 100 }
-const workloads = pick('--rows', rows, Object.entries(WORKLOADS)).map((create) => create(line, scale))
+const byRow = { ...WORKLOADS, 'uneven-holders': unevenHolders }
+const workloads = pick('--rows', rows, Object.entries(byRow)).map((create) => create(line, scale))
 const systems: typeof SYSTEMS = []
 const titles: string[] = []
 for (const system of pick(

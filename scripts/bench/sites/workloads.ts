@@ -31,9 +31,10 @@ const PAYLOAD_SHARE = 1_448 / 1_500
 const QUIET_BYTES = 20_000
 const QUIET_WAIT_S_MAX = 120
 
-const time = (seconds: number): string => `${seconds.toFixed(seconds < 10 ? 2 : 1)} s`
+export const time = (seconds: number): string => `${seconds.toFixed(seconds < 10 ? 2 : 1)} s`
 const amount = (value: number): string => value.toLocaleString('en-US')
-const transferSeconds = (bytes: number, mbit: number): number => (8 * bytes) / PAYLOAD_SHARE / (1e6 * mbit)
+export const transferSeconds = (bytes: number, mbit: number): number =>
+  (8 * bytes) / PAYLOAD_SHARE / (1e6 * mbit)
 const copies = (count: number, line: Line): Line[] => Array<Line>(count).fill(line)
 const failures = (count: number): string => (count > 0 ? `; ${count} failed` : '')
 
