@@ -51,7 +51,7 @@ export function onFetchProgress(
 
 /**
  * Work stealing. Before any rate is known, a slow member gets as many reads as the others, and the reader's
- * window then stalls on them. So those that wait in its queue are also requested where they arrive much sooner.
+ * window then stalls on them. So those in its queue are also requested where they arrive much sooner.
  * @param queue the transfers of one member, in order
  */
 function markOutpaced(fetches: Fetches, holders: Holders, queue: readonly Transfer[], nowMs: number): void {

@@ -39,7 +39,7 @@ const TRANSFER_BYTES_MIN = SMALL_REQUEST_BYTES + 1
 const FORWARDED_BYTES_MIN = 512
 /** A put of this size is never forwarded, and a small one only behind a backlog that takes longer. */
 const DIRECT = { bytes: 16 * 1024, backlogMs: 200 }
-/** Forwarding adds this many round trips to a put, so a backlog that takes less does not justify it either. */
+/** Forwarding adds this many round trips to a put, so a shorter backlog does not justify it either. */
 const FORWARDING_ROUND_TRIPS = 2
 /** The work that one forwarder or recipient may have outstanding, and its limits: 2 to 8 chunks. */
 const FORWARD_WINDOW = { ms: 1_000, bytesMin: 2 * 1024 * 1024, bytesMax: 8 * 1024 * 1024 }

@@ -1,6 +1,6 @@
 /** RPC transport for forwarded batches. Routing and failure detection are in `core/src/buckets`. */
 
-import { promiseTask, runTask } from '@cairn/blocks'
+import { promiseTask, runTask, systemRuntime } from '@cairn/blocks'
 import { freeNow } from '@cairn/blocks/hashing'
 import {
   type BatchTransport,
@@ -50,7 +50,7 @@ export function createBatchTransport(
   if (shell.claimer.shared) {
     shell.rpcHandlers.set(SUBJECT, onBatch)
     shell.rpcHandlers.set(COMMIT_TIME, async () => encode(varint, await runTask(leader().commitMs())))
-    shell.rpcHandlers.set(ECHO, async () => encode(varint, Math.ceil(performance.now())))
+    shell.rpcHandlers.set(ECHO, async () => encode(varint, Math.ceil(systemRuntime.nowMs())))
   }
   const call = (peer: PeerId, content: Uint8Array) =>
     shell.transport.call(peer, SUBJECT, content).catch((error: unknown) => {

@@ -10,7 +10,7 @@ for (const [where, isDistant, alone] of [
   ['on one site', false, [1]],
   ['between sites', true, [1, 1, 1, 1]]
 ] as const) {
-  test(`${where}, the files after the first ${alone.length} share the next upload, also after a failure`, async () => {
+  test(`${where}, all files but ${alone.length} share the next upload, also after a failure`, async () => {
     const uploads: (PromiseWithResolvers<Release> & { blocks: number })[] = []
     const store: StoreBlocks = ({ length: blocks }) => {
       const upload = { blocks, ...Promise.withResolvers<Release>() }
