@@ -32,12 +32,12 @@ export function createBlockReader<Options>(
     const isLeaf = cid.code === CODECS.raw
     if (isLeaf && isPacked(access)) return { bytes: await readPacked(cid, access, options) }
     const ciphertext = await fetch(cidOfDigest(access.slice(0, HASH_BYTES), CODECS.raw), options)
-    const isInPlace = isLeaf && memory.has(ciphertext)
+    const isInBuffer = isLeaf && memory.has(ciphertext)
     const { length } = ciphertext
     // A node needs an unpooled buffer, because its accesses are looked up by buffer identity.
-    const into = isInPlace ? ciphertext : isLeaf ? memory.take(length) : new Uint8Array(length)
+    const into = isInBuffer ? ciphertext : isLeaf ? memory.take(length) : new Uint8Array(length)
     const text = await decryptBlock(access, ciphertext, into)
-    if (!isInPlace) memory.give(ciphertext)
+    if (!isInBuffer) memory.give(ciphertext)
     if (!isLeaf && text.form === FORMS.compressedNode) return await decompressNode(cid, text)
     if (!isLeaf) return { bytes: text.bytes, children: accessesIn(text) }
     if (text.form !== FORMS.compressed) return { bytes: text.bytes }

@@ -1,6 +1,7 @@
 /** Backups with pages: what an update stores and reads, what a link reveals, and older backups. */
 // limit: 600 s
 import { createHash } from 'node:crypto'
+import { buffer } from 'node:stream/consumers'
 import {
   accessTo,
   createSealer,
@@ -130,7 +131,7 @@ function backupsOf(initial: readonly (readonly [string, Uint8Array])[]) {
     fetched.length = 0
     for await (const { type, path, cid } of walk(root, fetchBlock)) {
       if (type !== 'file') continue
-      found.set(prefix + path.join('/'), Buffer.concat(await Array.fromAsync(readFile(cid, fetchBlock))))
+      found.set(prefix + path.join('/'), await buffer(readFile(cid, fetchBlock)))
     }
     const expected = [...files].filter(([path]) => path.startsWith(prefix))
     assert.is(found.size, expected.length)
@@ -164,7 +165,7 @@ test('an edit among 30,000 files stores at most 150 kB, and a restore of one rea
   fetched.length = 0
   const cid = await resolvePath(first.root, 'flat/1234', fetchBlock)
   assert.is(fetched.splice(0).length, 5) // two for the root, its directory, the ranges and one of them
-  assert.equal(Buffer.concat(await Array.fromAsync(readFile(cid, fetchBlock))), noise('flat/1234'))
+  assert.equal(await buffer(readFile(cid, fetchBlock)), noise('flat/1234'))
   assert.equal(fetched, [`${keptAs(cid)}`])
 })
 
