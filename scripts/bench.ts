@@ -10,6 +10,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   s3: 'by size, beside MinIO [--kib 4,64] [--seconds S] [--rounds N] [--only NAME] [--uncompressed] [--docs]',
   sites:
     'over slow links, beside Garage [--rows NAMES] [--only NAMES] [--scale X] [--rtt MS] [--loss PERCENT]',
+  idle: 'daily traffic of idle homes and their relay, simulated [--homes N] [--minutes N] [--relayed]',
   soak: 'an hour of a public network with NAT, slow links and restarts [--minutes N] [--seed N]',
   large: 'put rate, memory, restart and replacement with many tiny blocks [--blocks N] [--fast] [--window S]',
   'large-bucket':

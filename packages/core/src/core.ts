@@ -19,6 +19,7 @@ import { recordRequested } from './audits/prover.ts'
 import type { BlockKey, PeerId } from './base/block.ts'
 import { recordAttendance } from './gc/attendance.ts'
 import { gcDeadline, gcForget, gcTick, isBeingReleased, onDiffering } from './gc/gc.ts'
+import { recordWork } from './membership/idle.ts'
 import { isOnline, type Member } from './membership/member.ts'
 import { LEVEL_0_4, peerLevel } from './membership/protocol-level.ts'
 import { ownMember } from './membership/state.ts'
@@ -98,9 +99,11 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
     }
   }
   emit(apply(core, event, nowMs, dataMs))
+  const hasMemberChanged = actions.some(({ type }) => type === 'member')
+  if (hasMemberChanged || isWork(event)) recordWork(core.membership, nowMs)
   const dueMs = Math.min(core.restDueMs, core.fetches.wakeMs) // the progress of a fetch can start a hedge
   const isDue = dataMs >= dueMs || scope === 'all' || core.passVersion !== core.holders.version
-  if (!isDue && !actions.some(({ type }) => type === 'member')) {
+  if (!isDue && !hasMemberChanged) {
     if (scope === 'comparing' || dataMs >= core.dataDueMs) emit(compareTick(core, dataMs))
     return actions
   }
@@ -135,6 +138,13 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
   core.restDueMs = otherModulesDeadline(core)
   core.dataDueMs = Math.min(core.restDueMs, reconcileDeadline(core.reconciler))
   return actions
+}
+
+const WORK: ReadonlySet<CoreEvent['type']> = new Set(['served', 'put', 'want', 'stored', 'ref-propose'])
+
+/** Whether an event stems from a request or a repair, and not from a periodic check. */
+function isWork(event: CoreEvent): boolean {
+  return event.type === 'ref-read' ? event.latest : WORK.has(event.type)
 }
 
 /** Missing blocks, except those just deleted because their owner's lease expired. */

@@ -56,7 +56,14 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   if (founds) membership.persistDueMs = nowMs // otherwise it would have no seat after a restart
   const holders = createHolders(config.repairDelayMs, rounds && seatingFor(rounds, [ownRecord], nowMs))
   applyMember(holders, ownRecord, nowMs)
-  const reconciler = createReconciler(id, config, crypto.sha256, nowMs, (peer) => isDistant(roundTrips, peer))
+  const reconciler = createReconciler(
+    id,
+    config,
+    crypto.sha256,
+    nowMs,
+    (peer) => isDistant(roundTrips, peer),
+    () => membership.idleness.isIdle
+  )
   updateScheme(reconciler, ownRecord)
   const { tokens } = reconciler.listings
   const stored = options.refs ?? { network: NO_NETWORK, boot: 1, start: life, states: [] }

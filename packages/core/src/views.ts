@@ -43,6 +43,7 @@ export function refContext({ holders, membership, bornMs }: Core, nowMs: number)
     holders,
     nowMs,
     isStarting,
+    isIdle: membership.idleness.isIdle,
     slackMs: requestSlackMs(membership.probing.roundTrips),
     levelOf: (peer) => peerLevel({ membership }, peer),
     isIsolated: isStarting && onlineMembers(holders).every((id) => id === membership.self)

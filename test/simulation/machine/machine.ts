@@ -59,6 +59,8 @@ export interface Machine {
   clockOffsetMs: number
   /** The time at which the line has sent everything that is queued. */
   lineFreeAtMs: number
+  /** The TCP segments that have crossed its line in either direction, and their payload. */
+  readonly traffic: { segments: number; bytes: number }
   lastPid: number
   lastPort: number
   readonly listeners: Map<number, Listener>
@@ -105,6 +107,7 @@ export function createMachine(
     isOn: true,
     clockOffsetMs: 0,
     lineFreeAtMs: 0,
+    traffic: { segments: 0, bytes: 0 },
     lastPid: 1,
     lastPort: EPHEMERAL_PORT_MIN,
     listeners: new Map(),

@@ -190,6 +190,10 @@ export class Socket extends Duplex {
     if (next !== undefined) this.#transmit(next.arrivalMs - this.#nowMs, 0)
     const header = `${this.#nowMs} ${this.#machine.name} ${this.localPort} ${peer.#machine.name} `
     this.#machine.world.messages.update(header).update(segment)
+    for (const { traffic } of peer.#machine === this.#machine ? [] : [this.#machine, peer.#machine]) {
+      traffic.segments++
+      traffic.bytes += typeof segment === 'string' ? 0 : segment.length
+    }
     if (segment === 'RST') peer.#abort('ECONNRESET')
     else if (!peer.process.isDead && !peer.destroyed) peer.#receive(segment)
     // The reset follows what the peer sent before it closed.

@@ -40,7 +40,8 @@ export function createReconciler(
   config: DataConfig,
   sha256: Crypto['sha256'],
   nowMs: number,
-  isDistant: Reconciler['isDistant'] = () => false
+  isDistant: Reconciler['isDistant'] = () => false,
+  isIdle: Reconciler['isIdle'] = () => false
 ): Reconciler {
   const maps = { peers: new Map(), surplusPartitions: new Map(), knownActing: new Map() }
   const burst = { blocks: 0, endsMs: nowMs, limitMs: nowMs }
@@ -52,6 +53,7 @@ export function createReconciler(
   return {
     self,
     isDistant,
+    isIdle,
     config,
     sha256,
     ...scheme,

@@ -3,11 +3,15 @@
  * peer that must receive a block's last replica goes first.
  */
 import type { DataConfig } from '../base/config.ts'
+import { IDLE_COMPARE_FACTOR } from '../membership/idle.ts'
 import type { Peer, Reconciler } from './state.ts'
 
+type Schedule = Pick<Reconciler, 'config' | 'version' | 'isIdle'>
+
 /** When the next round with a peer is due: sooner if it differs or has not seen our latest changes. */
-export function dueFor({ config, version }: Pick<Reconciler, 'config' | 'version'>, peer: Peer): number {
+export function dueFor({ config, version, isIdle }: Schedule, peer: Peer): number {
   const { compareIntervalMs, compareChangedMs, compareIdleMs } = config
+  if (isIdle() && isSettled(peer, version)) return peer.comparedMs + IDLE_COMPARE_FACTOR * compareIdleMs
   let waitMs = peer.agreedVersion === version ? compareIdleMs : Math.min(compareChangedMs, compareIdleMs)
   if (peer.differing.size > 0) {
     // Back off from differences that lead to no transfer: the peer may be full.
@@ -19,6 +23,11 @@ export function dueFor({ config, version }: Pick<Reconciler, 'config' | 'version
   )
   const restedMs = peer.comparedMs + (peer.isLastHope ? 0 : peer.restMs)
   return Math.max(dueMs, restedMs, peer.round?.untilMs ?? dueMs)
+}
+
+/** Whether the last round has ended in agreement, and no offer waits for a confirmation. */
+function isSettled({ agreedVersion, differing, round, offered, unheeded }: Peer, version: number): boolean {
+  return agreedVersion === version && round === undefined && differing.size + offered.size + unheeded === 0
 }
 
 /** A round takes this many round trips on a fast line. The pause is a multiple of the time beyond that. */
@@ -65,11 +74,7 @@ export function roundWaitMs(
 }
 
 /** The next peer: one that a last replica is waiting for, else the one that has waited longest. */
-export function nextPeer(
-  state: Pick<Reconciler, 'config' | 'version'>,
-  partners: readonly Peer[],
-  nowMs: number
-): Peer | undefined {
+export function nextPeer(state: Schedule, partners: readonly Peer[], nowMs: number): Peer | undefined {
   const due = partners.filter((peer) => dueFor(state, peer) <= nowMs)
   const hopes = due.filter(({ isLastHope }) => isLastHope)
   let best: Peer | undefined

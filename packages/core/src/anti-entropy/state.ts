@@ -221,6 +221,8 @@ export function rememberClaims(
 export interface Reconciler extends LocalSummaries {
   /** Whether a peer is at another site. */
   isDistant(peer: PeerId): boolean
+  /** Whether this member has no work (`../membership/idle.ts`). */
+  isIdle(): boolean
   readonly self: PeerId
   readonly config: DataConfig
   readonly sha256: Crypto['sha256']

@@ -9,6 +9,7 @@ import type { PeerId } from '../base/block.ts'
 import { GOSSIP_LIMITS } from '../base/limits.ts'
 import { pick, type Random, shuffle } from '../base/random.ts'
 import { accuse, lowerLocalHealth, piggyback } from './gossip.ts'
+import { startPeriod } from './idle.ts'
 import { isOnline } from './member.ts'
 import { isSmall, neighboursOf } from './neighbours.ts'
 import { onIndirectAck } from './path-search.ts'
@@ -59,9 +60,7 @@ export function tickProbing(state: Membership, nowMs: number): void {
   }
   if (nowMs >= probing.dueMs) {
     probing.dueMs = nowMs + config.probeIntervalMs * healthFactor(state)
-    const target = nextTarget(state)
-    if (target !== undefined) startProbe(state, target, nowMs)
-    else repeatIntroduction(state)
+    if (startPeriod(state, nowMs)) probeNext(state, nowMs)
   }
   if (nowMs >= probing.retryDueMs) {
     probing.retryDueMs = nowMs + config.retryDeadMs
@@ -160,6 +159,12 @@ function ping(state: Membership, to: PeerId, seq: number, introduce = false): vo
 function isProbed(state: Membership, id: PeerId): boolean {
   const known = state.table.known.get(id)
   return id !== state.self && known !== undefined && isOnline(known.member.state)
+}
+
+function probeNext(state: Membership, nowMs: number): void {
+  const target = nextTarget(state)
+  if (target !== undefined) startProbe(state, target, nowMs)
+  else repeatIntroduction(state)
 }
 
 function nextTarget(state: Membership): PeerId | undefined {

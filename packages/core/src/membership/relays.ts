@@ -11,6 +11,8 @@ import { locate, mix } from './table.ts'
 
 /** Interval between renewals, ms. They also keep the router's mapping alive, and reveal its loss. */
 export const RESERVATION_RENEWAL_MS = 20_000
+/** An idle member renews this much later, ms, which is still half of a reservation's lifetime. */
+const IDLE_DELAY_MS = 2 * RESERVATION_RENEWAL_MS
 /** Interval between reviews of the reservations, ms: one probe period. */
 const REVIEW_MS = 1_000
 /** How long a member is avoided after a failed reservation, ms. It doubles with each further failure. */
@@ -28,11 +30,16 @@ export function reviewRelays(state: Membership, nowMs: number): void {
   const { held, pending, failed } = reservations
   reservations.dueMs = reach.isHidden ? nowMs + REVIEW_MS : Number.POSITIVE_INFINITY
   for (const [id, { untilMs }] of failed) if (nowMs > untilMs + FAILURE_MEMORY_MS) failed.delete(id)
+  const delayMs = state.idleness.isIdle ? IDLE_DELAY_MS : 0
   for (const [id, renewMs] of held) {
     if (!reach.isHidden || !mayRelay(state, id)) {
       held.delete(id)
       describe(state, {}, nowMs)
-    } else if (nowMs >= renewMs || !isDirect(state, id) || table.known.get(id)?.member.state !== 'alive')
+    } else if (
+      nowMs >= renewMs + delayMs ||
+      !isDirect(state, id) ||
+      table.known.get(id)?.member.state !== 'alive'
+    )
       reserve(state, id)
   }
   const missing = reach.isHidden ? RELAYS_PER_MEMBER - new Set([...held.keys(), ...pending]).size : 0

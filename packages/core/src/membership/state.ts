@@ -86,6 +86,7 @@ export interface Membership {
   /** Lower bound on the next search for a better path. */
   searchesDueMs: number
   readonly probing: Probing
+  readonly idleness: Idleness
   readonly exchange: Exchange
   readonly joining: Joining
   readonly reach: Reachability
@@ -209,6 +210,14 @@ export interface Probing {
   readonly roundTrips: RoundTrips
   /** Members to probe out of turn, because they were accused or disconnected. */
   readonly urgent: Set<PeerId>
+}
+
+export interface Idleness {
+  isIdle: boolean
+  /** When `isIdle` is decided anew, unless there is work before. */
+  dueMs: number
+  /** Protocol periods spent idle. */
+  periods: number
 }
 
 /** Inserts a new member at a random position in this round (SWIM §4.3). */

@@ -12,6 +12,7 @@ import { evictOldest } from '../base/lru.ts'
 import type { Random } from '../base/random.ts'
 import { admitOnly } from './exclusion.ts'
 import { applyRumour, declareDead, lowerLocalHealth, piggyback, rumourFor } from './gossip.ts'
+import { createIdleness, recordWork } from './idle.ts'
 import {
   createJoining,
   delayJoining,
@@ -147,6 +148,7 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     searches: new Map(),
     searchesDueMs: Number.POSITIVE_INFINITY,
     probing: createProbing(random, nowMs, options.isLocal),
+    idleness: createIdleness(nowMs),
     exchange: { dueMs: nowMs, size: 0 },
     joining: createJoining(nowMs + config.lookAfterMs),
     reach: createReach(metadata, { isHidden, host: options.externalHost }, nowMs),
@@ -245,7 +247,10 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
       state.connected.delete(event.peer)
       onPathLost(state, event.peer)
       // non-neighbours learn of a death by gossip
-      if (isNeighbour(state, event.peer)) probeSoon(state, event.peer)
+      if (isNeighbour(state, event.peer)) {
+        probeSoon(state, event.peer)
+        recordWork(state, nowMs)
+      }
       startUrgent(state, nowMs)
       return
     case 'join':
@@ -397,6 +402,7 @@ function recoverFromStall(state: Membership, lateMs: number, nowMs: number): voi
   state.out.push({ type: 'log', text: `stalled for ${Math.round(lateMs)} ms: pending probes were discarded` })
   lowerLocalHealth(state)
   discardProbes(state, nowMs)
+  recordWork(state, nowMs) // no connection may have survived a suspension
   state.suspicionsDueMs = Number.POSITIVE_INFINITY
   for (const suspicion of state.suspicions.values()) {
     suspicion.startMs += lateMs

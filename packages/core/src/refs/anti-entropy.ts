@@ -4,6 +4,7 @@
  */
 
 import type { PeerId } from '../base/block.ts'
+import { IDLE_COMPARE_FACTOR } from '../membership/idle.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
 import {
   type ComparisonContext,
@@ -33,7 +34,7 @@ const SKIPPED_MAX = 16
 const HANDOVERS_MAX = 64
 const HANDOVER_MS = 10_000
 
-type AntiEntropyContext = ListContext & ComparisonContext
+type AntiEntropyContext = ListContext & ComparisonContext & { isIdle?: boolean }
 type AntiEntropyMessage = ComparisonMessage | (RefMessage & { type: 'ref-push-ack' | 'ref-listed' })
 export type AntiEntropyAction = { type: 'drop-ref'; id: string } | ListAction
 
@@ -79,7 +80,7 @@ export function antiEntropyTick(
   if (!isUnchanged(antiEntropy, table, context.holders) || antiEntropy.listings.size > 0)
     resetInterval(antiEntropy, context.nowMs)
   if (context.nowMs < antiEntropy.roundAtMs) return []
-  antiEntropy.roundAtMs = context.nowMs + nextIntervalMs(antiEntropy, table, context.holders)
+  antiEntropy.roundAtMs = context.nowMs + nextIntervalMs(antiEntropy, table, context)
   for (const [token, { untilMs }] of antiEntropy.handovers) {
     if (context.nowMs >= untilMs) antiEntropy.handovers.delete(token)
   }
@@ -99,11 +100,16 @@ function resetInterval(antiEntropy: AntiEntropy, nowMs: number): void {
   antiEntropy.roundAtMs = Math.min(antiEntropy.roundAtMs, nowMs + REF_COMPARE_MS)
 }
 
-function nextIntervalMs(antiEntropy: AntiEntropy, table: RefTable, holders: Holders): number {
+function nextIntervalMs(
+  antiEntropy: AntiEntropy,
+  table: RefTable,
+  { holders, isIdle }: AntiEntropyContext
+): number {
   const rounds = isUnchanged(antiEntropy, table, holders) ? antiEntropy.quiet.rounds + 1 : 0
   antiEntropy.quiet = { table: table.version, view: holders.version, rounds }
   const isQuiet = antiEntropy.quiet.rounds > QUIET_ROUNDS * onlineMembers(holders).length
-  return isQuiet ? REF_QUIET_MS : REF_COMPARE_MS
+  if (!isQuiet) return REF_COMPARE_MS
+  return isIdle && antiEntropy.misplaced.ids.size === 0 ? IDLE_COMPARE_FACTOR * REF_QUIET_MS : REF_QUIET_MS
 }
 
 /**

@@ -174,6 +174,8 @@ export interface RefContext {
   slackMs?: number
   /** The protocol level of a peer. */
   levelOf?(peer: PeerId): number
+  /** This node has no work (`../membership/idle.ts`). */
+  isIdle?: boolean
   /** Other nodes exist, but none has been reached since the start. */
   isIsolated: boolean
   /** This node has just started, and may not know all other nodes yet. */

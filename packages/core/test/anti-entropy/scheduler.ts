@@ -4,7 +4,7 @@ import { nextPeer, nextRoundAt, roundWaitMs } from '../../src/anti-entropy/sched
 import { createPeer, type Peer } from '../../src/anti-entropy/state.ts'
 import { CONFIG, peer } from '../support/data.ts'
 
-const STATE = { config: CONFIG, version: 5 }
+const STATE = { config: CONFIG, version: 5, isIdle: () => false }
 
 /** The current time. `waited` builds peers whose last round was the given times before it. */
 const NOW_MS = 100_000
@@ -31,6 +31,17 @@ rounds('respects the minimum interval even for a last replica', () => {
   differs(one)
   one.isLastHope = true
   assert.is(next([one]), undefined)
+})
+
+rounds('an idle member waits longer only for a peer with which nothing is open', () => {
+  const dueAfter = (ms: number, open: Partial<Peer> = {}) => {
+    const settled = { ...(waited(ms)[0] as Peer), agreedVersion: 5, offerDueMs: 0 }
+    return nextPeer({ ...STATE, isIdle: () => true }, [{ ...settled, ...open }], NOW_MS) !== undefined
+  }
+  assert.equal([dueAfter(59_000), dueAfter(60_000)], [false, true])
+  const differing = new Map([[1, undefined]])
+  for (const open of [{ agreedVersion: 4 }, { differing }, { unheeded: 1 }, { offered: new Set([1]) }])
+    assert.ok(dueAfter(5_000, open), Object.keys(open).join())
 })
 
 rounds('the wait for a round grows with the number of peers', () => {

@@ -4,13 +4,13 @@ import { seeded } from '../../src/base/random.ts'
 import { coreStep } from '../../src/core.ts'
 import { createCore } from '../../src/create.ts'
 import { signMetadata } from '../../src/membership/signed-metadata.ts'
-import type { Core, CoreAction } from '../../src/types.ts'
+import type { Core, CoreAction, CoreOptions } from '../../src/types.ts'
 import type { Message } from '../../src/wire.ts'
 import { member, peer, sha256 } from './data.ts'
 
 const CRYPTO = { sha256, sign: () => new Uint8Array(64), verify: () => true }
 
-export function newCore(nowMs = 0): Core {
+export function newCore(nowMs = 0, more: Partial<CoreOptions> = {}): Core {
   const { addresses, capacity, zone, name, full, http, version } = member(0)
   const metadata = { addresses, capacity, zone, name, full, http, version }
   const options = {
@@ -22,7 +22,7 @@ export function newCore(nowMs = 0): Core {
     random: seeded(1),
     crypto: CRYPTO
   }
-  return createCore(options, nowMs)
+  return createCore({ ...options, ...more }, nowMs)
 }
 
 export function meet(core: Core, n: number, nowMs = 0): CoreAction[] {
