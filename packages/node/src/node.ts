@@ -305,6 +305,7 @@ async function start(
     losses: disk.losses,
     scrub,
     savedNames: new Map(members.map(({ id, name }) => [id, name])),
+    mayMapPorts: settings.portMapping !== false,
     transport,
     rpcHandlers,
     secrets: secretsOf(options),

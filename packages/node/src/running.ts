@@ -56,6 +56,7 @@ export interface ShellParts
   scrub: CairnNode['scrub']
   /** The names of the nodes that the last run knew. */
   savedNames: ReadonlyMap<string, string | undefined>
+  mayMapPorts: boolean
   ending: Shutdown
   claimer: Claimer
   refFiles: RefFiles
@@ -73,6 +74,7 @@ export function runningShell({
   perform,
   scrub,
   savedNames,
+  mayMapPorts,
   ...parts
 }: ShellParts): Shell {
   const { core, home, store, transport, counters, log } = parts
@@ -107,7 +109,7 @@ export function runningShell({
     mirrors.close(stopped())
     for (const { reject } of coreRequests.values()) reject(stopped())
   })
-  const outside = createExternalAddresses(getShell)
+  const outside = createExternalAddresses(getShell, mayMapPorts)
   ending.add(outside.close)
   return {
     outside,

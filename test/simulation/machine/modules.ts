@@ -71,7 +71,7 @@ export function requireOf(
     crypto: () => shared.crypto,
     dgram: () => ({
       createSocket() {
-        throw errnoError('ENODEV', 'multicast') // so there is no UPnP
+        throw errnoError('ENODEV', 'multicast') // so there is no port mapping
       }
     }),
     'dns/promises': () => ({ lookup: (name: string) => Promise.reject(errnoError('ENOTFOUND', name)) }),

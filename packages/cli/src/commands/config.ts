@@ -91,7 +91,7 @@ async function rememberedSettings(home: string): Promise<{ [Key in keyof Setting
     ['node.json', 'network.json', 'disks.json'].map((name) => recordIn(join(home, name)))
   )
   const saved = node as Settings & { seeds?: string[]; offersNoSpace?: boolean }
-  const { listen, advertise, seeds, lend, zone, name } = saved
+  const { listen, advertise, seeds, portMapping, lend, zone, name } = saved
   const capacity = saved.offersNoSpace === true ? 0 : saved.capacity
   const { replicas } = network as Settings
   const { disks, indexes } = layout as Layout
@@ -101,7 +101,7 @@ async function rememberedSettings(home: string): Promise<{ [Key in keyof Setting
   return {
     ...((await readServing(home)) as Settings),
     ...omitUndefined({ disk, indexDir: indexes?.path }),
-    ...omitUndefined({ listen, advertise, seed: seeds, capacity, lend, zone, name, replicas })
+    ...omitUndefined({ listen, advertise, seed: seeds, portMapping, capacity, lend, zone, name, replicas })
   }
 }
 

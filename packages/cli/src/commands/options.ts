@@ -103,6 +103,8 @@ export function nodeFlags(command: Command): Command {
       "also look for this network's nodes there, whatever their ids (repeatable)",
       (text, all: string[] | false | undefined) => collect(parseSeed(text), all || [])
     )
+    .addOption(new Option('--port-mapping').hideHelp())
+    .option('--no-port-mapping', 'never ask the router to forward a port (remembered until --port-mapping)')
     .addOption(new Option('--no-advertise').hideHelp())
     .addOption(new Option('--no-seed').hideHelp())
     .addOption(settable('--bulk-port <PORT>', 'port for block transfers (default: any free port)', parsePort))
@@ -213,7 +215,7 @@ export function servingFlagsOf(command: Command): ServingSettings {
 }
 
 const PLANNED = [
-  ...(['listen', 'freeReads', 'origin', 'bulkPort'] as const),
+  ...(['listen', 'freeReads', 'origin', 'bulkPort', 'portMapping'] as const),
   ...(['capacity', 'lend', 'zone', 'name', 'mdns', 's3StaleReads', 'encrypt'] as const)
 ]
 

@@ -31,6 +31,7 @@ type OfNode =
   | 'listen'
   | 'advertise'
   | 'seeds'
+  | 'portMapping'
   | 'capacity'
   | 'disks'
   | 'indexDir'
@@ -165,7 +166,11 @@ function nodeOptions(plan: NodePlan): NodeOptions {
     zone,
     name
   })
-  const addressing = omitUndefined({ advertise: plan.advertise, seeds: plan.seeds })
+  const addressing = omitUndefined({
+    advertise: plan.advertise,
+    seeds: plan.seeds,
+    portMapping: plan.portMapping
+  })
   return {
     home,
     ...own,

@@ -77,6 +77,12 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
     example: 'true'
   },
   mdns: { type: 'boolean', without: 'false', about: 'Discover nodes on the local network', example: 'true' },
+  portMapping: {
+    type: 'boolean',
+    without: 'true',
+    about: 'In a public network, ask the router to forward the port, by UPnP or NAT-PMP',
+    example: 'false'
+  },
   repairDelay: {
     type: 'duration',
     without: '15s',

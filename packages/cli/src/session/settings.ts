@@ -46,6 +46,7 @@ export interface Settings {
   /** Web origins that may call the node. */
   origin?: string[]
   bulkPort?: number
+  portMapping?: boolean
   capacity?: number
   disk?: DiskSpec[]
   indexDir?: string
@@ -140,6 +141,7 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   },
   origin: texts(),
   bulkPort: integer('a port', { least: 0, most: 65_535 }),
+  portMapping: flag,
   lend: {
     kind: 'a size and a time such as "50GB/day", a list of them, or "none"',
     read: (value) => texts().read(value)?.reduce(addEgressLimit, {})

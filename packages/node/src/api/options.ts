@@ -40,6 +40,11 @@ export interface NodeOptions {
    * and whenever no live node advertises them. They do not replace `join`, which names the network.
    */
   seeds?: string[] | undefined
+  /**
+   * Whether a node of a public network that cannot be dialled may ask its router to forward a port, by UPnP
+   * or NAT-PMP. It is remembered. Default: true.
+   */
+  portMapping?: boolean | undefined
   /** The TLS port for block transfers, in addition to `listen`. 0 picks a free port; false opens none. */
   bulkPort?: number | false | undefined
   /**

@@ -5,7 +5,8 @@
 import type { Outlook } from '@cairn/blocks'
 import { CairnError, list, optional, type PeerId, struct, text, u16 } from '@cairn/core'
 import { attempt } from '../base/errors.ts'
-import { mapPorts, type PortMappings } from '../net/upnp.ts'
+import type { PortMappings } from '../net/port-leases.ts'
+import { mapPorts } from '../net/port-mapping.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -54,7 +55,7 @@ export async function outlookOf(
   return { ports, told: transport.addresses(), seen, isPublic: network.genesis !== undefined }
 }
 
-/** Delay before an unsuccessful UPnP attempt is repeated, ms. An estimate. */
+/** Delay before an unsuccessful port mapping is repeated, ms. An estimate. */
 const MAPPING_RETRY_MS = 60 * 60_000
 
 /** Addresses at which a majority of the responding peers reached this node, without `/p2p`. */
@@ -71,9 +72,12 @@ export function agreedAddresses(seen: Outlook['seen']): string[] {
 
 /**
  * External address discovery behind NAT. When peers cannot dial this node, it asks them for its observed
- * address and announces that if a dial-back succeeds. Otherwise it requests a port mapping by UPnP.
+ * address and announces that if a dial-back succeeds. Otherwise it requests a port mapping, if it may.
  */
-export function createExternalAddresses(shell: () => ReachabilityDeps): ExternalAddresses {
+export function createExternalAddresses(
+  shell: () => ReachabilityDeps,
+  mayMapPorts: boolean
+): ExternalAddresses {
   let isChecking = false
   let isClosed = false
   let lastLogged = ''
@@ -94,7 +98,8 @@ export function createExternalAddresses(shell: () => ReachabilityDeps): External
   const check = async (): Promise<void> => {
     const { transport, log } = shell()
     let { seen } = await outlookOf(shell(), mappings?.ports)
-    if (seen.length > 0 && agreedAddresses(seen).length === 0 && monotonicMs() >= nextMappingMs) {
+    const isUnreached = seen.length > 0 && agreedAddresses(seen).length === 0
+    if (mayMapPorts && isUnreached && monotonicMs() >= nextMappingMs) {
       await mapOnRouter()
       if (mappings !== undefined) ({ seen } = await outlookOf(shell(), mappings.ports))
     }

@@ -74,6 +74,7 @@ const settingsFile = z.object({
   name: z.string(),
   incarnation: z.int().min(0),
   local: z.boolean().optional(),
+  portMapping: z.boolean().optional(),
   lend: z.object({ hourBytes: z.int().optional(), dayBytes: z.int().optional() }).optional(),
   hidden: z.boolean().optional(),
   externalHost: z.string().optional(),
@@ -140,6 +141,7 @@ export interface Settings {
   incarnation: number
   /** Whether its permissionless network is confined to this machine or LAN. */
   local?: boolean | undefined
+  portMapping?: boolean | undefined
   lend?: EgressLimits | undefined
   /** Whether it could not be dialled in its last run, for example behind NAT. */
   hidden?: boolean | undefined

@@ -54,6 +54,7 @@ const options = z.strictObject({
     .array(z.string().regex(SEED, 'an address such as /dns/nas.example.org/tcp/4001'))
     .max(JOIN_MAX)
     .optional(),
+  portMapping: z.boolean().optional(),
   bulkPort: z.union([z.int().min(0).max(PORT_MAX), z.literal(false)]).optional(),
   capacity: z.int().min(0).optional(),
   disks: z

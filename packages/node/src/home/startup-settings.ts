@@ -31,7 +31,8 @@ export async function resolveSettings(
     listen: options.listen ?? saved?.listen ?? [...(listensOnAll ? LISTEN_ALL : LISTEN_DEFAULT)],
     ...omitUndefined({
       advertise: options.advertise ?? saved?.advertise,
-      seeds: options.seeds ?? saved?.seeds
+      seeds: options.seeds ?? saved?.seeds,
+      portMapping: options.portMapping ?? saved?.portMapping
     }),
     capacity,
     ...(offersNoSpace && { offersNoSpace }),

@@ -1,11 +1,12 @@
 /**
  * UPnP port mapping on a home router (IGD versions 1 and 2). Each port has one mapping, to the local address
- * that faces the router, and one timer renews them all. Mappings are leased, so a crash leaves no port open
- * for longer than `LEASE_S`, unless the router grants only permanent ones.
+ * that faces the router. Mappings are leased, so a crash leaves no port open for longer than `LEASE_S`,
+ * unless the router grants only permanent ones.
  */
 import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
+import { holdLeases, LEASE_S, type PortLease, type PortMappings } from './port-leases.ts'
 import { discoverRouters, type WanConnection } from './upnp-discovery.ts'
 import { fetchDocument, numberIn } from './upnp-xml.ts'
 
@@ -13,9 +14,6 @@ import { fetchDocument, numberIn } from './upnp-xml.ts'
 const DISCOVER_MS = 5_000
 const MAP_MS = 5_000
 const UNMAP_MS = 2_000
-const LEASE_S = 3_600
-/** Short enough that a mapping survives two failed renewals. */
-export const RENEW_MS = 15 * 60_000
 /** Requests per port, for a router that refuses the external port or the lease. */
 const TRIES_MAX = 5
 /** The dynamic port range of RFC 6335. */
@@ -25,12 +23,6 @@ const CONFLICT = 718
 /** UPnP error OnlyPermanentLeasesSupported. A lease of 0 s is permanent. */
 const ONLY_PERMANENT = 725
 
-export interface PortMappings {
-  /** The router's external ports that are forwarded to this node. */
-  ports: readonly number[]
-  close(): Promise<void>
-}
-
 interface Mapping {
   readonly host: string
   readonly internal: number
@@ -39,7 +31,7 @@ interface Mapping {
 }
 
 /** Maps these TCP ports on the first router that allows it. Returns undefined if none does. */
-export async function mapPorts(ports: readonly number[]): Promise<PortMappings | undefined> {
+export async function mapPortsByUpnp(ports: readonly number[]): Promise<PortMappings | undefined> {
   for await (const router of discoverRouters(AbortSignal.timeout(DISCOVER_MS))) {
     const mappings = await mapPortsOn(router, ports)
     if (mappings !== undefined) return mappings
@@ -47,30 +39,21 @@ export async function mapPorts(ports: readonly number[]): Promise<PortMappings |
   return undefined
 }
 
-export async function mapPortsOn(
+export function mapPortsOn(
   router: WanConnection,
   ports: readonly number[]
 ): Promise<PortMappings | undefined> {
-  // Many routers are configured to refuse. The caller learns of it from the ports that are missing.
-  const results = await Promise.allSettled(ports.map((port) => map(router, port)))
-  const mappings = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
-  if (mappings.length === 0) return undefined
-  let renewing: Promise<unknown> = Promise.resolve()
-  const timer = setInterval(() => {
-    // A failed renewal is repeated in the next round. If the lease does expire, peers report it.
-    renewing = renewing.then(() =>
-      Promise.allSettled(mappings.map((one) => add(router, 'AddPortMapping', one)))
-    )
-  }, RENEW_MS)
-  timer.unref()
+  return holdLeases(ports.map((port) => lease(router, port)))
+}
+
+async function lease(router: WanConnection, port: number): Promise<PortLease> {
+  const mapping = await map(router, port)
   return {
-    ports: mappings.map(({ external }) => external),
-    async close() {
-      clearInterval(timer)
-      await renewing
-      // A router that does not answer drops the mapping when its lease expires.
-      await Promise.allSettled(mappings.map((one) => soap(router, 'DeletePortMapping', keyOf(one), UNMAP_MS)))
-    }
+    externalPort: mapping.external,
+    // A permanent mapping is renewed too, because a router may lose it in a restart.
+    lifetimeS: LEASE_S,
+    renew: () => add(router, 'AddPortMapping', mapping),
+    release: () => soap(router, 'DeletePortMapping', keyOf(mapping), UNMAP_MS)
   }
 }
 

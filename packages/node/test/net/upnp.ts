@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers'
 import { mock } from 'node:test'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { mapPortsOn, RENEW_MS } from '../../src/net/upnp.ts'
+import { mapPortsOn } from '../../src/net/upnp.ts'
 import { discoverRouters, type WanConnection } from '../../src/net/upnp-discovery.ts'
 
 const SERVICE = 'urn:schemas-upnp-org:service:WANIPConnection'
@@ -50,7 +50,7 @@ upnp('renews once per round, and deletes by external port and protocol', () =>
     try {
       const mappings = await mapPortsOn(router, [4001])
       assert.equal(mappings?.ports, [5001])
-      mock.timers.tick(12 * RENEW_MS)
+      mock.timers.tick(3 * 3_600_000)
       await mappings?.close()
       const renewals = Array.from({ length: 12 }, () => 'AddPortMapping 5001 TCP')
       assert.equal(calls, ['AddAnyPortMapping 4001 TCP', ...renewals, 'DeletePortMapping 5001 TCP'])
