@@ -181,8 +181,11 @@ export interface LendingStatus {
   /** Block bytes uploaded to other nodes in this hour and in the last 24 hours. */
   sentInHour: number
   sentInDay: number
+  /** The same in the last 31 days. Absent before 0.5.0. */
+  sentInMonth?: number | undefined
   hourBytes?: number | undefined
   dayBytes?: number | undefined
+  monthBytes?: number | undefined
   /** The limit on the upload rate, if there is one. */
   bytesPerSecond?: number | undefined
 }

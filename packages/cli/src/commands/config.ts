@@ -73,10 +73,12 @@ function filesText({ host = '127.0.0.1', port = 7_490 }: FilesAddress): string {
 }
 
 /** Formats limits in the syntax of `--lend`. */
-function egressText({ hourBytes, dayBytes }: EgressLimits): string {
+function egressText({ hourBytes, dayBytes, monthBytes }: EgressLimits): string {
   const limit = (bytes: number | undefined, period: string) =>
     bytes === undefined ? [] : `${size(bytes)}/${period}`
-  return [limit(hourBytes, 'hour'), limit(dayBytes, 'day')].flat().join(', ') || 'none'
+  return (
+    [limit(hourBytes, 'hour'), limit(dayBytes, 'day'), limit(monthBytes, 'month')].flat().join(', ') || 'none'
+  )
 }
 
 /** The part of `disks.json` that records settings. */

@@ -9,8 +9,8 @@ export function addLent(root: Command, program: Program): void {
     .command('lent')
     .summary('show disk and upload usage and their limits')
     .description(
-      "Show this node's disk usage and what others fetched from it in this hour and the last 24 hours. " +
-        'Set limits with: cairn start --capacity 200GB --lend 5GB/hour --lend 50GB/day'
+      "Show this node's disk usage and what others fetched from it in this hour, 24 hours and 31 days. " +
+        'Set limits with: cairn start --capacity 200GB --lend 50GB/day --lend 1TB/month'
     )
     .option(
       '--upload-rate <RATE>',
@@ -25,12 +25,18 @@ async function showEgress({ out, signal, ...session }: Session, command: Command
   const client = await session.firstClient()
   if (uploadRate !== undefined) await client.setUploadRate(uploadRate, { signal })
   const usage = await client.lending({ signal })
-  const { diskBytes, capacity, sentInHour, sentInDay, hourBytes, dayBytes, bytesPerSecond } = usage
-  const of = (limit: number | undefined) => (limit === undefined ? '' : ` of ${size(limit)}`)
+  const { diskBytes, capacity, bytesPerSecond } = usage
+  const sent = (bytes: number | undefined, limit: number | undefined, period: string) =>
+    bytes === undefined ? [] : `${size(bytes)}${limit === undefined ? '' : ` of ${size(limit)}`} ${period}`
+  const periods = [
+    sent(usage.sentInHour, usage.hourBytes, 'this hour'),
+    sent(usage.sentInDay, usage.dayBytes, 'in 24 hours'),
+    sent(usage.sentInMonth, usage.monthBytes, 'in 31 days')
+  ]
   out.report(usage, () =>
     [
       `disk   ${size(diskBytes)} of ${size(capacity)}`,
-      `upload ${size(sentInHour)}${of(hourBytes)} this hour, ${size(sentInDay)}${of(dayBytes)} in 24 hours`,
+      `upload ${periods.flat().join(', ')}`,
       ...(bytesPerSecond === undefined ? [] : [`rate   at most ${size(bytesPerSecond)}/s`])
     ].join('\n')
   )

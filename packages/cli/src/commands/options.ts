@@ -125,7 +125,7 @@ export function nodeFlags(command: Command): Command {
     .addOption(new Option('--no-index-dir').hideHelp())
     .option(
       '--lend <SIZE/TIME>',
-      'limit uploads to other nodes, e.g. 50GB/day or 5GB/hour (repeatable, remembered; default: none)',
+      'limit uploads to other nodes, e.g. 1TB/month or 5GB/hour (repeatable, remembered; default: none)',
       (text, before: EgressLimits | undefined) => addEgressLimit(before ?? {}, text)
     )
     .addOption(settable('--zone <ZONE>', 'failure domain, e.g. a building or rack'))

@@ -72,16 +72,19 @@ export function parseRate(text: string): number {
 export interface EgressLimits {
   hourBytes?: number
   dayBytes?: number
+  monthBytes?: number
 }
 
-/** Adds `5GB/hour` or `50 GB / day` to the limits. `none` lifts them all. */
+const EGRESS_PERIODS = { h: 'hourBytes', d: 'dayBytes', m: 'monthBytes' } as const
+
+/** Adds `5GB/hour`, `50 GB / day` or `1TB/month` to the limits. `none` lifts them all. */
 export function addEgressLimit(limits: EgressLimits, text: string): EgressLimits {
   if (NO_LIMIT.test(text.trim())) return {}
-  const [, amount, period] = /^(.+?)\s*(?:\/|per|an?)\s*(hour|h|day|d)$/i.exec(text.trim()) ?? []
+  const [, amount, period] = /^(.+?)\s*(?:\/|per|an?)\s*(hour|h|day|d|month|mo)$/i.exec(text.trim()) ?? []
   if (amount === undefined || period === undefined)
-    throw refuse('an upload limit', text, 'write it as 50GB/day or 5GB/hour, or none for no limit')
+    throw refuse('an upload limit', text, 'write it as 1TB/month, 50GB/day or 5GB/hour, or none for no limit')
   const bytes = parseSize(amount, 'a size', UNITLESS_EGRESS_BYTES_MIN)
-  return { ...limits, [/^h/i.test(period) ? 'hourBytes' : 'dayBytes']: bytes }
+  return { ...limits, [EGRESS_PERIODS[period.charAt(0).toLowerCase() as keyof typeof EGRESS_PERIODS]]: bytes }
 }
 
 /** Unit spellings and their lengths in milliseconds. Months are excluded because their length varies. */

@@ -54,8 +54,8 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
   lend: {
     type: 'list of rates',
     without: 'no limit',
-    about: 'Hourly and daily limits on uploads to other nodes',
-    example: '["5GB/hour", "50GB/day"]'
+    about: 'Hourly, daily and monthly limits on uploads to other nodes',
+    example: '["50GB/day", "1TB/month"]'
   },
   zone: {
     type: 'string',

@@ -78,9 +78,11 @@ parse('sizes: decimal and binary units, with or without a blank', () => {
 parse('upload limits add up, none lifts them, and a small amount needs a unit', () => {
   const limitsOf = (...texts: string[]) => texts.reduce(addEgressLimit, {})
   assert.equal(limitsOf('5GB/hour', '50 GB per day'), { hourBytes: 5e9, dayBytes: 50e9 })
+  for (const text of ['1TB/month', '1 TB a Month', '1TB/mo'])
+    assert.equal(limitsOf(text), { monthBytes: 1e12 })
   assert.equal(limitsOf('0/h', '50000000000/day'), { hourBytes: 0, dayBytes: 50e9 })
   assert.equal(limitsOf('5GB/hour', ' None '), {})
-  for (const text of ['50/day', '50000/day', '50GB', '0', '1TB/month']) refused(() => limitsOf(text), text)
+  for (const text of ['50/day', '50000/day', '50GB', '0', '1TB/m']) refused(() => limitsOf(text), text)
 })
 
 parse('durations need a unit', () => {

@@ -59,8 +59,10 @@ export interface NodeOptions {
   disks?: readonly DiskOption[] | undefined
   /** A folder for all indexes, such as one on an SSD. It is remembered; false moves them back. */
   indexDir?: string | false | undefined
-  /** Limits on the bytes sent to other nodes per hour and per day. Default: unlimited. */
-  lend?: { hourBytes?: number | undefined; dayBytes?: number | undefined } | undefined
+  /** Limits on the bytes sent to other nodes per hour, in 24 hours and in 31 days. Default: unlimited. */
+  lend?:
+    | { hourBytes?: number | undefined; dayBytes?: number | undefined; monthBytes?: number | undefined }
+    | undefined
   /** The node's failure domain, such as a building or a rack. */
   zone?: string | undefined
   /** The node's display name. */

@@ -1,12 +1,15 @@
-/** Egress accounting and limits: bytes sent to other nodes, per clock hour and over the last 24 hours. */
+/** Egress accounting and limits: bytes sent to other nodes, per clock hour, in 24 hours and in 31 days. */
 const HOUR_MS = 3_600_000
 const MINUTE_MS = 60_000
 const DAY_HOURS = 24
+/** The longest month, so that the limit holds on whichever day a provider begins to count. */
+const MONTH_HOURS = 31 * DAY_HOURS
 
 export interface EgressLimits {
-  /** Egress limits per hour and per day, in bytes. Unlimited if absent. */
+  /** Egress limits per hour, day and month, in bytes. Unlimited if absent. */
   hourBytes?: number | undefined
   dayBytes?: number | undefined
+  monthBytes?: number | undefined
 }
 
 /** Bytes sent, keyed by hours since 1970. */
@@ -15,6 +18,7 @@ export type EgressHours = Record<string, number>
 export interface EgressUsage extends EgressLimits {
   sentInHour: number
   sentInDay: number
+  sentInMonth: number
 }
 
 export interface Egress {
@@ -27,19 +31,32 @@ export interface Egress {
 }
 
 export function createEgress(saved: EgressHours, limits: EgressLimits): Egress {
-  const { hourBytes = Number.POSITIVE_INFINITY, dayBytes = Number.POSITIVE_INFINITY } = limits
+  const { hourBytes = Infinity, dayBytes = Infinity, monthBytes = Infinity } = limits
   const hours = new Map(Object.entries(saved).map(([hour, bytes]) => [Number(hour), bytes]))
   const now = (nowMs: number): number => Math.floor(nowMs / HOUR_MS)
+  /** The sums of the hours before the current one. Every block that is served needs them. */
+  let earlier: { hour: number; inDay: number; inMonth: number } | undefined
+  /** Later hours do not count, but stay: the clock may be behind, as after a boot without a battery. */
+  const sumBefore = (hour: number, count: number): number =>
+    [...hours].reduce((sum, [one, bytes]) => (one < hour && one > hour - count ? sum + bytes : sum), 0)
   const usage = (nowMs: number): EgressUsage => {
     const hour = now(nowMs)
-    // also drop future hours, recorded while the clock was ahead
-    for (const one of hours.keys()) if (one <= hour - DAY_HOURS || one > hour) hours.delete(one)
-    const sentInDay = [...hours.values()].reduce((sum, bytes) => sum + bytes, 0)
-    return { ...limits, sentInHour: hours.get(hour) ?? 0, sentInDay }
+    if (earlier?.hour !== hour) {
+      for (const one of hours.keys()) if (one <= hour - MONTH_HOURS) hours.delete(one)
+      earlier = { hour, inDay: sumBefore(hour, DAY_HOURS), inMonth: sumBefore(hour, MONTH_HOURS) }
+    }
+    const sentInHour = hours.get(hour) ?? 0
+    return {
+      ...limits,
+      sentInHour,
+      sentInDay: earlier.inDay + sentInHour,
+      sentInMonth: earlier.inMonth + sentInHour
+    }
   }
   return {
     refusal(nowMs) {
-      const { sentInHour, sentInDay } = usage(nowMs)
+      const { sentInHour, sentInDay, sentInMonth } = usage(nowMs)
+      if (sentInMonth >= monthBytes) return 'the node has reached its upload limit for the last 31 days'
       if (sentInDay >= dayBytes) return 'the node has reached its upload limit for the last 24 h'
       if (sentInHour < hourBytes) return undefined
       const minutes = Math.ceil((HOUR_MS - (nowMs % HOUR_MS)) / MINUTE_MS)

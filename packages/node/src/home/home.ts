@@ -75,7 +75,9 @@ const settingsFile = z.object({
   incarnation: z.int().min(0),
   local: z.boolean().optional(),
   portMapping: z.boolean().optional(),
-  lend: z.object({ hourBytes: z.int().optional(), dayBytes: z.int().optional() }).optional(),
+  lend: z
+    .object({ hourBytes: z.int().optional(), dayBytes: z.int().optional(), monthBytes: z.int().optional() })
+    .optional(),
   hidden: z.boolean().optional(),
   externalHost: z.string().optional(),
   expectsDirectory: z.boolean().optional()

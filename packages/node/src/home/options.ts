@@ -62,7 +62,11 @@ const options = z.strictObject({
     .optional(),
   indexDir: z.union([z.string().min(1), z.literal(false)]).optional(),
   lend: z
-    .strictObject({ hourBytes: z.int().min(0).optional(), dayBytes: z.int().min(0).optional() })
+    .strictObject({
+      hourBytes: z.int().min(0).optional(),
+      dayBytes: z.int().min(0).optional(),
+      monthBytes: z.int().min(0).optional()
+    })
     .optional(),
   zone: label.optional(),
   name: label.optional(),

@@ -38,8 +38,15 @@ export const disk = shapeOf<DiskStatus>()(
 )
 const lending = shapeOf<LendingStatus>()(
   z.object({
-    ...{ diskBytes: number, capacity: number, sentInHour: number, sentInDay: number },
-    ...{ hourBytes: number.optional(), dayBytes: number.optional(), bytesPerSecond: number.optional() }
+    diskBytes: number,
+    capacity: number,
+    sentInHour: number,
+    sentInDay: number,
+    sentInMonth: number.optional(),
+    hourBytes: number.optional(),
+    dayBytes: number.optional(),
+    monthBytes: number.optional(),
+    bytesPerSecond: number.optional()
   }),
   'Lending'
 )

@@ -22,10 +22,23 @@ serving('egress stops at the hourly and daily limits, and resumes in the next pe
   assert.match(egress.refusal(at(2)) ?? '', 'upload limit for the last 24 h')
   const again = createEgress(JSON.parse(JSON.stringify(egress.hours(at(2)))), { dayBytes: 250 })
   assert.match(again.refusal(at(23)) ?? '', 'last 24 h', 'a restart does not forget')
-  assert.equal(again.usage(at(23)), { dayBytes: 250, sentInHour: 0, sentInDay: 250 })
+  assert.equal(again.usage(at(23)), { dayBytes: 250, sentInHour: 0, sentInDay: 250, sentInMonth: 250 })
   assert.is(again.refusal(at(24)), undefined)
   assert.is(again.usage(at(24)).sentInDay, 100)
-  assert.is(again.usage(at(-9)).sentInDay, 0, 'a clock that was ahead leaves nothing behind')
+  assert.is(again.usage(at(-9)).sentInDay, 0, 'hours of a clock that was ahead do not count')
+})
+
+serving('the monthly limit covers 31 days, also after a boot with a wrong clock', () => {
+  const at = (day: number) => (500_000 + 24 * day) * HOUR_MS
+  const egress = createEgress({}, { monthBytes: 300 })
+  for (const day of [0, 10, 20]) {
+    assert.is(egress.refusal(at(day)), undefined)
+    egress.sent(100, at(day))
+  }
+  const again = createEgress(egress.hours(0), { monthBytes: 300 })
+  assert.match(again.refusal(at(31) - 1) ?? '', 'upload limit for the last 31 days')
+  assert.is(again.refusal(at(31)), undefined)
+  assert.is(Object.keys(again.hours(at(31))).length, 2)
 })
 
 serving('the counters are saved when they grow, and not when an hour expires', async () => {
