@@ -15,8 +15,8 @@ import { browserHere } from '../test/support/browser.ts'
 import { until } from './bench/daemons.ts'
 import { flagsOf } from './bench/flags.ts'
 import { type Namespace, type Site, withSites } from './bench/sites/emulator.ts'
+import { behindNat } from './bench/sites/nat.ts'
 import { createMember, type Member } from './bench/soak/member.ts'
-import { behindNat } from './bench/soak/nat.ts'
 import { makeCommand } from './made.mjs'
 
 /** A site with a zone is behind a router that defeats hole punching. Only the first node opens a port. */

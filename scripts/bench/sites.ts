@@ -2,16 +2,18 @@
  * Nodes at different sites, behind emulated links: Cairn beside Garage and the limit of the line. It prints a
  * Markdown table.
  *
- * Run: npm run bench -- sites [--rows upload,backup,slow-site,files] [--only cairn,garage] [--scale 1]
- *   [--up MBIT] [--down MBIT] [--rtt MS] [--queue MS] [--loss PERCENT]
+ * Run: npm run bench -- sites [--rows upload,backup,slow-site,files,homes,loss] [--only cairn,garage]
+ *   [--scale 1] [--up MBIT] [--down MBIT] [--rtt MS] [--queue MS] [--loss PERCENT]
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createDaemons } from './daemons.ts'
 import { flagsOf } from './flags.ts'
-import { SYSTEMS } from './sites/clusters.ts'
-import { withSites } from './sites/emulator.ts'
+import { type Deployment, SYSTEMS } from './sites/clusters.ts'
+import { useCubic } from './sites/congestion.ts'
+import { type Site, withSites } from './sites/emulator.ts'
+import { behindNat, HOME_ADDRESS } from './sites/nat.ts'
 import { unevenHolders } from './sites/uneven-holders.ts'
 import { WORKLOADS, type Workload } from './sites/workloads.ts'
 
@@ -50,7 +52,7 @@ for (const system of pick(
 
 console.log(
   `Unless stated, five sites ${rtt} ms apart with ${up} Mbit/s up and ${down} down, ` +
-    `a queue of ${queue} ms and ${loss} % loss.\n`
+    `a queue of ${queue} ms and ${loss} % loss. TCP uses CUBIC.\n`
 )
 const header = ['', ...titles, 'limit of the line']
 printRow(header)
@@ -59,8 +61,13 @@ for (const workload of workloads) {
   const columns: string[][] = []
   for (const system of systems)
     columns.push(workload.isCairnOnly && system.name !== 'Cairn' ? [] : await measure(workload, system))
+  const baselines = workload.baseline ? await deploy(workload, workload.baseline) : []
   for (const [i, [title, limit]] of workload.rows.entries())
-    printRow([title, ...columns.map((cells) => cells[i] ?? ''), limit])
+    printRow([
+      title,
+      ...columns.map((cells) => cells[i] ?? ''),
+      [limit, baselines[i] ?? []].flat().join('; ')
+    ])
 }
 
 function printRow(cells: readonly string[]): void {
@@ -77,13 +84,23 @@ function pick<T>(flag: string, list: string | undefined, entries: [string, T][])
 }
 
 function measure(workload: Workload, { start }: (typeof SYSTEMS)[number]): Promise<string[]> {
-  return withSites(workload.lines, async (sites) => {
+  return deploy(workload, async (deployment) => {
+    const endpoint = await start(deployment)
+    await deployment.daemons.idle()
+    return await workload.measure({ ...deployment, endpoint })
+  })
+}
+
+/** Builds the sites of a workload, for the duration of `use`. */
+function deploy(workload: Workload, use: (deployment: Deployment) => Promise<string[]>): Promise<string[]> {
+  return withSites(workload.lines, async (emulated) => {
     const directory = await mkdtemp(join(tmpdir(), 'cairn-sites-'))
     const daemons = createDaemons(directory)
     try {
-      const endpoint = await start({ sites, directory, daemons })
-      await daemons.idle()
-      return await workload.measure({ sites, directory, daemons, endpoint })
+      const sites: Site[] = []
+      for (const [k, site] of emulated.entries()) sites.push(workload.isHome?.(k) ? await asHome(site) : site)
+      for (const site of sites) await useCubic(site)
+      return await use({ sites, directory, daemons })
     } catch (error) {
       console.error(error)
       process.exitCode = 1
@@ -93,4 +110,9 @@ function measure(workload: Workload, { start }: (typeof SYSTEMS)[number]): Promi
       await rm(directory, { recursive: true })
     }
   })
+}
+
+async function asHome(site: Site): Promise<Site> {
+  const { pid, command } = await behindNat(site, 'ordinary')
+  return { ...site, pid, command, address: HOME_ADDRESS }
 }

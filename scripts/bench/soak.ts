@@ -16,8 +16,8 @@ import type { NodeStatus } from '@cairn/client'
 import { pick, seeded } from '@cairn/core'
 import { flagsOf } from './flags.ts'
 import { type Site, withSites } from './sites/emulator.ts'
+import { behindNat, type Home, type Nat } from './sites/nat.ts'
 import { createMember, type Member } from './soak/member.ts'
-import { behindNat, type Home, type Nat } from './soak/nat.ts'
 import { type Acknowledged, isRestored, WRITES } from './soak/writes.ts'
 
 /** The servers come first, and are the relays. */

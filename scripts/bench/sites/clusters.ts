@@ -14,7 +14,7 @@ export interface Deployment {
 
 const S3_PORT = 7_480
 
-/** `start` returns the endpoint at the first site. */
+/** `start` returns the endpoint at the first site. That of Cairn is the same at every site. */
 export const SYSTEMS = [
   { name: cairn.name, version: cairn.version, start: startCairn },
   {

@@ -1,4 +1,4 @@
-/** The workloads of the sites benchmark. Each runs at the first site of a new cluster. */
+/** The workloads of the sites benchmark. Each runs in a new cluster, by default at its first site. */
 import { randomBytes } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -11,17 +11,22 @@ import { median, quantile } from '../statistics.ts'
 import { cairnAt, type Deployment } from './clusters.ts'
 import type { Line, Site } from './emulator.ts'
 import type { Load, LoadResult } from './load.ts'
+import { plainTcpSeconds } from './plain-tcp.ts'
 
 type Cluster = Deployment & { endpoint: Endpoint }
 
 export interface Workload {
   lines: Line[]
-  /** It uses the `cairn` command. */
+  /** Whether site `k` is behind NAT. */
+  isHome?(k: number): boolean
+  /** It uses the `cairn` command, or NAT. */
   isCairnOnly?: true
   /** Each row's title, and the best result that the line allows. */
   rows: [title: string, limit: string][]
   /** Returns one cell for each row. */
   measure(cluster: Cluster): Promise<string[]>
+  /** Measures what the lines carry without any system. Returns an addition to the limit of each row. */
+  baseline?: (deployment: Deployment) => Promise<string[]>
 }
 
 const LOAD = fileURLToPath(new URL('load.ts', import.meta.url))
@@ -121,12 +126,54 @@ export const WORKLOADS: Readonly<Record<string, (line: Line, scale: number) => W
         return [put, get]
       }
     }
+  },
+  homes(line, scale) {
+    const [count, bytes] = [10, Math.ceil(8 * MIB * scale)]
+    return {
+      lines: copies(5, line).map((one, k) => ({ ...one, address: `11.${k}.0.1` })),
+      isHome: (k) => k > 0,
+      isCairnOnly: true,
+      rows: [
+        [
+          `four homes behind NAT and a server: ten PUTs of ${amount(bytes / MIB)} MiB in a home`,
+          time(transferSeconds(count * bytes, line.upMbit))
+        ]
+      ],
+      async measure(cluster) {
+        const { seconds, errors } = await load(cluster, { count, clients: count, bytes }, 1)
+        return [time(seconds) + failures(errors.length)]
+      }
+    }
+  },
+  loss(line, scale) {
+    const [count, bytes] = [4, Math.ceil(4 * MIB * scale)]
+    return {
+      lines: copies(5, { ...line, loss: 0.01 }),
+      rows: [
+        [
+          `1 % packet loss: four PUTs of ${amount(bytes / MIB)} MiB at once`,
+          time(transferSeconds(count * bytes, line.upMbit))
+        ]
+      ],
+      async measure(cluster) {
+        const { seconds, errors } = await load(cluster, { count, clients: count, bytes })
+        return [time(seconds) + failures(errors.length)]
+      },
+      async baseline({ sites, daemons }) {
+        const [from, to] = sites as [Site, Site]
+        return [`one plain TCP connection: ${time(await plainTcpSeconds(from, to, daemons, count * bytes))}`]
+      }
+    }
   }
 }
 
-async function load({ sites, endpoint }: Cluster, options: Omit<Load, 'endpoint'>): Promise<LoadResult> {
+async function load(
+  { sites, endpoint }: Cluster,
+  options: Omit<Load, 'endpoint'>,
+  site = 0
+): Promise<LoadResult> {
   const args = [...process.execArgv, LOAD, JSON.stringify({ ...options, endpoint })]
-  const result = JSON.parse(await run(...(sites[0] as Site).command(process.execPath, args))) as LoadResult
+  const result = JSON.parse(await run(...(sites[site] as Site).command(process.execPath, args))) as LoadResult
   for (const error of result.errors) console.error(error)
   return result
 }

@@ -1,7 +1,10 @@
 /** Home routers for an emulated site: each masquerades, has no UPnP and lets no new connection in. */
 import { execFileSync } from 'node:child_process'
 import { setTimeout as wait } from 'node:timers/promises'
-import type { Namespace, Site } from '../sites/emulator.ts'
+import type { Namespace, Site } from './emulator.ts'
+
+/** The address of the machine in every home. */
+export const HOME_ADDRESS = '192.168.1.2'
 
 export type Nat = 'ordinary' | 'random' | 'double'
 
