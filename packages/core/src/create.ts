@@ -48,6 +48,9 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
     nowMs
   )
   const { roundTrips } = membership.probing
+  // A tunnel can end on this machine, and a VPN can look like a LAN except for its round trip.
+  uplink.isInLan = (peer) =>
+    membership.paths.get(peer)?.type === 'lan' && !isLocal(peer) && !isDistant(roundTrips, peer)
   const ownRecord = ownMember(membership)
   const { seats, founds = false } = options
   const dialTimeoutMs = Math.max(DIAL_TIMEOUT_MIN_MS, DIAL_TIMEOUT_PROBES * config.probeTimeoutMs)

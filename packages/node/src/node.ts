@@ -252,7 +252,7 @@ async function start(
     sync: syncLedgers(privateAdmission.gatekeeper, transport, rpcHandlers)
   }
   notices.push(...transport.notes)
-  const setUploadRate = await openUploadRate(home.path, transport.uplink, notices)
+  const setUploadRate = await openUploadRate(home.path, transport.uplink, notices, options.uploadRate)
   // Without a network id, whichever network answers at a seed would be joined.
   const contacts = [...input, ...(expected.hasNetworkId ? otherSeeds(settings.seeds, transport) : [])]
   const addresses = isPublic(credentials) ? await resolveNames(contacts) : contacts

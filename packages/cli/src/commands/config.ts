@@ -89,20 +89,22 @@ interface Layout {
 
 /** Settings that the node saved at an earlier start, so that a restart needs no arguments. */
 async function rememberedSettings(home: string): Promise<{ [Key in keyof Settings]?: unknown }> {
-  const [node, network, layout] = await Promise.all(
-    ['node.json', 'network.json', 'disks.json'].map((name) => recordIn(join(home, name)))
+  const [node, network, layout, rate] = await Promise.all(
+    ['node.json', 'network.json', 'disks.json', 'upload-rate.json'].map((name) => recordIn(join(home, name)))
   )
   const saved = node as Settings & { seeds?: string[]; offersNoSpace?: boolean }
   const { listen, advertise, seeds, portMapping, lend, zone, name } = saved
   const capacity = saved.offersNoSpace === true ? 0 : saved.capacity
   const { replicas } = network as Settings
   const { disks, indexes } = layout as Layout
+  const { bytesPerSecond = 0 } = rate as { bytesPerSecond?: number }
+  const uploadRate = bytesPerSecond === 0 ? undefined : `${size(bytesPerSecond)}/s`
   const disk = disks
     ?.filter(({ role }) => role !== 'drained')
     .map(({ path, capacity }) => `${path}:${size(capacity)}`)
   return {
     ...((await readServing(home)) as Settings),
-    ...omitUndefined({ disk, indexDir: indexes?.path }),
+    ...omitUndefined({ disk, indexDir: indexes?.path, uploadRate }),
     ...omitUndefined({ listen, advertise, seed: seeds, portMapping, capacity, lend, zone, name, replicas })
   }
 }

@@ -14,7 +14,7 @@ export function addLent(root: Command, program: Program): void {
     )
     .option(
       '--upload-rate <RATE>',
-      'limit the upload rate to other nodes from now on: 5Mbit/s, 600kB/s or none (also 0)',
+      'limit the upload rate to nodes outside the LAN from now on: 5Mbit/s, 600kB/s or none (also 0)',
       parseRate
     )
     .action(act(program, showEgress))
@@ -24,6 +24,8 @@ async function showEgress({ out, signal, ...session }: Session, command: Command
   const { uploadRate } = command.opts<{ uploadRate?: number }>()
   const client = await session.firstClient()
   if (uploadRate !== undefined) await client.setUploadRate(uploadRate, { signal })
+  if (uploadRate !== undefined && (session.settings.uploadRate ?? uploadRate) !== uploadRate)
+    out.warn('upload-rate in cairn.toml replaces this limit at the next start')
   const usage = await client.lending({ signal })
   const { diskBytes, capacity, bytesPerSecond } = usage
   const sent = (bytes: number | undefined, limit: number | undefined, period: string) =>

@@ -216,7 +216,7 @@ export function servingFlagsOf(command: Command): ServingSettings {
 
 const PLANNED = [
   ...(['listen', 'freeReads', 'origin', 'bulkPort', 'portMapping'] as const),
-  ...(['capacity', 'lend', 'zone', 'name', 'mdns', 's3StaleReads', 'encrypt'] as const)
+  ...(['capacity', 'lend', 'uploadRate', 'zone', 'name', 'mdns', 's3StaleReads', 'encrypt'] as const)
 ]
 
 /** The options that apply to every start, not only the first. */

@@ -36,6 +36,7 @@ type OfNode =
   | 'disks'
   | 'indexDir'
   | 'lend'
+  | 'uploadRate'
   | 'zone'
   | 'name'
   | 'config'
@@ -151,7 +152,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
 function nodeOptions(plan: NodePlan): NodeOptions {
   const { home, create, join, local, mdns, listen, bulkPort, capacity, lend, zone, name, repairDelayMs } =
     plan
-  const { disks, indexDir } = plan
+  const { disks, indexDir, uploadRate } = plan
   const own = omitUndefined({
     disks,
     indexDir,
@@ -163,6 +164,7 @@ function nodeOptions(plan: NodePlan): NodeOptions {
     bulkPort,
     capacity,
     lend,
+    uploadRate,
     zone,
     name
   })

@@ -57,6 +57,12 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
     about: 'Hourly, daily and monthly limits on uploads to other nodes',
     example: '["50GB/day", "1TB/month"]'
   },
+  uploadRate: {
+    type: 'rate',
+    without: 'no limit',
+    about: 'Limit on how fast this node sends blocks to nodes outside its LAN',
+    example: '"5Mbit/s"'
+  },
   zone: {
     type: 'string',
     without: 'none',

@@ -52,6 +52,8 @@ export interface Settings {
   indexDir?: string
   /** Upload limits towards other nodes. */
   lend?: EgressLimits
+  /** Bytes per second; 0 for no limit. */
+  uploadRate?: number
   zone?: string
   name?: string
   mdns?: boolean
@@ -146,6 +148,7 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
     kind: 'a size and a time such as "50GB/day", a list of them, or "none"',
     read: (value) => texts().read(value)?.reduce(addEgressLimit, {})
   },
+  uploadRate: textKind('a rate such as "5Mbit/s"', parseRate),
   capacity: {
     kind: 'a size such as "200GB", or 0',
     read: (value) => (value === 0 ? 0 : typeof value === 'string' ? parseSize(value) : undefined)

@@ -13,6 +13,7 @@ import {
   BYTES_PER_MS_MIN,
   FAST_BYTES_PER_MS,
   isConstrained,
+  limitTo,
   type Outgoing,
   type QueuedMessage,
   type SendFlow,
@@ -171,10 +172,13 @@ function nextFlow(uplink: Uplink, isFull: boolean): SendFlow | undefined {
     if (flow.queue.length + flow.inFlight.length === 0) uplink.active.delete(flow)
     if (flow.queue.length === 0 || flow.isYielding || (isFull && waitsForUplink(flow)) || isPathFull(flow))
       continue
+    if (uplink.tokens.bytes <= 0 && isLimited(uplink, flow)) continue
     if (next === undefined || flow.virtualTime < next.virtualTime) next = flow
   }
-  return uplink.tokens.bytes > 0 ? next : undefined
+  return next
 }
+
+const isLimited = (uplink: Uplink, { peer }: SendFlow): boolean => Number.isFinite(limitTo(uplink, peer))
 
 function sendSlice(uplink: Uplink, flow: SendFlow, windowBytes: number, nowMs: number): void {
   const queued = flow.queue[0] as QueuedMessage
@@ -187,7 +191,7 @@ function sendSlice(uplink: Uplink, flow: SendFlow, windowBytes: number, nowMs: n
     flow.isYielding = mustYield(uplink, flow, queued.message)
   }
   flow.writtenBytes += bytes
-  uplink.tokens.bytes -= bytes
+  if (isLimited(uplink, flow)) uplink.tokens.bytes -= bytes
   if (flow.isReported && bytes > 0) {
     const wasAlone = uplink.bottleneck.inFlightBytes < WINDOW_BYTES_MIN
     const onUplink = flow.isLocal ? undefined : recordSend(uplink.bottleneck, bytes, windowBytes, nowMs)
@@ -239,8 +243,8 @@ function mustYield(uplink: Uplink, { peer }: SendFlow, { priority }: Outgoing): 
   })
 }
 
-function sliceBytesOf({ limitBytesPerSecond, bottleneck }: Uplink, flow: SendFlow): number {
-  const measured = isWindowed(flow) ? [flow.path.bottleneck.bytesPerMs, bottleneck.bytesPerMs] : []
-  const bytesPerMs = Math.min(limitBytesPerSecond / 1_000, ...measured)
+function sliceBytesOf(uplink: Uplink, flow: SendFlow): number {
+  const measured = isWindowed(flow) ? [flow.path.bottleneck.bytesPerMs, uplink.bottleneck.bytesPerMs] : []
+  const bytesPerMs = Math.min(limitTo(uplink, flow.peer) / 1_000, ...measured)
   return Math.max(SLICE_BYTES_MIN, Math.round(DELIVERY_REPORT_MS * bytesPerMs))
 }

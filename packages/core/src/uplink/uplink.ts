@@ -71,6 +71,8 @@ export interface PeerPath {
 export interface Uplink {
   /** Whether a peer runs on this machine, so that no line lies between them. */
   isLocal(peer: PeerId): boolean
+  /** Whether a peer is another machine in the LAN, which the owner's limit spares. Set by the core. */
+  isInLan(peer: PeerId): boolean
   /** The online peers that report progress and fetch from forwarders, which nodes of 0.3.0 do not. */
   readonly reporting: Set<PeerId>
   readonly bottleneck: Bottleneck
@@ -95,6 +97,7 @@ export interface Uplink {
 export function createUplink(isLocal: Uplink['isLocal'] = () => true): Uplink {
   return {
     isLocal,
+    isInLan: () => false,
     reporting: new Set(),
     bottleneck: createBottleneck(),
     competition: createCompetition(),
@@ -148,7 +151,15 @@ export const BYTES_PER_MS_MIN = 32
 /** From this rate on, forwarding a block costs more time than it saves. Above Fast Ethernet. */
 export const FAST_BYTES_PER_MS = 16_000
 
-export function uplinkBytesPerMs({ bottleneck, limitBytesPerSecond }: Uplink): number {
+/** The owner's limit for the bytes to a peer, per second. Infinite if there is none. */
+export function limitTo({ limitBytesPerSecond, isInLan }: Uplink, peer: PeerId): number {
+  return Number.isFinite(limitBytesPerSecond) && !isInLan(peer)
+    ? limitBytesPerSecond
+    : Number.POSITIVE_INFINITY
+}
+
+export function uplinkBytesPerMs(uplink: Uplink, limitBytesPerSecond = uplink.limitBytesPerSecond): number {
+  const { bottleneck } = uplink
   // With local peers alone, nothing is measured.
   if (bottleneck.deliveredBytes === 0 && Number.isFinite(limitBytesPerSecond))
     return limitBytesPerSecond / 1_000
@@ -160,7 +171,7 @@ export function pathBytesPerMs(uplink: Uplink, peer: PeerId): number {
   const bottleneck = uplink.paths.get(peer)?.bottleneck
   const measured =
     bottleneck?.isMeasured && !uplink.isLocal(peer) ? bottleneck.bytesPerMs : Number.POSITIVE_INFINITY
-  return Math.min(measured, uplinkBytesPerMs(uplink))
+  return Math.min(measured, uplinkBytesPerMs(uplink, limitTo(uplink, peer)))
 }
 
 /** The round trip to the nearest peer that was sent blocks, without queues. 0 if there is none. */
@@ -172,19 +183,16 @@ export function nearestRoundTripMs({ paths }: Uplink): number {
 }
 
 /** The latest rate of deliveries to a peer. Undefined while too little was sent to show it. */
-export function deliveryBytesPerSecond(
-  { paths, limitBytesPerSecond }: Uplink,
-  peer: PeerId
-): number | undefined {
-  const bottleneck = paths.get(peer)?.bottleneck
+export function deliveryBytesPerSecond(uplink: Uplink, peer: PeerId): number | undefined {
+  const bottleneck = uplink.paths.get(peer)?.bottleneck
   if (bottleneck === undefined || bottleneck.deliveredBytes <= SMALL_REQUEST_BYTES) return undefined
-  return Math.min(limitBytesPerSecond, Math.round(1_000 * bottleneck.bytesPerMs))
+  return Math.min(limitTo(uplink, peer), Math.round(1_000 * bottleneck.bytesPerMs))
 }
 
 /** Whether bandwidth to a peer is scarce, so that copies for it are queued and forwarded. */
 export function isConstrained(uplink: Uplink, peer: PeerId): boolean {
   if (!uplink.reporting.has(peer)) return false
-  if (uplink.limitBytesPerSecond < 1_000 * FAST_BYTES_PER_MS) return true
+  if (limitTo(uplink, peer) < 1_000 * FAST_BYTES_PER_MS) return true
   return !uplink.isLocal(peer) && (deliveryBytesPerSecond(uplink, peer) ?? 0) < 1_000 * FAST_BYTES_PER_MS
 }
 

@@ -157,4 +157,19 @@ scheduler("the owner's limit applies to all flows together, at once, until it is
   assert.ok(run(10_000).share > 0.9)
 })
 
+scheduler("the owner's limit spares the LAN, whose bytes do not use it up", () => {
+  const { open, run, uplink } = behindRouter(12_500)
+  uplink.limitBytesPerSecond = 250_000
+  const outside = open('large').flow
+  run(3_000)
+  uplink.isInLan = (id) => id !== outside.peer
+  const inside = open('large').flow
+  run(5_000)
+  const before = [outside.writtenBytes, inside.writtenBytes] as const
+  run(10_000)
+  const [outsideBytes, insideBytes] = [outside.writtenBytes - before[0], inside.writtenBytes - before[1]]
+  assert.ok(outsideBytes > 2.3e6 && outsideBytes < 2.6e6, `${outsideBytes}`)
+  assert.ok(insideBytes > 100e6, `${insideBytes}`)
+})
+
 scheduler.run()

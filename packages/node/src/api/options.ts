@@ -63,6 +63,11 @@ export interface NodeOptions {
   lend?:
     | { hourBytes?: number | undefined; dayBytes?: number | undefined; monthBytes?: number | undefined }
     | undefined
+  /**
+   * Limit on the rate of blocks sent to nodes outside the LAN, bytes per second; 0 for none. Default: the
+   * limit that `setUploadRate` has saved.
+   */
+  uploadRate?: number | undefined
   /** The node's failure domain, such as a building or a rack. */
   zone?: string | undefined
   /** The node's display name. */

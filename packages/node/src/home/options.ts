@@ -7,6 +7,7 @@ import { diskSpace } from '@cairn/blocks/fs'
 import { bytesIn, CairnError, nearest, REPLICAS_MAX, type SeatRules } from '@cairn/core'
 import * as z from 'zod'
 import type { NodeOptions } from '../api/options.ts'
+import { uploadRate } from './upload-rate.ts'
 
 /** A free loopback port: by default the node is not exposed to other machines. */
 export const LISTEN_DEFAULT: readonly string[] = ['/ip4/127.0.0.1/tcp/0']
@@ -68,6 +69,7 @@ const options = z.strictObject({
       monthBytes: z.int().min(0).optional()
     })
     .optional(),
+  uploadRate: uploadRate.optional(),
   zone: label.optional(),
   name: label.optional(),
   secrets: z

@@ -44,6 +44,9 @@ forwarded(
     assert.is(again.lending().bytesPerSecond, RATE)
     await again.setUploadRate(0)
     assert.is(again.lending().bytesPerSecond, undefined)
+    await again.stop()
+    assert.is(await codeOf(net.restart(0, { uploadRate: 600 })), 'BAD_CONFIG')
+    assert.is((await net.restart(0, { uploadRate: RATE })).lending().bytesPerSecond, RATE)
   })
 )
 
