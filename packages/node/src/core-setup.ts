@@ -47,6 +47,7 @@ export function coreOf(parts: CoreParts): Core {
       isHidden: settings.hidden === true,
       level: home.level(network.id),
       externalHost: settings.externalHost,
+      siteHost: settings.siteHost,
       life: incarnationOf(disk.identity),
       config: { ...options.config, replicas: network.replicas },
       byInvite: !network.open,

@@ -136,13 +136,13 @@ function resolveRequest({ coreRequests: requests }: Shell, action: CoreAnswer): 
 
 function persistMembers(
   shell: Shell,
-  { incarnation, isHidden, externalHost, members }: CoreAction & { type: 'persist-members' }
+  { incarnation, isHidden, externalHost, siteHost, members }: CoreAction & { type: 'persist-members' }
 ): Promise<void> {
   const save = async () => {
     await shell.home.saveMembers(members.map((member) => ({ ...member, name: shell.nameOf(member.id) })))
     const settings = await shell.home.settings()
     if (settings !== undefined)
-      await shell.home.saveSettings({ ...settings, incarnation, hidden: isHidden, externalHost })
+      await shell.home.saveSettings({ ...settings, incarnation, hidden: isHidden, externalHost, siteHost })
   }
   return save().catch((error: unknown) => {
     shell.log('warn', `could not save the addresses of other nodes: ${asCairnError(error).message}`)

@@ -8,7 +8,7 @@ import {
   type MemberMetadata,
   sameMetadata
 } from './member.ts'
-import { BEHIND_ROUTER, siteOf, withNatStatus } from './nat-record.ts'
+import { BEHIND_ROUTER, siteNameOf, siteOf, withNatStatus } from './nat-record.ts'
 import type { Rumour } from './rumour.ts'
 import { type Membership, ownMember, send } from './state.ts'
 import { sampleIds } from './table.ts'
@@ -19,6 +19,7 @@ import { sampleIds } from './table.ts'
  */
 export function locationOf({
   reach,
+  site,
   reservations,
   paths,
   isPublic
@@ -27,7 +28,8 @@ export function locationOf({
   if (!isHidden) return configured
   const isPunched = [...paths.values()].some(({ type }) => type === 'punched')
   const relays = [...reservations.held.keys()]
-  const addresses = withNatStatus(configured.addresses, { host, relays, isPunched })
+  const ipv4Host = host !== undefined && siteNameOf(host) === site.ipv6Name ? site.ipv4Host : undefined
+  const addresses = withNatStatus(configured.addresses, { host, ipv4Host, relays, isPunched })
   if (isPublic) return { ...configured, addresses }
   return { addresses, zone: host === undefined ? BEHIND_ROUTER : (configured.zone ?? siteOf({ addresses })) }
 }

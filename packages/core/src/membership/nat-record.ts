@@ -24,6 +24,8 @@ export interface Addressed {
 export interface NatStatus {
   /** The router's outside address, such as `/ip4/203.0.113.7`. */
   host: string | undefined
+  /** Its IPv4 address, if `host` is of IPv6 and a neighbour knows it. It then names the site. */
+  ipv4Host: string | undefined
   relays: readonly PeerId[]
   isPunched: boolean
 }
@@ -52,11 +54,24 @@ export function relaysOf({ addresses }: Addressed): PeerId[] {
   return relays.slice(0, RELAYS_PER_MEMBER) as PeerId[]
 }
 
-/** The failure domain of a member behind NAT, named after its router: an IPv4 address or an IPv6 /64. */
-export function siteOf({ addresses }: Addressed): string | undefined {
-  const hosts = addresses.filter(isNatAddress).map((address) => address.slice(0, -CIRCUIT.length))
-  const ip = hosts.find(isIpHost)?.slice('/ip4/'.length)
-  return ip && `site ${ip.split('::')[0]?.split(':', 4).join(':')}`.slice(0, MEMBER_LIMITS.zoneChars)
+/** The outside addresses of a member. One in a dual-stack home may have two (`site.ts`). */
+export function hostsOf({ addresses }: Addressed): string[] {
+  return addresses
+    .filter(isNatAddress)
+    .map((address) => address.slice(0, -CIRCUIT.length))
+    .filter(isIpHost)
+}
+
+/** The failure domain of a member behind NAT. */
+export function siteOf(member: Addressed): string | undefined {
+  const [host] = hostsOf(member)
+  return host && siteNameOf(host)
+}
+
+/** A site is named after its router: an IPv4 address or an IPv6 /64. */
+export function siteNameOf(host: string): string {
+  const ip = host.slice('/ip4/'.length)
+  return `site ${ip.split('::')[0]?.split(':', 4).join(':')}`.slice(0, MEMBER_LIMITS.zoneChars)
 }
 
 export function isSameSite(a: Addressed, b: Addressed): boolean {
@@ -66,8 +81,9 @@ export function isSameSite(a: Addressed, b: Addressed): boolean {
 
 /** The addresses of a record. The last direct ones give way, and one position is left for the signature. */
 export function withNatStatus(direct: readonly string[], status: NatStatus): string[] {
-  const { host = '', relays, isPunched } = status
-  const prefixes = [host, ...relays.map((relay) => `/p2p/${relay}`), ...(isPunched ? [PUNCHED] : [])]
+  const { host = '', ipv4Host, relays, isPunched } = status
+  const hosts = ipv4Host === undefined ? [host] : [ipv4Host, host]
+  const prefixes = [...hosts, ...relays.map((relay) => `/p2p/${relay}`), ...(isPunched ? [PUNCHED] : [])]
   const added = prefixes.map((prefix) => prefix + CIRCUIT)
   return [...direct.slice(0, MEMBER_LIMITS.addresses - 1 - added.length), ...added]
 }

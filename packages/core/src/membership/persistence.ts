@@ -31,6 +31,7 @@ export function persistMembers(state: Membership, nowMs: number): void {
     incarnation,
     isHidden,
     ...(host && { externalHost: host }),
+    ...(state.site.ipv4Host && { siteHost: state.site.ipv4Host }),
     members
   })
 }

@@ -52,6 +52,7 @@ export type MembershipAction =
       incarnation: number
       isHidden: boolean
       externalHost?: string
+      siteHost?: string
       members: KeptMember[]
     }
   /** Set the local discovery mode: query and respond, respond only, or off. */
@@ -90,6 +91,7 @@ export interface Membership {
   readonly exchange: Exchange
   readonly joining: Joining
   readonly reach: Reachability
+  readonly site: Site
   readonly reservations: Reservations
   /** Messages received from each peer in the current second. */
   readonly meters: Map<PeerId, number>
@@ -261,6 +263,12 @@ export interface Reachability {
   readonly dialling: Set<PeerId>
   /** Members being dialled to pass a reverse-dial request on. */
   readonly intermediaries: Set<PeerId>
+}
+
+/** The IPv4 address that stands for this member's IPv6 prefix (`site.ts`). */
+export interface Site {
+  ipv6Name: string | undefined
+  ipv4Host: string | undefined
 }
 
 /** This member's reservations on relays. */

@@ -53,6 +53,7 @@ import { createReservations, onReserved, reviewRelays } from './relays.ts'
 import { onReversalMessage, requestReverseDial } from './reversal.ts'
 import { createRumours, enqueueRumour, hasFresh, type Rumour } from './rumour.ts'
 import { signMetadata } from './signed-metadata.ts'
+import { createSite, reviewSite } from './site.ts'
 import {
   type ConnectionPath,
   type DialBack,
@@ -123,6 +124,8 @@ export interface MembershipOptions {
   level?: number | undefined
   /** Its router's outside address in that run. */
   externalHost?: string | undefined
+  /** The IPv4 address that it had taken from a neighbour in that run. */
+  siteHost?: string | undefined
 }
 
 /** @throws CairnError BAD_CONFIG for invalid `facts` */
@@ -152,6 +155,7 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     exchange: { dueMs: nowMs, size: 0 },
     joining: createJoining(nowMs + config.lookAfterMs),
     reach: createReach(metadata, { isHidden, host: options.externalHost }, nowMs),
+    site: createSite(options.externalHost, options.siteHost),
     reservations: createReservations(),
     meters: new Map(),
     metersSecond: 0,
@@ -367,7 +371,10 @@ function tick(state: Membership, nowMs: number): void {
   tickDiscovery(state, nowMs)
   tickReach(state, nowMs)
   tickSearches(state, nowMs)
-  if (nowMs >= state.reservations.dueMs) reviewRelays(state, nowMs)
+  if (nowMs >= state.reservations.dueMs) {
+    reviewSite(state, nowMs)
+    reviewRelays(state, nowMs)
+  }
   if (nowMs >= state.newsDueMs) pushRumours(state, nowMs)
   if (nowMs >= state.persistDueMs) persistMembers(state, nowMs)
   if (nowMs >= state.sweepDueMs) sweep(state, nowMs)

@@ -59,7 +59,7 @@ export function context(
   others: string[] = [],
   config: Partial<Config> = {},
   name = 'me',
-  among: Pick<MembershipOptions, 'isPublic' | 'isVouched' | 'isOnRoster'> = {}
+  among: Partial<Omit<MembershipOptions, 'config'>> = {}
 ): Context {
   const id = peer(name)
   const crypto = {

@@ -80,6 +80,7 @@ const settingsFile = z.object({
     .optional(),
   hidden: z.boolean().optional(),
   externalHost: z.string().optional(),
+  siteHost: z.string().optional(),
   expectsDirectory: z.boolean().optional()
 })
 
@@ -149,6 +150,8 @@ export interface Settings {
   hidden?: boolean | undefined
   /** Its router's outside address in that run, which names its site. */
   externalHost?: string | undefined
+  /** In a dual-stack home, the router's IPv4 address, which names the site instead. */
+  siteHost?: string | undefined
   /** Whether it joined its network with a version that has the directory of names. */
   expectsDirectory?: boolean | undefined
 }

@@ -41,7 +41,9 @@ export async function resolveSettings(
     incarnation: saved?.incarnation ?? 0,
     ...omitUndefined({ lend: options.lend ?? saved?.lend }),
     ...(local === undefined ? {} : { local }),
-    ...(saved?.hidden === true ? { hidden: true, externalHost: saved.externalHost } : {}),
+    ...(saved?.hidden === true
+      ? { hidden: true, externalHost: saved.externalHost, siteHost: saved.siteHost }
+      : {}),
     ...omitUndefined({ expectsDirectory: saved?.expectsDirectory })
   }
 }
