@@ -171,6 +171,20 @@ export interface Outlook {
   openFiles?: { limit: number; used: number }
   /** Advertised DNS names that do not resolve on the node's machine. */
   unresolved?: string[]
+  /** Each pair among up to 32 online nodes of a private network; elsewhere a few of this node's own paths. */
+  paths?: PathCheck[]
+}
+
+/** The test of the path between two nodes, by an echo of several packets. */
+export interface PathCheck {
+  from: PeerId
+  to: PeerId
+  /** `stalled`: they can connect, but no echo comes back. `untested`: `from` has not reported. */
+  result: 'ok' | 'no-path' | 'stalled' | 'untested'
+  /** The relay between them. */
+  via?: PeerId | undefined
+  /** Why the path is relayed or absent, if `from` knows. */
+  reason?: string | undefined
 }
 
 /** The resources that a node provides to others, and their configured limits. */

@@ -1,8 +1,9 @@
-import type { DiskStatus, Outlook } from '@cairn/blocks'
+import type { DiskStatus, Outlook, PathCheck } from '@cairn/blocks'
 import type { PeerInfo } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { machineChecks, networkChecks } from '../src/commands/doctor-checks.ts'
+import { pathChecks } from '../src/commands/doctor-paths.ts'
 import { nodeToForget } from '../src/commands/forget.ts'
 
 const doctor = suite('doctor')
@@ -69,6 +70,41 @@ doctor('a dead node and missing copies are faults, and a node that left is not',
     /^node cellar is offline: .* forget cellar$/
   )
   assert.match(faults(peersOf('cellar dead', 'cellar dead')).join(), /forget id0,.*forget id1$/)
+})
+
+/** Each text has the indexes of two nodes, the result, and the index of a relay. */
+function pathLines(texts: string[], isPublic = false): string[] {
+  const paths = texts.map((text) => {
+    const [from, to, result, via] = text.split(' ')
+    return { from: `id${from}`, to: `id${to}`, result, via: via && `id${via}`, reason: 'why' } as PathCheck
+  })
+  return pathChecks({ paths, isPublic }, peersOf('server', 'anna', 'ben')).map(
+    ({ ok, message }) => `${ok ? 'ok' : 'fault'} ${message}`
+  )
+}
+
+doctor('a relayed pair is explained, and a pair without a path is a fault', () => {
+  assert.equal(pathLines([]), [])
+  assert.equal(pathLines(['0 1 ok', '0 2 ok', '1 2 ok 0']), [
+    'ok large packets pass between 3 of 3 pairs of nodes',
+    'ok anna and ben are relayed via server (why)'
+  ])
+  const [summary, fault] = pathLines(['0 1 ok', '0 2 no-path', '1 2 untested'])
+  assert.match(`${summary}`, /^ok .* 1 of 3 pairs of nodes; 1 not tested/)
+  assert.match(`${fault}`, /^fault server and ben have no path \(why\)/)
+})
+
+doctor('an MTU black hole is blamed on the node that all stalled pairs share', () => {
+  assert.match(
+    `${pathLines(['0 1 ok', '0 2 stalled', '1 2 stalled'])[1]}`,
+    /^fault .*line of ben probably.*MTU/
+  )
+  assert.match(`${pathLines(['0 1 stalled'])}`, /^fault .*line of server or anna probably/)
+})
+
+doctor("in a public network, only this node's own line is judged", () => {
+  assert.is(pathLines(['0 1 ok', '0 2 stalled', '0 3 no-path'], true).length, 1)
+  assert.match(`${pathLines(['0 1 stalled', '0 2 stalled'], true)}`, /^fault .*line of server probably/)
 })
 
 doctor('forget picks the dead one of the nodes with a name, and never guesses between two', () => {

@@ -46,6 +46,7 @@ import { lossToken } from './health/loss-token.ts'
 import { setCompression, setMinCopies } from './health/network-settings.ts'
 import { selectNodes } from './health/node-selectors.ts'
 import { nodeUsages, storedTotals } from './health/node-usage.ts'
+import { checkPaths } from './health/path-check.ts'
 import { peersOf } from './health/peer-list.ts'
 import { protocolStatus } from './health/protocol-level.ts'
 import { outlookOf } from './health/reachability.ts'
@@ -181,7 +182,11 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     },
     setUploadRate: shell.setUploadRate,
     refused: home.refused,
-    outlook: async () => Object.assign(...(await Promise.all([outlookOf(shell), checkup(shell)]))),
+    async outlook() {
+      const [reachability, machine] = await Promise.all([outlookOf(shell), checkup(shell)])
+      // Last, because a line that loses its packets delays everything behind them.
+      return { ...reachability, ...machine, paths: await checkPaths(shell) }
+    },
     flow: () => flowOf(shell),
     counters: () => readCounters(shell.counters, transport),
     events: (signal) => shell.events.listen(signal),

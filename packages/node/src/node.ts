@@ -39,6 +39,7 @@ import { serveLossReports } from './health/loss-token.ts'
 import { serveNameStatus } from './health/name-status.ts'
 import { serveSettings, shareSettings } from './health/network-settings.ts'
 import { serveNodeUsage } from './health/node-usage.ts'
+import { servePathChecks } from './health/path-check.ts'
 import { serveReachability } from './health/reachability.ts'
 import { serveTraffic } from './health/traffic.ts'
 import { openWallClock } from './health/wall-clock.ts'
@@ -318,6 +319,7 @@ async function start(
     perform: hooks.perform ?? perform
   })
   serveReachability(shell)
+  servePathChecks(shell)
   serveNameStatus(shell)
   serveLossReports(shell)
   serveNodeUsage(shell)

@@ -12,7 +12,7 @@ const OPEN_FILES_MIN = 4_096
 const NEARLY_FULL = 0.9
 
 export interface Check {
-  check: 'dns' | 'clock' | 'open-files' | 'disk' | 'nodes' | 'data' | 'seat' | 'quota'
+  check: 'dns' | 'clock' | 'open-files' | 'disk' | 'nodes' | 'paths' | 'data' | 'seat' | 'quota'
   ok: boolean
   /** The finding and, for a fault, its fix. */
   message: string

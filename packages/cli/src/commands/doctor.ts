@@ -6,13 +6,16 @@ import { plural, safe } from '../output/format.ts'
 import { isLoopbackOnly } from '../session/addresses.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { machineChecks, networkChecks, publicChecks } from './doctor-checks.ts'
+import { pathChecks } from './doctor-paths.ts'
 
 export function addDoctor(root: Command, program: Program): void {
   root
     .command('doctor')
     .summary('check connectivity, clocks, disks, nodes and quorums')
     .description(
-      'Asks up to five nodes to connect to this one. Checks that its advertised names resolve, that other ' +
+      'Asks up to five nodes to connect to this one, and sends 4 kB each way between all pairs of up to 32 ' +
+        'nodes, or to five nodes of a public network. ' +
+        'Checks that its advertised names resolve, that other ' +
         "nodes' clocks are within 30 s, that it may open 4,096 files (on Linux), and that its disks work " +
         'and are under 90% full. Lists names and buckets that have no quorum or an unresolved fork. In a ' +
         'private network, also reports offline nodes and missing copies; in a public one, the seat and ' +
@@ -23,15 +26,14 @@ export function addDoctor(root: Command, program: Program): void {
 
 async function doctor({ out, signal, ...session }: Session): Promise<number> {
   const client = await session.firstClient()
-  const [outlook, status, peers] = await Promise.all([
-    client.outlook({ signal }),
-    client.status(),
-    client.peers()
-  ])
+  const [status, peers] = await Promise.all([client.status(), client.peers()])
+  // Afterwards, because on a faulty line the test of the paths breaks connections.
+  const outlook = await client.outlook({ signal })
   const { nameProblems = [], disks, connection } = status
   const { isReached, advice } = diagnose(outlook, connection)
   const checks = [
     ...machineChecks(outlook, disks),
+    ...pathChecks(outlook, peers),
     ...(outlook.isPublic ? publicChecks(status) : networkChecks(peers, status))
   ]
   out.report({ ...outlook, isReached, connection, advice, checks, nameProblems }, () =>

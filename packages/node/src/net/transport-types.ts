@@ -84,6 +84,8 @@ export interface Transport
   /** The advertised addresses, with `/p2p`. Those that others can use are first. */
   addresses(): string[]
   relayRefusal: RelayRefusal
+  /** Resolves once there is a connection to a peer, by any route. @throws CairnError */
+  connect(peer: PeerId): Promise<unknown>
   /** Closes the connections to a peer if it does not answer on them. */
   checkPath(peer: PeerId): Promise<void>
   /** The network, once its credentials are complete. */

@@ -335,6 +335,7 @@ function transportOf(
     observeHost: links.observeHost,
     reserve: links.reserve,
     improvePath: links.improvePath,
+    connect: (peer) => links.connection(peer, 'control'),
     async checkPath(peer) {
       if (await links.dropIfSilent(peer)) tls.disconnect(peer)
     },

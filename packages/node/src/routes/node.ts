@@ -59,6 +59,13 @@ const leaseRenewal = shapeOf<LeaseRenewal>()(
   }),
   'LeaseRenewal'
 )
+const pathCheck = z.object({
+  from: peer,
+  to: peer,
+  result: z.enum(['ok', 'no-path', 'stalled', 'untested']),
+  via: peer.optional(),
+  reason: text.optional()
+})
 const outlook = shapeOf<Outlook>()(
   z.object({
     ports: z.array(number),
@@ -69,7 +76,8 @@ const outlook = shapeOf<Outlook>()(
     isPublic: flag,
     clocks: z.array(z.object({ by: peer, name: text, aheadMs: z.number(), errorMs: number })).optional(),
     openFiles: z.object({ limit: number, used: number }).optional(),
-    unresolved: z.array(text).optional()
+    unresolved: z.array(text).optional(),
+    paths: z.array(pathCheck).optional()
   }),
   'Outlook'
 )
@@ -132,7 +140,7 @@ export const NODE_ROUTES = [
     run: ({ node, body }) => node.setUploadRate(body.bytesPerSecond)
   }),
   route('outlook', 'GET /v1/outlook', {
-    summary: 'Checks whether other nodes can reach this one.',
+    summary: 'Checks whether other nodes can reach this one, and each other.',
     response: outlook,
     run: ({ node }) => node.outlook()
   }),
