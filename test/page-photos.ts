@@ -2,7 +2,7 @@
 // beside others
 /** Thumbnails in the web UI and behind links, and encrypted content, which only the browser reads. */
 import { createClient, linkText, parseLink, phraseOf } from '@cairn/client'
-import { serveFiles } from '@cairn/gateway'
+import { serveLinks } from '@cairn/gateway'
 import type { Page } from 'playwright-core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -12,7 +12,6 @@ import {
   finish,
   gone,
   goTo,
-  HOST,
   heading,
   inBrowser,
   link,
@@ -151,12 +150,11 @@ test('encrypted photos get thumbnails in one browser, which the node passes on b
       await expectThumbnails(page)
       assert.is(await button(page, 'Upload').count(), 0, 'it would upload in the clear')
       await choose(page, 'Share', '2024')
-      await page.getByLabel('File server').fill('files.example:7490')
-      await review(page, 'share-encrypted')
       await button(page, 'Create link').click()
       const shared = parseLink(await page.getByRole('textbox', { name: 'Link' }).inputValue())
+      await review(page, 'share-encrypted')
       assert.ok(shared)
-      assert.equal([shared.server, shared.path], ['http://files.example:7490', ['2024']])
+      assert.equal([shared.server, shared.path], [remote(url), ['2024']])
       const recipient = createClient({ url, token: node.token, secrets: [shared.secret] })
       assert.is(await (await recipient.get(`${shared.cid}/<b>notes.txt`)).text(), RAINED)
       await finish(page, 'Share')
@@ -192,7 +190,7 @@ test('encrypted photos get thumbnails in one browser, which the node passes on b
 
 test('a link to encrypted content opens a folder or a file in a fresh browser, until it expires', () =>
   withServedNode(async ({ node, url }) => {
-    const files = await serveFiles(node, { port: 0, hosts: [HOST] })
+    const files = await serveLinks(node, { host: '127.0.0.1', port: 0 })
     const client = createClient({ url, token: node.token, secrets: [SECRET], encrypt: true })
     const linkTo = async (path: string, lifetimeMs = 3_600_000): Promise<string> => {
       const { cid, secret } = await client.share(path, { lifetimeMs })
@@ -220,7 +218,7 @@ test('a link to encrypted content opens a folder or a file in a fresh browser, u
           'no name is sent'
         )
         await page.goto(await linkTo('album', 1))
-        await page.getByText(/^This link expired on 20.* UTC\. Ask the sender for a new link\.$/).waitFor()
+        await page.getByText(/^This link has expired/).waitFor()
       })
     } finally {
       await files.close()

@@ -165,11 +165,7 @@ page(
       await page.keyboard.press('Enter')
       await page.getByRole('button', { name: 'Sign out' }).waitFor()
       await button(page, 'More actions').click()
-      assert.equal(
-        await page.getByRole('menuitem').allTextContents(),
-        ['Share', 'Show copies'],
-        'it may only read'
-      )
+      assert.equal(await page.getByRole('menuitem').allTextContents(), ['Show copies'], 'it may only read')
       const { url } = await client.link('folder')
       await page.goto(url)
       await link(page, `${attack}.html`).click()

@@ -167,8 +167,8 @@ async function encryption(
   const link = await client.share(cid)
   const guest = cairn.createClient({ ...options, secrets: [link.secret] })
   same(await (await guest.get(link.cid)).text(), 'private')
-  same(await codeOf(client.link(cid)), 'BAD_REQUEST')
-  const parts = cairn.parseLink((await client.link(cid, { fileServer: 'https://files.example/' })).url)
+  same(await codeOf(client.link(cid, { server: 'files' })), 'BAD_REQUEST')
+  const parts = cairn.parseLink((await client.link(cid, { server: 'https://files.example/' })).url)
   const recipient = cairn.createClient({ ...options, secrets: parts ? [parts.secret] : [] })
   same(
     [parts?.server, await (await recipient.get(`${parts?.cid}`)).text()],

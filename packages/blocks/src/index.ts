@@ -178,6 +178,7 @@ export {
   type Root,
   type WriteOptions
 } from './tree/file.ts'
+export { type LinkTerms, linkRootBlock, readLinkRoot } from './tree/link-root.ts'
 export { type DagNode, dagNodes } from './tree/nodes.ts'
 export {
   readDirectory,

@@ -2,17 +2,25 @@
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { inScope } from './support/scope.ts'
+import { inProcess, inScope } from './support/scope.ts'
 
 const test = suite('share')
 
-test('an unencrypted file gets a link too, and options that would be ignored are refused', async () => {
+test('without a link server, a link opens at this node until it is revoked, and says what to start', async () => {
   await inScope(async ({ cairn, put, folder }) => {
     await put(join(folder, 'tree'), '--name', 'plain')
-    const { exit, stdout, stderr } = await cairn('share', 'plain/a.txt')
+    const { exit, stdout, stderr } = await cairn('share', 'plain/a.txt', '--expires', '1h')
     assert.is(exit, 0, stderr)
+    assert.match(stderr, /opens only on the node's own machine.*cairn start -d --links/s)
     assert.is(await (await fetch(stdout.trim())).text(), 'a')
-    assert.is((await cairn('share', 'plain/a.txt', '--expires', '1h')).exit, 2)
+    assert.is((await cairn('rm', `${/To revoke it: cairn .*rm (\S+)/.exec(stderr)?.[1]}`)).exit, 0)
+    assert.is((await fetch(stdout.trim())).status, 404)
+
+    const link = (await cairn('share', 'plain/sub')).stdout.trim()
+    for (const file of [`${link}/big`, `${link}#/big`]) {
+      const read = await inProcess(['cat', file, '--range', '0-5', '--home', join(folder, 'other')])
+      assert.is(read.stdout, 'bigbig', read.stderr)
+    }
   })
 })
 

@@ -43,7 +43,7 @@ import type {
 } from './nodes/types.ts'
 import type { Bucket } from './upload/bucket-types.ts'
 import type { PutOptions, TreeOptions } from './upload/importer.ts'
-import type { LinkOptions } from './upload/link.ts'
+import type { CreatedLink, LinkOptions } from './upload/link.ts'
 import type { WithNaming } from './upload/naming.ts'
 import type { Put } from './upload/put.ts'
 import type { Shared, ShareOptions } from './upload/share.ts'
@@ -265,11 +265,12 @@ export interface Client extends AdminCalls, AdmissionCalls {
    */
   page(options?: { secret?: Uint8Array | undefined }): Promise<string>
   /**
-   * A URL that opens a file or folder as it is now, without a token. The first node serves plain content, and
-   * a folder as a zip with its entries below it. A link to encrypted content leads to `fileServer`, and
-   * carries a key as from `share`. @throws BAD_REQUEST, WRONG_SECRET
+   * A URL that opens a file or folder as it is now, without a token, until it expires or its pin is removed.
+   * It leads to a node that serves links, or else to this client's node. The key of encrypted content follows
+   * the `#`. A token without the `put` scope gets a signed link to the first node, which cannot be revoked.
+   * @throws BAD_REQUEST, WRONG_SECRET
    */
-  link(cid: CID | string, options?: LinkOptions): Promise<{ url: string; untilMs: number }>
+  link(cid: CID | string, options?: LinkOptions): Promise<CreatedLink>
   /** Challenges every holder of every block of the DAG to prove that it stores it. */
   prove(
     cid: CID | string,

@@ -68,7 +68,7 @@ export type {
 export type { Expect } from './upload/expect.ts'
 export { type DigestedOptions, digestedBlocks, type KnownFile } from './upload/file-digests.ts'
 export type { PutOptions } from './upload/importer.ts'
-export type { LinkOptions } from './upload/link.ts'
+export type { CreatedLink, LinkOptions } from './upload/link.ts'
 export type { Progress, Put, PutResult } from './upload/put.ts'
 export type { RefUpdate } from './upload/set-name.ts'
 export type { Shared, ShareOptions } from './upload/share.ts'

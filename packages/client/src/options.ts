@@ -152,7 +152,7 @@ const CALLS: Calls<Client> = {
   spare: [2, SIGNAL],
   share: [1, { ...SIGNAL, lifetimeMs: true, name: true }],
   page: [0, { secret: true }],
-  link: [1, { ...SIGNAL, lifetimeMs: true, fileServer: true }],
+  link: [1, { ...SIGNAL, lifetimeMs: true, server: true, title: true }],
   car: { export: [1, SIGNAL], import: [1, CAR] },
   prove: [1, WITH_PROGRESS],
   salvage: [1, { ...SIGNAL, gone: true, discardRanges: true, accept: true }],

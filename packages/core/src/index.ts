@@ -134,6 +134,15 @@ export * from './gc/fsck.ts'
 export type { Copy } from './gc/release.ts'
 export type { TombstonedCopy } from './gc/tombstones.ts'
 export { missedMembers } from './membership/join.ts'
+export {
+  chooseLinkServer,
+  type LinkServer,
+  type LinkServerChoice,
+  type LinkServers,
+  linkServerAdvice,
+  reachOf,
+  reachText
+} from './membership/link-servers.ts'
 export * from './membership/member.ts'
 export * from './membership/messages.ts'
 export { BEHIND_ROUTER, directAddressesOf, isBehindNat, siteOf } from './membership/nat-record.ts'

@@ -21,6 +21,7 @@ import {
 import { createReadiness, type Readiness } from './http/readiness.ts'
 import { closeWhenRevoked } from './http/revocation.ts'
 import { readJson, SAFE_HEADERS, sendError, sendJson, toCairnError } from './http/streams.ts'
+import { wantsPage } from './http/web-ui-assets.ts'
 import { createBulk } from './routes/bulk.ts'
 import { pathToSignIn } from './routes/credentials.ts'
 import { createGuard, type Guard } from './routes/guard.ts'
@@ -30,10 +31,12 @@ import type { ApiServer, ServerContext } from './routes/route.ts'
 import { createContentLinks } from './routes/signed-links.ts'
 import { DEFINITIONS } from './routes/table.ts'
 import { createThumbnails } from './routes/thumbnails.ts'
-import { sendPage, wantsPage } from './routes/web-ui.ts'
+import { sendPage } from './routes/web-ui.ts'
 import { createWrappingKeys } from './routes/wrapping-keys.ts'
 import { keyRingOf } from './s3/access-keys.ts'
 import { requestTotalsOf } from './s3/request-records.ts'
+import { HttpError } from './web/http-error.ts'
+import { createShareLinks } from './web/share-links.ts'
 
 /** Timeout of a JSON body, ms: 16 MiB at 256 kbit/s. An upload ends only if it stalls (STALL_MS). */
 const REQUEST_MS = 600_000
@@ -92,6 +95,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
     ),
     keyRing: keyRingOf(node),
     links: createContentLinks(node, thumbnails, Date.now),
+    shareLinks: createShareLinks(node),
     thumbnails,
     wrappingKeys: createWrappingKeys(node),
     metrics: createMetrics(node, options),
@@ -105,7 +109,8 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
   }
   const server = createHttpServer({
     respond: (req, res) => dispatch(guard, { node, server: api, req, res }),
-    respondWithError: (cause, _req, res) => sendError(res, toCairnError(cause, onBug)),
+    respondWithError: (cause, _req, res) =>
+      sendError(res, cause instanceof HttpError ? cause.error : toCairnError(cause, onBug)),
     keepAliveMs: KEEP_ALIVE_MS
   })
   server.on('request', () => requests++)

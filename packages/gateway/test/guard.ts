@@ -83,8 +83,14 @@ guard('only these routes answer without the token, and none of them changes anyt
     '/v1/encrypted-thumbnails/:id',
     '/v1/history'
   ].map((path) => `GET ${path}`)
-  // These two need a code or a link, which only an authorized client gets.
-  const byLink = ['POST /v1/sign-in', 'POST /v1/content/:cid', 'GET /v1/content/:key/*path']
+  // These need a code or a link, which only an authorized client gets.
+  const byLink = [
+    'POST /v1/sign-in',
+    'POST /v1/content/:cid',
+    'GET /v1/content/:key/*path',
+    'GET /open/*path',
+    'GET /ipfs/:cid'
+  ]
   assert.equal(open.sort(), [...reads, ...byLink, 'GET /v1/events', 'POST /v1/blocks'].sort())
 })
 

@@ -40,6 +40,7 @@ import { depart } from './health/decommission.ts'
 import { expelNode, revokeInvites } from './health/expel.ts'
 import { listedNodes } from './health/forget.ts'
 import { collectGarbage } from './health/gc.ts'
+import { createLinkServers } from './health/link-servers.ts'
 import { withLocalFaults } from './health/local-faults.ts'
 import { withLossMarks } from './health/loss-marker.ts'
 import { lossToken } from './health/loss-token.ts'
@@ -124,6 +125,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     token: home.token,
     ...withTokenView({ access: home.access, credentials, shared, ownToken: home.token, closed }),
     links: home.links,
+    linkServers: createLinkServers(shell, (peer) => siblings.signers().some((one) => one.id === peer)),
     clock,
     addresses: () => transport.addresses(),
     invite: (limits) => createInvite(shell, limits),

@@ -41,19 +41,12 @@ function build(): Promise<readonly PageFile[]> {
     type,
     text: await text
   })
-  const sharePage = readSource('open.html')
   return Promise.all([
     asset('icon.svg', 'image/svg+xml', readSource('icon.svg')),
     asset('index.html', 'text/html', readSource('index.html')),
     asset('dead-link.html', 'text/html', notice(DEAD_LINK)),
     asset('unavailable.html', 'text/html', notice(UNAVAILABLE)),
-    asset('open.html', 'text/html', sharePage),
-    // The same page on the API's port, where the assets have another path.
-    asset(
-      'link.html',
-      'text/html',
-      sharePage.then((text) => text.replaceAll('"/open/', '"/page/'))
-    ),
+    asset('open.html', 'text/html', readSource('open.html')),
     asset('open.js', 'text/javascript', bundled('open.tsx', forPage('/open'))),
     asset('main.js', 'text/javascript', bundled('main.tsx', forPage('/page'))),
     asset('zstd.js', 'text/javascript', bundled('zstd.ts', FOR_BROWSERS)),
@@ -62,7 +55,8 @@ function build(): Promise<readonly PageFile[]> {
   ])
 }
 
-const DEAD_LINK = 'This link has expired, was revoked or is not valid. Ask the sender for a new one.'
+const DEAD_LINK =
+  'This link has expired, was revoked or is not valid, or the machines with its files are off. Ask the sender.'
 const UNAVAILABLE = 'The shared files were deleted or cannot be read now. Try again later, or ask the sender.'
 
 const notice = async (sentence: string) => (await readSource('notice.html')).replace('SENTENCE', sentence)

@@ -1,8 +1,8 @@
 /**
- * Entry point of the page of a shared folder or file. It has two kinds of address: a signed link, and
- * `/open/CID#KEY/NAME` for encrypted content, whose key the browser never sends.
+ * Entry point of the page of a shared folder or file. `/open/CID#KEY/NAME` is encrypted content, whose key
+ * the browser never sends. At any other address, the server lists and streams unencrypted content.
  */
-import { parseCid } from '@cairn/blocks'
+import { parseCid, readLinkRoot } from '@cairn/blocks'
 import { createClient, linkText, parseLink } from '@cairn/client'
 import { signal } from '@preact/signals'
 import { render } from 'preact'
@@ -19,9 +19,11 @@ interface Shared extends Pick<BrowserProps, 'source' | 'title' | 'hrefOf'> {
   footer: string
 }
 
-const isEncrypted = location.pathname.startsWith('/open/')
-const logo = isEncrypted ? '/open/icon.svg' : '/page/icon.svg'
+const isEncrypted = /^\/open\/[^/]+\/?$/.test(location.pathname)
+const LOGO = '/open/icon.svg'
 const hash = signal(location.hash)
+
+const validUntil = (untilMs: number): string => `This link is valid until ${moment(untilMs)}.`
 
 async function openEncrypted(): Promise<Shared> {
   const link = parseLink(location.href)
@@ -29,15 +31,17 @@ async function openEncrypted(): Promise<Shared> {
   const [title = 'Shared files'] = link.path
   const [client, root] = [createClient({ files: link.server, secrets: [link.secret] }), parseCid(link.cid)]
   await client.getBlock(root, { decrypt: true }) // fails if the link has expired or was revoked
+  const untilMs = readLinkRoot(root, await client.getBlock(root))?.untilMs
+  const expiry = untilMs === undefined ? 'This link expires.' : validUntil(untilMs)
   return {
     source: treeSource(client, root),
     title,
     hrefOf: (path) => linkText({ ...link, path: [title, ...path] }),
-    footer: 'Your browser decrypts these files; the server cannot read them. This link expires.'
+    footer: `Your browser decrypts these files; the server does not receive the key. ${expiry}`
   }
 }
 
-async function openSigned(): Promise<Shared> {
+async function openPlain(): Promise<Shared> {
   const base = location.pathname.replace(/\/$/, '')
   type Link = { name: string; title?: string; untilMs: number }
   const {
@@ -49,18 +53,18 @@ async function openSigned(): Promise<Shared> {
     source: linkSource(base),
     title: name || title,
     hrefOf: (path) => ['#', ...path.map(encodeURIComponent)].join('/') + (path.length === 0 ? '/' : ''),
-    footer: `This link is valid until ${moment(untilMs)}. Files that you download stay yours.`
+    footer: `${validUntil(untilMs)} Files that you download stay yours.`
   }
 }
 
 function Page() {
   const [key, ...segments] = hash.value.split('/')
-  const { value: shared, error } = useLoaded(isEncrypted ? openEncrypted : openSigned, [isEncrypted && key])
+  const { value: shared, error } = useLoaded(isEncrypted ? openEncrypted : openPlain, [isEncrypted && key])
   const path = decodePath(segments.slice(isEncrypted ? 1 : 0).filter(Boolean))
   if (error !== undefined) {
     return (
       <main class="card gate">
-        <img src={logo} width={40} height={40} alt="" />
+        <img src={LOGO} width={40} height={40} alt="" />
         <h1>This link cannot be opened</h1>
         <p class="soft">{reasonOf(error)}</p>
       </main>
@@ -70,7 +74,7 @@ function Page() {
     <>
       <header class="top">
         <span class="brand">
-          <img src={logo} width={26} height={26} alt="" />
+          <img src={LOGO} width={26} height={26} alt="" />
           Cairn
         </span>
         <span class="soft">Shared with you</span>

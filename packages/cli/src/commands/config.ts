@@ -63,12 +63,15 @@ async function show({ home, out }: Session): Promise<void> {
 
 function textOf(key: string, value: unknown): string {
   if (key === 'capacity' && typeof value === 'number') return size(value)
-  if (key === 'files' && typeof value === 'object') return filesText(value as FilesAddress)
+  if (key === 'files' && typeof value === 'object')
+    return addressText({ host: '127.0.0.1', port: 7_490, ...value })
+  if (key === 'links' && typeof value === 'object')
+    return addressText({ host: '0.0.0.0', port: 7_491, ...value })
   if (Array.isArray(value)) return value.join(', ')
   return typeof value === 'object' ? egressText(value as EgressLimits) : String(value)
 }
 
-function filesText({ host = '127.0.0.1', port = 7_490 }: FilesAddress): string {
+function addressText({ host, port }: Required<FilesAddress>): string {
   return `${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 

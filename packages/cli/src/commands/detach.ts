@@ -31,6 +31,7 @@ export async function detach(
     url,
     s3,
     files,
+    links,
     tls,
     offer,
     notes = [],
@@ -46,6 +47,8 @@ export async function detach(
   if (files !== undefined) {
     out.info(`Files: ${files} (anyone who can reach it can read all unencrypted data, without a token)`)
   }
+  if (links !== undefined)
+    out.info(`Share links: ${links} (it serves nothing else; open that port in your firewall)`)
   for (const line of offer ?? []) out.info(line)
   return EXIT.ok
 }

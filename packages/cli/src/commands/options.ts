@@ -184,11 +184,19 @@ function servingFlags(command: Command): Command {
         parseFilesAddress
       ).preset('true')
     )
-  for (const name of ['s3', 'access-log', 'files']) command.addOption(new Option(`--no-${name}`).hideHelp())
+    .addOption(
+      settable(
+        '--links [ADDRESS]',
+        'serve share links, and nothing else (default: 0.0.0.0:7491)',
+        parseFilesAddress
+      ).preset('true')
+    )
+  for (const name of ['s3', 'access-log', 'files', 'links'])
+    command.addOption(new Option(`--no-${name}`).hideHelp())
   return command.addHelpText(
     'after',
-    '\nAddresses, host names, TLS, S3 and --files are remembered. Turn one off with its\n' +
-      '--no- form, such as --no-s3 or --no-tls.'
+    '\nAddresses, host names, TLS, S3, --files and --links are remembered. Turn one off\n' +
+      'with its --no- form, such as --no-s3 or --no-tls.'
   )
 }
 

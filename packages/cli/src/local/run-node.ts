@@ -89,7 +89,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
   let endLog = async (): Promise<void> => undefined
   try {
     const servers = await runServers(node, plan, { out: log, onStop: () => stopped.resolve('asked to stop') })
-    const { api, files, s3, tls } = servers
+    const { api, files, links, s3, tls } = servers
     try {
       await rememberServing(plan.home, plan.remember ?? {})
       // Clients on this machine read directly from a loopback node, and need not trust its certificate.
@@ -105,7 +105,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
         offer,
         notes: node.notes,
         ...(api.localUrl === api.url ? {} : { localUrl: api.localUrl }),
-        ...omitUndefined({ files: files?.url, s3: s3?.url, tls })
+        ...omitUndefined({ files: files?.url, links: links?.url, s3: s3?.url, tls })
       })
       await recordMount(plan.home, node.name).catch((error: Error) => {
         out.info(`could not record the mount point, so an unmounted disk will go unnoticed: ${error.message}`)
@@ -259,6 +259,7 @@ function report(
 ): void {
   const { api: served, tls } = servers
   const files = servers.files?.url
+  const links = servers.links?.url
   const { network } = node
   const { url } = served
   // Print the sign-in link only to a terminal: others might read a log while the link is valid.
@@ -274,6 +275,7 @@ function report(
     name: node.name,
     url,
     ...(files && { files }),
+    ...(links && { links }),
     ...(tls && { tls }),
     network,
     addresses: node.addresses(),
@@ -295,6 +297,7 @@ function report(
       `  HTTP API   ${url}`,
       `  web UI     ${page}`,
       ...(files === undefined ? [] : [`  files      ${files}/ipfs/CID, ${files}/name/NAME`]),
+      ...(links === undefined ? [] : [`  links      ${links}`]),
       ...(tls ? [`  TLS        ${tls.certFile}`, `  SHA-256    ${tls.fingerprint}`] : []),
       ...node.addresses().map((address) => `  listening  ${address}`),
       ...node.notes.map((notice) => `  note       ${safe(notice)}`),

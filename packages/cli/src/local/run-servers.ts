@@ -1,8 +1,8 @@
-/** The servers of a running node: HTTP API and web UI, file server and S3. They share one certificate. */
+/** The servers of a running node: HTTP API and web UI, file server, link server and S3. They share one certificate. */
 import { isIP } from 'node:net'
 import { inspect } from 'node:util'
 import { CairnError, isPersonal, omitUndefined } from '@cairn/core'
-import type { ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
+import type { Listening, ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
 import { safeProse } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
@@ -31,6 +31,7 @@ export interface ServersPlan extends ServingPlan {
 export interface Servers {
   api: Serving
   files?: ServingFiles | undefined
+  links?: Listening | undefined
   s3?: RunningS3 | undefined
   /** The certificate at the start. */
   tls?: { fingerprint: string; certFile: string } | undefined
@@ -81,7 +82,10 @@ export async function runServers(
     const files =
       plan.files &&
       track(await (await import('@cairn/gateway')).serveFiles(node, { ...common, ...plan.files }))
-    if (plan.s3 !== true) return { api, files, tls, close }
+    const links =
+      plan.links &&
+      track(await (await import('@cairn/gateway')).serveLinks(node, { ...common, ...plan.links }))
+    if (plan.s3 !== true) return { api, files, links, tls, close }
     const { s3Domain = [], s3Port, accessLog } = plan
     if (encrypt) await needSecret(home, out)
     const log = accessLog === undefined ? undefined : await openAccessLog(accessLog, out)
@@ -98,7 +102,7 @@ export async function runServers(
     const staleReads = plan.s3StaleReads === true
     const s3 = await runS3(node, { ...secure, ...details, encrypt, domains, staleReads }, provisioning)
     track({ close: () => s3.close().then(log?.flush) })
-    return { api, files, s3, tls, close }
+    return { api, files, links, s3, tls, close }
   } catch (error) {
     await close()
     throw error
@@ -112,11 +116,18 @@ interface StartedTls extends Pick<Servers, 'tls'> {
 }
 
 async function startTls(plan: ServersPlan, log: Output, signal: AbortSignal): Promise<StartedTls> {
-  const { home, tls, host, files, hostname = [], s3Domain = [] } = plan
+  const { home, tls, host, files, links, hostname = [], s3Domain = [] } = plan
   if (tls === undefined) return { secure: {}, names: [] }
   const { readCertificate, selfSignedFiles, watchCertificate } = await import('./certificate.ts')
   const buckets = [...s3Domain, ...hostname].filter((name) => isIP(name) === 0).map((name) => `*.${name}`)
-  const configured = [...hostname, ...s3Domain, ...buckets, host ?? [], files?.host ?? []].flat()
+  const configured = [
+    ...hostname,
+    ...s3Domain,
+    ...buckets,
+    host ?? [],
+    files?.host ?? [],
+    links?.host ?? []
+  ].flat()
   const at = tls === 'self-signed' ? await selfSignedFiles(home, configured, log) : tls
   const first = await readCertificate(at)
   return {

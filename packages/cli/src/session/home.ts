@@ -27,6 +27,8 @@ export interface Running {
   addresses: string[]
   /** The file server's URL, if enabled. */
   files?: string
+  /** The link server's URL, if enabled. */
+  links?: string
   /** The S3 endpoint, if enabled. */
   s3?: string
   /** In a public network: the lines that describe the space offered and the quota. */
@@ -117,7 +119,7 @@ export async function readRunning(home: string): Promise<Running | undefined> {
 
 function parseRunning(text: string): Running | undefined {
   try {
-    const { pid, url, localUrl, tls, addresses, files, s3, offer, notes } = JSON.parse(
+    const { pid, url, localUrl, tls, addresses, files, links, s3, offer, notes } = JSON.parse(
       text
     ) as Partial<Running>
     if (!Number.isInteger(pid) || typeof url !== 'string' || !Array.isArray(addresses)) return undefined
@@ -129,6 +131,7 @@ function parseRunning(text: string): Running | undefined {
       ...(typeof localUrl === 'string' && { localUrl }),
       ...(tls && { tls }),
       ...(typeof files === 'string' && { files }),
+      ...(typeof links === 'string' && { links }),
       ...(typeof s3 === 'string' && { s3 }),
       ...(Array.isArray(offer) && offer.length > 0 && { offer }),
       ...(Array.isArray(notes) && { notes })

@@ -21,6 +21,7 @@ export const SERVING = [
   'hostname',
   'port',
   'files',
+  'links',
   's3',
   's3Port',
   's3Domain',
@@ -38,6 +39,7 @@ export interface CertificateFiles {
 export interface ServingPlan
   extends Pick<Settings, 'host' | 'hostname' | 'port' | 's3' | 's3Port' | 's3Domain'> {
   files?: Exclude<Settings['files'], false | undefined>
+  links?: Exclude<Settings['links'], false | undefined>
   accessLog?: string
   tls?: CertificateFiles | 'self-signed'
 }

@@ -41,7 +41,7 @@ export interface Session {
   /** The certificates and fingerprints to trust. Empty for the public authorities. */
   trust(): Promise<string[]>
   /** With a share link, the client can also read its target and needs no local node. */
-  client(link?: Pick<Link, 'server' | 'secret'>): Promise<Client>
+  client(link?: Pick<Link, 'server'> & Partial<Pick<Link, 'secret'>>): Promise<Client>
   /** A client of only the first node, for per-node state. */
   firstClient(): Promise<Client>
   /** The same session, but it looks for its nodes again: they may have restarted on other ports. */

@@ -155,6 +155,12 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
     about: 'Serve unencrypted files by URL, without a token',
     example: 'true'
   },
+  links: {
+    type: 'true, port or address',
+    without: 'off',
+    about: 'Serve share links, and nothing else',
+    example: 'true'
+  },
   s3: { type: 'boolean', without: 'false', about: 'Serve the S3 API', example: 'true' },
   s3Domain: {
     type: 'list of host names',
@@ -224,7 +230,7 @@ export const variableOf = (key: string): string => `CAIRN_${key.replaceAll('-', 
 
 /** Keys that can also be set by an environment variable. */
 export const BY_VARIABLE =
-  /^(capacity|zone|name|replicas|repair-(delay|rate)|(s3-|bulk-)?port|host|files|node|tls-(cert|key)|trust)$/
+  /^(capacity|zone|name|replicas|repair-(delay|rate)|(s3-|bulk-)?port|host|files|links|node|tls-(cert|key)|trust)$/
 
 /** A `cairn.toml` with every key commented out. */
 export function sampleSettings(): string {

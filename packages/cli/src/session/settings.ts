@@ -43,6 +43,7 @@ export interface Settings {
   tlsKey?: string
   freeReads?: boolean
   files?: FilesAddress | false
+  links?: FilesAddress | false
   /** Web origins that may call the node. */
   origin?: string[]
   bulkPort?: number
@@ -110,6 +111,15 @@ function textKind<T>(kind: string, read: (value: string) => T): Kind<T> {
   return { kind, read: (value) => (typeof value === 'string' ? read(value) : undefined) }
 }
 
+const serverAddress: Kind<FilesAddress | false> = {
+  kind: 'true, a port, or an address such as "0.0.0.0:7490"',
+  read(value) {
+    if (value === false) return false
+    const text = value === true || typeof value === 'number' ? String(value) : value
+    return typeof text === 'string' ? parseFilesAddress(text) : undefined
+  }
+}
+
 /** The parser of each setting, by its camel-case field name. */
 const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   node: texts(),
@@ -133,14 +143,8 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   tlsCert: text,
   tlsKey: text,
   freeReads: flag,
-  files: {
-    kind: 'true, a port, or an address such as "0.0.0.0:7490"',
-    read(value) {
-      if (value === false) return false
-      const text = value === true || typeof value === 'number' ? String(value) : value
-      return typeof text === 'string' ? parseFilesAddress(text) : undefined
-    }
-  },
+  files: serverAddress,
+  links: serverAddress,
   origin: texts(),
   bulkPort: integer('a port', { least: 0, most: 65_535 }),
   portMapping: flag,

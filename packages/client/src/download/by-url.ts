@@ -1,5 +1,5 @@
-/** Block fetching from a node's file gateway, as share links use it: no token, and every block verified. */
-import { loadHashOf, verifyBlock } from '@cairn/blocks'
+/** Block fetching from a file server or link server, as share links use it: no token, and every block verified. */
+import { loadHashOf, readLinkRoot, verifyBlock } from '@cairn/blocks'
 import { BLOCK_BYTES_MAX, CairnError, concat } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Fetch } from '../nodes/nodes.ts'
@@ -17,6 +17,8 @@ const LAST_STALL_MS = 300_000
 /** @param next the fallback for blocks that the server does not return, if any */
 export function blocksByUrl(server: string, fetch: Fetch, next: FetchBlock | undefined): FetchBlock {
   let isUnreachable = false
+  /** Names the link whose root was read last, because a link server serves only the blocks of links. */
+  let ofLink = ''
   /** The requests share a line, and a browser queues most of them, so the progress of one counts for all. */
   const guards = new Set<ProgressGuard>()
   const extendAll = (): void => {
@@ -32,11 +34,13 @@ export function blocksByUrl(server: string, fetch: Fetch, next: FetchBlock | und
   }
   const fetchGuarded = async (cid: CID, guard: ProgressGuard, signal: AbortSignal | undefined) => {
     const own = signal === undefined ? guard.signal : AbortSignal.any([signal, guard.signal])
-    const answer = await fetch(`${server}/ipfs/${cid}?format=raw`, { signal: own }).catch((cause) => {
-      signal?.throwIfAborted()
-      isUnreachable = next !== undefined
-      throw new CairnError('UNREACHABLE', `${server} can't be reached: ${reasonOf(cause)}`, { cause })
-    })
+    const answer = await fetch(`${server}/ipfs/${cid}?format=raw${ofLink}`, { signal: own }).catch(
+      (cause) => {
+        signal?.throwIfAborted()
+        isUnreachable = next !== undefined
+        throw new CairnError('UNREACHABLE', `${server} can't be reached: ${reasonOf(cause)}`, { cause })
+      }
+    )
     if (!answer.ok) {
       await answer.body?.cancel()
       throw new CairnError('NO_PROVIDER', `${server} has no block ${cid} (${answer.status})`, {
@@ -54,6 +58,7 @@ export function blocksByUrl(server: string, fetch: Fetch, next: FetchBlock | und
     const bytes = concat(pieces)
     await loadHashOf(cid)
     verifyBlock(cid, bytes)
+    if (readLinkRoot(cid, bytes) !== undefined) ofLink = `&link=${cid}`
     return bytes
   }
   return async (cid, options) => {

@@ -4,6 +4,7 @@ import type { CID } from 'multiformats/cid'
 import { createDecryptingReader, type DecryptingReader } from '../encryption/decrypting-reader.ts'
 import type { PlainBlocks, StoredFiles } from '../encryption/encrypt-upload.ts'
 import { type Encryption, type SecretOf, secretFor } from '../encryption/encryption.ts'
+import type { Pins } from '../names/pins.ts'
 import { currentRef } from '../names/read-before-update.ts'
 import { type Kept, withoutRetained } from '../names/retained-blocks.ts'
 import { fillingCache, type TreeCache, withCache } from '../names/tree-cache.ts'
@@ -16,7 +17,11 @@ import type { DryRun } from './quota-check.ts'
 import { bytesOf, type DirEntry, type Source, sizeInMemory, treeOf } from './source.ts'
 import type { UploadDependencies, UploadOptions } from './upload.ts'
 
-export type PutDependencies = UploadDependencies & { encryption: Encryption; reader: DecryptingReader }
+export type PutDependencies = UploadDependencies & {
+  encryption: Encryption
+  reader: DecryptingReader
+  pins: Pins
+}
 
 export interface PutOptions extends UploadOptions {
   /** The hash function for CIDs. Only sha2-256 gives the same CIDs as IPFS. */

@@ -5,21 +5,24 @@
 import {
   CODECS,
   createSealer,
+  encryptedRoot,
   folderOf,
+  type LinkTerms,
+  linkRootBlock,
   readNode,
   type TreeEntry,
   treeBlocks,
+  type UnixfsNode,
   type WalkEntry
 } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { walkFrom } from '../download/get.ts'
 import { reuseStoredChildren } from '../encryption/encrypt-upload.ts'
-import { SHARED_MS } from '../encryption/link.ts'
 import { type EncryptContext, reuseSubtree } from '../encryption/subtree.ts'
-import type { UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
+import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { PutDependencies } from './importer.ts'
-import { startPut } from './put.ts'
+import { pinLink } from './link-pin.ts'
 
 export interface ShareOptions {
   /** Lifetime of the link, ms. Default: seven days. */
@@ -41,31 +44,34 @@ export interface Shared {
 export async function share(
   deps: PutDependencies,
   target: CID | string,
-  { lifetimeMs = SHARED_MS, name = 'link', signal }: ShareOptions
+  { lifetimeMs, name = 'link', signal }: ShareOptions
 ): Promise<Shared> {
-  if (!(lifetimeMs > 0)) {
-    throw new CairnError('BAD_REQUEST', 'the link would expire before anyone could open it', {
-      hint: 'give a longer lifetime, such as --expires 7d'
-    })
-  }
   const { reader, encryption } = deps
   const [owner] = encryption.secrets
   const cid = await reader.plaintextCid(target, signal)
   if (owner === undefined || cid === undefined) {
     throw new CairnError('BAD_REQUEST', 'this is not encrypted: anyone with its CID can read it', {
-      hint: 'any file gateway serves it at /ipfs/CID; for a link with a key, put it with --encrypt'
+      hint: 'for a link without a key: cairn share NAME'
     })
   }
   const secret = crypto.getRandomValues(new Uint8Array(owner.length))
-  const endsMs = Date.now() + lifetimeMs
-  const sealer = createSealer(owner, { headSecret: secret, endsMs })
-  const blocks = sharedBlocks({ reader, sealer, signal }, cid)
-  /** A new pin claims the whole tree, including the existing blocks that are not sent. */
-  const retainRoot = async ({ cid }: UploadRoot): Promise<void> => {
-    await deps.pins.add(cid, { name, hide: true, lifetimeMs, signal })
+  const { cid: root, untilMs } = await pinLink(deps, { name, hide: true, lifetimeMs, signal }, (terms) => {
+    const sealer = createSealer(owner, { headSecret: secret, endsMs: terms.untilMs })
+    return withTerms(sharedBlocks({ reader, sealer, signal }, cid), terms)
+  })
+  return { cid: root, secret, endsMs: untilMs }
+}
+
+/** Replaces the root of an encrypted tree, which is its last block, by that of a link. */
+async function* withTerms(blocks: UploadBlocks, terms: LinkTerms): UploadBlocks {
+  let root: UploadBlock | undefined
+  for (let next = await blocks.next(); ; next = await blocks.next()) {
+    if (next.done) return { ...next.value, cid: (root as UploadBlock).cid }
+    const { cid, bytes } = next.value
+    if (encryptedRoot(cid, bytes) !== undefined)
+      root = linkRootBlock((readNode(cid, bytes) as UnixfsNode & { type: 'directory' }).links, terms)
+    yield root ?? next.value
   }
-  const { cid: root } = await startPut(deps, { blocks, total: undefined }, { signal }, retainRoot)
-  return { cid: root, secret, endsMs }
 }
 
 async function* sharedBlocks(context: EncryptContext, cid: CID): UploadBlocks {

@@ -38,7 +38,7 @@ const CALLS: readonly (readonly [command: string, call: string])[] = [
   ['cairn key export NAME', 'exportKey(seed)'],
   ['cairn key phrase', 'phraseOf(secret)'],
   ['cairn key recover', 'secretOf(phrase)'],
-  ['cairn share NAME', 'client.share(NAME)'],
+  ['cairn share NAME', 'client.link(NAME)'],
   ['add --key NAME', 'use createClient({ url, key })'],
   ['cairn ref ls --all', 'client.refs.list({ all: true })'],
   ['cairn ref ls', 'client.refs.list()'],

@@ -21,6 +21,11 @@ export interface Asset {
   status?: number
 }
 
+/** Browsers get a page where programs get JSON or an archive. */
+export function wantsPage({ headers }: IncomingMessage): boolean {
+  return /\btext\/html\b/i.test(headers.accept ?? '')
+}
+
 /** @throws CairnError NOT_FOUND */
 export async function assetOf(name: string): Promise<PageFile> {
   const file = (await builtPage()).find((one) => one.name === name)

@@ -6,6 +6,7 @@ import type { FailureLimit } from '../http/bearer-token.ts'
 import type { HeartbeatSettings } from '../http/heartbeat.ts'
 import type { Readiness } from '../http/readiness.ts'
 import type { KeyRing } from '../s3/access-keys.ts'
+import type { ShareLinks } from '../web/share-links.ts'
 import type { Bulk } from './bulk.ts'
 import type { History } from './history.ts'
 import type { Metrics, MetricsOptions } from './metrics.ts'
@@ -19,6 +20,7 @@ export interface ApiServer {
   history: History
   keyRing: KeyRing
   links: ContentLinks
+  shareLinks: ShareLinks
   metrics: Metrics
   schedules: NonNullable<MetricsOptions['schedules']>
   encryptsUploads: boolean

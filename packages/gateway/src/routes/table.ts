@@ -12,6 +12,7 @@ import { IMPORT_ROUTE } from './import.ts'
 import { NDJSON_ROUTES } from './ndjson-routes.ts'
 import { RESTORE_VERSION_ROUTE } from './restore-version.ts'
 import { SERVER_ROUTES } from './server.ts'
+import { SHARE_LINK_ROUTES } from './share-links.ts'
 import { THUMBNAIL_ROUTES } from './thumbnail-routes.ts'
 
 export const DEFINITIONS = [
@@ -25,6 +26,7 @@ export const DEFINITIONS = [
   RESTORE_VERSION_ROUTE,
   ...THUMBNAIL_ROUTES,
   ...CREDENTIAL_ROUTES,
+  ...SHARE_LINK_ROUTES,
   ...NDJSON_ROUTES
 ]
 

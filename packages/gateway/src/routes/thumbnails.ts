@@ -9,7 +9,7 @@ import { CairnError, createLru, type Lru } from '@cairn/core'
 import { type CairnNode, createSemaphore } from '@cairn/node'
 import { ORIGINAL_BYTES_MAX } from '@cairn/page'
 import type { CID } from 'multiformats/cid'
-import { sendBody } from '../http/streams.ts'
+import { disconnectSignal, sendBody } from '../http/streams.ts'
 import { assetOf } from '../http/web-ui-assets.ts'
 
 /** Size of each of the two caches: about 1,500 photos. */
@@ -93,3 +93,9 @@ export function sendThumbnail(res: ServerResponse, jpeg: Buffer): void {
 
 /** A thumbnail's URL names its content, so a browser may reuse it: for 30 days. */
 export const THUMBNAIL_CACHING = 'private, max-age=2592000, immutable'
+
+/** Sends the thumbnail of a file behind a link. */
+export function thumbnailSender(thumbnails: Thumbnails, res: ServerResponse) {
+  return async ({ cid, size }: { cid: CID; size: number }): Promise<void> =>
+    sendThumbnail(res, await thumbnails.of(cid, size, disconnectSignal(res)))
+}

@@ -4,11 +4,6 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { sendAsset } from '../http/web-ui-assets.ts'
 
-/** Browsers get the web UI at the root URL; programs get JSON. */
-export function wantsPage({ headers }: IncomingMessage): boolean {
-  return /\btext\/html\b/i.test(headers.accept ?? '')
-}
-
 /** @throws CairnError NOT_FOUND */
 export function sendPage(
   request: { req: IncomingMessage; res: ServerResponse },

@@ -9,7 +9,8 @@ import type { RequestedFormat } from './formats.ts'
 export type Site = Pick<
   CairnNode,
   'id' | 'network' | 'token' | 'access' | 'credentials' | 'files' | 'refs' | 'get' | 'sizes'
-> & { readonly buckets: Buckets }
+> &
+  Partial<Pick<CairnNode, 'clock' | 'linkServers'>> & { readonly buckets: Buckets }
 
 export interface FileRequest {
   site: Site

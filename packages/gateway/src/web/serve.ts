@@ -4,38 +4,29 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isInlined } from '@cairn/blocks'
-import { CairnError, omitUndefined } from '@cairn/core'
+import { CairnError } from '@cairn/core'
 import { originOf } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import { createTokenCheck, isTokenValid, type TokenCheck } from '../http/bearer-token.ts'
 import { HEARTBEAT_TIMING, type HeartbeatTiming } from '../http/heartbeat.ts'
 import { hostName, isAddress, LOOPBACK } from '../http/host.ts'
-import {
-  createHttpServer,
-  inBrackets,
-  type Listening,
-  type ListenOptions,
-  listen,
-  rejectMalformedRequests
-} from '../http/listen.ts'
+import { inBrackets, type Listening, type ListenOptions } from '../http/listen.ts'
 import { closeWhenRevoked } from '../http/revocation.ts'
-import { SANDBOX } from '../http/sandbox.ts'
-import { disconnectSignal, errorHeaders, sendBody, toCairnError } from '../http/streams.ts'
+import { disconnectSignal } from '../http/streams.ts'
 import { checkScope } from '../http/token-scopes.ts'
 import { type Address, parseAddress } from './address.ts'
 import { createLimiter, type Limiter } from './admission.ts'
 import { negotiateFormat } from './formats.ts'
 import { HttpError } from './http-error.ts'
 import { rootOf } from './names.ts'
+import { servePublic } from './public-server.ts'
 import { changeFile, type WriteRequest } from './put.ts'
 import type { FileRequest, Site } from './request.ts'
 import { find } from './resolve-path.ts'
 import { respond } from './respond.ts'
-import { openPage } from './share-page.ts'
+import { createShareLinks, type ShareLinks } from './share-links.ts'
 
 export const FILES_PORT = 7_490
-/** Idle connection timeout, ms. Longer than a media player's pause between two ranges. */
-const KEEP_ALIVE_MS = 30_000
 
 /** Anyone who can reach the server can read. */
 export interface ServeFilesOptions extends ListenOptions {
@@ -57,6 +48,7 @@ interface ServerState {
   site: Site
   hosts: ReadonlySet<string>
   origins: ReadonlySet<string>
+  links: ShareLinks
   checkToken: TokenCheck
   limitReads: Limiter
   /** Separate from reads, so that stalled uploads delay no download. */
@@ -72,34 +64,17 @@ export async function serveFiles(site: Site, options: ServeFilesOptions = {}): P
     site,
     hosts: new Set([...LOOPBACK, inBrackets(host), ...hosts].map((name) => name.toLowerCase())),
     origins: new Set(origins.map(originOf)),
+    links: createShareLinks(site, { servesAllBlocks: true }),
     checkToken: createTokenCheck(site, () => performance.now()),
     limitReads: createLimiter(),
     limitWrites: createLimiter(),
     heartbeat: { heartbeat: options.patience ?? HEARTBEAT_TIMING, onBug }
   }
-  const server = createHttpServer({
-    respond: (req, res) => dispatch(state, req, res),
-    respondWithError: (cause, req, res) =>
-      sendRefusal(res, cause instanceof HttpError ? cause : refusalOf(cause, onBug), wantsJson(req)),
-    keepAliveMs: KEEP_ALIVE_MS
-  })
-  rejectMalformedRequests(server)
-  return listen(server, {
-    host,
-    port,
-    name: hosts[0],
-    flag: '--files',
-    ...omitUndefined({ tls: options.tls })
-  })
+  return await servePublic(site, { ...options, host, port, flag: '--files' }, (req, res) =>
+    dispatch(state, req, res)
+  )
 }
 
-/** Headers of every response. */
-const HEADERS = {
-  'x-content-type-options': 'nosniff',
-  'content-security-policy': SANDBOX,
-  'cross-origin-resource-policy': 'cross-origin',
-  'referrer-policy': 'no-referrer'
-}
 const METHODS = 'GET, HEAD, OPTIONS'
 const HEADERS_ALLOWED = 'access-control-allow-headers'
 const READABLE = {
@@ -111,10 +86,8 @@ const READABLE = {
 }
 
 async function dispatch(state: ServerState, req: IncomingMessage, res: ServerResponse): Promise<void> {
-  for (const [name, value] of Object.entries(HEADERS)) res.setHeader(name, value)
   checkHost(state.hosts, req)
-  const page = openPage({ req, res })
-  if (page !== undefined) return page
+  if (req.url?.startsWith('/open/')) return state.links.open({ req, res })
   const address = parseAddress(req.url ?? '/')
   if (address === undefined) throw new HttpError(404, 'files are at /ipfs/CID/path and at /name/NAME/path')
   setCorsHeaders(state, address, { req, res })
@@ -187,31 +160,4 @@ async function read(
   res.setHeader('x-ipfs-path', address.rawPath)
   res.setHeader('x-ipfs-roots', found.roots.join(','))
   await respond(request, found)
-}
-
-function refusalOf(cause: unknown, onBug: (error: unknown) => void): HttpError {
-  const error = toCairnError(cause, onBug)
-  const hint = error.shellHint === undefined ? '' : `\n${error.shellHint}`
-  return new HttpError(error.status, `${error.message}${hint}`, errorHeaders(error), error)
-}
-
-/** Writes and requests that accept JSON get JSON errors, as from the API. Others get plain text. */
-function wantsJson({ method, headers }: IncomingMessage): boolean {
-  return method === 'PUT' || method === 'DELETE' || /\bapplication\/json\b/i.test(headers.accept ?? '')
-}
-
-/** Sends the error, or aborts a response that has begun, so that a truncated file never looks complete. */
-function sendRefusal(
-  res: ServerResponse,
-  { status, message, headers, error }: HttpError,
-  asJson: boolean
-): void {
-  if (res.headersSent) {
-    res.destroy()
-    return
-  }
-  const body = asJson ? JSON.stringify({ error }) : `${message}\n`
-  for (const name of ['content-disposition', 'etag', 'last-modified']) res.removeHeader(name)
-  const type = asJson ? 'application/json' : 'text/plain; charset=utf-8'
-  sendBody(res, status, type, body, { 'cache-control': 'no-store', ...headers })
 }

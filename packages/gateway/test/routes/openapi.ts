@@ -146,6 +146,9 @@ const SAMPLES: Samples = (reported) => ({
     query: { filename: 'a.bin' }
   },
   links: {},
+  'link-servers': {},
+  'open-link': { path: { path: CID_TEXT }, status: 404 },
+  'link-block': { path: { cid: CID_TEXT }, query: { link: CID_TEXT }, status: 404 },
   'remove-link': { path: { id: String((reported.links?.links as Json[] | undefined)?.[0]?.id) } },
   events: { query: { types: 'member,pin' } },
   stop: {},

@@ -88,7 +88,14 @@ const BY_CID = ['POST /v1/prove/:cid', 'POST /v1/content/:cid', 'POST /v1/encryp
 /** The routes that a token with one permission opens. It must open no other. */
 const OPENED: Record<Right, string[]> = {
   read: [...ANY, ...READS.map((path) => `GET ${path}`), 'POST /v1/blocks', ...BY_CID],
-  put: [...ANY, ...SENDS, 'POST /v1/uploads/:id/finish', 'POST /v1/pins/:cid', 'POST /v1/files'],
+  put: [
+    ...ANY,
+    ...SENDS,
+    'POST /v1/uploads/:id/finish',
+    'POST /v1/pins/:cid',
+    'POST /v1/files',
+    'GET /v1/link-servers'
+  ],
   'name:photos': [
     ...[...ANY, ...SENDS, 'GET /v1/refs/:owner/:name', 'POST /v1/refs/:owner/:name'],
     ...['POST /v1/refs/:owner/:name/draft', 'POST /v1/refs/:owner/:name/propose'],

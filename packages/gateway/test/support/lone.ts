@@ -162,6 +162,7 @@ export function loneNode({
     standing: () => undefined,
     checkQuota: async () => ({ neededBytes: 0, overheadBytes: 0 }),
     nodeUsages: async () => [],
+    linkServers: { announce: () => () => {}, find: async () => ({ servers: [] }) },
     traffic: async () => ({ repairs: [] }),
     refused: { list: () => [], add: async () => {}, remove: async () => {} },
     renewLeases: async () => ({ owners: [], failed: [], orphans: [] }),

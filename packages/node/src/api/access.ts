@@ -1,4 +1,5 @@
 /** Access control for a node's HTTP interfaces: scoped tokens and allowed CORS origins. */
+import type { LinkServers } from '@cairn/core'
 
 /**
  * A token's permission. `read`: read everything that needs no encryption key. `put`: store files and pins.
@@ -100,6 +101,21 @@ export interface Access {
   }
 }
 
+export interface LinkAnnouncement {
+  /** The origin of the server. */
+  url: string
+  /** It listens on all addresses and has no host name, so any address of the machine leads to it. */
+  isWildcard: boolean
+}
+
+export interface NodeLinkServers {
+  /** Tells the nodes that ask that this one serves share links, until the result is called. */
+  announce(server: LinkAnnouncement): () => void
+  /** Asks the online nodes, unless this one serves links to the internet. */
+  find(): Promise<LinkServers>
+}
+
+/** A signed link that is listed so that it can be revoked, as the web UI of release 0.4.0 made them. */
 export interface SharedLink {
   id: string
   /** The name and path, as the user saw them. */

@@ -31,7 +31,7 @@ import type { ClockProblem, CopyCount, QuotaCheck } from '@cairn/blocks/api'
 import type { Client, Expulsion, InviteLimits, Revocation, RevocationOptions } from '@cairn/client'
 import type { CairnError, OwnerQuota, PeerId, SeatProspect, SeatRules } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { Access, CredentialRegistry, SharedLinks } from './access.ts'
+import type { Access, CredentialRegistry, NodeLinkServers, SharedLinks } from './access.ts'
 import type { NodeBuckets } from './buckets.ts'
 import type { Counters } from './counters.ts'
 import type { NodeDisks } from './disks.ts'
@@ -356,6 +356,8 @@ export interface CairnNode {
   ): Promise<QuotaCheck>
   /** The revocable links that were shared from this node. */
   readonly links: SharedLinks
+  /** The nodes that serve share links. */
+  readonly linkServers: NodeLinkServers
   readonly clock: NodeClock
   /** Egress to other nodes, and its limits. */
   lending(): LendingStatus

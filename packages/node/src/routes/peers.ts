@@ -84,6 +84,22 @@ export const PEER_ROUTES = [
     }),
     run: ({ node, query }) => node.traffic(query.from as PeerId | undefined)
   }),
+  route('link-servers', 'GET /v1/link-servers', {
+    summary: 'Lists the online nodes that serve share links.',
+    scopes: ['put'],
+    response: z.object({
+      servers: z.array(
+        z.object({
+          name: text,
+          url: text,
+          isTrusted: flag.describe('it is yours, or in your private network'),
+          isBlocked: flag.describe('this node could not connect to it')
+        })
+      ),
+      candidate: text.optional().describe('a node with a public address, which could serve links')
+    }),
+    run: ({ node }) => node.linkServers.find()
+  }),
   route('invite', 'GET /v1/invite', {
     summary: 'Returns an invite with which another node can join.',
     response: z.object({ invite: text }),

@@ -79,12 +79,15 @@ async function listLinks(): Promise<Credential[]> {
       revoke: () => api('DELETE', `links/${id}`)
     })
   )
-  const encrypted = (names.value ?? []).filter(isShareLink).map((entry) => ({
-    ...{ id: entry.key, title: entry.name.replace(/^link to /, ''), icon: Lock, details: ['encrypted'] },
+  const pinned = (names.value ?? []).filter(isShareLink).map((entry) => ({
+    id: entry.key,
+    title: entry.name.replace(/^link to /, ''),
+    icon: entry.pin?.hiddenAs ? Lock : Link,
+    details: [entry.pin?.hiddenAs && 'encrypted'],
     expiresMs: (entry.putMs ?? 0) + (entry.pin?.lifetimeMs ?? 0),
     revoke: () => removeEntry(entry).then(loadNames)
   }))
-  return [...signed, ...encrypted]
+  return [...signed, ...pinned]
 }
 
 export function Access() {
@@ -115,7 +118,7 @@ export function Access() {
             list={listLinks}
             consequence="The link stops working. Downloaded files stay."
           >
-            Links that were shared from this node appear here until they expire.
+            Links appear here until they expire, those to encrypted content once you unlock.
           </Credentials>
         </>
       ) : (

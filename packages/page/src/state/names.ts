@@ -49,9 +49,9 @@ export const copiesOf = signal<ReadonlyMap<string, number>>(new Map())
 /** Limit on roots per round. Each costs a query to all nodes for every block. */
 const QUERIED_MAX = 50
 
-/** The pin behind a link that `cairn share` made to encrypted content. */
+/** The pin behind a share link. */
 export function isShareLink({ pin }: NameEntry): boolean {
-  return pin?.hiddenAs !== undefined && pin.lifetimeMs > 0 && /^link( to |$)/.test(pin.name ?? '')
+  return pin !== undefined && pin.lifetimeMs > 0 && /^link( to |$)/.test(pin.name ?? '')
 }
 
 export function entryAt({ at, id, title }: Route): NameEntry | undefined {

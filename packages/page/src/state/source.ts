@@ -1,6 +1,6 @@
 /**
  * The content behind the file browser: a tree that the client library reads and, if needed, decrypts, or a
- * folder behind a signed link.
+ * folder behind a link.
  */
 import { type GetBlock, openLabel, sealLabel } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
@@ -90,7 +90,7 @@ export function encryptedSource(client: Client, root: Cid, key: Uint8Array, mayS
   }
 }
 
-/** @param base the path of a signed link to a folder */
+/** @param base the path of a link to an unencrypted folder */
 export function linkSource(base: string): Source {
   const urlOf = (path: readonly string[]): string => [base, ...path.map(encodeURIComponent)].join('/')
   return {

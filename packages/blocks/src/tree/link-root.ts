@@ -1,0 +1,45 @@
+/**
+ * Root of a share link: a plain directory whose UnixFS data, which other readers ignore, states the link's
+ * terms. A random nonce makes its CID unguessable, and different for each link.
+ */
+import { type PeerId, toHex } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import { type Block, CODECS, cidOf } from '../dag/cid.ts'
+import { decodeNode, eachField, encodeNode, Fields, type Link, utf8 } from '../dag/dag-pb.ts'
+
+const [TYPE_FIELD, DATA_FIELD, DIRECTORY_TYPE] = [1, 2, 1] as const
+/** With this, the root of an encrypted link stays within the 256 bytes that readers accept. */
+const NONCE_BYTES = 16
+const TERMS = /^link\/1 (\d{1,15}) (\w{1,64}) [0-9a-f]+$/
+
+export interface LinkTerms {
+  /** The link works while this owner pins its root. */
+  owner: PeerId
+  /** Its expiry, ms since 1970. */
+  untilMs: number
+}
+
+export function linkRootBlock(entries: readonly Link[], { owner, untilMs }: LinkTerms): Block {
+  const nonce = toHex(crypto.getRandomValues(new Uint8Array(NONCE_BYTES)))
+  const terms = utf8.encode(`link/1 ${untilMs} ${owner} ${nonce}`)
+  const bytes = encodeNode(
+    entries,
+    new Fields().varint(TYPE_FIELD, DIRECTORY_TYPE).bytes(DATA_FIELD, terms).end()
+  )
+  return { cid: cidOf(bytes, { codec: 'dag-pb' }), bytes }
+}
+
+/** Undefined for any other block. @throws CairnError BAD_DAG */
+export function readLinkRoot(
+  cid: CID,
+  bytes: Uint8Array
+): (LinkTerms & { entries: readonly Link[] }) | undefined {
+  if (cid.code !== CODECS['dag-pb']) return undefined
+  const { data, links: entries } = decodeNode(bytes)
+  const fields = new Map<number, number | Uint8Array>()
+  eachField(data, (field, value) => fields.set(field, value))
+  const terms = fields.get(DATA_FIELD)
+  if (fields.get(TYPE_FIELD) !== DIRECTORY_TYPE || typeof terms !== 'object') return undefined
+  const [, untilMs, owner] = TERMS.exec(new TextDecoder().decode(terms)) ?? []
+  return owner === undefined ? undefined : { owner: owner as PeerId, untilMs: Number(untilMs), entries }
+}

@@ -1,0 +1,92 @@
+/** The choice of the node that a share link names, and the advice when none is reachable. */
+
+/** From where a URL can be opened, widest first. */
+const REACHES = ['internet', 'lan', 'machine'] as const
+export type Reach = (typeof REACHES)[number]
+
+const MACHINE = /^(127\.[\d.]+|0\.0\.0\.0|\[::1?\]|(.+\.)?localhost)$/
+/** RFC 1918, RFC 6598 (carrier-grade NAT and VPNs), and link-local addresses. */
+const LAN_IPV4 =
+  /^(10|192\.168|172\.(1[6-9]|2\d|3[01])|100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])|169\.254)\.[\d.]+$/
+const LAN_IPV6 = /^\[f([cd]..|e[89ab].):/
+/** A single label, or a domain that is reserved for local use. */
+const LAN_NAME = /^[^.[]+$|\.(local|lan|internal|home\.arpa)$/
+
+/** Judges by the host alone. @param url normalised, as by `URL.origin` */
+export function reachOf(url: string): Reach {
+  const [, host = ''] = /^https?:\/\/(\[[^\]]*\]|[^/:]*)/.exec(url) ?? []
+  if (MACHINE.test(host)) return 'machine'
+  return [LAN_IPV4, LAN_IPV6, LAN_NAME].some((pattern) => pattern.test(host)) ? 'lan' : 'internet'
+}
+
+/** Undefined if anyone can open the link. */
+export function reachText(url: string): string | undefined {
+  const where = {
+    internet: undefined,
+    lan: "in the node's local network",
+    machine: "on the node's own machine"
+  }
+  const place = where[reachOf(url)]
+  return place && `The link opens only ${place}.`
+}
+
+export interface LinkServer {
+  name: string
+  /** The origin of its links. */
+  url: string
+  /** Whether the user can trust the page that it serves: it is theirs, or in their private network. */
+  isTrusted: boolean
+  /** The asking node could not connect to it. */
+  isBlocked: boolean
+}
+
+export interface LinkServers {
+  /** Among equals, the first is chosen. */
+  servers: LinkServer[]
+  /** The name of an online node with a public address, which could serve links. */
+  candidate?: string | undefined
+}
+
+export interface LinkServerChoice {
+  url: string
+  /** What the maker of the link must know. */
+  warning: string | undefined
+}
+
+/**
+ * Prefers the widest reach, then a trusted node, then TLS.
+ * @param fallback the URL of the HTTP API that the maker uses, which serves links too
+ * @param hasKey whether the link carries a key, which the script of its page could read
+ */
+export function chooseLinkServer(
+  found: LinkServers,
+  { fallback, hasKey }: { fallback: string | undefined; hasKey: boolean }
+): LinkServerChoice | undefined {
+  const own = fallback === undefined ? [] : [{ name: '', url: fallback, isTrusted: true, isBlocked: false }]
+  const reach = ({ url }: LinkServer): number => REACHES.indexOf(reachOf(url))
+  const isFallback = (server: LinkServer): number => Number(server === own[0])
+  const [best] = [...found.servers.filter(({ isBlocked }) => !isBlocked), ...own].sort(
+    (a, b) =>
+      reach(a) - reach(b) ||
+      isFallback(a) - isFallback(b) ||
+      Number(b.isTrusted) - Number(a.isTrusted) ||
+      Number(b.url.startsWith('https:')) - Number(a.url.startsWith('https:'))
+  )
+  if (best === undefined) return undefined
+  const warnings = [
+    reachOf(best.url) === 'internet' ? [] : linkServerAdvice(found),
+    hasKey && !best.isTrusted
+      ? `The link's page comes from ${best.name}, whose operator could change it to read what you share.`
+      : []
+  ].flat()
+  return { url: best.url, warning: warnings.join(' ') || undefined }
+}
+
+/** What to do when no node serves links to the internet. */
+export function linkServerAdvice({ servers, candidate }: LinkServers): string {
+  const blocked = servers.find(({ isBlocked }) => isBlocked)
+  if (blocked !== undefined)
+    return `${blocked.name} serves links at ${blocked.url}, but refuses connections. Open that port in its firewall.`
+  const machine = candidate ?? 'a node that the internet can reach, such as a rented server'
+  return `No online node serves links to the internet. On ${machine}, run: cairn stop; cairn start -d --links`
+}
