@@ -192,8 +192,35 @@ encrypt('nodes cannot read the titles of an encrypted backup', async () => {
     assert.match(String(states[0]?.name), /^mine@/)
     const reported = await elsewhere({ folder, ...scope }, 'ls', '--json')
     assert.equal([reported.exit, reported.stdout.includes('mine')], [0, false], reported.stdout)
-    assert.is((await cairn('backup', 'rm', 'mine')).exit, 0)
+
+    const friend = (...args: string[]) => elsewhere({ folder, ...scope }, ...args)
+    assert.match((await friend('ls')).stdout, /^Encrypted by [\w-]+: 1 name and 1 pin, [^\n]+\n$/)
+    const [name = '', state = ''] = jsonLines(reported.stdout).map((row) => `${row.name}`)
+    const root = `${states[0]?.root}`
+    for (const removal of [
+      ['rm', name],
+      ['rm', state],
+      ['rm', root],
+      ['pin', 'rm', root],
+      ['ref', 'rm', name]
+    ])
+      assert.is((await friend(...removal)).exit, 8, removal.join(' '))
+    const forced = await friend('rm', name, state, '--force')
+    assert.is(forced.exit, 0, forced.stderr)
     assert.is((await cairn('ls', '--json')).stdout, '')
+    assert.is((await friend('trash', 'purge', '--all')).exit, 8)
+    assert.is((await cairn('gc', '--now')).exit, 0)
+    const expectRestored = async (): Promise<void> => {
+      const restored = await cairn('trash', 'restore', 'mine')
+      assert.is(restored.stdout, 'restored: mine  2 items\n', restored.stderr)
+      assert.is((await cairn('cat', 'mine/a.txt')).stdout, 'a')
+      assert.is(jsonLines((await cairn('backup', 'ls', 'mine', '--json')).stdout)[0]?.name, states[0]?.name)
+    }
+    await expectRestored()
+    assert.is((await cairn('backup', 'rm', 'mine')).exit, 0)
+    await expectRestored()
+    assert.is((await cairn('backup', 'rm', 'mine', '--permanent')).exit, 0)
+    assert.equal([(await cairn('ls', '--json')).stdout, (await cairn('trash', 'ls')).stdout], ['', ''])
   })
 })
 

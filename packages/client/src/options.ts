@@ -100,6 +100,7 @@ const CALLS: Calls<Client> = {
   trash: {
     delete: [2, { ...SIGNAL, onProgress: true, lifetimeMs: true, permanent: true }],
     move: [2, { ...SIGNAL, onProgress: true }],
+    remove: [1, { ...SIGNAL, lifetimeMs: true }],
     list: [0, SIGNAL],
     restore: [1, { ...SIGNAL, onProgress: true, into: true }],
     purge: [1, SIGNAL]

@@ -17,7 +17,9 @@ const JUMP_DAYS = [0, SHORT_JUMP_DAYS, 31, SHORT_JUMP_DAYS, SHORT_JUMP_DAYS]
 
 async function removeEverything(run: Run, host: Host): Promise<void> {
   for (const name of namesOf(run))
-    await host.cairn(name === BACKUP ? `backup rm ${name}` : `rm ${name} --yes`, { exit: [0, EXIT.notFound] })
+    await host.cairn(name === BACKUP ? `backup rm ${name} --permanent` : `rm ${name} --yes`, {
+      exit: [0, EXIT.notFound]
+    })
   for (const title of await listedPins(run, host)) await removePin(run, host, title)
 }
 

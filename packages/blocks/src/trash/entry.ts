@@ -5,7 +5,8 @@
 import { isTrashName, type PeerId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
-const FORMAT = '1'
+/** Release 0.4.0 knows only format 1, and would take the root of a removal for a bucket. */
+const FORMATS = { delete: '1', move: '1', remove: '2' } as const
 
 export interface TrashEntry {
   id: string
@@ -13,8 +14,13 @@ export interface TrashEntry {
   owner?: PeerId
   /** The name whose files were deleted or moved. */
   name: string
-  /** The tree of a move has no content: each object names its new key in the metadata `to`. */
-  action: 'delete' | 'move'
+  /**
+   * The tree of a move has no content: each object names its new key in the metadata `to`. A removal is of
+   * whole names and pins, which `objects` then counts, and its root is a directory of theirs.
+   */
+  action: 'delete' | 'move' | 'remove'
+  /** Of a removal, if the client has read it: the names and backups in it. */
+  names?: readonly string[]
   /** The paths, shortened for people. Encrypted if the bucket is. */
   label: string
   encrypted: boolean
@@ -27,9 +33,14 @@ export interface TrashEntry {
   root: CID
 }
 
-export function encodeTrashEntry({ root: _, owner: __, ...fields }: TrashEntry): Record<string, string> {
+export function encodeTrashEntry({
+  root: _,
+  owner: __,
+  names: ___,
+  ...fields
+}: TrashEntry): Record<string, string> {
   const pairs = Object.entries(fields).map(([key, value]) => [key, `${value}`])
-  return { trash: FORMAT, ...Object.fromEntries(pairs) }
+  return { trash: FORMATS[fields.action], ...Object.fromEntries(pairs) }
 }
 
 /** Undefined for other refs, and for an entry that was purged or has an unknown format. */
@@ -40,13 +51,14 @@ export function trashEntryOf(ref: {
   metadata: Readonly<Record<string, string>>
 }): TrashEntry | undefined {
   const { owner, root, metadata } = ref
-  if (root === undefined || !isTrashName(ref.name) || metadata.trash !== FORMAT) return undefined
+  const action = metadata.action === 'move' || metadata.action === 'remove' ? metadata.action : 'delete'
+  if (root === undefined || !isTrashName(ref.name) || metadata.trash !== FORMATS[action]) return undefined
   const { id = '', name = '', label = '' } = metadata
   return {
     id,
     owner,
     name,
-    action: metadata.action === 'move' ? 'move' : 'delete',
+    action,
     label,
     encrypted: metadata.encrypted === 'true',
     objects: Number(metadata.objects),

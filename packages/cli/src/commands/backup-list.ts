@@ -2,6 +2,7 @@
 import { stat } from '@cairn/blocks'
 import { putFacts, type Ref, splitOwner } from '@cairn/client'
 import { backupReportOf, CairnError } from '@cairn/core'
+import type { Command } from 'commander'
 import { isOverdue, pathsOf, readRecord, readRecords, removeRecord } from '../local/backup-schedule.ts'
 import { settingsText } from '../local/backup-settings.ts'
 import { isInFuture, shrunkFrom } from '../local/retention.ts'
@@ -27,6 +28,7 @@ import { leaseStatus, lostRootTest } from '../trees/losses.ts'
 import { timeSpellingError } from '../trees/time-suffix.ts'
 import { diffTrees, printChanges } from '../trees/tree-diff.ts'
 import { gapText, misdatedText } from './backup-prune.ts'
+import { trashedText } from './rm-locked.ts'
 
 const ago = (ms: number): string => `${duration(Math.max(0, Date.now() - ms))} ago`
 
@@ -214,7 +216,11 @@ async function lastTwoStates({ signal, ...session }: Session, name: string): Pro
   )
 }
 
-export async function removeBackup({ out, signal, ...session }: Session, name: string): Promise<void> {
+export async function removeBackup(
+  { out, signal, ...session }: Session,
+  name: string,
+  command: Command
+): Promise<void> {
   const client = await session.client()
   const states = await statesOf(client, name, signal)
   if (states.length === 0) {
@@ -222,16 +228,24 @@ export async function removeBackup({ out, signal, ...session }: Session, name: s
       hint: 'list backups with cairn backup ls; remove other data with cairn rm NAME'
     })
   }
+  const names = (await client.refs.list({ signal }))
+    .filter((ref) => ref.name === name && ref.root !== undefined)
+    .slice(0, 1)
+  const { owner } = (await client.node()).network
+  const isTrashed =
+    command.opts().permanent !== true && owner !== undefined && names.every((ref) => ref.owner === owner)
+  const entry = isTrashed ? await client.trash.remove({ names, pins: states }, { signal }) : undefined
   for (const kind of ['schedule', 'runs', 'pending'] as const) await removeRecord(session.home, kind, name)
-  // The states go last: as long as one is left, an interrupted removal can be repeated.
-  const named = (await client.refs.list({ signal })).find((ref) => ref.name === name)
-  if (named?.root !== undefined) await client.refs.rm(name, { signal })
-  for (const [done, { root, name: title }] of states.entries()) {
-    out.live.show(() => `${done} of ${plural(states.length, 'state')} removed`)
-    await client.pins.rm(root, { name: title })
+  if (entry === undefined) {
+    // The states go last: as long as one is left, an interrupted removal can be repeated.
+    if (names.length > 0) await client.refs.rm(name, { signal })
+    for (const [done, { root, name: title }] of states.entries()) {
+      out.live.show(() => `${done} of ${plural(states.length, 'state')} removed`)
+      await client.pins.rm(root, { name: title })
+    }
   }
   out.result({ name, states: states.length }, () => {
     return `no longer kept: ${safe(name)}, and ${plural(states.length, 'state')} of it`
   })
-  out.info(GC_DELAY_NOTICE)
+  out.info(entry === undefined ? GC_DELAY_NOTICE : trashedText(entry))
 }

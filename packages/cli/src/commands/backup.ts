@@ -102,6 +102,7 @@ export function addBackup(root: Command, program: Program): void {
     .command('rm')
     .argument('<NAME>', '', parseName)
     .summary('remove a backup and all its states')
+    .option('--permanent', 'do not put it in the trash of a private network')
     .action(act(program, removeBackup))
   backup
     .command('redate')

@@ -14,6 +14,8 @@ import { keyIds } from '../session/keys.ts'
 import type { Session } from '../session/session.ts'
 import { parseTitle, withFileBytes } from '../trees/backup-states.ts'
 import { leaseStatus, lostRootTest } from '../trees/losses.ts'
+import { lockedLines } from './ls-locked.ts'
+import { isHidden } from './rm-locked.ts'
 
 /** One row. With `--json`, a pin's has its other fields too. */
 interface RootRow {
@@ -75,14 +77,19 @@ export async function listRoots(session: Session): Promise<void> {
     await report({ owner, sequence, kind: 'name', name, ...details, hiddenAs })
   }
   for await (const pin of client.pins.list({ signal })) await report({ ...pin, kind: 'pin', name: pin.name })
-  const shown = await withBackupSizes(session, out.json ? rootRows : withoutStates(rootRows))
+  const isLocked = (row: RootRow): boolean => shared !== undefined && !out.json && isHidden(row)
+  const readable = rootRows.filter((row) => !isLocked(row))
+  const shown = await withBackupSizes(session, out.json ? readable : withoutStates(readable))
   if (out.json) {
     for (const row of shown) out.result(row, () => '')
     return
   }
-  out.result({}, () => rootsText(shown, out.columns))
-  if (shown.length < rootRows.length)
-    out.info(`Not shown: ${plural(rootRows.length - shown.length, 'backup state')}. See cairn backup ls.`)
+  const locked = await lockedLines(client, rootRows.filter(isLocked), signal)
+  const table = shown.length === 0 && locked.length > 0 ? [] : [rootsText(shown, out.columns)]
+  out.result({}, () => [...table, ...locked].join('\n'))
+  if (locked.length > 0) out.info(`This machine lacks their key. If they are yours: cairn key recover`)
+  if (shown.length < readable.length)
+    out.info(`Not shown: ${plural(readable.length - shown.length, 'backup state')}. See cairn backup ls.`)
   if (rootRows.length === 0) out.info('Nothing is stored yet. Add data: cairn put PATH')
   else if (rootRows.some(({ lost }) => lost)) out.warn('some of your data is lost. See cairn status.')
   else if (status?.verdict !== 'healthy') {

@@ -6,6 +6,7 @@ import { GC_DELAY_NOTICE } from '../output/refs.ts'
 import { parseReplicas } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { lifetimeOption } from './options.ts'
+import { checkUnlocked, forceOption, selectedPins, trashLocked } from './rm-locked.ts'
 
 export function addPin(root: Command, program: Program): void {
   const pin = root.command('pin').summary('retain content by CID: add, ls, rm').helpCommand(false)
@@ -26,12 +27,14 @@ export function addPin(root: Command, program: Program): void {
 export interface RemovalFlags {
   title?: string
   all?: boolean
+  force?: boolean
 }
 
 export function removalFlags(command: Command): Command {
   return command
     .option('--title <TEXT>', 'remove the pin with this title (each title is a separate pin)')
     .option('--all', 'remove all your pins of the content, whatever their titles')
+    .addOption(forceOption())
 }
 
 async function addOne(session: Session, what: string, command: Command): Promise<void> {
@@ -67,9 +70,12 @@ export async function listPins(session: Session): Promise<void> {
 }
 
 async function removePin(session: Session, what: string, command: Command): Promise<void> {
-  const { title, all } = command.opts<RemovalFlags>()
+  const { title, all, force } = command.opts<RemovalFlags>()
   const client = await session.client()
   const cid = await client.locate(what, { signal: session.signal })
+  const pins = selectedPins(await client.pins.list({ signal: session.signal }), cid, { title, all })
+  if (await checkUnlocked(session, client, { what, root: cid, labels: pins }, force))
+    return await trashLocked(session, client, { names: [], pins })
   try {
     await client.pins.rm(cid, { ...omitUndefined({ name: title }), all: all === true })
   } catch (error) {

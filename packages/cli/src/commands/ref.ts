@@ -13,6 +13,7 @@ import { ACCEPT_FLAG, DISCARD_FLAG, recoverRef } from './recover.ts'
 import { addRefHistory } from './ref-history.ts'
 import { resolveForks } from './ref-resolve.ts'
 import { targetOf } from './ref-target.ts'
+import { checkUnlocked, forceOption } from './rm-locked.ts'
 
 export function addRef(root: Command, program: Program): void {
   const ref = root
@@ -51,7 +52,12 @@ export function addRef(root: Command, program: Program): void {
     .summary('list your names')
     .option('--all', 'include the names of other owners')
     .action(act(program, listRefs))
-  ref.command('rm').argument('<NAME>').summary('remove a name').action(act(program, removeRef))
+  ref
+    .command('rm')
+    .argument('<NAME>')
+    .summary('remove a name')
+    .addOption(forceOption())
+    .action(act(program, removeRef))
   ref
     .command('watch')
     .argument('<NAME>')
@@ -165,15 +171,18 @@ async function listRefs({ out, signal, ...session }: Session, command: Command):
   if (refs.length === 0) out.info('No names yet. Create one: cairn ref set NAME CID')
 }
 
-async function removeRef({ out, signal, ...session }: Session, name: string): Promise<void> {
+async function removeRef(session: Session, name: string, command: Command): Promise<void> {
+  const { out, signal } = session
   const client = await session.client()
   // Read first: removing a name that never existed would create a tombstone.
-  const { root, sequence } = await client.refs.get(name, { signal })
+  const ref = await client.refs.get(name, { signal })
+  const { root, sequence } = ref
   if (root === undefined) {
     throw new CairnError('NOT_FOUND', `${name} was already removed, at sequence ${sequence}`, {
       hint: 'list the names with cairn ref ls'
     })
   }
+  await checkUnlocked(session, client, { what: name, root, labels: [ref] }, command.opts().force)
   const removed = await client.refs.rm(name, { signal })
   out.result(removed, () => refLine(removed))
   out.info(acknowledgedBy(removed.receipts))

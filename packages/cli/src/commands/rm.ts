@@ -1,5 +1,5 @@
 /** `cairn rm`: remove a name, a path within it, or a pin, by the label that `cairn ls` shows. */
-import type { Client, Meant, Pin } from '@cairn/client'
+import type { Client, Meant, Pin, Ref } from '@cairn/client'
 import { CairnError, RULES_MARK, TRASH_LIFETIME_MS_MAX } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { plural, quoted, safe } from '../output/format.ts'
@@ -9,6 +9,7 @@ import { parseDuration } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { statesOf } from '../trees/backup-states.ts'
 import { type RemovalFlags, removalFlags } from './pin.ts'
+import { checkUnlocked, isHidden, selectedPins, trashLocked } from './rm-locked.ts'
 import {
   type ExistingPath,
   existingPath,
@@ -32,7 +33,7 @@ export function addRm(root: Command, program: Program): void {
     .option('--lifetime <TIME>', 'how long removed files stay in the trash (default: 7d)', (text) =>
       parseDuration(text, 'a lifetime', TRASH_LIFETIME_MS_MAX)
     )
-    .addOption(new Option('--permanent', 'do not put removed files in the trash').conflicts('lifetime'))
+    .addOption(new Option('--permanent', 'do not put anything in the trash').conflicts('lifetime'))
     .action(act(program, remove))
 }
 
@@ -45,19 +46,30 @@ async function remove(session: Session, args: string[], command: Command): Promi
   const client = await session.client()
   const paths: ExistingPath[] = []
   const others: Removal[] = []
+  const locked = { names: [] as Ref[], pins: [] as Pin[] }
   let pins: Promise<Pin[]> | undefined
+  const allPins = () => (pins ??= Promise.resolve(client.pins.list({ signal })))
   for (const what of new Set(args)) {
     const resolved = await client.meant(what, { signal })
     if (isPart(resolved, flags)) {
-      pins ??= Promise.resolve(client.pins.list({ signal }))
-      if (!(await isPinned(client, resolved, await pins, signal))) {
+      if (!(await isPinned(client, resolved, await allPins(), signal))) {
         await checkBucketOwner(client, resolved.ref, signal)
         paths.push(await existingPath(client, { what, ...resolved }, signal))
         continue
       }
     } else if (flags.title === undefined && !flags.all) await checkOwner(client, resolved, signal)
-    others.push({ what, resolved, flags, session })
+    const { root, path, ref, pin } = resolved
+    const isName = ref !== undefined && isWholeName(what, resolved, flags)
+    const selection = { title: flags.title ?? pin?.name, all: flags.all }
+    const labels = isName ? [ref] : path.length > 0 ? [] : selectedPins(await allPins(), root, selection)
+    const isLocked = await checkUnlocked(session, client, { what, root, labels }, flags.force)
+    // A bucket, whose name is not encrypted, has settings and versions that the trash would not restore.
+    if (!isLocked || flags.permanent || (isName && !isHidden(ref)))
+      others.push({ what, resolved, flags, session })
+    else if (isName) locked.names.push(await client.refs.get(ref.name, { signal }))
+    else locked.pins.push(...(labels as Pin[]).filter((one) => !locked.pins.includes(one)))
   }
+  if (locked.names.length + locked.pins.length > 0) await trashLocked(session, client, locked, flags.lifetime)
   for (const group of Map.groupBy(paths, ({ ref }) => `${ref.owner}/${ref.name}`).values())
     await removeObjects(session, client, group, flags)
   for (const removal of others) await removeNameOrPin(client, removal)
@@ -83,6 +95,15 @@ async function removeNameOrPin(client: Client, removal: Removal): Promise<void> 
 /** True if the argument is a path within a name and no option selects a pin. */
 function isPart(resolved: Meant, { title, all = false }: RemovalFlags): resolved is ResolvedName {
   return resolved.ref !== undefined && resolved.path.length > 0 && title === undefined && !all
+}
+
+/** The number in `NAME@3`. */
+function sequenceIn(what: string, { ref }: Meant): string | undefined {
+  return ref?.name === what ? undefined : /@(\d+)$/.exec(what)?.[1]
+}
+
+function isWholeName(what: string, resolved: Meant, { title, all = false }: RemovalFlags): boolean {
+  return resolved.path.length === 0 && sequenceIn(what, resolved) === undefined && title === undefined && !all
 }
 
 /** True if this path has its own pin (`cairn pin add NAME/PATH`). That pin is removed first. */
@@ -115,12 +136,13 @@ interface Removal {
 
 async function removeResolved(
   client: Client,
-  { what, resolved, flags: { title, all = false, yes = false }, session }: Removal
+  { what, resolved, flags, session }: Removal
 ): Promise<{ removed: string; name?: string }> {
+  const { title, all = false, yes = false } = flags
   const { signal } = session
   const { root, path, ref, pin } = resolved
-  const sequence = ref?.name === what ? undefined : /@(\d+)$/.exec(what)?.[1]
-  if (ref !== undefined && path.length === 0 && sequence === undefined && title === undefined && !all) {
+  const sequence = sequenceIn(what, resolved)
+  if (ref !== undefined && isWholeName(what, resolved, flags)) {
     const { metadata } = await client.refs.get(ref.name, { signal })
     if (metadata[RULES_MARK] === 'versioning' && !yes) {
       await confirm(

@@ -7,13 +7,14 @@ import { count, momentText, operand, plural, safe, size } from '../output/format
 import { retainedNotice } from '../output/refs.ts'
 import { confirm } from '../session/confirm.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { forceOption, isHidden } from './rm-locked.ts'
 
 export function addTrash(root: Command, program: Program): void {
   const trash = root
     .command('trash')
-    .summary('undo deletions within a name: ls, restore, purge')
+    .summary('undo deletions: ls, restore, purge')
     .description(
-      'What cairn rm NAME/PATH or the web UI deletes or moves can be restored for seven days. ' +
+      'What cairn rm NAME/PATH, cairn backup rm or the web UI deletes or moves can be restored for seven days. ' +
         'Deleted files use space until then, unless they are purged.'
     )
     .helpCommand(false)
@@ -34,10 +35,19 @@ export function addTrash(root: Command, program: Program): void {
     .summary('delete entries for good, and free their space')
     .option('--all', 'purge every entry')
     .option('--yes', 'do not ask before purging several entries')
+    .addOption(forceOption())
     .action(act(program, purge))
 }
 
-const isOf = (entry: TrashEntry, name: string): boolean => toRefName(entry.name) === toRefName(name)
+const isOf = ({ name: first, names = [first] }: TrashEntry, name: string): boolean =>
+  names.some((one) => toRefName(one) === toRefName(name))
+
+/** Whether it holds a name or pin that this machine cannot decrypt. */
+const isLocked = ({ names = [] }: TrashEntry): boolean => names.some((name) => isHidden({ name }))
+
+const nounOf = ({ action }: TrashEntry): string => (action === 'remove' ? 'item' : 'file')
+
+const nameOf = (entry: TrashEntry): string => (isHidden(entry) ? '(encrypted)' : safe(entry.name))
 
 async function list({ out, signal, ...session }: Session, name: string | undefined): Promise<void> {
   const all = await (await session.client()).trash.list({ signal })
@@ -45,7 +55,7 @@ async function list({ out, signal, ...session }: Session, name: string | undefin
   if (entries.length === 0) return out.info(`The trash has nothing${name ? ` of ${safe(name)}` : ''}.`)
   await out.list(entries, ['ID', 'NAME', 'WHAT', '>FILES', '>SIZE', 'UNTIL'], (entry) => [
     entry.id,
-    safe(entry.name),
+    nameOf(entry),
     whatOf(entry),
     count(entry.objects),
     size(entry.bytes),
@@ -53,7 +63,8 @@ async function list({ out, signal, ...session }: Session, name: string | undefin
   ])
 }
 
-function whatOf({ action, label, encrypted }: TrashEntry): string {
+function whatOf({ action, label, encrypted, names = [] }: TrashEntry): string {
+  if (action === 'remove') return `removed as a whole${names.length > 1 ? ', with others' : ''}`
   const paths = encrypted && label.startsWith(HIDDEN_PREFIX) ? '(encrypted)' : safe(label)
   return `${action === 'move' ? 'moved' : 'deleted'} ${paths}`
 }
@@ -86,11 +97,24 @@ export async function restoreFromTrash(
     out.live.show(() => `restoring: ${count(files)} of ${plural(entry.objects, 'file')}`)
   const result = await client.trash.restore(entry, { into, onProgress, signal })
   const { restored, present, skipped, skippedKeys } = result
-  out.result({ id, name, ...result }, () => `restored in ${safe(name)}: ${plural(restored, 'file')}`)
-  if (present > 0) out.info(`${plural(present, 'file')} existed already, unchanged.`)
+  out.result({ id, name, ...result }, () =>
+    action === 'remove'
+      ? `restored: ${nameOf(entry)}  ${plural(restored, 'item')}`
+      : `restored in ${safe(name)}: ${plural(restored, 'file')}`
+  )
+  if (present > 0) out.info(`${plural(present, nounOf(entry))} existed already, unchanged.`)
   if (skipped === 0) {
     if (present > 0) out.info(`The entry stays in the trash. To remove it: cairn trash purge ${id}`)
     return
+  }
+  if (action === 'remove') {
+    throw new CairnError(
+      'PRECONDITION_FAILED',
+      `not restored, because the name is in use: ${safe(skippedKeys.join(', '))}`,
+      {
+        hint: `remove that name, and repeat: cairn trash restore ${id}`
+      }
+    )
   }
   const why = action === 'move' ? 'changed since the move' : 'a newer file has the same path'
   const keys = [...skippedKeys.map(safe), ...(skipped > skippedKeys.length ? ['…'] : [])].join(', ')
@@ -104,7 +128,11 @@ export async function restoreFromTrash(
 
 async function purge(session: Session, selector: string | undefined, command: Command): Promise<void> {
   const { out, signal } = session
-  const { all = false, yes = false } = command.opts<{ all?: boolean; yes?: boolean }>()
+  const {
+    all = false,
+    yes = false,
+    force = false
+  } = command.opts<{ all?: boolean; yes?: boolean; force?: boolean }>()
   if (all === (selector !== undefined)) {
     throw new CairnError('BAD_REQUEST', 'give either an entry, a name or --all', {
       hint: 'list the trash: cairn trash ls'
@@ -112,17 +140,31 @@ async function purge(session: Session, selector: string | undefined, command: Co
   }
   const client = await session.client()
   const listed = await client.trash.list({ signal })
-  const entries = selector === undefined ? listed : select(listed, selector)
+  const selected = selector === undefined ? listed : select(listed, selector)
+  const entries = selected.filter((entry) => force || !isLocked(entry))
+  if (entries.length < selected.length) {
+    const others = `${plural(selected.length - entries.length, 'entry', 'entries')} that this machine cannot decrypt`
+    if (entries.length === 0)
+      throw new CairnError('WRONG_SECRET', `nothing was purged: ${others} may be another person's`, {
+        hint: 'to purge anyway, add --force'
+      })
+    out.info(`Leaving ${others}. To purge those too, add --force.`)
+  }
   const [first] = entries
   if (first === undefined) return out.info('The trash has nothing.')
   if (entries.length > 1 && !yes) {
     const bytes = entries.reduce((sum, entry) => sum + entry.bytes, 0)
     await confirm(session, `${count(entries.length)} entries (${size(bytes)}) will be deleted for good.`)
   }
-  for (const { id, name, objects, bytes } of entries) {
+  for (const entry of entries) {
+    const { id, name, objects, bytes } = entry
     await client.trash.purge(id, { signal })
-    const text = () => `purged ${id} of ${safe(name)}: ${plural(objects, 'file')}, ${size(bytes)}`
+    const text = () => `purged ${id} of ${nameOf(entry)}: ${plural(objects, nounOf(entry))}, ${size(bytes)}`
     out.result({ purged: id, name, objects, bytes }, text)
   }
-  out.info(retainedNotice(entries.every((entry) => isOf(entry, first.name)) ? first.name : undefined))
+  out.info(
+    retainedNotice(
+      entries.every((entry) => entry.action !== 'remove' && isOf(entry, first.name)) ? first.name : undefined
+    )
+  )
 }

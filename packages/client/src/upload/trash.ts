@@ -15,7 +15,7 @@ import {
   type TrashUpdate
 } from '@cairn/blocks'
 import { type EditedBucket, editPaths, isFullyRestored, restoreEntry } from '@cairn/blocks/trash'
-import { CairnError, isMarked, noSuchBucket, omitUndefined, toRefName } from '@cairn/core'
+import { CairnError, isMarked, isUnreadable, noSuchBucket, omitUndefined, toRefName } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import { withOwner } from '../nodes/missing-owners.ts'
 import { jsonPost } from '../nodes/nodes.ts'
@@ -24,6 +24,13 @@ import type { Signalled } from '../nodes/types.ts'
 import { type BucketDependencies, createBucket } from './bucket.ts'
 import type { Bucket } from './bucket-types.ts'
 import { createEncryptedBucket, secretAt } from './encrypted-bucket.ts'
+import {
+  namesIn,
+  type RemovedRoots,
+  restoreRoots,
+  type TrashDependencies,
+  trashRoots
+} from './trash-roots.ts'
 
 /** Concurrent deletes, which share commits. */
 const CONCURRENT_DELETES = 64
@@ -48,6 +55,11 @@ export interface Trash {
   delete(name: string, paths: readonly string[], options?: DeleteOptions): Promise<Edited>
   /** Moves files and folders of a plain bucket. @throws PRECONDITION_FAILED if a file would be overwritten */
   move(name: string, moves: readonly Required<PathEdit>[], options?: TrashWork): Promise<Edited>
+  /**
+   * Removes whole names and pins, as `refs.list` and `pins.list` return them, in one entry. It needs no key. The
+   * earlier states of a name are not retained. @throws FULL, NO_PROVIDER, in which case nothing is removed
+   */
+  remove(roots: RemovedRoots, options?: Signalled & { lifetimeMs?: number }): Promise<TrashEntry>
   /** Newest first. */
   list(options?: Signalled): Promise<TrashEntry[]>
   /**
@@ -59,11 +71,20 @@ export interface Trash {
   purge(id: string, options?: Signalled): Promise<void>
 }
 
-export function createTrash(deps: BucketDependencies): Trash {
+export function createTrash(deps: TrashDependencies): Trash {
   const { secrets } = deps.encryption
   const opened = async (json: unknown): Promise<TrashEntry> => {
     const entry = await withOwner(deps.nodes, json as TrashEntry)
     const root = parseCid(`${entry.root}`)
+    if (entry.action === 'remove') {
+      // The entry must be listed even if its blocks cannot be read.
+      const names = await namesIn(deps, { ...entry, root }, {}).catch((error: unknown) => {
+        if (!isUnreadable(error)) throw error
+        return [entry.name]
+      })
+      const [name = entry.name] = names
+      return { ...entry, root, name, label: name, names }
+    }
     let { label } = entry
     for (const secret of entry.encrypted ? secrets : []) label = await openLabel(secret, root, label)
     return { ...entry, root, label }
@@ -75,6 +96,14 @@ export function createTrash(deps: BucketDependencies): Trash {
   const purge: Trash['purge'] = async (id, { signal } = {}) => {
     const path = `/v1/trash/${encodeURIComponent(id)}`
     await deps.nodes.anyJson({ method: 'DELETE', path, signal }).catch(explainOldNode)
+  }
+  const purgeIfComplete = async (id: string, restored: Restored, work: Signalled): Promise<Restored> => {
+    if (!isFullyRestored(restored)) return restored
+    await purge(id, work).catch((error: unknown) => {
+      // With a restricted token the entry stays until it expires.
+      if (!CairnError.is(error, 'FORBIDDEN') && !CairnError.is(error, 'NOT_FOUND')) throw error
+    })
+    return restored
   }
   return {
     async delete(name, paths, { lifetimeMs, permanent, ...work } = {}) {
@@ -102,6 +131,7 @@ export function createTrash(deps: BucketDependencies): Trash {
         hint
       })
     },
+    remove: async (roots, options = {}) => await opened(await trashRoots(deps, roots, options)),
     async list({ signal } = {}) {
       const answer = await deps.nodes.anyJson({ path: '/v1/trash', signal }).catch(explainOldNode)
       const entries: TrashEntry[] = []
@@ -110,6 +140,10 @@ export function createTrash(deps: BucketDependencies): Trash {
     },
     async restore(entry, { into = '', ...work } = {}) {
       const { id, name, root } = entry
+      if (entry.action === 'remove') {
+        if (into !== '') throw new CairnError('BAD_REQUEST', 'whole names cannot be restored into a folder')
+        return await purgeIfComplete(id, await restoreRoots(deps, entry, work), work)
+      }
       const onNode = async (folder: string) =>
         (await post(deps, [name, 'trash', id, 'restore'], { into: folder }, work)) as Restored
       const secret = entry.encrypted ? await secretAt({ ...deps, secrets }, root) : undefined
@@ -119,13 +153,7 @@ export function createTrash(deps: BucketDependencies): Trash {
       if (ref !== undefined && isMarked(ref.metadata))
         return await onNode(await sealLabel(secret, root, into))
       await encrypted.create(secret)
-      const restored = await restoreEntry(bucket(secret), entry, into)
-      if (!isFullyRestored(restored)) return restored
-      await purge(id, work).catch((error: unknown) => {
-        // With a restricted token the entry stays until it expires.
-        if (!CairnError.is(error, 'FORBIDDEN') && !CairnError.is(error, 'NOT_FOUND')) throw error
-      })
-      return restored
+      return await purgeIfComplete(id, await restoreEntry(bucket(secret), entry, into), work)
     },
     purge
   }

@@ -72,6 +72,9 @@ const SAMPLES: Samples = (reported) => ({
   'cache-encrypted-thumbnail': { path: { id: 'a' }, body: { ciphertext: 'encrypted:AAAA' } },
   'encrypted-thumbnail': { path: { id: 'a' } },
   'edit-paths': { path: { name: 'site' }, body: { id: '0000000a', edits: [{ path: 'a/' }] } },
+  'retain-removal': {
+    body: { id: '0000000c', name: 'old', objects: 1, bytes: 1, replicas: 1, root: CID_TEXT }
+  },
   trash: {},
   'upload-settings': {},
   'restore-trash': { path: { name: 'site', id: '0000000a' }, body: {} },

@@ -193,7 +193,14 @@ export function loneNode({
       usage: noBucket,
       salvage: noBucket,
       folded: async (ref) => ref,
-      trash: { list: async () => [], edit: noBucket, retain: noBucket, restore: noBucket, purge: noBucket },
+      trash: {
+        list: async () => [],
+        edit: noBucket,
+        retain: noBucket,
+        retainRemoval: noBucket,
+        restore: noBucket,
+        purge: noBucket
+      },
       changeEncrypted: noBucket,
       updateSettings: noBucket,
       change: noBucket,

@@ -20,6 +20,10 @@ export interface TrashEdit extends TrashStep {
   permanent?: boolean
 }
 
+/** Whole names and pins that a client is about to remove. `root` is a stored directory of their roots. */
+export type TrashRemoval = TrashStep &
+  Pick<TrashEntry, 'name' | 'root' | 'objects' | 'bytes'> & { replicas: number }
+
 export interface Trash {
   /** What the online nodes know, newest first. Labels of encrypted buckets stay encrypted. */
   list(): Promise<TrashEntry[]>
@@ -27,6 +31,8 @@ export interface Trash {
   edit(name: string, edit: TrashEdit, work?: TrashWork): Promise<Edited>
   /** Stores the entry of an encrypted bucket, which a client has built. @throws BAD_REQUEST, FULL */
   retain(name: string, update: TrashUpdate & TrashStep): Promise<TrashEntry>
+  /** Stores the entry of a removal, which a client restores. @throws NO_PROVIDER, FULL */
+  retainRemoval(removal: TrashRemoval): Promise<TrashEntry>
   /**
    * Overwrites nothing, and purges the entry if all of it was restored. For an encrypted bucket, `into` is
    * encrypted like the label, and the result lists no keys. @throws NOT_FOUND, WRONG_SECRET

@@ -26,10 +26,13 @@ export interface TrashRefs {
   list(): Promise<TrashEntry[]>
   /** A quorum read. @param isCertain absence is confirmed by quorums too */
   find(id: string, isCertain: boolean): Promise<TrashEntry | undefined>
-  /** Resolves once the entry and its files are durable. A full cluster uses its reserve for deletes. */
+  /**
+   * Resolves once the entry and its files are durable. A full cluster uses its reserve for deletes.
+   * @param tree what is new in it. Undefined if all of it is stored, and must be walked
+   */
   write(
     entry: Omit<TrashEntry, 'owner'>,
-    tree: Pick<TrashUpdate, 'before' | 'nodes' | 'files'>,
+    tree: Pick<TrashUpdate, 'before' | 'nodes' | 'files'> | undefined,
     replicas: number
   ): Promise<TrashEntry>
   /** Purges the entry, or gives it another expiry. Returns false if it has changed or is gone. */
@@ -84,7 +87,8 @@ export function createTrashRefs(
       if (slot !== undefined || !isCertain) return slot?.entry
       return (await slotOf(id, () => refs.list(claimer.id, { latest: true })))?.entry
     },
-    async write(unowned, { before, nodes, files }, replicas) {
+    async write(unowned, tree, replicas) {
+      const { before, nodes = [], files = [] } = tree ?? {}
       const next = { ...unowned, owner: claimer.id }
       const { id, root } = next
       const stored = files.map((cid) => ({ cid }))
@@ -97,7 +101,7 @@ export function createTrashRefs(
           const terms = { keep: 0, lifetimeMs: 0, replicas: entry ? (ref?.replicas ?? replicas) : replicas }
           const update = { ...terms, root, metadata: encodeTrashEntry(next), ifSequence: ref?.sequence ?? 0 }
           const added = { root, ...(before && { before }), blocks, reserve }
-          await refs.set(name, { ...update, settle: true }, claimer, { added })
+          await refs.set(name, { ...update, settle: true }, claimer, tree && { added })
         }
         names.set(id, name)
         return true

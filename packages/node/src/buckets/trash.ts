@@ -1,6 +1,6 @@
 /** Trash API of a node: runs the edits and restores of `blocks/src/trash` on this node's buckets. */
 
-import { ciphertextIn, openLabel, type TrashEntry, type TrashUpdate } from '@cairn/blocks'
+import { ciphertextIn, HIDDEN_PREFIX, openLabel, type TrashEntry, type TrashUpdate } from '@cairn/blocks'
 import { type EditedBucket, editPaths, isFullyRestored, restoreEntry } from '@cairn/blocks/trash'
 import { CairnError, fromRefName, TRASH_LIFETIME_MS, toRefName } from '@cairn/core'
 import type { Buckets } from '../api/buckets.ts'
@@ -70,8 +70,23 @@ export function createTrash(parts: TrashParts): Trash {
         throw new CairnError('BAD_REQUEST', 'these are not the nodes of an encrypted bucket')
       return await retain(parts, name, update, true)
     },
+    async retainRemoval({ replicas, lifetimeMs, ...summary }) {
+      const times = await timesOf(parts.clocks, lifetimeMs)
+      const encrypted = summary.name.startsWith(HIDDEN_PREFIX)
+      return await entries.write(
+        { ...summary, ...times, action: 'remove', label: summary.name, encrypted },
+        undefined,
+        replicas
+      )
+    },
     async restore(name, id, { into = '', ...work } = {}) {
       const entry = await existing(id, name)
+      if (entry.action === 'remove')
+        throw new CairnError(
+          'BAD_REQUEST',
+          `the entry ${id} holds whole names and pins, which a client restores`,
+          { hint: `with release 0.5.0 or later: cairn trash restore ${id}` }
+        )
       await buckets.create(name, { encrypt: entry.encrypted })
       const secret = await trees.secretOf(await bucketRefs.latest(toRefName(name)))
       const folder = secret === undefined ? into : await openLabel(secret, entry.root, into)
@@ -87,19 +102,24 @@ export function createTrash(parts: TrashParts): Trash {
 
 const isOf = (entry: TrashEntry, name: string): boolean => toRefName(entry.name) === toRefName(name)
 
-/** The lifetime counts from the last batch, by the clocks of several nodes if they answer. */
-async function retain(
-  { bucketRefs, entries, clocks }: TrashParts,
-  name: string,
-  { before, nodes, files, lifetimeMs = TRASH_LIFETIME_MS, ...summary }: TrashUpdate & TrashStep,
-  encrypted: boolean
-): Promise<TrashEntry> {
-  const bucket = await bucketRefs.latest(toRefName(name))
+/** A lifetime that begins now, by the clocks of several nodes if they answer. */
+async function timesOf(clocks: TrashParts['clocks'], lifetimeMs = TRASH_LIFETIME_MS) {
   const { latestMs: createdMs } = await clocks.agreedTime().catch((error: unknown) => {
     if (!CairnError.is(error, 'CLOCK_UNCONFIRMED')) throw error
     return { latestMs: Date.now() }
   })
-  const times = { createdMs, lifetimeMs, expiresMs: createdMs + lifetimeMs }
+  return { createdMs, lifetimeMs, expiresMs: createdMs + lifetimeMs }
+}
+
+/** The lifetime counts from the last batch. */
+async function retain(
+  { bucketRefs, entries, clocks }: TrashParts,
+  name: string,
+  { before, nodes, files, lifetimeMs, ...summary }: TrashUpdate & TrashStep,
+  encrypted: boolean
+): Promise<TrashEntry> {
+  const bucket = await bucketRefs.latest(toRefName(name))
+  const times = await timesOf(clocks, lifetimeMs)
   const entry = { ...summary, ...times, name: fromRefName(bucket.name), encrypted }
   return await entries.write(entry, { before, nodes, files }, bucket.replicas).catch((cause: unknown) => {
     if (!CairnError.is(cause, 'FULL') && !CairnError.is(cause, 'NO_PROVIDER')) throw cause

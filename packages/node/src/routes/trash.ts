@@ -1,11 +1,11 @@
 /** Routes of the trash. A token for one name can delete and restore its files, but not purge. */
-import { STEP_PATTERN } from '@cairn/blocks'
+import { parseCid, STEP_PATTERN } from '@cairn/blocks'
 import { TRASH_LIFETIME_MS_MAX } from '@cairn/core'
 import * as z from 'zod'
 import { bucketIn } from './bucket-access.ts'
 import { KEY, TREE_BODY_BYTES_MAX, withParsedTree } from './buckets.ts'
 import { route } from './route.ts'
-import { CID_TEXT, COUNT, flag, peer, text } from './schemas.ts'
+import { CID_TEXT, COUNT, flag, peer, REPLICAS, text } from './schemas.ts'
 
 /** Paths per request. A folder counts as one. */
 const EDITS_MAX = 10_000
@@ -20,7 +20,7 @@ const entry = z.object({
   id: text,
   owner: peer,
   name: text,
-  action: z.enum(['delete', 'move']),
+  action: z.enum(['delete', 'move', 'remove']),
   encrypted: flag,
   createdMs: COUNT,
   lifetimeMs: COUNT,
@@ -66,6 +66,19 @@ export const TRASH_ROUTES = [
     response: entry,
     run: ({ node, params, body }) =>
       node.buckets.trash.retain(bucketIn(params), { ...withParsedTree(body), action: 'delete' })
+  }),
+  route('retain-removal', 'POST /v1/trash', {
+    summary: 'Creates the trash entry of whole names and pins, whose directory the client has stored.',
+    body: z.strictObject({
+      ...step,
+      name: summary.label,
+      objects: COUNT,
+      bytes: COUNT,
+      replicas: REPLICAS.unwrap(),
+      root: CID_TEXT
+    }),
+    response: entry,
+    run: ({ node, body }) => node.buckets.trash.retainRemoval({ ...body, root: parseCid(body.root) })
   }),
   route('restore-trash', 'POST /v1/buckets/:name/trash/:id/restore', {
     summary: 'Undoes a deletion or move. It overwrites nothing, and purges the entry if all was restored.',

@@ -1,6 +1,7 @@
 /** Actions on names and pins themselves: earlier states, bucket settings, replacement and removal. */
-import { counted } from '@cairn/core'
+import { CairnError, counted } from '@cairn/core'
 import { History, Replace, Settings, Trash } from 'lucide'
+import { useState } from 'preact/hooks'
 import { confirmed, Dialog, openDialog } from '../controls/dialog.tsx'
 import { type Action, available } from '../controls/menu.tsx'
 import { mayWrite } from '../state/editing.ts'
@@ -59,20 +60,63 @@ export async function removeEntry({ ref, root, pin, route: { title } }: NameEntr
   await refs.rm(title, { signal: AbortSignal.timeout(REMOVE_MS) })
 }
 
+/** Any other failure does not count, because lost content must stay removable. */
+function needsOtherKey({ isLocked, root }: NameEntry, signal: AbortSignal): Promise<boolean> | boolean {
+  return (
+    isLocked ||
+    connected(reader)
+      .getBlock(root, { signal, decrypt: true })
+      .then(
+        () => false,
+        (error: unknown) => CairnError.is(error, 'WRONG_SECRET')
+      )
+  )
+}
+
 function Remove({ entries }: { entries: readonly NameEntry[] }) {
-  const remove = async (): Promise<void> => {
+  const [needsForce, setNeedsForce] = useState(entries.some(({ isLocked }) => isLocked))
+  const isPrivate = node.value?.network.owner !== undefined
+  const isTrashed = ({ isLocked }: NameEntry): boolean => isLocked && isPrivate
+  const remove = async (): Promise<'stay' | undefined> => {
+    const signal = AbortSignal.timeout(REMOVE_MS)
+    if (
+      !needsForce &&
+      isPrivate &&
+      (await Promise.all(entries.map((one) => needsOtherKey(one, signal)))).includes(true)
+    ) {
+      setNeedsForce(true)
+      return 'stay'
+    }
     try {
-      for (const entry of entries) await removeEntry(entry)
+      for (const entry of entries) {
+        const { ref, pin } = entry
+        if (isTrashed(entry))
+          await connected().trash.remove({ names: ref ? [ref] : [], pins: pin ? [pin] : [] })
+        else await removeEntry(entry)
+      }
       if (typeof route.value !== 'string') location.hash = '#/'
+      return undefined
     } finally {
       await loadNames()
     }
   }
   return (
     <Dialog title={`Remove ${described(entries)}?`} action="Remove" isDanger submit={remove}>
-      <p>It is removed from all nodes, and does not go to the trash. Data that other names also use stays.</p>
+      {entries.every(isTrashed) ? (
+        <p>It can be restored under Deleted items for seven days.</p>
+      ) : (
+        <p>
+          It is removed from all nodes, and does not go to the trash. Data that other names also use stays.
+        </p>
+      )}
       {entries.some((entry) => pinnedStates(entry).length > 0) && (
         <p>Its earlier states stay and use space. They appear as separate rows, where you can remove them.</p>
+      )}
+      {needsForce && (
+        <label class="choice warn">
+          <input type="checkbox" required />
+          This browser cannot decrypt it, so it may be another person's. Remove it anyway.
+        </label>
       )}
     </Dialog>
   )

@@ -9,7 +9,7 @@ import { Loading } from '../controls/layout.tsx'
 import { available } from '../controls/menu.tsx'
 import { type Row, Table, type TableProps } from '../controls/table.tsx'
 import { showHolders } from '../network/holders.tsx'
-import { listed, type NameEntry, names, namesError } from '../state/names.ts'
+import { listed, lockedByWriter, type NameEntry, names, namesError } from '../state/names.ts'
 import { isOwner, node } from '../state/state.ts'
 import { connected, reader } from '../state/unlock.ts'
 import { hashOf, type Section } from '../text/route.ts'
@@ -93,24 +93,22 @@ export function NameTable({ section, remarkOf, ...table }: Props) {
     const only = some.length === 1 && some[0]
     return available(
       only &&
-        !only.isLocked &&
         only.isEncrypted !== undefined &&
         shareAction({ root: only.root, path: [], rootName: only.name, isEncrypted: only.isEncrypted }),
       only && { label: 'Show copies', icon: Network, run: () => showHolders(only) },
       ...nameActions(some)
     )
   }
-  const hasLocked = (section === 'Files' ? names.value : entries).some(({ isLocked }) => isLocked)
   return (
     <>
       <Table {...table} rows={rows} actionsOf={actionsOf} />
-      {hasLocked && <UnlockBanner />}
+      {lockedByWriter.value.size > 0 && <UnlockBanner />}
     </>
   )
 }
 
-function iconOf(section: Section, { name, isLocked, isEncrypted, isFolder }: NameEntry & Partial<Details>) {
-  if (isLocked || isEncrypted) return <Icon of={Lock} tone="kind-locked" />
+function iconOf(section: Section, { name, isEncrypted, isFolder }: NameEntry & Partial<Details>) {
+  if (isEncrypted) return <Icon of={Lock} tone="kind-locked" />
   if (section === 'Files') return <FileIcon name={name} type={isFolder ? 'directory' : 'file'} />
   return <Icon of={section === 'Buckets' ? Database : Archive} tone="kind-directory" />
 }

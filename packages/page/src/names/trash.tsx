@@ -1,4 +1,5 @@
 /** Dialog with what can be restored: entries of the trash, and deleted objects of a versioned bucket. */
+import { HIDDEN_PREFIX } from '@cairn/blocks'
 import type { TrashEntry } from '@cairn/client'
 import { counted, isMarked, sized } from '@cairn/core'
 import { ArchiveRestore, FolderInput, Trash2, Undo2 } from 'lucide'
@@ -24,6 +25,7 @@ import { day, moment } from '../text/times.ts'
 const SHOWN_MAX = 200
 
 function titleOf({ action, label, encrypted }: TrashEntry): string {
+  if (action === 'remove') return `Removed ${label.startsWith(HIDDEN_PREFIX) ? 'encrypted items' : label}`
   return `${action === 'move' ? 'Moved' : 'Deleted'} ${encrypted ? 'encrypted files' : label}`
 }
 
@@ -52,15 +54,16 @@ export function DeletedItems({ at, bucket }: { at?: Route; bucket?: WritableBuck
     run(() => restoreVersion(into, object).then(() => `Restored ${object.key}.`))
   const restore = { label: 'Restore', icon: ArchiveRestore }
   const rowOf = (entry: TrashEntry) => {
-    const isMove = entry.action === 'move'
+    const [isMove, isWhole] = [entry.action === 'move', entry.action === 'remove']
+    const isLocked = (entry.names ?? [entry.name]).some((name) => name.startsWith(HIDDEN_PREFIX))
     return (
       <RecordRow
         key={entry.id}
         icon={<Icon of={isMove ? FolderInput : Trash2} />}
         title={titleOf(entry)}
         details={[
-          at === undefined && `in ${entry.name}`,
-          counted(entry.objects, 'file'),
+          at === undefined && !isWhole && `in ${entry.name}`,
+          counted(entry.objects, isWhole ? 'item' : 'file'),
           !isMove && sized(entry.bytes),
           `until ${day(entry.expiresMs)}`
         ]}
@@ -71,13 +74,14 @@ export function DeletedItems({ at, bucket }: { at?: Route; bucket?: WritableBuck
             run: () => run((report) => restoreTrash(entry, report, confirmed))
           },
           !isMove &&
+            !isLocked &&
             isOwner.value && { label: 'Purge', icon: Trash2, isDanger: true, run: () => purge(entry) }
         ]}
       />
     )
   }
-  const sectionOf = (action: TrashEntry['action'], heading: string) => {
-    const some = entries.filter((entry) => entry.action === action)
+  const sectionOf = (ofMoves: boolean, heading: string) => {
+    const some = entries.filter(({ action }) => (action === 'move') === ofMoves)
     if (some.length === 0) return null
     return (
       <section aria-label={heading}>
@@ -95,7 +99,7 @@ export function DeletedItems({ at, bucket }: { at?: Route; bucket?: WritableBuck
           Deletions and moves can be undone here for seven days.
         </Empty>
       )}
-      {sectionOf('delete', 'Trash')}
+      {sectionOf(false, 'Trash')}
       {objects !== undefined && objects.all.length > 0 && (
         <section>
           <h3>Stored as earlier versions</h3>
@@ -114,7 +118,7 @@ export function DeletedItems({ at, bucket }: { at?: Route; bucket?: WritableBuck
         </section>
       )}
       {objects?.more && <p class="soft">Not all was searched. Open a subfolder to see its deleted items.</p>}
-      {sectionOf('move', 'Recent moves')}
+      {sectionOf(true, 'Recent moves')}
       {status}
     </Dialog>
   )

@@ -1,14 +1,16 @@
 /** Entry of the recovery phrase. It is never sent or stored. */
 import { secretOf } from '@cairn/client'
+import { counted, sized } from '@cairn/core'
 import { KeyRound, Lock } from 'lucide'
 import type { Fields } from '../controls/action.tsx'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Empty } from '../controls/layout.tsx'
 import { ActionButton } from '../controls/menu.tsx'
-import { loadNames } from '../state/names.ts'
-import { encryptionKey, token } from '../state/state.ts'
+import { loadNames, lockedByWriter, type NameEntry } from '../state/names.ts'
+import { encryptionKey, peers, token } from '../state/state.ts'
 import { lock, unlock } from '../state/unlock.ts'
+import { printable } from '../text/printable.ts'
 
 async function submit(field: Fields): Promise<void> {
   await unlock(secretOf(field('phrase')), { isRemembered: field('remember') !== '' })
@@ -44,12 +46,25 @@ const UNLOCK = { label: 'Unlock', icon: KeyRound, run: () => open('Unlock encryp
 export const unlockToUpload = () => open('Unlock to encrypt your upload')
 export const unlockToCreateBucket = () => open('Unlock to encrypt the bucket')
 
+function lockedLine(writer: string | undefined, entries: readonly NameEntry[]): string {
+  const who = peers.value.find(({ id }) => id === writer)?.name ?? writer ?? 'an unknown node'
+  const bytes = entries.reduce((sum, entry) => sum + (entry.bytes ?? 0), 0)
+  return `From ${printable(who)}: ${counted(entries.length, 'item')}, ${sized(bytes)}`
+}
+
 export function UnlockBanner() {
   const isLocked = encryptionKey.value === undefined
   return (
     <div class="banner">
       <Icon of={Lock} />
-      <p>{isLocked ? 'Some items are encrypted.' : 'Some items need another recovery phrase.'}</p>
+      <div>
+        <p>{isLocked ? 'Some items are encrypted.' : 'Some items need another recovery phrase.'}</p>
+        {[...lockedByWriter.value].map(([writer, entries]) => (
+          <p key={writer} class="soft small">
+            {lockedLine(writer, entries)}
+          </p>
+        ))}
+      </div>
       <ActionButton action={UNLOCK} />
     </div>
   )

@@ -110,6 +110,8 @@ export async function restoreTrash(entry: TrashEntry, report: Report, confirm: C
   const { trash } = connected(reader)
   const onProgress = (files: number) => report(`Restoring: ${files} of ${counted(entry.objects, 'file')}…`)
   const { restored, present, skipped } = await trash.restore(entry, { onProgress })
+  if (entry.action === 'remove')
+    return skipped === 0 ? 'Restored.' : 'Not all was restored, because the name is in use again.'
   const result = `Restored ${counted(restored, 'file')}${present > 0 ? `; ${present} existed already` : ''}.`
   if (skipped === 0) return result
   const why = entry.action === 'move' ? 'changed since the move' : 'a newer file has the same path'

@@ -1,6 +1,6 @@
 /** List of names and pins, with their replica counts while the network is not healthy. */
 import { HIDDEN_PREFIX, type TrashEntry, trashEntryOf } from '@cairn/blocks'
-import { type Pin, putFacts, type Ref } from '@cairn/client'
+import { type Pin, putFacts, type Ref, writerOf } from '@cairn/client'
 import { BUCKET_CREATED, backupReportOf, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { computed, signal } from '@preact/signals'
 import { nameLines } from '../text/activity.ts'
@@ -31,12 +31,19 @@ export interface NameEntry {
 export const names = signal<readonly NameEntry[] | undefined>(undefined)
 export const namesError = signal<string | undefined>(undefined)
 export const backups = computed(() => new Map(backupsIn(names.value ?? []).map((one) => [one.name, one])))
-/** The rows of the sections. A locked pin may be a backup's state or a link, so it is only counted. */
+/** The rows of the sections. What is locked may be another person's, so it is only counted. */
 export const listed = computed(() => {
   const backedUp = new Set(backups.value.keys())
   return visibleRows(names.value ?? [])
-    .filter((entry) => !(entry.isLocked && entry.pin) && !isShareLink(entry))
+    .filter((entry) => !entry.isLocked && !isShareLink(entry))
     .map((entry) => ({ ...entry, section: sectionOf(entry, backedUp) }))
+})
+/** The locked names and pins by the node that wrote them, which only a name records. */
+export const lockedByWriter = computed(() => {
+  const locked = (names.value ?? []).filter(({ isLocked }) => isLocked)
+  const named = locked.filter(({ ref }) => ref !== undefined)
+  // The pins beside names are mostly the states of those backups.
+  return Map.groupBy(named.length > 0 ? named : locked, ({ ref }) => (ref && writerOf(ref)) || undefined)
 })
 export const isEmpty = computed(
   () => names.value && visibleRows(names.value).length + trash.value.length === 0
@@ -92,9 +99,11 @@ async function listNames(): Promise<NameEntry[]> {
   const from = connected(reader)
   const refs = await from.refs.list({ trusted: true })
   const owners = await from.refs.owners()
-  trash.value = refs
+  const entries = refs
     .flatMap((ref) => (owners.includes(ref.owner) && trashEntryOf(ref)) || [])
     .sort((a, b) => b.createdMs - a.createdMs)
+  // Only the client can read the names in a removal.
+  trash.value = entries.some(({ action }) => action === 'remove') ? await from.trash.list() : entries
   const named = refs.flatMap((ref) =>
     ref.root === undefined || ref.name === KEYS_BUCKET || isTrashName(ref.name) ? [] : [ofRef(ref, ref.root)]
   )

@@ -1,0 +1,77 @@
+/**
+ * Guard of removals in a private network, where any node may remove anything. What this machine cannot
+ * decrypt is probably another person's, so removing it needs `--force`, and it goes to the trash.
+ */
+import { HIDDEN_PREFIX } from '@cairn/blocks'
+import type { Client, Pin, Ref, TrashEntry } from '@cairn/client'
+import { CairnError, isUnreadable } from '@cairn/core'
+import { Option } from 'commander'
+import { momentText, safe } from '../output/format.ts'
+import type { Session } from '../session/session.ts'
+
+export const forceOption = (): Option => new Option('--force', 'also remove what this machine cannot decrypt')
+
+type Labelled = { name?: string | undefined; hiddenAs?: string | undefined }
+
+export const isHidden = ({ name }: Labelled): boolean => name?.startsWith(HIDDEN_PREFIX) === true
+
+/**
+ * @param target the root, and the name or pins that would be removed
+ * @returns whether this machine cannot decrypt it
+ * @throws CairnError WRONG_SECRET if so, unless `force` is set
+ */
+export async function checkUnlocked(
+  { signal }: Session,
+  client: Client,
+  { what, root, labels }: { what: string; root: Pin['root']; labels: readonly Labelled[] },
+  force = false
+): Promise<boolean> {
+  if (labels.length === 0 || (await client.node()).network.owner === undefined) return false
+  // The root of a link has a key of its own, so its label decides.
+  const isOwn = labels.every(({ hiddenAs }) => hiddenAs !== undefined)
+  if (isOwn || !(labels.some(isHidden) || (await needsOtherKey(client, root, signal)))) return false
+  if (force) return true
+  const message = `nothing was removed: this machine cannot decrypt ${safe(what)}, so it may be another person's`
+  throw new CairnError('WRONG_SECRET', message, {
+    hint: 'if it is yours, restore your key: cairn key recover\nto remove it anyway, add --force'
+  })
+}
+
+/** Lost content must stay removable. */
+async function needsOtherKey(client: Client, root: Pin['root'], signal: AbortSignal): Promise<boolean> {
+  try {
+    await client.getBlock(root, { signal, decrypt: true })
+    return false
+  } catch (error) {
+    if (CairnError.is(error, 'WRONG_SECRET')) return true
+    if (isUnreadable(error) || CairnError.is(error, 'BAD_DAG')) return false
+    throw error
+  }
+}
+
+/** The pins of a root that a removal with these options selects. */
+export function selectedPins<T extends Pin>(
+  pins: readonly T[],
+  root: Pin['root'],
+  { title, all }: { title?: string | undefined; all?: boolean | undefined }
+): T[] {
+  const ofRoot = pins.filter((pin) => pin.root.equals(root))
+  const isOnly = title === undefined && ofRoot.length === 1
+  return all || isOnly ? ofRoot : ofRoot.filter(({ name }) => name === title)
+}
+
+export function trashedText({ id, expiresMs }: TrashEntry): string {
+  return `It stays in the trash until ${momentText(expiresMs)}. To undo: cairn trash restore ${id}`
+}
+
+export async function trashLocked(
+  { out, signal }: Session,
+  client: Client,
+  roots: { names: Ref[]; pins: Pin[] },
+  lifetimeMs?: number
+): Promise<void> {
+  const entry = await client.trash.remove(roots, { signal, ...(lifetimeMs && { lifetimeMs }) })
+  for (const { name, root } of [...roots.names, ...roots.pins])
+    out.result({ removed: `${root}`, name }, () => `no longer kept: ${safe(name ?? '-')}  ${root}`)
+  out.info(trashedText(entry))
+}
