@@ -101,16 +101,20 @@ test('a link server opens a link until it is revoked or expires, and nothing els
     )
   }))
 
-test('where each owns their data, only the maker revokes a link, and nobody else keeps it alive', () =>
-  withPair({ open: true, replicas: 1, rules: TESTNET_RULES }, async ({ home, server, get, read }) => {
-    await home.client.putDir(TREE, { ref: 'sealed' })
-    const { url, cid, warning } = await home.client.link('sealed/trip')
-    assert.match(`${warning}`, 'comes from server')
-    assert.is(await codeOf(server.client.pins.rm(`${cid}`)), 'NOT_FOUND')
-    assert.is(await read(url, 'ä #1.txt'), 'by train')
-    await server.client.pins.add(`${cid}`)
-    await home.client.pins.rm(`${cid}`)
-    assert.is((await get(url)).status, 404)
-  }))
+const PERSONAL = {
+  public: { open: true, replicas: 1, rules: TESTNET_RULES }
+}
+for (const [kind, create] of Object.entries(PERSONAL))
+  test(`${kind}: only the maker revokes a link, and nobody else keeps it alive`, () =>
+    withPair(create, async ({ home, server, get, read }) => {
+      await home.client.putDir(TREE, { ref: 'sealed' })
+      const { url, cid, warning } = await home.client.link('sealed/trip')
+      assert.match(`${warning}`, 'comes from server')
+      assert.is(await codeOf(server.client.pins.rm(`${cid}`)), 'NOT_FOUND')
+      assert.is(await read(url, 'ä #1.txt'), 'by train')
+      await server.client.pins.add(`${cid}`)
+      await home.client.pins.rm(`${cid}`)
+      assert.is((await get(url)).status, 404)
+    }))
 
 test.run()

@@ -6,7 +6,7 @@ import { inProcess, inScope } from './support/scope.ts'
 
 const test = suite('share')
 
-test('without a link server, a link opens at this node until it is revoked, and says what to start', async () => {
+test('without a link server, a link opens at this node, and share says what to start', async () => {
   await inScope(async ({ cairn, put, folder }) => {
     await put(join(folder, 'tree'), '--name', 'plain')
     const { exit, stdout, stderr } = await cairn('share', 'plain/a.txt', '--expires', '1h')

@@ -56,7 +56,7 @@ function build(): Promise<readonly PageFile[]> {
 }
 
 const DEAD_LINK =
-  'This link has expired, was revoked or is not valid, or the machines with its files are off. Ask the sender.'
+  'This link has expired, was revoked or is not valid, or its files are offline. Ask the sender.'
 const UNAVAILABLE = 'The shared files were deleted or cannot be read now. Try again later, or ask the sender.'
 
 const notice = async (sentence: string) => (await readSource('notice.html')).replace('SENTENCE', sentence)

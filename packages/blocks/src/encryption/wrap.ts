@@ -1,4 +1,5 @@
 /** Key wrapping: an encryption key under another key, with authentication. Both are base64url text. */
+import { isError } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import { decryptSmall, encryptSmall } from './keys.ts'
 
@@ -14,7 +15,7 @@ export async function unwrapSecret(wrapped: string, wrappingKey: string): Promis
   try {
     return await decryptSmall(key, base64url.baseDecode(wrapped), CONTEXT)
   } catch (error) {
-    if (error instanceof SyntaxError) return undefined // not base64url
+    if (isError(error, 'SyntaxError')) return undefined // not base64url
     throw error
   }
 }

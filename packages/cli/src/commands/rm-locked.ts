@@ -31,9 +31,9 @@ export async function checkUnlocked(
   const isOwn = labels.every(({ hiddenAs }) => hiddenAs !== undefined)
   if (isOwn || !(labels.some(isHidden) || (await needsOtherKey(client, root, signal)))) return false
   if (force) return true
-  const message = `nothing was removed: this machine cannot decrypt ${safe(what)}, so it may be another person's`
+  const message = `nothing was removed: this machine cannot decrypt ${safe(what)}`
   throw new CairnError('WRONG_SECRET', message, {
-    hint: 'if it is yours, restore your key: cairn key recover\nto remove it anyway, add --force'
+    hint: "it may be another person's. If it is yours: cairn key recover\nto remove it anyway, add --force"
   })
 }
 

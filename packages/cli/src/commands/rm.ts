@@ -59,7 +59,7 @@ async function remove(session: Session, args: string[], command: Command): Promi
       }
     } else if (flags.title === undefined && !flags.all) await checkOwner(client, resolved, signal)
     const { root, path, ref, pin } = resolved
-    const isName = ref !== undefined && isWholeName(what, resolved, flags)
+    const isName = ref !== undefined && isEntireName(what, resolved, flags)
     const selection = { title: flags.title ?? pin?.name, all: flags.all }
     const labels = isName ? [ref] : path.length > 0 ? [] : selectedPins(await allPins(), root, selection)
     const isLocked = await checkUnlocked(session, client, { what, root, labels }, flags.force)
@@ -102,7 +102,7 @@ function sequenceIn(what: string, { ref }: Meant): string | undefined {
   return ref?.name === what ? undefined : /@(\d+)$/.exec(what)?.[1]
 }
 
-function isWholeName(what: string, resolved: Meant, { title, all = false }: RemovalFlags): boolean {
+function isEntireName(what: string, resolved: Meant, { title, all = false }: RemovalFlags): boolean {
   return resolved.path.length === 0 && sequenceIn(what, resolved) === undefined && title === undefined && !all
 }
 
@@ -142,7 +142,7 @@ async function removeResolved(
   const { signal } = session
   const { root, path, ref, pin } = resolved
   const sequence = sequenceIn(what, resolved)
-  if (ref !== undefined && isWholeName(what, resolved, flags)) {
+  if (ref !== undefined && isEntireName(what, resolved, flags)) {
     const { metadata } = await client.refs.get(ref.name, { signal })
     if (metadata[RULES_MARK] === 'versioning' && !yes) {
       await confirm(

@@ -14,7 +14,7 @@ export function addTrash(root: Command, program: Program): void {
     .command('trash')
     .summary('undo deletions: ls, restore, purge')
     .description(
-      'What cairn rm NAME/PATH, cairn backup rm or the web UI deletes or moves can be restored for seven days. ' +
+      'Files that cairn rm or the web UI deletes or moves, and removed backups, stay for seven days. ' +
         'Deleted files use space until then, unless they are purged.'
     )
     .helpCommand(false)
@@ -143,7 +143,8 @@ async function purge(session: Session, selector: string | undefined, command: Co
   const selected = selector === undefined ? listed : select(listed, selector)
   const entries = selected.filter((entry) => force || !isLocked(entry))
   if (entries.length < selected.length) {
-    const others = `${plural(selected.length - entries.length, 'entry', 'entries')} that this machine cannot decrypt`
+    const locked = plural(selected.length - entries.length, 'entry', 'entries')
+    const others = `${locked} that this machine cannot decrypt`
     if (entries.length === 0)
       throw new CairnError('WRONG_SECRET', `nothing was purged: ${others} may be another person's`, {
         hint: 'to purge anyway, add --force'

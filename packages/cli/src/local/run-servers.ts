@@ -1,4 +1,4 @@
-/** The servers of a running node: HTTP API and web UI, file server, link server and S3. They share one certificate. */
+/** The servers of a running node: HTTP API and web UI, files, links and S3. They share one certificate. */
 import { isIP } from 'node:net'
 import { inspect } from 'node:util'
 import { CairnError, isPersonal, omitUndefined } from '@cairn/core'

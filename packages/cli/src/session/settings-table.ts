@@ -229,8 +229,10 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
 export const variableOf = (key: string): string => `CAIRN_${key.replaceAll('-', '_').toUpperCase()}`
 
 /** Keys that can also be set by an environment variable. */
-export const BY_VARIABLE =
-  /^(capacity|zone|name|replicas|repair-(delay|rate)|(s3-|bulk-)?port|host|files|links|node|tls-(cert|key)|trust)$/
+export const BY_VARIABLE = new RegExp(
+  '^(capacity|zone|name|replicas|repair-(delay|rate)|(s3-|bulk-)?port|host|files|links|node|' +
+    'tls-(cert|key)|trust)$'
+)
 
 /** A `cairn.toml` with every key commented out. */
 export function sampleSettings(): string {

@@ -1,4 +1,4 @@
-/** Block fetching from a file server or link server, as share links use it: no token, and every block verified. */
+/** Block fetching from a file server or link server: no token, and every block verified. */
 import { loadHashOf, readLinkRoot, verifyBlock } from '@cairn/blocks'
 import { BLOCK_BYTES_MAX, CairnError, concat } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

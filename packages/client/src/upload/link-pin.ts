@@ -1,4 +1,4 @@
-/** Storage of a share link: its root states the terms, and a pin retains it until it expires or is revoked. */
+/** Storage of a share link: its root states the terms, and a pin retains it. */
 import type { LinkTerms } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

@@ -23,7 +23,7 @@ export interface LinkOptions extends Signalled {
   lifetimeMs?: number | undefined
   /** The URL of the link server to name, such as `https://links.example`. By default one is chosen. */
   server?: string | undefined
-  /** The link's pin is called `link to TITLE`, and the recipient sees the last segment. Default: the target. */
+  /** The pin is called `link to TITLE`, and the recipient sees the last segment. Default: the target. */
   title?: string | undefined
 }
 

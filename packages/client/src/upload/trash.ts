@@ -56,8 +56,9 @@ export interface Trash {
   /** Moves files and folders of a plain bucket. @throws PRECONDITION_FAILED if a file would be overwritten */
   move(name: string, moves: readonly Required<PathEdit>[], options?: TrashWork): Promise<Edited>
   /**
-   * Removes whole names and pins, as `refs.list` and `pins.list` return them, in one entry. It needs no key. The
-   * earlier states of a name are not retained. @throws FULL, NO_PROVIDER, in which case nothing is removed
+   * Removes whole names and pins, as `refs.list` and `pins.list` return them, in one entry. It needs no
+   * key. The earlier states of a name are not retained.
+   * @throws FULL, NO_PROVIDER, in which case nothing is removed
    */
   remove(roots: RemovedRoots, options?: Signalled & { lifetimeMs?: number }): Promise<TrashEntry>
   /** Newest first. */

@@ -26,8 +26,8 @@ export function reachText(url: string): string | undefined {
     lan: "in the node's local network",
     machine: "on the node's own machine"
   }
-  const place = where[reachOf(url)]
-  return place && `The link opens only ${place}.`
+  const limit = where[reachOf(url)]
+  return limit && `The link opens only ${limit}.`
 }
 
 export interface LinkServer {
@@ -86,7 +86,7 @@ export function chooseLinkServer(
 export function linkServerAdvice({ servers, candidate }: LinkServers): string {
   const blocked = servers.find(({ isBlocked }) => isBlocked)
   if (blocked !== undefined)
-    return `${blocked.name} serves links at ${blocked.url}, but refuses connections. Open that port in its firewall.`
+    return `${blocked.name} serves links at ${blocked.url}, but cannot be reached. Check its firewall.`
   const machine = candidate ?? 'a node that the internet can reach, such as a rented server'
   return `No online node serves links to the internet. On ${machine}, run: cairn stop; cairn start -d --links`
 }

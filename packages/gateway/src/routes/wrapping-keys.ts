@@ -47,9 +47,9 @@ export function createWrappingKeys(node: Pick<CairnNode, 'seal' | 'unseal'>): Wr
     forStorage(token, earlier) {
       // The prefix also keeps this from opening anything else that the node has sealed.
       const prefix = `wrapping-key/1 ${createHash('sha256').update(token).digest('base64url')} `
-      const sealed = earlier ?? seal(prefix + newKey())
-      const text = Buffer.from(node.unseal(Buffer.from(sealed, 'base64url'))).toString()
-      if (text.startsWith(prefix)) return { wrappingKey: text.slice(prefix.length), sealed }
+      const encrypted = earlier ?? seal(prefix + newKey())
+      const text = Buffer.from(node.unseal(Buffer.from(encrypted, 'base64url'))).toString()
+      if (text.startsWith(prefix)) return { wrappingKey: text.slice(prefix.length), sealed: encrypted }
       throw new CairnError('WRONG_SECRET', 'this browser was unlocked under another sign-in', {
         hint: 'run cairn open'
       })

@@ -1,6 +1,6 @@
 /**
- * Membership of blocks in a link. A link's DAG is walked only as far as the requested block, and what the walk
- * has seen is cached, so a download reads each interior block once.
+ * Membership of blocks in a link. A link's DAG is walked only as far as the requested block, and what the
+ * walk has seen is cached, so a download reads each interior block once.
  */
 import { dagNodes, type GetBlock, keyOf } from '@cairn/blocks'
 import { CairnError, createLru } from '@cairn/core'

@@ -1,4 +1,4 @@
-/** HTTP server of the file server and the link server. Both need no token, and announce that they serve links. */
+/** HTTP server of the file server and the link server. Both announce that they serve links. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { omitUndefined } from '@cairn/core'
 import { isWildcard } from '../http/host.ts'

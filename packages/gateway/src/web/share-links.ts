@@ -31,11 +31,11 @@ type Exchange = { req: IncomingMessage; res: ServerResponse }
 export interface ShareLinks {
   /** Answers `/open/…`. @throws CairnError NOT_FOUND, BAD_CID */
   open(request: Exchange & Pick<LinkRequest, 'sendThumbnail'>): Promise<void>
-  /** Answers `/ipfs/BLOCK?link=CID`, and the request for a link's root. @throws CairnError NOT_FOUND, BAD_CID */
+  /** Answers `/ipfs/BLOCK?link=CID`, also for a link's root. @throws CairnError NOT_FOUND, BAD_CID */
   sendBlock(request: Exchange, block: string, link: string | undefined): Promise<void>
 }
 
-/** @param servesAllBlocks as a file server does, on which the links of release 0.4.0 rely. They have no terms */
+/** @param servesAllBlocks as a file server does. The links of release 0.4.0 have no terms, and need that */
 export function createShareLinks(site: Site, { servesAllBlocks = false } = {}): ShareLinks {
   const limit = createLimiter()
   const isInLink = createLinkBlocks((cid) => site.get(cid))
@@ -108,7 +108,7 @@ async function* once(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes
 }
 
-/** Undefined for any other block. A missing one gets the same answer, so that nobody can probe for content. */
+/** Undefined for any other block. So is a missing one, so that nobody can probe for content. */
 async function readLink(site: Site, root: CID): Promise<Link | undefined> {
   if (root.code !== CODECS['dag-pb']) return undefined
   try {

@@ -85,7 +85,7 @@ export function createTrash(parts: TrashParts): Trash {
         throw new CairnError(
           'BAD_REQUEST',
           `the entry ${id} holds whole names and pins, which a client restores`,
-          { hint: `with release 0.5.0 or later: cairn trash restore ${id}` }
+          { hint: 'use the CLI or the library of release 0.5.0 or later' }
         )
       await buckets.create(name, { encrypt: entry.encrypted })
       const secret = await trees.secretOf(await bucketRefs.latest(toRefName(name)))

@@ -13,7 +13,7 @@ import { peersOf } from './peer-list.ts'
 type LinkServersDeps = QueryDeps & Parameters<typeof peersOf>[0]
 
 /** Limit on the nodes that are asked. Those with a public address come first. */
-const ASKED_MAX = 64
+const QUERIED_MAX = 64
 /** A host name has up to 253 characters. */
 const URL_BYTES_MAX = 300
 /** Timeout of a TCP handshake, ms. It allows for three lost packets on a full line. */
@@ -46,7 +46,7 @@ export function createLinkServers(
       const rank = (peer: (typeof online)[number]): number =>
         isSibling(peer.id) ? 0 : isPublic(peer) ? (peer.seat?.isElder ? 1 : 2) : 3
       const ranked = online.toSorted((a, b) => rank(a) - rank(b) || (a.id < b.id ? -1 : 1))
-      const others = ranked.flatMap(({ id, self }) => (self ? [] : [id])).slice(0, ASKED_MAX)
+      const others = ranked.flatMap(({ id, self }) => (self ? [] : [id])).slice(0, QUERIED_MAX)
       const url = own()?.url
       const isEnough = url !== undefined && reachOf(url) === 'internet'
       const { answers } = await queryNodes(shell, LINK_SERVER, {}, isEnough ? [] : others)

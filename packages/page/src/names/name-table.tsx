@@ -5,7 +5,7 @@ import { Archive, Database, Lock, Network } from 'lucide'
 import type { ComponentChildren } from 'preact'
 import { useLoaded } from '../controls/action.tsx'
 import { FileIcon, Icon } from '../controls/icon.tsx'
-import { Loading } from '../controls/layout.tsx'
+import { Empty, Loading } from '../controls/layout.tsx'
 import { available } from '../controls/menu.tsx'
 import { type Row, Table, type TableProps } from '../controls/table.tsx'
 import { showHolders } from '../network/holders.tsx'
@@ -23,6 +23,8 @@ const INSPECTED_MAX = 100
 const MEASURE_MS = 60_000
 /** The codec of a file that is a single block, which need not be read to know its type. */
 const RAW = 0x55
+
+const NOTHING_READABLE = <Empty icon={Lock} title="Nothing here that this browser can read" />
 
 interface Details {
   isFolder: boolean
@@ -99,10 +101,11 @@ export function NameTable({ section, remarkOf, ...table }: Props) {
       ...nameActions(some)
     )
   }
+  const isLocked = lockedByWriter.value.size > 0
   return (
     <>
-      <Table {...table} rows={rows} actionsOf={actionsOf} />
-      {lockedByWriter.value.size > 0 && <UnlockBanner />}
+      <Table {...table} empty={isLocked ? NOTHING_READABLE : table.empty} rows={rows} actionsOf={actionsOf} />
+      {isLocked && <UnlockBanner />}
     </>
   )
 }

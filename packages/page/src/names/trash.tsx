@@ -54,7 +54,7 @@ export function DeletedItems({ at, bucket }: { at?: Route; bucket?: WritableBuck
     run(() => restoreVersion(into, object).then(() => `Restored ${object.key}.`))
   const restore = { label: 'Restore', icon: ArchiveRestore }
   const rowOf = (entry: TrashEntry) => {
-    const [isMove, isWhole] = [entry.action === 'move', entry.action === 'remove']
+    const [isMove, isRemoval] = [entry.action === 'move', entry.action === 'remove']
     const isLocked = (entry.names ?? [entry.name]).some((name) => name.startsWith(HIDDEN_PREFIX))
     return (
       <RecordRow
@@ -62,8 +62,8 @@ export function DeletedItems({ at, bucket }: { at?: Route; bucket?: WritableBuck
         icon={<Icon of={isMove ? FolderInput : Trash2} />}
         title={titleOf(entry)}
         details={[
-          at === undefined && !isWhole && `in ${entry.name}`,
-          counted(entry.objects, isWhole ? 'item' : 'file'),
+          at === undefined && !isRemoval && `in ${entry.name}`,
+          counted(entry.objects, isRemoval ? 'item' : 'file'),
           !isMove && sized(entry.bytes),
           `until ${day(entry.expiresMs)}`
         ]}

@@ -16,7 +16,7 @@ const SMALL_BYTES = 64_000
 export const mayLoadOriginals = signal(!matchMedia('(max-width: 48rem), (pointer: coarse)').matches)
 
 const made = createLru<string, Blob>({ max: CACHED_BYTES, weigh: ({ size }) => size })
-/** Only tiles on the screen wait. The node's thumbnails do too, to leave the browser connections for the rest. */
+/** Only tiles on the screen wait. Fetches are queued too, to leave the browser's connections for the rest. */
 const [enqueueFetch, enqueueScaling] = [createQueue(), createQueue()]
 
 /** @returns `needs-consent` until `mayLoadOriginals` is set; undefined if the file is too large */
