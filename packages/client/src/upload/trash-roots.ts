@@ -18,7 +18,7 @@ import { getFile } from '../download/get.ts'
 import { nameDecryptor } from '../names/encrypted-names.ts'
 import type { OpenedPin } from '../names/pins.ts'
 import { putFacts } from '../names/put-metadata.ts'
-import type { InliningRefs, Ref } from '../names/ref-types.ts'
+import type { InliningRefs, Ref, RefSetOptions } from '../names/ref-types.ts'
 import { retainedRecords } from '../names/retained-blocks.ts'
 import { jsonPost } from '../nodes/nodes.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
@@ -37,6 +37,9 @@ export interface RemovedRoots {
 const LIST_NAME = 'removed.json'
 /** The metadata that describes a name's content. The rest belongs to its history, which is not restored. */
 const CONTENT_KEYS = /^(put|backup.*)$/
+
+/** The collector of a removed name commits a record of its own, which can come between a read and a swap. */
+const SWAPS_MAX = 5
 
 interface Item {
   kind: 'name' | 'pin'
@@ -81,8 +84,8 @@ export async function trashRoots(
       { cause, hint }
     )
   })
-  for (const { name, hiddenAs = name, sequence: ifSequence } of names)
-    await deps.refs.rm(hiddenAs, { ifSequence, signal })
+  for (const { name, hiddenAs = name, root } of names)
+    await deps.refs.rm(hiddenAs, { ifMatch: `${root}`, signal })
   for (const { root, name, hiddenAs = name } of pins)
     await deps.pins.rm(root, omitUndefined({ name: hiddenAs }))
   return entry
@@ -156,10 +159,9 @@ export async function restoreRoots(
       await deps.pins.add(root, { ...omitUndefined({ name }), ...terms, hide: false, signal })
       continue
     }
-    const now = await undefinedIfNotFound(deps.refs.get(name, { latest: true, signal }))
-    if (now?.root === undefined)
-      await deps.refs.set(name, root, { ...terms, ifSequence: now?.sequence ?? 0, signal })
-    else if (`${now.root}` === root || pinned.has(root)) present++
+    const now = await setIfFree(deps.refs, name, root, { ...terms, signal })
+    if (now === undefined) continue
+    if (`${now}` === root || pinned.has(root)) present++
     else skippedKeys.push((await nameDecryptor(deps.encryption.secrets)({ name })).name)
   }
   return {
@@ -167,5 +169,24 @@ export async function restoreRoots(
     present,
     skipped: skippedKeys.length,
     skippedKeys
+  }
+}
+
+/** Resolves with the name's root if it already has one. */
+async function setIfFree(
+  refs: InliningRefs,
+  name: string,
+  root: string,
+  options: RefSetOptions
+): Promise<CID | undefined> {
+  for (let swaps = 1; ; swaps++) {
+    const now = await undefinedIfNotFound(refs.get(name, { latest: true, signal: options.signal }))
+    if (now?.root !== undefined) return now.root
+    try {
+      await refs.set(name, root, { ...options, ifSequence: now?.sequence ?? 0 })
+      return undefined
+    } catch (error) {
+      if (!CairnError.is(error, 'REF_STALE') || swaps === SWAPS_MAX) throw error
+    }
   }
 }
