@@ -16,7 +16,7 @@ import { layRoot } from './pack/empty-system.ts'
 import { layFolder } from './pack/folder.ts'
 import { inject } from './pack/inject.ts'
 import { layBlake3, layLevel } from './pack/native.ts'
-import { nodeBinary } from './pack/node-binary.ts'
+import { nodeBinary, versionFor } from './pack/node-binary.ts'
 import { PREFERRED, preferredMajor } from './runtimes.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
@@ -61,8 +61,9 @@ try {
   const name = `cairn-${version}-${system}${system.startsWith('win32') ? '.exe' : ''}`
   const out = join(resolve(values.out), name)
   mkdirSync(resolve(values.out), { recursive: true })
-  const binary = nodeBinary(major, system, join(scratch, 'node'))
-  const builder = system === own ? binary : nodeBinary(major, own, join(scratch, 'builder'))
+  const nodeVersion = versionFor(major, system)
+  const binary = nodeBinary(nodeVersion, system, join(scratch, 'node'))
+  const builder = system === own ? binary : nodeBinary(nodeVersion, own, join(scratch, 'builder'))
   await inject({ root, folder, scratch, binary, builder, isMac, out })
   if (values.root !== undefined) layRoot(out, resolve(values.root))
   process.stdout.write(`${out}\n`)
