@@ -64,7 +64,7 @@ export interface NodeInfo {
     owner?: PeerId
     /** The admission rules of a public network. Absent in other networks. */
     rules?: SeatRules
-    /** In a `personal` network: the other nodes with this node's encryption key. It can update their names. */
+    /** In a `personal` network: the other nodes with this node's encryption key, whose names it shares. */
     siblings?: readonly PeerId[]
   }
   addresses: string[]

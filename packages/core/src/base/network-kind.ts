@@ -27,7 +27,7 @@ export function isPersonal({ personal, rules }: NetworkChoices): boolean {
   return personal === true || rules !== undefined
 }
 
-/** Whether all nodes have one owner, and share names, credentials and settings. Otherwise each has its own. */
+/** Whether all nodes have one owner, and share names, credentials and settings. */
 export function hasOneOwner(network: NetworkChoices): boolean {
   return !network.open && !isPersonal(network)
 }

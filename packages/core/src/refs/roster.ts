@@ -1,5 +1,5 @@
 /**
- * Roster of a network by invite: every node that has joined and has neither left nor been forgotten, online or
+ * Roster of a network by invite: every node that joined and has neither left nor been forgotten, online or
  * not. Unlike placement it never expires, so both sides of a partition compute the same first voters for a
  * name, and at most one side has a majority of them.
  */
