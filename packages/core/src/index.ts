@@ -403,6 +403,7 @@ export type { OwnedCopy } from './seats/messages.ts'
 export { mayHaveLostLease } from './seats/own-lease.ts'
 export { estimateUsage, freeQuota, type OwnerQuota, quotaExceeded, quotaText } from './seats/owner-quota.ts'
 export { panelOf, witnessesAmong } from './seats/panel.ts'
+export { linkSiblings, nodesOfPerson, type Persons, payersAmong, siblingStatement } from './seats/persons.ts'
 export { SEAT_STATES, type SeatProspect, seatText } from './seats/prospect.ts'
 export {
   chargeOf,

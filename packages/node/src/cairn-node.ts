@@ -69,12 +69,13 @@ import { chargedRefs } from './names/own-refs.ts'
 import { createPins, type Pins } from './names/pins.ts'
 import { readConfirmingAbsence, withExpiry } from './names/public-read.ts'
 import { wantOf } from './names/ref-updates.ts'
-import { type Siblings, withSiblingNames } from './names/siblings.ts'
+import { withSiblingNames } from './names/siblings.ts'
 import { usageOf } from './names/usage.ts'
 import { quotaApi } from './quota/quotas.ts'
 import { readCounters } from './shell/counters.ts'
 import { lockoutText, ownExclusion } from './shell/exclusion.ts'
 import type { Shell } from './shell/shell.ts'
+import type { Siblings } from './shell/subsystems.ts'
 import { uploadOf } from './upload.ts'
 
 export interface Lifecycle {
@@ -85,14 +86,13 @@ export interface Lifecycle {
   stop(): Promise<void>
   /** Encryption secrets of the node's own client. */
   readonly secrets: readonly Uint8Array[] | undefined
-  readonly siblings: Siblings
   readonly renewer: LeaseRenewer
   readonly accessSync: AccessSync
 }
 
 export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
-  const { notes, closed, stop, secrets, siblings } = lifecycle
-  const { id, network, home, core, transport, store } = shell
+  const { notes, closed, stop, secrets } = lifecycle
+  const { id, network, home, core, transport, store, siblings } = shell
   const pins = createPins(shell, siblings.signers)
   const ownNames = withSiblingNames(shell, siblings)
   pins.start()
@@ -228,7 +228,7 @@ function networkInfo(
 /** @throws CairnError BAD_REQUEST */
 async function renewLeases(
   shell: Shell,
-  { renewer, siblings, pins }: Pick<Lifecycle, 'renewer' | 'siblings'> & { pins: Pins },
+  { renewer, pins }: Pick<Lifecycle, 'renewer'> & { pins: Pins },
   { keys = [], offlineOnly = false, adopt }: LeaseRenewalRequest
 ): Promise<LeaseRenewal> {
   shell.usable()
@@ -237,7 +237,7 @@ async function renewLeases(
       hint: 'in this network data is kept until it is removed'
     })
   }
-  const isOwn = (id: PeerId) => id === shell.id || siblings.signers().some((one) => one.id === id)
+  const isOwn = (id: PeerId) => id === shell.id || shell.siblings.signers().some((one) => one.id === id)
   if (adopt !== undefined && !isOwn(ownerIn(adopt))) {
     return { ...(await adoptOrphans(shell, pins, ownerIn(adopt))), orphans: [] }
   }
@@ -347,7 +347,7 @@ type Health = ApiPart<
 function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Folds['foldAll']): Health {
   const { core, store } = shell
   const { disk } = lifecycle
-  const { marker, check } = startLossDetection(shell, lifecycle)
+  const { marker, check } = startLossDetection(shell, { closed: lifecycle.closed, siblings: shell.siblings })
   const safety = createSafetyReporter(shell, check, disk.disks.list)
   const fsck = createFsck(shell)
   const lost = (texts: readonly string[] | undefined) => texts && selectNodes(texts, members(core.membership))

@@ -238,6 +238,7 @@ async function start(
         if (shell === undefined) return
         shareForgotten(shell, peer)
         shareSettings(shell, peer)
+        if (shell.siblings.signers().length > 0) void shell.quotas?.exchangeSiblings([peer])
         void accessSync?.exchange([peer])
       }
     },
@@ -273,6 +274,7 @@ async function start(
   const reading = { network: network.id, crypto, log }
   const mirrorFiles = await openMirrorFiles(home.path, reading)
   const claimer = await claimerOf(network, home.identity, cryptoFor)
+  const siblings = await openSiblings({ home, network }, getShell)
   const joins = created === undefined && claimer.shared
   if (known === undefined) settings.expectsDirectory = joins || undefined
   const directory = { joined: settings.expectsDirectory === true }
@@ -301,6 +303,7 @@ async function start(
     minCopies,
     privateNetwork,
     claimer,
+    siblings,
     store: settings.offersNoSpace ? storeWithoutSpace(logged) : logged,
     damage,
     losses: disk.losses,
@@ -338,6 +341,7 @@ async function start(
   const { stop: stopSync } = accessSync
   ending.add(() => withinLimit(stopSync()))
   void accessSync.exchange(transport.connectedPeers())
+  void shell.quotas?.exchangeSiblings(transport.connectedPeers())
   await startParticipating(shell, ending)
   if (joins) await withinLimit(learning) // so that the first writes through this node obey the settings
   const unfinished = joins ? await awaitHandover(shell) : undefined
@@ -345,7 +349,7 @@ async function start(
   const refusal = known && (await refusalAt(input, shell))
   if (refusal !== undefined) notices.push(refusal)
   const secrets = typeof options.secrets === 'function' ? [] : options.secrets
-  const recovery = await startSiblings(shell, ending, created === undefined)
+  const renewer = await startRenewal(shell, ending, created === undefined)
   return createCairnNode(shell, {
     notes: notices,
     closed: ending.closed,
@@ -353,17 +357,16 @@ async function start(
     stop: () => shell.refs.logs.stop(ending.end),
     secrets,
     accessSync,
-    ...recovery
+    renewer
   })
 }
 
-/** Loads the keys of the user's other nodes, and starts the renewal of their names. */
-async function startSiblings(shell: Shell, ending: Shutdown, hasJoined: boolean) {
-  const siblings = await openSiblings(shell)
-  const renewer = createLeaseRenewer(shell, siblings)
+/** Starts the renewal of the names of the user's other nodes. */
+async function startRenewal(shell: Shell, ending: Shutdown, hasJoined: boolean) {
+  const renewer = createLeaseRenewer(shell, shell.siblings)
   ending.add(async () => renewer.stop())
   await renewer.start(hasJoined)
-  return { siblings, renewer }
+  return renewer
 }
 
 interface EgressParts extends Pick<Shell, 'home' | 'log'> {

@@ -35,6 +35,7 @@ export interface ShellParts
     Shell,
     | 'rpcHandlers'
     | 'secrets'
+    | 'siblings'
     | 'core'
     | 'crypto'
     | 'counters'

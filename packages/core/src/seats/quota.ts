@@ -107,7 +107,10 @@ export function overQuota(context: QuotaContext, owner: PeerId, charge: number):
   }
   if (seating.members.has(owner)) return undefined
   let unseatedBytes = charge
-  for (const [id, bytes] of charged) if (id !== self && !seating.members.has(id)) unseatedBytes += bytes
+  // An owner with more than a newcomer's quota stored the rest while it had a seat, as a lost machine did.
+  const newcomerMax = localQuota(context, owner)
+  for (const [id, bytes] of charged)
+    if (id !== self && !seating.members.has(id)) unseatedBytes += Math.min(bytes, newcomerMax)
   const limit = (capacity * rules.newcomersPercent) / 100
   return unseatedBytes > limit ? NEWCOMER_SPACE_FULL : undefined
 }

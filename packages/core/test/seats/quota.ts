@@ -75,6 +75,12 @@ quota('unseated owners together fill at most a twentieth of a disk', () => {
   assert.is(overQuota({ ...context, charged }, OWNER, MIB), undefined, 'seated members are unaffected')
 })
 
+quota('what a lost member stored while it had a seat leaves space for newcomers', () => {
+  const context = network(2 ** 36).contextOf(peer(1))
+  const charged = new Map([[peer(1_000), context.capacity / 2]])
+  assert.is(overQuota({ ...context, charged }, peer(1_001), MIB), undefined)
+})
+
 quota('a light member that holds every slot accepts a whole quota', () => {
   const context = network(2 ** 36).contextOf(peer(1))
   assert.is(overQuota({ ...context, share: 1 }, OWNER, quotaOf(context, OWNER)), undefined)

@@ -3,6 +3,7 @@
  * offline voters, and ends the claims of what has since been replaced, removed or has expired. This node does
  * not carry those names and hears of no update, so each round lists them.
  */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import type { LeaseRenewal, RenewedOwner } from '@cairn/blocks'
 import {
@@ -23,8 +24,8 @@ import { serialQueueByKey } from '../base/serial-queue.ts'
 import { isPinMetadata, pinOf } from '../claims/pin-record.ts'
 import { recordOfView } from '../claims/trees.ts'
 import type { Shell } from '../shell/shell.ts'
+import type { Siblings } from '../shell/subsystems.ts'
 import { setPinRef } from './pin-updates.ts'
-import type { Siblings } from './siblings.ts'
 
 type LeaseRenewalDeps = Pick<
   Shell,

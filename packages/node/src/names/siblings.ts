@@ -1,40 +1,33 @@
 /**
- * Siblings: the other nodes of a public network that have this node's encryption key, whether they still run
- * or were lost. This node finds their keys in the escrow, and then treats their names as its own. Its own
- * name takes precedence over a sibling's, and siblings rank by id.
+ * Siblings: the other nodes that have this node's encryption key, whether they still run or were lost. Where
+ * each person owns their data, this node finds their keys in the escrow, and then treats their names as its
+ * own. Its own name takes precedence over a sibling's, and siblings rank by id.
  */
 import { KEYS_BUCKET, type PeerId } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import { cryptoOf, type Identity } from '../home/identity.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { NodeRefs } from '../shell/subsystems.ts'
+import { type NodeRefs, SIBLINGS_MAX, type Siblings } from '../shell/subsystems.ts'
 import { escrowOf, readSiblings, saveSibling } from './key-escrow.ts'
 
-type SiblingsDeps = Pick<Shell, 'id' | 'home' | 'network' | 'refs' | 'secrets' | 'nameOf' | 'log'>
-
-/** Each sibling costs one more read for a name that this node does not own. */
-const SIBLINGS_MAX = 32
-
-export interface Siblings {
-  /** Their keys, in order of precedence. */
-  signers(): readonly Claimer[]
-  /**
-   * Looks for new siblings, and deposits this node's key if it is missing. Does nothing without an encryption
-   * key, or outside a public network. @throws TOO_FEW_REPLICAS
-   */
-  exchangeKeys(): Promise<void>
-}
+type SiblingsDeps = Pick<
+  Shell,
+  'id' | 'home' | 'network' | 'refs' | 'secrets' | 'quotas' | 'transport' | 'nameOf' | 'log'
+>
 
 const signerOf = (key: Identity): Claimer => ({ id: key.id, crypto: cryptoOf(key), shared: false })
 const sorted = (signers: Claimer[]): Claimer[] => signers.sort((a, b) => (a.id < b.id ? -1 : 1))
 
-export async function openSiblings(shell: SiblingsDeps): Promise<Siblings> {
-  const { personal } = shell.network
-  let signers = personal ? sorted((await readSiblings(shell.home.path)).map(signerOf)) : []
+export async function openSiblings(
+  { home, network: { personal } }: Pick<Shell, 'home' | 'network'>,
+  getShell: () => SiblingsDeps
+): Promise<Siblings> {
+  let signers = personal ? sorted((await readSiblings(home.path)).map(signerOf)) : []
   return {
     signers: () => signers,
     async exchangeKeys() {
+      const shell = getShell()
       const [secret] = await shell.secrets()
       if (!personal || secret === undefined) return
       const escrow = escrowOf(shell, secret)
@@ -45,10 +38,11 @@ export async function openSiblings(shell: SiblingsDeps): Promise<Siblings> {
           shell.log('warn', `${key.id} is ignored: ${SIBLINGS_MAX} other nodes have the same encryption key`)
           continue
         }
-        await saveSibling(shell.home.path, key)
+        await saveSibling(home.path, key)
         signers = sorted([...signers, signerOf(key)])
         shell.log('info', `${shell.nameOf(key.id)} has the same encryption key: its names can be used here`)
       }
+      if (signers.length > 0) await shell.quotas?.exchangeSiblings(shell.transport.connectedPeers())
       if (!keys.some(({ id }) => id === shell.id)) await escrow.deposit()
     }
   }

@@ -1,9 +1,18 @@
 /**
- * A holder's account of each owner. A block is charged once to every owner with a live claim on it. Each
+ * A holder's account of each owner. A block is charged once to every person with a live claim on it. Each
  * write of the store is followed by a look at its blocks, so an ended claim frees quota at once. Looks and
  * the steps of a recount run one at a time, and therefore count nothing twice.
  */
-import { type BlockKey, chargeOf, createLru, type PeerId, SLOTS, slotOf } from '@cairn/core'
+import {
+  type BlockKey,
+  chargeOf,
+  createLru,
+  type PeerId,
+  type Persons,
+  payersAmong,
+  SLOTS,
+  slotOf
+} from '@cairn/core'
 import type { BlockHead, Store } from '@cairn/store'
 import { serialQueue } from '../base/serial-queue.ts'
 import { blocksIn, ownerOf } from '../blocks/owners.ts'
@@ -43,7 +52,7 @@ interface Count extends Balances {
   isHeld(slot: number): boolean
 }
 
-export function createAccounts(store: Store, claimantsMax = CLAIMANTS_MAX): Accounts {
+export function createAccounts(store: Store, persons: Persons, claimantsMax = CLAIMANTS_MAX): Accounts {
   const serial = serialQueue()
   const owners = createLru<string, PeerId>({ max: claimantsMax })
   /** The blocks that are being written, with the charge that the counts include. */
@@ -60,7 +69,7 @@ export function createAccounts(store: Store, claimantsMax = CLAIMANTS_MAX): Acco
       owners.set(claimant, owner)
       found.add(owner)
     }
-    return { owners: found, bytes: chargeOf(head.size) }
+    return { owners: payersAmong(persons, found), bytes: chargeOf(head.size) }
   }
   const chargesFor = async (keys: readonly BlockKey[]): Promise<Charge[]> => {
     const charges: Charge[] = []

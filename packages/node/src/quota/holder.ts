@@ -1,4 +1,5 @@
 /** A holder's side of the quota: admits pushed blocks by core's `overQuota`, and keeps its accounts fresh. */
+
 import { setTimeout as delay } from 'node:timers/promises'
 import {
   actingHolders,
@@ -15,6 +16,7 @@ import { attempt } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Quotas } from '../shell/subsystems.ts'
 import { type Accounts, addTo, type Balances } from './accounts.ts'
+import type { KnownPersons } from './persons.ts'
 
 type Ports = Pick<Shell, 'id' | 'core' | 'during' | 'log'>
 
@@ -25,17 +27,30 @@ const PAUSE_FACTOR = 20
 /** The longest that a request waits for a recount, ms: below the timeout of a query. */
 const RECOUNT_WAIT_MS = 1_000
 
+interface HolderParts {
+  accounts: Accounts
+  known: KnownPersons
+  rules: SeatRules
+}
+
 export interface HolderQuotas extends Pick<Quotas, 'admit'> {
   /** An owner's charge in the slots of this holder. Undefined until they have been counted. */
   chargedTo(owner: PeerId): Promise<number | undefined>
 }
 
-export function createHolderQuotas(shell: () => Ports, accounts: Accounts, rules: SeatRules): HolderQuotas {
+export function createHolderQuotas(
+  shell: () => Ports,
+  { accounts, known, rules }: HolderParts
+): HolderQuotas {
   const isHeld = (slot: number): boolean => {
     const { id, core } = shell()
     return actingHolders(core.holders, slot, core.config.replicas).includes(id)
   }
-  const refresh = refresher(shell, () => accounts.recount(isHeld))
+  const refresh = refresher(
+    shell,
+    () => shell().core.holders.version + known.version(),
+    () => accounts.recount(isHeld)
+  )
   /** Admitted, and not yet stored. */
   const reserved = new Map<PeerId, number>()
   const withReserved = (kind: keyof Balances) => {
@@ -80,8 +95,15 @@ export function createHolderQuotas(shell: () => Ports, accounts: Accounts, rules
   }
 }
 
-/** Returns a function that starts a recount if one is due, and waits briefly for it. */
-function refresher(shell: () => Ports, recount: () => Promise<void>): () => Promise<unknown> {
+/**
+ * Returns a function that starts a recount if one is due, and waits briefly for it.
+ * @param currentVersion rises with each change that a recount depends on
+ */
+function refresher(
+  shell: () => Ports,
+  currentVersion: () => number,
+  recount: () => Promise<void>
+): () => Promise<unknown> {
   let last = { version: -1, earliestMs: 0, latestMs: 0 }
   let waiting: Promise<unknown> | undefined
   const run = async (version: number): Promise<void> => {
@@ -92,7 +114,7 @@ function refresher(shell: () => Ports, recount: () => Promise<void>): () => Prom
     waiting = undefined
   }
   return async () => {
-    const { version } = shell().core.holders
+    const version = currentVersion()
     if (performance.now() >= (version === last.version ? last.latestMs : last.earliestMs))
       waiting ??= Promise.race([shell().during(run(version)), delay(RECOUNT_WAIT_MS, 0, { ref: false })])
     await waiting

@@ -29,6 +29,7 @@ import type {
   NodeRefs,
   Quotas,
   Reads,
+  Siblings,
   Uploads,
   WallClock
 } from './subsystems.ts'
@@ -47,6 +48,7 @@ export interface Shell {
   readonly crypto: Crypto
   /** Signs the claims of refs. */
   readonly claimer: Claimer
+  readonly siblings: Siblings
   /** The secrets of the encrypted buckets that this node serves. */
   readonly secrets: () => Promise<readonly Uint8Array[]>
   readonly core: Core

@@ -112,7 +112,23 @@ export interface Uploads {
   held(): { puts: number; bytes: number }
 }
 
+/** Each sibling costs one more read for a name that this node does not own. */
+export const SIBLINGS_MAX = 32
+
+/** The other nodes that have this node's encryption key. */
+export interface Siblings {
+  /** Their keys, in order of precedence. */
+  signers(): readonly Claimer[]
+  /**
+   * Looks for new siblings, and deposits this node's key if it is missing. Does nothing without an encryption
+   * key, or unless each person owns their data. @throws TOO_FEW_REPLICAS
+   */
+  exchangeKeys(): Promise<void>
+}
+
 export interface Quotas {
+  /** Proves this node's siblings to these peers, and learns theirs. Never rejects. */
+  exchangeSiblings(peers: readonly PeerId[]): Promise<void>
   /** Reasons for refusing pushed blocks. The others count against their owners until `release`. */
   admit(entries: readonly Entry[]): Promise<{ refused: Map<BlockKey, string>; release(): void }>
   /** This node's own quota, without and with its usage. */

@@ -1,0 +1,70 @@
+/** The exchange of proofs from which holders learn the nodes of each person (core's `seats/persons.ts`). */
+import {
+  type Decoded,
+  fixed,
+  linkSiblings,
+  list,
+  type PeerId,
+  type Persons,
+  peerIdCodec,
+  SIGNATURE_BYTES,
+  siblingStatement,
+  struct
+} from '@cairn/core'
+import { asCairnError } from '../base/errors.ts'
+import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
+import type { Shell } from '../shell/shell.ts'
+import { type Quotas, SIBLINGS_MAX } from '../shell/subsystems.ts'
+
+export type PersonsDeps = QueryDeps & Pick<Shell, 'network' | 'crypto' | 'siblings'>
+
+const proofsCodec = list(struct({ id: peerIdCodec, signature: fixed(SIGNATURE_BYTES) }), SIBLINGS_MAX)
+const SIBLINGS = { subject: 'siblings', request: proofsCodec, response: proofsCodec }
+type Proofs = Decoded<typeof proofsCodec>
+
+export interface KnownPersons extends Pick<Quotas, 'exchangeSiblings'> {
+  readonly persons: Persons
+  /** Changes whenever `persons` does. */
+  version(): number
+}
+
+export function createPersons(shell: () => PersonsDeps, parts: Pick<Shell, 'rpcHandlers'>): KnownPersons {
+  const persons: Persons = new Map()
+  let version = 0
+  let signed: Proofs = []
+  const ownProofs = (): Proofs => {
+    const { id: self, network, siblings } = shell()
+    const signers = siblings.signers()
+    if (signed.length !== signers.length) {
+      const statement = siblingStatement(network.id, self)
+      signed = signers.map(({ id, crypto }) => ({ id, signature: crypto.sign(statement) }))
+    }
+    return signed
+  }
+  const learn = (node: PeerId, proofs: Proofs): void => {
+    const { network, crypto } = shell()
+    const statement = siblingStatement(network.id, node)
+    if (!proofs.every(({ id, signature }) => crypto.verify(id, statement, signature))) return
+    const siblings = proofs.map(({ id }) => id)
+    if (linkSiblings(persons, node, siblings)) version++
+  }
+  serveQuery(parts, SIBLINGS, (theirs, from) => {
+    learn(from, theirs)
+    return ownProofs()
+  })
+  const exchange = async (peers: readonly PeerId[]): Promise<void> => {
+    learn(shell().id, ownProofs())
+    const { answers } = await queryNodes(shell(), SIBLINGS, ownProofs(), peers)
+    for (const [peer, theirs] of answers) learn(peer, theirs)
+  }
+  return {
+    persons,
+    version: () => version,
+    exchangeSiblings: (peers) =>
+      exchange(peers).catch((error: unknown) => {
+        const { code, message } = asCairnError(error)
+        if (code !== 'UNREACHABLE')
+          shell().log('warn', `could not exchange the proofs of siblings: ${message}`)
+      })
+  }
+}
