@@ -19,6 +19,7 @@ import { countChanges, summaryOf, summaryText } from '../trees/backup-summary.ts
 import { blocksOf } from '../trees/dag.ts'
 import type { FileSelection } from '../trees/file-selection.ts'
 import { checkClock } from './backup-clock.ts'
+import { confirmPhrase, remindOfPhrase } from './backup-phrase.ts'
 import { type BackupFlags, checkHasFiles, defaultRetention, type Plan, planRun } from './backup-plan.ts'
 import { type Pruning, prune } from './backup-prune.ts'
 import { type PutFlags, type PutOutcome, putSources } from './put.ts'
@@ -35,7 +36,9 @@ export async function backUp(
     await checkClock(session)
     const plan = await planRun(session, paths, flags)
     await checkHasFiles(plan)
-    const { exit, pruning } = await save(session, plan)
+    await remindOfPhrase(session)
+    const put = { ...plan.put, onEncrypt: () => confirmPhrase(session) }
+    const { exit, pruning } = await save(session, { ...plan, put })
     outcome = 'backup saved, but old states were not removed'
     if (pruning !== undefined) await prune(session, pruning)
     return exit

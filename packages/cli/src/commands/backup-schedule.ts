@@ -1,4 +1,5 @@
 /** `cairn backup schedule|unschedule|publish`: the work that a node does for backups in the background. */
+
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { putFacts } from '@cairn/client'
@@ -19,6 +20,7 @@ import { backupRef, readBackupRecord, withBackupRecord } from '../trees/backup-r
 import { latestState, statesOf } from '../trees/backup-states.ts'
 import { selectFiles } from '../trees/file-selection.ts'
 import { type Sources, sourcesOf, walkSources } from '../trees/sources.ts'
+import { confirmPhrase } from './backup-phrase.ts'
 import { type BackupFlags, flagsOf } from './backup-plan.ts'
 
 /** The most entries that a new schedule searches for hidden ones, so that it returns at once. */
@@ -40,7 +42,8 @@ export async function schedule(session: Session, inputs: string[], command: Comm
   // Create the key now, while the user can see the warning about its recovery phrase.
   const isRunning = (await readRunning(home)) !== undefined
   const encrypt = flags.encrypt ?? session.settings.encrypt
-  if (isRunning || encrypt !== undefined) await encryptionFor(session, { encrypt })
+  const isKnown = isRunning || encrypt !== undefined
+  if (isKnown && (await encryptionFor(session, { encrypt })).encrypt) await confirmPhrase(session)
   const { name } = flags
   const ref = isRunning ? await backupRef(await session.client(), name, session.signal) : undefined
   const remembered = (await readBackupRecord(ref?.metadata, await readSecret(home))).settings

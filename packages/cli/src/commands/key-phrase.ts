@@ -4,7 +4,7 @@ import { buffer } from 'node:stream/consumers'
 import { decodeText } from '@cairn/blocks'
 import type { Command } from 'commander'
 import { keyNames, readSeed } from '../session/keys.ts'
-import { ownSecret, writeSecret } from '../session/secret.ts'
+import { markPhraseSeen, ownSecret, writeSecret } from '../session/secret.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { readText } from '../session/text-file.ts'
 import { depositKey, renewAfterRecovery } from './key-leases.ts'
@@ -35,16 +35,20 @@ export function addPhrase(key: Command, program: Program): void {
     .action(act(program, recover))
 }
 
+export function phraseText(phrase: string): string {
+  const words = phrase.split(' ')
+  return Array.from({ length: words.length / WORDS_IN_LINE }, (_, i) =>
+    words.slice(i * WORDS_IN_LINE, (i + 1) * WORDS_IN_LINE).join(' ')
+  ).join('\n')
+}
+
 async function showPhrase(session: Session): Promise<void> {
   const { home, out } = session
   const { phraseOf } = await import('@cairn/client')
   const { secret } = await ownSecret(home)
   const phrase = phraseOf(secret)
-  const words = phrase.split(' ')
-  const lines = Array.from({ length: words.length / WORDS_IN_LINE }, (_, i) =>
-    words.slice(i * WORDS_IN_LINE, (i + 1) * WORDS_IN_LINE).join(' ')
-  )
-  out.result({ phrase, secret: Buffer.from(secret).toString('hex') }, () => lines.join('\n'))
+  out.result({ phrase, secret: Buffer.from(secret).toString('hex') }, () => phraseText(phrase))
+  await markPhraseSeen(home)
   out.info('Write these words down in order. Anyone who has them can read your encrypted data.')
   await depositKey(session)
   const others = await foreignKeys(home, secret)

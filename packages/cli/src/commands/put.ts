@@ -46,6 +46,8 @@ export interface PutFlags extends SelectionFlags, ReportFlags {
   replicas?: number
   /** Without a name: the pin's label, instead of the file name. */
   title?: string
+  /** Called before anything is sent, if the content will be encrypted. */
+  onEncrypt?(): Promise<void>
   /** With a name: returns its final metadata, once the content is stored. */
   amend?(metadata: Ref['metadata'], update: RefUpdate, selection: FileSelection): Promise<Ref['metadata']>
 }
@@ -117,6 +119,7 @@ export async function putSources(
   const { out } = session
   const flags = { ...omitUndefined({ replicas: session.settings.replicas }), ...putFlags }
   const { encrypt, isNewlyEncrypted } = await encryptionFor(session, flags)
+  if (encrypt) await flags.onEncrypt?.()
   const client = await session.client()
   const startedMs = performance.now()
   const selected = selectFiles(flags, sources.root)

@@ -3,7 +3,7 @@
  * read without it.
  */
 import { randomBytes } from 'node:crypto'
-import { open, readFile, writeFile } from 'node:fs/promises'
+import { open, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { SECRET_BYTES } from '@cairn/blocks'
 import { CairnError, equalBytes } from '@cairn/core'
@@ -13,6 +13,8 @@ import { makeKeysFolder } from './keys.ts'
 import { ifExists } from './text-file.ts'
 
 const secretFile = (home: string): string => join(home, 'keys', 'secret')
+/** An empty file that exists from the creation of the key until the user has seen its phrase. */
+const unseenFile = (home: string): string => join(home, 'keys', 'phrase-unseen')
 
 /** Undefined if there is no key yet. @throws CairnError BAD_CONFIG */
 export async function readSecret(home: string): Promise<Uint8Array | undefined> {
@@ -83,7 +85,16 @@ export async function ownSecret(home: string): Promise<{ secret: Uint8Array; isN
   if (existing !== undefined) return { secret: existing, isNew: false }
   const secret = new Uint8Array(randomBytes(SECRET_BYTES))
   await writeSecret(home, secret)
+  await writeFile(unseenFile(home), '', { mode: 0o600 })
   return { secret, isNew: true }
+}
+
+export async function isPhraseUnseen(home: string): Promise<boolean> {
+  return (await ifExists(readFile(unseenFile(home)))) !== undefined
+}
+
+export async function markPhraseSeen(home: string): Promise<void> {
+  await rm(unseenFile(home), { force: true })
 }
 
 /** Creates the key on first use, and warns before anything is encrypted that its loss is final. */
