@@ -1,7 +1,7 @@
 // limit: 300 s
 // beside others
 /** Share links that one node makes, and another serves with its link server. */
-import { CairnError, createClient, parseLink } from '@cairn/client'
+import { CairnError, createClient, type Link, parseLink } from '@cairn/client'
 import { TESTNET_RULES } from '@cairn/core'
 import { serveLinks } from '@cairn/gateway'
 import { type CairnNode, createNode, type NodeOptions } from '@cairn/node'
@@ -38,7 +38,7 @@ async function withPair(create: NonNullable<NodeOptions['create']>, use: (pair: 
       server,
       get: (url, init) => fetch(links.localUrl + url.replace(links.url, ''), init),
       async read(url, path) {
-        const { cid, secret } = parseLink(url) ?? assert.unreachable()
+        const { cid, secret } = parseLink(url) as Link
         const guest = createClient({ files: links.localUrl, secrets: [secret] })
         return await (await guest.get(`${cid}/${path}`)).text()
       }
