@@ -7,10 +7,11 @@ import { GOSSIP_LIMITS } from '../base/limits.ts'
 import { pick, type Random } from '../base/random.ts'
 import { isOnline, type Member, type MemberMetadata, type MemberState } from './member.ts'
 import type { Gossip } from './messages.ts'
+import { isBehindNat } from './nat-record.ts'
 import type { RoundTrips } from './round-trips.ts'
 import type { Rumours } from './rumour.ts'
 import type { Suspicion } from './suspicion.ts'
-import type { Table } from './table.ts'
+import type { Known, Table } from './table.ts'
 
 export interface KeptMember {
   id: PeerId
@@ -170,10 +171,16 @@ export function onlineCount(state: Membership): number {
 
 /**
  * Whether an absent member is expected back, however long that takes. Strangers come and go, so without a
- * roster a member waits for them only while it is alone: its own line may be the cause.
+ * roster a member waits for them only while it is cut off from the network at large.
  */
 export function isAwaited(state: Membership, id: PeerId): boolean {
-  return state.isOnRoster?.(id) ?? onlineCount(state) === 1
+  return state.isOnRoster?.(id) ?? isCutOff(state)
+}
+
+/** It is alone, or with other homes to which it has kept a path. Nobody else can find such a group again. */
+function isCutOff(state: Membership): boolean {
+  const { online, known } = state.table
+  return onlineCount(state) === 1 || online.every((id) => isBehindNat((known.get(id) as Known).member))
 }
 
 export function send(state: Membership, to: PeerId, message: Gossip): void {
