@@ -1,5 +1,13 @@
 /** Status and result types of a node, shared by the embedded API and the HTTP client. */
-import type { FaultKind, Member, MirrorPhase, OwnerQuota, PeerId, SeatProspect } from '@cairn/core'
+import type {
+  FaultKind,
+  Member,
+  MirrorPhase,
+  OwnerQuota,
+  PeerId,
+  PersonUsage,
+  SeatProspect
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
 export type * from './fsck-api.ts'
@@ -281,11 +289,14 @@ export interface NodeStatus extends Safety {
   leaseMs?: number | undefined
   /** Present while the node's clock is provably behind. */
   clockProblem?: ClockProblem | undefined
-  /** Absent unless the network is private, and up to release 0.3.0. */
+  /** Absent unless nodes join by invite, and up to release 0.3.0. */
   protocol?: ProtocolStatus | undefined
-  /** In a public network: whether the copies on this node count, and how much its user may store. */
+  /** In a public network: whether the copies on this node count. */
   seat?: SeatProspect | undefined
+  /** Where each person owns their data: how much this node's user may store. */
   quota?: OwnerQuota | undefined
+  /** In a network of friends: the space that each person offers and uses. */
+  people?: PersonUsage[] | undefined
 }
 
 /** A node's clock is behind, as after a boot in 1970. The node refuses whatever depends on the date. */
@@ -298,7 +309,7 @@ export interface ClockProblem {
 }
 
 export interface QuotaCheck {
-  /** The unused quota. Only a public network has one. */
+  /** The unused quota. There is one only where each person owns their data. */
   freeBytes?: number | undefined
   /** The least that the checked blocks and the earlier ones would use of it. */
   neededBytes: number
@@ -408,6 +419,8 @@ export interface UsageReport {
   stored?: { nodes: number; bytes: number; savedBytes: number }
   /** The unclaimed blocks on the answering node, which await collection. Absent up to release 0.2.0. */
   garbage?: { blocks: number; bytes: number }
+  /** In a network of friends: the space that each person offers and uses. */
+  people?: PersonUsage[] | undefined
 }
 
 /** Results of one holder's storage challenges. */

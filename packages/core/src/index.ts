@@ -399,6 +399,15 @@ export {
   walkerAmong,
   withVerified
 } from './safety/walks.ts'
+export {
+  type FairShare,
+  fairShares,
+  offersOf,
+  type PersonUsage,
+  personName,
+  personUsageText,
+  shareOf
+} from './seats/fair-share.ts'
 export type { OwnedCopy } from './seats/messages.ts'
 export { mayHaveLostLease } from './seats/own-lease.ts'
 export { estimateUsage, freeQuota, type OwnerQuota, quotaExceeded, quotaText } from './seats/owner-quota.ts'
@@ -409,6 +418,7 @@ export {
   chargeOf,
   eventualQuota,
   isQuotaRefusal,
+  overFairShare,
   overQuota,
   type QuotaContext,
   quotaOf,

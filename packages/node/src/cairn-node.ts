@@ -232,7 +232,7 @@ async function renewLeases(
   { keys = [], offlineOnly = false, adopt }: LeaseRenewalRequest
 ): Promise<LeaseRenewal> {
   shell.usable()
-  if (shell.network.genesis === undefined) {
+  if (!shell.network.personal) {
     throw new CairnError('BAD_REQUEST', 'only public networks have leases', {
       hint: 'in this network data is kept until it is removed'
     })
@@ -282,7 +282,8 @@ function pinsApi(
     },
     async usage(options) {
       const report = await usageOf(shell, await chargedRefs(shell, siblings.signers()), options)
-      return { ...report, stored: await storedTotals(shell) }
+      const [stored, shares] = await Promise.all([storedTotals(shell), shell.quotas?.report()])
+      return { ...report, stored, ...(shares?.people && { people: shares.people }) }
     }
   }
 }
@@ -355,9 +356,9 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
     connection: () => connectivityOf(shell),
     async status({ without, foretell } = {}) {
       await shell.summariesDelivered() // otherwise a put from a moment ago would not be counted
-      const [report, quota, clockProblem] = await Promise.all([
+      const [report, measured, clockProblem] = await Promise.all([
         safety.assess(lost(without), foretell),
-        shell.quotas?.measure(),
+        shell.quotas?.report(),
         shell.wallClock.problem()
       ])
       const all = listedNodes(shell) // after the survey, during which a node may have been declared dead
@@ -380,7 +381,7 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
         protocol: protocolStatus(shell),
         leaseMs: leaseHereMs(core),
         ...(clockProblem && { clockProblem }),
-        ...(quota && { seat: seatHere(core), quota })
+        ...(measured && { seat: seatHere(core), ...measured })
       }
     },
     async statusOf(root, { replicas, without, ...options } = {}) {

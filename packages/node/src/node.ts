@@ -159,7 +159,8 @@ async function start(
   warnIfIgnored(options, known, notices)
   const { credentials, addresses: input } = joinNetwork.credentials(created, options.join)
   const expected = { hasNetworkId: credentials.id !== undefined, isDiscovering: options.mdns === true }
-  const settings = await resolveSettings(options, { home, notes: notices, isPublic: isPublic(credentials) })
+  const isPersonal = credentials.personal === true || isPublic(credentials)
+  const settings = await resolveSettings(options, { home, notes: notices, isPersonal })
   const members = await savedMembers(home, notices)
   const syncedAccess = await home.syncedAccess()
   const events = broadcast<NodeEvent>((count) => {
@@ -280,7 +281,8 @@ async function start(
   const directory = { joined: settings.expectsDirectory === true }
   const refOptions = { ...refFiles.options, shared: claimer.shared ? claimer.id : undefined, directory }
   const founds = known === undefined && created !== undefined
-  if (founds && !network.open) await home.saveLevel(network.id, LEVEL_MAX)
+  // A network of friends has never had a lower level.
+  if (!network.open && (founds || network.personal)) await home.saveLevel(network.id, LEVEL_MAX)
   const core = coreOf({ options, settings, network, home, transport, disk, crypto, refs: refOptions, founds })
   await home.saveSettings({ ...settings, listen: stableListen(settings.listen, transport.ports()) })
   if (known === undefined && !joins) await Promise.all([compression.initialize(), minCopies.initialize()])

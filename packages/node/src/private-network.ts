@@ -8,7 +8,7 @@ import type { PrivateAdmission } from './net/private-handshake.ts'
 import { type ExclusionDeps, ownExclusion } from './shell/exclusion.ts'
 import type { Shell } from './shell/shell.ts'
 
-type PrivateNetworkDeps = Pick<Shell, 'claimer' | 'refs'>
+type PrivateNetworkDeps = Pick<Shell, 'network' | 'refs'>
 
 /** The wait for an answer from the nodes that a restarted node was told to join, ms. */
 const ANSWER_MS = 1_000

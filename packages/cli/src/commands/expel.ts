@@ -1,6 +1,6 @@
 /** `cairn expel`: removes a node from a private network for good, and replaces the network secret. */
 import type { Client, Expulsion, Revocation, RevocationOptions } from '@cairn/client'
-import { CairnError } from '@cairn/core'
+import { CairnError, hasOneOwner } from '@cairn/core'
 import type { Command } from 'commander'
 import { safe } from '../output/format.ts'
 import { confirm } from '../session/confirm.ts'
@@ -12,7 +12,7 @@ export function addExpel(root: Command, program: Program): void {
     .argument('<NAME|ID>', 'a node that `cairn peers` lists, online or not')
     .summary('remove a node for good and change the secret')
     .description(
-      'Removes a stolen or untrusted node from a private network for good, and replaces the network secret ' +
+      'Removes a stolen or untrusted node from a network by invite for good, and replaces its secret ' +
         'while the other nodes keep serving. Its data directory and all earlier invites stop working, and ' +
         'its copies are repaired. An offline node gets the new secret when it meets another; until then ' +
         'it still trusts the expelled one. Lists the S3 keys that the node knew: replace them. Run it ' +
@@ -32,17 +32,22 @@ async function expel(session: Session, node: string, command: Command): Promise<
   const { out, signal } = session
   const client = await session.firstClient()
   const done = await withConsent(session, command, (options) => client.expel(node, { ...options, signal }))
-  const s3Keys = await knownKeys(session, client, done)
+  const isShared = hasOneOwner((await client.node()).network)
+  const s3Keys = isShared ? await knownKeys(session, client, done) : []
   const what =
     done.earlierMs === undefined ? 'and replaced the network secret' : 'earlier; nothing was changed'
   out.report({ ...done, expelled: true, s3Keys: s3Keys ?? null }, () =>
     [
       `Expelled ${safe(done.name)} (${done.id}) ${what}.`,
       remainingText(done),
-      ...(s3Keys === undefined ? [] : keysText(s3Keys))
+      ...(s3Keys === undefined || !isShared ? [] : keysText(s3Keys))
     ].join('\n')
   )
   warnOfUnconfirmed(session, done, 'the expelled node and old invites')
+  if (!isShared) {
+    out.info('Its data stays. Its owner can join again with a new invite, and recover it with the phrase.')
+    return
+  }
   out.info('It keeps the blocks on its disk. Also replace any API token or encryption key that it held.')
   out.info('Its own token and all sign-ins have ended. Revoke tokens that you do not know: cairn token ls')
 }

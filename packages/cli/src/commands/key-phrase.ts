@@ -20,7 +20,7 @@ export function addPhrase(key: Command, program: Program): void {
     .description(
       'Print the recovery phrase of this data directory. On a new machine, cairn key recover uses it to ' +
         'restore the encryption key and, through it, the keys of cairn key new. Anyone with the phrase ' +
-        'can read your encrypted data and, in a public network, change your names. ' +
+        'can read your encrypted data and, in a friends or public network, change your names. ' +
         'If you lose both the phrase and this data directory, nobody can.'
     )
     .action(act(program, showPhrase))
@@ -29,8 +29,8 @@ export function addPhrase(key: Command, program: Program): void {
     .argument('[FILE]', 'file with the 24 words, or - for stdin', '-')
     .summary('restore the encryption key from its recovery phrase')
     .description(
-      'Restore the encryption key. In a public network this node can then also update and remove the names ' +
-        'and pins of your other nodes, lost or not, and it renews their leases.'
+      'Restore the encryption key. In a friends or public network this node can then also update and ' +
+        'remove the names and pins of your other nodes, lost or not, and it renews any leases.'
     )
     .action(act(program, recover))
 }

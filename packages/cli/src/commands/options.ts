@@ -40,6 +40,7 @@ const PID_MAX = 2 ** 22
 
 export interface StartOptions extends RuleFlags {
   open?: boolean
+  friends?: boolean
   local?: boolean
   detach?: boolean
   join?: string
@@ -265,9 +266,8 @@ export async function creation(session: Session, command: Command): Promise<Pick
   const flags = command.opts<StartOptions>()
   const replicas = setting(session, command, 'replicas')
   const rules = rulesOf(flags)
-  return {
-    create: { open: flags.open === true || rules !== undefined, ...omitUndefined({ replicas, rules }) }
-  }
+  const open = flags.open === true || rules !== undefined
+  return { create: { open, ...omitUndefined({ personal: flags.friends, replicas, rules }) } }
 }
 
 export const RETAINED_MAX = 16

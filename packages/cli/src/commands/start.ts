@@ -1,7 +1,7 @@
 /** `cairn start`: run a node. The first start creates a network; later starts rejoin it. */
 
 import { CairnError } from '@cairn/core'
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { bootstrap, refuseIfLeft, requireNetwork } from '../local/bootstrap.ts'
 import { findRejoining, inviteIn } from '../local/find-network.ts'
 import { refuseOtherUser } from '../local/home-owner.ts'
@@ -21,6 +21,14 @@ export function addStart(root: Command, program: Program): void {
         'directory it creates a private network that others join by invite, or joins one with --join. ' +
         'Later starts rejoin the same network. With CAIRN_S3_ACCESS_KEY, CAIRN_S3_SECRET_KEY and ' +
         'CAIRN_S3_BUCKETS it serves S3, and creates that key and those buckets.'
+    )
+    .addOption(
+      new Option('--friends', 'create a network by invite in which each person owns their data').conflicts([
+        'open',
+        'public',
+        'testnet',
+        'rule'
+      ])
     )
     .option('--open', "create an open network: anyone who knows a node's address can join")
     .option('--public', 'create a public network, whose nodes need not trust each other')
@@ -45,8 +53,8 @@ export function addStart(root: Command, program: Program): void {
     act(
       program,
       async (session, command: Command) => {
-        const { open, join, ...flags } = command.opts<StartOptions>()
-        const creationFlag = open === true ? '--open' : rulesOf(flags) && '--public'
+        const { join, ...flags } = command.opts<StartOptions>()
+        const creationFlag = creationFlagIn(flags)
         if (creationFlag !== undefined && join !== undefined) {
           throw new CairnError(
             'BAD_REQUEST',
@@ -72,6 +80,11 @@ export function addStart(root: Command, program: Program): void {
       { logFile: logFileOf }
     )
   )
+}
+
+function creationFlagIn(flags: StartOptions): string | undefined {
+  if (flags.friends) return '--friends'
+  return flags.open ? '--open' : rulesOf(flags) && '--public'
 }
 
 /** Whether a new data directory creates a network or joins one. */

@@ -1,4 +1,5 @@
 /** `cairn status`: health verdict, reason and figures for the network or for one CID. */
+
 import type { DiskStatus, Forecast, NodeStatus, Safety, Usage } from '@cairn/client'
 import { quotaText, seatText } from '@cairn/core'
 import type { Command } from 'commander'
@@ -6,6 +7,7 @@ import { forecastText } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
 import { count, duration, plural, safe, size, table } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
+import { peopleLines } from '../output/people.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { settledStatus } from '../session/settled-status.ts'
 import { resolveState } from '../trees/backup-states.ts'
@@ -110,6 +112,7 @@ function networkText(out: Output, seen: NodeStatus): string {
     `  walk     ${walkText(seen, Date.now())}`,
     ...(seen.seat === undefined ? [] : [`  seat     ${seatText(seen.seat, duration)}`]),
     ...(seen.quota === undefined ? [] : [`  quota    ${quotaText(seen.quota)}`]),
+    ...peopleLines(seen.people).map((line) => `  person   ${line}`),
     ...(seen.leaseMs === undefined ? [] : [`  lease    ${leaseText(seen.leaseMs)}`]),
     ...(seen.forecast === undefined ? [] : [`  forecast ${lastForecastText(seen.forecast, Date.now())}`])
   ].join('\n')

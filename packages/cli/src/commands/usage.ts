@@ -1,7 +1,9 @@
 /** `cairn usage`: storage used by each name and pin, grouped by owner, and the space that removal frees. */
+
 import type { NameUsage, UsageReport } from '@cairn/client'
 import type { Command } from 'commander'
 import { count, plural, safe, size, table } from '../output/format.ts'
+import { peopleLines } from '../output/people.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
 /** Characters of an owner's id shown in the table: enough to tell owners apart. */
@@ -15,7 +17,8 @@ export function addUsage(root: Command, program: Program): void {
       'Show storage use, counting each block once regardless of copies. SIZE is everything a name or pin ' +
         'references. OWN is the part that nothing else references, which removing it would free. The ' +
         'last lines show what deduplication and compression save. The figures of a busy bucket are ' +
-        'approximate until its recent writes are merged.'
+        'approximate until its recent writes are merged. In a network of friends, it also shows the space ' +
+        'that each person offers and uses, with all copies.'
     )
     .action(act(program, usage))
 }
@@ -26,13 +29,14 @@ async function usage({ out, signal, ...session }: Session): Promise<void> {
   const names = [...report.names].sort((a, b) => order(a, b))
   if (out.json) {
     for (const one of names) out.result(one, () => '')
-    const { blocks, bytes, logicalBytes, stored, garbage } = report
+    const { blocks, bytes, logicalBytes, stored, garbage, people } = report
     out.result(
       {
         total: { names: names.length, blocks, bytes, logicalBytes },
         stored,
         owners: byOwner(names),
-        garbage
+        garbage,
+        people
       },
       () => ''
     )
@@ -79,9 +83,8 @@ function text(names: readonly NameUsage[], report: UsageReport): string {
   const waiting = garbage?.blocks
     ? [`awaiting collection on this node: ${size(garbage.bytes)}; to free it: cairn gc --now`]
     : []
-  return [table(columns, rows), ...owners, ...trashLine(names), ...waiting, total, ...savings(report)].join(
-    '\n'
-  )
+  const summary = [...owners, ...trashLine(names), ...waiting, total, ...savings(report)]
+  return [table(columns, rows), ...summary, ...peopleLines(report.people)].join('\n')
 }
 
 function savings({ bytes, logicalBytes, stored }: UsageReport): string[] {

@@ -1,6 +1,6 @@
-/** The lines that `start` and `join` add in a public network: space, seat, quota, and how others join. */
+/** The lines that `start` and `join` add among other persons: space, seat, quota, and how others join. */
 import { setTimeout as wait } from 'node:timers/promises'
-import { CairnError, quotaText, seatText } from '@cairn/core'
+import { CairnError, isPersonal, quotaText, seatText } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import { duration, size } from '../output/format.ts'
 
@@ -10,15 +10,16 @@ const POLL_MS = 50
 
 /** @param invites whether to print the command for other machines */
 export async function publicSummary(
-  node: Pick<CairnNode, 'standing' | 'stored' | 'invite'>,
+  node: Pick<CairnNode, 'network' | 'standing' | 'stored' | 'invite'>,
   { invites }: { invites: boolean }
 ): Promise<string[]> {
+  const offer = `  you offer  up to ${size(node.stored().capacity)} of this disk to others (--capacity)`
   const untilMs = performance.now() + SEATS_MS
   while (node.standing()?.seat.state === 'unknown' && performance.now() < untilMs) await wait(POLL_MS)
   const standing = node.standing()
-  if (standing === undefined) return []
+  if (standing === undefined) return isPersonal(node.network) ? [offer] : []
   return [
-    `  you offer  up to ${size(node.stored().capacity)} of this disk to others (--capacity)`,
+    offer,
     `  your quota ${quotaText(standing.quota)}`,
     `  seat       ${seatText(standing.seat, duration)}`,
     ...(invites ? joinLines(node) : [])

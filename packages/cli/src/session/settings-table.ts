@@ -78,7 +78,7 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
   },
   encrypt: {
     type: 'boolean',
-    without: 'only in a public network',
+    without: 'only in a friends or public network',
     about: 'Encrypt puts, uploads in the web UI, and buckets that S3 clients create',
     example: 'true'
   },

@@ -1,5 +1,5 @@
 /**
- * Renewal of names among siblings: nodes of a public network with the same encryption key, and through it
+ * Renewal of names among siblings: nodes that have the same encryption key, and through it
  * each other's node keys. A name keeps its owner. A lease belongs to the node that signed the claims, so a
  * sibling renews it by claiming the name's blocks as well. That needs nothing new of the holders, and the
  * blocks count against the quota of the node that renews.
@@ -26,7 +26,8 @@ export interface SiblingContext {
 }
 
 /** Many rounds fit into the shortest lease, so that some may fail. */
-export function siblingRoundMs(rules: SeatRules): number {
+export function siblingRoundMs(rules: SeatRules | undefined): number {
+  if (rules === undefined) return ROUND_MAX_MS
   return Math.min(ROUND_MAX_MS, Math.max(ROUND_MIN_MS, checkIntervalMs({ rules })))
 }
 

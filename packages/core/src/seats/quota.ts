@@ -3,10 +3,12 @@
  * is no global ledger: placement is uniform, so each holder sees a fair sample of an owner's blocks and
  * enforces its own share.
  */
+
 import { type PeerId, SLOTS } from '../base/block.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
 import { WEIGHT_QUANTUM_BYTES, weightOf } from '../placement/rendezvous.ts'
 import type { Seating } from '../placement/seating.ts'
+import type { FairShare } from './fair-share.ts'
 import type { SeatRules } from './rules.ts'
 
 /** The chunk size of a large file, the unit in which deviations are computed. */
@@ -101,10 +103,7 @@ function squareRoot(value: number): number {
 export function overQuota(context: QuotaContext, owner: PeerId, charge: number): string | undefined {
   const { seating, self, charged, rules, capacity } = context
   if (owner === self) return undefined
-  if ((charged.get(owner) ?? 0) + charge > localQuota(context, owner)) {
-    const megabytes = Math.floor(quotaOf(context, owner) / 1e6)
-    return `${QUOTA_REACHED} of ${megabytes} MB in this network`
-  }
+  if ((charged.get(owner) ?? 0) + charge > localQuota(context, owner)) return reached(quotaOf(context, owner))
   if (seating.members.has(owner)) return undefined
   let unseatedBytes = charge
   // An owner with more than a newcomer's quota stored the rest while it had a seat, as a lost machine did.
@@ -114,6 +113,19 @@ export function overQuota(context: QuotaContext, owner: PeerId, charge: number):
   const limit = (capacity * rules.newcomersPercent) / 100
   return unseatedBytes > limit ? NEWCOMER_SPACE_FULL : undefined
 }
+
+/** `overQuota` among friends, for a holder of this fraction of the slots. */
+export function overFairShare(
+  { share, charged }: Required<Pick<QuotaContext, 'share' | 'charged'>>,
+  { nodes, quotaBytes }: FairShare,
+  charge: number
+): string | undefined {
+  const bytes = nodes.reduce((sum, id) => sum + (charged.get(id) ?? 0), charge)
+  return bytes > withTolerance(quotaBytes * share) ? reached(quotaBytes) : undefined
+}
+
+const reached = (quotaBytes: number) =>
+  `${QUOTA_REACHED} of ${Math.floor(quotaBytes / 1e6)} MB in this network`
 
 /** Whether the failures of a block include a result of `overQuota`. */
 export function isQuotaRefusal(reason = ''): boolean {

@@ -6,11 +6,17 @@ export interface NodeOptions {
   /** The data directory, which holds the node's identity, settings and blocks. `:memory:` is for tests. */
   home: string
   /**
-   * Creates a network with this replication factor. It is private unless `open` is set. With `rules`, such as
-   * `SEAT_RULES`, it is permissionless.
+   * Creates a network with this replication factor. It is private by default. With `open` anyone may join,
+   * and with `personal` each person owns their data. A public network has both, and is created by `rules`,
+   * such as `SEAT_RULES`.
    */
   create?:
-    | { open?: boolean | undefined; replicas?: number | undefined; rules?: SeatRules | undefined }
+    | {
+        open?: boolean | undefined
+        personal?: boolean | undefined
+        replicas?: number | undefined
+        rules?: SeatRules | undefined
+      }
     | undefined
   /**
    * Joins a network by invite or node address. If several are given, one reachable entry suffices, and all

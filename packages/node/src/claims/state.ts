@@ -9,6 +9,7 @@ import type { TombstoneWriter } from './tombstones.ts'
 
 export type ClaimsDeps = Pick<
   Shell,
+  | 'siblings'
   | 'id'
   | 'home'
   | 'network'

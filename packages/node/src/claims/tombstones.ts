@@ -19,11 +19,12 @@ import { CID } from 'multiformats/cid'
 import type { OnWork } from '../api/node.ts'
 import { claimOf } from '../blocks/known-claims.ts'
 import { type LostBlocksDeps, lostAmong } from '../blocks/lost-blocks.ts'
+import type { Claimer } from '../home/claim-signer.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
 import { uploadFor } from './trees.ts'
 
-type TombstonesDeps = LostBlocksDeps & Pick<Shell, 'uploads'>
+type TombstonesDeps = LostBlocksDeps & Pick<Shell, 'uploads' | 'network' | 'siblings'>
 
 export interface TombstoneWriter {
   /**
@@ -70,7 +71,6 @@ function rootLinks(roots: readonly Uint8Array[]): BlockLink[] {
 
 function claimedBlocks(shell: TombstonesDeps, claims: TreeClaims): ClaimedBlocks {
   const { kind, id, sequence, live, replicas } = claims
-  const claim = { kind, id, sequence, live, by: shell.claimer }
   const claimant = claimantOf({ kind, owner: shell.claimer.id, id }, shell.crypto.sha256)
   const isTombstoned = async (key: BlockKey): Promise<boolean> =>
     (await claimOf(shell, key, { claimants: [claimant], replicas }))?.live === false
@@ -84,11 +84,22 @@ function claimedBlocks(shell: TombstonesDeps, claims: TreeClaims): ClaimedBlocks
       return isAllOnline(shell) && (yield* promiseTask(lostAmong(shell, [cidOfKey(key, codec)]))).length > 0
     },
     *tombstone(keys) {
-      // Graceful, or the next collection could ask a holder that lags, and sweep the same trees again.
-      const options = { replicas, ack: 'quorum', graceful: true, claim } as const
-      yield* promiseTask(shell.uploads.claim(uploadFor(claims), keys, options))
+      for (const by of signersOf(shell)) {
+        const claim = { kind, id, sequence, live, by }
+        // Graceful, or the next collection could ask a holder that lags, and sweep the same trees again.
+        const options = { replicas, ack: 'quorum', graceful: true, claim } as const
+        yield* promiseTask(shell.uploads.claim(uploadFor(claims), keys, options))
+      }
     }
   }
+}
+
+/**
+ * Without leases the claims of a lost machine never expire, so its siblings end them. This node's key comes
+ * last, because its tombstone tells a later collection that the block is done.
+ */
+function signersOf({ network, claimer, siblings }: TombstonesDeps): readonly Claimer[] {
+  return network.personal && network.genesis === undefined ? [...siblings.signers(), claimer] : [claimer]
 }
 
 async function readLinks(shell: TombstonesDeps, node: BlockLink): Promise<BlockLink[] | CairnError> {

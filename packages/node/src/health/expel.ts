@@ -18,7 +18,6 @@ import {
   callNodes,
   NO_CONTENT,
   onlineNodes,
-  privatePeers,
   type QueryDeps,
   queryNodes,
   serveQuery
@@ -75,7 +74,7 @@ export async function revokeInvites(shell: ExpelDeps, options: RevocationOptions
 export function privateNetworkOf({ privateNetwork }: Pick<Shell, 'privateNetwork'>): PrivateNetwork {
   if (privateNetwork !== undefined) return privateNetwork
   throw new CairnError('BAD_REQUEST', 'this network has no secret: any node may join it at any time', {
-    hint: 'only a private network can expel nodes, and limit or revoke invites'
+    hint: 'only a network by invite can expel nodes, and limit or revoke invites'
   })
 }
 
@@ -129,7 +128,8 @@ function noMajority(shell: ExpelDeps, { members, silent }: RosterPoll): CairnErr
 async function confirmations(shell: ExpelDeps): Promise<Revocation> {
   const { gatekeeper, sync } = privateNetworkOf(shell)
   const confirm = (peer: PeerId) => sync.withPeer(peer).then(() => true)
-  const { answers: confirmed } = await callNodes(shell, CONFIRMATION, privatePeers(shell), confirm)
+  const others = onlineNodes(shell).filter((id) => id !== shell.id)
+  const { answers: confirmed } = await callNodes(shell, CONFIRMATION, others, confirm)
   const gone = shell.core.roster?.removed
   const members = [...(gatekeeper.admission().members ?? [])].filter((id) => gone?.has(id) !== true)
   return {

@@ -23,9 +23,14 @@ export async function claimerOf(
   own: Identity,
   cryptoFor = cryptoOf
 ): Promise<Claimer> {
-  if (secret === undefined || personal) return { id: own.id, crypto: cryptoFor(own), shared: false }
+  const shared = secret !== undefined && !personal
+  const key = shared ? networkKeyOf(id, secret) : own
+  return { id: key.id, crypto: cryptoFor(key), shared }
+}
+
+/** The key that every node of a network by invite can derive. Among friends it owns no data. */
+export function networkKeyOf(id: string, secret: string): Identity {
   const from = Buffer.from(secret, 'base64url')
   const seed = new Uint8Array(hkdfSync('sha256', from, Buffer.from(id, 'hex'), USE, SEED_BYTES))
-  const identity = identityFromSeed(seed)
-  return { id: identity.id, crypto: cryptoFor(identity), shared: true }
+  return identityFromSeed(seed)
 }

@@ -40,6 +40,8 @@ import { createSharedLinks } from './shared-links.ts'
 
 /** Format version of the files in the data directory. */
 const HOME_VERSION = 1
+/** That of `network.json` in a network of friends. Release 0.4.0 would take it for a private one. */
+const FRIENDS_VERSION = 2
 const TOKEN_BYTES = 32
 /** Number of nodes whose addresses are saved for a restart. One live node is enough to rejoin. */
 const SAVED_MEMBERS_MAX = 1_000
@@ -47,7 +49,7 @@ const SAVED_MEMBERS_MAX = 1_000
 const version = { version: z.literal(HOME_VERSION) }
 
 const networkFile = z.object({
-  ...version,
+  version: z.literal([HOME_VERSION, FRIENDS_VERSION]),
   id: z.string().regex(new RegExp(`^[0-9a-f]{${2 * NETWORK_ID_BYTES}}$`)),
   open: z.boolean(),
   replicas: z.int().min(1).max(REPLICAS_MAX),
@@ -280,7 +282,7 @@ export async function openHome(path: string): Promise<Home> {
       saveEgress: (hours) => writeRecord(home, 'lent.json', { hours }),
       isPrivate,
       network: () => readNetwork(home, true),
-      saveNetwork: (network) => writeRecord(home, 'network.json', network),
+      saveNetwork: (network) => writeNetwork(home, network),
       async ledger(network) {
         const stored = await readRecord(home, 'admission.json', admissionFile)
         // That of another network is left from a first join that did not finish.
@@ -331,7 +333,7 @@ async function openToken(path: string): Promise<string> {
 }
 
 async function readNetwork(home: string, guard: boolean): Promise<Network | undefined> {
-  const stored = await readRecord(home, 'network.json', networkFile)
+  const stored = await readRecord(home, 'network.json', networkFile, FRIENDS_VERSION)
   if (stored === undefined) return undefined
   if (guard) await makePrivate(join(home, 'network.json'))
   const { id, open, replicas, secret, genesis } = stored
@@ -339,7 +341,13 @@ async function readNetwork(home: string, guard: boolean): Promise<Network | unde
     // validated like a genesis from a peer: a rule edited by hand would harm the other nodes
     return networkOf(decodeGenesis(encodeGenesis(genesis as unknown as Genesis), id))
   }
-  return { id, open, replicas, ...(secret === undefined ? {} : { secret }) }
+  const personal = stored.version === FRIENDS_VERSION
+  return { id, open, ...(personal && { personal }), replicas, ...(secret === undefined ? {} : { secret }) }
+}
+
+function writeNetwork(home: string, { personal, ...network }: Network): Promise<void> {
+  const version = personal && !network.open ? FRIENDS_VERSION : HOME_VERSION
+  return writeRecord(home, 'network.json', { version, ...network })
 }
 
 async function writeRecord(home: string, name: string, record: object): Promise<void> {
@@ -349,16 +357,21 @@ async function writeRecord(home: string, name: string, record: object): Promise<
   )
 }
 
-async function readRecord<T>(home: string, name: string, form: z.ZodType<T>): Promise<T | undefined> {
+async function readRecord<T>(
+  home: string,
+  name: string,
+  form: z.ZodType<T>,
+  versionMax = HOME_VERSION
+): Promise<T | undefined> {
   const path = join(home, name)
   const content = await readIfExists(path)
   if (content === undefined) return undefined
   const record = parseJson(content, path)
   const found = (record as { version?: unknown } | null)?.version
-  if (typeof found === 'number' && found > HOME_VERSION) {
+  if (typeof found === 'number' && found > versionMax) {
     throw new CairnError(
       'NEWER_VERSION',
-      `${path} has format version ${found}; this cairn reads up to ${HOME_VERSION}`,
+      `${path} has format version ${found}; this cairn reads up to ${versionMax}`,
       {
         hint: 'run the newer cairn that wrote it'
       }

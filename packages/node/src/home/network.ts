@@ -1,5 +1,5 @@
 /**
- * Network identity and invites. A network has a 16-byte id and a replication factor. A private network adds a
+ * Network identity and invites. A network has a 16-byte id and a replication factor. One by invite adds a
  * 32-byte secret that admits nodes; a permissionless one adds a genesis with its rules. An invite is one
  * string: node addresses, then the id and either the secret or a key derived from it (`invite-key.ts`).
  */
@@ -20,6 +20,8 @@ const INVITE_VERSION = 1
 const PUBLIC_INVITE_VERSION = 2
 /** Invite version with a key and its terms in place of the secret. */
 const KEY_INVITE_VERSION = 3
+/** The same for a network of friends, which a node of 0.4.0 would take for one that shares its names. */
+const FRIENDS_INVITE_VERSION = 4
 /** Enough to tell a mistyped invite (1 of 2^32 slips through) from a wrong secret. */
 const CHECK_BYTES = 4
 const INVITE_MARK = '/cairn/'
@@ -65,11 +67,14 @@ export interface Invite {
   /** Present instead of the secret if the invite is limited, or the founding secret has been replaced. */
   key?: InviteKey
   isPublic?: true
+  /** With `key`: each person owns their data. */
+  personal?: true
 }
 
 /** @throws CairnError BAD_CONFIG for invalid rules */
 export function newNetwork(options: {
   open: boolean
+  personal?: boolean | undefined
   replicas?: number | undefined
   /** Makes the network permissionless. */
   rules?: SeatRules | undefined
@@ -77,8 +82,14 @@ export function newNetwork(options: {
   const id = randomBytes(NETWORK_ID_BYTES).toString('hex')
   const replicas = options.replicas ?? REPLICAS_DEFAULT
   if (options.rules !== undefined) return networkOf(newGenesis(replicas, options.rules))
+  if (options.open && options.personal) {
+    throw new CairnError('BAD_CONFIG', 'a network that anyone may join needs rules to protect its persons', {
+      hint: 'create a public network, or leave out `open`'
+    })
+  }
   if (options.open) return { id, open: true, replicas }
-  return { id, open: false, replicas, secret: randomBytes(SECRET_BYTES).toString('base64url') }
+  const secret = randomBytes(SECRET_BYTES).toString('base64url')
+  return { id, open: false, ...(options.personal && { personal: true }), replicas, secret }
 }
 
 export function networkOf(genesis: Genesis): Network {
@@ -89,7 +100,7 @@ export function networkOf(genesis: Genesis): Network {
 /** The string that lets another machine join. @param addresses with `/p2p/PEER`, the best first */
 export function formatInvite(
   addresses: readonly string[],
-  { id, secret, genesis }: Network,
+  { id, secret, personal, genesis }: Network,
   key?: InviteKey
 ): string {
   return inviteText({
@@ -97,19 +108,21 @@ export function formatInvite(
     network: id,
     ...(key === undefined && secret !== undefined ? { secret } : {}),
     ...(key === undefined ? {} : { key }),
+    ...(secret !== undefined && personal && { personal }),
     ...(genesis === undefined ? {} : { isPublic: true })
   })
 }
 
+function versionOf({ isPublic, personal, key }: Invite): number {
+  if (isPublic) return PUBLIC_INVITE_VERSION
+  if (personal) return FRIENDS_INVITE_VERSION
+  return key ? KEY_INVITE_VERSION : INVITE_VERSION
+}
+
 /** The inverse of `parseInvite`. */
-export function inviteText({
-  addresses,
-  network,
-  secret,
-  key,
-  isPublic
-}: Invite & Required<Pick<Invite, 'network'>>): string {
-  const version = isPublic === true ? PUBLIC_INVITE_VERSION : key ? KEY_INVITE_VERSION : INVITE_VERSION
+export function inviteText(invite: Invite & Required<Pick<Invite, 'network'>>): string {
+  const { addresses, network, secret, key } = invite
+  const version = versionOf(invite)
   const proof = [
     Buffer.from(key?.key ?? secret ?? '', 'base64url'),
     ...(key ? [encode(termsCodec, key.terms)] : [])
@@ -145,8 +158,8 @@ function parseToken(token: string): Omit<Invite, 'addresses'> {
   if (!checkOf(body).equals(bytes.subarray(-CHECK_BYTES)))
     throw bad('its checksum does not match; a character is wrong or missing')
   const version = body[0] as number
-  if (version < INVITE_VERSION || version > KEY_INVITE_VERSION) {
-    const known = `${INVITE_VERSION} to ${KEY_INVITE_VERSION}`
+  if (version < INVITE_VERSION || version > FRIENDS_INVITE_VERSION) {
+    const known = `${INVITE_VERSION} to ${FRIENDS_INVITE_VERSION}`
     throw new CairnError('WRONG_VERSION', `the invite has version ${version}; this node supports ${known}`, {
       hint: 'update cairn on this machine'
     })
@@ -158,6 +171,7 @@ function parseToken(token: string): Omit<Invite, 'addresses'> {
   }
   const secret = body.subarray(1 + NETWORK_ID_BYTES)
   if (version === KEY_INVITE_VERSION) return { network, key: parseKey(secret) }
+  if (version === FRIENDS_INVITE_VERSION) return { network, key: parseKey(secret), personal: true }
   if (body.length === 1 + NETWORK_ID_BYTES) return { network }
   if (secret.length !== SECRET_BYTES) throw bad('its end has the wrong length')
   return { network, secret: secret.toString('base64url') }

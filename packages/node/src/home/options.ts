@@ -42,6 +42,7 @@ const options = z.strictObject({
   create: z
     .strictObject({
       open: z.boolean().optional(),
+      personal: z.boolean().optional(),
       replicas: z.int().min(1).max(REPLICAS_MAX).optional(),
       rules: z.custom<SeatRules>((rules) => typeof rules === 'object' && rules !== null).optional()
     })
@@ -131,7 +132,7 @@ function refuse(issues: readonly z.core.$ZodIssue[]): CairnError {
 }
 
 const NESTED_KEYS: Record<string, object> = {
-  create: { open: true, replicas: true, rules: true },
+  create: { open: true, personal: true, replicas: true, rules: true },
   disks: { path: true, capacity: true }
 }
 

@@ -12,11 +12,11 @@ import { defaultCapacity, LISTEN_ALL, LISTEN_DEFAULT } from './options.ts'
 /** Merges the given options, the stored settings and the defaults, in that order. */
 export async function resolveSettings(
   options: NodeOptions,
-  { home, notes, isPublic }: { home: Home; notes: string[]; isPublic: boolean }
+  { home, notes, isPersonal }: { home: Home; notes: string[]; isPersonal: boolean }
 ): Promise<Settings> {
   const saved = await home.settings()
   const local = options.local ?? saved?.local
-  const listensOnAll = options.mdns === true || (isPublic && local !== true)
+  const listensOnAll = options.mdns === true || (isPersonal && local !== true)
   const zone = options.zone ?? saved?.zone
   const offersNoSpace = options.capacity === undefined ? saved?.offersNoSpace : options.capacity === 0
   if (offersNoSpace)
@@ -63,9 +63,10 @@ export function networkToMake({ create, join, mdns, home }: NodeOptions): Networ
 /** Adds a note if `create` asks for a different network than the data directory already has. */
 export function warnIfIgnored({ create }: NodeOptions, known: Network | undefined, notices: string[]): void {
   if (known === undefined || create === undefined) return
-  const { open = false, replicas = known.replicas, rules } = create
+  const { open = false, personal = false, replicas = known.replicas, rules } = create
   const isOther =
     (open && !known.open) ||
+    (personal && networkKind(known) !== networkKind({ open, personal })) ||
     replicas !== known.replicas ||
     (rules !== undefined && !isDeepStrictEqual({ ...rules }, { ...known.genesis?.rules }))
   if (!isOther) return

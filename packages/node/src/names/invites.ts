@@ -1,12 +1,15 @@
 /**
- * Invites of a private network. The use of a single-use invite is the creation of a ref that names the
- * joining node, so the directory of names decides between two nodes that present it at once to different
+ * Invites. The use of a single-use invite is the creation of a ref that names the
+ * joining node, so the quorum of that ref decides between two nodes that present it at once to different
  * members.
  */
+
 import { randomBytes } from 'node:crypto'
 import type { InviteLimits } from '@cairn/client'
 import { CairnError, INVITE_NAME_PREFIX, LIFETIME_MAX_MS, type PeerId } from '@cairn/core'
 import { privateNetworkOf } from '../health/expel.ts'
+import { networkKeyOf } from '../home/claim-signer.ts'
+import { cryptoOf } from '../home/identity.ts'
 import { INVITE_ID_BYTES, type InviteTerms, inviteKeyOf } from '../home/invite-key.ts'
 import { formatInvite } from '../home/network.ts'
 import { knownPeers } from '../shell/known-peers.ts'
@@ -35,7 +38,8 @@ export function createInvite(shell: InviteDeps, limits: InviteLimits = {}): stri
   }
   const isLimited = limits.once === true || limits.lifetimeMs !== undefined
   // This form has the founding secret, and every release understands it.
-  if (!isLimited && privateNetwork?.gatekeeper.isRotated() !== true) return formatInvite(addresses, network)
+  const isPlain = network.open || (!network.personal && privateNetwork?.gatekeeper.isRotated() !== true)
+  if (isPlain && !isLimited) return formatInvite(addresses, network)
   const [current] = privateNetworkOf(shell).gatekeeper.secrets(network.secret as string)
   if (limits.lifetimeMs !== undefined) shell.wallClock.checkNow('create an invite that expires')
   const terms = termsOf(limits)
@@ -56,20 +60,21 @@ function termsOf({ once, lifetimeMs }: InviteLimits): InviteTerms {
 
 /** Whether `peer` is the first to use the invite. It may ask again. @throws CairnError without a quorum */
 export async function redeemInvite(
-  { refs, claimer }: Pick<Shell, 'refs' | 'claimer'>,
+  { refs, network }: Pick<Shell, 'refs' | 'network'>,
   invite: string,
   peer: PeerId
 ): Promise<boolean> {
   const name = INVITE_NAME_PREFIX + invite
+  const key = networkKeyOf(network.id, network.secret as string)
   try {
     await refs.set(
       name,
       { root: undefined, metadata: { [USED_BY]: peer }, ifSequence: 0, settle: true },
-      claimer
+      { id: key.id, crypto: cryptoOf(key) }
     )
     return true
   } catch (error) {
-    const used = await refs.get({ owner: claimer.id, name }, { latest: true })
+    const used = await refs.get({ owner: key.id, name }, { latest: true })
     if (used === undefined) throw error
     return used.metadata[USED_BY] === peer
   }

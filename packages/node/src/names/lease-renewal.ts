@@ -104,7 +104,7 @@ export function createLeaseRenewer(shell: LeaseRenewalDeps, siblings: Siblings):
   return {
     renew: round,
     async start(isNew) {
-      if (rules === undefined) return
+      if (!shell.network.personal) return
       repeat(siblingRoundMs(rules)).catch(() => undefined) // it ends only by `stop`
       if (!isNew || (await shell.secrets()).length === 0) return
       const untilMs = performance.now() + START_MS

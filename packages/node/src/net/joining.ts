@@ -69,7 +69,7 @@ export const joinNetwork = {
         message: `one invite is for ${named[0]?.network}, another for ${other.network}`
       })
     }
-    const { network, secret, key, isPublic } = named[0] ?? {}
+    const { network, secret, key, isPublic, personal } = named[0] ?? {}
     if (known !== undefined && network !== undefined && network !== known.id) {
       throw new CairnError(
         'WRONG_NETWORK',
@@ -82,7 +82,8 @@ export const joinNetwork = {
     const part = {
       ...(network === undefined ? {} : { id: network }),
       ...(secret === undefined ? {} : { secret }),
-      ...(isPublic === true ? { isPublic } : {})
+      ...(isPublic === true ? { isPublic } : {}),
+      ...(personal && { personal })
     }
     // A node that was left out of a change of the secret needs the invite although it knows its network.
     const credentials: Credentials = { ...(known ?? part), ...(key === undefined ? {} : { invite: key }) }

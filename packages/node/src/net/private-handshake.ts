@@ -94,6 +94,11 @@ export interface PrivateAdmission {
 
 type Session = Exchange<Message> & PrivateAdmission
 
+/** A protocol of its own keeps out every node that would take the network for one with shared names. */
+export function friendsHandshake(admission: PrivateAdmission): Handshake {
+  return { ...privateHandshake(admission), protocol: `/cairn/hello/friends/${LEVEL_MAX}` }
+}
+
 export function privateHandshake(admission: PrivateAdmission, level = LEVEL_MAX): Handshake {
   return defineHandshake({
     protocol: `/cairn/hello/${level}`,
@@ -116,7 +121,7 @@ export function privateHandshake(admission: PrivateAdmission, level = LEVEL_MAX)
 
 async function dial(session: Session, role: Transcript['role']): ReturnType<Steps['dial']> {
   const { gatekeeper, self, peer } = session
-  const { id: network = '', secret: founding, invite } = session.credentials
+  const { id: network = '', secret: founding, invite, personal } = session.credentials
   const nonce = randomBytes(NONCE_BYTES)
   await session.send({ type: 'opening', role, network, nonce, terms: invite?.terms })
   const challenge = await session.receive('challenge')
@@ -139,7 +144,7 @@ async function dial(session: Session, role: Transcript['role']): ReturnType<Step
     await receiveLedger(session)
   }
   const secret = founding ?? Buffer.from(welcome.founding).toString('base64url')
-  return { network: { id: network, open: false, replicas, secret }, addresses }
+  return { network: { id: network, open: false, ...(personal && { personal }), replicas, secret }, addresses }
 }
 
 async function listen(

@@ -344,7 +344,7 @@ function transportOf(
     lacksAddress: own.lacksAddress,
     setExternal: own.setExternal,
     ports: () => [...new Set(libp2p.services.listeners.addresses().map(String).map(portIn))],
-    hasUntrustedPeers: gate.isStrict,
+    hasUntrustedPeers: () => gate.isStrict() || (credentials.personal === true && !credentials.open),
     disconnect(peer) {
       links.disconnect(peer)
       tls.disconnect(peer)

@@ -1,14 +1,12 @@
-/** A holder's side of the quota: admits pushed blocks by core's `overQuota`, and keeps its accounts fresh. */
+/** A holder's side of the quota: admits pushed blocks by the policy, and keeps its accounts fresh. */
 
 import { setTimeout as delay } from 'node:timers/promises'
 import {
   actingHolders,
   type BlockKey,
   chargeOf,
-  overQuota,
   ownerOfClaim,
   type PeerId,
-  type SeatRules,
   slotOf,
   slotShares
 } from '@cairn/core'
@@ -17,6 +15,7 @@ import type { Shell } from '../shell/shell.ts'
 import type { Quotas } from '../shell/subsystems.ts'
 import { type Accounts, addTo, type Balances } from './accounts.ts'
 import type { KnownPersons } from './persons.ts'
+import type { QuotaPolicy } from './policy.ts'
 
 type Ports = Pick<Shell, 'id' | 'core' | 'during' | 'log'>
 
@@ -30,17 +29,17 @@ const RECOUNT_WAIT_MS = 1_000
 interface HolderParts {
   accounts: Accounts
   known: KnownPersons
-  rules: SeatRules
+  refusal: QuotaPolicy['refusal']
 }
 
 export interface HolderQuotas extends Pick<Quotas, 'admit'> {
-  /** An owner's charge in the slots of this holder. Undefined until they have been counted. */
-  chargedTo(owner: PeerId): Promise<number | undefined>
+  /** Each owner's charge in the slots of this holder. Undefined until they have been counted. */
+  charges(): Promise<ReadonlyMap<PeerId, number> | undefined>
 }
 
 export function createHolderQuotas(
   shell: () => Ports,
-  { accounts, known, rules }: HolderParts
+  { accounts, known, refusal }: HolderParts
 ): HolderQuotas {
   const isHeld = (slot: number): boolean => {
     const { id, core } = shell()
@@ -59,34 +58,30 @@ export function createHolderQuotas(
     return sums
   }
   return {
-    async chargedTo(owner) {
+    async charges() {
       await refresh()
-      const balances = accounts.balances()
-      return balances && (balances.held.get(owner) ?? 0)
+      return accounts.balances()?.held
     },
     async admit(entries) {
       const { id: self, core } = shell()
-      const { seating } = core.holders
       const blocks = entries.filter(({ bytes }) => bytes !== undefined)
       const refused = new Map<BlockKey, string>()
       const admitted = new Map<PeerId, number>()
       const release = (): void => {
         for (const [owner, bytes] of admitted) addTo(reserved, owner, -bytes)
       }
-      if (seating === undefined || blocks.length === 0) return { refused, release }
+      if (blocks.length === 0) return { refused, release }
       const refreshed = refresh()
       if (accounts.balances() === undefined) await refreshed
       const payers = await accounts.payers(blocks.map(({ key }) => key))
-      const { replicas } = core.config
-      const share = slotShares(core.holders, replicas).get(self) ?? 0
-      const context = { rules, seating, self, replicas, share, capacity: core.placementRecord.capacity }
+      const whyRefused = refusal(slotShares(core.holders, core.config.replicas).get(self) ?? 0)
       const [all, held] = [withReserved('all'), withReserved('held')]
       for (const [i, { key, claims, bytes, uncompressedSize }] of blocks.entries()) {
         const claim = claims.find(({ live }) => live)
         const owner = claim && ownerOfClaim(claim.proof)
         if (owner === undefined || payers[i]?.has(owner)) continue
         const charge = chargeOf(uncompressedSize ?? (bytes as Uint8Array).length)
-        const why = overQuota({ ...context, charged: isHeld(slotOf(key)) ? held : all }, owner, charge)
+        const why = whyRefused(isHeld(slotOf(key)) ? held : all, owner, charge)
         if (why !== undefined) refused.set(key, why)
         else for (const sums of [all, held, reserved, admitted]) addTo(sums, owner, charge)
       }

@@ -1,70 +1,43 @@
 /** An owner's side of the quota: asks holders for its usage, and finds what further blocks would cost. */
 import { keyOf } from '@cairn/blocks'
-import {
-  bool,
-  chargeOf,
-  estimateUsage,
-  eventualQuota,
-  type OwnerQuota,
-  quotaOf,
-  type SeatRules,
-  slotShares,
-  struct,
-  varint
-} from '@cairn/core'
+import { chargeOf, estimateUsage, slotShares } from '@cairn/core'
 import type { SizedBlock } from '../api/node.ts'
-import {
-  INQUIRY_KEYS,
-  inquire,
-  NO_CONTENT,
-  type QueryDeps,
-  queryNodes,
-  serveQuery
-} from '../shell/queries.ts'
-import type { HolderQuotas } from './holder.ts'
+import { INQUIRY_KEYS, inquire, type QueryDeps, queryNodes, type RpcQuery } from '../shell/queries.ts'
 
 /** The holders that are asked: those with the most slots. In a smaller network the usage is exact. */
 const HOLDERS_MAX = 16
 
-const CHARGED = {
-  subject: 'charged-bytes',
-  request: NO_CONTENT,
-  response: struct({ isCounted: bool, bytes: varint })
+/** A holder's answer, and the fraction of all slots that it holds. */
+interface Report<Answer> {
+  answer: Answer
+  share: number
 }
 
-/** A node learns only its own account. */
-export function serveCharges(shell: Pick<QueryDeps, 'rpcHandlers'>, holder: HolderQuotas): void {
-  serveQuery(shell, CHARGED, async (_, from) => {
-    const bytes = await holder.chargedTo(from)
-    return { isCounted: bytes !== undefined, bytes: bytes ?? 0 }
-  })
-}
-
-/** The quota without its usage. */
-export function quotaLimits({ id, core }: Pick<QueryDeps, 'id' | 'core'>, rules: SeatRules): OwnerQuota {
-  const { seating } = core.holders
-  const { replicas } = core.config
-  return {
-    bytes: seating === undefined ? rules.newcomerBytes : quotaOf({ rules, seating, replicas }, id),
-    eventualBytes: eventualQuota({ rules, replicas, capacity: core.placementRecord.capacity })
-  }
-}
-
-export async function measureUsage(shell: QueryDeps, here: HolderQuotas): Promise<number | undefined> {
+/** The answers of the holders that have counted their blocks. @param own this node's answer */
+export async function askHolders<Answer extends { isCounted: boolean }>(
+  shell: QueryDeps,
+  query: RpcQuery<Record<never, never>, Answer>,
+  own: Promise<Answer>
+): Promise<Report<Answer>[]> {
   const { id, core } = shell
   const sample = [...slotShares(core.holders, core.config.replicas)]
-    .filter(([holder]) => core.holders.seating?.members.has(holder))
+    .filter(([holder]) => core.holders.seating?.members.has(holder) !== false)
     .sort(([, a], [, b]) => b - a)
     .slice(0, HOLDERS_MAX)
   const others = sample.map(([holder]) => holder).filter((holder) => holder !== id)
-  const [{ answers }, own] = await Promise.all([queryNodes(shell, CHARGED, {}, others), here.chargedTo(id)])
-  if (own !== undefined) answers.set(id, { isCounted: true, bytes: own })
-  return estimateUsage(
-    sample.flatMap(([holder, share]) => {
-      const answer = answers.get(holder)
-      return answer?.isCounted ? [{ bytes: answer.bytes, share }] : []
-    })
-  )
+  const [{ answers }, here] = await Promise.all([queryNodes(shell, query, {}, others), own])
+  answers.set(id, here)
+  return sample.flatMap(([holder, share]) => {
+    const answer = answers.get(holder)
+    return answer?.isCounted ? [{ answer, share }] : []
+  })
+}
+
+export function usageIn<Answer>(
+  reports: readonly Report<Answer>[],
+  bytesOf: (answer: Answer) => number
+): number | undefined {
+  return estimateUsage(reports.map(({ answer, share }) => ({ bytes: bytesOf(answer), share })))
 }
 
 /** The least that these blocks add to the usage. One that some node has may be paid for already. */

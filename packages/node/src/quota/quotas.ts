@@ -1,31 +1,39 @@
-/** Entry point of quotas: in a public network, wraps the store in accounts and the uploads in a gate. */
+/** Entry point of quotas, which apply where each person owns their data: accounts, a policy and a gate. */
 
 import { chargeOf, freeQuota, quotaExceeded, seatHere, sized } from '@cairn/core'
 import type { CairnNode } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Quotas } from '../shell/subsystems.ts'
 import { createAccounts } from './accounts.ts'
+import { fairPolicy } from './fair-policy.ts'
 import { withQuotaGate } from './gate.ts'
 import { createHolderQuotas } from './holder.ts'
-import { leastCharge, measureUsage, quotaLimits, serveCharges } from './owner.ts'
+import { leastCharge } from './owner.ts'
 import { createPersons, type PersonsDeps } from './persons.ts'
+import type { QuotaPolicy } from './policy.ts'
+import { seatPolicy } from './seat-policy.ts'
 
 export function withQuotas(
   shell: () => PersonsDeps & Pick<Shell, 'during'>,
   parts: Pick<Shell, 'network' | 'store' | 'uploads' | 'rpcHandlers' | 'log'>
 ): Pick<Shell, 'store' | 'uploads' | 'quotas'> {
-  const { network, store, uploads } = parts
-  const rules = network.genesis?.rules
-  if (rules === undefined) return { store, uploads, quotas: undefined }
+  const { network, store, uploads, rpcHandlers } = parts
+  if (!network.personal) return { store, uploads, quotas: undefined }
   const known = createPersons(shell, parts)
-  const accounts = createAccounts(store, known.persons)
-  const holder = createHolderQuotas(shell, { accounts, known, rules })
-  serveCharges(parts, holder)
+  const { persons } = known
+  const accounts = createAccounts(store, persons)
+  const refusal: QuotaPolicy['refusal'] = (share) => policy.refusal(share)
+  const { admit, charges } = createHolderQuotas(shell, { accounts, known, refusal })
+  const policy: QuotaPolicy =
+    network.genesis === undefined
+      ? fairPolicy(shell, { rpcHandlers, charges, persons })
+      : seatPolicy(shell, { rpcHandlers, charges, rules: network.genesis.rules })
   const quotas: Quotas = {
-    admit: holder.admit,
+    admit,
     exchangeSiblings: known.exchangeSiblings,
-    limits: () => quotaLimits(shell(), rules),
-    measure: async () => ({ usedBytes: await measureUsage(shell(), holder), ...quotas.limits() }),
+    limits: policy.limits,
+    report: policy.report,
+    measure: async () => (await policy.report()).quota,
     leastCharge: (blocks, replicas) => leastCharge(shell(), blocks, replicas)
   }
   return { store: accounts.store, uploads: withQuotaGate(uploads, quotas, parts), quotas }

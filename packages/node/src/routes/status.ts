@@ -57,6 +57,16 @@ const safety = {
     .optional()
     .describe('names and buckets without a quorum or with an unresolved fork')
 }
+const people = z
+  .array(
+    z.object({
+      nodes: z.array(z.object({ id: peer, name: text })),
+      isSelf: flag,
+      offeredBytes: number,
+      usedBytes: number.optional()
+    })
+  )
+  .optional()
 const status = shapeOf<NodeStatus>()(
   z.object({
     ...safety,
@@ -99,7 +109,8 @@ const status = shapeOf<NodeStatus>()(
     leaseMs: number.optional(),
     clockProblem: clockProblem.optional(),
     seat: z.object({ state: z.enum(SEAT_STATES), inMs: number.optional() }).optional(),
-    quota: z.object({ bytes: number, usedBytes: number.optional(), eventualBytes: number }).optional()
+    quota: z.object({ bytes: number, usedBytes: number.optional(), eventualBytes: number }).optional(),
+    people
   }),
   'NodeStatus'
 )
@@ -144,7 +155,8 @@ const report = shapeOf<UsageReport>()(
     bytes: number,
     logicalBytes: number.optional(),
     stored: z.object({ nodes: number, bytes: number, savedBytes: number }).optional(),
-    garbage: z.object({ blocks: number, bytes: number }).optional()
+    garbage: z.object({ blocks: number, bytes: number }).optional(),
+    people
   })
 )
 

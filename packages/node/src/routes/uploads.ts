@@ -71,7 +71,7 @@ export const UPLOAD_ROUTES = [
     }
   }),
   route('check-quota', 'POST /v1/quota', {
-    summary: 'Checks that blocks could fit the quota of a public network, and stores nothing.',
+    summary: 'Checks that blocks could fit the quota, and stores nothing.',
     scopes: ['put', 'name', 'add'],
     body: z.strictObject({
       blocks: z.array(z.strictObject({ cid: CID_TEXT, size: COUNT })).max(CIDS_MAX),

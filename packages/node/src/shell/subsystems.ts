@@ -12,6 +12,7 @@ import type {
   MirrorAction,
   OwnerQuota,
   PeerId,
+  PersonUsage,
   RefAction,
   RefEntry,
   RefRecord,
@@ -134,6 +135,8 @@ export interface Quotas {
   /** This node's own quota, without and with its usage. */
   limits(): OwnerQuota
   measure(): Promise<OwnerQuota>
+  /** The same, and among friends what each person offers and uses. */
+  report(): Promise<{ quota: OwnerQuota; people?: PersonUsage[] }>
   /** The least that these blocks would add to that usage. */
   leastCharge(blocks: readonly SizedBlock[], replicas?: number): Promise<number>
 }

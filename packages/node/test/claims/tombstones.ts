@@ -58,6 +58,7 @@ function shellOf(
           ? undefined
           : { claims: [{ claimant, sequence: 1, live: !finished.has(key) }] }
     },
+    network: {},
     uploads: { claim: async (_: string, keys: readonly BlockKey[]) => claim(keys) }
   } as unknown as Shell
 }

@@ -1,4 +1,5 @@
 /** The Nodes section: the map of the network, each node's storage, graphs and the activity log. */
+
 import { Plus } from 'lucide'
 import { openDialog } from '../controls/dialog.tsx'
 import { Heading } from '../controls/layout.tsx'
@@ -6,6 +7,7 @@ import { ActivityLog } from '../network/activity.tsx'
 import { Graphs } from '../network/graphs.tsx'
 import { Invite } from '../network/invite.tsx'
 import { NetworkMap } from '../network/map.tsx'
+import { People } from '../network/people.tsx'
 import { Standing } from '../network/standing.tsx'
 import { Storage } from '../network/storage.tsx'
 import { isOwner, peers } from '../state/state.ts'
@@ -20,6 +22,7 @@ export function Nodes() {
       <Heading title="Nodes" badge={<span class="badge">{count}</span>} primary={isOwner.value && add} />
       <NetworkMap />
       <Standing />
+      <People />
       <Storage />
       <div class="columns">
         <Graphs />
