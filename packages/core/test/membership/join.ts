@@ -3,7 +3,17 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { GOSSIP_LIMITS } from '../../src/base/limits.ts'
 import { dialReported } from '../../src/membership/join.ts'
-import { alive, answer, type Context, context, peer, sent, signed } from '../support/membership-harness.ts'
+import { BEHIND_ROUTER } from '../../src/membership/nat-record.ts'
+import {
+  alive,
+  answer,
+  type Context,
+  context,
+  metadataOf,
+  peer,
+  sent,
+  signed
+} from '../support/membership-harness.ts'
 
 const join = suite('join')
 
@@ -189,6 +199,19 @@ join('without a roster, a member that is alone keeps dialling those that it knew
     dialledEachMinute(self, 20, (_, untilMs) => self.runTo(untilMs)),
     ['/dns/a', '/dns/b']
   )
+})
+
+join('without a roster, homes that reach only each other keep waiting for their relay', () => {
+  const self = context([], { forgetMs: FORGET_MS }, 'me', {
+    facts: { ...metadataOf('me'), zone: BEHIND_ROUTER }
+  })
+  const member = signed({ ...alive('a'), zone: BEHIND_ROUTER })
+  self.receive('a', { type: 'news', rumours: [{ type: 'metadata', member }] })
+  self.on({ type: 'connected', peer: peer('a') })
+  lose(self, ['relay'])
+  live(self, 2 * FORGET_MS)
+  assert.equal([self.member('a')?.state, self.member('relay')], ['alive', undefined])
+  assert.equal(missedMembers(self.state), [{ id: 'relay', addresses: ['/dns/relay'], name: 'relay' }])
 })
 
 join('bounds concurrent dials and candidates', () => {

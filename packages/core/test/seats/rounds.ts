@@ -97,6 +97,7 @@ rounds('a member that has fallen behind resyncs once, and keeps the vouchers of 
 
 rounds('a member that was cut off for a week keeps the seats of those that it then meets again', () => {
   const { rounds, context } = settled()
+  rounds.bootstrap = undefined
   const all = context.members()
   const seeing = (members: readonly Member[]): SeatContext => ({
     ...context,
