@@ -102,7 +102,8 @@ test('a link server opens a link until it is revoked or expires, and nothing els
   }))
 
 const PERSONAL = {
-  public: { open: true, replicas: 1, rules: TESTNET_RULES }
+  public: { open: true, replicas: 1, rules: TESTNET_RULES },
+  friends: { open: false, replicas: 2, personal: true }
 }
 for (const [kind, create] of Object.entries(PERSONAL))
   test(`${kind}: only the maker revokes a link, and nobody else keeps it alive`, () =>

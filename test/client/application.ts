@@ -1,3 +1,4 @@
+// limit: 120 s
 /** Standard library behaviour of the client: promises, input types, option validation and iteration. */
 // beside others
 import { runInNewContext } from 'node:vm'

@@ -1,3 +1,4 @@
+// limit: 120 s
 /** Reads through a node that fetches its blocks over a slow or long line. */
 // beside others
 import { type Block, cidOf } from '@cairn/blocks'

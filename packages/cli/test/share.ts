@@ -1,3 +1,4 @@
+// limit: 120 s
 /** `cairn share` of unencrypted content. Encrypted links are tested in `encrypt.ts`. */
 import { join } from 'node:path'
 import { suite } from 'uvu'

@@ -1,3 +1,4 @@
+// limit: 120 s
 import { pick, seeded } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'

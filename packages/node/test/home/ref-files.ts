@@ -1,3 +1,4 @@
+// limit: 120 s
 import {
   cp,
   mkdir,

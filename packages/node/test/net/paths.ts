@@ -1,3 +1,4 @@
+// limit: 120 s
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { test } from 'uvu'

@@ -1,3 +1,4 @@
+// limit: 120 s
 import { slotOf } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
