@@ -4,10 +4,10 @@ import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { cidOf } from '@cairn/blocks'
 import { type Client, createClient } from '@cairn/client'
-import { ANSWERING_BYTES, BULK_MAX, type Serving, serveNode } from '@cairn/gateway'
+import { ANSWERING_BYTES, type Serving, serveNode } from '@cairn/gateway'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Nodes, openNodes } from '../../packages/node/test/support/nodes.ts'
+import { type Nodes, openNodes, shellOf } from '../../packages/node/test/support/nodes.ts'
 import { eventually } from '../support/eventually.ts'
 import { BARE, randomBytes } from './support/world.ts'
 
@@ -184,24 +184,23 @@ flow(
 flow(
   'a hundred concurrent uploads get BUSY above the limit, and all eventually succeed',
   site(1, 1, async (at) => {
-    let busy = 0
-    const counting = async (input: string, init?: RequestInit): Promise<Response> => {
+    // No upload ends before one has been refused, or a fast node would never reach its limit.
+    const refused = Promise.withResolvers<void>()
+    const { uploads } = shellOf(at.net.at(0))
+    const { put } = uploads
+    uploads.put = (...request) => refused.promise.then(() => put(...request))
+    const watching = async (input: string, init?: RequestInit): Promise<Response> => {
       const response = await fetch(input, init)
-      if (response.status === 503) busy++
+      if (response.status === 503) refused.resolve()
       return response
     }
-    const options = { url: at.serving.url, token: at.net.at(0).token, fetch: counting }
-    const startedMs = performance.now()
-    const took = await Promise.all(
+    const options = { url: at.serving.url, token: at.net.at(0).token, fetch: watching }
+    await Promise.all(
       Array.from({ length: 100 }, async (_, i) => {
         const { replicas } = await createClient(options).put(randomBytes(MIB, i + 1), BARE)
         assert.is(replicas, 1)
-        return performance.now() - startedMs
       })
     )
-    const [first = 0, last = 0] = [Math.min(...took), Math.max(...took)]
-    console.log(`  the first after ${first.toFixed(0)} ms, the last after ${last.toFixed(0)} ms`)
-    assert.ok(busy > 0, `none of 100 was told BUSY with a bound of ${BULK_MAX}`)
     await idle(at)
   })
 )
