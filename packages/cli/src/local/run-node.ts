@@ -286,7 +286,7 @@ function report(
     return
   }
   const isLocalOnly = network.rules === undefined && isLoopbackOnly(node.addresses())
-  const inviting = isLocalOnly ? `cairn start ${listenHint()}` : 'cairn invite'
+  const inviting = isLocalOnly ? `cairn stop; cairn start ${listenHint()}` : 'cairn invite'
   const stopping = out.streams.stderr.isTTY === true ? 'Ctrl-C, or cairn stop' : 'cairn stop'
   out.info(
     [

@@ -116,10 +116,11 @@ export function parseDuration(text: string, what = 'a duration', maxMs = DURATIO
     return numberIn(number) * (unit?.[1] ?? Number.NaN)
   })
   const ms = Math.round(each.reduce((sum, part) => sum + part, 0))
-  if (!isComplete || !(ms >= 0 && ms <= maxMs)) {
-    const maxDays = Math.floor(maxMs / 864e5)
+  const maxDays = Math.floor(maxMs / 864e5)
+  if (!isComplete || !(ms >= 0))
     throw refuse(what, text, `write it with its unit: 500ms, 30s, 5m, 1h30m, 2 days (${maxDays}d at most)`)
-  }
+  if (ms > maxMs)
+    throw new CairnError('BAD_REQUEST', `"${text}" is too long`, { hint: `the longest is ${maxDays}d` })
   return ms
 }
 

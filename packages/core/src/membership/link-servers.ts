@@ -88,5 +88,6 @@ export function linkServerAdvice({ servers, candidate }: LinkServers): string {
   if (blocked !== undefined)
     return `${blocked.name} serves links at ${blocked.url}, but cannot be reached. Check its firewall.`
   const machine = candidate ?? 'a node that the internet can reach, such as a rented server'
-  return `No online node serves links to the internet. On ${machine}, run: cairn stop; cairn start -d --links`
+  const remedy = `On ${machine}, stop the node and start it again there with: cairn start -d --links`
+  return `No online node serves links to the internet. ${remedy}`
 }

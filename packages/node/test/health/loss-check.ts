@@ -115,7 +115,10 @@ test(
       const { records } = refs
       refs.records = () => records().finally(() => listings.count++)
     }
-    await a.client.put('retained')
+    // So many blocks that this node has some of them, and lacks others.
+    await a.client.putDir(
+      Array.from({ length: 30 }, (_, i) => ({ path: `${i}`, content: `${i}`.repeat(200) }))
+    )
     await Promise.all([net.at(1).stop(), net.at(2).stop()])
     countListings(a)
     await eventually(async () => (await a.status()).alive === 1, 'the others are offline')
