@@ -47,7 +47,7 @@ test('the widest reach wins, then a trusted node, then TLS', () => {
 
 test('the warning says what to start or to open on which machine, and who could read the key', () => {
   assert.is(choose([server('vps', 'http://11.1.0.1:7491')], true)?.warning, undefined)
-  assert.match(`${choose([server('nas', 'http://192.168.1.2:7491')])?.warning}`, /On vps, run: .* --links$/)
+  assert.match(`${choose([server('nas', 'http://192.168.1.2:7491')])?.warning}`, /On vps, stop .* --links$/)
   const blocked = choose([server('vps', 'http://11.1.0.1:7491', { isBlocked: true })])
   assert.is(blocked?.url, API)
   assert.match(`${blocked?.warning}`, /^vps serves links at .* firewall/)
