@@ -29,6 +29,9 @@ export function connectivityOf(shell: Ports): Connectivity {
     )
   if (isBehindNat(own)) return described('outbound', 'behind a router, without a relay')
   if (!membership.reach.hasResult) return described('unknown', 'not yet checked by another node')
+  const paths = [...membership.paths.values()].map(({ type }) => type)
+  if (paths.includes('relayed') && paths.every((type) => type === 'lan' || type === 'relayed'))
+    return described('unknown', 'reachable in its LAN, and relayed to the nodes outside')
   const clients = others.filter(
     (one) => isOnline(one.state) && onlineRelaysOf(membership, one).includes(own.id)
   )
