@@ -54,7 +54,9 @@ function userOf(net: Nodes) {
     /** Runs every `cairn get` in a command's output. Returns the files that were restored intact. */
     async readAsPrinted({ stderr }: { stderr: string }): Promise<string[]> {
       const files: string[] = []
-      for (const [, cid = ''] of stderr.matchAll(/To read it: cairn get (\S+) -o [\w-]+$/gm)) {
+      for (const [, cid = ''] of stderr.matchAll(
+        /To read it: cairn (?:--key mine )?get (\S+) -o [\w-]+$/gm
+      )) {
         const folder = newPath()
         await run(0, 'get', cid, '-o', folder)
         for (const file of await readdir(folder))
