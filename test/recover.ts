@@ -1,5 +1,6 @@
 /** `cairn recover` and `cairn ref resolve` against real nodes. */
 // limit: 600 s
+// release only
 // beside others
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'

@@ -2,7 +2,7 @@
 // own process
 // beside others
 // campaign
-/** Whole random runs. The sample has a lost writer, a forced recovery, and a public network. */
+/** Whole random runs. The sample has a forced recovery and a public network; `night.ts` has a lost writer. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { sampleOf } from '../support/campaign.ts'
@@ -10,7 +10,7 @@ import { drawPlan } from './random/plan.ts'
 import { play } from './random/play.ts'
 
 const SEEDS = sampleOf(
-  [3, 12, 26],
+  [3, 26],
   Array.from({ length: 30 }, (_, i) => i + 1)
 )
 

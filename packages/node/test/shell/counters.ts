@@ -27,7 +27,7 @@ counters(
       assert.is(hashed.md5, BYTES)
       assert.ok((hashed.sha256 ?? 0) >= 2 * BYTES, 'a quorum verifies')
     })
-    for (const [name, count] of Object.entries(put)) assert.ok(count > 0, name)
+    for (const [name, count] of Object.entries(put)) assert.is(count > 0, !name.startsWith('punches'), name)
     assert.ok(put.bytesAppended > 3 * BYTES, 'three replicas')
     assert.ok(put.messageBytesSent > 2 * BYTES, 'two of them on other nodes')
 
