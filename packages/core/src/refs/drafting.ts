@@ -6,7 +6,7 @@ import { catchingUp } from './eligibility.ts'
 import { type Draft, draftRef, type RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
 import { isInline } from './rules/inline.ts'
-import { PIN_MARK } from './rules/record.ts'
+import { hasPinMark } from './rules/record.ts'
 import type { RefContext, Refs } from './state.ts'
 import { directoryRecord, electorateOf } from './table.ts'
 
@@ -33,7 +33,7 @@ export function buildDraft(
   const { roster } = refs
   const { id, best, rivals } = entry
   const before = best?.record.electorate
-  const isPin = (want.metadata ?? best?.record.metadata ?? []).some(({ key }) => key === PIN_MARK)
+  const isPin = hasPinMark(want.metadata ?? best?.record.metadata ?? [])
   const electorate = (factor: number): PeerId[] => {
     if (roster === undefined || isPin || want.anew === true) return electorateOf(holders, id, factor, before)
     const maxReplicas = Math.max(factor, replicas)

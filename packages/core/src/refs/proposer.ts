@@ -13,7 +13,7 @@ import { chainOf } from './rules/draft.ts'
 import { ENTRY_BYTES_MAX, type RefEntry, recordsOf, writeEntry } from './rules/entry.ts'
 import { soleVoterOf } from './rules/promotion.ts'
 import { type RefReceipt, readVote } from './rules/receipt.ts'
-import { majorityOf, PIN_MARK, type RefRecord } from './rules/record.ts'
+import { hasPinMark, majorityOf, type RefRecord } from './rules/record.ts'
 import { newUpdate, outcomeOf, UPDATES_MAX, type Update, votersOf, votersToSend } from './rules/update.ts'
 import {
   type AfterPersist,
@@ -216,7 +216,7 @@ function isReconfigurationDue(
   if (id === directory?.id || (owner !== table.self && owner !== gc.shared)) return false
   // A removed name stays in the directory, and its voters decide whether it exists.
   if (root === undefined && (directory === undefined || !isListed(record))) return false
-  const isPin = metadata.some(({ key }) => key === PIN_MARK)
+  const isPin = hasPinMark(metadata)
   const isResponsible = () => owner === table.self || onlineSlotLearners(table, holders, id)[0] === table.self
   if (isStrandedPin(roster, record)) return isResponsible()
   // There may be thousands of pins. None is reconfigured for a mere restart, or if that would restart its

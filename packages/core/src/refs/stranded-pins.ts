@@ -7,11 +7,10 @@
  */
 import type { NodeRoster } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
-import { PIN_MARK, type RefRecord } from './rules/record.ts'
+import { hasPinMark, type RefRecord } from './rules/record.ts'
 
 export function isStrandedPin(roster: NodeRoster | undefined, record: RefRecord): boolean {
   const { root, metadata, electorate } = record
-  if (roster === undefined || root === undefined || !metadata.some(({ key }) => key === PIN_MARK))
-    return false
+  if (roster === undefined || root === undefined || !hasPinMark(metadata)) return false
   return !hasMajorities([electorate], (peer) => roster.nodes.has(peer))
 }

@@ -7,7 +7,7 @@ import type { PeerId } from '../base/block.ts'
 import { isBelowFloor, openGroups } from '../refs/rules/catch-up.ts'
 import { hasMajorities, registrarGroups } from '../refs/rules/directory.ts'
 import type { RefEntry } from '../refs/rules/entry.ts'
-import { PIN_MARK } from '../refs/rules/record.ts'
+import { hasPinMark } from '../refs/rules/record.ts'
 import { DIRECTORY_NAME } from '../refs/rules/system-names.ts'
 import type { LocalRef } from '../refs/table.ts'
 
@@ -40,7 +40,7 @@ export function refProblems(
     if (entry.best === undefined) continue
     const { record } = entry.best
     const { owner, name, root, electorate, metadata } = record
-    if (metadata.some(({ key }) => key === PIN_MARK)) continue
+    if (hasPinMark(metadata)) continue
     const isDirectory = name === DIRECTORY_NAME && root === undefined
     const groups = isDirectory ? registrarGroups(record) : openGroups(entry)
     const counts = (peer: PeerId) => canVote(peer, entry.id)

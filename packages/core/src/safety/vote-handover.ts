@@ -9,7 +9,7 @@ import { type Holders, onlineMembers } from '../placement/holders.ts'
 import { catchingUp } from '../refs/eligibility.ts'
 import { hasMajorities } from '../refs/rules/directory.ts'
 import { recordsOf } from '../refs/rules/entry.ts'
-import { PIN_MARK } from '../refs/rules/record.ts'
+import { hasPinMark } from '../refs/rules/record.ts'
 import type { Refs } from '../refs/state.ts'
 
 /** Interval between checks, and the time without progress after which the node gives up, ms. */
@@ -70,7 +70,7 @@ function namesNeeding({ refs, holders }: Node, staying: readonly PeerId[]): Name
   return [...stored.values()].flatMap(({ entry }) => {
     const known = entry.best === undefined ? recordsOf(entry) : [entry.best, ...entry.rivals]
     const record = known[0]?.record
-    if (record === undefined || record.metadata.some(({ key }) => key === PIN_MARK)) return []
+    if (record === undefined || hasPinMark(record.metadata)) return []
     const { owner, name, root } = record
     const isShared = owner === refs.gc.shared
     if (!isShared && (owner === self || isGone(owner) || root === undefined)) return []

@@ -10,7 +10,7 @@ import { claimGroupOf } from './claim-groups.ts'
 import { collectionHorizon, isAboveHorizon } from './horizon.ts'
 import { adoptedUploads, UPLOAD_TOMBSTONE_SEQUENCE } from './pin-claims.ts'
 import { soleVoterOf } from './promotion.ts'
-import { PIN_MARK, type RefRecord } from './record.ts'
+import { hasPinMark, type RefRecord } from './record.ts'
 import { claimSequence, hasReusableClaims, keptRoots, toClaim, toEnd } from './retention.ts'
 
 /** Logged roots of a name that are read at a time: some minutes of a busy bucket's commits. */
@@ -158,7 +158,7 @@ function incompleteTrees(claimer: NameClaimer, record: RefRecord, last: RefRecor
   const isRecovery = record.epoch > 0 && record.sequence === record.since
   if (isRecovery) return record.history.slice(0, 1).flatMap(({ root }) => root ?? [])
   // A renewal of leases has no predecessor, and the pin of a fork may begin with lost blocks.
-  const isNewPin = last?.root === undefined && record.metadata.some(({ key }) => key === PIN_MARK)
+  const isNewPin = last?.root === undefined && hasPinMark(record.metadata)
   const before = last === undefined || isNewPin ? record : last
   return [before, record].some(isDamaged) ? retainedTrees(before, claimer) : []
 }

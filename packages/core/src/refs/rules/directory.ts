@@ -6,7 +6,7 @@
 import type { PeerId } from '../../base/block.ts'
 import { type RefEntry, recordsOf } from './entry.ts'
 import { soleVoterOf } from './promotion.ts'
-import { majorityOf, PIN_MARK, type RefRecord } from './record.ts'
+import { hasPinMark, majorityOf, type RefRecord } from './record.ts'
 
 /** Metadata key of a first record or recovery: names may still exist that the registrars do not know. */
 export const OPENING = 'opening'
@@ -15,7 +15,7 @@ type Group = readonly PeerId[]
 
 /** Whether the directory lists this ref. Pins and promoted mirrors are created without any quorum. */
 export function isListed(record: Pick<RefRecord, 'metadata'>): boolean {
-  return !record.metadata.some(({ key }) => key === PIN_MARK) && soleVoterOf(record) === undefined
+  return !hasPinMark(record.metadata) && soleVoterOf(record) === undefined
 }
 
 export function isListedEntry(entry: RefEntry): boolean {

@@ -9,8 +9,8 @@ import { metadataAfter, soleVoterOf } from './promotion.ts'
 import {
   compareRefs,
   HISTORY_MAX,
+  hasPinMark,
   majorityOf,
-  PIN_MARK,
   PREDECESSORS_MAX,
   type RefBody,
   type RefPast,
@@ -184,7 +184,7 @@ function draftRecovery(entry: RefEntry, want: RefWant, context: DraftContext): D
   const epoch = known.reduce((max, { record }) => Math.max(max, record.epoch), 0) + 1
   const sequence = before.sequence + 1
   // All records of a pin have one root, so its recoveries need not be told apart.
-  const id = before.metadata.some(({ key }) => key === PIN_MARK) ? undefined : want.recoveryId
+  const id = hasPinMark(before.metadata) ? undefined : want.recoveryId
   const metadata =
     id === undefined ? before.metadata : withRecovery(before.metadata, { epoch, since: sequence, id })
   const body = bodyOf(want, context, { before: { ...before, metadata }, predecessors: [before], sequence })

@@ -11,7 +11,7 @@ import type { Task } from '../../base/task.ts'
 import { type Holders, isWriteTarget, onlineStoringMembers, onlyCounted } from '../../placement/holders.ts'
 import { BACKUP_REPORT } from './backup-report.ts'
 import type { LoggedRoot, NameClaimer } from './claims.ts'
-import { PIN_MARK, type RefRecord } from './record.ts'
+import { hasPinMark, type RefRecord } from './record.ts'
 import { claimSequence } from './retention.ts'
 import { internalRefKind } from './system-names.ts'
 
@@ -73,7 +73,7 @@ export function mayHaveFallbacks(
   // Any update copies the report of a backup, but only a backup sets the root that it names.
   const [, reportedRoot = ''] = metadata.find(({ key }) => key === BACKUP_REPORT)?.value.split(' ') ?? []
   const isBackup = equalBytes(root, parseCid(reportedRoot) ?? new Uint8Array())
-  return !isBackup && !metadata.some(({ key }) => key === PIN_MARK)
+  return !isBackup && !hasPinMark(metadata)
 }
 
 export function availabilityOf(holders: Holders, replicas: number, storingNodes: number): Availability {

@@ -40,6 +40,10 @@ export const HISTORY_MAX = 16
 export const METADATA_MAX = 16
 /** Metadata key that marks a pin, which is named by its CID and never changes its root. */
 export const PIN_MARK = 'pin'
+
+export function hasPinMark(metadata: readonly { readonly key: string }[]): boolean {
+  return metadata.some(({ key }) => key === PIN_MARK)
+}
 const METADATA_KEY_BYTES_MAX = 32
 export const METADATA_VALUE_BYTES_MAX = 512
 const PEER_ID_BYTES_MAX = 64
