@@ -14,7 +14,7 @@ import { simulate } from './scenario/simulate.ts'
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const HOME = '--home /srv/store'
 
-/** The arguments of the command that stands in the place of COMMAND in a pattern. */
+/** Returns the arguments of the advised command. COMMAND in the pattern matches that command. */
 function advised({ stdout, stderr }: CommandResult, pattern: string): string {
   const printed = `${stdout}\n${stderr}`
   const [, line] = new RegExp(pattern.replace('COMMAND', 'cairn (.+?)'), 'm').exec(printed) ?? []
