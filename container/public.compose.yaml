@@ -4,7 +4,7 @@
 #   CAPACITY=100GB             the disk space that it offers (optional)
 # Exactly one server runs `docker compose up -d founder`, and all others `docker compose up -d member`.
 # In between, publish the records of `docker compose exec founder /cairn network peers --dns`, as
-# docs/how-to/public-networks.md describes. TCP ports 4001 and 4002 must be open.
+# docs/operate/public-networks.md describes. TCP ports 4001 and 4002 must be open.
 name: cairn
 
 x-node: &node

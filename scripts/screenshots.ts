@@ -3,7 +3,7 @@
  * behind NAT. One is killed, and the web UI is photographed during the repair. The addresses look public,
  * but the namespaces have no route to the outside. It needs root, nftables and Chromium.
  *
- * Run: node scripts/bootstrap.mjs scripts/screenshots.ts [--out docs/page-network.png]
+ * Run: node scripts/bootstrap.mjs scripts/screenshots.ts [--out docs/images/page-network.png]
  */
 import { randomBytes } from 'node:crypto'
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
@@ -32,7 +32,7 @@ const [VIEWER, VICTIM] = ['attic', 'nas']
 const PHOTOS = { count: 64, bytes: 300_000 }
 const WAIT_MS = 120_000
 
-const flags = flagsOf({ out: 'docs/page-network.png' })
+const flags = flagsOf({ out: 'docs/images/page-network.png' })
 const browserPath = browserHere()
 if (browserPath === undefined) throw new Error('Chromium is not installed')
 

@@ -23,7 +23,7 @@ import { packOnce } from './support/packed.ts'
 import { isAsShown, stepsOf } from './support/pages.ts'
 
 const application = suite('application')
-const PAGE = await readFile(join(ROOT, 'docs/how-to/library.md'), 'utf8')
+const PAGE = await readFile(join(ROOT, 'docs/use/library.md'), 'utf8')
 const PROGRAM = /^```js\n\/\/ (\S+)\n([\s\S]*?)^```$/gm
 /** Size limit of the code that a web page loads before its first call, gzipped. */
 const LOADED_BYTES_MAX = 74_000

@@ -2,6 +2,7 @@
 // limit: 120 s
 // beside others
 import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { suite } from 'uvu'
@@ -14,7 +15,8 @@ import {
   tablesOf,
   withBackupHeadline
 } from '../scripts/bench/backup-report.ts'
-import { pageOf, type Results, type Sample, withHeadline } from '../scripts/bench/report.ts'
+import { pageSectionsOf, type Results, readmeSectionsOf, type Sample } from '../scripts/bench/report.ts'
+import { BENCHMARKS_PAGE, README, withSections } from '../scripts/bench/sections.ts'
 
 const BENCH = fileURLToPath(new URL('../scripts/bench.ts', import.meta.url))
 
@@ -52,13 +54,14 @@ bench('tables show medians and ranges, and mark the best system of each row', ()
   const floor = { hashing: 5, encryption: 2, 'I/O': 3, compression: 0 }
   const largePuts = [{ data: 'random', mbPerSecond: 90, cpuMs: 15, floor }]
   const results = { machine: 'm', rounds: 3, seconds: 1, systems: [], missing: ['C'], samples, largePuts }
-  assert.match(pageOf(results), '| random | 90 MB/s | 15.0 | 10.0 | 1.5 | 5.0 | 2.0 | 3.0 | 0.0 |')
-  assert.match(pageOf(results), '| in ms | **2 ms** (1–9) | 3 ms (3–3) |')
-  assert.match(pageOf(results), 'not measured: C.')
-  const readme = withHeadline('a\n<!-- benchmark: begin -->\nSTALE\n<!-- benchmark: end -->\nz', results)
+  const page = withSections(readFileSync(BENCHMARKS_PAGE, 'utf8'), pageSectionsOf(results))
+  assert.match(page, '| random | 90 MB/s | 15.0 | 10.0 | 1.5 | 5.0 | 2.0 | 3.0 | 0.0 |')
+  assert.match(page, '| in ms | **2 ms** (1–9) | 3 ms (3–3) |')
+  assert.match(page, 'not measured: C.')
+  const readme = withSections(readFileSync(README, 'utf8'), readmeSectionsOf(results))
   assert.match(readme, '| in op/s | 2 op/s | **3 op/s** |')
-  assert.not.match(readme, 'STALE')
-  assert.throws(() => withHeadline('no markers', results), /benchmark: begin/)
+  for (const text of [page, readme]) assert.not.match(text, '| PUT 4 KiB, 1 client |')
+  assert.throws(() => withSections('no markers', readmeSectionsOf(results)), /benchmark: begin/)
 })
 
 bench("the README's table of backups takes its rows from the measured ones", () => {

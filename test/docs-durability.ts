@@ -1,4 +1,4 @@
-/** Runs the commands of the pages on safety, removing, checksums and mirrors. */
+/** Runs the commands of the pages on running a network, deleting, checksums and mirrors. */
 // limit: 600 s
 // beside others
 import { suite } from 'uvu'

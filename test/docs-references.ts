@@ -51,13 +51,23 @@ references('the generated pages match the code', () => {
 references('the link check finds a missing file and a missing heading', () => {
   const text =
     '[a](../README.md#quick-start) [b](../README.md#nowhere) [c](nowhere.md) [d](https://a.example)'
-  assert.equal(brokenLinks('docs/concepts.md', text), ['../README.md#nowhere', 'nowhere.md'])
+  assert.equal(brokenLinks('docs/README.md', text), ['../README.md#nowhere', 'nowhere.md'])
 })
 
 references('every relative link leads to a file and heading', () => {
   none(
     pages().flatMap((page) => brokenLinks(page, textOf(page)).map((link) => `${page}: ${link}`)),
     'these links are broken'
+  )
+})
+
+references('the index lists every page of the manual', () => {
+  const index = textOf('docs/README.md')
+  none(
+    filesBelow('docs', '.md').filter(
+      (page) => page !== 'docs/README.md' && !index.includes(`](${page.replace('docs/', '')})`)
+    ),
+    'add these pages to docs/README.md'
   )
 })
 

@@ -13,8 +13,10 @@ import { eventually } from './support/eventually.ts'
 import { cairn, clientOf, READY_MS, withNodes } from './support/nodes.ts'
 import { s3ClientOf, WITH_S3 } from './support/s3.ts'
 
-const RULES = textOf('docs/alerts.yml')
-const { panels } = JSON.parse(textOf('docs/grafana.json')) as { panels: { targets: { expr: string }[] }[] }
+const RULES = textOf('docs/operate/alerts.yml')
+const { panels } = JSON.parse(textOf('docs/operate/grafana.json')) as {
+  panels: { targets: { expr: string }[] }[]
+}
 const QUERIES = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr))
 
 function promtool(args: readonly string[], input = ''): void {
@@ -33,7 +35,7 @@ monitoring('every alert rule is valid, and fires when its test says so', () => {
   const tests = 'test/fixtures/alerts-test.yml'
   for (const [, name] of RULES.matchAll(/- alert: (\w+)/g))
     assert.match(textOf(tests), `alertname: ${name}\n`)
-  promtool(['check', 'rules', '--lint-fatal', 'docs/alerts.yml'])
+  promtool(['check', 'rules', '--lint-fatal', 'docs/operate/alerts.yml'])
   promtool(['test', 'rules', tests])
 })
 

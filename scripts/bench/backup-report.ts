@@ -91,7 +91,7 @@ export function withBackupHeadline(readme: string, results: BackupResults): stri
   })
   const caption =
     `Backups of ${SOURCES_TITLE} to one node, single runs (${results.machine}). ` +
-    '[Method and more rows](docs/measurements.md#backups).'
+    '[Method and more rows](docs/reference/benchmarks.md#backups).'
   const table = markdownOf(['workload', ...columnsOf(results)], body)
   return readme.replace(HEADLINE, `$1${table}\n\n${caption}\n$2`)
 }

@@ -1,16 +1,17 @@
 /**
  * The headline benchmark: Cairn beside every other installed system, in interleaved rounds of one run. Prints
- * the benchmarks page; `--docs` writes it and the README's table instead.
+ * its tables; `--docs` writes them into the benchmarks page and the README instead.
  */
-import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises'
 import { availableParallelism, cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createDaemons, until } from './daemons.ts'
 import { flagsOf } from './flags.ts'
 import { largePuts } from './large-puts.ts'
 import { isIsolated } from './network.ts'
-import { pageOf, type Results, type Sample, withHeadline } from './report.ts'
+import { pageSectionsOf, type Results, readmeSectionsOf, type Sample } from './report.ts'
 import { type Endpoint, send } from './s3-client.ts'
+import { BENCHMARKS_PAGE, README, writeSections } from './sections.ts'
 import { cairn } from './systems/cairn.ts'
 import { garage } from './systems/garage.ts'
 import { kubo } from './systems/kubo.ts'
@@ -70,12 +71,11 @@ try {
 }
 
 if (flags.docs) {
-  const readme = new URL('../../README.md', import.meta.url)
-  await writeFile(new URL('../../docs/benchmarks.md', import.meta.url), pageOf(results))
-  await writeFile(readme, withHeadline(await readFile(readme, 'utf8'), results))
+  await writeSections(BENCHMARKS_PAGE, pageSectionsOf(results))
+  await writeSections(README, readmeSectionsOf(results))
 }
 if (flags.json) console.log(JSON.stringify(results))
-else if (!flags.docs) process.stdout.write(pageOf(results))
+else if (!flags.docs) console.log(Object.values(pageSectionsOf(results)).join('\n\n'))
 
 async function startAll(): Promise<Contender[]> {
   const contenders: Contender[] = []

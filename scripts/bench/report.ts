@@ -1,6 +1,6 @@
-/** Markdown output of the comparison: the benchmarks page and the README's headline table. */
-import { readFileSync } from 'node:fs'
+/** Markdown output of the comparison: its sections of the benchmarks page, and the README's headline table. */
 import type { LargePuts } from './large-puts.ts'
+import type { Sections } from './sections.ts'
 import { median } from './statistics.ts'
 import type { Figure } from './workloads.ts'
 
@@ -20,7 +20,7 @@ export interface Results {
   largePuts: LargePuts[]
 }
 
-const HEADLINE = /(<!-- benchmark: begin -->\n)[\s\S]*?(<!-- benchmark: end -->)/
+const LARGE_PUT_COLUMNS = ['rate', 'CPU', 'floor', 'ratio', 'hashing', 'encryption', 'I/O', 'compression']
 
 const row = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
 const number = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
@@ -52,29 +52,33 @@ function largePutRow({ data, mbPerSecond, cpuMs, floor }: LargePuts): string {
   return row([data, `${number(mbPerSecond)} MB/s`, ...times])
 }
 
-/** @throws Error if the README lacks the markers */
-export function withHeadline(readme: string, results: Results): string {
-  if (!HEADLINE.test(readme)) throw new Error('the README has no `<!-- benchmark: begin -->` and `end` lines')
+export function readmeSectionsOf(results: Results): Sections {
   const caption =
     `S3 on three nodes, mixed data, warm servers, medians of ${results.rounds} rounds on one machine ` +
     `(${results.machine}). ` +
     'Garage and SeaweedFS do not sync by default; Cairn and MinIO do. ' +
-    '[Method and ranges](docs/benchmarks.md).'
-  return readme.replace(HEADLINE, `$1${tableOf(results, 's3', false)}\n\n${caption}\n$2`)
+    '[Method and ranges](docs/reference/benchmarks.md).'
+  return { benchmark: `${tableOf(results, 's3', false)}\n\n${caption}` }
 }
 
-export function pageOf(results: Results): string {
+export function pageSectionsOf(results: Results): Sections {
   const { machine, rounds, seconds, systems, missing } = results
-  const absent = missing.length === 0 ? '' : `\nNot installed, so not measured: ${missing.join(', ')}.\n`
-  const parts: Record<string, string | number> = {
-    ...{ machine, rounds, seconds, absent },
+  const absent = missing.length === 0 ? '' : ` Not installed, so not measured: ${missing.join(', ')}.`
+  return {
+    run:
+      `Machine: ${machine}. Each cell is the median of ${rounds} rounds. ` +
+      `A round runs each small-object workload for ${seconds} s.${absent}`,
     s3: tableOf(results, 's3', true),
-    largePuts: results.largePuts.map(largePutRow).join('\n'),
+    'large puts': [
+      row(['data', ...LARGE_PUT_COLUMNS]),
+      row(['---', ...LARGE_PUT_COLUMNS.map(() => '---:')]),
+      ...results.largePuts.map(largePutRow)
+    ].join('\n'),
     cli: tableOf(results, 'cli', true),
-    systems: systems
-      .map(({ name, version, acknowledgement }) => row([name, version, acknowledgement]))
-      .join('\n')
+    systems: [
+      row(['system', 'version', 'deployment and guarantee']),
+      row(['---', '---', '---']),
+      ...systems.map(({ name, version, acknowledgement }) => row([name, version, acknowledgement]))
+    ].join('\n')
   }
-  const template = readFileSync(new URL('page.md', import.meta.url), 'utf8')
-  return template.replace(/\{\{(\w+)\}\}/g, (_, name: string) => `${parts[name]}`)
 }

@@ -1,6 +1,7 @@
 /** The results of the S3 benchmark, as a Markdown table and as curves over the object size. */
 import { writeFile } from 'node:fs/promises'
 import { cpus } from 'node:os'
+import { BENCHMARKS_PAGE, writeSections } from './sections.ts'
 import { median } from './statistics.ts'
 
 export interface Workload {
@@ -25,6 +26,8 @@ export interface Results {
   readonly samples: ReadonlyMap<Workload, Sample[]>
 }
 
+/** The manual takes smaller PUTs and GETs from the headline benchmark, so that each figure has one source. */
+const SMALLEST_IN_MANUAL_BYTES = 16 * 1_024
 const PANEL = { width: 420, height: 260, left: 56, right: 24, top: 34, bottom: 34 }
 const COLOURS = ['#1f6feb', '#c2570c']
 
@@ -112,21 +115,12 @@ export async function writeManual(
   all: readonly Results[],
   { rounds, seconds }: { rounds: number; seconds: number }
 ): Promise<void> {
-  const page = [
-    '# S3 by object size',
-    '`npm run bench -- s3 --docs` generates this page, with the deployments and the client of the ' +
-      '[other benchmarks](benchmarks.md#method). ' +
-      `Machine: ${cpus().length} cores of ${cpus()[0]?.model.trim()}, Node.js ${process.versions.node}. ` +
-      `Each cell is ${rounds === 1 ? 'one round' : `the median of ${rounds} rounds`} of ${seconds} s ` +
-      'on warm servers, except in the first row. ' +
-      'MinIO writes half as many bytes as Cairn.',
-    '![Latency and request rate of PUT and GET by object size](s3-by-size.svg)',
-    'CPU is that of all three servers per request, until they are idle again. ' +
-      'The client shares their cores, which narrows the differences between rates. ' +
-      'Memory is the peak of the largest one. ' +
-      'The mixed workload has 45% GET, 30% HEAD, 15% PUT and 10% DELETE.',
-    tableOf(workloads, all)
-  ]
-  await writeFile(new URL('../../docs/s3-by-size.md', import.meta.url), `${page.join('\n\n')}\n`)
-  await writeFile(new URL('../../docs/s3-by-size.svg', import.meta.url), curvesOf(workloads, all))
+  const rows = workloads.filter(
+    ({ method, bytes }) => bytes >= SMALLEST_IN_MANUAL_BYTES || (method !== 'PUT' && method !== 'GET')
+  )
+  const run =
+    `Machine: ${cpus().length} cores of ${cpus()[0]?.model.trim()}, Node.js ${process.versions.node}. ` +
+    `Each cell is ${rounds === 1 ? 'one round' : `the median of ${rounds} rounds`} of ${seconds} s.`
+  await writeSections(BENCHMARKS_PAGE, { 'by size': `${run}\n\n${tableOf(rows, all)}` })
+  await writeFile(new URL('../../docs/images/s3-by-size.svg', import.meta.url), curvesOf(rows, all))
 }

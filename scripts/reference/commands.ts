@@ -13,7 +13,7 @@ export function commandsPage(): string {
   const groups = [...Map.groupBy(subcommandsOf(root), (command) => command.helpGroup().replace(/:$/, ''))]
   const link = (command: Command): string => `[${command.name()}](#cairn-${command.name()})`
   return page('Commands', [
-    '`cairn help COMMAND` prints the same text. [The CLI](../cli.md) explains the output and the input ' +
+    '`cairn help COMMAND` prints the same text. [The CLI](cli.md) explains the output and the input ' +
       'formats; see also [settings](settings.md) and [exit codes](errors.md).',
     table(
       ['group', 'commands'],

@@ -30,7 +30,7 @@ function settingsPage(): string {
     'The order of precedence is: flag, environment variable, `cairn.toml`, remembered value, default. A ' +
       'node remembers only `listen`, `advertise`, `seed`, `capacity`, `disk`, `index-dir`, ' +
       '`lend`, `zone`, `name` and the ' +
-      '[server flags](../how-to/tls.md), ' +
+      '[server flags](../operate/tls.md), ' +
       'from its last start. An empty ' +
       'variable counts as unset.',
     table(['key', 'type', 'default', 'meaning', 'variable'], rows)
@@ -49,7 +49,7 @@ function errorsPage(): string {
     table(['code', 'meaning'], Object.entries(EXIT_MEANINGS)),
     '## Error codes',
     'The CLI, the library and the HTTP API share these codes. See also ' +
-      '[troubleshooting](../troubleshooting.md).',
+      '[troubleshooting](../operate/troubleshooting.md).',
     table(['code', 'HTTP', 'exit', 'retryable', 'meaning'], rows)
   ])
 }
@@ -63,7 +63,7 @@ function s3Page(): string {
   const refused = Map.groupBy(S3_REFUSED_OPERATIONS, ({ alternative }) => alternative)
   const names = (operations: readonly { name: string }[]) => operations.map(({ name }) => name).join(', ')
   return page('S3 operations', [
-    'Every operation of the AWS SDK is in one of these tables. For setup, see [S3](../how-to/s3.md).',
+    'Every operation of the AWS SDK is in one of these tables. For setup, see [S3](../use/s3.md).',
     '## Supported',
     'Reading a setting that Cairn lacks, such as replication, returns its default or the error for ' +
       '"not set". A write with an unknown query parameter or `x-amz-` header gets 501.',

@@ -166,17 +166,14 @@ async function take(sandbox: Sandbox, step: Step): Promise<void> {
 }
 
 /** Pages with a test file of their own, so that each file stays within its time limit. */
-export const DURABILITY_PAGES = ['safety', 'deletion', 'checksums', 'mirrors'].map(
-  (name) => `docs/how-to/${name}.md`
+export const DURABILITY_PAGES = ['operate/running', 'use/deletion', 'use/checksums', 'operate/mirrors'].map(
+  (name) => `docs/${name}.md`
 )
 
 export async function allPages(): Promise<string[]> {
-  const pages = ['README.md', 'packages/cli/README.md']
-  for (const folder of ['docs', 'docs/how-to']) {
-    const names = await readdir(join(ROOT, folder))
-    pages.push(...names.filter((name) => name.endsWith('.md')).map((name) => `${folder}/${name}`))
-  }
-  return pages
+  const names = await readdir(join(ROOT, 'docs'), { recursive: true })
+  const manual = names.filter((name) => name.endsWith('.md')).map((name) => `docs/${name}`)
+  return ['README.md', 'packages/cli/README.md', ...manual.sort()]
 }
 
 /** Runs all steps of a page. */

@@ -1,5 +1,5 @@
 /**
- * The end of the faults, with the remedies of docs/disaster-recovery.md. Afterwards the network must be
+ * The end of the faults, with the remedies of docs/operate/disaster-recovery.md. Afterwards the network must be
  * connected and HEALTHY, and everything must be readable and have all its copies.
  */
 import { createRandom } from '../machine/random.ts'

@@ -1,7 +1,7 @@
 /**
  * Codec of delta blocks, which hold a busy bucket's recent changes above its tree. They link to every block
  * that they need, so a generic traversal retains and copies the whole bucket. They lack the level of a tree
- * node, so a reader that knows only trees fails. `docs/bucket-format.md` specifies the encoding.
+ * node, so a reader that knows only trees fails. `docs/internals/bucket-format.md` specifies the encoding.
  */
 import { CairnError, concat, createLru } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

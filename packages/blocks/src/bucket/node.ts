@@ -1,7 +1,7 @@
 /**
  * Node of a bucket's prolly tree: objects by key, or child nodes by their first key. Chunk boundaries depend
  * only on the entries, so the same objects give the same tree in any insertion order, and a change rewrites
- * one path. `docs/bucket-format.md` specifies the encoding.
+ * one path. `docs/internals/bucket-format.md` specifies the encoding.
  */
 import { CairnError, concat, createLru } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

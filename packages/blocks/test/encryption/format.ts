@@ -1,4 +1,4 @@
-/** Conformance with docs/encrypted-format.md: its test vectors and its Python program. */
+/** Conformance with docs/internals/encrypted-format.md: its test vectors and its Python program. */
 // limit: 180 s
 import { execFile, spawnSync } from 'node:child_process'
 import { readFile, writeFile } from 'node:fs/promises'
@@ -25,7 +25,7 @@ import {
 import { inScratch, letters, listed, noise } from '../support/dag.ts'
 import { putCompressed, putEncrypted, putPacked } from '../support/encrypted.ts'
 
-const PAGE = fileURLToPath(new URL('../../../../docs/encrypted-format.md', import.meta.url))
+const PAGE = fileURLToPath(new URL('../../../../docs/internals/encrypted-format.md', import.meta.url))
 const SECRET = Uint8Array.from({ length: 32 }, (_, i) => i)
 const MIB = 1024 * 1024
 

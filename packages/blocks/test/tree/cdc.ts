@@ -1,4 +1,4 @@
-/** Content-defined chunking: conformance with docs/chunking.md, and seeded properties. */
+/** Content-defined chunking: conformance with docs/internals/chunking.md, and seeded properties. */
 // limit: 300 s
 import { createCipheriv, hash } from 'node:crypto'
 import { readFile as readText } from 'node:fs/promises'
@@ -20,7 +20,7 @@ import { bytesOf, collect, drain, letters, noise } from '../support/dag.ts'
 
 const test = suite('content-defined chunking')
 const [KIB, MIB] = [1024, 1024 * 1024]
-const PAGE = await readText(new URL('../../../../docs/chunking.md', import.meta.url), 'utf8')
+const PAGE = await readText(new URL('../../../../docs/internals/chunking.md', import.meta.url), 'utf8')
 const KEY = Uint8Array.from({ length: 32 }, (_, i) => i)
 const STREAM = createCipheriv('aes-256-ctr', Buffer.alloc(32), Buffer.alloc(16)).update(
   Buffer.alloc(32 * MIB)

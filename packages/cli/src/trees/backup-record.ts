@@ -1,7 +1,7 @@
 /**
  * The record of a backup in the metadata of its name: its settings, what the last run left out, and which
  * states are incomplete. It is committed with the root, so every machine finds it. The part with file names
- * is encrypted if the backup is. The format is in docs/on-disk-format.md.
+ * is encrypted if the backup is. The format is in docs/internals/on-disk-format.md.
  */
 import { cidOf, HIDDEN_PREFIX, openLabel, sealLabel } from '@cairn/blocks'
 import type { Client, Ref } from '@cairn/client'

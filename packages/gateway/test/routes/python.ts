@@ -10,7 +10,7 @@ import { serveNode } from '../../src/serve.ts'
 import { withSite } from '../support/site.ts'
 
 const python = suite('python')
-const PAGE = new URL('../../../../docs/how-to/http.md', import.meta.url)
+const PAGE = new URL('../../../../docs/use/http.md', import.meta.url)
 const run = promisify(execFile)
 
 python('a program without a library stores a file, reads it and handles errors', async () => {

@@ -1,4 +1,4 @@
-/** The tree of a claim group, which links to the trees of its pins. See docs/on-disk-format.md. */
+/** The tree of a claim group, which links to the trees of its pins. See docs/internals/on-disk-format.md. */
 import { type Block, cidOf, cidOfLink, encodeDirectory, type Link, readNode } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

@@ -1,4 +1,4 @@
-/** The keys of the index. The first byte names the kind of entry (docs/on-disk-format.md). */
+/** The keys of the index. The first byte names the kind of entry (docs/internals/on-disk-format.md). */
 import { type BlockKey, slotOf } from '@cairn/core'
 import type { ClassicLevel } from 'classic-level'
 
