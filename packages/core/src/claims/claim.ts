@@ -1,8 +1,8 @@
 /**
- * Claims: signed references that protect blocks from garbage collection. Each pair of block and claimant is a
- * last-writer-wins register: the highest sequence wins, whether it is live or ended (a tombstone). An owner
- * signs one Merkle root over a whole change, and each slot's part of it is replicated with the slot's blocks.
- * So no node has to walk a DAG to learn whether a block is needed.
+ * Claims: references that protect blocks from garbage collection. Each pair of block and claimant is a
+ * last-writer-wins register: the highest sequence wins, whether it is live or ended (a tombstone). Each
+ * slot's part of a change is replicated with the slot's blocks, so no node has to walk a DAG to learn whether
+ * a block is needed. Outside a private network, the owner signs one Merkle root over the whole change.
  * The encoding is frozen: version 1 stays readable for ever, and a new version gets a new first byte.
  */
 
