@@ -1,4 +1,4 @@
-/** Markdown output of the comparison: its sections of the benchmarks page, and the README's headline table. */
+/** Markdown output of the comparison: its sections of the benchmarks page, and the README's table. */
 import type { LargePuts } from './large-puts.ts'
 import type { Sections } from './sections.ts'
 import { median } from './statistics.ts'

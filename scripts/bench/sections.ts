@@ -1,4 +1,4 @@
-/** The generated sections of a Markdown page, each between `<!-- NAME: begin -->` and `<!-- NAME: end -->`. */
+/** The generated sections of a page, each between `<!-- NAME: begin -->` and `<!-- NAME: end -->`. */
 import { readFile, writeFile } from 'node:fs/promises'
 
 /** The text of each section, by its name. */

@@ -1,6 +1,7 @@
 /**
  * The test files that also run on the pinned Node 24 and 26. Both run the tests of what Node does not
- * document (docs/internals/runtime.md), and the newest also those of the code that uses most of Node's modules.
+ * document (docs/internals/runtime.md), and the newest also those of the code that uses most of
+ * Node's modules.
  */
 import { join } from 'node:path'
 import type { TestFile } from './find.ts'

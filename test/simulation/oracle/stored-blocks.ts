@@ -1,6 +1,6 @@
 /**
- * The blocks on a simulated disk, read from its segments as docs/internals/on-disk-format.md describes them. It shares
- * no code with the store and ignores its index, so a node cannot mislead it.
+ * The blocks on a simulated disk, read from its segments as docs/internals/on-disk-format.md describes them.
+ * It shares no code with the store and ignores its index, so a node cannot mislead it.
  */
 import { hash } from 'node:crypto'
 import { zstdDecompressSync } from 'node:zlib'

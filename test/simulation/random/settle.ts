@@ -1,6 +1,6 @@
 /**
- * The end of the faults, with the remedies of docs/operate/disaster-recovery.md. Afterwards the network must be
- * connected and HEALTHY, and everything must be readable and have all its copies.
+ * The end of the faults, with the remedies of docs/operate/disaster-recovery.md. Afterwards the network must
+ * be connected and HEALTHY, and everything must be readable and have all its copies.
  */
 import { createRandom } from '../machine/random.ts'
 import { Violation } from '../oracle/oracle.ts'

@@ -1,6 +1,7 @@
 /**
  * Keyed convergent encryption of one block. Its key derives from the owner's secret and the plaintext, so
- * equal blocks deduplicate and no key encrypts two different texts. Specified in docs/internals/encrypted-format.md.
+ * equal blocks deduplicate and no key encrypts two different texts.
+ * Specified in docs/internals/encrypted-format.md.
  */
 import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
 import { decryptKnown, encrypt } from '#cipher'

@@ -1,7 +1,8 @@
 /**
  * Content-defined chunking: FastCDC (Xia et al., 2016) with a 32-bit Gear hash, and tree nodes that end where
  * a child's hash says so. An insertion therefore alters only the chunks around it and their ancestors.
- * The boundaries are a format, specified in docs/internals/chunking.md: any change here stores all backups again.
+ * The boundaries are a format, specified in docs/internals/chunking.md: any change here stores all
+ * backups again.
  */
 import { concat, pieceBytes } from '@cairn/core'
 import { digest } from '#hash'

@@ -1,6 +1,7 @@
 /**
  * Segment layout: a valid CARv1 file that is also page-aligned. It consists of a header page, CAR sections
- * (length, CID, bytes), and filler sections that pad to page boundaries. Specified in docs/internals/on-disk-format.md.
+ * (length, CID, bytes), and filler sections that pad to page boundaries.
+ * Specified in docs/internals/on-disk-format.md.
  */
 import { hash } from 'node:crypto'
 import { type BlockKey, CairnError } from '@cairn/core'
