@@ -63,8 +63,8 @@ const FORMAT = 'packages/cli/test/output/format.ts'
 const runner = suite('runner')
 
 runner('a file in test/ has a core of its own unless it declares otherwise', () => {
-  assert.is(describe(root, 'test/detection.ts').exclusive, true)
-  assert.is(describe(root, 'test/packaging.ts').exclusive, false)
+  assert.is(describe(root, 'test/network/detection.ts').exclusive, true)
+  assert.is(describe(root, 'test/packaging/package.ts').exclusive, false)
   assert.is(describe(root, 'packages/core/test/core.ts').exclusive, false)
 })
 
@@ -138,7 +138,9 @@ runner('a quick run omits exactly the files that declare a limit', () => {
   const files = findTests(root)
   const [quick, rest] = [choose(files, 'quick'), choose(files, 'rest')]
   assert.is(quick.length + rest.length, files.filter(({ releaseOnly }) => !releaseOnly).length)
-  assert.ok(rest.some(({ path }) => path === 'test/memory.ts') && quick.some(({ path }) => path === FORMAT))
+  assert.ok(
+    rest.some(({ path }) => path === 'test/cluster/memory.ts') && quick.some(({ path }) => path === FORMAT)
+  )
   const run = batched(quick)
     .flat()
     .map(({ path }) => path)
@@ -156,7 +158,7 @@ runner('a release runs exactly the files that play a sample, and those that no o
     choose(files, 'release'),
     files.filter(({ path, releaseOnly }) => releaseOnly || isSampled(path))
   )
-  assert.not(choose(files, 'all').some(({ path }) => path === 'test/upgrade.ts'))
+  assert.not(choose(files, 'all').some(({ path }) => path === 'test/upgrade/from-0.1.ts'))
 })
 
 runner('a changed file selects only the tests that import it, also through its package', () => {

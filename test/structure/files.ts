@@ -11,14 +11,14 @@ import { filesBelow, MODULES, none, ROOT, textOf } from './tree.ts'
 const UNTESTED: Record<string, string> = {
   'packages/node/test/api/': 'contains only types',
   'packages/client/test/nodes/': 'needs nodes: see test/client',
-  'packages/client/test/names/': 'needs nodes: see test/client and test/refs',
-  'packages/page/test/state/': 'needs a browser: see test/page',
-  'packages/page/test/controls/': 'needs a browser: see test/page',
-  'packages/page/test/browser/': 'needs a browser: see test/page',
-  'packages/page/test/network/': 'needs a browser: see test/page',
-  'packages/page/test/names/': 'needs a browser: see test/page',
-  'packages/page/test/sections/': 'needs a browser: see test/page',
-  'packages/cli/test/commands/': 'is tested by packages/cli/test/program and test/cluster-*'
+  'packages/client/test/names/': 'needs nodes: see test/client and test/names',
+  'packages/page/test/state/': 'needs a browser: see test/web',
+  'packages/page/test/controls/': 'needs a browser: see test/web',
+  'packages/page/test/browser/': 'needs a browser: see test/web',
+  'packages/page/test/network/': 'needs a browser: see test/web',
+  'packages/page/test/names/': 'needs a browser: see test/web',
+  'packages/page/test/sections/': 'needs a browser: see test/web',
+  'packages/cli/test/commands/': 'is tested by packages/cli/test/program and test/cluster'
 }
 
 const LINE_CHARS_MAX = 110
@@ -103,6 +103,11 @@ files('every file among the tests is a test, or is imported by one', () => {
   const runsAlone = tests()
   const idle = all.filter((path) => !runsAlone.includes(path) && !imported.has(path) && !isStarted(path, all))
   none(idle, "never runs: a test imports 'uvu' itself; a program that a test starts is named in that test")
+})
+
+files('every file below test/ is in the folder of its subject', () => {
+  const loose = filesBelow('test').filter((path) => dirname(path) === 'test')
+  none(loose, 'CONTRIBUTING.md lists the folders')
 })
 
 /** Whether the file is a program that a test or the runner starts by name. */

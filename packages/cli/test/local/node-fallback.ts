@@ -1,4 +1,7 @@
-/** The choice of a Node for a machine whose own is too old. `test/packaging.ts` covers the download. */
+/**
+ * The choice of a Node for a machine whose own is too old.
+ * `test/packaging/package.ts` covers the download.
+ */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'

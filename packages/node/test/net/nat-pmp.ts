@@ -1,4 +1,7 @@
-/** NAT-PMP against a stand-in router on loopback. `test/upnp.ts` covers a real one, with miniupnpd. */
+/**
+ * NAT-PMP against a stand-in router on loopback.
+ * `test/network/upnp.ts` covers a real one, with miniupnpd.
+ */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { mock } from 'node:test'

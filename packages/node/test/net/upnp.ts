@@ -1,4 +1,7 @@
-/** Port mapping against a stand-in router on loopback. `test/upnp.ts` covers discovery with miniupnpd. */
+/**
+ * Port mapping against a stand-in router on loopback.
+ * `test/network/upnp.ts` covers discovery with miniupnpd.
+ */
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:http'

@@ -1,0 +1,127 @@
+/**
+ * The installed package on each supported version of Node, with three nodes: large and small S3 objects, a
+ * kill and a repair, and a backup with its restore. CI does this on the newest version, and only starts a
+ * node on the others.
+ */
+// limit: 600 s
+// beside others
+// campaign
+import { randomBytes } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { CreateBucketCommand, GetObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { ROOT } from '../structure/tree.ts'
+import { sampleOf } from '../support/campaign.ts'
+import { makeTree, treeOf } from '../support/data.ts'
+import { eventually } from '../support/eventually.ts'
+import { installWithNpm } from '../support/installed.ts'
+import {
+  cairn,
+  clientOf,
+  healed,
+  kill,
+  met,
+  type Node,
+  stop,
+  type World,
+  withNodes
+} from '../support/nodes.ts'
+import { packOnce } from '../support/packed.ts'
+import { s3ClientOf, WITH_S3 } from '../support/s3.ts'
+
+/** The workspace folder that pins each major version. */
+const PINNED = { 22: 'scripts', 24: 'test/node24', 26: 'test/node26' }
+const WAIT_MS = 120_000
+const LARGE_BYTES = 24 * 1024 * 1024
+const SMALL_OBJECTS = 10
+const Bucket = 'objects'
+
+async function exercise(world: World, program: string[], major: string): Promise<void> {
+  const options = { program, flags: [...WITH_S3, '--repair-delay', '1s'] }
+  const [first, second, third] = (await world.network(3, options)) as [Node, Node, Node]
+  const run = async (node: Node, ...args: string[]): Promise<string> => {
+    const { exit, stdout, stderr } = await cairn(['--home', node.home, ...args], { program })
+    assert.is(exit, 0, `Node ${major}: ${stderr}`)
+    assert.not.match(stderr, /\(node:\d+\)|flag/, 'a warning of Node or V8')
+    return stdout
+  }
+  assert.match(await run(first, 'version'), `(node ${major}.`)
+
+  const key = await eventually('the first S3 key exists', WAIT_MS, async () => {
+    return (await clientOf([first]).s3Keys.list())[0]
+  })
+  const objects = new Map<string, Buffer>()
+  const writer = await s3ClientOf(first, key)
+  const write = async (prefix: string): Promise<void> => {
+    for (let i = 0; i <= SMALL_OBJECTS; i++) {
+      const [Key, Body] = [`${prefix}/${i}`, randomBytes(i === 0 ? LARGE_BYTES : 500 * i)]
+      await writer.send(new PutObjectCommand({ Bucket, Key, Body }))
+      objects.set(Key, Body)
+    }
+  }
+  const source = await makeTree(join(world.folder, 'source'), { mebibytes: 8, small: 50 })
+  try {
+    await writer.send(new CreateBucketCommand({ Bucket }))
+    await write('before')
+    await run(first, 'backup', source, '--name', 'backup')
+    await kill([third])
+    await met([first, second])
+    await write('after')
+  } finally {
+    writer.destroy()
+  }
+
+  const repaired = await world.restart(third)
+  const nodes = [first, second, repaired]
+  await met(nodes)
+  await healed(nodes, WAIT_MS)
+  const reader = await s3ClientOf(repaired, key)
+  try {
+    for (const [Key, bytes] of objects) {
+      const { Body } = await reader.send(new GetObjectCommand({ Bucket, Key }))
+      assert.ok(Body && bytes.equals(await Body.transformToByteArray()), `Node ${major}: ${Key}`)
+    }
+  } finally {
+    reader.destroy()
+  }
+  const restored = join(world.folder, 'restored')
+  await run(repaired, 'get', 'backup', '-o', restored)
+  assert.is(`${(await treeOf(restored)).root}`, `${(await treeOf(source)).root}`)
+  await stop(nodes)
+}
+
+async function startAndStop(world: World, program: string[], major: string): Promise<void> {
+  assert.match((await cairn(['version'], { program })).stdout, `(node ${major}.`)
+  await stop(await world.network(1, { program, flags: WITH_S3 }))
+}
+
+const versions = suite('Node versions')
+
+versions('the installed package works on Node 22, 24 and 26', async () => {
+  const folder = await mkdtemp(join(tmpdir(), 'installed-'))
+  try {
+    const command = await installWithNpm(folder, (await packOnce(folder)).store.tarball)
+    for (const [major, where] of Object.entries(PINNED)) {
+      const node = join(
+        ROOT,
+        where,
+        'node_modules',
+        `node-${process.platform}-${process.arch}`,
+        'bin',
+        'node'
+      )
+      if (!existsSync(node)) return console.log(`SKIPPED: no Node ${major} is pinned for this platform`)
+      const program = ['env', `CAIRN_CACHE=${join(folder, 'cache')}`, node, command]
+      const check = major === '26' ? exercise : sampleOf(startAndStop, exercise)
+      await withNodes((world) => check(world, program, major))()
+    }
+  } finally {
+    await rm(folder, { recursive: true, force: true })
+  }
+})
+
+versions.run()

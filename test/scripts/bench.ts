@@ -1,0 +1,85 @@
+/** The headline benchmark runs, and its tables report what was measured. No timing is asserted. */
+// limit: 120 s
+// beside others
+import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import {
+  LAPTOP_TITLE,
+  type Rows,
+  SMALL_FILES_TITLE,
+  SOURCES_TITLE,
+  tablesOf,
+  withBackupHeadline
+} from '../../scripts/bench/backup-report.ts'
+import { pageSectionsOf, type Results, readmeSectionsOf, type Sample } from '../../scripts/bench/report.ts'
+import { BENCHMARKS_PAGE, README, withSections } from '../../scripts/bench/sections.ts'
+
+const BENCH = fileURLToPath(new URL('../../scripts/bench.ts', import.meta.url))
+
+const bench = suite('npm run bench')
+
+bench('every workload runs against Cairn', async () => {
+  const small = [
+    '--only',
+    'cairn',
+    '--rounds',
+    '1',
+    '--seconds',
+    '0.1',
+    '--mib',
+    '2',
+    '--files',
+    '5',
+    '--json'
+  ]
+  const { stdout } = await promisify(execFile)(process.execPath, [...process.execArgv, BENCH, ...small])
+  const { samples, largePuts } = JSON.parse(stdout) as Results
+  assert.is(new Set(samples.map(({ workload }) => workload)).size, 10)
+  assert.ok(samples.every(({ value }) => value > 0))
+  assert.is(largePuts.map(({ data }) => data).join(), 'mix,text,executable,database,media,random')
+  for (const { floor } of largePuts) assert.ok(floor.hashing > 0 && floor.encryption > 0 && floor['I/O'] > 0)
+})
+
+bench('tables show medians and ranges, and mark the best system of each row', () => {
+  const of = (system: string, unit: Sample['unit'], ...values: number[]): Sample[] =>
+    values.map((value) => ({ system, through: 's3', workload: `in ${unit}`, unit, value }))
+  const samples = (['ms', 'op/s'] as const).flatMap((unit) => [
+    ...of('A', unit, 9, 1, 2),
+    ...of('B', unit, 3)
+  ])
+  const floor = { hashing: 5, encryption: 2, 'I/O': 3, compression: 0 }
+  const largePuts = [{ data: 'random', mbPerSecond: 90, cpuMs: 15, floor }]
+  const results = { machine: 'm', rounds: 3, seconds: 1, systems: [], missing: ['C'], samples, largePuts }
+  const page = withSections(readFileSync(BENCHMARKS_PAGE, 'utf8'), pageSectionsOf(results))
+  assert.match(page, '| random | 90 MB/s | 15.0 | 10.0 | 1.5 | 5.0 | 2.0 | 3.0 | 0.0 |')
+  assert.match(page, '| in ms | **2 ms** (1–9) | 3 ms (3–3) |')
+  assert.match(page, 'not measured: C.')
+  const readme = withSections(readFileSync(README, 'utf8'), readmeSectionsOf(results))
+  assert.match(readme, '| in op/s | 2 op/s | **3 op/s** |')
+  for (const text of [page, readme]) assert.not.match(text, '| PUT 4 KiB, 1 client |')
+  assert.throws(() => withSections('no markers', readmeSectionsOf(results)), /benchmark: begin/)
+})
+
+bench("the README's table of backups takes its rows from the measured ones", () => {
+  const rowsOf = (...titles: string[]): Rows => new Map(titles.map((title) => [title, [[3e6], [1e6], [2e6]]]))
+  const steps = (title: string) => [`${title}: first backup`, `${title}: restore`]
+  const results = {
+    machine: 'm',
+    resticVersion: '1',
+    sizes: rowsOf(SMALL_FILES_TITLE),
+    traffic: rowsOf(...steps(LAPTOP_TITLE)),
+    times: rowsOf(...steps(LAPTOP_TITLE), ...steps(SOURCES_TITLE))
+  }
+  assert.match(tablesOf(results), `| ${LAPTOP_TITLE}: restore | 3 MB | 1 MB | 2 MB | 1.50, 0.50 |`)
+  const stale = '<!-- backups: begin -->\nSTALE\n<!-- backups: end -->'
+  const readme = withBackupHeadline(stale, results)
+  assert.match(readme, '| backup over 20 Mbit/s: bytes sent | 3 MB | 1 MB | 2 MB |')
+  assert.not.match(readme, 'STALE')
+  assert.throws(() => withBackupHeadline(stale, { ...results, sizes: rowsOf() }), /not measured/)
+})
+
+bench.run()
