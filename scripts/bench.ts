@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { isolated } from './bench/network.ts'
-import { makeCommand } from './made.mjs'
+import { ensureBundle } from './cli-bundle.mjs'
 
 const BENCHMARKS: Readonly<Record<string, string>> = {
   compare: 'Cairn beside Garage, MinIO, SeaweedFS and Kubo [--rounds N] [--only NAMES] [--json] [--docs]',
@@ -29,7 +29,7 @@ const input = process.argv.slice(2)
 const overall = input[0] === undefined || (input[0].startsWith('-') && input[0] !== '--help')
 const [name = '', ...args] = overall ? ['compare', ...input] : input
 if (Object.hasOwn(BENCHMARKS, name)) {
-  makeCommand(process.execPath, process.execArgv, 'modules')
+  ensureBundle(process.execPath, process.execArgv, 'modules')
   const script = fileURLToPath(new URL(`bench/${name}.ts`, import.meta.url))
   const command = [process.execPath, ...process.execArgv, script, ...args]
   const [program = '', ...operands] = ISOLATED.includes(name) ? isolated(command) : command

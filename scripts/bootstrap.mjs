@@ -8,7 +8,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { constants } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { makeCommand } from './made.mjs'
+import { ensureBundle } from './cli-bundle.mjs'
 import { pinnedNode, preferredMajor } from './runtimes.mjs'
 
 /** pnpm 11 does not run on Node 20; 12 is a native binary and needs no Node at all. */
@@ -31,7 +31,7 @@ const pinned = pinnedNode(22)
 const unlisted = join(root, 'node_modules', '@npx')
 
 /** Scripts that start nodes. They get the bundled CLI and the fastest Node. For tests, `test.ts` decides. */
-const START_NODES = ['packages/cli/src/main.ts', 'scripts/testnet.ts', 'scripts/bench.ts']
+const START_NODES = ['packages/cli/src/main.ts', 'scripts/demo.ts', 'scripts/bench.ts']
 
 function fail(message, next) {
   process.stderr.write(`error: ${message}\nhint: ${next}\n`)
@@ -138,13 +138,13 @@ if (!isInstalled()) await install()
 spareNpx()
 const env = { ...process.env, PATH: [bin, process.env.PATH].join(delimiter) }
 // Child processes that run from source inherit these flags.
-const stripped = pathToFileURL(join(root, 'scripts', 'stripped.mjs')).href
-const together = pathToFileURL(join(root, 'scripts', 'together.mjs')).href
-const imports = ['--import', stripped, '--import', together]
+const loader = pathToFileURL(join(root, 'scripts', 'caching-loader.mjs')).href
+const watchdog = pathToFileURL(join(root, 'scripts', 'exit-with-parent.mjs')).href
+const imports = ['--import', loader, '--import', watchdog]
 const flags = ['--disable-warning=ExperimentalWarning', ...imports, '--conditions=cairn-src']
 const node = nodeToUse()
 const startsNodes = START_NODES.includes(entry)
-if (startsNodes) makeCommand(node, flags)
+if (startsNodes) ensureBundle(node, flags)
 const major = startsNodes ? preferredMajor() : undefined
 const runtime = major === undefined ? node : pinnedNode(major)
 process.exitCode = await run(runtime, [...flags, join(root, entry), ...args], {

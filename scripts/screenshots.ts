@@ -17,7 +17,7 @@ import { flagsOf } from './bench/flags.ts'
 import { type Namespace, type Site, withSites } from './bench/sites/emulator.ts'
 import { behindNat } from './bench/sites/nat.ts'
 import { createMember, type Member } from './bench/soak/member.ts'
-import { makeCommand } from './made.mjs'
+import { ensureBundle } from './cli-bundle.mjs'
 
 /** A site with a zone is behind a router that defeats hole punching. Only the first node opens a port. */
 const SITES: { names: string[]; zone?: string; upMbit: number; downMbit: number; rttMs: number }[] = [
@@ -97,7 +97,7 @@ async function photograph(started: Started, directory: string): Promise<void> {
   }
 }
 
-makeCommand(process.execPath, process.execArgv, 'modules')
+ensureBundle(process.execPath, process.execArgv, 'modules')
 const directory = await mkdtemp(join(tmpdir(), 'cairn-screenshots-'))
 const lines = SITES.map((site, k) => ({ ...site, loss: 0, queueMs: 30, address: `11.${k + 1}.0.1` }))
 await withSites(lines, async (sites) => {

@@ -17,7 +17,7 @@ import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
-import { madeCommand, makeCommand } from './made.mjs'
+import { currentBundle, ensureBundle } from './cli-bundle.mjs'
 import { changedSince, seers } from './test/changed.ts'
 import { ARM64_CHECK, CHECKS, type Check, runChecks } from './test/check.ts'
 import { batched, type Choice, choose } from './test/choose.ts'
@@ -70,8 +70,8 @@ const chosen =
 // tsc and esbuild are Go programs. They need less CPU time with fewer garbage collections.
 process.env.GOGC ??= '300'
 if (chosen.some(({ path }) => WITH_NODES.some((folder) => path.startsWith(folder))))
-  makeCommand(process.execPath, process.execArgv)
-const bundle = madeCommand()
+  ensureBundle(process.execPath, process.execArgv)
+const bundle = currentBundle()
 if (bundle !== undefined) process.env.TEST_BUNDLE = bundle
 
 if (choice === 'release') process.env.CAIRN_RELEASE = '1'

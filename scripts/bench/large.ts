@@ -12,7 +12,7 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { type Block, carOf, fileBlocks } from '@cairn/blocks'
 import { clientOf, kill, met, type Node, stop, type World, withNodes } from '../../test/support/nodes.ts'
-import { madeCommand } from '../made.mjs'
+import { currentBundle } from '../cli-bundle.mjs'
 import { cpuSecondsOf, freePorts, memoryMibOf, run } from './daemons.ts'
 import { flagsOf } from './flags.ts'
 import { BLOCK_BYTES, copyStore, fillStore, UPLOAD_BLOCKS } from './large-fill.ts'
@@ -30,7 +30,7 @@ if (!Number.isSafeInteger(blocks) || blocks < BLOCKS_MIN || !(windowS >= 1)) {
 /** Blocks in each of the two timed puts. A tenth as many warm the nodes up before each. */
 const sample = Math.min(UPLOAD_BLOCKS, Math.floor(blocks * 0.4))
 const warmUp = Math.floor(sample / 10)
-const main = madeCommand('modules')
+const main = currentBundle('modules')
 
 const nowS = (): number => performance.now() / 1_000
 const figure = (value: number): string => value.toLocaleString('en', { maximumFractionDigits: 1 })

@@ -1,9 +1,9 @@
-/** Bundles a clone's CLI in the format that the argument names. Run by `makeCommand` in `../made.mjs`. */
+/** Bundles a clone's CLI in the format that the argument names. Run by `../cli-bundle.mjs`. */
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
-import { folder, source, stampOf } from '../made.mjs'
+import { folder, source, stampOf } from '../cli-bundle.mjs'
 import { forNode, INDEXES } from './bundle.ts'
 import { type Bundle, bundleScript } from './script.ts'
 

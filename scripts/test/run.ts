@@ -58,9 +58,7 @@ const LINGER_STEP_MS = 2_000
 /** Time for a killed child to leave the process table, and for its output to arrive. */
 const SETTLE_MS = 1_500
 const SETTLE_STEP_MS = 25
-/**
- * The compile cache shared with `scripts/stripped.mjs`. It cuts the start time of each process by a sixth.
- */
+/** The compile cache shared with `scripts/caching-loader.mjs`. It cuts each start time by a sixth. */
 const CODE = 'node_modules/.cache/cairn'
 /** Variables that replay or extend a test run. All other `CAIRN_` variables are user settings. */
 const FOR_TESTS = /^CAIRN_(?:RELEASE|SEEDS?|ROUNDS|PLACES|UPDATES|AUDITS|LIARS|POWER_CUTS)$/

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { referencePages } from '../../scripts/reference/manual.ts'
+import { referencePages } from '../../scripts/docs/reference-pages.ts'
 import { filesBelow, none, ROOT, textOf } from '../structure/tree.ts'
 
 const FENCE = /^```[\s\S]*?^```$/gm

@@ -10,7 +10,7 @@ import * as assert from 'uvu/assert'
 import { createDaemons, run } from '../../scripts/bench/daemons.ts'
 import { cairnAt, type Deployment, startCairn } from '../../scripts/bench/sites/clusters.ts'
 import { type Site, withSites } from '../../scripts/bench/sites/emulator.ts'
-import { makeCommand } from '../../scripts/made.mjs'
+import { ensureBundle } from '../../scripts/cli-bundle.mjs'
 import { WHY_NO_SPACES } from '../support/netns.ts'
 
 const LINE = { upMbit: 20, downMbit: 100, rttMs: 100, queueMs: 2_000, loss: 0 }
@@ -33,7 +33,7 @@ async function putAndCount(deployment: Deployment): Promise<void> {
   const { sites, directory } = deployment
   const [input, output, content] = [join(directory, 'input'), join(directory, 'output'), randomBytes(BYTES)]
   await writeFile(input, content)
-  makeCommand(process.execPath, process.execArgv, 'modules')
+  ensureBundle(process.execPath, process.execArgv, 'modules')
   await startCairn(deployment)
   await run(...cairnAt(deployment, 0, 'put', input, '--name', 'file'))
   const sent = await Promise.all(

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { madeCommand } from '../../scripts/made.mjs'
+import { currentBundle } from '../../scripts/cli-bundle.mjs'
 import { ROOT } from '../structure/tree.ts'
 import { finished } from '../support/installed.ts'
 
@@ -44,7 +44,13 @@ async function bootstrap(
 async function inClone(npx: string | undefined, use: (root: string, bin: string) => Promise<void>) {
   const root = mkdtempSync(join(tmpdir(), 'clone-'))
   for (const name of ['scripts', 'bin']) mkdirSync(join(root, name))
-  for (const name of ['bootstrap.mjs', 'made.mjs', 'runtimes.mjs', 'stripped.mjs', 'together.mjs']) {
+  for (const name of [
+    'bootstrap.mjs',
+    'cli-bundle.mjs',
+    'runtimes.mjs',
+    'caching-loader.mjs',
+    'exit-with-parent.mjs'
+  ]) {
     copyFileSync(join(ROOT, 'scripts', name), join(root, 'scripts', name))
   }
   copyFileSync(join(ROOT, 'test', 'fixtures', 'entry.ts'), join(root, 'scripts', 'entry.ts'))
@@ -118,9 +124,9 @@ starts('a script that starts nodes gets the first preferred Node that starts, an
     install('scripts', 'echo 22')
     install('test/node24', 'echo 24')
     install('test/node26', 'echo 26')
-    assert.equal([await runtimeOf('scripts/testnet.ts'), await runtimeOf('scripts/test.ts')], ['26', '22'])
+    assert.equal([await runtimeOf('scripts/demo.ts'), await runtimeOf('scripts/test.ts')], ['26', '22'])
     install('test/node26', 'exit 127') // as the loader exits when libatomic is missing
-    assert.is(await runtimeOf('scripts/testnet.ts'), '24')
+    assert.is(await runtimeOf('scripts/demo.ts'), '24')
   })
 )
 
@@ -187,7 +193,7 @@ starts('the CLI in a clone runs a bundle of the current sources and returns its 
   const child = spawn(process.execPath, [COMMAND, 'no-such-command'], { stdio: 'ignore' })
   const [code] = (await once(child, 'close')) as [number | null]
   assert.is(code, 2, 'a wrong command is a usage error')
-  assert.ok(madeCommand() !== undefined, 'it was made in one piece')
+  assert.ok(currentBundle() !== undefined, 'it was made in one piece')
 })
 
 starts.run()

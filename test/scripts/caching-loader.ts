@@ -19,8 +19,8 @@ async function withClone(
   const folder = await mkdtemp(join(tmpdir(), 'cairn-stripped-'))
   try {
     await mkdir(join(folder, 'scripts'))
-    const hooks = join(folder, 'scripts', 'stripped.mjs')
-    for (const name of ['made.mjs', 'stripped.mjs']) {
+    const hooks = join(folder, 'scripts', 'caching-loader.mjs')
+    for (const name of ['cli-bundle.mjs', 'caching-loader.mjs']) {
       await copyFile(join(ROOT, 'scripts', name), join(folder, 'scripts', name))
     }
     const source = join(folder, path)
@@ -49,7 +49,7 @@ stripped('the CLI runs from its bundle until a source changes', () =>
     const flags = [
       '--disable-warning=ExperimentalWarning',
       '--import',
-      join(folder, 'scripts', 'stripped.mjs')
+      join(folder, 'scripts', 'caching-loader.mjs')
     ]
     const output = execFileSync(process.execPath, [...flags, join(folder, COMMAND)], { encoding: 'utf8' })
     assert.is(output.trim(), 'piece')

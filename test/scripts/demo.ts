@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { pnpmSample, treeOf } from '../../scripts/testnet/sample.ts'
+import { pnpmSample, treeOf } from '../../scripts/demo/sample.ts'
 import { ROOT } from '../structure/tree.ts'
 import { sampleOf } from '../support/campaign.ts'
 
@@ -27,7 +27,7 @@ interface Exit {
 
 function start(args: readonly string[], folder: string): Promise<Exit> {
   const script = join(ROOT, 'scripts', 'bootstrap.mjs')
-  const all = [script, 'scripts/testnet.ts', ...args]
+  const all = [script, 'scripts/demo.ts', ...args]
   const options = { cwd: ROOT, timeout: LIMIT_MS, env: { ...process.env, TMPDIR: folder } }
   return new Promise((resolve) => {
     execFile(process.execPath, all, options, (error, stdout, stderr) => {

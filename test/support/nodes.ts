@@ -5,6 +5,7 @@
  */
 import { type ChildProcessByStdio, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -26,6 +27,8 @@ const REPORTED_LINES = 400
 const SHOWN_LINES = 15
 
 const MAIN = join(ROOT, 'packages', 'cli', 'src', 'main.ts')
+const LOADER = 'caching-loader.mjs'
+const LOADER_BEFORE_0_5 = 'stripped.mjs'
 /** The bundled CLI, which the test runner builds. */
 const BUNDLE = process.env.TEST_BUNDLE
 
@@ -71,12 +74,16 @@ export interface Exit {
   stderr: string
 }
 
+/** The module loader of the checkout that contains `main`. Only that loader finds its bundled CLI. */
+function loaderOf(main: string): string {
+  const urlOf = (name: string) => new URL(`../../../scripts/${name}`, pathToFileURL(main))
+  return urlOf(existsSync(urlOf(LOADER)) ? LOADER : LOADER_BEFORE_0_5).href
+}
+
 /** The command line that runs the CLI of a checkout with the test's Node binary. */
 function command(args: readonly string[], options: StartOptions): string[] {
   const { netns, before = [], main = MAIN } = options
-  // Only the loader of a checkout finds its bundled CLI.
-  const loader = new URL('../../../scripts/stripped.mjs', pathToFileURL(main)).href
-  const flags = process.execArgv.map((flag) => (flag.endsWith('stripped.mjs') ? loader : flag))
+  const flags = process.execArgv.map((flag) => (flag.endsWith(LOADER) ? loaderOf(main) : flag))
   const entry = main === MAIN && BUNDLE !== undefined ? [BUNDLE] : [...flags, main]
   const { program = [process.execPath, ...entry] } = options
   const plain = [...before, ...program, ...args]

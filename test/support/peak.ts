@@ -1,6 +1,6 @@
 /** Peak resident memory of a process (VmHWM in /proc). */
 import { readFile } from 'node:fs/promises'
-import { madeCommand, makeCommand } from '../../scripts/made.mjs'
+import { currentBundle, ensureBundle } from '../../scripts/cli-bundle.mjs'
 
 /** Memory limit of a node, regardless of how much data passes through it. */
 export const PEAK_BYTES_MAX = 300e6
@@ -12,8 +12,8 @@ export async function peakBytes(pid: number | 'self'): Promise<number> {
 
 /** The CLI in the format of the package. A clone's single script starts sooner, but takes more memory. */
 export function publishedProgram(): string[] {
-  makeCommand(process.execPath, process.execArgv, 'modules')
-  const entry = madeCommand('modules')
+  ensureBundle(process.execPath, process.execArgv, 'modules')
+  const entry = currentBundle('modules')
   if (entry === undefined) throw new Error('the CLI could not be bundled')
   return [process.execPath, entry]
 }

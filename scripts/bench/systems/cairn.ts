@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createClient } from '@cairn/client'
-import { madeCommand } from '../../made.mjs'
+import { currentBundle } from '../../cli-bundle.mjs'
 import { type Daemons, freePorts, run, until } from '../daemons.ts'
 import { type Endpoint, send } from '../s3-client.ts'
 import { type System, versionIn } from '../system.ts'
@@ -10,7 +10,7 @@ import { type System, versionIn } from '../system.ts'
 let command: string | undefined
 
 export function argsOf(...args: string[]): string[] {
-  command ??= madeCommand('modules')
+  command ??= currentBundle('modules')
   if (command === undefined) throw new Error('the CLI is not built: start this with `npm run bench`')
   return [command, ...args]
 }

@@ -10,9 +10,9 @@ import { fileURLToPath } from 'node:url'
 const root = fileURLToPath(new URL('..', import.meta.url))
 export const source = join(root, 'packages', 'cli', 'src', 'main.ts')
 export const folder = join(root, 'node_modules', '.cache', 'cairn', 'command')
-const maker = join(root, 'scripts', 'pack', 'command.ts')
+const builder = join(root, 'scripts', 'pack', 'command.ts')
 /** Build timeout. Bundling takes a second or two, and a minute on an overloaded machine. */
-const MAKE_MS = 180_000
+const BUILD_MS = 180_000
 
 /** Returns a stamp that changes whenever the file is written, or undefined if the file is missing. */
 export function stampOf(path) {
@@ -21,23 +21,23 @@ export function stampOf(path) {
 }
 
 /** Returns the entry point of the bundle, or undefined if the bundle is missing or stale. */
-export function madeCommand(format = 'script') {
-  let made
+export function currentBundle(format = 'script') {
+  let manifest
   try {
-    made = JSON.parse(readFileSync(join(folder, `${format}.json`), 'utf8'))
+    manifest = JSON.parse(readFileSync(join(folder, `${format}.json`), 'utf8'))
   } catch {
     return undefined
   }
-  const isTrue = Object.entries(made.sources).every(([path, stamp]) => stampOf(path) === stamp)
-  return isTrue ? join(folder, made.entry) : undefined
+  const isCurrent = Object.entries(manifest.sources).every(([path, stamp]) => stampOf(path) === stamp)
+  return isCurrent ? join(folder, manifest.entry) : undefined
 }
 
 /**
  * Builds the bundle unless it is current. If the build fails, the sources run instead and report the error.
  */
-export function makeCommand(node, flags, format = 'script') {
-  if (!existsSync(maker) || madeCommand(format) !== undefined || !canWrite()) return
-  spawnSync(node, [...flags, maker, format], { stdio: 'ignore', timeout: MAKE_MS })
+export function ensureBundle(node, flags, format = 'script') {
+  if (!existsSync(builder) || currentBundle(format) !== undefined || !canWrite()) return
+  spawnSync(node, [...flags, builder, format], { stdio: 'ignore', timeout: BUILD_MS })
 }
 
 /** A clone may be read-only. */

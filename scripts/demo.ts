@@ -27,8 +27,8 @@ import {
 } from '@cairn/cli'
 import type { PutResult, Usage } from '@cairn/client'
 import { CairnError } from '@cairn/core'
-import { compareTrees } from './testnet/compare.ts'
-import { ownSample, pnpmSample, type Sample, treeOf } from './testnet/sample.ts'
+import { compareTrees } from './demo/compare.ts'
+import { ownSample, pnpmSample, type Sample, treeOf } from './demo/sample.ts'
 import {
   clear,
   description,
@@ -40,8 +40,8 @@ import {
   live,
   StepFailed,
   step
-} from './testnet/say.ts'
-import { aliveAt, POLL_EVERY_MS, settledUsage, shortAt, usageOf } from './testnet/watch.ts'
+} from './demo/say.ts'
+import { aliveAt, POLL_EVERY_MS, settledUsage, shortAt, usageOf } from './demo/watch.ts'
 
 const NODES = 5
 const REPLICAS = 3

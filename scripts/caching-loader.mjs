@@ -1,6 +1,6 @@
 /**
  * Module loader that caches type stripping and package resolution, which take more than half of the CLI's
- * start time: `node --import ./scripts/stripped.mjs`. Stripped sources are validated by content hash.
+ * start time: `node --import ./scripts/caching-loader.mjs`. Stripped sources are validated by content hash.
  * Resolved paths are valid until the next install. Plain JavaScript, because it cannot strip itself.
  *
  * The bundled CLI replaces the sources while it is current.
@@ -10,15 +10,15 @@ import { mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from 'no
 import { enableCompileCache, registerHooks, stripTypeScriptTypes } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { madeCommand, source } from './made.mjs'
+import { currentBundle, source } from './cli-bundle.mjs'
 
 const modules = fileURLToPath(new URL('../node_modules', import.meta.url))
 const folder = join(modules, '.cache', 'cairn')
 const foundAt = join(folder, `found-${process.version}.json`)
 const installed = installation()
 const command = pathToFileURL(source).href
-const made = process.argv[1] === source ? madeCommand() : undefined
-const found = made === undefined ? readFound() : { installed, urls: {} }
+const bundle = process.argv[1] === source ? currentBundle() : undefined
+const found = bundle === undefined ? readFound() : { installed, urls: {} }
 let isNew = false
 
 enableCompileCache(folder)
@@ -30,7 +30,7 @@ registerHooks({
     }
     // Do not cache workspace packages, whose exports may change, or `require`, which resolves differently.
     const isKept = !specifier.startsWith('@cairn/') && conditions.includes('import')
-    if (installed === undefined || made !== undefined || !isKept) return next(specifier, context)
+    if (installed === undefined || bundle !== undefined || !isKept) return next(specifier, context)
     const known = found.urls[parent]?.[specifier]
     if (known !== undefined) return { url: known, format: 'module', shortCircuit: true }
     const result = next(specifier, context)
@@ -43,8 +43,12 @@ registerHooks({
   },
   load(url, context, next) {
     if (!url.startsWith('file:') || !url.endsWith('.ts')) return next(url, context)
-    if (url === command && made !== undefined) {
-      return { format: 'module', source: `import ${JSON.stringify(pathToFileURL(made))}`, shortCircuit: true }
+    if (url === command && bundle !== undefined) {
+      return {
+        format: 'module',
+        source: `import ${JSON.stringify(pathToFileURL(bundle))}`,
+        shortCircuit: true
+      }
     }
     return { format: 'module', source: stripped(url), shortCircuit: true }
   }
@@ -79,9 +83,9 @@ function stripped(url) {
   } catch {
     // Cache miss.
   }
-  const made = stripTypeScriptTypes(text) + mark
-  keep(at, made)
-  return made
+  const code = stripTypeScriptTypes(text) + mark
+  keep(at, code)
+  return code
 }
 
 function keep(at, text) {

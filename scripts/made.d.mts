@@ -1,7 +1,0 @@
-type Format = 'script' | 'modules'
-
-export const source: string
-export const folder: string
-export function stampOf(path: string): string | undefined
-export function madeCommand(format?: Format): string | undefined
-export function makeCommand(node: string, flags: readonly string[], format?: Format): void
