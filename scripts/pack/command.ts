@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { type BuildOptions, build, type Plugin } from 'esbuild'
 import { folder, source, stampOf } from '../cli-bundle.mjs'
 import { forNode, INDEXES } from './bundle.ts'
+import { indexesOf } from './direct.ts'
 import { type Bundle, bundleScript } from './script.ts'
 
 /**
@@ -19,7 +20,8 @@ const code = join(folder, 'dist', 'code')
 const CONTEXT = [
   'package.json',
   'node_modules/.pnpm/lock.yaml',
-  ...INDEXES.flatMap((name) => [`packages/${name}/package.json`, `packages/${name}/src/index.ts`]),
+  ...INDEXES.map((name) => `packages/${name}/package.json`),
+  ...indexesOf(root, INDEXES).values(),
   ...['bundle.ts', 'command.ts', 'direct.ts', 'script.ts', 'script-loader.cjs'].map(
     (name) => `scripts/pack/${name}`
   )

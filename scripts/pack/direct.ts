@@ -1,8 +1,8 @@
 /**
- * Code-splitting plugin. Rewrites imports from a package's index to imports from the defining files;
- * otherwise the first chunk would contain everything the index reaches, and `cairn status` would load the
- * node. For browsers, rarely used client code goes into a single lazy chunk, because code shared between
- * several chunks would be loaded eagerly.
+ * Code-splitting plugin. Rewrites imports from a package's index, public or internal, to imports from the
+ * defining files; otherwise the first chunk would contain everything the index reaches, and `cairn status`
+ * would load the node. For browsers, rarely used client code goes into a single lazy chunk, because code
+ * shared between several chunks would be loaded eagerly.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -27,7 +27,7 @@ function laterFiles(root: string): string[] {
 /** Marks this plugin's own lookups, to prevent recursion. */
 const OWN = Symbol('own')
 
-const OF_INDEX = /^(import|export) \{([^}]*)\} from '@cairn\/([a-z]+)'$/gm
+const OF_INDEX = /^(import|export) \{([^}]*)\} from '(@cairn\/[a-z/]+)'$/gm
 const NAMED = /^export \{([^}]*)\} from '([.#][^']+)'$/gm
 const ALL = /^export \* from '(\.[^']+)'$/gm
 const DECLARED = /^export (?:async )?(?:function\*?|const|class) (\w+)/gm
@@ -51,24 +51,38 @@ function sourcesOf(index: string): ReadonlyMap<string, string> {
   return sources
 }
 
+/** The public and internal indexes of these packages: `@cairn/core` -> `packages/core/src/index.ts`. */
+export function indexesOf(root: string, names: readonly string[]): Map<string, string> {
+  const indexes = new Map<string, string>()
+  for (const name of names) {
+    const manifest = readFileSync(join(root, 'packages', name, 'package.json'), 'utf8')
+    const { exports } = JSON.parse(manifest) as { exports: Record<string, { 'cairn-src': string }> }
+    for (const [subpath, { 'cairn-src': source }] of Object.entries(exports)) {
+      if (subpath === '.' || subpath.startsWith('./internal'))
+        indexes.set(`@cairn/${name}${subpath.slice(1)}`, `packages/${name}${source.slice(1)}`)
+    }
+  }
+  return indexes
+}
+
 export interface Cut {
   root: string
-  /** Packages whose index is bypassed. */
+  /** Packages whose indexes are bypassed. */
   indexes: readonly string[]
   /** Whether the client is built for browsers. */
   forPages: boolean
 }
 
 export function direct({ root, indexes: names, forPages }: Cut): Plugin {
-  const folderOf = (name: string): string => join(root, 'packages', name, 'src')
   const later = forPages ? laterFiles(root) : []
-  const indexes = new Map(names.map((name) => [name, sourcesOf(join(folderOf(name), 'index.ts'))]))
+  const paths = indexesOf(root, names)
+  const indexes = new Map([...paths].map(([name, path]) => [name, sourcesOf(join(root, path))]))
   const from = (verb: string, list: string, of: string): string =>
     valuesIn(list)
       .map((name) => {
         const source = indexes.get(of)?.get(name.split(' ')[0] as string)
         // An export that the index takes from another package is imported from that package.
-        return `${verb} { ${name} } from '${source === undefined ? `@cairn/${of}` : `index ${of} ${source}`}'`
+        return `${verb} { ${name} } from '${source === undefined ? of : `index ${of} ${source}`}'`
       })
       .join('\n')
   return {
@@ -76,11 +90,8 @@ export function direct({ root, indexes: names, forPages }: Cut): Plugin {
     setup({ onLoad, onResolve, resolve }) {
       onResolve({ filter: /^index / }, ({ path, kind }) => {
         const [, name = '', source = ''] = path.split(' ')
-        return resolve(source, {
-          kind,
-          resolveDir: folderOf(name),
-          importer: join(folderOf(name), 'index.ts')
-        })
+        const importer = join(root, paths.get(name) as string)
+        return resolve(source, { kind, resolveDir: dirname(importer), importer })
       })
       // SHA-512 shares a file with SHA-256, which is always loaded, so the lazy chunk gets its own copy.
       onResolve({ filter: /^@noble\/hashes\/sha2\.js$/ }, async ({ path, importer, ...how }) => {

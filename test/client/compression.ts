@@ -1,7 +1,8 @@
 /** Compression between a client and a node on another machine: bytes on the line, and compressions. */
 // limit: 300 s
 // beside others
-import { COMPRESSED_CAR_TYPE, cidOf, keyOf } from '@cairn/blocks'
+import { cidOf, keyOf } from '@cairn/blocks'
+import { COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
 import { type Client, createClient } from '@cairn/client'
 import { CairnError, concat } from '@cairn/core'
 import { serveNode } from '@cairn/gateway'

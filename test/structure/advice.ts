@@ -4,7 +4,7 @@
  */
 // beside others
 
-import { buildProgram, CommanderError } from '@cairn/cli'
+import { buildProgram, CommanderError } from '@cairn/cli/internal'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

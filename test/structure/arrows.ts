@@ -91,7 +91,7 @@ arrows('a package is imported only through its exports', () => {
       return manifestOf(`packages/${name}`).exports?.[`.${subpath ?? ''}`] === undefined
     })
   )
-  none(found.map(at), 'not among the exports of that package: export it from its index.ts, or add a subpath')
+  none(found.map(at), 'not among the exports of that package: add the subpath to its package.json')
 })
 
 arrows('relative imports stay within their package, and sources do not import tests', () => {

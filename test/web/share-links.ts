@@ -3,7 +3,7 @@
 /** Share links that one node makes, and another serves with its link server. */
 import { CairnError, createClient, type Link, parseLink } from '@cairn/client'
 import { TESTNET_RULES } from '@cairn/core'
-import { serveLinks } from '@cairn/gateway'
+import { serveLinks } from '@cairn/gateway/internal'
 import { type CairnNode, createNode, type NodeOptions } from '@cairn/node'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'

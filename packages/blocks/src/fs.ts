@@ -8,9 +8,7 @@ export {
 } from './disk/error.ts'
 export { setMode } from './disk/mode.ts'
 export { diskPath } from './disk/path.ts'
-export { renameWithRetry } from './disk/rename.ts'
 export { sameContent } from './disk/resume.ts'
-export { diskSpace } from './disk/space.ts'
 export { unlockDirectory } from './disk/unlock.ts'
 export { type Ignores, type LeftOut, type WalkPathOptions, walkPath } from './disk/walk-path.ts'
 export {

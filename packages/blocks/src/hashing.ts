@@ -1,7 +1,4 @@
 /** Node-only entry point: hashing and compression in worker threads, and shared block buffers. */
-export { type Compressor, createCompressor } from './compression/compressor.ts'
-export { type Compressed, compress, uncompressed, unpooled } from './compression/frames.ts'
-export { isWorthCompressing } from './compression/probe.ts'
 export {
   endWarmUp,
   type HashName,
@@ -20,6 +17,5 @@ export { CRCS, createSum, openSum, type RunningSum, type Sum, type SumName } fro
 export { type CrcKind, joinCrcs } from './hashing/crc.ts'
 export { chooseLanes, createLanes, hashBeside, hasShaInstructions } from './hashing/simd-sha256.ts'
 export { type LeavesOptions, leavesAhead } from './tree/leaf-pipeline.ts'
-export { isSingleFrame } from './zstd/codec.ts'
-export { HAS_ZSTD, zstd, zstdInline } from './zstd/inline.ts'
+export { zstd, zstdInline } from './zstd/inline.ts'
 export type { ZstdJob } from './zstd/jobs.ts'

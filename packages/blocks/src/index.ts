@@ -12,7 +12,6 @@ export {
 } from './bucket/change.ts'
 export { isDeltaBlock } from './bucket/delta-block.ts'
 export { writeAbove, writeBucket } from './bucket/delta-write.ts'
-export { differingKeys } from './bucket/diff.ts'
 export { createExpirySearch, type ExpiryQuery } from './bucket/expiry-search.ts'
 export { type BaseTree, treeOfBase, withoutBase } from './bucket/flatten.ts'
 export { type Folder, folderOf, hasFolder } from './bucket/folder.ts'
@@ -111,7 +110,7 @@ export { parseSums } from './digests/checksum-file.ts'
 export { type FormatSumOptions, formatSum, parseSum, type Sum } from './digests/checksum-line.ts'
 export * from './digests/digests.ts'
 export * from './digests/record.ts'
-export { isPacked, isVersion1 } from './encryption/access.ts'
+export { isVersion1 } from './encryption/access.ts'
 export { type EncryptedChange, emptyEncryptedBucket, sealBucket } from './encryption/bucket.ts'
 export { openRequest, sealRequest } from './encryption/bucket-request.ts'
 export {
@@ -129,43 +128,39 @@ export { joinEncrypted, sealFile } from './encryption/file.ts'
 export { keyFor, SECRET_BYTES } from './encryption/keys.ts'
 export { HIDDEN_PREFIX, hideName, openLabel, openName, sealLabel } from './encryption/label.ts'
 export { ciphertextIn } from './encryption/node-ciphertext.ts'
-export { spanOf } from './encryption/packed-access.ts'
-export { createPacker, PACKED_BYTES_LIMIT, type PackerOptions } from './encryption/packer.ts'
 export { encryptedRoot } from './encryption/root.ts'
-export { unwrapSecret, wrapSecret } from './encryption/wrap.ts'
 export { type Buffers, createBuffers } from './memory/buffer-pool.ts'
 export { copyInto } from './memory/copy.ts'
 export { enableV8Tuning, isTestedV8, isV8TuningEnabled } from './memory/v8-opt-in.ts'
 export { salvageBucket } from './salvage/bucket.ts'
 export {
   type Damage,
-  isDamagedFile,
   type Losses,
   type LostKeys,
   type LostObject,
   lossesOfTree,
   noLosses
 } from './salvage/damage.ts'
-export { droppedFiles } from './salvage/deleted-files.ts'
 export type { BucketRemains } from './salvage/index-blocks.ts'
 export { isBucketNode } from './salvage/orphans.ts'
 export { decodeText, type TextOptions } from './text/text.ts'
 export type { Edited, PathEdit, TrashUpdate } from './trash/edit.ts'
 export { encodeTrashEntry, type TrashEntry, trashEntryOf } from './trash/entry.ts'
 export type { Restored } from './trash/restore.ts'
-export {
-  CAR_ROOTS_MAX,
-  type Car,
-  type CarSection,
-  COMPRESSED_CAR_TYPE,
-  carLength,
-  carOf,
-  readCar
-} from './tree/car.ts'
+export { CAR_ROOTS_MAX, type Car, carLength, carOf, readCar } from './tree/car.ts'
 export { type Cdc, type CdcOptions, createCdc } from './tree/cdc.ts'
 export { type Completeness, completeness } from './tree/completeness.ts'
 export { contentSize } from './tree/content-size.ts'
-export * from './tree/directory.ts'
+export {
+  DIRECTORY_BYTES_MAX,
+  type DirectoryEntry,
+  type DirectoryOptions,
+  directoryBlocks,
+  symlinkBlock,
+  type TreeEntry,
+  type TreeOptions,
+  treeBlocks
+} from './tree/directory.ts'
 export {
   type ByteSource,
   CHUNK_BYTES,
@@ -178,7 +173,6 @@ export {
   type Root,
   type WriteOptions
 } from './tree/file.ts'
-export { type LinkTerms, linkRootBlock, readLinkRoot } from './tree/link-root.ts'
 export { type DagNode, dagNodes } from './tree/nodes.ts'
 export {
   readDirectory,

@@ -11,7 +11,8 @@ import {
   readDirectory,
   stat as statOf
 } from '@cairn/blocks'
-import { CairnError, isPersonal, toRefName } from '@cairn/core'
+import { CairnError, toRefName } from '@cairn/core'
+import { isPersonal } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import { post, trustingFetch } from '#post'
 import type { Client, ClientOptions } from './api.ts'

@@ -33,7 +33,7 @@ export {
 export type { MirrorOptions, Mirrors } from './names/mirrors.ts'
 export { splitOwner } from './names/owners.ts'
 export type { PinOptions } from './names/pins.ts'
-export { type PutFacts, putFacts, writerOf } from './names/put-metadata.ts'
+export { type PutFacts, putFacts } from './names/put-metadata.ts'
 export type { RefListOptions, Replaced } from './names/ref-types.ts'
 export type {
   Ref,

@@ -41,17 +41,15 @@ export {
 } from './audits/statements.ts'
 export * from './base/block.ts'
 export * from './base/bytes.ts'
-export * from './base/clock.ts'
 export * from './base/codec.ts'
 export * from './base/config.ts'
 export * from './base/crypto.ts'
 export * from './base/errors.ts'
-export { counted, durationText, grouped, sized } from './base/format.ts'
+export { counted, grouped, sized } from './base/format.ts'
 export { hintAsCall } from './base/hints.ts'
 export * from './base/limits.ts'
 export { createLru, evictOldest, type Lru, type LruOptions } from './base/lru.ts'
 export * from './base/merkle.ts'
-export { hasOneOwner, isPersonal, type NetworkKind, networkKind } from './base/network-kind.ts'
 export { omitUndefined, type WithoutUndefined } from './base/omit-undefined.ts'
 export * from './base/random.ts'
 export { nearest } from './base/spelling.ts'
@@ -76,7 +74,6 @@ export type { BatchTransport, ForwardedBatch } from './buckets/forwarding.ts'
 export { type Edit, type LastEdit, lastEdit, withEdit } from './buckets/last-edit.ts'
 export { type BucketLeader, createBucketLeader, leaderView } from './buckets/leader.ts'
 export { type BucketLog, createBucketLog } from './buckets/log/bucket-log.ts'
-export { bypassedEntries } from './buckets/log/bypassed.ts'
 export type { LogCommitPorts } from './buckets/log/commits.ts'
 export {
   LOG_LIMITS,
@@ -130,23 +127,41 @@ export {
 } from './core.ts'
 export { createCore } from './create.ts'
 export * from './deprecated.ts'
-export * from './gc/fsck.ts'
+export {
+  type BlockFinding,
+  type CheckedBlock,
+  checkBlock,
+  claimantsOfName,
+  type NameClaimants,
+  REACHES,
+  type Reach
+} from './gc/fsck.ts'
 export type { Copy } from './gc/release.ts'
 export type { TombstonedCopy } from './gc/tombstones.ts'
 export { missedMembers } from './membership/join.ts'
 export {
-  chooseLinkServer,
-  type LinkServer,
-  type LinkServerChoice,
-  type LinkServers,
-  linkServerAdvice,
-  reachOf,
-  reachText
-} from './membership/link-servers.ts'
-export * from './membership/member.ts'
+  checkMetadata,
+  departed,
+  incarnationCodec,
+  isOnline,
+  leftStatement,
+  type Member,
+  type MemberMetadata,
+  type MemberState,
+  nodeNameCodec,
+  type OnlineMember,
+  peerIdCodec,
+  type SettledMember,
+  type Standing,
+  sameMetadata,
+  settledCodec,
+  signatureCodec,
+  signedMemberCodec,
+  supersedes,
+  unsignedCodec
+} from './membership/member.ts'
 export * from './membership/messages.ts'
 export { BEHIND_ROUTER, directAddressesOf, isBehindNat, siteOf } from './membership/nat-record.ts'
-export { type PathStatus, pathTo } from './membership/path-search.ts'
 export {
   LEVEL_0_4,
   LEVEL_MAX,
@@ -157,7 +172,7 @@ export {
 } from './membership/protocol-level.ts'
 export { RESERVATION_RENEWAL_MS } from './membership/relays.ts'
 export { shortestRoundTripMs } from './membership/round-trips.ts'
-export { dialRoutes, observersOf, onlineRelaysOf, relayTo } from './membership/routes.ts'
+export { dialRoutes, onlineRelaysOf, relayTo } from './membership/routes.ts'
 export { type Rumour, rumourCodec } from './membership/rumour.ts'
 export { hasSigned, metadataStatement, signMetadata } from './membership/signed-metadata.ts'
 export type {
@@ -166,8 +181,7 @@ export type {
   DiscoveryMode,
   KeptMember,
   Membership,
-  MembershipAction,
-  RouteFailures
+  MembershipAction
 } from './membership/state.ts'
 export * from './membership/swim.ts'
 export { enterKnown, type Known } from './membership/table.ts'
@@ -188,9 +202,7 @@ export {
   applyMember,
   createHolders,
   type Holders,
-  isFullEverywhere,
   isUncounted,
-  onlyCounted,
   removeExpiredMembers,
   seatMembers
 } from './placement/holders.ts'
@@ -205,7 +217,7 @@ export { isRefCollector } from './refs/gc.ts'
 export { readLatestRef } from './refs/latest-read.ts'
 export { quorumCount } from './refs/quorum-count.ts'
 export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'
-export { bestRef, knownEntry, type RefOptions, reconfigurationOf } from './refs/refs.ts'
+export { bestRef, type RefOptions, reconfigurationOf } from './refs/refs.ts'
 export {
   BACKUP_REPORT,
   BACKUP_SETTINGS,
@@ -241,7 +253,6 @@ export {
   digestRoots,
   forkClaimsToMake,
   type Holding,
-  isDamageAccepted,
   isDamaged,
   LOGGED_ROOTS_MAX,
   type LoggedRoot,
@@ -263,20 +274,8 @@ export type { Draft, RefWant } from './refs/rules/draft.ts'
 export { draftProblem, hasExpectedVoters } from './refs/rules/draft-check.ts'
 export { type KnownRef, knownAcknowledged, type RefEntry, readEntry, recordsOf } from './refs/rules/entry.ts'
 export { noQuorum, refFailure } from './refs/rules/errors.ts'
-export * from './refs/rules/fallbacks.ts'
 export { isFinal } from './refs/rules/finality.ts'
-export {
-  type ForkState,
-  forkPinTerms,
-  forkStatesToRetain,
-  parseForkLabel
-} from './refs/rules/fork-retention.ts'
-export {
-  checkInternalForksRetained,
-  RESOLVED_FORKS,
-  resolvesOtherForks,
-  resolvingForks
-} from './refs/rules/forks.ts'
+export { checkInternalForksRetained, RESOLVED_FORKS, resolvingForks } from './refs/rules/forks.ts'
 export {
   collectionHorizon,
   directClaimSequence,
@@ -299,7 +298,6 @@ export {
   mayInline
 } from './refs/rules/inline.ts'
 export { LOG_MARK, type LogMark, leavesLogIntact, logMarkOf } from './refs/rules/log-mark.ts'
-export { claimsToRestore } from './refs/rules/lost-claims.ts'
 export * from './refs/rules/name.ts'
 export {
   adoptedUploads,
@@ -318,7 +316,36 @@ export {
 } from './refs/rules/pin-claims.ts'
 export { LINEAGE_PREFIX, promotedBody, soleVoterOf } from './refs/rules/promotion.ts'
 export { type RefReceipt, readVote, signVote } from './refs/rules/receipt.ts'
-export * from './refs/rules/record.ts'
+export {
+  claimedRefId,
+  compareRefs,
+  decodeRefBody,
+  ELECTORATE_MAX,
+  ELECTORATE_MIN,
+  encodeRefBody,
+  HISTORY_MAX,
+  isAcknowledged,
+  METADATA_MAX,
+  METADATA_VALUE_BYTES_MAX,
+  majorityOf,
+  PIN_MARK,
+  PREDECESSORS_MAX,
+  REF_BYTES_MAX,
+  type RefBody,
+  type RefMetadata,
+  type RefPast,
+  type RefRecord,
+  type RefTerms,
+  ROOT_BYTES_MAX,
+  readRef,
+  refId,
+  refSigned,
+  refSlot,
+  sealRef,
+  signRef,
+  termsOf,
+  votersAfter
+} from './refs/rules/record.ts'
 export {
   BUCKET_CREATED,
   declinesRetention,
@@ -356,28 +383,10 @@ export {
 } from './refs/rules/writer.ts'
 export * from './refs/siblings.ts'
 export { type RefAction, type RefEvent, unkeptRefs } from './refs/state.ts'
-export {
-  checkRefState,
-  isStoredBy,
-  joinStates,
-  onlineLearners,
-  onlineSlotLearners,
-  REFS_MAX,
-  recordsInState
-} from './refs/table.ts'
+export { checkRefState, isStoredBy, joinStates, onlineSlotLearners, recordsInState } from './refs/table.ts'
 export { createRefWorklist, refsToVisit } from './refs/worklist.ts'
 export type { AtRiskKey } from './safety/at-risk.ts'
 export type { Departure } from './safety/decommission.ts'
-export {
-  createLossHistory,
-  LOSS_TOKEN_BYTES,
-  type LossHistory,
-  limitAbsentPeers,
-  lossDigest,
-  lossTokenOf,
-  recordVisit
-} from './safety/loss-token.ts'
-export { isRecentOutage, type OfflineNode, outageText } from './safety/outage.ts'
 export {
   abstentions,
   blockedByAbstentions,
@@ -389,36 +398,15 @@ export { type Count, type ShortCount, safeInMs, type Tally, takersIn } from './s
 export { SCRUB_RUN_BYTES, type ScrubMessage } from './safety/scrub.ts'
 export type { SurveyMessage } from './safety/survey.ts'
 export { handOverVotes } from './safety/vote-handover.ts'
-export {
-  isVerified,
-  needsWalkNow,
-  VERIFIED_TOKENS_MAX,
-  WALK_INTERVAL_MS,
-  type WalkOutlook,
-  walkAgeMs,
-  walkerAmong,
-  withVerified
-} from './safety/walks.ts'
-export {
-  type FairShare,
-  fairShares,
-  offersOf,
-  type PersonUsage,
-  personName,
-  personUsageText,
-  shareOf
-} from './seats/fair-share.ts'
 export type { OwnedCopy } from './seats/messages.ts'
 export { mayHaveLostLease } from './seats/own-lease.ts'
 export { estimateUsage, freeQuota, type OwnerQuota, quotaExceeded, quotaText } from './seats/owner-quota.ts'
 export { panelOf, witnessesAmong } from './seats/panel.ts'
-export { linkSiblings, nodesOfPerson, type Persons, payersAmong, siblingStatement } from './seats/persons.ts'
 export { SEAT_STATES, type SeatProspect, seatText } from './seats/prospect.ts'
 export {
   chargeOf,
   eventualQuota,
   isQuotaRefusal,
-  overFairShare,
   overQuota,
   type QuotaContext,
   quotaOf,
@@ -446,20 +434,12 @@ export {
   recordHedge,
   recordPrimary
 } from './transfer/hedge.ts'
-export * from './transfer/min-copies.ts'
-export { repairSources } from './transfer/repair-sources.ts'
 export type { FetchPurpose } from './transfer/transfers.ts'
 export type { FetchOutcome, Tried } from './transfer/want-list.ts'
 export type { PutRequest, SendOutcome, SettledBlock } from './transfer/write.ts'
 export { type Ack, FULL_MARK } from './transfer/write-quorum.ts'
 export { COPY_UNDER_WAY, isCopyUnderWay } from './transfer/write-state.ts'
 export type { Core, CoreAction, CoreEvent, CoreOptions } from './types.ts'
-export {
-  createRelayAllowance,
-  judgeRelayed,
-  type RelayAllowance,
-  recordLimit
-} from './uplink/relay-allowance.ts'
 export {
   closeSendFlow,
   DELIVERY_REPORT_MS,
@@ -480,5 +460,5 @@ export {
   SMALL_REQUEST_BYTES,
   type Uplink
 } from './uplink/uplink.ts'
-export { haveAllAttended, isLeaseRenewed, leaseHereMs, logView, seatHere, storingNodeCount } from './views.ts'
+export { isLeaseRenewed, leaseHereMs, logView, seatHere } from './views.ts'
 export * from './wire.ts'

@@ -25,6 +25,5 @@ export { S3_PORT, S3_REGION, type ServeS3Options, type ServingS3, serveS3 } from
 export { type S3OfNodeOptions, serveS3OfNode } from './s3/serve-node.ts'
 export type { Access, Keys } from './s3/signature-v4.ts'
 export { type ServeOptions, type Serving, serveNode } from './serve.ts'
-export { serveLinks } from './web/link-server.ts'
 export type { Site } from './web/request.ts'
 export { FILES_PORT, type ServeFilesOptions, type ServingFiles, serveFiles } from './web/serve.ts'

@@ -4,7 +4,8 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { CairnError, isPersonal, omitUndefined } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
+import { isPersonal } from '@cairn/core/internal'
 import type { CairnNode } from '@cairn/node'
 import { matchRoute, originOf } from '@cairn/node/routes'
 import { isTokenValid, limitFailures } from './http/bearer-token.ts'

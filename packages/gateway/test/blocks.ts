@@ -2,7 +2,8 @@
 // limit: 120 s
 import { request } from 'node:http'
 import { zstdCompressSync } from 'node:zlib'
-import { type Block, type CarSection, COMPRESSED_CAR_TYPE, carOf, readCar } from '@cairn/blocks'
+import { type Block, carOf, readCar } from '@cairn/blocks'
+import { type CarSection, COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

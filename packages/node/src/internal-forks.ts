@@ -6,13 +6,13 @@
 import { trashEntryOf } from '@cairn/blocks'
 import {
   createRefWorklist,
-  forkPinTerms,
   type InternalRefKind,
   internalRefKind,
   refsToVisit,
   resolvingForks,
   toRefName
 } from '@cairn/core'
+import { forkPinTerms } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import { mergeCredentialFork } from './access/credential-forks.ts'
 import type { Buckets } from './api/buckets.ts'

@@ -13,9 +13,9 @@ import {
   dialRoutes,
   isError,
   LEVEL_MAX,
-  observersOf,
   shortestRoundTripMs
 } from '@cairn/core'
+import { observersOf } from '@cairn/core/internal'
 import { type AccessSync, startAccessSync } from './access/access-sync.ts'
 import type { CairnNode, NodeEvent } from './api/node.ts'
 import type { NodeOptions } from './api/options.ts'

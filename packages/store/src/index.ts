@@ -1,14 +1,14 @@
 /** Block storage: blocks and their claims on one or several disks, or in memory. */
 
+export { blockBuffers } from '@cairn/blocks/hashing'
 export {
-  blockBuffers,
   type Compressed,
   type Compressor,
   compress,
   createCompressor,
   isWorthCompressing,
   unpooled
-} from '@cairn/blocks/hashing'
+} from '@cairn/blocks/internal/node'
 export { type Blockstore, type BlockstoreOptions, type BlockstorePair, blockstoreOf } from './blockstore.ts'
 export { createScratchSet, type ScratchSet } from './catalog/scratch.ts'
 export { type CheckedTable, openCheckedTable } from './checked-table.ts'

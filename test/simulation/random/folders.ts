@@ -1,5 +1,5 @@
 /** Folders in a random run: names, backups and pins. */
-import { EARLIEST_TIME_MS } from '@cairn/core'
+import { EARLIEST_TIME_MS } from '@cairn/core/internal'
 import { wallClockMs } from '../machine/machine.ts'
 import { createRandom } from '../machine/random.ts'
 import type { Content } from '../oracle/census.ts'

@@ -2,7 +2,8 @@ import { BLOCK_BYTES_MAX, seeded } from '@cairn/core'
 import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type Compressed, compress, endWarmUp, isWorthCompressing, uncompressed } from '../../src/hashing.ts'
+import { endWarmUp } from '../../src/hashing.ts'
+import { type Compressed, compress, isWorthCompressing, uncompressed } from '../../src/internal-node.ts'
 
 endWarmUp()
 

@@ -18,7 +18,6 @@ import {
   createOpener,
   dagBlocks,
   decodeSettings,
-  droppedFiles,
   EMPTY_FILE,
   emptyBucket,
   emptyEncryptedBucket,
@@ -52,6 +51,7 @@ import {
   withMarks,
   writeBucket
 } from '../../src/index.ts'
+import { droppedFiles } from '../../src/internal.ts'
 import type { SalvageOptions } from '../../src/salvage/bucket.ts'
 import { objectsAfter } from '../../src/trash/batches.ts'
 import { Blocks, bytesOf, collect, listed, rejects } from '../support/dag.ts'

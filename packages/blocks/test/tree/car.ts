@@ -11,7 +11,6 @@ import { varintBytes } from '../../src/dag/dag-pb.ts'
 import {
   type Block,
   CAR_ROOTS_MAX,
-  type CarSection,
   carLength,
   carOf,
   cidOf,
@@ -19,6 +18,7 @@ import {
   type HashName,
   readCar
 } from '../../src/index.ts'
+import type { CarSection } from '../../src/internal.ts'
 import { bytesOf, listed, noise, randomBytes, rejects } from '../support/dag.ts'
 import { liveBytes } from '../support/live-bytes.ts'
 

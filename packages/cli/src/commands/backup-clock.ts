@@ -1,5 +1,6 @@
 /** The check of this machine's clock before a backup. A state's date decides when retention removes it. */
-import { CairnError, clockFault } from '@cairn/core'
+import { CairnError } from '@cairn/core'
+import { clockFault } from '@cairn/core/internal'
 import type { Session } from '../session/session.ts'
 
 /**

@@ -3,7 +3,8 @@
  * and has it typed back. No backup depends on the answer, so scripts and schedules run as they are.
  */
 import { createInterface } from 'node:readline/promises'
-import { isError, isPersonal } from '@cairn/core'
+import { isError } from '@cairn/core'
+import { isPersonal } from '@cairn/core/internal'
 import { isPhraseUnseen, markPhraseSeen, ownSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 import { phraseText } from './key-phrase.ts'

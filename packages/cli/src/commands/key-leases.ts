@@ -1,7 +1,8 @@
 /** `cairn key renew|adopt`: leases of the names and pins that a user stored through other nodes. */
 import type { LeaseRenewal, LeaseRenewalRequest, RenewedOwner } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
-import { CairnError, fromRefName, isPersonal } from '@cairn/core'
+import { CairnError, fromRefName } from '@cairn/core'
+import { isPersonal } from '@cairn/core/internal'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { plural, safe } from '../output/format.ts'

@@ -1,6 +1,7 @@
 /** The lines of `cairn ls` for names and pins that this machine cannot decrypt: one for each writer. */
 import { createHash } from 'node:crypto'
-import { type Client, type Pin, writerOf } from '@cairn/client'
+import type { Client, Pin } from '@cairn/client'
+import { writerOf } from '@cairn/client/internal'
 import { claimGroupName, groupOfPin } from '@cairn/core'
 import { plural, safe, size } from '../output/format.ts'
 

@@ -1,6 +1,7 @@
 /** `cairn ref log|diff|rollback`: the history of a name. */
 import { type Client, type Pin, type RefState, rootsKept, splitOwner, type TrashEntry } from '@cairn/client'
-import { CairnError, DEDUP_KEY, isReplacedVersion, lastEdit, parseForkLabel } from '@cairn/core'
+import { CairnError, DEDUP_KEY, isReplacedVersion, lastEdit } from '@cairn/core'
+import { parseForkLabel } from '@cairn/core/internal'
 import type { Command } from 'commander'
 import { operand, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, untilText } from '../output/refs.ts'

@@ -1,6 +1,6 @@
 /** Atomic file write by rename: the target never holds partial content. */
 import { open, realpath, rm, stat } from 'node:fs/promises'
-import { renameWithRetry } from '@cairn/blocks/fs'
+import { renameWithRetry } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
 import { ifExists } from '../session/text-file.ts'
 

@@ -4,7 +4,8 @@
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { setYoung } from '@cairn/blocks'
-import { CairnError, isPersonal, type NetworkKind, networkKind, omitUndefined } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
+import { isPersonal, type NetworkKind, networkKind } from '@cairn/core/internal'
 import type { CairnNode, NodeOptions } from '@cairn/node'
 import { logEvents } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'

@@ -1,7 +1,8 @@
 /** The servers of a running node: HTTP API and web UI, files, links and S3. They share one certificate. */
 import { isIP } from 'node:net'
 import { inspect } from 'node:util'
-import { CairnError, isPersonal, omitUndefined } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
+import { isPersonal } from '@cairn/core/internal'
 import type { Listening, ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
 import { safeProse } from '../output/format.ts'
@@ -84,7 +85,7 @@ export async function runServers(
       track(await (await import('@cairn/gateway')).serveFiles(node, { ...common, ...plan.files }))
     const links =
       plan.links &&
-      track(await (await import('@cairn/gateway')).serveLinks(node, { ...common, ...plan.links }))
+      track(await (await import('@cairn/gateway/internal')).serveLinks(node, { ...common, ...plan.links }))
     if (plan.s3 !== true) return { api, files, links, tls, close }
     const { s3Domain = [], s3Port, accessLog } = plan
     if (encrypt) await needSecret(home, out)

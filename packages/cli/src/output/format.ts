@@ -4,7 +4,8 @@
  */
 import { sized } from '@cairn/core'
 
-export { counted as plural, durationText as duration, grouped as count, sized as size } from '@cairn/core'
+export { counted as plural, grouped as count, sized as size } from '@cairn/core'
+export { durationText as duration } from '@cairn/core/internal'
 
 /** `88 MB/s`. */
 export function rate(bytesPerSecond: number): string {

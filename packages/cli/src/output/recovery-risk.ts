@@ -1,6 +1,7 @@
 /** The warning before a forced recovery: for how long the voters have been offline, and what is at stake. */
 import type { PeerInfo, Ref } from '@cairn/client'
-import { isOnline, isRecentOutage, outageText } from '@cairn/core'
+import { isOnline } from '@cairn/core'
+import { isRecentOutage, outageText } from '@cairn/core/internal'
 import { safe } from './format.ts'
 
 type Peer = Pick<PeerInfo, 'id' | 'name' | 'state' | 'self' | 'goneMs'>

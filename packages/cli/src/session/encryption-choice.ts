@@ -3,7 +3,8 @@
  * kind of network. A name with encrypted content is never downgraded without `--no-encrypt`.
  */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
-import { BACKUP_SETTINGS, backupReportOf, CairnError, isPersonal } from '@cairn/core'
+import { BACKUP_SETTINGS, backupReportOf, CairnError } from '@cairn/core'
+import { isPersonal } from '@cairn/core/internal'
 import type { Command } from 'commander'
 import { safe } from '../output/format.ts'
 import { needSecret, readSecret } from './secret.ts'

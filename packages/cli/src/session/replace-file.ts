@@ -1,6 +1,6 @@
 /** Atomic writes of the CLI's own small files, which only their owner may read. */
 import { writeFile } from 'node:fs/promises'
-import { renameWithRetry } from '@cairn/blocks/fs'
+import { renameWithRetry } from '@cairn/blocks/internal/node'
 
 /** With `flush`, the content is on disk before it replaces the old one. */
 export async function replaceFile(

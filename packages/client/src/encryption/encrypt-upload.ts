@@ -3,16 +3,13 @@ import {
   accessTo,
   type Block,
   CODECS,
-  createPacker,
   createSealer,
-  type DirectoryLayout,
-  isPacked,
-  type PackerOptions,
   type Sealer,
   type SealerOptions,
   sealLabel,
   textOfCid
 } from '@cairn/blocks'
+import { createPacker, type DirectoryLayout, isPacked, type PackerOptions } from '@cairn/blocks/internal'
 import type { CID } from 'multiformats/cid'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
 import { type EncryptContext, reuseSubtree } from './subtree.ts'

@@ -10,7 +10,6 @@ import {
   evictOldest,
   fromHex,
   fromRefName,
-  hasOneOwner,
   isAcknowledged,
   isError,
   type PeerId,
@@ -21,6 +20,7 @@ import {
   termsOf,
   toRefName
 } from '@cairn/core'
+import { hasOneOwner } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import { askAny, type NodeAt, type Nodes } from '../nodes/nodes.ts'
 import type { NodeInfo, Signalled } from '../nodes/types.ts'

@@ -3,7 +3,8 @@
  * block, so it is not used with a node on the same machine.
  */
 import { networkInterfaces } from 'node:os'
-import { createCompressor, HAS_ZSTD, unpooled, zstd } from '@cairn/blocks/hashing'
+import { zstd } from '@cairn/blocks/hashing'
+import { createCompressor, HAS_ZSTD, unpooled } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
 import { isLoopback } from './loopback.ts'
 import type { Compression } from './nodes.ts'

@@ -5,10 +5,10 @@ import {
   createCdc,
   type HashName,
   keyFor,
-  type PackerOptions,
   type SealerOptions,
   type TreeOptions
 } from '@cairn/blocks'
+import type { PackerOptions } from '@cairn/blocks/internal'
 import type { CID } from 'multiformats/cid'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { parentTree } from './parent-tree.ts'

@@ -1,15 +1,6 @@
 /** The blocks of a link to unencrypted content: a root whose only entry is the shared file or folder. */
-import {
-  folderOf,
-  type GetBlock,
-  type LinkTerms,
-  linkRootBlock,
-  type Root,
-  readNode,
-  type TreeEntry,
-  treeBlocks,
-  walk
-} from '@cairn/blocks'
+import { folderOf, type GetBlock, type Root, readNode, type TreeEntry, treeBlocks, walk } from '@cairn/blocks'
+import { type LinkTerms, linkRootBlock } from '@cairn/blocks/internal'
 import type { CID } from 'multiformats/cid'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
 

@@ -1,5 +1,6 @@
 /** The requests of an upload: claim blocks that a node already has, and send those it lacks. */
-import { COMPRESSED_CAR_TYPE, carOf } from '@cairn/blocks'
+import { carOf } from '@cairn/blocks'
+import { COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
 import { CairnError, concat } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { toOutcome } from '../nodes/json.ts'

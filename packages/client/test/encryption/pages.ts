@@ -7,13 +7,13 @@ import {
   createSealer,
   dagBlocks,
   encryptedRoot,
-  isPacked,
   keptAs,
   readFile,
   resolvePath,
   type TreeEntry,
   walk
 } from '@cairn/blocks'
+import { isPacked } from '@cairn/blocks/internal'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'

@@ -1,4 +1,5 @@
-import { type DialRoute, dialRoutes, pathTo } from '@cairn/core'
+import { type DialRoute, dialRoutes } from '@cairn/core'
+import { pathTo } from '@cairn/core/internal'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { alive, answer, type Context, context, peer, sent } from '../support/membership-harness.ts'

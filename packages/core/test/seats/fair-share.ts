@@ -1,4 +1,5 @@
-import { fairShares, linkSiblings, overFairShare, type PeerId, type Persons, shareOf } from '@cairn/core'
+import type { PeerId } from '@cairn/core'
+import { fairShares, linkSiblings, overFairShare, type Persons, shareOf } from '@cairn/core/internal'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 

@@ -1,4 +1,5 @@
-import { linkSiblings, nodesOfPerson, type PeerId, type Persons, payersAmong } from '@cairn/core'
+import type { PeerId } from '@cairn/core'
+import { linkSiblings, nodesOfPerson, type Persons, payersAmong } from '@cairn/core/internal'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 

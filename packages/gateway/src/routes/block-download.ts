@@ -3,7 +3,8 @@
  * that accepts a compressed CAR gets each block in the form in which it is stored.
  */
 
-import { type CarSection, COMPRESSED_CAR_TYPE, carLength, carOf, cidOf, parseCid } from '@cairn/blocks'
+import { carLength, carOf, cidOf, parseCid } from '@cairn/blocks'
+import { type CarSection, COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
 import { isRefName, NOT_WANTED, type PeerId, REF_NAME_BYTES_MAX } from '@cairn/core'
 import { blockBuffers, type CairnNode, type Semaphore, toJson } from '@cairn/node'
 import { CID_CHARS_MAX, CID_TEXT, check } from '@cairn/node/routes'

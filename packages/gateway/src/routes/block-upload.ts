@@ -3,11 +3,13 @@
  * CAR are stored as they are, but every limit counts the blocks in them.
  */
 
-import { type CarSection, COMPRESSED_CAR_TYPE, keyOf, readCar } from '@cairn/blocks'
-import { isSingleFrame, uncompressed } from '@cairn/blocks/hashing'
+import { keyOf, readCar } from '@cairn/blocks'
+import { type CarSection, COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
+import { isSingleFrame, uncompressed } from '@cairn/blocks/internal/node'
 import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
 import { blockBuffers, type Outcome, type PutBlock, type PutOptions, verifySoon } from '@cairn/node'
-import { PUT_QUERY, putOptionsIn, uploadIdIn, uploadOutcome, withCompressionOffer } from '@cairn/node/routes'
+import { uploadOutcome, withCompressionOffer } from '@cairn/node/internal'
+import { PUT_QUERY, putOptionsIn, uploadIdIn } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
 import type { TrackedTransfer } from '../http/admission.ts'

@@ -5,7 +5,8 @@
  */
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { CairnError, hasOneOwner, isUnreadable, omitUndefined } from '@cairn/core'
+import { CairnError, isUnreadable, omitUndefined } from '@cairn/core'
+import { hasOneOwner } from '@cairn/core/internal'
 import {
   type Buckets,
   type CairnNode,

@@ -1,8 +1,10 @@
 /** `PUT` and `DELETE` of `/name/NAME/path`: writes of single files, chunked by the node. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { CairnError, fromRefName, isPersonal } from '@cairn/core'
+import { CairnError, fromRefName } from '@cairn/core'
+import { isPersonal } from '@cairn/core/internal'
 import type { OpenBucket } from '@cairn/node'
-import { addObject, bucketIn, changeObject, mayOnlyAdd, type Principal } from '@cairn/node/routes'
+import { addObject, mayOnlyAdd } from '@cairn/node/internal'
+import { bucketIn, changeObject, type Principal } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import { conditionOf } from '../http/conditions.ts'
 import { type HeartbeatSettings, sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'

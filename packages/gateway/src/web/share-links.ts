@@ -6,7 +6,8 @@
  * that it reads from `/ipfs/BLOCK?link=CID`. Browsers never send the key.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { CODECS, encryptedRoot, parseCid, readLinkRoot } from '@cairn/blocks'
+import { CODECS, encryptedRoot, parseCid } from '@cairn/blocks'
+import { readLinkRoot } from '@cairn/blocks/internal'
 import { CairnError, createLru, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { sendBytes } from '../http/download.ts'

@@ -1,5 +1,6 @@
 /** The network's minimum number of copies (`core/src/transfer/min-copies.ts`), and its refusals. */
-import { CairnError, copyShortage, isFullEverywhere, minimumCopies, storingNodeCount } from '@cairn/core'
+import { CairnError } from '@cairn/core'
+import { copyShortage, isFullEverywhere, minimumCopies, storingNodeCount } from '@cairn/core/internal'
 import type { Shell } from '../shell/shell.ts'
 
 export type MinCopiesDeps = Pick<Shell, 'core' | 'minCopies'>

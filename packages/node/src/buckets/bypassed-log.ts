@@ -4,17 +4,8 @@
  */
 import { randomBytes } from 'node:crypto'
 import { applyChanges, emptyBucket, getObject, type ObjectChange } from '@cairn/blocks'
-import {
-  bypassedEntries,
-  CairnError,
-  counted,
-  forkPinTerms,
-  isUnreadable,
-  knownEntry,
-  type RefRecord,
-  refId,
-  type StoredReplica
-} from '@cairn/core'
+import { CairnError, counted, isUnreadable, type RefRecord, refId, type StoredReplica } from '@cairn/core'
+import { bypassedEntries, forkPinTerms, knownEntry } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import { type ForkPinDeps, pinForkState } from '../names/fork-pins.ts'
 import type { Changes } from './log-codec.ts'

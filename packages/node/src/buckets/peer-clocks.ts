@@ -4,7 +4,6 @@ import {
   agreeOnTime,
   CairnError,
   decode,
-  EARLIEST_TIME_MS,
   encode,
   isOnline,
   members,
@@ -13,6 +12,7 @@ import {
   timeIfSlow,
   varint
 } from '@cairn/core'
+import { EARLIEST_TIME_MS } from '@cairn/core/internal'
 import { within } from '../base/within.ts'
 import { CLOCK_SUBJECT } from '../health/clock-skew.ts'
 import type { Shell } from '../shell/shell.ts'

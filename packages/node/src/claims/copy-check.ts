@@ -9,12 +9,11 @@ import {
   CairnError,
   claimantOf,
   claimGroupName,
-  claimsToRestore,
   groupOfPin,
   isUnreadable,
-  onlyCounted,
   refId
 } from '@cairn/core'
+import { claimsToRestore, onlyCounted } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import type { CopyCheck, RefRecordView } from '../api/refs.ts'
 import { NOTHING } from '../blocks/dag.ts'

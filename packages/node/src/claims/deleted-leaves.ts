@@ -3,7 +3,8 @@
  * so that deleting works while nodes are offline or full. The few blocks above it stay, so a fallback can
  * always be walked. The data of a replaced file stays too: its successor may have a single copy.
  */
-import { canName, droppedFiles, keyOf, openPart } from '@cairn/blocks'
+import { canName, keyOf, openPart } from '@cairn/blocks'
+import { droppedFiles } from '@cairn/blocks/internal'
 import type { BlockKey } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { isLeaf } from '../blocks/dag.ts'

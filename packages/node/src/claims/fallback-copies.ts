@@ -3,20 +3,8 @@
  * them nobody could find the fallbacks once their collector is lost. They are written to the nodes that store
  * the name. By the time they are needed, other nodes may store it, so a private network searches all nodes.
  */
-import {
-  bestRef,
-  bytes,
-  FALLBACKS_MAX,
-  hex,
-  list,
-  type NameState,
-  onlineLearners,
-  type PeerId,
-  REFS_MAX,
-  ROOT_BYTES_MAX,
-  struct,
-  varint
-} from '@cairn/core'
+import { bestRef, bytes, hex, list, type PeerId, ROOT_BYTES_MAX, struct, varint } from '@cairn/core'
+import { FALLBACKS_MAX, type NameState, onlineLearners, REFS_MAX } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import { type FallbackFiles, isSameList } from '../home/fallback-files.ts'
 import { NO_CONTENT, privatePeers, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'

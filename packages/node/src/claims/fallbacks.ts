@@ -4,35 +4,37 @@
  */
 import { canName, keyOf, promiseTask, runTask } from '@cairn/blocks'
 import {
-  type Availability,
-  availabilityOf,
   type BlockKey,
   bestRef,
   CairnError,
   claimantOf,
-  continuedStates,
   createLru,
+  equalBytes,
+  fromRefName,
+  type LoggedRoot,
+  type Lru,
+  type PeerId,
+  type RefRecord,
+  type TreeClaims,
+  uploadToAbandon
+} from '@cairn/core'
+import {
+  type Availability,
+  availabilityOf,
+  continuedStates,
   droppedRoots,
   earlierStates,
-  equalBytes,
   FALLBACKS_MAX,
   type FallbackPorts,
   type Fallbacks,
-  fromRefName,
   isDamageAccepted,
-  type LoggedRoot,
-  type Lru,
   mayHaveFallbacks,
   mergedStates,
   type NameState,
   observeRecord,
-  type PeerId,
-  type RefRecord,
   reviewFallbacks,
-  storingNodeCount,
-  type TreeClaims,
-  uploadToAbandon
-} from '@cairn/core'
+  storingNodeCount
+} from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import { pauseAfter } from '../base/duty-cycle.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'

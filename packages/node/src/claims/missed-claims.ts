@@ -3,7 +3,8 @@
  * blocks only on the node that is on. The others learn its record from a voter. If that node is then away or
  * lost, nothing protects their copies, so the first of them looks at the claims on the ref's root.
  */
-import { knownEntry, onlineSlotLearners, type RefRecord } from '@cairn/core'
+import { onlineSlotLearners, type RefRecord } from '@cairn/core'
+import { knownEntry } from '@cairn/core/internal'
 import { forEachDespiteFailures } from '../base/for-each.ts'
 import { type CopyCheckDeps, restoreMissingClaims } from './copy-check.ts'
 

@@ -14,7 +14,6 @@ import {
   CairnError,
   checkBlock,
   isClaimGroupName,
-  isDamageAccepted,
   mergeClaims,
   type PeerId,
   type Reach,
@@ -24,6 +23,7 @@ import {
   toHex,
   toUtf8
 } from '@cairn/core'
+import { isDamageAccepted } from '@cairn/core/internal'
 import type { ScratchSet } from '@cairn/store'
 import { pauseAfter } from '../base/duty-cycle.ts'
 import { checkedClaims, type KnownClaimsDeps } from '../blocks/known-claims.ts'

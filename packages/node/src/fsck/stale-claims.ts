@@ -3,7 +3,8 @@
  * node of a private network runs the consistency check, and ends the claims that `isStaleClaim` selects.
  */
 import { join } from 'node:path'
-import { counted, haveAllAttended, isOnline, isStaleClaim, members, offersSpace } from '@cairn/core'
+import { counted, isOnline, members } from '@cairn/core'
+import { haveAllAttended, isStaleClaim, offersSpace } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import { runPeriodically } from '../base/periodic.ts'
 import { otherNodes } from '../blocks/lost-blocks.ts'

@@ -4,7 +4,8 @@
  * sees the peer, so an answer cannot make it probe other hosts.
  */
 import { connect } from 'node:net'
-import { bool, type LinkServer, optional, type PeerId, reachOf, struct, text } from '@cairn/core'
+import { bool, optional, type PeerId, struct, text } from '@cairn/core'
+import { type LinkServer, reachOf } from '@cairn/core/internal'
 import type { LinkAnnouncement, NodeLinkServers } from '../api/access.ts'
 import { isPublicAddress } from '../channels/public-addresses.ts'
 import { NO_CONTENT, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'

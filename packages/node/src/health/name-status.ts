@@ -18,7 +18,6 @@ import {
   internalRefKind,
   isClaimGroupName,
   isConfirmedProblem,
-  isRecentOutage,
   isStoredBy,
   isTrashName,
   KEYS_BUCKET,
@@ -26,7 +25,6 @@ import {
   members,
   missedMembers,
   oneOf,
-  outageText,
   type PeerId,
   type RefProblem,
   refNameArgument,
@@ -36,6 +34,7 @@ import {
   text,
   varint
 } from '@cairn/core'
+import { isRecentOutage, outageText } from '@cairn/core/internal'
 import type { NameProblem } from '../api/node.ts'
 import { otherNodes } from '../blocks/lost-blocks.ts'
 import { lockoutText } from '../shell/exclusion.ts'

@@ -9,13 +9,13 @@ import {
   type Codec,
   decode,
   encode,
-  type MinCopies,
   type PeerId,
   REPLICAS_MAX,
   struct,
   u8,
   varint
 } from '@cairn/core'
+import type { MinCopies } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import { type Dated, MIN_COPIES, type NetworkSetting } from '../home/network-settings.ts'
 import { callNodes, privatePeers, type QueryDeps, serveQuery } from '../shell/queries.ts'

@@ -3,15 +3,14 @@ import {
   deliveryBytesPerSecond,
   directAddressesOf,
   isBehindNat,
-  offersSpace,
   onlineRelaysOf,
   type PeerId,
-  pathTo,
   relayTo,
   seatIn,
   stateAgeMs,
   withoutFeatures
 } from '@cairn/core'
+import { offersSpace, pathTo } from '@cairn/core/internal'
 import type { PeerInfo } from '../api/node.ts'
 import { auditOf } from '../blocks/audits.ts'
 import { NO_DISK_CAPACITY } from '../home/no-space.ts'

@@ -5,7 +5,8 @@
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as wait } from 'node:timers/promises'
-import { hasOneOwner, members, type PeerId, SCRUB_RUN_BYTES, type ScrubMessage } from '@cairn/core'
+import { members, type PeerId, SCRUB_RUN_BYTES, type ScrubMessage } from '@cairn/core'
+import { hasOneOwner } from '@cairn/core/internal'
 import type { CairnNode, MemberScrub, ScrubProgress } from '../api/node.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'

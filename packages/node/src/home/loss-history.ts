@@ -5,7 +5,8 @@
  */
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
-import { createLossHistory, evictOldest, type LossHistory, limitAbsentPeers, type PeerId } from '@cairn/core'
+import { evictOldest, type PeerId } from '@cairn/core'
+import { createLossHistory, type LossHistory, limitAbsentPeers } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import { readIfExists, writeAtomically } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'

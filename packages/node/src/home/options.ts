@@ -3,7 +3,7 @@
  * defaults that depend on the machine.
  */
 import { SECRET_BYTES } from '@cairn/blocks'
-import { diskSpace } from '@cairn/blocks/fs'
+import { diskSpace } from '@cairn/blocks/internal/node'
 import { bytesIn, CairnError, nearest, REPLICAS_MAX, type SeatRules } from '@cairn/core'
 import * as z from 'zod'
 import type { NodeOptions } from '../api/options.ts'

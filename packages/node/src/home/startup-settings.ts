@@ -1,6 +1,7 @@
 /** Resolution of startup settings: given options, then stored settings, then defaults. */
 import { isDeepStrictEqual } from 'node:util'
-import { CairnError, counted, networkKind, omitUndefined } from '@cairn/core'
+import { CairnError, counted, omitUndefined } from '@cairn/core'
+import { networkKind } from '@cairn/core/internal'
 import { CAPACITY_MIN } from '@cairn/store'
 import type { NodeOptions } from '../api/options.ts'
 import type { Home, Settings } from './home.ts'

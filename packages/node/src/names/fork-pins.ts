@@ -5,17 +5,19 @@ import {
   counted,
   DAMAGE_ACCEPTED,
   DAMAGED_MARK,
+  fromRefName,
+  internalRefKind,
+  omitUndefined,
+  RESOLVED_FORKS,
+  type RefRecord
+} from '@cairn/core'
+import {
   type ForkState,
   forkPinTerms,
   forkStatesToRetain,
-  fromRefName,
-  internalRefKind,
   knownEntry,
-  omitUndefined,
-  RESOLVED_FORKS,
-  type RefRecord,
   resolvesOtherForks
-} from '@cairn/core'
+} from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import { isPinMetadata, pinOf } from '../claims/pin-record.ts'
 import { type LossScanDeps, withLossScan } from './loss-scan.ts'

@@ -2,7 +2,8 @@
  * The refs of this node's user. A private network has one user, who owns them all. In any other network a
  * stranger can create any name or label, so only the signer tells whose a ref is.
  */
-import { hasOneOwner, type PeerId, refId } from '@cairn/core'
+import { type PeerId, refId } from '@cairn/core'
+import { hasOneOwner } from '@cairn/core/internal'
 import type { RefRecordView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
 import { isEscrow } from './key-escrow.ts'

@@ -16,10 +16,10 @@ import {
   isReplacedVersion,
   isUnreadable,
   type PeerId,
-  parseForkLabel,
   refId,
   sameClaims
 } from '@cairn/core'
+import { parseForkLabel } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import type { OnWork, Pin, PinRequest, PinSelector } from '../api/node.ts'
 import { cidSet } from '../base/cid-set.ts'

@@ -8,9 +8,9 @@ import {
   createLru,
   type DialRoute,
   type Lru,
-  type PeerId,
-  type RouteFailures
+  type PeerId
 } from '@cairn/core'
+import type { RouteFailures } from '@cairn/core/internal'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Semaphore } from '../base/semaphore.ts'

@@ -1,22 +1,24 @@
 /** Quotas among friends (core's `seats/fair-share.ts`): one per person, and members see all accounts. */
 import {
   bool,
-  type FairShare,
-  fairShares,
   list,
   MEMBER_LIMITS,
-  nodesOfPerson,
   type OwnerQuota,
-  offersOf,
-  overFairShare,
   type PeerId,
-  type Persons,
-  type PersonUsage,
   peerIdCodec,
-  shareOf,
   struct,
   varint
 } from '@cairn/core'
+import {
+  type FairShare,
+  fairShares,
+  nodesOfPerson,
+  offersOf,
+  overFairShare,
+  type Persons,
+  type PersonUsage,
+  shareOf
+} from '@cairn/core/internal'
 import { NO_CONTENT, type QueryDeps, serveQuery } from '../shell/queries.ts'
 import type { HolderQuotas } from './holder.ts'
 import { askHolders, usageIn } from './owner.ts'

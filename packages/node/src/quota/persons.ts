@@ -1,16 +1,6 @@
 /** The exchange of proofs from which holders learn the nodes of each person (core's `seats/persons.ts`). */
-import {
-  type Decoded,
-  fixed,
-  linkSiblings,
-  list,
-  type PeerId,
-  type Persons,
-  peerIdCodec,
-  SIGNATURE_BYTES,
-  siblingStatement,
-  struct
-} from '@cairn/core'
+import { type Decoded, fixed, list, type PeerId, peerIdCodec, SIGNATURE_BYTES, struct } from '@cairn/core'
+import { linkSiblings, type Persons, siblingStatement } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'

@@ -12,21 +12,39 @@ import { TRASH_ROUTES } from './trash.ts'
 import { UPLOAD_ROUTES } from './uploads.ts'
 
 export { CREDENTIAL_FIELDS, LAST_USE, originOf } from './access.ts'
-export { addObject, mayOnlyAdd } from './add-only.ts'
 export * from './bucket-access.ts'
 export { changedQuota, KEY, QUOTA, QUOTA_QUERY } from './buckets.ts'
 export * from './match.ts'
 export { API_VERSION } from './node.ts'
 export * from './route.ts'
-export * from './schemas.ts'
 export {
-  outcome,
-  PUT_QUERY,
-  putOptionsIn,
-  uploadIdIn,
-  uploadOutcome,
-  withCompressionOffer
-} from './uploads.ts'
+  ACK,
+  atMs,
+  CID_CHARS_MAX,
+  CID_TEXT,
+  CIDS,
+  CIDS_BODY_BYTES_MAX,
+  CIDS_MAX,
+  COUNT,
+  cid,
+  faultKind,
+  flag,
+  forecast,
+  hex,
+  holder,
+  memberState,
+  number,
+  PATH_BYTES_MAX,
+  PIN_LABEL,
+  peer,
+  QUERY_REPLICAS,
+  QUERY_TEXT,
+  REPLICAS,
+  shapeOf,
+  text,
+  usage
+} from './schemas.ts'
+export { outcome, PUT_QUERY, putOptionsIn, uploadIdIn } from './uploads.ts'
 
 export const SHARED_ROUTES = [
   ...NODE_ROUTES,

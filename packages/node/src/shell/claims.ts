@@ -1,5 +1,6 @@
 /** The interface of the claims subsystem. `claims/README.md` follows a block through these calls. */
-import type { Holding, NameState, PeerId, RefRecord } from '@cairn/core'
+import type { Holding, PeerId, RefRecord } from '@cairn/core'
+import type { NameState } from '@cairn/core/internal'
 import type { OnWork } from '../api/node.ts'
 import type { Added, ClaimsAction, DirectUploads, FinalRecords } from './subsystems.ts'
 

@@ -12,13 +12,13 @@ import type {
   MirrorAction,
   OwnerQuota,
   PeerId,
-  PersonUsage,
   RefAction,
   RefEntry,
   RefRecord,
   RefWant,
   ScrubMessage
 } from '@cairn/core'
+import type { PersonUsage } from '@cairn/core/internal'
 import type { Entry, StoredBytes } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import type { DirectUpload, UploadTarget } from '../api/files.ts'

@@ -1,5 +1,6 @@
 /** The space that each person offers and uses in a network of friends. */
-import { personName, personUsageText, quotaText } from '@cairn/core'
+import { quotaText } from '@cairn/core'
+import { personName, personUsageText } from '@cairn/core/internal'
 import { status } from '../state/state.ts'
 
 export function People() {

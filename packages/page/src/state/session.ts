@@ -1,5 +1,5 @@
 /** Sign-in state: the node's token, a restricted token, or none. */
-import { unwrapSecret } from '@cairn/blocks'
+import { unwrapSecret } from '@cairn/blocks/internal'
 import { CairnError, createClient } from '@cairn/client'
 import { parseRoute } from '../text/route.ts'
 import { loadNames } from './names.ts'

@@ -1,5 +1,6 @@
 /** Simulated searches for a better path, and the closing of connections that have gone silent. */
-import { type Core, type CoreAction, observersOf, type PeerId } from '@cairn/core'
+import type { Core, CoreAction, PeerId } from '@cairn/core'
+import { observersOf } from '@cairn/core/internal'
 import { canDial, canPunch, closePath, isSevered, pairOf, relayBetween } from '../engine/nat.ts'
 import { disconnect, isConnected, reaches } from '../engine/network.ts'
 import { feed, nodeOf, peerOf } from '../engine/simulation.ts'

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto'
 import { zstdCompressSync } from 'node:zlib'
-import { endWarmUp, uncompressed } from '@cairn/blocks/hashing'
+import { endWarmUp } from '@cairn/blocks/hashing'
+import { uncompressed } from '@cairn/blocks/internal/node'
 import { BLOCK_BYTES_MAX } from '@cairn/core'
 import * as fc from 'fast-check'
 import { suite } from 'uvu'

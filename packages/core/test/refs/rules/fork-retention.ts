@@ -1,5 +1,6 @@
 /** Which records count as forks after several recoveries, and which states their resolution retains. */
-import { forkPinTerms, forkStatesToRetain, parseForkLabel, type RefRecord, resolvingForks } from '@cairn/core'
+import { type RefRecord, resolvingForks } from '@cairn/core'
+import { forkPinTerms, forkStatesToRetain, parseForkLabel } from '@cairn/core/internal'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { emptyEntry, mergeEntry, writeEntry } from '../../../src/refs/rules/entry.ts'

@@ -1,0 +1,9 @@
+/** Exports for Cairn's own packages, scripts and tests. They may change in any release. Node-only. */
+
+export { type Compressor, createCompressor } from './compression/compressor.ts'
+export { type Compressed, compress, uncompressed, unpooled } from './compression/frames.ts'
+export { isWorthCompressing } from './compression/probe.ts'
+export { renameWithRetry } from './disk/rename.ts'
+export { diskSpace } from './disk/space.ts'
+export { isSingleFrame } from './zstd/codec.ts'
+export { HAS_ZSTD } from './zstd/inline.ts'

@@ -1,0 +1,12 @@
+/** Exports for Cairn's own packages, scripts and tests. They may change in any release. Browser-safe. */
+
+export { differingKeys } from './bucket/diff.ts'
+export { isPacked } from './encryption/access.ts'
+export { spanOf } from './encryption/packed-access.ts'
+export { createPacker, PACKED_BYTES_LIMIT, type PackerOptions } from './encryption/packer.ts'
+export { unwrapSecret, wrapSecret } from './encryption/wrap.ts'
+export { isDamagedFile } from './salvage/damage.ts'
+export { droppedFiles } from './salvage/deleted-files.ts'
+export { type CarSection, COMPRESSED_CAR_TYPE } from './tree/car.ts'
+export type { DirectoryLayout } from './tree/directory.ts'
+export { type LinkTerms, linkRootBlock, readLinkRoot } from './tree/link-root.ts'

@@ -1,0 +1,94 @@
+/** Exports for Cairn's own packages, scripts and tests. They may change in any release. */
+
+export {
+  CLOCK_TOLERANCE_MS,
+  type ClockFault,
+  clockFault,
+  EARLIEST_TIME_MS,
+  predatesCorrection,
+  STORED_TIME_TRUST_MS
+} from './base/clock.ts'
+export { durationText } from './base/format.ts'
+export { hasOneOwner, isPersonal, type NetworkKind, networkKind } from './base/network-kind.ts'
+export { bypassedEntries } from './buckets/log/bypassed.ts'
+export { isStaleClaim } from './gc/fsck.ts'
+export {
+  chooseLinkServer,
+  type LinkServer,
+  type LinkServerChoice,
+  type LinkServers,
+  linkServerAdvice,
+  reachOf,
+  reachText
+} from './membership/link-servers.ts'
+export { offersSpace } from './membership/member.ts'
+export { type PathStatus, pathTo } from './membership/path-search.ts'
+export { observersOf } from './membership/routes.ts'
+export type { RouteFailures } from './membership/state.ts'
+export { isFullEverywhere, onlyCounted } from './placement/holders.ts'
+export { knownEntry } from './refs/refs.ts'
+export { isDamageAccepted } from './refs/rules/claims.ts'
+export {
+  type Availability,
+  availabilityOf,
+  continuedStates,
+  droppedRoots,
+  earlierStates,
+  FALLBACKS_MAX,
+  type FallbackPorts,
+  type Fallbacks,
+  mayHaveFallbacks,
+  mergedStates,
+  type NameState,
+  observeRecord,
+  reviewFallbacks
+} from './refs/rules/fallbacks.ts'
+export {
+  type ForkState,
+  forkPinTerms,
+  forkStatesToRetain,
+  parseForkLabel
+} from './refs/rules/fork-retention.ts'
+export { resolvesOtherForks } from './refs/rules/forks.ts'
+export { claimsToRestore } from './refs/rules/lost-claims.ts'
+export { onlineLearners, REFS_MAX } from './refs/table.ts'
+export {
+  createLossHistory,
+  LOSS_TOKEN_BYTES,
+  type LossHistory,
+  limitAbsentPeers,
+  lossDigest,
+  lossTokenOf,
+  recordVisit
+} from './safety/loss-token.ts'
+export { isRecentOutage, type OfflineNode, outageText } from './safety/outage.ts'
+export {
+  isVerified,
+  needsWalkNow,
+  VERIFIED_TOKENS_MAX,
+  WALK_INTERVAL_MS,
+  type WalkOutlook,
+  walkAgeMs,
+  walkerAmong,
+  withVerified
+} from './safety/walks.ts'
+export {
+  type FairShare,
+  fairShares,
+  offersOf,
+  type PersonUsage,
+  personName,
+  personUsageText,
+  shareOf
+} from './seats/fair-share.ts'
+export { linkSiblings, nodesOfPerson, type Persons, payersAmong, siblingStatement } from './seats/persons.ts'
+export { overFairShare } from './seats/quota.ts'
+export { copyShortage, type MinCopies, minimumCopies, payloadHolders } from './transfer/min-copies.ts'
+export { repairSources } from './transfer/repair-sources.ts'
+export {
+  createRelayAllowance,
+  judgeRelayed,
+  type RelayAllowance,
+  recordLimit
+} from './uplink/relay-allowance.ts'
+export { haveAllAttended, storingNodeCount } from './views.ts'

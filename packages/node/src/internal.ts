@@ -1,0 +1,4 @@
+/** Exports for Cairn's own packages, scripts and tests. They may change in any release. */
+
+export { addObject, mayOnlyAdd } from './routes/add-only.ts'
+export { uploadOutcome, withCompressionOffer } from './routes/uploads.ts'
