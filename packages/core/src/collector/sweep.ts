@@ -17,6 +17,8 @@ const DEPTH_MAX = 1_200
 const LARGE_SUBTREE_BLOCKS = 64
 /** About 10 MB. */
 const LARGE_SUBTREES_MAX = 65_536
+/** The sweep passes over this many unreadable nodes. More suggest an outage, in which each read is slow. */
+const UNREADABLE_MAX = 256
 
 export interface Sweeping {
   readonly blocks: ClaimedBlocks
@@ -34,6 +36,9 @@ interface Sweep extends Sweeping {
   /** The heights of the nodes that were finished in this window, by node id. */
   readonly finished: Map<string, number>
   readonly largeSubtrees: Lru<string, number>
+  /** The nodes that have an unreadable node below them, or are unreadable themselves, by node id. */
+  readonly failed: Map<string, CairnError>
+  unreadable: number
   /** Links followed, which measures the size of subtrees. */
   steps: number
   written: number
@@ -46,7 +51,7 @@ interface Fetched {
   readonly retained: ReadonlySet<string>
 }
 
-/** @throws CairnError of the first unreadable tree, after all the others were swept */
+/** @throws CairnError of the first unreadable node, after everything that can be read was swept */
 export function* sweep(roots: readonly BlockLink[], sweeping: Sweeping): Task<void> {
   const state: Sweep = {
     ...sweeping,
@@ -54,6 +59,8 @@ export function* sweep(roots: readonly BlockLink[], sweeping: Sweeping): Task<vo
     window: new Map(),
     finished: new Map(),
     largeSubtrees: createLru({ max: LARGE_SUBTREES_MAX }),
+    failed: new Map(),
+    unreadable: 0,
     steps: 0,
     written: 0
   }
@@ -95,13 +102,17 @@ function* fetchNodes(state: Sweep, candidates: readonly BlockLink[]): Task<Fetch
 /** Adds the unreferenced blocks of a subtree to the window. Returns its height, or why it is unreadable. */
 function* visit(state: Sweep, fetched: Fetched, depth: number): Task<number | CairnError> {
   const { node, retained } = fetched
-  const known = heightOf(state, node)
+  const known = heightOf(state, node) ?? state.failed.get(idOf(node))
   if (known !== undefined) return known
   const links = depth < DEPTH_MAX ? yield* claimedLinks(state, fetched) : []
-  if (CairnError.is(links)) return links
+  if (CairnError.is(links)) {
+    state.unreadable++
+    return fail(state, node, links)
+  }
   const stepsBefore = state.steps
   state.steps += links.length
   let height = 1
+  let failure: CairnError | undefined
   for (const { key, codec } of links) {
     if (codec === RAW_CODEC && !retained.has(blockIdOf(key))) addToWindow(state, key, 0)
   }
@@ -109,10 +120,13 @@ function* visit(state: Sweep, fetched: Fetched, depth: number): Task<number | Ca
     for (const child of children) height = Math.max(height, 1 + (heightOf(state, child) ?? 0))
     for (const child of yield* fetchNodes(state, children)) {
       const below = yield* visit(state, child, depth + 1)
-      if (CairnError.is(below)) return below
-      height = Math.max(height, 1 + below)
+      if (!CairnError.is(below)) height = Math.max(height, 1 + below)
+      else if (state.unreadable >= UNREADABLE_MAX) return below
+      else failure ??= below
     }
   }
+  // The node stays claimed, so that a later sweep finds the unreadable one again.
+  if (failure !== undefined) return fail(state, node, failure)
   if (!retained.has(blockIdOf(node.key))) addToWindow(state, node.key, height)
   // The tombstone of a root waits for the end, so its parents need only follow its children.
   if (state.roots.has(node.key)) height--
@@ -121,6 +135,11 @@ function* visit(state: Sweep, fetched: Fetched, depth: number): Task<number | Ca
   state.onProgress?.({ blocks: state.written + state.window.size })
   if (Math.max(state.window.size, state.finished.size) >= state.limits.windowBlocks) yield* writeWindow(state)
   return height
+}
+
+function fail({ failed }: Sweep, node: BlockLink, error: CairnError): CairnError {
+  if (failed.size < LARGE_SUBTREES_MAX) failed.set(idOf(node), error)
+  return error
 }
 
 /** The links below which claims may be left, or the read's error if the node may become readable */

@@ -145,6 +145,23 @@ collector(
   }
 )
 
+collector('an unreadable node keeps only its ancestors claimed', () => {
+  const { graph, leaf, node, memory } = createStore()
+  const [lost, intact] = [node([leaf('a')]), node([leaf('b')])]
+  const root = node([node([lost]), intact])
+  graph.set(lost.key, new CairnError('NO_PROVIDER', 'lost'))
+  const ended: BlockKey[] = []
+  const blocks: ClaimedBlocks = {
+    links: (nodes) => now(nodes.map(({ key }) => graph.get(key) ?? [])),
+    areTombstoned: (keys) => now(keys.map(() => false)),
+    isLost: () => now(false),
+    tombstone: (keys) => now(void ended.push(...keys))
+  }
+  const collection = { released: [root], retained: [], isDamaged: false }
+  assert.throws(() => collectTrees(collection, { blocks, index: memory }).next(), /lost/)
+  assert.equal(ended, [leaf('b').key, intact.key])
+})
+
 collector('an unreadable next root does not stop a collection', () => {
   const { graph, leaf, node, collect } = createStore()
   const [released, next] = [node([leaf('a')]), node([leaf('a'), leaf('b')])]
