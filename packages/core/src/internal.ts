@@ -27,7 +27,7 @@ export { observersOf } from './membership/routes.ts'
 export type { RouteFailures } from './membership/state.ts'
 export { isFullEverywhere, onlyCounted } from './placement/holders.ts'
 export { knownEntry } from './refs/refs.ts'
-export { isDamageAccepted } from './refs/rules/claims.ts'
+export { includesRoot, isDamageAccepted } from './refs/rules/claims.ts'
 export {
   type Availability,
   availabilityOf,

@@ -52,6 +52,7 @@ export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeCla
       claimedRoots.standBy(record)
       fallbacks.observe(record)
       missedClaims.observe(record)
+      background(state.shell(), uploads.creations.observe(record))
     },
     perform(action) {
       background(

@@ -13,6 +13,7 @@ import {
   type LoggedRoot,
   type RefRecord
 } from '@cairn/core'
+import { includesRoot } from '@cairn/core/internal'
 import type { Added, FinalRecords } from '../shell/subsystems.ts'
 import type { RootLog } from './claimed-roots.ts'
 import { isPinMetadata } from './pin-record.ts'
@@ -62,7 +63,8 @@ async function claimListedBlocks(
   if (added === undefined) return false
   const plan = claimsToMake(nameClaimer(shell()), record, last, [])
   if (plan === undefined || !coversPlan(added, plan, last)) return false
-  await log.append(plan.logged.filter(({ root }) => includes(listedTrees(added), root)))
+  if (last?.root === undefined) await shell().claims.uploads.creations.begin(record, added.blocks)
+  await log.append(plan.logged.filter(({ root }) => includesRoot(listedTrees(added), root)))
   await batchWriter(shell(), plan, added)(added.blocks)
   return true
 }
@@ -71,17 +73,15 @@ async function claimListedBlocks(
 function coversPlan(added: Added, { roots, except: claimed }: Holding, last: RefRecord | undefined): boolean {
   const { before, claimedAt, isPartial = false } = added
   const uploadsAreClaimed = claimedAt === undefined || (last !== undefined && isAboveHorizon(last, claimedAt))
-  const baseIsClaimed = before === undefined || includes(claimed, before.bytes)
-  const hasOtherTrees = roots.some((root) => !includes(claimed, root) && !includes(listedTrees(added), root))
+  const baseIsClaimed = before === undefined || includesRoot(claimed, before.bytes)
+  const hasOtherTrees = roots.some(
+    (root) => !includesRoot(claimed, root) && !includesRoot(listedTrees(added), root)
+  )
   return !isPartial && uploadsAreClaimed && baseIsClaimed && !hasOtherTrees
 }
 
 function listedTrees({ root, trees = [] }: Added): Uint8Array[] {
   return [root, ...trees].map(({ bytes }) => bytes)
-}
-
-function includes(roots: readonly Uint8Array[], root: Uint8Array): boolean {
-  return roots.some((one) => equalBytes(one, root))
 }
 
 /** Finds the new blocks by comparing the proposal's trees with those of its predecessor. */
@@ -95,6 +95,7 @@ async function claimByWalk(
   const mayBeLost = loss !== undefined && loss !== losses.reclaimed.get(record.id)
   const plan = claimsToMake(nameClaimer(shell()), record, last, await log.read(), { mayBeLost })
   if (plan === undefined) return
+  if (last?.root === undefined) await shell().claims.uploads.creations.begin(record, [])
   await log.replace(plan.logged)
   // No other node has these blocks yet, and the walk needs them.
   if (added !== undefined) await batchWriter(shell(), plan, added)(added.blocks)
@@ -108,7 +109,7 @@ export function claimCommitted({ shell, claimedRoots }: CommitState, record: Ref
     const logged = await log.read()
     const plan = claimsToMake(nameClaimer(shell()), record, undefined, logged)
     const known = logged.map(({ root }) => root)
-    if (plan === undefined || plan.roots.every((root) => includes(known, root))) return
+    if (plan === undefined || plan.roots.every((root) => includesRoot(known, root))) return
     await claimTrees(shell(), plan)
     // Logged last, because a logged root counts as done, and an interrupted walk must be repeated.
     await log.replace(plan.logged)

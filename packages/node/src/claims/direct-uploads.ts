@@ -12,6 +12,7 @@ import { background } from '../shell/background.ts'
 import type { DirectUploads } from '../shell/subsystems.ts'
 import { createClientUploads } from './client-uploads.ts'
 import { handOverUpload, serveHandovers } from './collector-handover.ts'
+import { createCreations, NO_UPLOAD } from './creations.ts'
 import { type DirectJournals, openDirectJournals, type StoredJournal } from './direct-journals.ts'
 import type { State } from './state.ts'
 import { putDirectly } from './upload-targets.ts'
@@ -35,6 +36,7 @@ export function createDirectUploads(state: State): DirectUploads {
 
   return {
     clients,
+    creations: createCreations(state, journals),
     open(target) {
       const shell = state.shell()
       const journal = journals.open(target)
@@ -76,6 +78,6 @@ async function sweepJournal(state: State, journals: DirectJournals, journal: Sto
   if (name !== undefined) await state.shell().refs.fenceUpload({ name, sequence })
   for (const keys of batches) if (!(await handOverUpload(state, { id, sequence, keys }))) return
   await journals.remove(file)
-  if (journal.kind === 'resumable')
+  if (journal.kind === 'resumable' && upload !== NO_UPLOAD)
     state.shell().log('warn', `deleting the blocks of a put that never finished (upload ${upload})`)
 }

@@ -172,9 +172,21 @@ export interface ClientUploads {
   expire(options: { now: boolean }): Promise<void>
 }
 
+/** The journals of proposals that create a name or pin. */
+export interface Creations {
+  /**
+   * Call before the first claim of the proposal. Durable once it resolves.
+   * @param unlogged the blocks that it claims without writing their root to the name's log
+   */
+  begin(proposal: RefRecord, unlogged: readonly { cid: CID }[]): Promise<void>
+  /** Call with each committed record. */
+  observe(record: RefRecord): Promise<void>
+}
+
 /** Uploads that claim for a name instead of for themselves. */
 export interface DirectUploads {
   readonly clients: ClientUploads
+  readonly creations: Creations
   open(target: UploadTarget): OpenUpload
   /** Takes over the claims of another upload, which no commit needs. */
   abandon(target: Pick<UploadTarget, 'id' | 'sequence'>, keys: readonly BlockKey[]): Promise<void>

@@ -5,7 +5,7 @@
  * unprotected blocks. A node logs the roots that it claims, so a proposal that loses leaks nothing.
  */
 import type { BlockKey, PeerId } from '../../base/block.ts'
-import { toHex } from '../../base/bytes.ts'
+import { equalBytes } from '../../base/bytes.ts'
 import { claimGroupOf } from './claim-groups.ts'
 import { collectionHorizon, isAboveHorizon } from './horizon.ts'
 import { adoptedUploads, UPLOAD_TOMBSTONE_SEQUENCE } from './pin-claims.ts'
@@ -302,7 +302,6 @@ function uploadTombstones(
   })
 }
 
-function includesRoot(roots: readonly Uint8Array[], root: Uint8Array): boolean {
-  const wanted = toHex(root)
-  return roots.some((one) => toHex(one) === wanted)
+export function includesRoot(roots: readonly Uint8Array[], root: Uint8Array): boolean {
+  return roots.some((one) => equalBytes(one, root))
 }
