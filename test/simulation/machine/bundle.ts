@@ -12,6 +12,7 @@ import type { CairnNode, NodeOptions } from '@cairn/node'
 import { build, type Plugin } from 'esbuild'
 import { MAIN_PATH } from './machine.ts'
 import { SIMULATED_PACKAGES } from './modules.ts'
+import { tuneV8 } from './v8-flags.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 
@@ -88,6 +89,7 @@ function editing(edits: readonly Edit[]): Plugin {
 
 /** The program, with these edits of its sources. */
 export async function compile(edits: readonly Edit[] = []): Promise<Program> {
+  tuneV8()
   const { outputFiles } = await build({
     stdin: { contents: ENTRY, resolveDir: ROOT },
     absWorkingDir: ROOT,

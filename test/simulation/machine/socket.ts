@@ -32,6 +32,8 @@ export class Socket extends Duplex {
   readonly remoteFamily = 'IPv4'
   bytesRead = 0
   timeout = 0
+  /** Set by Node's HTTP module. Until it is closed, this native object retains the whole simulated world. */
+  parser?: { close(): void } | null
   #peer: Socket | undefined
   /** The machine's public address when the connection was made. Under a new one, the connection is dead. */
   #publicAddress = ''
@@ -46,6 +48,7 @@ export class Socket extends Duplex {
   readonly #onProcessEnd = (): void => {
     if (this.process.machine.isOn) this.#sendEnd('FIN')
     else this.#outbox.length = 0
+    if (this.parser) setImmediate(() => this.parser?.close()) // it may be parsing right now
   }
 
   constructor(process: Process, { allowHalfOpen = false, onread }: SocketOptions) {

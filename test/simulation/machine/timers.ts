@@ -1,4 +1,5 @@
 /** The timers and clocks of one process, in virtual time. */
+import { getEventListeners } from 'node:events'
 import { later, type Process, wallClockMs } from './machine.ts'
 import type { ScheduledEvent } from './scheduler.ts'
 
@@ -94,6 +95,16 @@ export function clocksOf(process: Process) {
     later(process, ms, () => controller.abort(new DOMException(message, 'TimeoutError')))
     return controller.signal
   }
+  // Node retains a combined signal while it has listeners, and with them the whole memory of a dead process.
+  const any = (sources: AbortSignal[]): AbortSignal => {
+    const signal = AbortSignal.any(sources)
+    process.cleanups.add(() => {
+      for (const listener of getEventListeners(signal, 'abort'))
+        signal.removeEventListener('abort', listener as () => void)
+    })
+    return signal
+  }
+  const replaced: Record<PropertyKey, unknown> = { timeout, any }
   return {
     performance: { now: () => scheduler.nowMs - startedMs, timeOrigin: now() },
     Date: new Proxy(Date, {
@@ -101,7 +112,7 @@ export function clocksOf(process: Process) {
       get: (real, key) => (key === 'now' ? now : Reflect.get(real, key))
     }),
     AbortSignal: new Proxy(AbortSignal, {
-      get: (real, key) => (key === 'timeout' ? timeout : Reflect.get(real, key))
+      get: (real, key) => (Object.hasOwn(replaced, key) ? replaced[key] : Reflect.get(real, key))
     })
   }
 }

@@ -4,6 +4,7 @@ import { type Program, shippedProgram } from '../machine/bundle.ts'
 import {
   createMachine,
   createWorld,
+  endProcess,
   type MachineOptions,
   type Router,
   type World
@@ -126,5 +127,8 @@ export async function simulate<T>(
     return await sim.world.scheduler.run(() => scenario(sim))
   } catch (cause) {
     throw new SimulationFailure(sim, cause)
+  } finally {
+    // That releases their memory.
+    for (const { processes } of sim.world.machines) for (const one of processes.values()) endProcess(one)
   }
 }
