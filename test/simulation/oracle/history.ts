@@ -1,6 +1,6 @@
 /**
- * The writes to one name or S3 key, and what a read may therefore return. Operations do not overlap, except
- * that a write with an unknown outcome may take effect at any later time.
+ * The writes to one name or S3 key, and what a read may therefore return. Operations overlap only within
+ * `concurrently`, except that a write with an unknown outcome may take effect at any later time.
  */
 import type { Files } from '../scenario/host.ts'
 import type { Content } from './census.ts'
@@ -20,6 +20,9 @@ export class History {
   readonly #unacknowledged = new Set<Version>()
   /** The versions that were current when a deletion began. */
   readonly #deleted = new Set<Version>()
+  /** The acknowledged writes that overlapped the current one, until a read shows which has won. */
+  #rivals: Version[] = []
+  #overlapping: Version[] | undefined
 
   get current(): Version {
     return this.#current
@@ -27,7 +30,7 @@ export class History {
 
   /** What a linearizable read may return. */
   get latest(): Version[] {
-    return [this.#current, ...this.#unacknowledged]
+    return [this.#current, ...this.#rivals, ...this.#unacknowledged]
   }
 
   /** What a read may return after a disk was lost. */
@@ -60,6 +63,15 @@ export class History {
     this.#unacknowledged.delete(version)
     if (!this.#sinceReplicated.includes(version)) this.#sinceReplicated.push(version)
     this.#current = version
+    this.#rivals = [...(this.#overlapping ?? [])]
+    this.#overlapping?.push(version)
+  }
+
+  /** Runs writes that overlap, so that any of the acknowledged ones may be the last. */
+  async concurrently(writes: () => Promise<unknown>): Promise<void> {
+    this.#overlapping = []
+    await writes()
+    this.#overlapping = undefined
   }
 
   settle(): void {

@@ -30,7 +30,6 @@ export class Oracle {
   #split: Map<string, Version> | undefined
   /** The step that first wrote each block, by key. */
   readonly #written = new Map<string, string>()
-  readonly #leaked = new Set<string>()
 
   constructor(hosts: readonly Host[], replicas = 3) {
     this.#hosts = hosts
@@ -89,12 +88,7 @@ export class Oracle {
   /** The owner's lease has ended, which is as bad as the loss of every holder. */
   expireEverything(): void {
     this.losses = this.#replicas
-    this.#written.clear() // known issue: in a public network, a tree with a lost block is never released
-  }
-
-  /** A known issue may leave this content claimed for ever. */
-  allowLeak(content: Content): void {
-    for (const key of takeCensus(this.#hosts).blocksOf(content)) this.#leaked.add(key)
+    this.#written.clear() // the claims below a lost block cannot be found, so they stay
   }
 
   /** Call once everything has been read and has all its copies. No earlier write can take effect any more. */
@@ -165,9 +159,7 @@ export class Oracle {
   /** Written blocks that are still in a store, described for a message. */
   remainingBlocks(): string[] {
     const census = takeCensus(this.#hosts)
-    const remaining = [...this.#written].filter(
-      ([key]) => !this.#leaked.has(key) && census.storesWith(key).length > 0
-    )
+    const remaining = [...this.#written].filter(([key]) => census.storesWith(key).length > 0)
     return [...new Set(remaining.map(([key, label]) => `${label} on ${census.storesWith(key).join(', ')}`))]
   }
 }

@@ -4,7 +4,7 @@ import { createRandom } from '../machine/random.ts'
 import { Violation } from '../oracle/oracle.ts'
 import { verdictOf } from '../scenario/network.ts'
 import { putObject, readObject } from './objects.ts'
-import { type Run, runningFrom } from './run.ts'
+import { membersOf, nextRunning, type Run } from './run.ts'
 import { type Administration, BUCKET, KEYS } from './steps.ts'
 import { attempt, type Writer } from './write.ts'
 
@@ -24,6 +24,8 @@ export async function playAdministration(writer: Writer, { type }: Administratio
     case 'status':
       if ((await attempt(run, verdictOf(host))) === 'healthy') run.oracle.checkHealthy(host, 1)
       return
+    case 'meddle':
+      return await meddle(writer)
     case 'use-token':
       return await useToken(writer)
     case 'untrash':
@@ -49,8 +51,7 @@ export function setReplicas(replicas: number): string {
 
 /** Writes through another node while the command runs, and then reads each key back. */
 async function besideWrites({ run, host, label }: Writer, command: () => Promise<void>): Promise<void> {
-  const next = run.roles.findIndex((role) => role.host === host) + 1
-  const other = runningFrom(run, next)?.host ?? host
+  const other = nextRunning(run, host)
   let isRunning = true
   const writing = async (): Promise<void> => {
     for (let i = 0; isRunning && i < WRITES_MAX; i++) {
@@ -61,6 +62,18 @@ async function besideWrites({ run, host, label }: Writer, command: () => Promise
   const stop = () => (isRunning = false)
   await Promise.all([command().finally(stop), writing()])
   if (other.isRunning) for (const key of KEYS) await readObject(run, other, `${BUCKET}/${key}`)
+}
+
+/** `friends.ts` tries every command. These are the ones whose effect could depend on who is offline. */
+async function meddle({ run, host: owner, label }: Writer): Promise<void> {
+  const { pick } = createRandom(label)
+  const friends = membersOf(run).filter((host) => host !== owner && host.isRunning)
+  if (friends.length === 0) return
+  const friend = pick(friends)
+  const roots = [...run.folders.values()].flatMap(({ root }) => root ?? [])
+  const removals = roots.map((root) => `rm ${root} --all`)
+  for (const line of [pick([...removals, 'recover --yes', 'trash purge --all --yes']), 'gc --now'])
+    await friend.cairn(line, { exit: 'any' })
 }
 
 /** Only after a boot in 1970, because a clock that is a little behind cannot know of the expiry. */

@@ -55,7 +55,7 @@ async function replaceDisk(run: Run, role: Role, disk: Role['snapshot']): Promis
 async function leave(run: Run, role: Role): Promise<void> {
   const large = run.roles.filter(({ plan }) => plan.capacity !== '0' && plan.capacity !== '32MiB')
   const isNeeded = role === run.roles[0] || large.length <= run.network.replicas
-  const isOwner = run.network.kind === 'public' && workersOf(run).includes(role)
+  const isOwner = run.network.kind !== 'private' && workersOf(run).includes(role)
   if (isNeeded || isOwner || run.oracle.losses > 0 || !run.roles.every(isSound)) return
   await role.host.cairn('leave')
   role.state = 'left'
@@ -101,13 +101,13 @@ async function outstayLease({ sim, oracle }: Run, owner: Host): Promise<void> {
   await sim.sleep(WAKE_UP_MS)
 }
 
-/** In a public network these strike the owner, because no other node writes. */
+/** Where one node owns all data, these strike that node. */
 const FAULTS_OF_A_WRITER: readonly Fault['type'][] = ['night', 'lose-disk', 'boot-in-1970', 'outstay-lease']
 
 export async function playFault(run: Run, index: number, fault: Fault): Promise<void> {
   const { sim, isCalm } = run
   run.isCalm = false
-  const strikesOwner = run.network.kind === 'public' && FAULTS_OF_A_WRITER.includes(fault.type)
+  const strikesOwner = run.network.kind !== 'private' && FAULTS_OF_A_WRITER.includes(fault.type)
   const role = strikesOwner ? workersOf(run)[0]! : run.roles[index]!
   const { host } = role
   if (role.state !== 'member') return

@@ -70,11 +70,6 @@ async function pinFolder({ run, host, label }: Writer, name: string): Promise<vo
   const title = label.replaceAll(' ', '-')
   const wasReplicated = history!.isReplicated
   const { exit } = await host.cairn(`pin add ${content.root} --title ${title}`, { exit: 'any' })
-  if (exit !== 0) {
-    // Known issue: nobody ends the claims for a first record that is never committed.
-    run.oracle.allowLeak(content)
-    run.mayLeakClaims = true
-  }
   run.pins.set(title, { content, isAcknowledged: exit === 0, wasReplicated })
 }
 

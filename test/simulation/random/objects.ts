@@ -1,7 +1,7 @@
 /** Objects in a random run, written through S3 and the library. A target is the object's path. */
 import { createRandom } from '../machine/random.ts'
 import type { Host } from '../scenario/host.ts'
-import type { Run } from './run.ts'
+import { nextRunning, type Run } from './run.ts'
 import { BUCKET, type ObjectWork, VERSIONED_BUCKET } from './steps.ts'
 import { attempt, remove, type Writer, write } from './write.ts'
 
@@ -21,6 +21,8 @@ export async function playObjectWork(writer: Writer, work: ObjectWork): Promise<
       return await putObject(writer, work.key, body, sendInParts)
     case 'library-put':
       return await putObject(writer, work.key, body, sendByLibrary)
+    case 's3-race':
+      return await race(writer, work.key, body)
     case 's3-version':
       return await addVersion(writer, work.key, body)
     case 's3-get':
@@ -81,6 +83,18 @@ const sendInParts: Send = async (writer, key, body) => {
 const sendByLibrary: Send = async ({ host }, key, body) => {
   const put = await host.withClient(`put ${BUCKET}/${key}`, (client) => client.bucket(BUCKET).put(key, body))
   return put.replicas
+}
+
+/** Two nodes write one key at once. Either may win, but from then on all nodes must agree on the winner. */
+async function race(writer: Writer, key: string, body: Buffer): Promise<void> {
+  const { run, host, label } = writer
+  const target = `${BUCKET}/${key}`
+  const rival = { run, host: nextRunning(run, host), label: `${label}, second writer` }
+  const rivalBody = createRandom(rival.label).bytes(body.length)
+  await run.oracle
+    .historyOf(target)
+    .concurrently(() => Promise.all([putObject(writer, key, body), putObject(rival, key, rivalBody)]))
+  for (const reader of [rival.host, host]) if (reader.isRunning) await readObject(run, reader, target)
 }
 
 /** Each version is a target of its own, which is written once. Without an answer it has no known id. */

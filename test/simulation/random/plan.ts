@@ -22,6 +22,8 @@ const EPISODES = 3
 const WORK_SHARE = 0.6
 /** Objects below 16 KiB travel with their commit, those up to 128 KiB may, and larger ones never do. */
 const OBJECT_BYTES = [2_000, 40_000, 140_000]
+/** In a private network. The CPU time of a run grows with the square of this number. */
+const STORING_NODES = [2, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 4, 4, 4, 5, 6]
 /** A crash before this time would strike a command that has sent nothing yet. */
 const COMMAND_START_MS = 10
 
@@ -47,6 +49,7 @@ const ANY_NETWORK_WORK: Weighted<DrawWork> = [
 const PRIVATE_NETWORK_WORK: Weighted<DrawWork> = [
   [6, (random) => ({ type: 's3-put', ...object(random) })],
   [2, (random) => ({ type: 's3-multipart', ...object(random) })],
+  [2, (random) => ({ type: 's3-race', ...object(random) })],
   [3, (random) => ({ type: 's3-version', ...object(random) })],
   [5, (random) => ({ type: 'library-put', ...object(random) })],
   [2, ({ pick }) => ({ type: 's3-get', key: pick(KEYS) })],
@@ -54,6 +57,18 @@ const PRIVATE_NETWORK_WORK: Weighted<DrawWork> = [
   [3, ({ pick }) => pick<Work>([{ type: 'trash', key: pick(KEYS) }, { type: 'untrash' }])],
   [3, ({ pick }) => ({ type: pick(['set-keep', 'set-keep', 'set-replicas', 'set-compression']) })],
   [1, () => ({ type: 'fsck' })]
+]
+
+const WORK_BY_KIND: Record<NetworkPlan['kind'], Weighted<DrawWork>> = {
+  private: [...ANY_NETWORK_WORK, ...PRIVATE_NETWORK_WORK],
+  friends: [...ANY_NETWORK_WORK, [3, () => ({ type: 'meddle' })]],
+  public: ANY_NETWORK_WORK
+}
+
+const KINDS: Weighted<NetworkPlan['kind']> = [
+  [6, 'private'],
+  [1, 'friends'],
+  [1, 'public']
 ]
 
 const SINGLE_FAULTS: Weighted<(random: Random) => Fault> = [
@@ -85,12 +100,20 @@ const REPEATS = [
   doWork({ type: 'backup', change: 'none' }, 'any')
 ]
 
+/** A user who is told of too few copies tries again. */
+function withRetries(random: Random, steps: Placed[]): Placed[] {
+  return steps.flatMap((step) => {
+    const isRetried = 'work' in step && 'change' in step.work && random.below(3) === 0
+    return isRetried ? [step, { ...step, work: { ...step.work, change: 'none' } }] : step
+  })
+}
+
 type Episode = (draws: Draws) => Placed[]
 
 /** Most machines are off, and one writes. It may not see the morning. */
 const night: Episode = ({ random, work }) => [
   fault({ type: 'night' }),
-  ...work('this', 2, 4),
+  ...withRetries(random, work('this', 2, 4)),
   doWork({ type: 'gc' }),
   ...random.pick<Placed[]>([
     [MORNING],
@@ -164,6 +187,7 @@ const ANY_NETWORK_EPISODES: Weighted<Episode> = [
 
 const EPISODES_BY_KIND: Record<NetworkPlan['kind'], Weighted<Episode>> = {
   private: [...ANY_NETWORK_EPISODES, [1, restoredNode], [2, split]],
+  friends: ANY_NETWORK_EPISODES,
   public: [...ANY_NETWORK_EPISODES, [3, expiredLease]]
 }
 
@@ -182,9 +206,9 @@ function routerOf(draw: number): NodePlan['router'] {
 }
 
 function drawNetwork(random: Random): NetworkPlan {
-  const kind = random.below(6) === 0 ? 'public' : 'private'
-  const storing = kind === 'public' ? random.pick([3, 4]) : random.pick([2, 3, 3, 3, 3, 3, 4, 4, 5, 6])
-  const hasRelayOnly = kind === 'private' && storing > 2 && random.below(2) === 0
+  const kind = drawFrom(KINDS, random)
+  const storing = random.pick(kind === 'private' ? STORING_NODES : [3, 3, 4])
+  const hasRelayOnly = kind !== 'public' && storing > 2 && random.below(2) === 0
   const routerShare = random.pick([0, 0, 0.5, 1])
   const nodes = Array.from({ length: storing + Number(hasRelayOnly) }, (_, index): NodePlan => {
     // Three copies must fit without the small node, which a large put fills.
@@ -196,14 +220,19 @@ function drawNetwork(random: Random): NetworkPlan {
       latencyMs: random.pick([1, 5, 20])
     }
   })
-  return { kind, replicas: Math.min(3, storing), encrypts: kind === 'public' || random.below(4) === 0, nodes }
+  return {
+    kind,
+    replicas: Math.min(3, storing),
+    encrypts: kind !== 'private' || random.below(4) === 0,
+    nodes
+  }
 }
 
 export function drawPlan(seed: number, episodes = EPISODES): Plan {
   const random = createRandom(`${seed} plan`)
   const network = drawNetwork(random)
-  const optional = [...ANY_NETWORK_WORK, ...(network.kind === 'private' ? PRIVATE_NETWORK_WORK : [])]
-  const kindsOfWork = [...BASIC_WORK, ...optional.filter(() => random.fraction() < WORK_SHARE)]
+  const optional = WORK_BY_KIND[network.kind].filter(() => random.fraction() < WORK_SHARE)
+  const kindsOfWork = [...BASIC_WORK, ...optional]
   const work: Draws['work'] = (on, least, most) =>
     Array.from({ length: least + random.below(most - least + 1) }, () =>
       doWork(drawFrom(kindsOfWork, random)(random), on)

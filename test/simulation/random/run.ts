@@ -4,7 +4,7 @@ import { wallClockMs } from '../machine/machine.ts'
 import type { Content } from '../oracle/census.ts'
 import { Oracle } from '../oracle/oracle.ts'
 import type { Host } from '../scenario/host.ts'
-import { formNetwork, formPublicNetwork } from '../scenario/network.ts'
+import { formFriendsNetwork, formNetwork, formPublicNetwork } from '../scenario/network.ts'
 import { HOUR, type Simulation } from '../scenario/simulate.ts'
 import { BUCKET, type NetworkPlan, type NodePlan } from './steps.ts'
 
@@ -48,6 +48,8 @@ export interface Run {
   mayLeakClaims: boolean
 }
 
+const FORMATIONS = { private: formNetwork, friends: formFriendsNetwork, public: formPublicNetwork }
+
 export function hostFor(sim: Simulation, { router: kind, bitsPerSecond, latencyMs }: NodePlan): Host {
   const router = kind && sim.router({ kind })
   return sim.host(`n${sim.hosts.length}`, { router, line: { bitsPerSecond, latencyMs } })
@@ -63,7 +65,7 @@ export async function startRun(sim: Simulation, network: NetworkPlan): Promise<R
   const flagsByHost = roles.map(({ host, plan }, index): [Host, string] => {
     return [host, index === 0 ? `${flagsOf(plan)} --replicas ${network.replicas}` : flagsOf(plan)]
   })
-  await (isPrivate ? formNetwork : formPublicNetwork)(sim, flagsByHost)
+  await FORMATIONS[network.kind](sim, flagsByHost)
   const user = roles[1]!.host
   if (isPrivate) await user.s3('PUT', `/${BUCKET}`)
   const run: Run = {
@@ -98,7 +100,7 @@ export async function recoverKey(run: Run, role: Role): Promise<void> {
 
 /** The roles through which users work. */
 export function workersOf({ network, roles }: Run): readonly Role[] {
-  return network.kind === 'public' ? roles.slice(1, 2) : roles
+  return network.kind === 'private' ? roles : roles.slice(1, 2)
 }
 
 export function membersOf({ roles }: Run): Host[] {
@@ -109,4 +111,10 @@ export function membersOf({ roles }: Run): Host[] {
 export function runningFrom(run: Run, index: number): Role | undefined {
   const inTurn = [...run.roles.slice(index), ...run.roles.slice(0, index)]
   return inTurn.find((role) => role.host.isRunning && workersOf(run).includes(role))
+}
+
+/** Another worker whose node runs, or else this one. */
+export function nextRunning(run: Run, host: Host): Host {
+  const next = run.roles.findIndex((role) => role.host === host) + 1
+  return runningFrom(run, next)?.host ?? host
 }

@@ -19,13 +19,16 @@ import type { Writer } from './write.ts'
 /** For the nodes to exchange what they missed, before anybody reads. */
 export const CATCH_UP_MS = 15 * SECOND
 
+/** Nodes that can connect again do so within a minute. */
+const RECONNECTION_MS_MAX = 60 * SECOND
+
 type Removal = 'forget' | 'expel'
 
 async function replace(run: Run, role: Role, removal: Removal): Promise<void> {
   const { sim, roles, network } = run
   const first = roles[0]!.host
   if (role.state === 'lost') await untilOffline(sim, first, [role.host])
-  if (role.state === 'lost' && network.kind === 'private') {
+  if (role.state === 'lost' && network.kind !== 'public') {
     // After a long jump the node has already been dropped from the list.
     const line = removal === 'expel' ? `expel ${role.host.name} --yes` : `forget ${role.host.name}`
     await first.cairn(line, { exit: [0, EXIT.notFound] })
@@ -40,7 +43,7 @@ async function replace(run: Run, role: Role, removal: Removal): Promise<void> {
 async function reassemble(run: Run, removal: Removal): Promise<void> {
   const { sim, roles } = run
   await Promise.all(membersOf(run).map(repair))
-  await untilConnected(sim, membersOf(run))
+  await untilConnected(sim, membersOf(run), RECONNECTION_MS_MAX)
   for (const role of roles) if (role.state !== 'member') await replace(run, role, removal)
   await untilConnected(sim, membersOf(run))
   await sim.sleep(CATCH_UP_MS)

@@ -18,8 +18,8 @@ export interface NodePlan {
 }
 
 export interface NetworkPlan {
-  /** In a public network, the second node owns all data and does all work. */
-  readonly kind: 'private' | 'public'
+  /** Except in a private network, the second node owns all data and does all work. */
+  readonly kind: 'private' | 'friends' | 'public'
   readonly replicas: number
   /** Whether folders and backups are encrypted. Objects never are. */
   readonly encrypts: boolean
@@ -35,11 +35,13 @@ export type FolderWork =
   | { type: 'remove' | 'pin'; name: string }
 
 export type ObjectWork =
-  | { type: 's3-put' | 's3-multipart' | 's3-version' | 'library-put'; key: string; bytes: number }
+  | { type: 's3-put' | 's3-multipart' | 's3-version' | 's3-race' | 'library-put'; key: string; bytes: number }
   | { type: 's3-get' | 's3-delete' | 's3-delete-version' | 'trash'; key: string }
 
 export type Administration =
   | { type: 'gc' | 'status' | 'use-token' | 'untrash' | 'scrub' | 'fsck' }
+  /** A friend tries to destroy the owner's data. */
+  | { type: 'meddle' }
   /** Each runs beside a writer of the bucket. */
   | { type: 'set-keep' | 'set-replicas' | 'set-compression' }
 

@@ -2,7 +2,11 @@
 import type { Version } from '../oracle/history.ts'
 import { Violation } from '../oracle/oracle.ts'
 import type { Host } from '../scenario/host.ts'
+import { SECOND } from '../scenario/simulate.ts'
 import type { Run } from './run.ts'
+
+/** A write that cannot succeed fails once the missing nodes are detected. */
+const FAILURE_MS_MAX = 45 * SECOND
 
 /** Who writes, and the step that does so. */
 export interface Writer {
@@ -20,7 +24,14 @@ export async function write(
 ): Promise<void> {
   const version = { label, content }
   run.oracle.beginWrite(target, version)
+  const { scheduler } = run.sim.world
+  const startedMs = scheduler.nowMs
   const promised = await send()
+  if (promised === undefined && scheduler.nowMs - startedMs > FAILURE_MS_MAX)
+    throw new Violation(
+      'fail closed',
+      `a write to ${target} failed only after ${(scheduler.nowMs - startedMs) / SECOND} s`
+    )
   if (promised === undefined && content !== undefined && run.isCalm)
     throw new Violation('a sound network is available', `${target} could not be written`)
   if (promised !== undefined)

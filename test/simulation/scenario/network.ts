@@ -40,6 +40,11 @@ export async function formNetwork(sim: Simulation, flagsByHost: FlagsByHost): Pr
   for (const host of hosts) host.s3Key = key
 }
 
+/** The same for a network of friends, without S3. */
+export async function formFriendsNetwork(sim: Simulation, flagsByHost: FlagsByHost): Promise<void> {
+  await assemble(sim, flagsByHost, '--friends')
+}
+
 /** The same for a public network with the shortest probation. Resolves once every node has its seat. */
 export async function formPublicNetwork(sim: Simulation, flagsByHost: FlagsByHost): Promise<void> {
   const rules = [
@@ -71,13 +76,13 @@ export async function verdictOf(host: Host): Promise<NodeStatus['verdict']> {
   return (await host.api<NodeStatus>('/v1/status')).verdict
 }
 
-export function untilConnected(sim: Simulation, hosts: readonly Host[]): Promise<void> {
+export function untilConnected(sim: Simulation, hosts: readonly Host[], limitMs?: number): Promise<void> {
   const seesAll = async (host: Host): Promise<boolean> => {
     const online = (await peersOf(host)).filter(({ state }) => state === 'alive')
     return hosts.every(({ name }) => online.some((peer) => peer.name === name))
   }
   const what = `${hosts.map(({ name }) => name).join(', ')} see each other`
-  return sim.until(what, async () => (await Promise.all(hosts.map(seesAll))).every(Boolean))
+  return sim.until(what, async () => (await Promise.all(hosts.map(seesAll))).every(Boolean), limitMs)
 }
 
 export function untilOffline(sim: Simulation, observer: Host, absent: readonly Host[]): Promise<void> {
