@@ -1,10 +1,11 @@
 // limit: 300 s
 // own process
 // beside others
-/** Pins need no quorum, so a partition can fork them and a lost node can take their quorum along. */
+/** Pins under faults. They need no quorum, so a partition can fork them, and a lost node can take theirs along. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { takeCensus } from './oracle/census.ts'
+import { DATA_DIRECTORY } from './scenario/host.ts'
 import { formNetwork, randomFiles, untilConnected, untilHealthy, untilOffline } from './scenario/network.ts'
 import { DAY, SECOND, simulate } from './scenario/simulate.ts'
 
@@ -78,6 +79,41 @@ pins('a pin from the night protects its blocks without a quorum, and outlives it
       async () => (await b.cairn('fsck', { exit: 'any' })).exit === 0,
       60 * SECOND
     )
+  })
+)
+
+pins('a pin whose node is killed between its claims and its vote keeps no space', () =>
+  simulate(SEED, async (sim) => {
+    const hosts = ['a', 'b', 'c'].map((name) => sim.host(name, { line: { latencyMs: 25 } }))
+    const a = hosts[0]!
+    await formNetwork(
+      sim,
+      hosts.map((host) => [host, '--capacity 32MiB'])
+    )
+    const files = randomFiles(sim, 'photo', 2, 20_000)
+    a.writeFiles('/photos', files)
+    const { stdout: root } = await a.cairn('put /photos --name photos --only-cid')
+
+    const claimLogs = () =>
+      Object.keys(a.readFiles(`${DATA_DIRECTORY}/refs`)).filter((name) => name.endsWith('.claimed')).length
+    const logsBefore = claimLogs()
+    const adding = a.cairn(`pin add ${root}`, { exit: 'any' })
+    while (claimLogs() === logsBefore) await sim.world.scheduler.sleep(1)
+    await sim.sleep(60) // less than the round trip of the claims
+    a.kill()
+    await adding
+    await a.start('start')
+    await untilConnected(sim, hosts)
+    assert.not.match((await a.cairn('pin ls')).stdout, root)
+
+    await a.cairn('rm photos')
+    const copiesAfterCollection = async (): Promise<number> => {
+      for (const host of hosts) await host.cairn('gc --now')
+      return takeCensus(hosts).copiesOf({ files })
+    }
+    assert.is(await copiesAfterCollection(), 3, 'the pin has claimed the blocks')
+    sim.jump(2 * DAY)
+    await sim.until('they are freed', async () => (await copiesAfterCollection()) === 0, 60 * SECOND)
   })
 )
 
