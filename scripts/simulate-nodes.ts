@@ -117,8 +117,8 @@ async function playSeeds(options: Options): Promise<boolean> {
 }
 
 /**
- * The mutants that fail a plan by themselves. Most plans find none, so all are first played in one program, and
- * a group is halved only if it fails.
+ * The mutants that fail a plan by themselves. Most plans find none, so all are first played in one program,
+ * and a group is halved only if it fails.
  */
 async function failingMutants(names: readonly string[], plan: Plan): Promise<[string, Failure][]> {
   console.error(`seed ${plan.seed}: ${names.join(', ')}`)

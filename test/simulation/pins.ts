@@ -1,7 +1,10 @@
 // limit: 300 s
 // own process
 // beside others
-/** Pins under faults. They need no quorum, so a partition can fork them, and a lost node can take theirs along. */
+/**
+ * Pins under faults. They need no quorum, so a partition can fork them, and a lost node can take theirs
+ * along.
+ */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { takeCensus } from './oracle/census.ts'

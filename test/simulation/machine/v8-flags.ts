@@ -1,7 +1,8 @@
 /**
- * Settings of V8 for the process that runs a simulation. They save 40 % of its CPU time, and change nothing that
- * a seed plays. Each simulated process allocates buffers and WebAssembly memories, so by default V8 collects
- * its whole heap every few seconds, and then discards the bytecode that the next process needs again.
+ * Settings of V8 for the process that runs a simulation. They save 40 % of its CPU time, and change nothing
+ * that a seed plays. Each simulated process allocates buffers and WebAssembly memories, so by default V8
+ * collects its whole heap every few seconds, and then discards the bytecode that the next process needs
+ * again.
  */
 import { setFlagsFromString } from 'node:v8'
 

@@ -94,8 +94,11 @@ async function expiringToken(host: Host): Promise<Run['token']> {
 
 /** Gives the encryption key to a node that works with encrypted data. */
 export async function recoverKey(run: Run, role: Role): Promise<void> {
-  if (run.phrase !== undefined && workersOf(run).includes(role))
-    await role.host.cairn('key recover', { stdin: run.phrase })
+  if (run.phrase === undefined || !workersOf(run).includes(role)) return
+  const { exit, stderr } = await role.host.cairn('key recover', { stdin: run.phrase, exit: 'any' })
+  // A name from the night may have lost its quorum with its node. `recover` follows.
+  if (exit !== 0 && !stderr.includes('run cairn recover'))
+    throw new Error(`cairn key recover failed: ${stderr}`)
 }
 
 /** The roles through which users work. */

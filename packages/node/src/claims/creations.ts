@@ -1,7 +1,7 @@
 /**
- * Journals of the proposals that create a name or pin. The claims of a failed proposal end once a later record
- * of its ref is final, and a ref that was never created gets no such record. So each creation is journalled like
- * an upload. If it is abandoned, the sweep of that journal commits an empty record.
+ * Journals of the proposals that create a name or pin. The claims of a failed proposal end once a later
+ * record of its ref is final, and a ref that was never created gets no such record. So each creation is
+ * journalled like an upload. If it is abandoned, the sweep of that journal commits an empty record.
  */
 import { keyOf } from '@cairn/blocks'
 import { claimSequence } from '@cairn/core'
