@@ -112,7 +112,7 @@ async function start(session: Session, count: string | undefined, command: Comma
       out.warn(hint === undefined ? message : `${message}\n  ${hint}`)
     }
   })
-  await reportStart(session, nodes, { tookMs: performance.now() - startedMs, detached: detach === true })
+  await reportStart(session, nodes, { elapsedMs: performance.now() - startedMs, detached: detach === true })
   const exit = failures === 0 ? EXIT.ok : EXIT.failure
   if (detach === true) return exit
   await untilStopped(home, signal)
@@ -148,7 +148,7 @@ async function untilStopped(home: string, signal: AbortSignal): Promise<void> {
 async function reportStart(
   { out, home }: Session,
   nodes: readonly ClusterNode[],
-  { tookMs: elapsedMs, detached }: { tookMs: number; detached: boolean }
+  { elapsedMs, detached }: { elapsedMs: number; detached: boolean }
 ): Promise<void> {
   const { network } = await (await clientOf(targetsOf(nodes))).node()
   const value = {

@@ -130,7 +130,7 @@ function progressDisplay(out: Output): (progress: ImportProgress) => void {
     received.add(progress.receivedBytes, nowMs)
     const line = () => `${progressText(progress, received.perSecond())} · ${duration(nowMs - startedMs)}`
     out.live.show(line)
-    if (out.live.isSeen || nowMs - loggedMs < LOG_INTERVAL_MS) return
+    if (out.live.enabled || nowMs - loggedMs < LOG_INTERVAL_MS) return
     loggedMs = nowMs
     out.info(line())
   }

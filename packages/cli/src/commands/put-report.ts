@@ -31,16 +31,16 @@ interface Report {
   sources: Sources
   name: string | undefined
   result: PutResult
-  tookMs: number
+  elapsedMs: number
   /** The updated ref. */
   named: RefWithReceipts | undefined
   cache: StatCache | undefined
-  taken: FileSelection
+  selection: FileSelection
 }
 
 export function report(out: Output, flags: ReportFlags, options: Report): number {
   const { ack, onlyCid, lifetime, keep } = flags
-  const { sources, name, result, tookMs: elapsedMs, named, cache, taken: selected } = options
+  const { sources, name, result, elapsedMs, named, cache, selection } = options
   const cid = result.cid.toString()
   const { replicas, wanted, holders, blocks, size: bytes, short, replaced } = result
   const value = {
@@ -56,7 +56,7 @@ export function report(out: Output, flags: ReportFlags, options: Report): number
     ...(named === undefined ? {} : { ref: named }),
     ...(replaced === undefined ? {} : { replaced }),
     ...(cache === undefined ? {} : { unchanged: cache.unchanged }),
-    ...(selected.unread.length === 0 ? {} : { unread: selected.unread }),
+    ...(selection.unread.length === 0 ? {} : { unread: selection.unread }),
     tookMs: Math.round(elapsedMs)
   }
   out.result(value, () => (onlyCid === true ? cid : resultLine(out, result, name)))
@@ -73,7 +73,7 @@ export function report(out: Output, flags: ReportFlags, options: Report): number
     if (named !== undefined) out.info(`${refLine(named)}\n${acknowledgedBy(named.receipts)}`)
     out.info(restoreHint({ name: named && name, root: result.cid }, sources, flags))
   }
-  if (selected.unread.length > 0) return EXIT.incomplete
+  if (selection.unread.length > 0) return EXIT.incomplete
   // With --ack quorum or one, missing replicas are expected and are not a failure.
   return isShort && ack === 'all' ? EXIT.underReplicated : EXIT.ok
 }

@@ -122,14 +122,14 @@ export async function putSources(
   if (encrypt) await flags.onEncrypt?.()
   const client = await session.client()
   const startedMs = performance.now()
-  const selected = selectFiles(flags, sources.root)
+  const selection = selectFiles(flags, sources.root)
   const receipts = flags.receipts === undefined ? undefined : await writeReceipts(flags.receipts)
   const { name, upload, total, cache, trees } = await begin({
     client,
     session,
     flags,
     sources,
-    taken: selected,
+    selection,
     receipts,
     encrypt,
     limits
@@ -144,7 +144,7 @@ export async function putSources(
   await cache?.save()
   await trees?.save()
   out.live.clear()
-  selected.report(out)
+  selection.report(out)
   for (const warning of limitWarnings(limits)) out.warn(warning)
   if (result.ref !== undefined) await warnOfNameCollisions(client, result.ref, out)
   const elapsedMs = performance.now() - startedMs
@@ -152,13 +152,13 @@ export async function putSources(
     sources,
     name,
     result,
-    tookMs: elapsedMs,
+    elapsedMs,
     named: result.ref,
     cache,
-    taken: selected
+    selection
   })
   if (isNewlyEncrypted && result.ref !== undefined) await warnOfReadableStates(session, client, result.ref)
-  return { exit, result, selection: selected, files: sources.root === '-' ? 1 : selected.files() }
+  return { exit, result, selection, files: sources.root === '-' ? 1 : selection.files() }
 }
 
 interface Begin {
@@ -167,7 +167,7 @@ interface Begin {
   session: Session
   flags: PutFlags
   sources: Sources
-  taken: FileSelection
+  selection: FileSelection
   receipts: ReceiptFile | undefined
   limits: LimitTracker
 }
@@ -187,7 +187,7 @@ async function begin({
   session,
   flags,
   sources,
-  taken: selected,
+  selection,
   receipts,
   encrypt,
   limits
@@ -196,7 +196,7 @@ async function begin({
   const { ack, digests, hash, name: refName, expect, replicas, keep, lifetime, isBackup: backup } = flags
   const path = sources.root
   const hook = flags.amend
-  const amend = hook && ((metadata: Ref['metadata'], update: RefUpdate) => hook(metadata, update, selected))
+  const amend = hook && ((metadata: Ref['metadata'], update: RefUpdate) => hook(metadata, update, selection))
   const options = {
     ack,
     signal,
@@ -227,21 +227,21 @@ async function begin({
     ? files && { has: (cid: PutResult['cid']) => files.has(textOfCid(cid.bytes)) }
     : retained
   const walk = walkSources(sources, {
-    ...selected.how,
+    ...selection.how,
     reuse: true,
     atOnce: true,
     onRead(...read) {
-      selected.how.onRead?.(...read)
+      selection.how.onRead?.(...read)
       cache?.onRead(...read)
     },
     ...(cache === undefined || known === undefined ? {} : { known: knownIn(cache, known) })
   })
-  const counted = selected.counting(walk)
+  const counted = selection.counting(walk)
   const tree = wantsMetadata(flags) ? withMetadata(counted, path, flags, session.out.warn) : counted
   const update = omitUndefined({ onFile: cache?.onFile, kept: retained, cache: trees })
   const { hidden = false, exclude = [] } = flags
   // Runs concurrently: measuring a large tree is slow, and only the progress bar needs it.
-  const total = session.out.live.isSeen
+  const total = session.out.live.enabled
     ? measureAll(sources, { hidden, ignores: ignoring(exclude), signal }).catch(() => undefined)
     : Promise.resolve(undefined)
   const preview = () =>

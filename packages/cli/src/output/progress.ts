@@ -106,7 +106,7 @@ export function fit(line: string, columns: number): string {
 
 export interface LiveLine {
   /** False if the line is never drawn. */
-  readonly isSeen: boolean
+  readonly enabled: boolean
   /** Draws the line, at most once per redraw interval. A fallback does not replace a line that is updated. */
   show(render: () => string, options?: { isFallback: boolean }): void
   /** Erases the line. Call it before printing anything else. */
@@ -119,7 +119,7 @@ export function liveLine(stream: NodeJS.WriteStream, enabled: boolean): LiveLine
   let visible = false
   let reservedUntilMs = 0
   return {
-    isSeen: enabled,
+    enabled,
     show(render, options) {
       const nowMs = performance.now()
       if (options?.isFallback !== true) reservedUntilMs = nowMs + 2 * REDRAW_MS

@@ -77,7 +77,7 @@ progress('a disabled line draws nothing, and a drawn one is erased', () => {
 progress('elapsed time is shown at once and erased on success or failure', async () => {
   const output: string[] = []
   const live = {
-    isSeen: true,
+    enabled: true,
     show: (line: () => string) => output.push(line()),
     clear: () => output.push('')
   }
