@@ -41,12 +41,12 @@ interface DiskParts extends Pick<Shell, 'home' | 'log' | 'counters' | 'compressi
   /** The running node, or undefined while it starts. */
   shell(): Shell | undefined
   /** The running node. @throws CairnError BUSY while it starts */
-  there(): Shell
+  getShell(): Shell
 }
 
 /** Opens the store. Lost and salvaged blocks are buffered until `opened` reports them to the running node. */
 export async function openDisk(parts: DiskParts) {
-  const { options, home, settings, known, notes, log, ending, shell, there: getShell } = parts
+  const { options, home, settings, known, notes, log, ending, shell, getShell } = parts
   const lost: [BlockKey, number | undefined][] = []
   const saved: BlockKey[] = []
   /** All damaged blocks. The store counts only those found by the scrub and the monitor, not by reads. */
@@ -116,7 +116,7 @@ export async function openDisk(parts: DiskParts) {
     const running = shell()
     return running === undefined ? new Set() : await retainedByOthers(running, candidates)
   }
-  const damage = await openDamageLog(home.path, { store, log, besides: selectSurplus })
+  const damage = await openDamageLog(home.path, { store, log, selectSurplus })
   ending.add(() => damage.close())
   const isEmptied = known !== undefined && disks.created && store.usage().blocks === 0
   if (isEmptied && !settings.offersNoSpace) notes.push(NEW_STORE)
@@ -134,7 +134,7 @@ export async function openDisk(parts: DiskParts) {
     disks: settings.offersNoSpace ? disksWithoutSpace(commands) : commands,
     damage,
     losses,
-    scrub: scrubOf(scrubbed, () => getShell().usable(), damage.isBesides),
+    scrub: scrubOf(scrubbed, () => getShell().usable(), damage.isSurplus),
     purge: () => disks.purge(),
     scrubStatus: () => ({ ...disks.scrubStatus(), lost: damaged }),
     opened(running: Shell): void {

@@ -194,7 +194,7 @@ async function start(
     log,
     ending,
     shell: () => shell,
-    there: getShell
+    getShell
   })
   const { store, damage, scrub } = disk
   const summaries = known ? [await firstSummaries(store, known, disk.upgrading !== undefined)] : []
@@ -204,7 +204,7 @@ async function start(
   const rpcHandlers: Shell['rpcHandlers'] = new Map()
   const cryptoFor = (key: Identity) => countingCrypto(cryptoOf(key), counters)
   const crypto = cryptoFor(home.identity)
-  const privateAdmission = await openPrivateAdmission(credentials, { home, log, wallClock, there: getShell })
+  const privateAdmission = await openPrivateAdmission(credentials, { home, log, wallClock, getShell })
   const on = transportEvents({
     dispatch: early.dispatch,
     log,
@@ -318,7 +318,7 @@ async function start(
     events,
     log,
     ending,
-    there: getShell,
+    getShell,
     refFiles,
     mirrorFiles,
     perform: hooks.perform ?? perform

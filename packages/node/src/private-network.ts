@@ -20,8 +20,8 @@ export async function openPrivateAdmission(
     home,
     log,
     wallClock,
-    there: getShell
-  }: Pick<Shell, 'home' | 'log' | 'wallClock'> & { there(): PrivateNetworkDeps }
+    getShell
+  }: Pick<Shell, 'home' | 'log' | 'wallClock'> & { getShell(): PrivateNetworkDeps }
 ): Promise<PrivateAdmission | undefined> {
   const { id } = credentials
   if (id === undefined || !isByInvite(credentials)) return undefined

@@ -63,13 +63,13 @@ export interface ShellParts
   refFiles: RefFiles
   mirrorFiles: MirrorFiles
   perform(shell: Shell, action: CoreAction): void
-  there(): Shell
+  getShell(): Shell
 }
 
 /** Starts the event loop and the subsystems, and registers their shutdown. */
 export function runningShell({
   ending,
-  there: getShell,
+  getShell,
   refFiles,
   mirrorFiles,
   perform,

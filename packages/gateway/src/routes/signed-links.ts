@@ -31,7 +31,7 @@ interface Grant {
   /** The heading of the page of a root, which has no name in `path`. */
   name?: string
   /** Version 0.1.0 signed only the root, so its links open nothing but a root that is a single file. */
-  isLegacy?: boolean
+  isFileOnly?: boolean
 }
 
 export interface ContentLinks {
@@ -81,7 +81,7 @@ export function createContentLinks(
       // A link without an id only starts a download of the web UI, like a presigned URL.
       const { id, untilMs } = grant
       if (id !== undefined) closeWhenRevoked(res, async () => node.links.has(id) && untilMs >= epochMs())
-      const { path, name: title, isLegacy: isFileOnly } = grant
+      const { path, name: title, isFileOnly } = grant
       const content = {
         root: parseCid(grant.cid),
         path,
@@ -138,5 +138,5 @@ function legacyGrant(token: string, cid: string, secret: string): Grant | undefi
     createHmac('sha256', secret).update(`content ${cid} ${until}`).digest('base64url')
   )
   if (presented.length !== expected.length || !timingSafeEqual(presented, expected)) return undefined
-  return { cid, path: [], untilMs: Number.parseInt(until, 36), isLegacy: true }
+  return { cid, path: [], untilMs: Number.parseInt(until, 36), isFileOnly: true }
 }

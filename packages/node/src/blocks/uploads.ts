@@ -92,7 +92,7 @@ interface State {
 
 export function createUploads(shell: () => UploadsDeps, home: string): Uploads {
   const shared = openSharedJournal(home, (text) => shell().log('warn', text))
-  const journal = openUploadJournal(home, shared, async (upload, keys, { begun: startedAt, replicas }) => {
+  const journal = openUploadJournal(home, shared, async (upload, keys, { startedAt, replicas }) => {
     const id = idOf(shell(), upload, startedAt)
     const claim = { ...claimOf(shell(), id), sequence: UPLOAD_TOMBSTONE_SEQUENCE, live: false }
     await putBlocks(state, { upload, blocks: [], keys }, { replicas, ack: 'quorum', claim })
@@ -110,7 +110,7 @@ export function createUploads(shell: () => UploadsDeps, home: string): Uploads {
     abandon: journal.abandon,
     sweep: journal.sweep,
     unswept: async () =>
-      (await journal.list()).map(({ upload, begun: startedAt }) => idOf(shell(), upload, startedAt)),
+      (await journal.list()).map(({ upload, startedAt }) => idOf(shell(), upload, startedAt)),
     put: (upload, blocks, options = {}) =>
       putBlocks(state, { upload, blocks, keys: blocks.map(({ cid }) => keyOf(cid)) }, options),
     claim: (upload, keys, options) => putBlocks(state, { upload, blocks: [], keys }, options),

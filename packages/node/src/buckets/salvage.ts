@@ -221,7 +221,7 @@ async function openRemains(job: Job, ref: BucketRef) {
   const older = job.states.filter(({ sequence }) => sequence < (history.at(-1)?.sequence ?? 0))
   const roots = [ref, ...history, ...older].flatMap(({ root }) => root ?? [])
   let usesHistory = false
-  const surviving: BucketRemains = {
+  const remains: BucketRemains = {
     getBlock: async (cid) => (await open(cid)).bytes,
     isLost: scan.isLost,
     orphans: () => orphansOf(job, ref),
@@ -247,10 +247,10 @@ async function openRemains(job: Job, ref: BucketRef) {
     }
   }
   const top = scan.isLost(ref.root)
-    ? ((await surviving.rootBefore(ref.root)) ?? (await surviving.orphans())[0])
+    ? ((await remains.rootBefore(ref.root)) ?? (await remains.orphans())[0])
     : ref.root
   const secret = top === undefined ? secretWithoutIndex(shell, ref, secrets) : (await open(top)).secret
-  return { remains: surviving, secret, usesHistory: () => usesHistory }
+  return { remains, secret, usesHistory: () => usesHistory }
 }
 
 /** The key of a bucket that has no index block left. @throws CairnError DATA_LOST if it is unknown */

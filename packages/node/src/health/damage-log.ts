@@ -46,7 +46,11 @@ interface DamageState {
 
 export async function openDamageLog(
   home: string,
-  { store, log, besides }: { store: Pick<Store, 'heads'>; log: Shell['log']; besides: SelectSurplus }
+  {
+    store,
+    log,
+    selectSurplus
+  }: { store: Pick<Store, 'heads'>; log: Shell['log']; selectSurplus: SelectSurplus }
 ): Promise<Damage> {
   const path = join(home, FILE)
   const state = await read(path, log)
@@ -68,7 +72,9 @@ export async function openDamageLog(
     const replicasByKey = new Map(
       state.entries.flatMap(({ key, replicas }) => (replicas ? [[key, replicas]] : []))
     )
-    const surplus = await besides(absent.flatMap((key) => ({ key, replicas: replicasByKey.get(key) ?? 0 })))
+    const surplus = await selectSurplus(
+      absent.flatMap((key) => ({ key, replicas: replicasByKey.get(key) ?? 0 }))
+    )
     batch.forEach((key, i) => {
       missing.delete(key)
       if (heads[i] === undefined && !surplus.has(key))
@@ -103,7 +109,7 @@ export async function openDamageLog(
       if (!closed) schedule()
     },
     isDamaged: (key) => missing.has(key),
-    isBesides: (key) =>
+    isSurplus: (key) =>
       !missing.has(key) && state.entries.findLast((one) => one.key === key)?.besides === true,
     status() {
       const { found, healed, entries } = state
@@ -123,12 +129,12 @@ export async function openDamageLog(
   }
 }
 
-function markRepaired(state: DamageState, key: BlockKey, besides: boolean): void {
+function markRepaired(state: DamageState, key: BlockKey, isSurplus: boolean): void {
   const healedMs = Date.now()
   for (const entry of state.entries) {
     if (entry.key !== key || entry.healedMs !== undefined) continue
     entry.healedMs = healedMs
-    if (besides) entry.besides = true
+    if (isSurplus) entry.besides = true
     state.healed++
   }
 }

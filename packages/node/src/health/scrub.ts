@@ -29,7 +29,7 @@ export function scrubOf(
     }
     busy = true
     try {
-      return await scrub({ disk, usable, isBesides: isSurplus }, options)
+      return await scrub({ disk, usable, isSurplus }, options)
     } finally {
       busy = false
     }
@@ -40,8 +40,8 @@ async function scrub(
   {
     disk,
     usable,
-    isBesides: isSurplus
-  }: { disk: ScrubTarget; usable: () => void; isBesides: (key: BlockKey) => boolean },
+    isSurplus
+  }: { disk: ScrubTarget; usable: () => void; isSurplus: (key: BlockKey) => boolean },
   { onProgress, signal }: ScrubOptions
 ): Promise<ScrubResult> {
   const total = disk.usage().bytes

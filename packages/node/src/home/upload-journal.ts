@@ -35,13 +35,13 @@ export interface UploadJournal {
   /** Ends the claims of finished uploads. Failures are retried by the next call. */
   sweep(): Promise<void>
   /** The uploads that are open, or finished and not swept yet. */
-  list(): Promise<{ upload: string; begun: number }[]>
+  list(): Promise<{ upload: string; startedAt: number }[]>
 }
 
 export type EndBatch = (
   upload: string,
   keys: readonly BlockKey[],
-  options: { begun: number; replicas: number }
+  options: { startedAt: number; replicas: number }
 ) => Promise<void>
 
 export function openUploadJournal(home: string, journal: SharedJournal, end: EndBatch): UploadJournal {
@@ -54,13 +54,14 @@ export function openUploadJournal(home: string, journal: SharedJournal, end: End
 
   const headOf = async (file: string) => {
     const head = await journal.header(file, HEAD_BYTES)
-    return head && { begun: head.readDoubleBE(), replicas: head[HEAD_BYTES - 1] as number }
+    return head && { startedAt: head.readDoubleBE(), replicas: head[HEAD_BYTES - 1] as number }
   }
-  const startOf = async (upload: string) => starts.get(upload) ?? (await headOf(upload + OPEN_SUFFIX))?.begun
+  const startOf = async (upload: string) =>
+    starts.get(upload) ?? (await headOf(upload + OPEN_SUFFIX))?.startedAt
   const finish = async (upload: string): Promise<void> => {
-    const begun = await startOf(upload)
-    if (begun === undefined) return // it is on another node, or already finished
-    await journal.rename(upload + OPEN_SUFFIX, `${upload}.${begun}.ending`)
+    const startedAt = await startOf(upload)
+    if (startedAt === undefined) return // it is on another node, or already finished
+    await journal.rename(upload + OPEN_SUFFIX, `${upload}.${startedAt}.ending`)
     starts.delete(upload)
   }
   const discard = async (upload: string): Promise<void> => {
@@ -76,8 +77,8 @@ export function openUploadJournal(home: string, journal: SharedJournal, end: End
       if (upload === '') continue
       const head = await headOf(name)
       for (const keys of await journal.read(name, HEAD_BYTES)) {
-        const { begun = 0, replicas = 1 } = head ?? {}
-        await end(upload, keys, { begun, replicas })
+        const { startedAt = 0, replicas = 1 } = head ?? {}
+        await end(upload, keys, { startedAt, replicas })
         sincePause += keys.length
         if (sincePause < BATCH_KEYS) continue
         sincePause = 0
@@ -90,22 +91,22 @@ export function openUploadJournal(home: string, journal: SharedJournal, end: End
   return {
     record: (upload, keys, replicas) =>
       serial(upload, async () => {
-        const begun = (await startOf(upload)) ?? Math.max(last + 1, Date.now())
-        last = Math.max(last, begun)
+        const startedAt = (await startOf(upload)) ?? Math.max(last + 1, Date.now())
+        last = Math.max(last, startedAt)
         const head = Buffer.alloc(HEAD_BYTES)
-        head.writeDoubleBE(begun)
+        head.writeDoubleBE(startedAt)
         head[HEAD_BYTES - 1] = replicas
         await journal.append(upload + OPEN_SUFFIX, keys, head)
-        starts.set(upload, begun)
-        return begun
+        starts.set(upload, startedAt)
+        return startedAt
       }),
     adopt: (upload) =>
       serial(upload, async () => {
         if (await abandoned.has(upload)) return undefined
-        const begun = await startOf(upload)
+        const startedAt = await startOf(upload)
         starts.delete(upload)
         await journal.remove(upload + OPEN_SUFFIX)
-        return begun
+        return startedAt
       }),
     finish: (upload) => serial(upload, () => finish(upload)),
     discard: (upload) => serial(upload, () => discard(upload)),
@@ -125,13 +126,13 @@ export function openUploadJournal(home: string, journal: SharedJournal, end: End
     },
     async list() {
       // An open upload may finish meanwhile, and then has no journal of that name.
-      const uploads = [...starts].map(([upload, begun]) => ({ upload, begun }))
+      const uploads = [...starts].map(([upload, startedAt]) => ({ upload, startedAt }))
       const listed = new Set(starts.keys())
       for (const name of await journal.files()) {
         const [, upload, ending] = OPEN.exec(name) ?? ENDING.exec(name) ?? []
         if (upload === undefined || (ending === undefined && listed.has(upload))) continue
-        const begun = ending === undefined ? (await headOf(name))?.begun : Number(ending)
-        if (begun !== undefined) uploads.push({ upload, begun })
+        const startedAt = ending === undefined ? (await headOf(name))?.startedAt : Number(ending)
+        if (startedAt !== undefined) uploads.push({ upload, startedAt })
       }
       return uploads
     },

@@ -91,7 +91,7 @@ export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] =
         return await pinStored(holder ?? state, root, { request: options, onProgress })
       }),
     remove: (root, selector = {}, onProgress) =>
-      remove([state, ...ofSiblings()], root, { which: selector, onProgress }),
+      remove([state, ...ofSiblings()], root, { selector, onProgress }),
     start() {
       const { uploadIdleMs, uploadIdleFullMs } = shell.core.config
       const everyMs = Math.min(SCAN_MS, uploadIdleMs, uploadIdleFullMs)
@@ -211,7 +211,7 @@ async function stateWithPin(
 async function remove(
   states: readonly [PinsState, ...PinsState[]],
   root: CID,
-  { which: selector, onProgress }: { which: PinSelector; onProgress: OnWork | undefined }
+  { selector, onProgress }: { selector: PinSelector; onProgress: OnWork | undefined }
 ): Promise<void> {
   const find = async (change: 'of' | 'all') => {
     const lists = states.map(async (state) =>

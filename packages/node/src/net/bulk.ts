@@ -82,10 +82,10 @@ export function createBulk(options: LaneOptions & { isConstrained(peer: PeerId):
       stats.fetchedBytes += block.bytes?.length ?? 0
       return request.onBlock(block)
     }
-    const fetching = runConcurrently([lane.channel.gone, request.signal], async (start, until) => {
+    const fetching = runConcurrently([lane.channel.gone, request.signal], async (start, signal) => {
       for (let at = 0; at < keys.length; at += WANT_KEYS_MAX) {
-        await lane.wants.take(1, until)
-        start(requestBlocks(lane, keys.slice(at, at + WANT_KEYS_MAX), { until, type, onBlock, onWorking }))
+        await lane.wants.take(1, signal)
+        start(requestBlocks(lane, keys.slice(at, at + WANT_KEYS_MAX), { signal, type, onBlock, onWorking }))
       }
     })
     await counted(fetching)
@@ -111,7 +111,7 @@ export function createBulk(options: LaneOptions & { isConstrained(peer: PeerId):
           await lane.pushCredit.take(frame.cost, signal)
           if (signal.aborted) lane.pushCredit.give(frame.cost) // it was aborted at the same moment
           signal.throwIfAborted()
-          const pushed = pushFrame(lane, frame, { ...push, until: signal }).then(() => {
+          const pushed = pushFrame(lane, frame, { ...push, signal }).then(() => {
             if (push.forwarder === undefined) stats.pushedBytes += frame.bytes - savedBytesOf(frame.entries)
           })
           start(pushed)

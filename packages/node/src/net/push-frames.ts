@@ -43,7 +43,7 @@ export function sumOf(frames: readonly Frame[], field: 'bytes' | 'writtenBytes')
 }
 
 interface PushOptions extends Pick<SendOptions, 'forwarder' | 'onAnswer'> {
-  until: AbortSignal
+  signal: AbortSignal
   unsigned: boolean
   isSmall: boolean
   onProgress(): void
@@ -73,7 +73,7 @@ export function* framesOf(entries: readonly OutEntry[]): Generator<Frame> {
 export function pushFrame(
   lane: Lane,
   frame: Frame,
-  { until: signal, unsigned, isSmall, forwarder, onProgress, onAnswer }: PushOptions
+  { signal, unsigned, isSmall, forwarder, onProgress, onAnswer }: PushOptions
 ): Promise<void> {
   const id = lane.nextId++ + (unsigned ? UNSIGNED_FROM : 0)
   return new Promise((resolve, reject) => {

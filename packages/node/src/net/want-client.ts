@@ -22,11 +22,11 @@ export async function requestBlocks(
   lane: Lane,
   keys: readonly BlockKey[],
   {
-    until: signal,
+    signal,
     type,
     onBlock,
     onWorking
-  }: { until: AbortSignal; type: WantType; onBlock: BlockConsumer; onWorking(): void }
+  }: { signal: AbortSignal; type: WantType; onBlock: BlockConsumer; onWorking(): void }
 ): Promise<void> {
   const id = lane.nextId++
   const missing = new Set(keys)

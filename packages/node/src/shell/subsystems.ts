@@ -361,7 +361,7 @@ export interface Damage {
   /** Whether the local replica was corrupt and is not yet known to be repaired. */
   isDamaged(key: BlockKey): boolean
   /** Whether it was a surplus replica, which is not replaced. */
-  isBesides(key: BlockKey): boolean
+  isSurplus(key: BlockKey): boolean
   status(): DamageStatus
   close(): Promise<void>
 }
