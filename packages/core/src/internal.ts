@@ -51,6 +51,7 @@ export {
 } from './refs/rules/fork-retention.ts'
 export { resolvesOtherForks } from './refs/rules/forks.ts'
 export { claimsToRestore } from './refs/rules/lost-claims.ts'
+export { hasPinMark } from './refs/rules/record.ts'
 export { onlineLearners, REFS_MAX } from './refs/table.ts'
 export {
   createLossHistory,

@@ -125,7 +125,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     token: home.token,
     ...withTokenView({ access: home.access, credentials, shared, ownToken: home.token, closed }),
     links: home.links,
-    linkServers: createLinkServers(shell, (peer) => siblings.signers().some((one) => one.id === peer)),
+    linkServers: createLinkServers(shell, (peer) => isSibling(siblings, peer)),
     clock,
     addresses: () => transport.addresses(),
     invite: (limits) => createInvite(shell, limits),
@@ -200,6 +200,10 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   return face
 }
 
+function isSibling(siblings: Siblings, peer: PeerId): boolean {
+  return siblings.signers().some(({ id }) => id === peer)
+}
+
 function networkInfo(
   { network, claimer, compression, minCopies }: Shell,
   siblings: Siblings
@@ -237,7 +241,7 @@ async function renewLeases(
       hint: 'in this network data is kept until it is removed'
     })
   }
-  const isOwn = (id: PeerId) => id === shell.id || shell.siblings.signers().some((one) => one.id === id)
+  const isOwn = (id: PeerId) => id === shell.id || isSibling(shell.siblings, id)
   if (adopt !== undefined && !isOwn(ownerIn(adopt))) {
     return { ...(await adoptOrphans(shell, pins, ownerIn(adopt))), orphans: [] }
   }

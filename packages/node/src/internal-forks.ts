@@ -12,7 +12,7 @@ import {
   resolvingForks,
   toRefName
 } from '@cairn/core'
-import { forkPinTerms } from '@cairn/core/internal'
+import { forkPinTerms, hasPinMark } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import { mergeCredentialFork } from './access/credential-forks.ts'
 import type { Buckets } from './api/buckets.ts'
@@ -23,7 +23,6 @@ import { runPeriodically } from './base/periodic.ts'
 import { createBucketRefs } from './buckets/bucket-refs.ts'
 import { createTrashRefs } from './buckets/trash-refs.ts'
 import { isCollectorOf } from './claims/collector.ts'
-import { isPinMetadata } from './claims/pin-record.ts'
 import { type ClaimGroupsDeps, createClaimGroups } from './names/claim-groups.ts'
 import { type ForkPinDeps, pinForkState } from './names/fork-pins.ts'
 import { withLossScan } from './names/loss-scan.ts'
@@ -52,7 +51,7 @@ export function startForkMerges(shell: InternalForksDeps, buckets: Buckets): () 
       if (entry.forks.length === 0) forked.ids.delete(entry.id)
       const record = entry.forks.length > 0 ? entry.best?.record : undefined
       if (record?.owner !== shell.claimer.id || !isCollectorOf(shell, record)) return
-      const kind = isPinMetadata(record.metadata) ? 'pin' : internalRefKind(record.name)
+      const kind = hasPinMark(record.metadata) ? 'pin' : internalRefKind(record.name)
       if (kind !== undefined) await shell.during(merges[kind](record.name))
     })
   return runPeriodically(SCAN_MS, scan, (error) =>

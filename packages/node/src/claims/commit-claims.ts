@@ -13,10 +13,9 @@ import {
   type LoggedRoot,
   type RefRecord
 } from '@cairn/core'
-import { includesRoot } from '@cairn/core/internal'
+import { hasPinMark, includesRoot } from '@cairn/core/internal'
 import type { Added, FinalRecords } from '../shell/subsystems.ts'
 import type { RootLog } from './claimed-roots.ts'
-import { isPinMetadata } from './pin-record.ts'
 import type { State } from './state.ts'
 import { batchWriter, claimTrees } from './tree-claims.ts'
 import { nameClaimer } from './trees.ts'
@@ -133,7 +132,7 @@ export async function claimAgain({ shell, claimedRoots }: CommitState, plan: Hol
 /** Claims what is left of a name's forks. Returns true if all their blocks were found. */
 export async function claimForks(state: CommitState, records: FinalRecords): Promise<boolean> {
   // A pin's fork has the pin's own root. Claims of the ref on it would outlast those of the pin's upload.
-  if (isPinMetadata(records.best.metadata) && records.best.root !== undefined) return true
+  if (hasPinMark(records.best.metadata) && records.best.root !== undefined) return true
   const plan = forkClaimsToMake(nameClaimer(state.shell()), records, [])
   const missing = plan === undefined ? 0 : await claimAgain(state, plan)
   const name = fromRefName(records.best.name)

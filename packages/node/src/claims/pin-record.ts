@@ -1,11 +1,10 @@
 /** Encoding of a pin in ref metadata: its upload, size, label and claims. */
 import { HIDDEN_PREFIX, parseCid } from '@cairn/blocks'
-import { fromRefName, PIN_CLAIM_KEYS, type RefMetadata } from '@cairn/core'
+import { fromRefName, PIN_CLAIM_KEYS, PIN_MARK, type RefMetadata } from '@cairn/core'
+import { hasPinMark } from '@cairn/core/internal'
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
 
-/** Metadata key that marks a ref as a pin. */
-const MARK = 'pin'
 /** Metadata key on a root's first pin: there are, or were, other pins. */
 export const MORE = 'more'
 /** Maximum bytes of a metadata value, and maximum digest records listed in one. */
@@ -13,19 +12,18 @@ const VALUE_BYTES_MAX = 512
 export const DIGESTS_MAX = 7
 const PIN_KEYS: readonly string[] = [
   ...PIN_CLAIM_KEYS,
-  ...[MARK, MORE, 'upload', 'blocks', 'bytes', 'created', 'title']
+  ...[PIN_MARK, MORE, 'upload', 'blocks', 'bytes', 'created', 'title']
 ]
-
-export const isPinMetadata = (metadata: RefMetadata): boolean => metadata.some(({ key }) => key === MARK)
 
 /** A pin's metadata without the pin keys, for when its content gets a name with claims of its own. */
 export function withoutPin(metadata: RefMetadata): RefMetadata {
-  return isPinMetadata(metadata) ? metadata.filter(({ key }) => !PIN_KEYS.includes(key)) : metadata
+  return hasPinMark(metadata) ? metadata.filter(({ key }) => !PIN_KEYS.includes(key)) : metadata
 }
 
 /** Decodes a ref as a pin. Undefined for other refs, and for a removed pin. */
 export function pinOf({ owner, name, root, replicas, lifetimeMs, metadata }: RefRecordView): Pin | undefined {
-  if (root === undefined || metadata[MARK] !== '1' || !isCalledBy(name, `${root.toV1()}`)) return undefined
+  if (root === undefined || metadata[PIN_MARK] !== '1' || !isCalledBy(name, `${root.toV1()}`))
+    return undefined
   const [latest = ''] = (metadata.digests ?? '').split(' ')
   const pin = {
     owner,
@@ -52,7 +50,7 @@ function isCalledBy(name: string, cid: string): boolean {
 export function metadataOf(pin: Pin, digests: string | undefined): Record<string, string> {
   const { upload, name, blocks, bytes, createdMs } = pin
   return {
-    [MARK]: '1',
+    [PIN_MARK]: '1',
     upload,
     blocks: `${blocks}`,
     bytes: `${bytes}`,

@@ -25,8 +25,8 @@ import {
   RULES_MARK,
   withBucketMarks
 } from '@cairn/core'
+import { hasPinMark } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
-import { isPinMetadata } from '../claims/pin-record.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefUpdateOptions } from '../shell/subsystems.ts'
 
@@ -50,8 +50,7 @@ export async function guardDraft(
   const isServed = next.owner === shell.claimer.id || !shell.claimer.shared
   const isReleased = !isServed && next.root === undefined && (await hasNoLockedVersion(shell, before))
   const body = guardRefUpdate(before, next, isReleased)
-  if (!isServed || want.root === 'same' || want.root === undefined || isPinMetadata(body.metadata))
-    return body
+  if (!isServed || want.root === 'same' || want.root === undefined || hasPinMark(body.metadata)) return body
   return await withDerivedMarks(shell, body, { added, lifetimeMs: want.lifetimeMs })
 }
 

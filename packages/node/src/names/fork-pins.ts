@@ -15,11 +15,12 @@ import {
   type ForkState,
   forkPinTerms,
   forkStatesToRetain,
+  hasPinMark,
   knownEntry,
   resolvesOtherForks
 } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
-import { isPinMetadata, pinOf } from '../claims/pin-record.ts'
+import { pinOf } from '../claims/pin-record.ts'
 import { type LossScanDeps, withLossScan } from './loss-scan.ts'
 import { change, createPinsState, type PinUpdatesDeps } from './pin-updates.ts'
 import { newPin } from './pins.ts'
@@ -41,7 +42,7 @@ export async function retainForks(state: State, next: RefRecord): Promise<void> 
   const shell = state.shell()
   let entry = knownEntry(shell.core.refs, next.id)
   const best = entry?.best?.record
-  if (best === undefined || internalRefKind(next.name) !== undefined || isPinMetadata(best.metadata)) return
+  if (best === undefined || internalRefKind(next.name) !== undefined || hasPinMark(best.metadata)) return
   const localForks = () => entry?.forks.map(({ record }) => record) ?? []
   if (resolvesOtherForks(best, next, localForks())) {
     entry = (await ask<'ref-read-finished'>(state, { type: 'ref-read', id: next.id, latest: true })).entry

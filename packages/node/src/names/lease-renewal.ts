@@ -19,9 +19,10 @@ import {
   type SiblingContext,
   siblingRoundMs
 } from '@cairn/core'
+import { hasPinMark } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
-import { isPinMetadata, pinOf } from '../claims/pin-record.ts'
+import { pinOf } from '../claims/pin-record.ts'
 import { recordOfView } from '../claims/trees.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Siblings } from '../shell/subsystems.ts'
@@ -169,7 +170,7 @@ async function renewOne(
   if (!needsVotersFromSibling(context, record)) return
   const by = siblings.signers().find(({ id }) => id === record.owner)
   // A pin that was made at night may have had few voters, and needs no quorum.
-  if (by !== undefined && isPinMetadata(record.metadata))
+  if (by !== undefined && hasPinMark(record.metadata))
     return await setPinRef({ refs: shell.refs, claimer: by }, record.name, { root: 'same' })
   await shell.refs.set(record.name, { root: 'same', settle: true }, by).catch((cause: unknown) => {
     if (!CairnError.is(cause, 'TOO_FEW_REPLICAS')) throw cause
