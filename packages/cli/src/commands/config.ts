@@ -5,7 +5,7 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { parse } from 'smol-toml'
 import { safe, size } from '../output/format.ts'
-import { makeHome } from '../session/home.ts'
+import { makeHome, readRunning } from '../session/home.ts'
 import type { EgressLimits, FilesAddress } from '../session/parse.ts'
 import { readServing } from '../session/serving.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -20,7 +20,7 @@ export function addConfig(root: Command, program: Program): void {
     .command('show')
     .summary('show each setting and its source')
     .description(
-      'Show each setting and its source. Flags override all of these. Restart the node to apply a change.'
+      'Show each setting and its source, such as a flag of the running node. Restart it to apply a change.'
     )
     .action(act(program, show))
 }
@@ -37,16 +37,18 @@ async function init({ home, out }: Session): Promise<void> {
   out.result({ path }, () => path)
 }
 
-type Source = 'environment' | 'cairn.toml' | 'an earlier start' | 'default'
+type Source = 'the running node' | 'environment' | 'cairn.toml' | 'an earlier start' | 'default'
 
 async function show({ home, out }: Session): Promise<void> {
   // The session has already validated this file.
   const written = parse((await ifExists(readText(join(home, SETTINGS_FILE)))) ?? '')
   const remembered = await rememberedSettings(home)
+  const flags = await runningFlags(home)
   const rows = Object.entries(SETTINGS).map(([field, { without }]) => {
     const key = keyOf(field)
     const variable = BY_VARIABLE.test(key) ? variableOf(key) : undefined
     const sources: [Source, unknown][] = [
+      ['the running node', flags[field as keyof Settings]],
       ['environment', variable === undefined ? undefined : process.env[variable]],
       ['cairn.toml', written[key]],
       ['an earlier start', remembered[field as keyof Settings]]
@@ -84,6 +86,26 @@ function egressText({ hourBytes, dayBytes, monthBytes }: EgressLimits): string {
   )
 }
 
+type SettingValues = { [Key in keyof Settings]?: unknown }
+
+/** The flags of the running node that no file remembers, in the syntax of `cairn.toml`. */
+async function runningFlags(home: string): Promise<SettingValues> {
+  const { repairDelay, repairRate, ...others } = (await readRunning(home))?.flags ?? {}
+  return {
+    ...others,
+    ...(repairDelay !== undefined && { repairDelay: exactDuration(repairDelay) }),
+    ...(repairRate !== undefined && { repairRate: `${size(repairRate)}/s` })
+  }
+}
+
+const UNIT_MS = { d: 86_400_000, h: 3_600_000, min: 60_000, s: 1_000 }
+
+/** Uses the largest unit that needs no rounding: `90min`. */
+function exactDuration(ms: number): string {
+  const [unit, unitMs] = Object.entries(UNIT_MS).find(([, one]) => ms >= one && ms % one === 0) ?? ['ms', 1]
+  return `${ms / unitMs}${unit}`
+}
+
 /** The part of `disks.json` that records settings. */
 interface Layout {
   disks?: { path: string; capacity: number; role: string }[]
@@ -91,7 +113,7 @@ interface Layout {
 }
 
 /** Settings that the node saved at an earlier start, so that a restart needs no arguments. */
-async function rememberedSettings(home: string): Promise<{ [Key in keyof Settings]?: unknown }> {
+async function rememberedSettings(home: string): Promise<SettingValues> {
   const [node, network, layout, rate] = await Promise.all(
     ['node.json', 'network.json', 'disks.json', 'upload-rate.json'].map((name) => recordIn(join(home, name)))
   )

@@ -217,11 +217,17 @@ export function tlsFlags(command: Command): Command {
   return command
 }
 
-/** The serving settings that were given as flags, and not through the environment. */
-export function servingFlagsOf(command: Command): ServingSettings {
-  const typed = Object.entries(command.opts()).filter(([key]) => command.getOptionValueSource(key) === 'cli')
-  return servingIn(Object.fromEntries(typed), '.')
+/** The options that were given as flags, and not through the environment. */
+function typedFlags(command: Command): [string, unknown][] {
+  return Object.entries(command.opts()).filter(([key]) => command.getOptionValueSource(key) === 'cli')
 }
+
+export function servingFlagsOf(command: Command): ServingSettings {
+  return servingIn(Object.fromEntries(typedFlags(command)), '.')
+}
+
+/** The settings that a node forgets when it stops. */
+const UNREMEMBERED = ['bulkPort', 'freeReads', 'mdns', 'origin', 'repairDelay', 'repairRate', 's3StaleReads']
 
 const PLANNED = [
   ...(['listen', 'freeReads', 'origin', 'bulkPort', 'portMapping'] as const),
@@ -239,6 +245,7 @@ export async function nodePlan(session: Session, command: Command): Promise<Node
   plan.seeds = list(setting(session, command, 'seed'))
   plan.repairDelayMs = setting(session, command, 'repairDelay')
   plan.repairBytesPerSecond = setting(session, command, 'repairRate')
+  plan.flags = Object.fromEntries(typedFlags(command).filter(([key]) => UNREMEMBERED.includes(key)))
   const { notifyUrl: url, notifyCommand, notifyMail: mail } = session.settings
   const notify = omitUndefined({ url, command: notifyCommand, mail })
   if (Object.keys(notify).length > 0) plan.notify = notify

@@ -15,6 +15,7 @@ import { isLoopbackOnly, listenHint } from '../session/addresses.ts'
 import { isAlive, removeRunning, writeRunning } from '../session/home.ts'
 import { secretsOf } from '../session/secret.ts'
 import { rememberServing, type ServingSettings } from '../session/serving.ts'
+import type { Settings } from '../session/settings.ts'
 import type { Receivers } from './alert-delivery.ts'
 import { isDetached } from './background.ts'
 import { runScheduler } from './backup-scheduler.ts'
@@ -49,6 +50,8 @@ export interface NodePlan extends Pick<NodeOptions, OfNode>, ServersPlan {
   repairBytesPerSecond?: number
   /** The flags to remember once the node is up. */
   remember?: ServingSettings
+  /** The flags that last only until the node stops. `cairn config show` reports them. */
+  flags?: Settings
   /** Recipients of alerts. */
   notify?: Receivers
   /** Stop when this process exits. */
@@ -106,7 +109,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
         offer,
         notes: node.notes,
         ...(api.localUrl === api.url ? {} : { localUrl: api.localUrl }),
-        ...omitUndefined({ files: files?.url, links: links?.url, s3: s3?.url, tls })
+        ...omitUndefined({ files: files?.url, links: links?.url, s3: s3?.url, tls, flags: plan.flags })
       })
       await recordMount(plan.home, node.name).catch((error: Error) => {
         out.info(`could not record the mount point, so an unmounted disk will go unnoticed: ${error.message}`)

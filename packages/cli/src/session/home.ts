@@ -14,6 +14,7 @@ import { isSea } from 'node:sea'
 import { CairnError } from '@cairn/core'
 import { isPortClosed } from './closed-port.ts'
 import { replaceFile } from './replace-file.ts'
+import type { Settings } from './settings.ts'
 
 export interface Running {
   pid: number
@@ -35,6 +36,8 @@ export interface Running {
   offer?: string[]
   /** The node's startup notes. */
   notes?: readonly string[]
+  /** The flags of this start that are not remembered for the next. */
+  flags?: Settings
 }
 
 export interface Target {
@@ -119,7 +122,7 @@ export async function readRunning(home: string): Promise<Running | undefined> {
 
 function parseRunning(text: string): Running | undefined {
   try {
-    const { pid, url, localUrl, tls, addresses, files, links, s3, offer, notes } = JSON.parse(
+    const { pid, url, localUrl, tls, addresses, files, links, s3, offer, notes, flags } = JSON.parse(
       text
     ) as Partial<Running>
     if (!Number.isInteger(pid) || typeof url !== 'string' || !Array.isArray(addresses)) return undefined
@@ -134,7 +137,8 @@ function parseRunning(text: string): Running | undefined {
       ...(typeof links === 'string' && { links }),
       ...(typeof s3 === 'string' && { s3 }),
       ...(Array.isArray(offer) && offer.length > 0 && { offer }),
-      ...(Array.isArray(notes) && { notes })
+      ...(Array.isArray(notes) && { notes }),
+      ...(flags && { flags })
     }
   } catch {
     return undefined // writes are atomic, so something else damaged it

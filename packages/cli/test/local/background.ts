@@ -36,7 +36,8 @@ online('start -d returns once the node is up; config shows the source of each va
     assert.is((await cairn(['config', 'init'], { env })).exit, 0)
     assert.match((await cairn(['config', 'init'], { env })).stderr, 'already exists')
     await writeFile(join(home, 'cairn.toml'), 'port = 0\ncapacity = "100MB"\nname = "old pc"\n')
-    const started = await cairn(['--json', 'start', '-d', '--replicas', '2'], { env })
+    const flags = ['--replicas', '2', '--repair-delay', '1h30m', '--repair-rate', '20MB/s']
+    const started = await cairn(['--json', 'start', '-d', ...flags], { env })
     try {
       assert.is(started.exit, 0, started.stdout + started.stderr)
       assert.is((await cairn(['status'], { env })).exit, 0)
@@ -50,6 +51,8 @@ online('start -d returns once the node is up; config shows the source of each va
       assert.equal(from('zone'), ['cellar', 'environment'])
       assert.equal(from('name'), ['old pc', 'cairn.toml'])
       assert.equal(from('replicas'), [2, 'an earlier start'])
+      assert.equal(from('repair-delay'), ['90min', 'the running node'])
+      assert.equal(from('repair-rate'), ['20.0 MB/s', 'the running node'])
       assert.is(from('mdns')[1], 'default')
 
       const requested = await cairn(['network', 'set', 'replicas', '1'], { env })
