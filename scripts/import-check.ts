@@ -70,8 +70,13 @@ async function addHistory(s3: S3): Promise<void> {
   for (let i = 0; i < 30; i++)
     await (i % 7 === 1 ? s3.deleteObject({ Bucket, Key: 'history' }) : put(s3, 'history', `${i}`))
   await s3.putObject({
-    ...{ Bucket, Key: 'locked', Body: 'x', Tagging: 'a=1&b=x%20y', ChecksumAlgorithm: 'CRC32' },
-    ...{ ObjectLockMode: 'COMPLIANCE', ObjectLockRetainUntilDate: new Date(Date.now() + 86_400_000) },
+    Bucket,
+    Key: 'locked',
+    Body: 'x',
+    Tagging: 'a=1&b=x%20y',
+    ChecksumAlgorithm: 'CRC32',
+    ObjectLockMode: 'COMPLIANCE',
+    ObjectLockRetainUntilDate: new Date(Date.now() + 86_400_000),
     ObjectLockLegalHoldStatus: 'ON'
   })
   await s3.putBucketTagging({ Bucket, Tagging: { TagSet: [{ Key: 'team', Value: 'blue' }] } })
@@ -155,8 +160,11 @@ async function check(
   const [port] = await freePorts(1)
   const none = join(directory, 'none')
   const env = {
-    ...{ CAIRN_HOME: join(directory, 'cairn'), AWS_CONFIG_FILE: none, AWS_SHARED_CREDENTIALS_FILE: none },
-    ...{ AWS_ACCESS_KEY_ID: source.id, AWS_SECRET_ACCESS_KEY: source.secret },
+    CAIRN_HOME: join(directory, 'cairn'),
+    AWS_CONFIG_FILE: none,
+    AWS_SHARED_CREDENTIALS_FILE: none,
+    AWS_ACCESS_KEY_ID: source.id,
+    AWS_SECRET_ACCESS_KEY: source.secret,
     AWS_REGION: 'wrong-1' // the server corrects it
   }
   const startNode = async (): Promise<S3> => {

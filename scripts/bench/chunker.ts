@@ -25,7 +25,10 @@ async function bundle(platform: 'node' | 'browser'): Promise<string> {
   const resolveDir = fileURLToPath(new URL('../../packages/blocks/src/tree', import.meta.url))
   const { outputFiles } = await build({
     stdin: { contents: PROGRAM, resolveDir },
-    ...{ bundle: true, write: false, platform, format: platform === 'node' ? 'esm' : 'iife' },
+    bundle: true,
+    write: false,
+    platform,
+    format: platform === 'node' ? 'esm' : 'iife',
     conditions: ['cairn-src']
   })
   return outputFiles[0]?.text ?? ''

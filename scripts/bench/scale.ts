@@ -95,7 +95,11 @@ function measure(nodes: number): Row {
   times.sort((a, b) => a - b)
   const at = (share: number): number => times[Math.floor(share * (times.length - 1))] as number
   return {
-    ...{ nodes, gatheredS, p50: at(0.5), p99: at(0.99), ...load },
+    nodes,
+    gatheredS,
+    p50: at(0.5),
+    p99: at(0.99),
+    ...load,
     falseDeaths: falseDeaths(sim, 0, gone).length,
     nodeDays: (nodes * sim.nowMs) / DAY_MS
   }

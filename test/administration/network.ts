@@ -13,9 +13,18 @@ import type { Use } from '../../packages/node/test/support/scope.ts'
 const RESPONSES = 'http.server.response.finish'
 /** Garbage and surplus replicas go within seconds. A busy process must not pass for a failed node. */
 const config = {
-  ...{ collectGraceMs: 5_000, collectIntervalMs: 1_000, releaseAfterMs: 1_000, releaseIntervalMs: 1_000 },
-  ...{ releaseRetryMs: 1_000, probeIntervalMs: 2_000, probeTimeoutMs: 900, suspicionMinMs: 15_000 },
-  ...{ compareIntervalMs: 500, compareChangedMs: 2_000, compareIdleMs: 5_000, standInAfterMs: 5_000 }
+  collectGraceMs: 5_000,
+  collectIntervalMs: 1_000,
+  releaseAfterMs: 1_000,
+  releaseIntervalMs: 1_000,
+  releaseRetryMs: 1_000,
+  probeIntervalMs: 2_000,
+  probeTimeoutMs: 900,
+  suspicionMinMs: 15_000,
+  compareIntervalMs: 500,
+  compareChangedMs: 2_000,
+  compareIdleMs: 5_000,
+  standInAfterMs: 5_000
 }
 
 export interface Server {
@@ -75,7 +84,13 @@ export async function openNetwork(use: Use): Promise<Network> {
     return { node, home: nodes.home(nodes.nodes.indexOf(node)), url: api.url, s3Url: gateway.url, s3 }
   }
   const network: Network = {
-    ...{ folder, home, secret, credentials, used, bugs, onResponse: undefined },
+    folder,
+    home,
+    secret,
+    credentials,
+    used,
+    bugs,
+    onResponse: undefined,
     servers: await Promise.all(nodes.nodes.map(serve)),
     async join() {
       const node = await nodes.add(options)

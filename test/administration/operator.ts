@@ -87,7 +87,11 @@ export function operatorOf(world: World, server: Server, random: Random): Operat
     else if (!(await disturb(line, disturbance))) await run(line, { exits })
   }
   return {
-    ...{ ...world, ...server, random, run, disturb },
+    ...world,
+    ...server,
+    random,
+    run,
+    disturb,
     client: createClient({ url, token: node.token, secrets: [network.secret] }),
     retry: (line) => retry(line, [EXIT.ok]),
     remove: (line) => retry(line, [EXIT.ok, EXIT.notFound]),

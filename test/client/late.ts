@@ -59,8 +59,16 @@ late('an error after progress lines is reported unchanged', async () => {
 late('a result may be longer than a progress line', async () => {
   const node = loneNode()
   const names = Array.from({ length: 5_000 }, (_, i) => ({
-    ...{ owner: node.id, name: `name ${i}`, kind: 'ref' as const, sequence: 1, replicas: 1, roots: 1 },
-    ...{ blocks: 1, bytes: 1, own: { blocks: 1, bytes: 1 }, unread: 0 }
+    owner: node.id,
+    name: `name ${i}`,
+    kind: 'ref' as const,
+    sequence: 1,
+    replicas: 1,
+    roots: 1,
+    blocks: 1,
+    bytes: 1,
+    own: { blocks: 1, bytes: 1 },
+    unread: 0
   }))
   node.usage = async () => ({ ...REPORT, names })
   await asking(node, async (client) => assert.equal((await client.usage()).names, names))

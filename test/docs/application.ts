@@ -103,8 +103,14 @@ application('the initial browser bundle is small', () =>
   inFolder(async (folder) => {
     const { outputFiles, metafile } = await build({
       stdin: { contents: "export { createClient } from 'cairn-client'", resolveDir: folder },
-      ...{ bundle: true, splitting: true, minify: true, format: 'esm', write: false, metafile: true },
-      ...{ absWorkingDir: folder, outdir: 'public' }
+      bundle: true,
+      splitting: true,
+      minify: true,
+      format: 'esm',
+      write: false,
+      metafile: true,
+      absWorkingDir: folder,
+      outdir: 'public'
     })
     const first = new Set(['public/stdin.js'])
     for (const file of first)
@@ -135,8 +141,13 @@ function siteOf(files: ReadonlyMap<string, string | Uint8Array>): Server {
 async function bundles(folder: string): Promise<[string, Uint8Array][]> {
   const bundled = async (names: readonly string[], splitting: boolean) => {
     const { outputFiles } = await build({
-      ...{ entryPoints: names.map((name) => join(folder, name)), outdir: join(folder, 'public') },
-      ...{ bundle: true, minify: true, format: 'esm', write: false, splitting }
+      entryPoints: names.map((name) => join(folder, name)),
+      outdir: join(folder, 'public'),
+      bundle: true,
+      minify: true,
+      format: 'esm',
+      write: false,
+      splitting
     })
     return outputFiles.map(({ path, contents }): [string, Uint8Array] => [basename(path), contents])
   }

@@ -33,8 +33,16 @@ const OBJECTS: Mix = {
 }
 /** Keeps the bucket empty often enough for its deletion to succeed. */
 const CHURN: Mix = {
-  ...{ get: 8, list: 6, 'head-bucket': 6, put: 2, 'put-if': 1, delete: 5, 'create-upload': 1 },
-  ...{ 'create-bucket': 4, 'delete-bucket': 3, 'list-buckets': 2 }
+  get: 8,
+  list: 6,
+  'head-bucket': 6,
+  put: 2,
+  'put-if': 1,
+  delete: 5,
+  'create-upload': 1,
+  'create-bucket': 4,
+  'delete-bucket': 3,
+  'list-buckets': 2
 }
 
 interface Profile {

@@ -25,7 +25,11 @@ old('without SHA instructions, then AVX2, AVX and SSE4.1, the digests are the sa
   // Compiled to JavaScript first, because Node's type stripper itself needs SIMD.
   const { outputFiles } = await build({
     stdin: { contents: PROGRAM, resolveDir: ROOT },
-    ...{ bundle: true, write: false, platform: 'node', format: 'esm', conditions: ['cairn-src'] }
+    bundle: true,
+    write: false,
+    platform: 'node',
+    format: 'esm',
+    conditions: ['cairn-src']
   })
   const expected = Array.from({ length: BLOCKS }, (_, i) => hash('sha256', Buffer.alloc(BLOCK_BYTES, i)))
   const features = ['avx2', 'avx', 'sse4-2', 'sse4-1', 'ssse3']

@@ -43,7 +43,9 @@ test(
     const keys = { find: async () => ({ secret: 'secret', readOnly: false }) }
     const serving = await serveS3({ files, buckets: { ...at(0).buckets, change }, keys, port: 0 })
     const client = new S3({
-      ...{ endpoint: serving.url, region: 'cairn', forcePathStyle: true },
+      endpoint: serving.url,
+      region: 'cairn',
+      forcePathStyle: true,
       credentials: { accessKeyId: 'KEY', secretAccessKey: 'secret' },
       requestChecksumCalculation: 'WHEN_REQUIRED'
     })
@@ -80,7 +82,9 @@ test(
         requests: counts[0]?.requestsSent,
         syncs: Math.max(...counts.map(({ syncs }) => syncs)),
         signatures: Math.max(...counts.map((one) => one.signaturesMade + one.signaturesVerified)),
-        ...{ writes, sha256: sha256 / BYTES, md5: md5 / BYTES }
+        writes,
+        sha256: sha256 / BYTES,
+        md5: md5 / BYTES
       }
     }
     /** Background work can add to the counts of a request, so a later one may show its own. */

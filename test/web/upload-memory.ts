@@ -46,7 +46,11 @@ try {
 async function programOf(): Promise<Uint8Array> {
   const { outputFiles } = await build({
     stdin: { contents: PROGRAM, resolveDir: join(ROOT, 'test') },
-    ...{ bundle: true, format: 'esm', platform: 'browser', write: false, conditions: ['cairn-src'] },
+    bundle: true,
+    format: 'esm',
+    platform: 'browser',
+    write: false,
+    conditions: ['cairn-src'],
     target: 'es2022'
   })
   return outputFiles?.[0]?.contents as Uint8Array

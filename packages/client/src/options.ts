@@ -249,7 +249,9 @@ function failed(
   const promise = Promise.reject(error)
   const next = (): Promise<never> => promise
   return Object.assign(promise, {
-    ...{ next, return: next, throw: next },
+    next,
+    return: next,
+    throw: next,
     async *progress() {},
     [Symbol.asyncIterator]: () => ({ next })
   })

@@ -30,7 +30,9 @@ export async function rebuildHome(path: string, { onProgress }: RebuildOptions =
       ...(await layoutFile(home)),
       capacity: { bytes: settings.capacity, isConfigured: false },
       store: { rebuild: true, ...progress },
-      ...{ onChange: ignore, onNote: ignore, onError: ignore }
+      onChange: ignore,
+      onNote: ignore,
+      onError: ignore
     })
     const usage = disks.store.usage()
     const offline = disks.list().find(({ state }) => state === 'missing' || state === 'failed')

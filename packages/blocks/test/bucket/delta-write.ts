@@ -23,8 +23,17 @@ const deltas = suite('bucket deltas')
 
 /** So small that a few dozen commits go through every merge and several folds. */
 const TINY: MergeLimits = {
-  ...{ logs: 3, logBytes: 1_500, leafBytes: 300, fanout: 2, runBytes: 3_000 },
-  ...{ foldCountMin: 20, foldCountMax: 60, foldRuns: 5, foldRemovals: 30, stepLeaves: 1, stepCount: 4 }
+  logs: 3,
+  logBytes: 1_500,
+  leafBytes: 300,
+  fanout: 2,
+  runBytes: 3_000,
+  foldCountMin: 20,
+  foldCountMax: 60,
+  foldRuns: 5,
+  foldRemovals: 30,
+  stepLeaves: 1,
+  stepCount: 4
 }
 const FOLDERS = ['a/', 'a/b/', 'a-', 'c%', '\uffff/', '😀/', `${HIDDEN}v/`]
 const keyAt = (n: number) => `${FOLDERS[n % FOLDERS.length]}${n}`

@@ -71,7 +71,10 @@ async function importBucket(session: Session, url: string, target: string | unde
   out.info(`Importing s3://${bucket} from ${safe(source.endpoint ?? 'AWS')} into ${safe(name)}`)
   const { phase: _, ...result } = await client
     .importBucket(name, {
-      ...{ source, encrypt, signal, ...omitUndefined({ delete: isDeleting, verify, force }) },
+      source,
+      encrypt,
+      signal,
+      ...omitUndefined({ delete: isDeleting, verify, force }),
       onProgress: progressDisplay(out),
       onFinding: (finding) => out.result(finding, () => findingText(finding))
     })

@@ -86,8 +86,13 @@ async function run(session: Session, text: string, command: Command): Promise<nu
     throw new CairnError('LOCKED', `nodes are already running in ${home}`, { hint: 'cairn cluster stop' })
   await makeHome(home)
   const plan: NodePlan = {
-    ...{ home: homeOf(home, 1), create: { open: true, rules: RULES }, local: true, name: 'n1' },
-    ...{ listen: [listenOf(1)], capacity, config: scaledTimeouts(count) }
+    home: homeOf(home, 1),
+    create: { open: true, rules: RULES },
+    local: true,
+    name: 'n1',
+    listen: [listenOf(1)],
+    capacity,
+    config: scaledTimeouts(count)
   }
   const finished = new AbortController()
   signal.addEventListener('abort', () => finished.abort(signal.reason), { once: true })

@@ -133,8 +133,14 @@ export function openTestnet(options: TestnetOptions): Testnet {
     await Promise.race([Promise.all(all), broken.promise])
   }
   const optionsOf = (k: number): NodeOptions => ({
-    ...{ home: homeOf(home, k), join: invite, local: true, capacity },
-    ...{ listen: [listenOf(k)], bulkPort: 0, name: `n${k}`, config: scaledTimeouts(count) }
+    home: homeOf(home, k),
+    join: invite,
+    local: true,
+    capacity,
+    listen: [listenOf(k)],
+    bulkPort: 0,
+    name: `n${k}`,
+    config: scaledTimeouts(count)
   })
   return {
     up,

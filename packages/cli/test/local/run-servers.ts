@@ -42,7 +42,9 @@ async function get(url: string, options: RequestOptions = {}): Promise<[status: 
   const { protocol, host, hostname, port, pathname, search } = new URL(url)
   const to = { host: '127.0.0.1', port, path: pathname + search, agent: false }
   const request = (protocol === 'https:' ? httpsGet : httpGet)({
-    ...{ ...to, servername: /[a-z]/.test(hostname) ? hostname : '', ...options },
+    ...to,
+    servername: /[a-z]/.test(hostname) ? hostname : '',
+    ...options,
     headers: { host, ...options.headers }
   })
   const [response] = (await once(request, 'response')) as [IncomingMessage]
@@ -59,8 +61,15 @@ test('all servers use one certificate, accept the host name, and refuse plain HT
   withNode(async (node, home) => {
     const accessLog = join(home, 'access.log')
     const plan: ServersPlan = {
-      ...{ home, tls: 'self-signed', host: '0.0.0.0', hostname: ['nas.test'], port: 0 },
-      ...{ s3: true, s3Port: 0, accessLog, files: { host: '0.0.0.0', port: 0 } }
+      home,
+      tls: 'self-signed',
+      host: '0.0.0.0',
+      hostname: ['nas.test'],
+      port: 0,
+      s3: true,
+      s3Port: 0,
+      accessLog,
+      files: { host: '0.0.0.0', port: 0 }
     }
     const { api, files, s3, tls, close } = await runServers(node, plan, { out: logOf([]), onStop })
     try {

@@ -53,7 +53,10 @@ export function createFetchBlock(
     blockBytes: BLOCK_BYTES_MAX,
     bySignal: new Map(),
     backoffUntilMs: new Map(),
-    ...{ requests: 0, directRequests: 0, discoveryBatchBlocks: FIRST_BLOCKS, scheduled: false }
+    requests: 0,
+    directRequests: 0,
+    discoveryBatchBlocks: FIRST_BLOCKS,
+    scheduled: false
   }
   return (cid, { signal, ref } = {}) => {
     if (signal?.aborted) return Promise.reject(signal.reason)

@@ -102,7 +102,9 @@ export function recordBatch(table: DedupTable, stamp: BatchStamp, outcome: bigin
   const oldest = Math.max(stamp.serial - pipelined, oldestSerial(last))
   const at = (one: number) => (one === stamp.serial ? outcome : outcomeOf(last, one))
   const entry = {
-    ...{ session, serial, sequence: Math.max(table.version.sequence + 1, last?.sequence ?? 0) },
+    session,
+    serial,
+    sequence: Math.max(table.version.sequence + 1, last?.sequence ?? 0),
     outcome: at(serial) as bigint,
     earlier: Array.from({ length: serial - oldest }, (_, i) => at(serial - 1 - i))
   }

@@ -187,7 +187,11 @@ function addMirror(
   const mirror: Mirror = {
     id,
     ref,
-    ...{ lagMs, leaseMs, leasedUntilMs, generation, complete },
+    lagMs,
+    leaseMs,
+    leasedUntilMs,
+    generation,
+    complete,
     ...state,
     ...polling,
     ...retry,

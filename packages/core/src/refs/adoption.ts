@@ -78,8 +78,11 @@ export function advanceAdoption(refs: Refs, context: RefContext, directory: Name
   const awaited = [...new Set(sources.flat())].filter((peer) => !isPulled(peer) && isReachablePeer(peer))
   return awaited.flatMap((to) => {
     const pull: Pull = adoption.pulls.get(to) ?? {
-      ...{ token: refs.nextToken++, after: undefined, missing: [] },
-      ...{ isFullyListed: false, retryAtMs: nowMs }
+      token: refs.nextToken++,
+      after: undefined,
+      missing: [],
+      isFullyListed: false,
+      retryAtMs: nowMs
     }
     adoption.pulls.set(to, pull)
     if (nowMs < pull.retryAtMs) return []

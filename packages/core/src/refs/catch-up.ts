@@ -173,7 +173,10 @@ function advanceCopy(
   const previous = finished.get(peer)
   if (previous !== undefined && previous.abstained !== 'all' && previous.abstained.size === 0) return []
   const copy: PeerCopy = running.get(peer) ?? {
-    ...{ token: TOKEN_OFFSET + refs.nextToken++, after: undefined, wanted: new Set(), abstained: new Set() },
+    token: TOKEN_OFFSET + refs.nextToken++,
+    after: undefined,
+    wanted: new Set(),
+    abstained: new Set(),
     againAtMs: previous === undefined ? 0 : context.nowMs + RECOPY_MS
   }
   running.set(peer, copy)

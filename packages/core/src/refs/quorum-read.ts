@@ -117,14 +117,12 @@ function startQuorumRead(
   const { entry } = knownRef(refs.table, options.id) ?? {}
   const pending: QuorumRead = {
     known: entry?.best && { entry, digest: entryDigest(entry, refs.table.crypto.sha256) },
-    ...{
-      ...options,
-      ...times,
-      requestedAt: new Map(),
-      responders: new Set(),
-      abstained: new Set(),
-      own: 'checking'
-    },
+    ...options,
+    ...times,
+    requestedAt: new Map(),
+    responders: new Set(),
+    abstained: new Set(),
+    own: 'checking',
     isLearner: isLearner(refs, context, options.id) || refs.table.stored.has(options.id)
   }
   if (refs.reads.size >= READS_MAX) return readResult(refs, context, pending, false)

@@ -150,7 +150,9 @@ function lookupReply(
   const isSame = directoryRecord(refs.table)?.hash === under
   return {
     type: 'ref-lookup-reply',
-    ...{ token: isEligible ? token : token + ABSTAINED, id, under },
+    token: isEligible ? token : token + ABSTAINED,
+    id,
+    under,
     directory: isSame ? NO_ENTRY : directoryBytes(refs, directory),
     entry: entry === undefined ? NO_ENTRY : writeEntry(entry, ENTRY_BYTES_MAX - DIRECTORY_BYTES_MAX)
   }

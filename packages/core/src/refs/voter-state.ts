@@ -108,11 +108,20 @@ export function createVoterState(
   const lineage =
     from && from.offset < from.bytes.length ? decode(lineageCodec, from.bytes.subarray(from.offset)) : ''
   return {
-    ...{ start, lineage, isBehind: isBehind || hasLostState },
+    start,
+    lineage,
+    isBehind: isBehind || hasLostState,
     history: withMark(history, { start, count: Math.max(boot, (history.at(-1)?.count ?? 0) + 1) }),
     marks: new Map(marks.map(({ peer, mark }) => [peer, mark])),
-    ...{ announcement: undefined, saveAtMs: nowMs, isSaving: false, hasVoted: false, markAtMs: nowMs },
-    ...{ witnesses: new Map(), announceAtMs: nowMs, view: -1, catchUp: undefined }
+    announcement: undefined,
+    saveAtMs: nowMs,
+    isSaving: false,
+    hasVoted: false,
+    markAtMs: nowMs,
+    witnesses: new Map(),
+    announceAtMs: nowMs,
+    view: -1,
+    catchUp: undefined
   }
 }
 

@@ -47,7 +47,8 @@ function asking(offered = false) {
   requestListings(contextOf(listings), other, NOW)
   const peerOf = () => other
   return {
-    ...{ listings, other },
+    listings,
+    other,
     receive: (statement: Page, nowMs = 0) =>
       onListing(listings, other, { type: 'listing', pages: [statement] }, nowMs),
     lookedUp: (found: [BlockKey, string][], nowMs = 0) => {
@@ -252,7 +253,10 @@ listing('a page lists only the requested N, but its cursor covers every N', () =
 listing('packs pages into messages and omits those beyond the key limit', () => {
   const listings = createListings()
   const slots = Array.from({ length: 256 }, (_, slot) => ({
-    ...{ slot, replicas: 3, after: undefined, have: undefined }
+    slot,
+    replicas: 3,
+    after: undefined,
+    have: undefined
   }))
   serveList(listings, createLocalSummaries(), peer(1), { type: 'list', nonce: 0, slots })
   const lists = slots.map(({ slot }) => [{ ...entry(1, slot), replicas: 3 }])

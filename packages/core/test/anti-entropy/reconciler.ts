@@ -335,7 +335,12 @@ comparing('ignores duplicate replies, so a peer cannot amplify a request', () =>
   assert.is(report(first(two), 1, marks).length, 0)
   report(first(two), 1, { type: 'compare', round: 77, root: 'ab'.repeat(16), known: undefined })
   const slots: CompareMessage = {
-    ...{ type: 'slots', round: 77, spans: [], summaries: [], answer: true, complete: false }
+    type: 'slots',
+    round: 77,
+    spans: [],
+    summaries: [],
+    answer: true,
+    complete: false
   }
   const parts: CompareMessage = { type: 'parts', round: 77, from: 0, groups: [] }
   assert.is(report(first(two), 1, slots).length, 0, 'not yet')

@@ -23,7 +23,10 @@ const nonce = new Uint8Array(16).fill(3)
 const hold = { network: NETWORK, holder: peer(1), auditor: peer(0), runId: 9, upMs: 1_000, keys: [KEY] }
 const digest = new Uint8Array(32).fill(5)
 const proof = {
-  ...{ network: NETWORK, holder: peer(1), auditor: peer(0), nonce },
+  network: NETWORK,
+  holder: peer(1),
+  auditor: peer(0),
+  nonce,
   items: [
     { key: KEY, offset: 4, length: 8, digest },
     { key: keyIn(8), offset: 0, length: 1, digest: undefined }

@@ -60,7 +60,14 @@ codec('encodings match the test vectors', () => {
 
 codec('values round-trip', () => {
   const all = struct({
-    ...{ a: u8, b: u16, c: u32, d: varint, e: bool, f: bytes(64), g: text(256), h: list(varint, 32) },
+    a: u8,
+    b: u16,
+    c: u32,
+    d: varint,
+    e: bool,
+    f: bytes(64),
+    g: text(256),
+    h: list(varint, 32),
     i: optional(hex(4))
   })
   const value = fc.record(

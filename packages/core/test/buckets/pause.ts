@@ -26,7 +26,10 @@ function node() {
     return suspend<void>((_, reject) => void inFlight.push(reject))
   }
   return {
-    ...{ timers, events, inFlight, resume: pauses.resume },
+    timers,
+    events,
+    inFlight,
+    resume: pauses.resume,
     commit: (name: string) =>
       start(
         pauses.run(name, () => work(name)),

@@ -21,8 +21,11 @@ const round = suite('round')
 round('blocks that other holders should query do not starve ours', () => {
   const requested: RoundState['queried'] = new Map()
   const state: RoundState = {
-    ...{ self: peer(0), config: { ...CONFIG, collectGraceMs: 0 }, sweep: createSweep() },
-    ...{ queried: requested, isStuck: false }
+    self: peer(0),
+    config: { ...CONFIG, collectGraceMs: 0 },
+    sweep: createSweep(),
+    queried: requested,
+    isStuck: false
   }
   const before = Array.from({ length: 3 * LIMITS.collectAsked }, (_, i) => keyIn(theirs as number, i))
   const last = keyIn(ours as number)

@@ -197,7 +197,12 @@ safety('at-risk placement groups are listed, including those with surplus replic
 
 safety('tallies add up field by field and survive the wire', () => {
   const one: Tally = {
-    ...{ blocks: 5, bytes: 50, wanted: 1, unconfirmed: { blocks: 2, bytes: 20 }, rate: 9, waitMs: 7 },
+    blocks: 5,
+    bytes: 50,
+    wanted: 1,
+    unconfirmed: { blocks: 2, bytes: 20 },
+    rate: 9,
+    waitMs: 7,
     short: [{ copies: 2, blocks: 1, bytes: 10 }],
     enough: [{ copies: 32, blocks: 4, bytes: 40 }]
   }

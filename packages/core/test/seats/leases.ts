@@ -116,7 +116,9 @@ function holder() {
   const [self, ...others] = actingHolders(holders, slot, 3) as [PeerId, PeerId, PeerId]
   const leaseExpiry = createLeaseExpiry(RULES, 0)
   const context: ExpiryContext = {
-    ...{ self, holders, sha256 },
+    self,
+    holders,
+    sha256,
     isOnline: (id) => holders.standing.has(id),
     knownSinceMs: () => 0,
     others: () => others,

@@ -26,7 +26,11 @@ export function script(count = 6, config = CONFIG) {
     for (const action of actions) action.type === 'fetch-blocks' ? sent.push(action) : others.push(action)
   }
   return {
-    ...{ holders, fetches, sent, others, take },
+    holders,
+    fetches,
+    sent,
+    others,
+    take,
     read: (key: BlockKey, nowMs = 0) =>
       want(fetches, { key, purpose: 'read', replicas: 3, notBeforeMs: nowMs }, nowMs),
     repair(key: BlockKey, source: number, nowMs = 0, size?: number) {

@@ -13,29 +13,23 @@ import { keyIn, peer } from '../support/data.ts'
 
 function wantOf(i: number, notBeforeMs: number): Want {
   return {
-    ...{
-      key: keyIn(i),
-      read: false,
-      repair: true,
-      replicas: 3,
-      size: 1,
-      sources: new Set([peer(1)]),
-      sinceMs: 0
-    },
-    ...{
-      reportedBy: undefined,
-      requestedFrom: new Set([peer(1)]),
-      pending: new Map(),
-      tried: [],
-      notBeforeMs
-    },
-    ...{
-      resting: false,
-      deadlineMs: Number.POSITIVE_INFINITY,
-      attempts: 0,
-      rank: undefined,
-      dueMs: undefined
-    }
+    key: keyIn(i),
+    read: false,
+    repair: true,
+    replicas: 3,
+    size: 1,
+    sources: new Set([peer(1)]),
+    sinceMs: 0,
+    reportedBy: undefined,
+    requestedFrom: new Set([peer(1)]),
+    pending: new Map(),
+    tried: [],
+    notBeforeMs,
+    resting: false,
+    deadlineMs: Number.POSITIVE_INFINITY,
+    attempts: 0,
+    rank: undefined,
+    dueMs: undefined
   }
 }
 

@@ -36,7 +36,11 @@ function script(
   }
   take(startPut(writes, holders, { put: 1, ack, minimum, entries: [{ key, replicas: 3, bytes }] }, 0))
   return {
-    ...{ holders, writes, key, sent, ends },
+    holders,
+    writes,
+    key,
+    sent,
+    ends,
     order: writeOrder(holders, slotOf(key), 3),
     answer(to: number, outcome: SendOutcome, nowMs = 1) {
       const { transfer } = sent[to] as Send

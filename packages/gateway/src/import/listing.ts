@@ -82,7 +82,10 @@ function versionOf(entry: XmlElement, decode: (text: string) => string): SourceV
   if (key === '' || Number.isNaN(modifiedMs) || !Number.isSafeInteger(size))
     throw badListing(`the entry ${JSON.stringify(key)} lacks its key, time or size`)
   return {
-    ...{ key, isDeleteMarker, size, modifiedMs: Math.max(0, modifiedMs) },
+    key,
+    isDeleteMarker,
+    size,
+    modifiedMs: Math.max(0, modifiedMs),
     versionId: entry.name === 'Contents' ? undefined : field('VersionId') || 'null',
     isLatest: field('IsLatest') !== 'false',
     etag: isDeleteMarker ? '' : unquoted(field('ETag')),

@@ -43,8 +43,14 @@ export interface ImportOptions {
 export async function importBucket(request: ImportRequest, options: ImportOptions): Promise<ImportProgress> {
   const progress: ImportProgress = {
     phase: 'waiting',
-    ...{ listed: 0, listedBytes: 0, finishedBytes: 0, receivedBytes: 0 },
-    ...{ copied: 0, updated: 0, unchanged: 0, failed: 0 },
+    listed: 0,
+    listedBytes: 0,
+    finishedBytes: 0,
+    receivedBytes: 0,
+    copied: 0,
+    updated: 0,
+    unchanged: 0,
+    failed: 0,
     findings: { omitted: 0, mismatch: 0, stale: 0, deleted: 0, notice: 0 }
   }
   const timer = setInterval(options.onProgress, PROGRESS_MS, progress)
@@ -78,7 +84,14 @@ async function run(request: ImportRequest, options: ImportOptions, progress: Imp
     progress.phase = 'listing'
     const protection = await readProtection({ connection, report })
     const job: Job = {
-      ...{ files, buckets, bucket, connection, pageEntries, signal, progress, report },
+      files,
+      buckets,
+      bucket,
+      connection,
+      pageEntries,
+      signal,
+      progress,
+      report,
       sourceBucket: request.source.bucket,
       isVersioned: protection.versioning !== undefined,
       hasObjectLock: protection.objectLock !== undefined,

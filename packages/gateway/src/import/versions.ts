@@ -133,8 +133,12 @@ async function copyObject(
     const { retention, headers: acl, ...others } = differences(attributes, {})
     const { headers, ...metadata } = metadataOf(content.headers)
     const object = {
-      ...{ ...metadata, ...others, ...(typeof retention === 'object' && { retention }) },
-      ...{ cid: file.cid, size: file.size, modifiedMs: version.modifiedMs },
+      ...metadata,
+      ...others,
+      ...(typeof retention === 'object' && { retention }),
+      cid: file.cid,
+      size: file.size,
+      modifiedMs: version.modifiedMs,
       etag: hasMd5Etag ? version.etag : Buffer.from(file.md5).toString('hex'),
       headers: { ...headers, ...acl, ...integrityHeaders(content), [IMPORT_HEADER]: change.newVersionId }
     }

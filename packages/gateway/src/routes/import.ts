@@ -35,14 +35,22 @@ const request = z.strictObject({
 const finding = shapeOf<ImportFinding>()(
   z.object({
     kind: z.enum(['omitted', 'mismatch', 'stale', 'deleted', 'notice']),
-    ...{ key: text.exactOptional(), versionId: text.exactOptional(), message: text }
+    key: text.exactOptional(),
+    versionId: text.exactOptional(),
+    message: text
   })
 )
 const progress = shapeOf<ImportProgress>()(
   z.object({
     phase: z.enum(['waiting', 'listing', 'copying', 'comparing']),
-    ...{ listed: number, listedBytes: number, finishedBytes: number, receivedBytes: number },
-    ...{ copied: number, updated: number, unchanged: number, failed: number },
+    listed: number,
+    listedBytes: number,
+    finishedBytes: number,
+    receivedBytes: number,
+    copied: number,
+    updated: number,
+    unchanged: number,
+    failed: number,
     findings: z.object({ omitted: number, mismatch: number, stale: number, deleted: number, notice: number })
   })
 )

@@ -43,8 +43,12 @@ const EVENT_STREAMS_MAX = 64
 const event = shapeOf<NodeEvent>()(
   z.discriminatedUnion('type', [
     z.object({
-      ...{ type: z.literal('member'), peer, name: text, state: memberState },
-      ...{ was: memberState.optional(), atMs }
+      type: z.literal('member'),
+      peer,
+      name: text,
+      state: memberState,
+      was: memberState.optional(),
+      atMs
     }),
     z.object({ type: z.literal('repair'), blocks: number, bytes: number, left: number, atMs }),
     z.object({ type: z.literal('safe'), ...forecast }),
@@ -52,8 +56,13 @@ const event = shapeOf<NodeEvent>()(
     z.object({ type: z.literal('fault'), peer, name: text, kind: faultKind, cid, by: peer, atMs }),
     z.object({ type: z.literal('pin'), root: cid, removed: flag, atMs }),
     z.object({
-      ...{ type: z.literal('ref'), owner: peer, name: text, sequence: number },
-      ...{ root: cid.optional(), forks: number, atMs }
+      type: z.literal('ref'),
+      owner: peer,
+      name: text,
+      sequence: number,
+      root: cid.optional(),
+      forks: number,
+      atMs
     }),
     z.object({
       type: z.literal('log'),
@@ -76,8 +85,14 @@ const proof = shapeOf<ProofResult>()(
     byProofs: z.array(number),
     holders: z.array(
       z.object({
-        ...{ peer, name: text, state: memberState, asked: number, proven: number },
-        ...{ absent: number, wrong: number, silent: number }
+        peer,
+        name: text,
+        state: memberState,
+        asked: number,
+        proven: number,
+        absent: number,
+        wrong: number,
+        silent: number
       })
     )
   })
@@ -96,11 +111,18 @@ const problems = { missing: number, unclaimed: number, leaked: number }
 const fsckReport = shapeOf<FsckReport>()(
   z.object({
     verdict: z.enum(['consistent', 'inconsistent', 'incomplete']),
-    ...{ names: number, blocks: number, ...problems, repaired: number },
-    ...{ pending: number, changed: number, unverified: number },
+    names: number,
+    blocks: number,
+    ...problems,
+    repaired: number,
+    pending: number,
+    changed: number,
+    unverified: number,
     problems: z.array(
       z.object({
-        ...{ owner: peer.optional(), name: text.optional(), ...problems },
+        owner: peer.optional(),
+        name: text.optional(),
+        ...problems,
         examples: z.array(z.object({ problem: z.enum(['missing', 'unclaimed', 'leaked']), cid }))
       })
     ),

@@ -78,7 +78,11 @@ export interface KeyRingOptions extends CredentialStoreOptions {
 export function keyRingOf(node: CairnNode): KeyRing {
   const { files, buckets, seal, unseal, ownerSealers } = node
   return createKeyRing({
-    ...{ files, buckets, seal, open: unseal, ownerSealers },
+    files,
+    buckets,
+    seal,
+    open: unseal,
+    ownerSealers,
     clock: node.clock,
     hasOtherReaders: () => hasOneOwner(node.network) && node.peers().length > 1,
     isInMajority: () => isInMajority(node.peers())

@@ -92,8 +92,10 @@ export async function storeBody(request: S3Request, body: Body): Promise<StoredF
   const { s3 } = request
   const inline = (body.length ?? 0) <= INLINE_FILE_BYTES_MAX
   const storing = s3.files.put(body.bytes, {
-    ...{ inline, onChunk: body.add },
-    ...{ carried: inline, beside: body.add }, // for a program's own `Files` with the names of 0.3.0
+    inline,
+    onChunk: body.add,
+    carried: inline,
+    beside: body.add, // for a program's own `Files` with the names of 0.3.0
     ...(await putOptionsOf(request))
   })
   const file = await storing.catch((error) => {

@@ -16,7 +16,9 @@ export function serveS3OfNode(node: CairnNode, options: S3OfNodeOptions = {}): P
     ready: createReadiness(node),
     clock: node.clock,
     ...options,
-    ...{ files, buckets, keys: keyRingOf(node) },
+    files,
+    buckets,
+    keys: keyRingOf(node),
     onRequest(record) {
       countRequest(node, record)
       if (record.accessKeyId !== undefined) node.credentials.recordUse(record.accessKeyId)

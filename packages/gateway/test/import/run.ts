@@ -53,15 +53,22 @@ function withPair(work: (pair: Pair) => Promise<void>): () => Promise<void> {
     await once(proxy, 'listening')
     const endpoint = `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`
     const pair: Pair = {
-      ...{ source, target, requests: [] },
+      source,
+      target,
+      requests: [],
       direct: { bucket: Bucket, endpoint: source.serving.url, accessKeyId: KEY, secretAccessKey: SECRET },
       async run({ signal = new AbortController().signal, ...options } = {}) {
         const findings: ImportFinding[] = []
         const { copied, updated, unchanged, failed } = await importBucket(
           { source: { ...pair.direct, endpoint }, ...options },
           {
-            ...{ files: target.files, buckets: target.buckets, bucket: Bucket, signal },
-            ...{ pageEntries: 3, retryMs: 0, onProgress() {} },
+            files: target.files,
+            buckets: target.buckets,
+            bucket: Bucket,
+            signal,
+            pageEntries: 3,
+            retryMs: 0,
+            onProgress() {},
             onFinding: async (finding) => void findings.push(finding)
           }
         )
@@ -141,13 +148,24 @@ test(
     await s3.deleteObject({ Bucket, Key: 'gone' })
     await putParts(s3, 'parts', [5 * MIB + 1, 5 * MIB, 7])
     await s3.putObject({
-      ...{ Bucket, Key: 'rich', Body: 'not gzip', ContentType: 'a/b', ContentEncoding: 'gzip' },
-      ...{ Metadata: { who: 'me' }, Tagging: 'a=1&b=2', ACL: 'public-read', ObjectLockLegalHoldStatus: 'ON' },
-      ...{ ObjectLockMode: 'GOVERNANCE', ObjectLockRetainUntilDate: new Date(Date.now() + DAY_MS) }
+      Bucket,
+      Key: 'rich',
+      Body: 'not gzip',
+      ContentType: 'a/b',
+      ContentEncoding: 'gzip',
+      Metadata: { who: 'me' },
+      Tagging: 'a=1&b=2',
+      ACL: 'public-read',
+      ObjectLockLegalHoldStatus: 'ON',
+      ObjectLockMode: 'GOVERNANCE',
+      ObjectLockRetainUntilDate: new Date(Date.now() + DAY_MS)
     })
     const policy = policyOf({ Action: 's3:GetObject', Resource: `arn:aws:s3:::${Bucket}/folder/*` })
     await pair.source.buckets.updateSettings(Bucket, (current) => ({
-      ...{ ...current, policy, tags: { team: 'blue' }, cors: [{ origins: ['*'], methods: ['GET'] }] },
+      ...current,
+      policy,
+      tags: { team: 'blue' },
+      cors: [{ origins: ['*'], methods: ['GET'] }],
       lifecycle: [{ id: 'old', enabled: true, prefix: 'tmp/', expireDays: 30 }],
       objectLock: { defaultRetention: { mode: 'governance', days: 1 } }
     }))

@@ -274,14 +274,29 @@ export function loneNode({
     forget: async () => Promise.reject(new CairnError('NOT_FOUND', 'there is no other member')),
     stored: usage,
     flow: () => ({
-      ...{ puttingBytes: 0, receivingBytes: 0, readingBytes: 0, servedBytes: 0, pushedBytes: 0 },
-      ...{ receivedBytes: 0, fetchedBytes: 0, transfers: 0, repaired: { blocks: 0, bytes: 0 } },
+      puttingBytes: 0,
+      receivingBytes: 0,
+      readingBytes: 0,
+      servedBytes: 0,
+      pushedBytes: 0,
+      receivedBytes: 0,
+      fetchedBytes: 0,
+      transfers: 0,
+      repaired: { blocks: 0, bytes: 0 },
       asked: { first: 0, hedged: 0, again: 0 }
     }),
     counters: () => ({
-      ...{ blocksRead: 1, indexRowsRead: 2, indexRowsWritten: 3, bytesAppended: 4, messagesSent: 5 },
-      ...{ syncs: 10, requestsSent: 11 },
-      ...{ messageBytesSent: 6, periodicMessagesSent: 7, signaturesMade: 8, signaturesVerified: 9 },
+      blocksRead: 1,
+      indexRowsRead: 2,
+      indexRowsWritten: 3,
+      bytesAppended: 4,
+      messagesSent: 5,
+      syncs: 10,
+      requestsSent: 11,
+      messageBytesSent: 6,
+      periodicMessagesSent: 7,
+      signaturesMade: 8,
+      signaturesVerified: 9,
       punchesSucceeded: 12,
       punchesFailed: 13,
       punchesImpossible: 14
@@ -294,8 +309,18 @@ export function loneNode({
     },
     gc: async () => ({ blocks: 0, bytes: 0, collected: 0 }),
     fsck: async () => ({
-      ...{ verdict: 'consistent', names: 0, changed: 0, blocks: 0, problems: [], obstacles: [] },
-      ...{ missing: 0, unclaimed: 0, leaked: 0, repaired: 0, pending: 0, unverified: 0 }
+      verdict: 'consistent',
+      names: 0,
+      changed: 0,
+      blocks: 0,
+      problems: [],
+      obstacles: [],
+      missing: 0,
+      unclaimed: 0,
+      leaked: 0,
+      repaired: 0,
+      pending: 0,
+      unverified: 0
     }),
     async scrubNetwork(options = {}) {
       const sum = await lone.scrub(options)

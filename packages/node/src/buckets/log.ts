@@ -56,8 +56,14 @@ export function createNodeBucketLog(shell: LogDeps, parts: LogParts): NodeBucket
   const { payloads } = parts
   const view = logView(core, claimer.id, monotonicMs)
   const log = createBucketLog<RefRecordView, Request, Update, Changes>({
-    ...{ runtime, traits: REQUEST_TRAITS, changes: CHANGE_TRAITS, limits: LOG_LIMITS },
-    ...{ view, register: parts.register, prepare: parts.prepare, storage: createLogStorage(shell) },
+    runtime,
+    traits: REQUEST_TRAITS,
+    changes: CHANGE_TRAITS,
+    limits: LOG_LIMITS,
+    view,
+    register: parts.register,
+    prepare: parts.prepare,
+    storage: createLogStorage(shell),
     known: (name) => (claimer.shared ? refs.local({ owner: claimer.id, name }) : undefined),
     holdersOf: (changes) => [...new Set(changes.flatMap((change) => holdersOf(shell, change)))],
     horizonOf: collectionHorizon,

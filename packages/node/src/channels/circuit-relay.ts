@@ -34,7 +34,11 @@ function isolate(components: RelayComponents, overrides: Partial<Record<keyof Re
   const handler = Promise.withResolvers<StreamHandler>()
   const ignore = () => undefined
   const isolated = {
-    ...{ peerId, privateKey, peerStore, logger, upgrader },
+    peerId,
+    privateKey,
+    peerStore,
+    logger,
+    upgrader,
     events: new EventTarget(),
     connectionGater: {},
     // Relays are advertised by gossip.
@@ -42,7 +46,8 @@ function isolate(components: RelayComponents, overrides: Partial<Record<keyof Re
     transportManager: { listen: ignore },
     registrar: {
       handle: (_protocol: string, registered: StreamHandler) => handler.resolve(registered),
-      ...{ unhandle: ignore, register: ignore }
+      unhandle: ignore,
+      register: ignore
     },
     ...overrides
   }

@@ -115,18 +115,24 @@ const message = union(
     working: struct({ id: varint })
   },
   {
-    ...{ push: 1, answer: 2, want: 3, blocks: 4, credit: 5, cancel: 6, failed: 7, ask: 8, pull: 9 },
-    ...{
-      compressed: 10,
-      call: 11,
-      reply: 12,
-      open: 13,
-      report: 14,
-      forward: 15,
-      'urgent-pull': 16,
-      working: 17,
-      'small-want': 18
-    }
+    push: 1,
+    answer: 2,
+    want: 3,
+    blocks: 4,
+    credit: 5,
+    cancel: 6,
+    failed: 7,
+    ask: 8,
+    pull: 9,
+    compressed: 10,
+    call: 11,
+    reply: 12,
+    open: 13,
+    report: 14,
+    forward: 15,
+    'urgent-pull': 16,
+    working: 17,
+    'small-want': 18
   }
 )
 type Header = Decoded<typeof message>

@@ -51,7 +51,10 @@ const handshake: typeof defaultCrypto = {
 export function withCachedSignature(key: Ed25519PrivateKey): Ed25519PrivateKey {
   let last: { bytes: Uint8Array; signature: ReturnType<Ed25519PrivateKey['sign']> } | undefined
   return {
-    ...{ type: key.type, raw: key.raw, publicKey: key.publicKey, equals: (other) => key.equals(other) },
+    type: key.type,
+    raw: key.raw,
+    publicKey: key.publicKey,
+    equals: (other) => key.equals(other),
     sign(data) {
       const bytes = data.subarray()
       if (last !== undefined && Buffer.compare(last.bytes, bytes) === 0) return last.signature

@@ -80,7 +80,11 @@ export function openReferenceIndexes(
   const directory = join(home, 'references')
   let listed: Set<string> | undefined
   const state: Indexes = {
-    ...{ shell, directory, limits, openTable, open: new Map() },
+    shell,
+    directory,
+    limits,
+    openTable,
+    open: new Map(),
     cached: createLru({ max: limits.cachedEntries, weigh: (index) => 1 + index.size() }),
     async stored() {
       if (listed !== undefined) return listed

@@ -54,8 +54,11 @@ async function scrub(
   const missing = [...damaged]
   let besides = 0
   const result = (): ScrubResult => ({
-    ...{ blocks, bytes },
-    ...{ damaged: damaged.size, refetched: damaged.size - missing.length - besides, besides }
+    blocks,
+    bytes,
+    damaged: damaged.size,
+    refetched: damaged.size - missing.length - besides,
+    besides
   })
   for (let waitedMs = 0; missing.length > 0 && waitedMs < STALL_MS; waitedMs += POLL_MS) {
     await wait(POLL_MS, undefined, signal === undefined ? {} : { signal }).catch(() => undefined)

@@ -77,7 +77,10 @@ export async function loadRefDirectory(directory: string, { network, crypto, log
   if (replayed.blocks.length + replayed.logs.length === 0) await removeJournals(directory)
   for (const name of names) if (LEFTOVER_FILE.test(name)) await rm(join(directory, name), { force: true })
   const options: RefOptions = {
-    ...{ network, boot, start: randomBytes(START_BYTES).toString('hex'), lost },
+    network,
+    boot,
+    start: randomBytes(START_BYTES).toString('hex'),
+    lost,
     voter: voter === 'damaged' ? undefined : voter,
     restored: damage !== undefined || names.includes(RESTORED_FILE) ? boot : undefined,
     states: [...new Map([...files, ...merged]).values()],

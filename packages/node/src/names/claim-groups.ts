@@ -93,8 +93,12 @@ async function update(
     [RESOLVED_FORKS]: ref?.metadata[RESOLVED_FORKS]
   })
   const request = {
-    ...{ root: index?.root, replicas: joiners[0]?.replicas, keep: 0, lifetimeMs: 0 },
-    ...{ ifSequence: ref?.sequence ?? 0, settle: true },
+    root: index?.root,
+    replicas: joiners[0]?.replicas,
+    keep: 0,
+    lifetimeMs: 0,
+    ifSequence: ref?.sequence ?? 0,
+    settle: true,
     metadata: forks.length === 0 ? inherited : resolvingForks(inherited, forks)
   }
   // An update that only drops entries frees space, so it may use the reserve of a full cluster.

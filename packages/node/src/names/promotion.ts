@@ -131,8 +131,12 @@ function written({ owner, name, epoch, sequence, record, behind }: Promoted) {
   const { beyond, ...numbers } = behind
   const named = beyond.slice(-BEYOND_NAMED_MAX).map((past) => `${past.sequence} ${past.root ?? 'removed'}`)
   const entries = {
-    ...{ owner, name, at: `${epoch}.${sequence}`, record },
-    ...{ behind: JSON.stringify(numbers), beyond: named.join(', ') }
+    owner,
+    name,
+    at: `${epoch}.${sequence}`,
+    record,
+    behind: JSON.stringify(numbers),
+    beyond: named.join(', ')
   }
   return Object.entries(entries).map(([key, value]) => ({ key: `${LINEAGE_PREFIX}${key}`, value }))
 }

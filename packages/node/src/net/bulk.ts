@@ -103,7 +103,10 @@ export function createBulk(options: LaneOptions & { isConstrained(peer: PeerId):
         signal
       )
       const push = {
-        ...{ unsigned, isSmall, onAnswer, forwarder: lane.isReported ? forwarder : undefined },
+        unsigned,
+        isSmall,
+        onAnswer,
+        forwarder: lane.isReported ? forwarder : undefined,
         onProgress: () => onProgress?.(sumOf(frames, 'writtenBytes'))
       }
       const pushing = runConcurrently([lane.channel.gone, signal], async (start, signal) => {

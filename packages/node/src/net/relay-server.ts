@@ -69,7 +69,9 @@ export function createRelayServer(options: RelayServerOptions): RelayServer {
     async serve(stream, connection) {
       checkLimit(state) // before the circuit exists, so that it is not among those that are closed
       server ??= startHopServer(options.components, {
-        ...{ reservationsMax: RESERVATIONS_MAX, reservationMs: RESERVATION_MS, requestMs: REQUEST_MS },
+        reservationsMax: RESERVATIONS_MAX,
+        reservationMs: RESERVATION_MS,
+        requestMs: REQUEST_MS,
         connectionTo: (peer) =>
           state.queues.size < 2 * CIRCUITS_MAX ? options.connectionTo(peer as PeerId) : undefined,
         onStream: (one, to) => scheduleWrites(state, one, to as PeerId),

@@ -101,7 +101,13 @@ function createComponents(
   const relayClient = createRelayClient(components, (options.timeoutFactor ?? 1) * DIAL_MS)
   const relayRefusal: RelayRefusal = createRelayRefusal((...request) => rpc.ask(...request))
   const links = createLinks({
-    ...{ libp2p, self: id, credentials, privateAdmission, gate, relayClient, routesTo: options.routesTo },
+    libp2p,
+    self: id,
+    credentials,
+    privateAdmission,
+    gate,
+    relayClient,
+    routesTo: options.routesTo,
     dial: libp2p.services.dialling.dial,
     dialFromPort: libp2p.services.punching.dialFromPort,
     observers: options.observers,
@@ -165,13 +171,11 @@ function createComponents(
     }
   }
   const tls = createTlsChannels({
-    ...{
-      gate,
-      connection,
-      isHidden: links.isHidden,
-      isBehindNat: options.isBehindNat,
-      stallMs: stallMs.bulk
-    },
+    gate,
+    connection,
+    isHidden: links.isHidden,
+    isBehindNat: options.isBehindNat,
+    stallMs: stallMs.bulk,
     rttMs: (peer) => (links.isLocal(peer) ? 0 : links.rttMs(peer)),
     serve: (peer, channel) => serveUntilEnd(peer, channel, serve.bulk, on)
   })
@@ -321,17 +325,19 @@ function transportOf(
   } = links
   const usesDiscovery = () => mdns === true || (credentials.open === false && isOnLan(listen))
   return {
-    ...{ id, uplink, notes, addresses, usesDiscovery },
-    ...{
-      dial,
-      setAddresses,
-      connectedPeers,
-      rttMs,
-      hostOf,
-      probeAddresses: reach,
-      probePort: reaches,
-      canDial
-    },
+    id,
+    uplink,
+    notes,
+    addresses,
+    usesDiscovery,
+    dial,
+    setAddresses,
+    connectedPeers,
+    rttMs,
+    hostOf,
+    probeAddresses: reach,
+    probePort: reaches,
+    canDial,
     observeHost: links.observeHost,
     reserve: links.reserve,
     improvePath: links.improvePath,

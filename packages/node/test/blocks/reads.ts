@@ -174,10 +174,15 @@ reads(
     const reported: CoreEvent[] = []
     const shell = {
       network: { id: change.network },
-      ...{ store, crypto, id, trusted: trustedHeaders(10) },
+      store,
+      crypto,
+      id,
+      trusted: trustedHeaders(10),
       dispatch: (event: CoreEvent) => void reported.push(event),
       during: <T>(work: Promise<T>) => work,
-      ...{ changed() {}, log() {}, nameOf: (peer: PeerId) => peer },
+      changed() {},
+      log() {},
+      nameOf: (peer: PeerId) => peer,
       events: { emit() {} },
       core: { fetches: { wants: { byKey: new Map() } } },
       transport: {

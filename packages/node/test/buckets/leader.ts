@@ -71,26 +71,25 @@ function cluster() {
       return world.link(i, to, async () => rpcHandlers[to]?.get(subject)?.(id, content))
     }
     const shell = {
-      ...{
-        id,
-        claimer: { id: 'shared', shared: true },
-        core: {
-          refs: { table: { ...table, self: id, crypto: { sha256 } }, voter: { witnesses: new Map() } },
-          holders,
-          config: { collectGraceMs: 0 }
-        }
+      id,
+      claimer: { id: 'shared', shared: true },
+      core: {
+        refs: { table: { ...table, self: id, crypto: { sha256 } }, voter: { witnesses: new Map() } },
+        holders,
+        config: { collectGraceMs: 0 }
       },
-      ...{ rpcHandlers: rpcHandlers[i], usable() {}, reads: { get }, secrets: async () => [] },
-      ...{
-        refs: {
-          get: async () => ref,
-          set,
-          local: () => ref,
-          logs: NO_LOGS,
-          pauses: createCommitPauses(systemRuntime)
-        },
-        transport: { call: ask }
-      }
+      rpcHandlers: rpcHandlers[i],
+      usable() {},
+      reads: { get },
+      secrets: async () => [],
+      refs: {
+        get: async () => ref,
+        set,
+        local: () => ref,
+        logs: NO_LOGS,
+        pauses: createCommitPauses(systemRuntime)
+      },
+      transport: { call: ask }
     } as unknown as Shell
     return createCommitter(shell, {
       trees: createBucketTrees(shell),

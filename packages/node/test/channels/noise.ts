@@ -13,7 +13,9 @@ async function encrypter(make = lowCopyNoise()) {
   const privateKey = await generateKeyPair('Ed25519')
   const silent = Object.assign(() => {}, { enabled: false, error() {}, trace() {}, newScope: () => silent })
   const components = {
-    ...{ privateKey, peerId: peerIdFromPrivateKey(privateKey), logger: { forComponent: () => silent } },
+    privateKey,
+    peerId: peerIdFromPrivateKey(privateKey),
+    logger: { forComponent: () => silent },
     upgrader: { getStreamMuxers: () => new Map() }
   }
   return make(components as unknown as Components)

@@ -48,7 +48,10 @@ async function openHome(use: Use) {
   let indexes = open()
   use({ [Symbol.asyncDispose]: () => indexes.close() })
   return {
-    ...{ path, warnings, disk, indexes: () => indexes },
+    path,
+    warnings,
+    disk,
+    indexes: () => indexes,
     table: join(path, 'references', ID),
     tables: async () => (await readdir(path, { recursive: true })).filter((name) => name.endsWith(ID)).length,
     async restart() {

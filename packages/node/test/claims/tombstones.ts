@@ -41,7 +41,10 @@ function shellOf(
   const sha256 = () => new Uint8Array(32)
   const claimant = claimantOf({ kind: 'ref', owner: ME, id: REF }, sha256)
   return {
-    ...{ id: ME, claimer: { id: ME, shared: true }, crypto: { sha256 }, core: { holders, refs } },
+    id: ME,
+    claimer: { id: ME, shared: true },
+    crypto: { sha256 },
+    core: { holders, refs },
     counters: createCounters(),
     reads: {
       async get(cid: CID) {

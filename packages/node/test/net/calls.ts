@@ -40,7 +40,9 @@ calls(
 calls('a lane that takes requests and answers none is bypassed, and then closed', async () => {
   const gone = new AbortController()
   const channel = {
-    ...{ sentBytes: 0, receivedBytes: 0, gone: gone.signal },
+    sentBytes: 0,
+    receivedBytes: 0,
+    gone: gone.signal,
     send: async () => void channel.sentBytes++,
     fill: () => new Promise(() => {}),
     abort: (reason: Error) => gone.abort(reason)

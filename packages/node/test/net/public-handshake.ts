@@ -31,7 +31,8 @@ strangers('the id of a public network is the hash of its rules', async () => {
   assert.equal(decodeGenesis(bytes, id), genesis)
   const eased = encodeGenesis({ ...genesis, rules: { ...genesis.rules, rangeMembers: 99 } })
   assert.is(await codeOf((async () => decodeGenesis(eased, id))()), 'WRONG_NETWORK')
-  const newer = encodeGenesis({ ...genesis, rules: { ...genesis.rules, ...{ tides: 2 } } })
+  const rules = { ...genesis.rules, tides: 2 }
+  const newer = encodeGenesis({ ...genesis, rules })
   assert.is(await codeOf((async () => decodeGenesis(newer, genesisId(newer)))()), 'WRONG_VERSION')
 })
 

@@ -6,8 +6,14 @@ import { type Nodes, shellOf } from './nodes.ts'
 
 /** Work that depends on timing: rounds of anti-entropy, padded group commits, and a periodic sweep. */
 const SLACK = {
-  ...{ blocksRead: 30, indexRowsRead: 200, indexRowsWritten: 30, bytesAppended: 80_000 },
-  ...{ messagesSent: 80, messageBytesSent: 40_000, signaturesMade: 10, signaturesVerified: 20 }
+  blocksRead: 30,
+  indexRowsRead: 200,
+  indexRowsWritten: 30,
+  bytesAppended: 80_000,
+  messagesSent: 80,
+  messageBytesSent: 40_000,
+  signaturesMade: 10,
+  signaturesVerified: 20
 }
 /**
  * A round of anti-entropy that overtakes a write lists the write's slots. The index reads through short gaps

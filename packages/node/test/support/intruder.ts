@@ -40,8 +40,16 @@ export const phantoms = (count: number): Rumour[] =>
   Array.from({ length: count }, () => {
     const identity = identityFromSeed(randomBytes(32))
     const member: Member = {
-      ...{ id: identity.id, incarnation: 0, state: 'alive', addresses: [], capacity: 2 ** 40 },
-      ...{ zone: undefined, name: undefined, full: false, http: undefined, version: '0.4.0+4' }
+      id: identity.id,
+      incarnation: 0,
+      state: 'alive',
+      addresses: [],
+      capacity: 2 ** 40,
+      zone: undefined,
+      name: undefined,
+      full: false,
+      http: undefined,
+      version: '0.4.0+4'
     }
     return { type: 'metadata', member: signMetadata(member, cryptoOf(identity)) }
   })

@@ -14,9 +14,18 @@ import { reservePort } from './ports.ts'
 
 /** Shortened timeouts, still above the response time of a loaded machine. */
 export const FAST = {
-  ...{ probeIntervalMs: 500, probeTimeoutMs: 200, suspicionMinMs: 1_200, suspicionMaxFactor: 2 },
-  ...{ repairDelayMs: 500, settleMs: 300, compareIntervalMs: 50, compareChangedMs: 200, compareIdleMs: 500 },
-  ...{ joinRetryMs: 200, keepIntervalMs: 500, standInAfterMs: 1_000 }
+  probeIntervalMs: 500,
+  probeTimeoutMs: 200,
+  suspicionMinMs: 1_200,
+  suspicionMaxFactor: 2,
+  repairDelayMs: 500,
+  settleMs: 300,
+  compareIntervalMs: 50,
+  compareChangedMs: 200,
+  compareIdleMs: 500,
+  joinRetryMs: 200,
+  keepIntervalMs: 500,
+  standInAfterMs: 1_000
 }
 const CAPACITY_BYTES = 512 * 1024 * 1024
 const UPLOAD = 'ab'.repeat(16)

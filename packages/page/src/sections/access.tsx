@@ -75,7 +75,12 @@ async function listLinks(): Promise<Credential[]> {
   type SignedLink = { id: string; title: string; path: string; untilMs: number }
   const signed = (await api<{ links: SignedLink[] }>('GET', 'links')).links.map(
     ({ id, title, path, untilMs }) => ({
-      ...{ id, title, icon: Link, href: path, details: [], expiresMs: untilMs },
+      id,
+      title,
+      icon: Link,
+      href: path,
+      details: [],
+      expiresMs: untilMs,
       revoke: () => api('DELETE', `links/${id}`)
     })
   )

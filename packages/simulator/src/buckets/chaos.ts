@@ -53,7 +53,10 @@ function drawSetup(seed: number): Required<Omit<BucketSetup, 'version' | 'limits
   const nodes = SIZES[pick(random, SIZES.length)] as number
   const kind = KINDS[pick(random, KINDS.length)] as BucketKind
   return {
-    ...{ seed, nodes, kind, standby: Math.min(pick(random, 3), NODES_MAX - nodes) },
+    seed,
+    nodes,
+    kind,
+    standby: Math.min(pick(random, 3), NODES_MAX - nodes),
     keyless:
       kind === 'encrypted' ? [...Array(nodes).keys()].filter((node) => node > 1 && random() < 0.4) : [],
     storage: pick(random, 12) < 2 ? 'upload' : 'none',
@@ -93,7 +96,11 @@ export async function playBuckets(seed: number): Promise<BucketOutcome> {
       operations.map((one) => `${one.calledMs} ms: ${name}: ${formatOperation(one)}`)
     )
   return {
-    ...{ seed, nodes: setup.nodes, kind: setup.kind, hash: cluster.hash, operations: operations.length },
+    seed,
+    nodes: setup.nodes,
+    kind: setup.kind,
+    hash: cluster.hash,
+    operations: operations.length,
     unknown: operations.filter(({ returned }) => returned === undefined).length,
     broken: violation ?? world.logAudit.violation() ?? (unavailable || undefined),
     log: () => [...faults.log, ...lines()].sort((a, b) => Number.parseInt(a, 10) - Number.parseInt(b, 10))

@@ -62,8 +62,17 @@ const SECRET = new Uint8Array(SECRET_BYTES).fill(7)
 const FILLER_KEYS = 60
 /** Small limits, so that a few dozen commits merge runs and fold them. */
 const LIMITS = {
-  ...{ logs: 3, logBytes: 4_096, leafBytes: 256, fanout: 2, runBytes: 4_096 },
-  ...{ foldCountMin: 8, foldCountMax: 8, foldRuns: 4, foldRemovals: 8, stepLeaves: 1, stepCount: 2 }
+  logs: 3,
+  logBytes: 4_096,
+  leafBytes: 256,
+  fanout: 2,
+  runBytes: 4_096,
+  foldCountMin: 8,
+  foldCountMax: 8,
+  foldRuns: 4,
+  foldRemovals: 8,
+  stepLeaves: 1,
+  stepCount: 2
 }
 const ETAG_CHARS = 32
 

@@ -184,7 +184,10 @@ export function createLibraryClient(
         const { epoch, sequence } = from ?? NO_VERSION
         return callAny((host, resent) =>
           commitClientTree(host.ports, name, {
-            ...{ id, base: { epoch, sequence }, resent, metadata: {} },
+            id,
+            base: { epoch, sequence },
+            resent,
+            metadata: {},
             freesSpace: from?.root !== undefined && tree.requests.every(REQUEST_TRAITS.isRemoval),
             isBuiltOn: (ref) => ref?.root === from?.root || from?.root?.equals(ref?.root) === true,
             update: () => compute(host.process, Promise.resolve(tree))

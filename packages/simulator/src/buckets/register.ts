@@ -41,7 +41,12 @@ export interface RegisterOptions {
 export function viewOf(content: Content, record: RefRecord): SimulatedRef {
   const { epoch, sequence, hash, predecessors, lifetimeMs, root, metadata } = record
   return {
-    ...{ epoch, sequence, hash, predecessors, lifetimeMs, root: root && content.rootOf(root) },
+    epoch,
+    sequence,
+    hash,
+    predecessors,
+    lifetimeMs,
+    root: root && content.rootOf(root),
     metadata: Object.fromEntries(metadata.map(({ key, value }) => [key, value]))
   }
 }

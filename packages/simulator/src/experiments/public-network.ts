@@ -141,7 +141,14 @@ function found({ seed, rules, slots = 256, honest = 300, without }: Setting): Wo
   const sample = Array.from({ length: slots }, (_, i) => Math.floor((i * SLOTS) / slots))
   const metrics = { copied: 0, lost: 0, lastLetGo: 0, unseated: 0, remembered: 0, braked: 0 }
   const world: World = {
-    ...{ random, seats, holders, members, nowMs: 0, honest, behaves: true, metrics },
+    random,
+    seats,
+    holders,
+    members,
+    nowMs: 0,
+    honest,
+    behaves: true,
+    metrics,
     slots: new Map(
       sample.map((slot) => [slot, new Map(actingHolders(holders, slot, N).map((id) => [id, 0]))])
     )

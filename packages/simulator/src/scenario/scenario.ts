@@ -97,9 +97,17 @@ export function drawScenario({ seed, nodes, minutes, whole = false }: Draw): Sce
   // Surplus replicas are either released during the run, which is harder, or kept, as they are by default.
   const releaseAfterMs = pick(random, 4) > 0 ? 2_000 : DEFAULTS.releaseAfterMs
   return {
-    ...{ seed, nodes, replicas, outside, zones, steps, untilMs, skewed, link },
+    seed,
+    nodes,
+    replicas,
+    outside,
+    zones,
+    steps,
+    untilMs,
+    skewed,
+    link,
     config: { ...config, releaseAfterMs },
-    ...{ cutOff: cutOff as Scenario['cutOff'] }
+    cutOff: cutOff as Scenario['cutOff']
   }
 }
 
@@ -107,10 +115,14 @@ export function drawScenario({ seed, nodes, minutes, whole = false }: Draw): Sce
 function drawConfig(random: Random, replicas: number): Partial<Config> {
   const probeIntervalMs = 1_000 * (1 + pick(random, 2))
   return {
-    ...{ replicas, probeIntervalMs, suspicionMinMs: 2.5 * probeIntervalMs },
+    replicas,
+    probeIntervalMs,
+    suspicionMinMs: 2.5 * probeIntervalMs,
     repairDelayMs: 1_000 * (3 + pick(random, 13)),
     compareIdleMs: 5_000 * (1 + pick(random, 6)),
-    ...{ releaseRetryMs: 5_000, collectGraceMs: 3_000, collectedTellMs: 20_000 }
+    releaseRetryMs: 5_000,
+    collectGraceMs: 3_000,
+    collectedTellMs: 20_000
   }
 }
 

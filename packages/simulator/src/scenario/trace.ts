@@ -76,7 +76,13 @@ export function traceScenario(trace: readonly Step[], options: TraceOptions): Sc
   const endMs = (trace.at(-1)?.atMs ?? START_MS) + 1_000
   const untilMs = minutes === undefined ? endMs : START_MS + minutes * 60_000
   return {
-    ...{ seed, nodes, replicas, outside, skewed: [], untilMs, cutOff: undefined },
+    seed,
+    nodes,
+    replicas,
+    outside,
+    skewed: [],
+    untilMs,
+    cutOff: undefined,
     zones: new Array<null>(nodes).fill(null),
     config: { replicas },
     link: LAN,

@@ -60,7 +60,10 @@ export function createWorld(scenario: Scenario): World {
   const { seed, nodes, zones, config, link, skewed } = scenario
   const isSkewed = new Set(skewed)
   const cluster = simulateCluster({
-    ...{ seed, nodes, link, config },
+    seed,
+    nodes,
+    link,
+    config,
     zone: (node) => zones[node] ?? undefined,
     configOf: (node) => (isSkewed.has(node) ? SKEWED : {}),
     // One node in five forgets its incarnation at each start, as after its home was restored from a backup.

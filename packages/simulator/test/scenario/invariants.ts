@@ -17,7 +17,14 @@ import {
 } from '../../src/index.ts'
 
 const SCENARIO: Scenario = {
-  ...{ seed: 1, nodes: 6, replicas: 3, outside: [], skewed: [], steps: [], untilMs: 0, cutOff: undefined },
+  seed: 1,
+  nodes: 6,
+  replicas: 3,
+  outside: [],
+  skewed: [],
+  steps: [],
+  untilMs: 0,
+  cutOff: undefined,
   zones: new Array<null>(6).fill(null),
   config: { replicas: 3, repairDelayMs: 2_000 },
   link: LAN

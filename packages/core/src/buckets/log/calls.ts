@@ -76,7 +76,8 @@ export function* accepting<Changes>(
   }: { quorum: number; stragglerMs?: number; timeoutMs?: number }
 ): Task<PeerId[]> {
   const answers = yield* gather(ports.runtime, peers, {
-    ...{ stragglerMs, timeoutMs },
+    stragglerMs,
+    timeoutMs,
     *call(peer) {
       return (yield* ports.call(peer, request)).type === 'accepted' || undefined
     },

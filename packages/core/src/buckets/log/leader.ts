@@ -92,9 +92,21 @@ export function createLeader<Ref extends BucketRecord, Changes>(
 ): Leader<Ref, Changes> {
   const sequence = claimSequence(record) - 1
   return {
-    ...{ name, record, mark, entries: [], bytes: 0, committed: 0, inFlightBytes: 0, unfoldedMs: nowMs },
-    ...{ isDeciding: false, isCheckpointing: false, isDeposed: false, hasFailed: false },
-    ...{ active: new Map(mark.members.map((peer) => [peer, 0])), lagging: new Set(), onHolders: [] },
+    name,
+    record,
+    mark,
+    entries: [],
+    bytes: 0,
+    committed: 0,
+    inFlightBytes: 0,
+    unfoldedMs: nowMs,
+    isDeciding: false,
+    isCheckpointing: false,
+    isDeposed: false,
+    hasFailed: false,
+    active: new Map(mark.members.map((peer) => [peer, 0])),
+    lagging: new Set(),
+    onHolders: [],
     dedup: readDedup(record.metadata[DEDUP_KEY], record),
     recent: mark.horizon < sequence ? [{ atMs: nowMs, sequence }] : [],
     changed: createCondition()
@@ -170,7 +182,9 @@ function* replicate<Ref extends BucketRecord, Changes>(
   const copiesIn = (answers: ReadonlyMap<PeerId, true>) => members.filter((peer) => answers.has(peer)).length
   const awaited = peers.filter((peer) => !lagging.has(peer))
   const answers = yield* gather(runtime, peers, {
-    ...{ call, stragglerMs, lagging },
+    call,
+    stragglerMs,
+    lagging,
     timeoutMs: QUORUM_MS + view.slackMs(peers.length * leader.inFlightBytes),
     isEnough(answers) {
       if (copiesIn(answers) < quorum) return false

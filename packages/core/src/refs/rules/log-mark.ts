@@ -31,7 +31,11 @@ export function logMarkOf(metadata: RefMetadata | Readonly<Record<string, string
   const [, id, epoch, folded, horizon, quorum, members] = (value !== undefined && MARK.exec(value)) || []
   if (id === undefined || members === undefined) return undefined
   return {
-    ...{ id, epoch: Number(epoch), folded: Number(folded), horizon: Number(horizon), quorum: Number(quorum) },
+    id,
+    epoch: Number(epoch),
+    folded: Number(folded),
+    horizon: Number(horizon),
+    quorum: Number(quorum),
     members: members.split(' ') as PeerId[]
   }
 }

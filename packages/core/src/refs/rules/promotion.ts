@@ -42,10 +42,20 @@ export function promotedBody({ owner, name, self, from, lineage }: Promotion): R
   const rest = metadata.filter(({ key }) => !isInherited(key)).slice(0, METADATA_MAX - entries.length)
   const [, ...earlier] = keptRoots(from)
   return {
-    ...{ network, owner, name, root, replicas, lifetimeMs, keep },
-    ...{ epoch: 0, since: 1, sequence: 1, predecessors: [] },
+    network,
+    owner,
+    name,
+    root,
+    replicas,
+    lifetimeMs,
+    keep,
+    epoch: 0,
+    since: 1,
+    sequence: 1,
+    predecessors: [],
     history: earlier.map((past) => ({ sequence: INHERITED_SEQUENCE, root: past })),
-    ...{ electorate: [self], voters: [[self]] },
+    electorate: [self],
+    voters: [[self]],
     metadata: [...rest, ...entries]
   }
 }

@@ -32,7 +32,11 @@ function member(stored: LogStorage<string>['stored'] = []) {
     view: { eligibility: () => 'counts', lineage: () => '', slackMs: () => 0 } as unknown as LogView,
     changes: { bytes: () => 1, empty: '', withoutPayloads: (changes) => changes },
     storage: {
-      ...{ stored, create: done, store: done, discard: done, hasSpace: () => true },
+      stored,
+      create: done,
+      store: done,
+      discard: done,
+      hasSpace: () => true,
       append: () => suspend<void>((resolve) => void disk.syncs.push(resolve)),
       mayTear: () => disk.mayTear,
       isDurable: () => suspend((resolve) => resolve(true)),
