@@ -1,5 +1,6 @@
 /** Exports for Cairn's own packages, scripts and tests. They may change in any release. */
 
+export { isBanned } from './admission/ledger.ts'
 export {
   CLOCK_TOLERANCE_MS,
   type ClockFault,

@@ -26,7 +26,7 @@ export async function openPrivateAdmission(
   const { id } = credentials
   if (id === undefined || !isByInvite(credentials)) return undefined
   return {
-    gatekeeper: await openGatekeeper(home, id),
+    gatekeeper: await openGatekeeper(home, id, { readmits: credentials.personal === true }),
     level: () => home.level(id),
     refusals: new Map(),
     redeem: async (once, peer) => await redeemInvite(getShell(), once, peer),

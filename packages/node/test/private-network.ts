@@ -6,8 +6,9 @@ import { SEAT_RULES } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { inviteText, parseInvite } from '../src/home/network.ts'
+import { ownExclusion } from '../src/shell/exclusion.ts'
 import { openNodes, shellOf } from './support/nodes.ts'
-import { codeOf } from './support/peers.ts'
+import { codeOf, until } from './support/peers.ts'
 import { scoped } from './support/scope.ts'
 
 const friends = suite('a network of friends')
@@ -41,6 +42,23 @@ friends(
     assert.is(await codeOf(network.add({ join: via(1) })), 'WRONG_SECRET')
     await network.at(1).stop()
     assert.is((await network.restart(1)).network.personal, true)
+  })
+)
+
+friends(
+  'an expelled node returns with its data directory, but only by a new invite',
+  scoped(async (use) => {
+    const network = use(await openNodes(2, { create: { personal: true } }))
+    const [{ id }, old] = [network.at(1), network.at(0).invite()]
+    await network.at(1).stop()
+    await network.at(0).expel(id)
+    const refused = await network.restart(1, { join: old })
+    await until(() => ownExclusion(shellOf(refused)) !== undefined, 'it learns of its expulsion')
+    assert.match(`${ownExclusion(shellOf(refused))?.shellHint}`, 'it keeps its data')
+    await refused.stop()
+    await network.restart(1, { join: network.at(0).invite() })
+    await network.gathered()
+    assert.is((await network.at(0).expel(id)).earlierMs, undefined, 'it can be expelled again')
   })
 )
 

@@ -17,8 +17,9 @@ export function addExpel(root: Command, program: Program): void {
         'while the other nodes keep serving. Its data directory and all earlier invites stop working, and ' +
         'its copies are repaired. An offline node gets the new secret when it meets another; until then ' +
         'it still trusts the expelled one. Lists the S3 keys that the node knew: replace them. Run it ' +
-        'again to see which nodes have confirmed. This cannot be undone. If most nodes do not answer, ' +
-        'it asks first: a node that has joined them unknown to this one would be locked out.'
+        'again to see which nodes have confirmed. Only among friends can a new invite undo it. ' +
+        'If most nodes do not answer, it asks first: a node that has joined them unknown to this one ' +
+        'would be locked out.'
     )
     .option('--yes', 'do not ask, even if most nodes do not answer')
     .action(act(program, expel))
@@ -46,7 +47,7 @@ async function expel(session: Session, node: string, command: Command): Promise<
   )
   warnOfUnconfirmed(session, done, 'the expelled node and old invites')
   if (!isShared) {
-    out.info('Its data stays. Its owner can join again with a new invite, and recover it with the phrase.')
+    out.info('Its data stays. With a new invite it can join again, and so can a machine that replaces it.')
     return
   }
   out.info('It keeps the blocks on its disk. Also replace any API token or encryption key that it held.')

@@ -95,6 +95,11 @@ export interface Admission {
   /** The members. Undefined before the first rotation, when the founding secret alone decides. */
   readonly members: ReadonlySet<PeerId> | undefined
   readonly expelled: ReadonlySet<PeerId>
+  /**
+   * Whether a new invite admits an expelled node again. Among friends it must, or one member could put the
+   * disks of all others out of use by expelling them.
+   */
+  readonly readmits: boolean
 }
 
 /** What a node needs to change its ledger. */
@@ -111,7 +116,11 @@ export interface LedgerContext {
 export const isRevocation = ({ body }: Rotation): boolean => body.members !== undefined
 
 /** Evaluates a ledger, and drops the joins that no longer matter. */
-export function admissionOf(ledger: Ledger, sha256: Crypto['sha256']): Admission {
+export function admissionOf(
+  ledger: Ledger,
+  sha256: Crypto['sha256'],
+  { readmits }: Pick<Admission, 'readmits'> = { readmits: false }
+): Admission {
   const { rotations } = ledger
   const ancestorsById = new Map<string, Set<string>>()
   for (const one of rotations) ancestorsById.set(one.id, ancestorsOf(one, ancestorsById))
@@ -120,26 +129,34 @@ export function admissionOf(ledger: Ledger, sha256: Crypto['sha256']): Admission
   const revocations = rotations.filter(isRevocation)
   const heads = revocations.filter((one) => !revocations.some(({ id }) => id !== one.id && covers(id, one)))
   const joins = ledger.joins.filter(({ under }) => heads.some((head) => covers(under, head)))
-  const expelled = new Set(rotations.flatMap(({ body }) => body.target ?? []))
+  const targets = rotations.flatMap(({ body }) => body.target ?? [])
   const [first, ...others] = heads.map((head) => {
     const joined = joins.filter(({ under }) => covers(under, head)).map(({ id }) => id)
     return new Set([...(head.body.members ?? []), ...joined])
   })
-  const isMember = (id: PeerId): boolean => !expelled.has(id) && others.every((listed) => listed.has(id))
+  const isMember = (id: PeerId): boolean =>
+    (readmits || !targets.includes(id)) && others.every((listed) => listed.has(id))
+  const members = first && new Set([...first].filter(isMember))
   const parts = [...rotations.map(({ id }) => id), ...joins.map(joinKey), ...ledger.retired]
   return {
     ledger: { ...ledger, joins },
     digest: toHex(sha256(toUtf8(parts.sort().join()))),
     heads,
     current: rotations.filter(({ id }) => heads.every((head) => covers(id, head))).sort(byId),
-    members: first && new Set([...first].filter(isMember)),
-    expelled
+    members,
+    expelled: new Set(targets.filter((id) => !members?.has(id))),
+    readmits
   }
 }
 
 /** Whether a node may stay connected. Before the first rotation, that is every node that was admitted. */
 export function isAdmitted({ members }: Admission, id: PeerId): boolean {
   return members === undefined || members.has(id)
+}
+
+/** Whether not even a new invite admits a node. */
+export function isBanned({ expelled, readmits }: Admission, id: PeerId): boolean {
+  return expelled.has(id) && !readmits
 }
 
 /** The ids of all revocations that a rotation follows, given those of its predecessors. */

@@ -45,7 +45,8 @@ export function mergeLedger(own: Admission, theirs: Ledger, context: LedgerConte
   const joins = new Map([...own.ledger.joins, ...theirs.joins].map((join) => [joinKey(join), join]))
   const merged = admissionOf(
     { rotations, joins: [...joins.values()], retired: retired.slice(0, LEDGER_LIMITS.rotations) },
-    context.crypto.sha256
+    context.crypto.sha256,
+    own
   )
   if (!isAdmitted(merged, context.self)) return { admission: own, isDisputed: true }
   const trimmed = rotations.map((one) => ({
@@ -53,7 +54,7 @@ export function mergeLedger(own: Admission, theirs: Ledger, context: LedgerConte
     witnesses: retainedWitnesses(one, merged, context.self)
   }))
   const admission = withCurrentSecret(
-    admissionOf({ ...merged.ledger, rotations: trimmed }, context.crypto.sha256),
+    admissionOf({ ...merged.ledger, rotations: trimmed }, context.crypto.sha256, own),
     context
   )
   checkSize(admission.ledger, 1)
@@ -77,7 +78,7 @@ function replay(all: readonly Rotation[], own: Admission): Rotation[] {
     const ancestors = ancestorsOf(next, ancestorsById)
     const { issuer } = next.body
     const removesIssuer = ({ id, body: { target, members } }: Rotation): boolean =>
-      target === issuer || (!ancestors.has(id) && members?.includes(issuer) === false)
+      (target === issuer && !own.readmits) || (!ancestors.has(id) && members?.includes(issuer) === false)
     if (valid.some(removesIssuer) || !(isRevocation(next) || ancestors.size > 0)) continue
     valid.push(next)
     ancestorsById.set(next.id, ancestors)

@@ -7,6 +7,7 @@ import {
   type Admission,
   admissionOf,
   isAdmitted,
+  isBanned,
   type Join,
   LEDGER_LIMITS,
   type Ledger,
@@ -21,7 +22,7 @@ import {
 const REVOCATION_SHARE = 0.75
 
 /**
- * Replaces the secret, so that only `members` remain, and expels `target` for good if there is one.
+ * Replaces the secret, so that only `members` remain, and expels `target` if there is one.
  * @throws CairnError TOO_LARGE
  */
 export function revoke(
@@ -53,22 +54,23 @@ export function withCurrentSecret(own: Admission, context: LedgerContext): Admis
  * Records a node that has proved a secret. It stays out if a revocation has replaced that secret meanwhile.
  */
 export function recordJoin(own: Admission, join: Join, { crypto }: LedgerContext): Admission {
-  if (isAdmitted(own, join.id) || own.expelled.has(join.id)) return own
-  const next = admissionOf({ ...own.ledger, joins: [...own.ledger.joins, join] }, crypto.sha256)
+  if (isAdmitted(own, join.id) || isBanned(own, join.id)) return own
+  const next = admissionOf({ ...own.ledger, joins: [...own.ledger.joins, join] }, crypto.sha256, own)
   checkSize(next.ledger, 1)
   return next
 }
 
 function rotate(
-  { ledger, heads }: Admission,
+  own: Admission,
   change: Pick<RotationBody, 'target' | 'name' | 'members'>,
   context: LedgerContext
 ): Admission {
+  const { ledger, heads } = own
   const { self: issuer, nowMs: atMs, crypto } = context
   const body = { issuer, atMs, after: heads.map(({ id }) => id), secret: context.newSecret(), ...change }
   const id = rotationIdOf(body, context)
   const added = { id, body, signature: crypto.sign(witnessStatement(id, atMs)), witnesses: [] }
-  return admissionOf({ ...ledger, rotations: [...ledger.rotations, added] }, crypto.sha256)
+  return admissionOf({ ...ledger, rotations: [...ledger.rotations, added] }, crypto.sha256, own)
 }
 
 /** @throws CairnError TOO_LARGE if the ledger takes more than this share of its limits */

@@ -23,11 +23,12 @@ import { cryptoOf, ids } from '../support/refs.ts'
 const ledger = suite('admission ledger')
 
 /** Nodes named by single letters, with one clock. */
-function network(names: string) {
+function network(names: string, readmits = false) {
   const all = ids(...names)
   const held = new Map<string, Admission>()
   let ticks = 1_000
-  const of = (name: string) => held.get(name) ?? admissionOf(EMPTY_LEDGER, cryptoOf(name).sha256)
+  const of = (name: string) =>
+    held.get(name) ?? admissionOf(EMPTY_LEDGER, cryptoOf(name).sha256, { readmits })
   const context = (name: string, nowMs = ticks++): LedgerContext => {
     const newSecret = () => (ticks++).toString(16).padStart(64, '0')
     return { self: name as PeerId, network: 'ab', crypto: cryptoOf(name), nowMs, newSecret }
@@ -116,6 +117,23 @@ ledger(
     assert.equal([net.members('a'), net.members('b')], ['ab', 'ab'])
   }
 )
+
+ledger('among friends, a member who has expelled the others is expelled, and invites bring them back', () => {
+  const net = network('absx', true)
+  for (const target of 'abs') {
+    net.expel('x', target)
+    for (const name of 'abs') net.meet('x', name)
+  }
+  const replaced = net.of('s').current[0]?.id as string
+  net.expel('s', 'x')
+  net.join('s', 'x', replaced)
+  for (const id of 'ab') net.join('s', id, net.of('s').current[0]?.id as string)
+  assert.ok(net.meet('a', 's') && net.meet('b', 's') && net.meet('a', 'b'))
+  assert.equal([net.members('a'), [...net.of('a').expelled]], ['abs', ['x']])
+  net.expel('a', 'b')
+  assert.ok(net.meet('a', 's'))
+  assert.is(net.members('s'), 'as')
+})
 
 ledger('an altered rotation is refused, and a full ledger takes no more revocations', () => {
   const net = network('abx')

@@ -59,7 +59,8 @@ export async function expelNode(
       hint: 'run the command on a node that stays, or use cairn leave'
     })
   }
-  const earlierMs = ledger.rotations.find(({ body }) => body.target === id)?.body.atMs
+  const earlier = expelled.has(id) ? ledger.rotations.findLast(({ body }) => body.target === id) : undefined
+  const earlierMs = earlier?.body.atMs
   if (earlierMs === undefined) await replaceSecret(shell, id, options)
   return { id, name, ...omitUndefined({ earlierMs }), ...(await confirmations(shell)) }
 }

@@ -52,13 +52,14 @@ export interface Gatekeeper {
 /** @throws CairnError BAD_CONFIG if the file is damaged */
 export async function openGatekeeper(
   { identity, ledger, saveLedger }: Pick<Home, 'identity' | 'ledger' | 'saveLedger'>,
-  network: string
+  network: string,
+  rules?: Pick<Admission, 'readmits'>
 ): Promise<Gatekeeper> {
   const crypto = cryptoOf(identity)
   const serialize = serialQueue()
   const listeners: (() => void)[] = []
   const newSecret = (): string => randomBytes(NETWORK_SECRET_BYTES).toString('hex')
-  let admission = admissionOf(decodeStored(await ledger(network)), crypto.sha256)
+  let admission = admissionOf(decodeStored(await ledger(network)), crypto.sha256, rules)
   let savedDigest = admission.digest
   const update: Gatekeeper['update'] = (change) =>
     serialize(async () => {

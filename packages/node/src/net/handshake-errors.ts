@@ -44,7 +44,7 @@ export function refusalReceived(
         cause: reason
       })
     case 'expelled':
-      return exclusionError(peer, reason)
+      return exclusionError(peer, reason, credentials.personal)
     case 'revoked':
       return credentials.replicas === undefined
         ? denied('the invite was revoked: the network has changed its secret')
@@ -95,16 +95,17 @@ export function refusalSent(context: Context, reason: Reason, theirNetwork: stri
 }
 
 /** The error of a former member. `by` is the name or id of the node that refuses it. */
-export function exclusionError(by: string, reason: Exclusion): CairnError {
+export function exclusionError(by: string, reason: Exclusion, readmits = false): CairnError {
+  const rejoin = `run cairn invite on ${by}, and restart this node with cairn join INVITE; it keeps its data`
   if (reason === 'expelled') {
     return denied(
       `${by} refuses this node: it was expelled from the network`,
-      'to use this machine again, join with a new invite and an empty data directory'
+      readmits ? rejoin : 'to use this machine again, join with a new invite and an empty data directory'
     )
   }
   return denied(
     `${by} refuses this node: the network changed its secret without it, so it needs a new invite`,
-    `run cairn invite on ${by}, and restart this node with cairn join INVITE; it keeps its data`
+    rejoin
   )
 }
 

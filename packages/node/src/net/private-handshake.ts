@@ -37,6 +37,7 @@ import {
   u8,
   union
 } from '@cairn/core'
+import { isBanned } from '@cairn/core/internal'
 import type { Gatekeeper, NetworkSecret } from '../home/gatekeeper.ts'
 import { type InviteTerms, inviteKeyOf, termsCodec } from '../home/invite-key.ts'
 import {
@@ -154,7 +155,7 @@ async function listen(
 ): Promise<void> {
   const { gatekeeper, self, peer } = session
   if (founding === undefined) return session.refuse('unready')
-  if (gatekeeper.admission().expelled.has(peer)) return session.refuse('expelled')
+  if (isBanned(gatekeeper.admission(), peer)) return session.refuse('expelled')
   const nonce = randomBytes(NONCE_BYTES)
   const transcript = { role, network, dialler: peer, listener: self, first: theirs, second: nonce }
   const keys = gatekeeper.secrets(founding).flatMap(({ secret }) => {
@@ -195,8 +196,10 @@ async function checkUnlisted(
   const hasInvite = ({ secret }: NetworkSecret) => terms !== undefined && isProved(inviteKeyOf(secret, terms))
   const known = secrets.find((one) => one.isCurrent && isProved(one.secret))
   const used = known ?? secrets.find((one) => one.isCurrent && hasInvite(one))
-  if (used === undefined)
+  if (used === undefined) {
+    if (gatekeeper.admission().expelled.has(peer)) return 'expelled'
     return secrets.some((one) => isProved(one.secret) || hasInvite(one)) ? 'revoked' : 'secret'
+  }
   const refusal = known === undefined && terms !== undefined ? await checkTerms(session, terms) : undefined
   const { rotation: under } = used
   if (refusal === undefined && under !== undefined) {

@@ -13,12 +13,13 @@ export type ExclusionDeps = Pick<Shell, 'privateNetwork' | 'core' | 'nameOf'>
 export function ownExclusion({ privateNetwork, core, nameOf }: ExclusionDeps): CairnError | undefined {
   const { roster } = core
   if (privateNetwork === undefined || roster === undefined) return undefined
+  const admission = privateNetwork.gatekeeper.admission()
   const refusal = credibleRefusal(privateNetwork.refusals, {
-    admission: privateNetwork.gatekeeper.admission(),
+    admission,
     roster,
     isOnline: (id) => core.holders.standing.get(id)?.online === true
   })
-  return refusal && exclusionError(nameOf(refusal.by), refusal.reason)
+  return refusal && exclusionError(nameOf(refusal.by), refusal.reason, admission.readmits)
 }
 
 /** Names the exclusion as the cause of a missing quorum. The code stays, for callers that fall back on it. */
