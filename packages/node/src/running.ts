@@ -6,7 +6,7 @@ import { asCairnError } from './base/errors.ts'
 import { type Shutdown, withinLimit } from './base/shutdown.ts'
 import { sumSecret } from './blocks/fingerprint-scheme.ts'
 import { createReads } from './blocks/reads.ts'
-import { startSummaries } from './blocks/slot-summaries.ts'
+import { FRIENDS_SURPLUS_SHARE, startSummaries } from './blocks/slot-summaries.ts'
 import { createUploads } from './blocks/uploads.ts'
 import { createNodeClaims } from './claims/claims.ts'
 import { createClockSkewMonitor, measureClocks } from './health/clock-skew.ts'
@@ -98,7 +98,8 @@ export function runningShell({
   })
   const secret = sumSecret(parts.network)
   const options = () => ({ scheme: core.reconciler.scheme, secret })
-  const summaries = startSummaries(store, loop.dispatch, log, { options })
+  const surplusShare = parts.network.personal && !parts.network.open ? FRIENDS_SURPLUS_SHARE : undefined
+  const summaries = startSummaries(store, loop.dispatch, log, { options, surplusShare })
   ending.add(() => withinLimit(uploads.journal.close()))
   ending.add(async () => {
     loop.stop()

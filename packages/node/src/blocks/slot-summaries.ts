@@ -54,10 +54,12 @@ export interface Summaries {
 
 /** Surplus replicas are retained while less than this fraction of the capacity is used. A guess. */
 const SURPLUS_SHARE = 0.5
+/** The same among friends, where the new holders of a block may all be machines of one member. */
+export const FRIENDS_SURPLUS_SHARE = 0.9
 
 /** True if the space of surplus replicas is needed. */
-function isLowOnSpace(usage: Usage): boolean {
-  return isOutOfSpace(usage) || usage.diskBytes > SURPLUS_SHARE * usage.capacity
+function isLowOnSpace(usage: Usage, surplusShare: number): boolean {
+  return isOutOfSpace(usage) || usage.diskBytes > surplusShare * usage.capacity
 }
 
 type State = 'writable' | 'full' | 'read-only' | 'no-space'
@@ -84,11 +86,17 @@ function blocksIn(summaries: readonly SlotSummary[]): number {
   return summaries.reduce((sum, { blocks }) => sum + blocks, 0)
 }
 
+interface SummariesOptions {
+  options?: () => SummaryOptions
+  surplusShare?: number | undefined
+  nowMs?: () => number
+}
+
 export function startSummaries(
   store: Store,
   dispatch: (event: CoreEvent) => void,
   log: Shell['log'],
-  { options, nowMs = () => performance.now() }: { options?: () => SummaryOptions; nowMs?: () => number } = {}
+  { options, surplusShare = SURPLUS_SHARE, nowMs = () => performance.now() }: SummariesOptions = {}
 ): Summaries {
   let timer: NodeJS.Timeout | undefined
   /** Time of the oldest unreported change. */
@@ -109,7 +117,7 @@ export function startSummaries(
 
   const check = (): void => {
     const usage = store.usage()
-    if (isLowOnSpace(usage) !== isShort) {
+    if (isLowOnSpace(usage, surplusShare) !== isShort) {
       isShort = !isShort
       dispatch({ type: 'free-space', isShort })
     }

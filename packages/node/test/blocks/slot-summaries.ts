@@ -4,7 +4,7 @@ import type { CoreEvent, PeerId } from '@cairn/core'
 import { memoryStore } from '@cairn/store'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startSummaries } from '../../src/blocks/slot-summaries.ts'
+import { FRIENDS_SURPLUS_SHARE, startSummaries } from '../../src/blocks/slot-summaries.ts'
 import { blocksOf } from '../support/nodes.ts'
 
 const CLAIM = { claimant: '01', sequence: 1, live: true, replicas: 3, proof: new Uint8Array(1) }
@@ -40,6 +40,27 @@ summaries('full, read-only and recovered disks are logged and advertised', async
   }
   assert.equal(attributes(), [{ full: true }, { full: false }])
   assert.equal(output, ['warn', 'error', 'info'])
+})
+
+summaries('among friends, surplus replicas are retained on a disk that is more than half full', async () => {
+  const store = memoryStore({ capacity: 1_000 })
+  const isShortAt = async (diskBytes: number, surplusShare?: number): Promise<boolean> => {
+    const reported: CoreEvent[] = []
+    const usage = () => ({ ...store.usage(), diskBytes })
+    const started = startSummaries(
+      { ...store, usage },
+      (event) => reported.push(event),
+      () => {},
+      { surplusShare }
+    )
+    await started.flush().finally(started.stop)
+    return reported.some(({ type }) => type === 'free-space')
+  }
+  const friends = FRIENDS_SURPLUS_SHARE
+  assert.equal(
+    [await isShortAt(800), await isShortAt(800, friends), await isShortAt(950, friends)],
+    [true, false, true]
+  )
 })
 
 summaries('pending changes are summarized before anti-entropy, once per peer root hash', async () => {
