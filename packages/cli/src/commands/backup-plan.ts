@@ -1,4 +1,5 @@
 /** The plan of one backup run: its paths, and the settings that result from flags, schedule and record. */
+import { existsSync } from 'node:fs'
 import { walkPath } from '@cairn/blocks/fs'
 import type { Ref } from '@cairn/client'
 import { backupReportOf, CairnError, omitUndefined } from '@cairn/core'
@@ -60,7 +61,9 @@ export async function planRun(session: Session, paths: readonly string[], flags:
   const record = await readBackupRecord(ref?.metadata, await readSecret(home))
   const { settings: remembered, isUnreadable } = record
   const omitted = record.sources?.filter((path) => !includesPath(sources, path)) ?? []
-  if (omitted.length > 0) {
+  // The only path is elsewhere now, as on a replacement machine.
+  const hasMoved = record.sources?.length === 1 && !omitted.some(existsSync)
+  if (omitted.length > 0 && !hasMoved) {
     out.warn(
       `the previous run of ${safe(name)} also had ${safe(omitted.join(', '))}, which this one leaves out.\n` +
         '  A state has only the paths of its own run. If you forgot one, run the backup again with all paths.'

@@ -37,7 +37,7 @@ export function replacedText(name: string, { bytes, sequence, pin, reason, forei
   return [
     `${what}; the old state is kept until ${untilText(pin)} as ${earlier}`,
     ...(foreign === true
-      ? ['  All nodes share one set of names: use a different name on each machine.']
+      ? ['  Both nodes share one set of names: use a different name on each machine.']
       : []),
     `  To undo: ${undo}    To free the space: ${remove}`
   ].join('\n')

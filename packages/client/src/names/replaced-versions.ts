@@ -73,6 +73,15 @@ export function replacedCounts(
   }
 }
 
+interface Replacement {
+  now: CID
+  signal: AbortSignal | undefined
+  /** Another node wrote the previous root, which is then pinned however little has changed. */
+  foreign?: boolean
+  /** A backup that keeps most of another node's state continues it, as a replacement machine does. */
+  isBackup?: boolean
+}
+
 /**
  * Pins a name's previous root if the update discards most of it. A name with `keep` above 0 retains that root
  * until its next update, so this may run after the commit. Undefined if no pin is needed.
@@ -80,7 +89,7 @@ export function replacedCounts(
 export async function retainReplaced(
   { pins, retainedVersions, ...deps }: RetentionDependencies,
   { name, root, sequence, replicas, lifetimeMs, hiddenAs }: Ref,
-  { now, signal, foreign }: { now: CID; signal: AbortSignal | undefined; foreign?: boolean }
+  { now, signal, foreign, isBackup }: Replacement
 ): Promise<Replaced | undefined> {
   if (root === undefined || root.equals(now)) return undefined
   let bytes = 0
@@ -89,8 +98,9 @@ export async function retainReplaced(
     const { contentOverlap } = await import('./overlap.ts')
     const overlap = await contentOverlap(deps, { before: root, newCid: now }, signal)
     bytes = overlap.bytes
+    const losesMost = shouldRetainReplaced({ ...overlap, retainedVersions: 0 })
+    if (!losesMost && (foreign !== true || isBackup === true)) return undefined
     if (foreign !== true) {
-      if (!shouldRetainReplaced({ ...overlap, retainedVersions: 0 })) return undefined
       if (!shouldRetainReplaced({ ...overlap, retainedVersions: await retainedVersions.of(name, signal) }))
         return undefined
     } else if ((await retainedVersions.of(name, signal)) >= FOREIGN_MAX) {

@@ -44,7 +44,7 @@ export interface RefSetResult {
 
 export async function pointRef(
   { refs, ...deps }: PointDependencies,
-  { name, signal, amend, backup: _, ...options }: RefToPoint,
+  { name, signal, amend, backup, ...options }: RefToPoint,
   { root, state }: { root: UploadRoot; state: StateCheck }
 ): Promise<RefSetResult> {
   const before = await currentRef(refs, name, signal)
@@ -59,7 +59,7 @@ export async function pointRef(
   const replaced = await retainOverwritten(
     deps,
     { before, ref, writer },
-    { ...options, signal, now: root.cid }
+    { ...options, signal, now: root.cid, isBackup: backup === true }
   )
   await state.finish(before, ref)
   return { ref, replaced }
@@ -69,12 +69,12 @@ export async function pointRef(
 async function retainOverwritten(
   deps: RetentionDependencies,
   { before, ref, writer }: { before: Ref | undefined; ref: Ref; writer: string | undefined },
-  { now, signal, ...options }: RefSetOptions & { now: UploadRoot['cid'] }
+  { now, signal, isBackup, ...options }: RefSetOptions & { now: UploadRoot['cid']; isBackup: boolean }
 ): Promise<Replaced | undefined> {
   const overwritten = foreignState(before, ref, writer)
   // The caller of a compare-and-swap knows which state it replaces.
   if (overwritten !== undefined && options.ifSequence === undefined && options.ifMatch === undefined)
-    return await retainReplaced(deps, overwritten, { now, signal, foreign: true })
+    return await retainReplaced(deps, overwritten, { now, signal, foreign: true, isBackup })
   // Pin the replaced version only after the update succeeds. Until the next update the name still retains it,
   // and a bucket's old data is not deleted for some minutes.
   const retainsReplaced = before !== undefined && !declinesRetention(ref, options.keep)
