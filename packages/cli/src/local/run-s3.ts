@@ -1,6 +1,7 @@
 /** S3 server of the node in this process, and creation of the network's first access key. */
 import { setTimeout as wait } from 'node:timers/promises'
 import { CairnError } from '@cairn/core'
+import { isPersonal } from '@cairn/core/internal'
 import type { AccessKey, S3OfNodeOptions, ServingS3 } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
 import { safe } from '../output/format.ts'
@@ -38,7 +39,8 @@ export async function runS3(node: CairnNode, plan: S3Plan, provisioning?: Provis
     while (!finished.signal.aborted) {
       try {
         await provisioning?.apply()
-        await ring.begin({ private: encrypt })
+        // Where each person owns their data, no other node can read a key.
+        await ring.begin({ private: encrypt && !isPersonal(node.network) })
         return (await ring.list()).find(({ id, expiresMs }) =>
           keyId === undefined ? expiresMs === undefined : id === keyId
         )

@@ -88,7 +88,9 @@ export async function runServers(
       track(await (await import('@cairn/gateway/internal')).serveLinks(node, { ...common, ...plan.links }))
     if (plan.s3 !== true) return { api, files, links, tls, close }
     const { s3Domain = [], s3Port, accessLog } = plan
-    if (encrypt) await needSecret(home, out)
+    const createKey = async () => (encrypt ? await needSecret(home, out) : undefined)
+    // A replacement machine must stay without a key until `cairn key recover`.
+    if (!isPersonal(node.network) || provisioning !== undefined) await createKey()
     const log = accessLog === undefined ? undefined : await openAccessLog(accessLog, out)
     const domains = [...s3Domain, ...hostname.filter((name) => isIP(name) === 0)]
     const details = omitUndefined({
@@ -96,6 +98,7 @@ export async function runServers(
       port: s3Port,
       ready,
       hostname: s3Domain[0] ?? common.hosts[0],
+      beforeCreateBucket: createKey,
       onRequest: log?.add,
       onBug,
       onSweep: (text: string) => out.warn(safeProse(text))

@@ -79,8 +79,17 @@ async function syncDirectory(path: string): Promise<void> {
   }
 }
 
+/** The latest call of `ownSecret`. Concurrent requests of one process must not create a key each. */
+let lastCall: Promise<unknown> = Promise.resolve()
+
 /** The encryption key, created if there is none. */
-export async function ownSecret(home: string): Promise<{ secret: Uint8Array; isNew: boolean }> {
+export function ownSecret(home: string): Promise<{ secret: Uint8Array; isNew: boolean }> {
+  const call = lastCall.then(() => readOrCreateSecret(home))
+  lastCall = Promise.allSettled([call])
+  return call
+}
+
+async function readOrCreateSecret(home: string): ReturnType<typeof ownSecret> {
   const existing = await readSecret(home)
   if (existing !== undefined) return { secret: existing, isNew: false }
   const secret = new Uint8Array(randomBytes(SECRET_BYTES))

@@ -29,6 +29,7 @@ export interface S3Backend {
   clock: Pick<NodeClock, 'check'> | undefined
   /** Whether new buckets are encrypted. */
   encrypt: boolean | undefined
+  beforeCreateBucket: (() => Promise<void>) | undefined
   onBug: (error: unknown) => void
   /** Interval of the keep-alive bytes of a slow copy, ms. */
   heartbeatMs: number

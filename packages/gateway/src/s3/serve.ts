@@ -70,8 +70,10 @@ export interface ServeS3Options extends ListenOptions {
   now?: () => number
   /** Without it, `now` is trusted. */
   clock?: Pick<NodeClock, 'check'>
-  /** Whether new buckets are encrypted. By default only in a public network. */
+  /** Whether new buckets are encrypted. By default only where each person owns their data. */
   encrypt?: boolean
+  /** Awaited before a bucket is created, so that an encryption key can be made on first use. */
+  beforeCreateBucket?: () => Promise<void>
   /** Without a quorum, serve reads from the last known state, with the header `x-cairn-stale: true`. */
   staleReads?: boolean
   /** Receives a line for each abandoned upload that was aborted. Standard error by default. */
@@ -100,6 +102,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
   const state: ServerState = {
     s3: {
       ...{ files, buckets, keys, region, now, encrypt, onBug, heartbeatMs },
+      beforeCreateBucket: options.beforeCreateBucket,
       clock: options.clock,
       recentUploads: createRecentUploads(),
       release: releases.release
