@@ -3,6 +3,7 @@ import type { Command } from 'commander'
 import { isDetached, startDetached } from '../local/background.ts'
 import { EXIT } from '../output/failure.ts'
 import { safe } from '../output/format.ts'
+import { linkServerText } from '../output/links.ts'
 import { during } from '../output/progress.ts'
 import type { Session } from '../session/session.ts'
 import type { StartOptions } from './options.ts'
@@ -47,8 +48,7 @@ export async function detach(
   if (files !== undefined) {
     out.info(`Files: ${files} (anyone who can reach it can read all unencrypted data, without a token)`)
   }
-  if (links !== undefined)
-    out.info(`Share links: ${links} (it serves nothing else; open that port in your firewall)`)
+  if (links !== undefined) out.info(`Share links: ${linkServerText(links)}`)
   for (const line of offer ?? []) out.info(line)
   return EXIT.ok
 }

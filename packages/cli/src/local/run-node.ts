@@ -10,6 +10,7 @@ import type { CairnNode, NodeOptions } from '@cairn/node'
 import { logEvents } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, safe, size } from '../output/format.ts'
+import { linkServerText } from '../output/links.ts'
 import type { Output } from '../output/output.ts'
 import { isLoopbackOnly, listenHint } from '../session/addresses.ts'
 import { isAlive, removeRunning, writeRunning } from '../session/home.ts'
@@ -301,7 +302,7 @@ function report(
       `  HTTP API   ${url}`,
       `  web UI     ${page}`,
       ...(files === undefined ? [] : [`  files      ${files}/ipfs/CID, ${files}/name/NAME`]),
-      ...(links === undefined ? [] : [`  links      ${links}`]),
+      ...(links === undefined ? [] : [`  links      ${linkServerText(links)}`]),
       ...(tls ? [`  TLS        ${tls.certFile}`, `  SHA-256    ${tls.fingerprint}`] : []),
       ...node.addresses().map((address) => `  listening  ${address}`),
       ...node.notes.map((notice) => `  note       ${safe(notice)}`),

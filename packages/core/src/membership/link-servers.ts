@@ -36,7 +36,7 @@ export interface LinkServer {
   url: string
   /** Whether the user can trust the page that it serves: it is theirs, or in their private network. */
   isTrusted: boolean
-  /** The asking node could not connect to it. */
+  /** The asking node could not connect to it, or it listens only on another machine's loopback. */
   isBlocked: boolean
 }
 
@@ -84,10 +84,14 @@ export function chooseLinkServer(
 
 /** What to do when no node serves links to the internet. */
 export function linkServerAdvice({ servers, candidate }: LinkServers): string {
-  const blocked = servers.find(({ isBlocked }) => isBlocked)
+  const isLoopback = ({ url }: LinkServer): boolean => reachOf(url) === 'machine'
+  const blocked = servers.find((server) => server.isBlocked && !isLoopback(server))
   if (blocked !== undefined)
     return `${blocked.name} serves links at ${blocked.url}, but cannot be reached. Check its firewall.`
   const machine = candidate ?? 'a node that the internet can reach, such as a rented server'
   const remedy = `On ${machine}, stop the node and start it again there with: cairn start -d --links`
-  return `No online node serves links to the internet. ${remedy}`
+  const local = servers.find((server) => server.name === candidate && isLoopback(server))
+  return local === undefined
+    ? `No online node serves links to the internet. ${remedy}`
+    : `${local.name} serves links only to its own machine, at ${local.url}. ${remedy}`
 }

@@ -51,6 +51,8 @@ test('the warning says what to start or to open on which machine, and who could 
   const blocked = choose([server('vps', 'http://11.1.0.1:7491', { isBlocked: true })])
   assert.is(blocked?.url, API)
   assert.match(`${blocked?.warning}`, /^vps serves links at .* firewall/)
+  const loopback = choose([server('vps', 'http://127.0.0.1:7491', { isBlocked: true })])
+  assert.match(`${loopback?.warning}`, /^vps serves links only to its own machine, .* --links$/)
   const strangers = [server('cat', 'https://b.example', { isTrusted: false })]
   assert.is(choose(strangers)?.warning, undefined)
   assert.match(`${choose(strangers, true)?.warning}`, 'comes from cat')

@@ -67,7 +67,7 @@ export function createLinkServers(
 }
 
 /**
- * Undefined if only the peer's own machine could use the URL.
+ * Undefined for a malformed URL.
  * @param observed the peer's host as a multiaddr, if it is connected directly
  */
 async function checkServer(
@@ -81,7 +81,7 @@ async function checkServer(
   // Behind the NAT of a cloud, a server does not know its own public address.
   const isHidden = isWildcard && reachOf(url.origin) !== 'internet'
   if (isHidden && host !== undefined && reachOf(`http://${host}`) === 'internet') url.hostname = host
-  if (reachOf(url.origin) === 'machine') return undefined
+  if (reachOf(url.origin) === 'machine') return { url: url.origin, isBlocked: true }
   const port = Number(url.port || (url.protocol === 'https:' ? 443 : 80))
   const isBlocked = address !== undefined && url.hostname === host && !(await accepts(address, port))
   return { url: url.origin, isBlocked }
