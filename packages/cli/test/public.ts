@@ -90,6 +90,8 @@ strangers('an operator can refuse a CID, see upload usage and export a peers fil
     assert.is((await cairn('refuse')).stdout.trim(), big)
     assert.is((await cairn('cat', big)).exit, 8)
     assert.is((await cairn('refuse', '--undo', big)).exit, 0)
+    assert.is((await cairn('refuse', '--all', big)).exit, 0)
+    assert.is((await cairn('refuse', '--all', '--undo', big)).exit, 0)
     assert.is((await cairn('cat', big)).stdout.length, 2_500_000)
     const all = jsonLines((await cairn('refuse', '--all', big, '--json')).stdout)
     assert.equal(all, [{ v: 1, blocks: 4, refused: true }])

@@ -34,7 +34,7 @@ async function refuse(session: Session, targets: string[], command: Command): Pr
     return
   }
   const cids: string[] = []
-  for (const one of targets) cids.push(...(await blocksOf(client, one, { all: all === true, signal })))
+  for (const one of targets) cids.push(...(await blocksOf(client, one, { all, undo, signal })))
   for (let at = 0; at < cids.length; at += BATCH)
     await client.refused[undo === true ? 'rm' : 'add'](cids.slice(at, at + BATCH), { signal })
   const what = plural(cids.length, 'block')
@@ -47,12 +47,15 @@ async function refuse(session: Session, targets: string[], command: Command): Pr
 async function blocksOf(
   client: Client,
   where: string,
-  { all, signal }: { all: boolean; signal: AbortSignal }
+  { all, undo, signal }: { all: boolean | undefined; undo: boolean | undefined; signal: AbortSignal }
 ): Promise<string[]> {
   const cid = await client.locate(where, { signal })
   if (!all) return [`${cid}`]
+  const read: Parameters<typeof dagBlocks>[1] = async (one) => {
+    if (undo) await client.refused.rm([`${one}`], { signal }) // the node does not serve it until then
+    return await client.getBlock(one, { signal })
+  }
   const cids: string[] = []
-  for await (const block of dagBlocks(cid, (one) => client.getBlock(one, { signal })))
-    cids.push(`${block.cid}`)
+  for await (const block of dagBlocks(cid, read)) cids.push(`${block.cid}`)
   return cids
 }
