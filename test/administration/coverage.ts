@@ -33,7 +33,8 @@ function pathsBelow({ commands: children }: Command, prefix: string): string[] {
   })
 }
 
-const COMMANDS = pathsBelow(await buildProgram({ streams: process, exit: 0 }, []), 'command')
+/** Each as `command backup ls`. */
+export const COMMANDS = pathsBelow(await buildProgram({ streams: process, exit: 0 }, []), 'command')
 
 export function commandIn(line: string): string {
   const found = COMMANDS.findLast((path) => `command ${line} `.startsWith(`${path} `))

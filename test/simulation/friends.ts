@@ -1,6 +1,7 @@
 // limit: 600 s
 // own process
 // beside others
+// campaign
 /** Three friends and a server. One friend tries every command and a modified node against the others. */
 
 import type { NodeStatus } from '@cairn/client'
@@ -8,15 +9,29 @@ import { type BlockKey, changeOfClaim, type PeerId, SLOTS } from '@cairn/core'
 import type { Store } from '@cairn/store'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { COMMANDS } from '../administration/coverage.ts'
+import { sampleOf } from '../support/campaign.ts'
 import { compile } from './machine/bundle.ts'
+import { fileCallsOf } from './machine/file-calls.ts'
 import { DATA_DIRECTORY, type Files, type Host } from './scenario/host.ts'
-import { join, randomFiles, untilConnected, untilHealthy, untilOffline } from './scenario/network.ts'
+import {
+  type Attempts,
+  DECOY,
+  destructive,
+  LOOT,
+  NOT_TRIED,
+  others,
+  WHILE_STOPPED
+} from './scenario/intrusions.ts'
+import { join, randomFiles, untilConnected, untilHealthy } from './scenario/network.ts'
 import { HOUR, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const FLAGS = '--capacity 64MiB'
 const FILE_BYTES = 20_000
 const DIARY = 'what nobody else may read'
+/** Its content, the name of a file, and the name of the backup. */
+const SECRETS = [DIARY, 'form11', 'taxes']
 /** A node whose owner reaches its internals. */
 const MODIFIED = {
   file: 'node/src/cairn-node.ts',
@@ -60,19 +75,20 @@ async function collect(sim: Simulation, hosts: readonly Host[]): Promise<void> {
   for (const host of hosts) await host.cairn('gc --now', { exit: 'any' })
 }
 
-async function tryCommands(cat: Host, { owner, name, root }: Ref): Promise<void> {
-  const attempt = async (line: string) => {
-    const { stdout, stderr } = await cat.cairn(line, { exit: 'any' })
-    assert.not.match(stderr, /unknown (option|command)|missing required/)
-    for (const secret of [DIARY, 'diary', 'taxes']) assert.not.match(stdout, secret)
+async function tryCommands(cat: Host, attempts: Attempts): Promise<void> {
+  for (const [command, lines] of Object.entries(attempts)) {
+    for (const line of lines) {
+      const { stdout, stderr } = await cat.cairn(`${command} ${line}`.trim(), { exit: 'any' })
+      assert.not.match(stderr, /unknown (option|command)|missing required|too many arguments|INTERNAL/)
+      for (const secret of SECRETS.filter((one) => !line.includes(one)))
+        assert.not.match(stdout + stderr, secret)
+    }
   }
-  const theirs = `${owner}/${name}`
-  const reads = ['ls', 'backup ls', 'ref ls --all', 'trash ls', 'usage', `ls ${root}`, `cat ${root}/diary`]
-  const removals = [`rm ${theirs} --yes --permanent`, `rm ${root} --all`, `pin add ${root}`, `rm ${root}`]
-  const updates = [`ref rollback ${theirs}`, `ref recover ${theirs} --yes`, `ref set ${theirs} ${root}`]
-  const settings = ['network set replicas 1 --yes', 'network set min-copies 1', `forget ${owner}`]
-  const repairs = ['recover --yes', `key adopt ${owner}`, 'trash purge --all', 'fsck --repair', 'gc --now']
-  for (const line of [reads, removals, updates, settings, repairs].flat()) await attempt(line)
+}
+
+function assertKnowsNothing(cat: Host): void {
+  const disk = Buffer.concat([DATA_DIRECTORY, LOOT].flatMap((path) => Object.values(cat.readFiles(path))))
+  for (const secret of [DIARY, 'form11']) assert.not(disk.includes(secret), secret)
 }
 
 /** Neither the tokens nor the S3 keys of one person work on the node of another. */
@@ -119,11 +135,14 @@ async function tryModifiedNode(sim: Simulation, cat: Host, refs: readonly Ref[])
   const shipped = sim.program
   await cat.shutDown()
   cat.machine.isOn = true
+  await tryCommands(cat, sampleOf({}, WHILE_STOPPED))
+  assertKnowsNothing(cat)
   Object.assign(sim, { program: modified })
   const done = cat.withLibrary('a modified node', async ({ createNode }) => {
     const node = await createNode({ home: DATA_DIRECTORY })
     await sim.until('it sees all', () => node.peers().filter(({ state }) => state === 'alive').length === 4)
     const count = await forge((node as unknown as { shell: Shell }).shell, refs)
+    for (const name of ['bob', 'server']) await node.expel(name, { force: true })
     await node.stop()
     return count
   })
@@ -133,8 +152,26 @@ async function tryModifiedNode(sim: Simulation, cat: Host, refs: readonly Ref[])
   cat.replaceDisk()
 }
 
+/** The manual's remedy for a member who has expelled the others. */
+async function regroup(sim: Simulation, server: Host, homes: readonly Host[]): Promise<void> {
+  await server.cairn('expel cat --yes')
+  for (const home of homes) {
+    await home.shutDown()
+    fileCallsOf(home).rm(`${DATA_DIRECTORY}/admission.json`, { force: true })
+    await join(home, server, FLAGS)
+  }
+  await untilConnected(sim, [server, ...homes])
+}
+
 const modified = await compile([MODIFIED])
 const friends = suite('friends')
+
+friends('every command is tried, or cannot be aimed at another person', () => {
+  const victim = { owner: '', name: '', root: '' }
+  const tried = Object.keys({ ...destructive(victim), ...others(victim), ...WHILE_STOPPED })
+  const listed = [...tried, ...Object.values(NOT_TRIED).flatMap((names) => names.split(/,\s+/))]
+  assert.equal(listed.map((name) => `command ${name}`).sort(), COMMANDS.toSorted(), 'see intrusions.ts')
+})
 
 friends('nobody reads or deletes the backup of another, and a lost laptop is replaced', () =>
   simulate(SEED, async (sim) => {
@@ -160,30 +197,35 @@ friends('nobody reads or deletes the backup of another, and a lost laptop is rep
     await bob.cairn('usage', { prints: /ann: offers 67.1 MB, uses \d.* [kM]B\n/ })
     await cat.cairn('status', { exit: 'any', prints: /person +server: offers 67.1 MB, uses 0 B/ })
 
+    bob.s3Key = JSON.parse((await bob.cairn('s3 keys add --json')).stdout)
+    await bob.s3('PUT', '/notes') // the first bucket creates the encryption key
     bob.writeFiles('/films', randomFiles(sim, 'film', 1, 23e6))
     await bob.cairn('backup /films --name films', { exit: 9, prints: /your quota: .* of 22.4 MB used/ })
 
     const refs = await refsOf(cat, id)
-    const disk = Buffer.concat(Object.values(cat.readFiles(DATA_DIRECTORY)))
-    for (const secret of [DIARY, 'taxes']) assert.not(disk.includes(secret), secret)
-    await tryCommands(cat, refs.find(({ name }) => !name.startsWith('baf') && !name.startsWith('.'))!)
+    assert.not(Buffer.concat(Object.values(cat.readFiles(DATA_DIRECTORY))).includes('taxes'))
+    const victim = refs.find(({ name }) => !name.startsWith('baf') && !name.startsWith('.'))!
+    for (const folder of [DECOY, LOOT]) cat.writeFiles(folder, { note: Buffer.from('a decoy') })
+    await tryCommands(cat, { ...destructive(victim), ...sampleOf({ ls: ['', victim.root] }, others(victim)) })
     await tryCredentials(cat, bob)
     const { stderr } = await cat.cairn('expel ann', { prints: /Its data stays/ })
     assert.not.match(stderr, 'not confirmed')
     ann.replaceDisk()
 
-    await join(laptop, server, FLAGS)
+    await join(laptop, server, `${FLAGS} --s3`)
     await untilConnected(sim, [server, bob, cat, laptop])
     await laptop.cairn('key recover', { stdin: phrase })
     await untilHealthy(sim, laptop)
     await tryModifiedNode(sim, cat, refs)
-    await untilOffline(sim, server, [cat])
+    await regroup(sim, server, [bob, laptop])
     await collect(sim, [server, bob, laptop])
     await assertRestores(laptop, files)
+    fileCallsOf(laptop).writeFile('/restored/letter', Buffer.from('a new file'), { flush: true })
     const next = await laptop.cairn('backup /restored --name taxes', {
       exit: [0, 6],
       prints: /; (\d+ B|\d\d?\.\d kB) added/
     })
+    assert.not.match(next.stderr, /another node wrote|leaves out/)
     const { people = [], quota } = await statusOf(laptop)
     assert.equal(
       people.find(({ isSelf }) => isSelf)?.nodes.map(({ name }) => name),
@@ -191,8 +233,6 @@ friends('nobody reads or deletes the backup of another, and a lost laptop is rep
     )
     assert.ok(quota!.usedBytes! < 2 * 12 * FILE_BYTES, 'what both machines claim counts once')
 
-    const [, replaced] = /To free the space: cairn rm (\S+)/.exec(next.stderr) ?? []
-    if (replaced !== undefined) await laptop.cairn(`rm ${replaced}`)
     await laptop.cairn('backup rm taxes')
     await laptop.cairn('trash purge --all --yes')
     await sim.until('the claims of the lost machine have ended', async () => {
