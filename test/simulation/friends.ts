@@ -194,7 +194,7 @@ friends('nobody reads or deletes the backup of another, and a lost laptop is rep
     const { stdout: phrase } = await ann.cairn('key phrase')
     await untilHealthy(sim, ann)
     const { id } = await statusOf(ann)
-    await bob.cairn('usage', { prints: /ann: offers 67.1 MB, uses \d.* [kM]B\n/ })
+    await bob.cairn('usage', { prints: /ann: offers 67.1 MB, uses \d.* [kM]B with all copies/ })
     await cat.cairn('status', { exit: 'any', prints: /person +server: offers 67.1 MB, uses 0 B/ })
 
     bob.s3Key = JSON.parse((await bob.cairn('s3 keys add --json')).stdout)

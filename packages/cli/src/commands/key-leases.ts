@@ -66,7 +66,8 @@ export async function renewAfterRecovery(session: Session): Promise<number> {
   if (renewal === 'failed') return EXIT.failure
   if (renewal === undefined) return EXIT.ok
   const none = 'No names or pins of another node with this key were found.'
-  session.out.info(renewedText(renewal, 'renewed') || none)
+  const hasLeases = (await (await session.firstClient()).node()).network.rules !== undefined
+  session.out.info(renewedText(renewal, hasLeases ? 'renewed' : 'recovered') || none)
   warnOfOrphans(session, renewal)
   return await warnOfFailures(session, renewal)
 }

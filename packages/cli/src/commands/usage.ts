@@ -87,10 +87,14 @@ function text(names: readonly NameUsage[], report: UsageReport): string {
   return [table(columns, rows), ...summary, ...peopleLines(report.people)].join('\n')
 }
 
-function savings({ bytes, logicalBytes, stored }: UsageReport): string[] {
+function savings({ bytes, logicalBytes, stored, people }: UsageReport): string[] {
   if (logicalBytes === undefined || stored === undefined) return []
+  const saved = size(logicalBytes - bytes)
+  const logical = `logical: ${size(logicalBytes)} in all versions; deduplication saves ${saved}`
+  // Among friends, `stored` is what one node holds for everybody, and the persons' lines count the copies.
+  if (people !== undefined) return [logical]
   return [
-    `logical: ${size(logicalBytes)} in all versions; deduplication saves ${size(logicalBytes - bytes)}`,
+    logical,
     `stored: ${size(stored.bytes)} in all copies on ${plural(stored.nodes, 'node')}, garbage included; ` +
       `compression saves ${size(stored.savedBytes)}`
   ]

@@ -87,7 +87,8 @@ export function personName({ nodes, isSelf }: PersonUsage): string {
   return `${[...new Set(nodes.map(({ name }) => name))].join(', ')}${isSelf ? ' (you)' : ''}`
 }
 
-/** `offers 100 GB, uses 36 GB`. */
+/** `offers 100 GB, uses 36 GB with all copies`. */
 export function personUsageText({ offeredBytes, usedBytes }: PersonUsage): string {
-  return `offers ${sized(offeredBytes)}${usedBytes === undefined ? '' : `, uses ${sized(usedBytes)}`}`
+  const used = usedBytes === undefined ? '' : `, uses ${sized(usedBytes)} with all copies`
+  return `offers ${sized(offeredBytes)}${used}`
 }

@@ -32,7 +32,7 @@ function open(title: string): Promise<void> {
       )}
       <p class="soft small">
         The phrase is not sent to any node. On a machine that has the key, <code>cairn open</code> unlocks
-        without it.
+        without it. If you have no phrase yet, <code>cairn key phrase</code> creates one.
       </p>
       {!isSecureContext && (
         <p class="warn small">This page came over plain HTTP. Use it only on a trusted network.</p>

@@ -52,7 +52,7 @@ export function connected(which: { readonly value: Client | undefined } = client
   return which.value
 }
 
-/** Whether new content must be encrypted: by the node's setting, or because the network is public. */
+/** Whether new content must be encrypted: by the node's setting, or because each person owns their data. */
 export async function encryptsUploads(): Promise<boolean> {
   return (await api<{ encrypt: boolean }>('GET', 'upload-settings')).encrypt
 }
