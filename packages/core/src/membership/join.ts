@@ -31,15 +31,16 @@ export function createJoining(discoveryDueMs: number): Joining {
 }
 
 /**
- * Maximum dial intervals after joining, as multiples of `joinRetryMaxMs`: for a configured address that no
- * member has, and for a discovered or remembered peer, whose address may be long outdated. Dialling never
- * stops, because nothing else connects members that started on opposite sides of a partition. Estimates.
+ * Maximum dial interval after joining, as a multiple of `joinRetryMaxMs`, for a discovered or remembered
+ * peer, whose address may be long outdated. Dialling never stops, because nothing else connects members that
+ * started on opposite sides of a partition. An estimate.
  */
-const JOINED_FACTOR = { address: 1, found: 10 }
+const JOINED_FACTOR = 10
 
 /**
- * Maximum interval between dials of an awaited member, ms. With the jitter and the dial itself, it is reached
- * within a minute of becoming reachable. If many are absent, they share one dial per `DIALS_GAP_MS`.
+ * Maximum interval between dials of an awaited member or a configured address, ms. With the jitter and the
+ * dial itself, it is reached within a minute of becoming reachable. If many members are absent, they share
+ * one dial per `DIALS_GAP_MS`.
  */
 const REDIAL_MS = 40_000
 
@@ -205,9 +206,10 @@ function dialDue(state: Membership, nowMs: number): void {
 
 function waitMs(state: Membership, { peer, tries }: Candidate, joined: boolean): number {
   const { config, joining } = state
-  const factor = joined ? JOINED_FACTOR[peer === undefined ? 'address' : 'found'] : 1
+  const factor = joined && peer !== undefined ? JOINED_FACTOR : 1
   const backoffMs = Math.min(config.joinRetryMaxMs * factor, config.joinRetryMs * 2 ** Math.min(tries, 30))
-  if (peer === undefined || !isAwaited(state, peer)) return backoffMs
+  if (peer === undefined) return Math.min(backoffMs, REDIAL_MS)
+  if (!isAwaited(state, peer)) return backoffMs
   return Math.min(backoffMs, Math.max(REDIAL_MS, joining.remembered.size * DIALS_GAP_MS))
 }
 

@@ -17,6 +17,8 @@ const IDLE_DELAY_MS = 2 * RESERVATION_RENEWAL_MS
 const REVIEW_MS = 1_000
 /** How long a member is avoided after a failed reservation, ms. It doubles with each further failure. */
 const BACKOFF = { ms: 1_000, msMax: 16_000 }
+/** The longest backoff of a member that has no relay, ms. One that restarts cannot dial it. */
+const UNRELAYED_BACKOFF_MS_MAX = 2_000
 /** Failures are forgotten this long after the backoff, ms. */
 const FAILURE_MEMORY_MS = 300_000
 
@@ -60,7 +62,8 @@ export function onReserved(state: Membership, relay: PeerId, isGranted: boolean,
   } else {
     const count = failed.get(relay)?.count ?? 0
     held.delete(relay)
-    failed.set(relay, { count: count + 1, untilMs: nowMs + Math.min(BACKOFF.msMax, BACKOFF.ms * 2 ** count) })
+    const msMax = held.size === 0 ? UNRELAYED_BACKOFF_MS_MAX : BACKOFF.msMax
+    failed.set(relay, { count: count + 1, untilMs: nowMs + Math.min(msMax, BACKOFF.ms * 2 ** count) })
   }
   describe(state, {}, nowMs)
 }

@@ -13,7 +13,7 @@ import type { Transport } from './transport-types.ts'
 const FIRST_CONTACT_MS = 10_000
 /** The timeout with LAN discovery, ms: three queries, 5 s apart. */
 const DISCOVERY_MS = 16_000
-/** The timeout if members must dial this node, ms. They retry a seed at least every 75 s. */
+/** The timeout if members must dial this node, ms. They retry a seed at least every 50 s. */
 const DIALLED_MS = 90_000
 /** After the first admission, the time to wait for the other concurrent dials, ms. */
 const COMPARE_MS = 1_000
