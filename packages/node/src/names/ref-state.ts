@@ -1,5 +1,6 @@
 /** State shared by the ref modules of a node, and their requests to the core. */
 import { quorumCount, type RefAction, type RefEvent, refId } from '@cairn/core'
+import { lostRelayOf } from '../health/connectivity.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
@@ -63,6 +64,9 @@ export function ask<T extends RefAction['type']>(state: State, query: CoreReques
   return promise as Promise<ActionOf<T>>
 }
 
-export function votersOnline({ core, crypto }: RefStateDeps, ref: RefName): ReturnType<typeof quorumCount> {
-  return quorumCount(core.refs, core.holders, refId(ref, crypto.sha256))
+export function votersOnline(shell: RefStateDeps, ref: RefName): ReturnType<typeof quorumCount> {
+  const { core, crypto } = shell
+  const relay = lostRelayOf(shell)
+  const count = quorumCount(core.refs, core.holders, refId(ref, crypto.sha256))
+  return { ...count, lostRelay: relay && shell.nameOf(relay) }
 }

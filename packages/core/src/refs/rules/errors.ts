@@ -14,16 +14,27 @@ export interface QuorumCount {
   readonly isKnown: boolean
   /** Whether the counts are those of the directory, which decides whether an unknown name exists. */
   readonly isDirectory?: boolean
+  /** The name of an offline relay, without which the other voters only seem offline. */
+  readonly lostRelay?: string | undefined
 }
 
 /** The error for a missing quorum. `outcome` completes the sentence, such as "nothing was changed". */
 export function noQuorum(refName: string, outcome: string, count?: QuorumCount): CairnError {
   const online = count === undefined ? '' : ` (${countText(count)})`
+  return new CairnError('TOO_FEW_REPLICAS', `no quorum for ${fromRefName(refName)}${online}: ${outcome}`, {
+    hint: quorumHint(refName, count)
+  })
+}
+
+/** Homes that have only lost their relay must not recover: each would go on with its own version. */
+function quorumHint(refName: string, count: QuorumCount | undefined): string {
+  if (count?.lostRelay !== undefined) {
+    const replacing = 'if it is lost for good, follow "Replace a lost relay" in the manual'
+    return `retry when this node reaches the relay ${count.lostRelay} again; ${replacing}`
+  }
   const unknown = count?.isDirectory === true ? 'cairn recover' : 'cairn forget NODE for each of them'
   const remedy = count?.isKnown === false ? unknown : `cairn ref recover ${refNameArgument(refName)}`
-  return new CairnError('TOO_FEW_REPLICAS', `no quorum for ${fromRefName(refName)}${online}: ${outcome}`, {
-    hint: `retry when more nodes are online; if they are lost for good, run ${remedy}`
-  })
+  return `retry when more nodes are online; if they are lost for good, run ${remedy}`
 }
 
 function countText({ online, voters, behind }: QuorumCount): string {
