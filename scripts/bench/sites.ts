@@ -2,8 +2,8 @@
  * Nodes at different sites, behind emulated links: Cairn beside Garage and the limit of the line. It prints a
  * Markdown table.
  *
- * Run: npm run bench -- sites [--rows upload,backup,slow-site,files,homes,loss] [--only cairn,garage]
- *   [--scale 1] [--up MBIT] [--down MBIT] [--rtt MS] [--queue MS] [--loss PERCENT]
+ * Run: npm run bench -- sites [--rows upload,backup,slow-site,files,homes,loss,uneven-holders]
+ *   [--only cairn,garage] [--scale 1] [--up MBIT] [--down MBIT] [--rtt MS] [--queue MS] [--loss PERCENT]
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

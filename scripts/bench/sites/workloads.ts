@@ -4,7 +4,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { run } from '../daemons.ts'
+import { run, until } from '../daemons.ts'
 import { MIB } from '../inputs.ts'
 import type { Endpoint } from '../s3-client.ts'
 import { median, quantile } from '../statistics.ts'
@@ -140,6 +140,7 @@ export const WORKLOADS: Readonly<Record<string, (line: Line, scale: number) => W
         ]
       ],
       async measure(cluster) {
+        await untilPunched(cluster)
         const { seconds, errors } = await load(cluster, { count, clients: count, bytes }, 1)
         return [time(seconds) + failures(errors.length)]
       }
@@ -176,6 +177,17 @@ async function load(
   const result = JSON.parse(await run(...(sites[site] as Site).command(process.execPath, args))) as LoadResult
   for (const error of result.errors) console.error(error)
   return result
+}
+
+/** Homes begin on their relay, whose line would limit the first transfers. */
+async function untilPunched(cluster: Cluster): Promise<void> {
+  const otherHomes = cluster.sites.length - 2
+  for (let k = 1; k < cluster.sites.length; k++) {
+    await until('the homes have punched', async () => {
+      const peers = await run(...cairnAt(cluster, k, 'peers'))
+      if (peers.match(/ punched /g)?.length !== otherHomes) throw new Error(peers)
+    })
+  }
 }
 
 async function timeCommand(cluster: Cluster, site: number, ...args: string[]): Promise<string> {
