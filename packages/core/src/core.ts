@@ -20,6 +20,7 @@ import type { BlockKey, PeerId } from './base/block.ts'
 import { recordAttendance } from './gc/attendance.ts'
 import { gcDeadline, gcForget, gcTick, isBeingReleased, onDiffering } from './gc/gc.ts'
 import { recordWork } from './membership/idle.ts'
+import { recordRequest } from './membership/isolation.ts'
 import { isOnline, type Member } from './membership/member.ts'
 import { LEVEL_0_4, peerLevel } from './membership/protocol-level.ts'
 import { ownMember } from './membership/state.ts'
@@ -101,6 +102,7 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
   emit(apply(core, event, nowMs, dataMs))
   const hasMemberChanged = actions.some(({ type }) => type === 'member')
   if (hasMemberChanged || isWork(event)) recordWork(core.membership, nowMs)
+  if (isWork(event)) recordRequest(core.membership, nowMs)
   const dueMs = Math.min(core.restDueMs, core.fetches.wakeMs) // the progress of a fetch can start a hedge
   const isDue = dataMs >= dueMs || scope === 'all' || core.passVersion !== core.holders.version
   if (!isDue && !hasMemberChanged) {

@@ -36,7 +36,7 @@ import {
   send
 } from './state.ts'
 import { confirm, suspect } from './suspicion.ts'
-import { excludeFromSync, put, remove } from './table.ts'
+import { excludeFromSync, type Known, put, remove } from './table.ts'
 
 export function lowerLocalHealth(state: Membership): void {
   state.health = Math.min(state.config.healthFactorMax - 1, state.health + 1)
@@ -185,9 +185,15 @@ export function declareDead(
   }
   const member = state.table.known.get(id)?.member
   if (member === undefined || member.incarnation !== incarnation || !isOnline(member.state)) return
+  markDead(state, id, nowMs)
+  enqueueRumour(state.rumours, { type: 'dead', id, incarnation })
+}
+
+/** Records the death of a known member without a rumour. A table sync passes it on only as a suspicion. */
+export function markDead(state: Membership, id: PeerId, nowMs: number): void {
+  const { member } = state.table.known.get(id) as Known
   clearSuspicion(state, id)
   updateMember(state, { ...member, state: 'dead' }, nowMs)
-  enqueueRumour(state.rumours, { type: 'dead', id, incarnation })
 }
 
 /** Applies a departure if the departing member signed it. Returns false if it is invalid or not new. */
@@ -272,6 +278,7 @@ function clearSuspicion(state: Membership, id: PeerId): void {
   const suspicion = state.suspicions.get(id)
   dropRumoursOf(state.rumours, id, suspicion?.accusers ?? [])
   state.suspicions.delete(id)
+  state.isolation.silentSinceMs.delete(id)
 }
 
 /**

@@ -10,6 +10,7 @@ import { GOSSIP_LIMITS } from '../base/limits.ts'
 import { pick, type Random, shuffle } from '../base/random.ts'
 import { accuse, lowerLocalHealth, piggyback } from './gossip.ts'
 import { startPeriod } from './idle.ts'
+import { watchesMajority } from './isolation.ts'
 import { isOnline } from './member.ts'
 import { isSmall, neighboursOf } from './neighbours.ts'
 import { onIndirectAck } from './path-search.ts'
@@ -50,8 +51,10 @@ export function tickProbing(state: Membership, nowMs: number): void {
   const { probing, config } = state
   for (const probe of [...probing.probes.values()]) {
     if (nowMs < probe.dueMs) continue
-    if (probe.helpers === undefined && nowMs < probe.endMs) probeIndirectly(state, probe)
-    else fail(state, probe, nowMs)
+    if (probe.helpers === undefined && nowMs < probe.endMs) {
+      probeIndirectly(state, probe)
+      if (watchesMajority(state, nowMs)) probeOthers(state)
+    } else fail(state, probe, nowMs)
   }
   for (const [seq, relay] of probing.relays) {
     if (nowMs < relay.dueMs) continue
@@ -130,6 +133,7 @@ export function startUrgent(state: Membership, nowMs: number): void {
 export function discardProbes(state: Membership, nowMs: number): void {
   const { probing, config } = state
   for (const { target } of probing.probes.values()) probeSoon(state, target)
+  state.isolation.silentSinceMs.clear()
   probing.probes.clear()
   probing.relays.clear()
   probing.dueMs = nowMs + config.probeTimeoutMs
@@ -167,6 +171,18 @@ function probeNext(state: Membership, nowMs: number): void {
   else repeatIntroduction(state)
 }
 
+/** Members that are probed out of turn after each late ack. */
+const FURTHER_PROBES = 2
+
+/** These probes multiply while most members are silent, and die out otherwise. */
+function probeOthers(state: Membership): void {
+  const { ring, next } = state.probing
+  const round = [...ring.slice(next), ...ring.slice(0, next)]
+  const isUntested = (id: PeerId) =>
+    isProbed(state, id) && !state.isolation.silentSinceMs.has(id) && !state.probing.urgent.has(id)
+  for (const id of round.filter(isUntested).slice(0, FURTHER_PROBES)) probeSoon(state, id)
+}
+
 function nextTarget(state: Membership): PeerId | undefined {
   const { probing, random } = state
   for (let round = 0; round < 2; round++) {
@@ -190,6 +206,8 @@ function startProbe(state: Membership, target: PeerId, nowMs: number): void {
   const dueMs = nowMs + config.probeTimeoutMs * factor + extraMs
   const queueMs = isDistant(probing.roundTrips, target) ? ROUTER_QUEUE_MS : 0
   const endMs = nowMs + config.probeIntervalMs * factor + 2 * extraMs + queueMs
+  const { silentSinceMs } = state.isolation
+  if (!silentSinceMs.has(target)) silentSinceMs.set(target, nowMs)
   recordProbe(probing.roundTrips, target, seq, nowMs)
   probing.probes.set(seq, { seq, target, helpers: undefined, nacks: 0, dueMs, endMs })
   ping(state, target, seq)
@@ -241,6 +259,7 @@ function probeIndirectly(state: Membership, probe: Probe): void {
 
 function succeed(state: Membership, probe: Probe): void {
   state.probing.probes.delete(probe.seq)
+  state.isolation.silentSinceMs.delete(probe.target)
   state.health = Math.max(0, state.health - 1)
 }
 

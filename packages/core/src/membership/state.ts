@@ -89,6 +89,7 @@ export interface Membership {
   searchesDueMs: number
   readonly probing: Probing
   readonly idleness: Idleness
+  readonly isolation: Isolation
   readonly exchange: Exchange
   readonly joining: Joining
   readonly reach: Reachability
@@ -227,6 +228,14 @@ export interface Idleness {
   dueMs: number
   /** Protocol periods spent idle. */
   periods: number
+}
+
+export interface Isolation {
+  /** For each member that has sent nothing since, the start of its first unanswered probe. */
+  readonly silentSinceMs: Map<PeerId, number>
+  /** Until this time, a request may be waiting. */
+  requestsUntilMs: number
+  dueMs: number
 }
 
 /** Inserts a new member at a random position in this round (SWIM §4.3). */

@@ -13,6 +13,7 @@ import type { Random } from '../base/random.ts'
 import { admitOnly } from './exclusion.ts'
 import { applyRumour, declareDead, lowerLocalHealth, piggyback, rumourFor } from './gossip.ts'
 import { createIdleness, recordWork } from './idle.ts'
+import { createIsolation, tickIsolation } from './isolation.ts'
 import {
   createJoining,
   delayJoining,
@@ -152,6 +153,7 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     searchesDueMs: Number.POSITIVE_INFINITY,
     probing: createProbing(random, nowMs, options.isLocal),
     idleness: createIdleness(nowMs),
+    isolation: createIsolation(),
     exchange: { dueMs: nowMs, size: 0 },
     joining: createJoining(nowMs + config.lookAfterMs),
     reach: createReach(metadata, { isHidden, host: options.externalHost }, nowMs),
@@ -203,6 +205,7 @@ export function deadline(state: Membership): number {
     state.reservations.dueMs,
     state.searchesDueMs,
     state.suspicionsDueMs,
+    state.isolation.dueMs,
     state.newsDueMs,
     state.persistDueMs,
     state.sweepDueMs
@@ -309,6 +312,7 @@ function isAlive(state: Membership, peer: PeerId): boolean {
 }
 
 function receive(state: Membership, from: PeerId, message: Gossip, nowMs: number): void {
+  state.isolation.silentSinceMs.delete(from)
   const wasOffline = !isOnline(state.table.known.get(from)?.member.state ?? 'alive')
   if ('rumours' in message) for (const rumour of message.rumours) applyRumour(state, rumour, from, nowMs)
   switch (message.type) {
@@ -367,6 +371,7 @@ function notifyPresumedDead(state: Membership, peer: PeerId): void {
 function tick(state: Membership, nowMs: number): void {
   tickSuspicions(state, nowMs)
   tickProbing(state, nowMs)
+  tickIsolation(state, nowMs)
   tickJoining(state, nowMs)
   tickDiscovery(state, nowMs)
   tickReach(state, nowMs)
@@ -422,6 +427,7 @@ function recoverFromStall(state: Membership, lateMs: number, nowMs: number): voi
   state.sweepDueMs = Math.max(state.sweepDueMs, nowMs)
   state.reservations.dueMs = Math.max(state.reservations.dueMs, nowMs)
   state.searchesDueMs = Math.max(state.searchesDueMs, nowMs)
+  state.isolation.dueMs = Math.max(state.isolation.dueMs, nowMs)
   delayReach(state.reach, nowMs)
   delayJoining(state.joining, nowMs)
 }

@@ -13,8 +13,11 @@ import { isAcknowledged, majorityOf, type RefRecord } from './record.ts'
  * First retransmission delay, ms. It doubles, to spare an overloaded voter. Above a round trip and two syncs.
  */
 export const PROPOSE_RETRY_MS = 500
-/** Timeout of a proposal, ms. The next update proposes the same record again. */
-export const PROPOSE_TIMEOUT_MS = 8_000
+/**
+ * Timeout of a proposal while too few voters are online, ms. It allows three retransmissions, in case they
+ * have just returned. The next update proposes the same record again.
+ */
+export const PROPOSE_TIMEOUT_MS = 3_000
 /** The timeout while a quorum is online, ms: on an overloaded machine a vote takes seconds. */
 export const QUORUM_TIMEOUT_MS = 30_000
 /**
