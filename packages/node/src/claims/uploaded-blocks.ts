@@ -31,11 +31,14 @@ export interface UploadedBlocksDeps {
 }
 
 export function uploadedBlocks({ getBlock, hasCapacity }: UploadedBlocksDeps): UploadedBlocks {
-  const [claimed, linked] = [cidSet({ byCodec: true }), cidSet({ byCodec: true })]
+  const claimed = cidSet({ byCodec: true })
+  /** The targets of the links in the uploaded blocks. */
+  const linked = cidSet({ byCodec: true })
+  /** The number of blocks that are in both sets. */
+  let claimedAndLinked = 0
   /** In flight, failed or absent. Some holders may have the claim. */
   const unconfirmed = new Set<BlockKey>()
   const holders = new Set<PeerId>()
-  let inBoth = 0
   /** Some blocks or links are not listed. */
   let hasGaps = false
 
@@ -52,7 +55,8 @@ export function uploadedBlocks({ getBlock, hasCapacity }: UploadedBlocksDeps): U
   const addLinks = (cid: CID, bytes: Uint8Array): void => {
     try {
       if (isLeaf(cid) || hasGaps) return
-      for (const link of linksOf(cid, bytes)) if (linked.add(link.cid) && claimed.has(link.cid)) inBoth++
+      for (const link of linksOf(cid, bytes))
+        if (linked.add(link.cid) && claimed.has(link.cid)) claimedAndLinked++
     } catch (error) {
       markGap(error)
     }
@@ -79,17 +83,21 @@ export function uploadedBlocks({ getBlock, hasCapacity }: UploadedBlocksDeps): U
       for (const { peer } of outcome.holders) holders.add(peer)
       for (const { cid } of confirmed) {
         unconfirmed.delete(keyOf(cid))
-        if (claimed.add(cid) && linked.has(cid)) inBoth++
+        if (claimed.add(cid) && linked.has(cid)) claimedAndLinked++
       }
       return outcome
     },
     has: claimed.has,
-    hasTree: (cid) => !hasGaps && inBoth === linked.size && claimed.has(cid),
+    hasTree(cid) {
+      const areAllLinksClaimed = !hasGaps && claimedAndLinked === linked.size
+      return areAllLinksClaimed && claimed.has(cid)
+    },
     isBelow(roots) {
       if (hasGaps || unconfirmed.size > 0) return false
-      const tops = cidSet({ byCodec: true })
-      for (const cid of roots) if (claimed.has(cid) && !linked.has(cid)) tops.add(cid)
-      return inBoth + tops.size === claimed.size
+      // Each claimed block is below one that nothing links to. So all of those must be among the roots.
+      const unlinkedRoots = cidSet({ byCodec: true })
+      for (const cid of roots) if (claimed.has(cid) && !linked.has(cid)) unlinkedRoots.add(cid)
+      return unlinkedRoots.size === claimed.size - claimedAndLinked
     },
     holders,
     size: () => claimed.size + linked.size + unconfirmed.size
