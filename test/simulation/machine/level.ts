@@ -85,10 +85,14 @@ class Level {
       return batch
     }
     const batch: {
+      readonly length: number
       put(key: Bytes, value: Bytes): typeof batch
       del(key: Bytes): typeof batch
       write(options?: { sync?: boolean }): Promise<void>
     } = {
+      get length() {
+        return writes.length
+      },
       put: (key, value) => add(key, Buffer.from(value)),
       del: (key) => add(key, undefined),
       write: (options) => this.#write(writes, options?.sync)

@@ -123,11 +123,11 @@ export class Host {
     return (await this.#request(this.#endpoints().url + path, { method: 'POST', headers })).status
   }
 
-  /** The value of one of its node's metrics that has no labels. */
+  /** The value of one of its node's metrics, summed over its labels. */
   async metric(name: string): Promise<number> {
-    const line = (await this.#get('/metrics')).split('\n').find((one) => one.startsWith(`${name} `))
-    if (line === undefined) throw new RangeError(`there is no metric ${name}`)
-    return Number(line.slice(name.length))
+    const lines = (await this.#get('/metrics')).split('\n').filter((one) => one.split(/[ {]/)[0] === name)
+    if (lines.length === 0) throw new RangeError(`there is no metric ${name}`)
+    return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0)
   }
 
   /** Sends a signed request to its node, which must run with `--s3`. */
