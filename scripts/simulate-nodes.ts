@@ -5,7 +5,7 @@
  */
 import { parseArgs } from 'node:util'
 import { compile, type Program } from '../test/simulation/machine/bundle.ts'
-import { MUTANTS } from '../test/simulation/random/mutants.ts'
+import { canShow, MUTANTS } from '../test/simulation/random/mutants.ts'
 import { drawPlan } from '../test/simulation/random/plan.ts'
 import { type Failure, play } from '../test/simulation/random/play.ts'
 import { shrink } from '../test/simulation/random/shrink.ts'
@@ -18,7 +18,7 @@ const HELP = `npm run simulate:nodes -- [options]
   --steps LIST     play only these steps of each seed, such as 3,17,20, or none
   --shrink RUNS    runs to spend on shrinking each failure (default 30)
   --teeth          play up to N seeds on each mutant, and report how many it takes to find it
-  --mutant NAMES   play the seeds on these mutants; with --teeth, look only for these
+  --mutant NAME    play the seeds on this mutant; with --teeth, only on this one
 
 CAIRN_TRACE=steps prints each step as it is played, and CAIRN_TRACE=all the output of the nodes too.`
 
@@ -43,12 +43,11 @@ function count(text: string): number {
 function readOptions() {
   try {
     const { values } = parseArgs({ options: OPTIONS })
-    const mutants = values.mutant?.split(',')
-    if (mutants?.some((name) => !Object.hasOwn(MUTANTS, name)))
+    if (values.mutant !== undefined && !Object.hasOwn(MUTANTS, values.mutant))
       throw new RangeError(`no such mutant; choose one of ${Object.keys(MUTANTS).join(', ')}`)
     return {
       teeth: values.teeth,
-      mutants,
+      mutant: values.mutant,
       seeds: count(values.seeds),
       firstSeed: count(values['first-seed']),
       steps: values.steps === 'none' ? [] : values.steps?.split(',').map(count),
@@ -70,11 +69,11 @@ function* plansOf({ seeds, firstSeed, steps }: Options): Generator<Plan> {
   }
 }
 
-function replayCommand({ seed, steps }: Plan, mutants: readonly string[] | undefined): string {
+function replayCommand({ seed, steps }: Plan, mutant: string | undefined): string {
   const words = [`npm run simulate:nodes -- --first-seed ${seed} --seeds 1 --shrink 0`]
   if (steps.length < drawPlan(seed).steps.length)
     words.push(`--steps ${steps.map(({ id }) => id).join(',') || 'none'}`)
-  if (mutants !== undefined) words.push(`--mutant ${mutants.join()}`)
+  if (mutant !== undefined) words.push(`--mutant ${mutant}`)
   return words.join(' ')
 }
 
@@ -97,13 +96,13 @@ async function shrunkReport(
     report,
     `network: ${JSON.stringify(network)}`,
     ...nodes.map((node, i) => `n${i}: ${JSON.stringify(node)}`),
-    `replay: ${replayCommand({ ...plan, steps }, options.mutants)}`
+    `replay: ${replayCommand({ ...plan, steps }, options.mutant)}`
   ].join('\n')
 }
 
 /** Resolves to true if all seeds pass. */
 async function playSeeds(options: Options): Promise<boolean> {
-  const program = await mutatedProgram(options.mutants ?? [])
+  const program = await compile(options.mutant === undefined ? [] : [MUTANTS[options.mutant]!.edit])
   let failed = 0
   for (const plan of plansOf(options)) {
     const failure = await play(plan, program)
@@ -116,50 +115,36 @@ async function playSeeds(options: Options): Promise<boolean> {
   return failed === 0
 }
 
-/**
- * The mutants that fail a plan by themselves. Most plans find none, so all are first played in one program,
- * and a group is halved only if it fails.
- */
-async function failingMutants(names: readonly string[], plan: Plan): Promise<[string, Failure][]> {
-  console.error(`seed ${plan.seed}: ${names.join(', ')}`)
-  const failure = await play(plan, await mutatedProgram(names))
-  if (failure === undefined) return []
-  if (names.length === 1) return [[names[0]!, failure]]
-  const half = Math.ceil(names.length / 2)
-  return [
-    ...(await failingMutants(names.slice(0, half), plan)),
-    ...(await failingMutants(names.slice(half), plan))
-  ]
+const passesBySeed = new Map<number, boolean>()
+
+/** A seed that fails on the shipped program too says nothing about a mutant. */
+async function passesUnmutated(plan: Plan): Promise<boolean> {
+  if (!passesBySeed.has(plan.seed)) passesBySeed.set(plan.seed, (await play(plan)) === undefined)
+  return passesBySeed.get(plan.seed) === true
 }
 
-let lastMutated: { key: string; program: Program } | undefined
-
-/** The last program is kept, because V8 has optimized it. */
-async function mutatedProgram(names: readonly string[]): Promise<Program> {
-  const key = names.join()
-  if (lastMutated?.key !== key)
-    lastMutated = { key, program: await compile(names.flatMap((name) => MUTANTS[name]!)) }
-  return lastMutated.program
+async function findMutant(name: string, options: Options): Promise<string | undefined> {
+  const mutant = MUTANTS[name]!
+  const program = await compile([mutant.edit])
+  for (const plan of plansOf(options)) {
+    if (!canShow(plan, mutant)) continue
+    console.error(`${name}: seed ${plan.seed}`)
+    const failure = await play(plan, program)
+    if (failure === undefined || !(await passesUnmutated(plan))) continue
+    return `found after ${plan.seed - options.firstSeed + 1} seeds, by seed ${plan.seed}: ${failure.kind}`
+  }
+  return undefined
 }
 
 /** Resolves to true if enough mutants are found. */
 async function findMutants(options: Options): Promise<boolean> {
-  const names = options.mutants ?? Object.keys(MUTANTS)
-  const left = new Set(names)
-  for (const plan of plansOf(options)) {
-    if (left.size === 0) break
-    const failing = await failingMutants([...left], plan)
-    // A seed that fails on the shipped program too says nothing about a mutant.
-    if (failing.length === 0 || (await play(plan)) !== undefined) continue
-    for (const [name, { kind }] of failing) {
-      left.delete(name)
-      console.log(
-        `${name}: found after ${plan.seed - options.firstSeed + 1} seeds, by seed ${plan.seed}: ${kind}`
-      )
-    }
+  const names = options.mutant === undefined ? Object.keys(MUTANTS) : [options.mutant]
+  let found = 0
+  for (const name of names) {
+    const result = await findMutant(name, options)
+    if (result !== undefined) found++
+    console.log(`${name}: ${result ?? `NOT FOUND in ${options.seeds} seeds`}`)
   }
-  for (const name of left) console.log(`${name}: NOT FOUND in ${options.seeds} seeds`)
-  const found = names.length - left.size
   console.log(`${found} of ${names.length} mutants found`)
   return found >= FOUND_SHARE_MIN * names.length
 }

@@ -59,7 +59,7 @@ checks('a plan depends only on its seed', () => {
 })
 
 checks('each mutant fits the sources', () => {
-  for (const edit of Object.values(MUTANTS).flat()) assert.not.throws(() => editedSource(edit), edit.find)
+  for (const { edit } of Object.values(MUTANTS)) assert.not.throws(() => editedSource(edit), edit.find)
 })
 
 checks('shrinking leaves the steps that a failure needs, and stops at its limit', async () => {

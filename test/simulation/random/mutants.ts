@@ -3,75 +3,132 @@
  * random runs must find it. `npm run simulate:nodes -- --teeth` reports how many seeds that takes.
  */
 import type { Edit } from '../machine/bundle.ts'
+import type { Fault, NetworkPlan, Plan, Work } from './steps.ts'
+
+/** Something that a plan has: its kind of network, a type of step, a large put, or a node without capacity. */
+type Trait = NetworkPlan['kind'] | Fault['type'] | Work['type'] | 'large' | 'relay-only'
+
+export interface Mutant {
+  /** A plan without these cannot show the fault. Its seed counts as tried, but is not played. */
+  readonly needs: readonly Trait[]
+  readonly edit: Edit
+}
 
 const COMMIT_CLAIMS = 'node/src/claims/commit-claims.ts'
 const MAY_BE_LOST = 'const mayBeLost = '
 
-export const MUTANTS: Readonly<Record<string, readonly Edit[]>> = {
-  'no-fallbacks': [
-    {
+export const MUTANTS: Readonly<Record<string, Mutant>> = {
+  'no-fallbacks': {
+    needs: ['night', 'lose-disk'],
+    edit: {
       file: 'core/src/refs/rules/fallbacks.ts',
       find: 'base === undefined || (yield* hasCopies(latest, base))',
       put: 'true'
     }
-  ],
-  'skipped-blocks-count-as-replicated': [
-    {
+  },
+  'skipped-blocks-count-as-replicated': {
+    needs: ['night'],
+    edit: {
       file: 'client/src/upload/state-copies.ts',
       find: 'skips ? (counted?.replicas ?? 0) : tally.wanted',
       put: 'tally.wanted'
     }
-  ],
-  's3-accepts-one-copy': [
-    { file: 'core/src/transfer/min-copies.ts', find: 'Math.min(wanted, replicas, storingNodes)', put: '1' }
-  ],
-  'healthy-without-a-walk': [
-    { file: 'core/src/safety/walks.ts', find: 'return token === NO_LOSSES ||', put: 'return true ||' }
-  ],
-  'lost-files-are-not-sent-again': [
-    {
+  },
+  's3-accepts-one-copy': {
+    needs: ['private', 'night'],
+    edit: {
+      file: 'core/src/transfer/min-copies.ts',
+      find: 'Math.min(wanted, replicas, storingNodes)',
+      put: '1'
+    }
+  },
+  'healthy-without-a-walk': {
+    needs: ['lose-disk'],
+    edit: { file: 'core/src/safety/walks.ts', find: 'return token === NO_LOSSES ||', put: 'return true ||' }
+  },
+  'lost-files-are-not-sent-again': {
+    needs: ['night', 'lose-disk'],
+    edit: {
       file: 'client/src/names/retained-content.ts',
       find: 'return { ...count, root, wanted,',
       put: 'return { ...count, isMissing: false, root, wanted,'
     }
-  ],
-  'resolving-discards-the-fork': [
-    { file: 'node/src/names/fork-pins.ts', find: 'if (forks.length === 0) return', put: 'return' }
-  ],
-  'a-relay-is-a-holder': [
-    {
+  },
+  'resolving-discards-the-fork': {
+    needs: ['split'],
+    edit: { file: 'node/src/names/fork-pins.ts', find: 'if (forks.length === 0) return', put: 'return' }
+  },
+  'a-relay-is-a-holder': {
+    needs: ['relay-only'],
+    edit: {
       file: 'core/src/placement/holders.ts',
       find: 'isStoring = offersSpace(member)',
       put: 'isStoring = true'
     }
-  ],
-  'a-full-stand-in-fails-the-write': [
-    { file: 'core/src/transfer/write-quorum.ts', find: "if (block.attempts.get(peer) !== 'full') ", put: '' }
-  ],
-  'tombstones-expire-before-a-node-returns': [
-    { file: 'core/src/gc/tombstones.ts', find: 'haveAllAttended || isFull ?', put: 'true ?' }
-  ],
-  'absent-nodes-are-not-dialled': [
-    { file: 'core/src/membership/persistence.ts', find: 'remember(state, expired, nowMs)', put: '' }
-  ],
-  'a-clock-of-1970-is-trusted': [
-    { file: 'core/src/base/clock.ts', find: 'const isBehind = ', put: 'return undefined\nconst isBehind = ' }
-  ],
-  'a-setting-writes-back-the-root': [
-    {
+  },
+  'a-full-stand-in-fails-the-write': {
+    needs: ['large'],
+    edit: {
+      file: 'core/src/transfer/write-quorum.ts',
+      find: "if (block.attempts.get(peer) !== 'full') ",
+      put: ''
+    }
+  },
+  'tombstones-expire-before-a-node-returns': {
+    needs: ['go-away'],
+    edit: { file: 'core/src/gc/tombstones.ts', find: 'haveAllAttended || isFull ?', put: 'true ?' }
+  },
+  'absent-nodes-are-not-dialled': {
+    needs: ['jump'],
+    edit: { file: 'core/src/membership/persistence.ts', find: 'remember(state, expired, nowMs)', put: '' }
+  },
+  'a-clock-of-1970-is-trusted': {
+    needs: ['boot-in-1970'],
+    edit: {
+      file: 'core/src/base/clock.ts',
+      find: 'const isBehind = ',
+      put: 'return undefined\nconst isBehind = '
+    }
+  },
+  'a-setting-writes-back-the-root': {
+    needs: ['set-keep'],
+    edit: {
       file: 'cli/src/commands/ref-target.ts',
       find: '// Resolution prefers a shorter name',
       put: 'return { root: await client.locate(what, { signal }) } //'
     }
-  ],
-  'no-new-claims-after-a-loss': [
-    { file: COMMIT_CLAIMS, find: MAY_BE_LOST, put: `${MAY_BE_LOST}!shell().claimer.shared && ` }
-  ],
-  'no-new-claims-after-a-lease': [
-    { file: COMMIT_CLAIMS, find: MAY_BE_LOST, put: `${MAY_BE_LOST}shell().claimer.shared && ` }
-  ],
-  'internal-forks-are-not-merged': [
-    { file: 'node/src/internal-forks.ts', find: 'if (kind !== undefined) await', put: 'if (false) await' }
-  ],
-  'votes-are-not-synced': [{ file: 'node/src/home/ref-journal.ts', find: 'await handle.datasync()', put: '' }]
+  },
+  'no-new-claims-after-a-loss': {
+    needs: ['private', 'lose-disk'],
+    edit: { file: COMMIT_CLAIMS, find: MAY_BE_LOST, put: `${MAY_BE_LOST}!shell().claimer.shared && ` }
+  },
+  'no-new-claims-after-a-lease': {
+    needs: ['outstay-lease'],
+    edit: { file: COMMIT_CLAIMS, find: MAY_BE_LOST, put: `${MAY_BE_LOST}shell().claimer.shared && ` }
+  },
+  'internal-forks-are-not-merged': {
+    needs: ['split'],
+    edit: {
+      file: 'node/src/internal-forks.ts',
+      find: 'if (kind !== undefined) await',
+      put: 'if (false) await'
+    }
+  },
+  'votes-are-not-synced': {
+    needs: ['blackout'],
+    edit: { file: 'node/src/home/ref-journal.ts', find: 'await handle.datasync()', put: '' }
+  }
+}
+
+export function canShow({ network, steps }: Plan, { needs }: Mutant): boolean {
+  const traits = new Set<Trait>([network.kind])
+  if (network.nodes.some(({ capacity }) => capacity === '0')) traits.add('relay-only')
+  for (const step of steps) {
+    if ('fault' in step) traits.add(step.fault.type)
+    if (!('work' in step)) continue
+    traits.add(step.work.type)
+    if (step.crash !== undefined) traits.add(step.crash.type)
+    if ('change' in step.work && step.work.change === 'large') traits.add('large')
+  }
+  return needs.every((trait) => traits.has(trait))
 }
