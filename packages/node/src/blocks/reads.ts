@@ -24,6 +24,7 @@ import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Reads, RefName } from '../shell/subsystems.ts'
 import { type ClaimCheckDeps, checkedClaims } from './known-claims.ts'
+import { createLocalReads, type LocalRead } from './local-reads.ts'
 import { DAMAGED } from './serving-policy.ts'
 import { isOutOfSpace } from './slot-summaries.ts'
 import { type StoringDeps, storeEntries } from './storing.ts'
@@ -44,7 +45,7 @@ interface Waiting {
 
 /** Bytes per transfer that may be in flight to the disk, so that blocks share syncs. A guess. */
 const STORING_BYTES_MAX = 8 * 1024 * 1024
-/** Blocks per local lookup or peer request. Callers limit their bytes. */
+/** Blocks per peer request. Callers limit their bytes. */
 const LOOKUP_BATCH_MAX = 256
 /** Blocks that are stored with one call. */
 const STORE_BATCH_MAX = 256
@@ -68,12 +69,6 @@ interface State {
   store(block: Repair): Promise<Answer['items'][number]>
   /** Hands a block to its readers and reports that, in one step of the core with the rest of its frame. */
   finishRead(arrival: Arrival): Promise<void>
-  /** Reads and verifies a local block. */
-  readLocal(key: BlockKey): Promise<Uint8Array | undefined>
-  /** Reads a local block without verifying it. */
-  readUnverified(key: BlockKey): Promise<Uint8Array | undefined>
-  /** Reads a local block as it is stored, without verifying it. */
-  readStored(key: BlockKey): Promise<StoredBytes | undefined>
   /** Asks core to fetch a block from other nodes. */
   want(block: Wanted): void
 }
@@ -99,11 +94,6 @@ interface Wanted {
 export function createReads(shell: () => ReadsDeps): Reads {
   const waiting: State['waiting'] = new Map()
   const store = (blocks: readonly Repair[]) => shell().during(storeFetched(shell(), blocks))
-  const readLocal = (unverified: boolean) =>
-    batched((keys: readonly BlockKey[]) => shell().store.getMany(keys, unverified), {
-      max: LOOKUP_BATCH_MAX,
-      schedule: setImmediate
-    })
   // some reads may have been cancelled since
   const want = batched<Wanted, void>(
     async (all) => {
@@ -128,27 +118,23 @@ export function createReads(shell: () => ReadsDeps): Reads {
       },
       { max: LOOKUP_BATCH_MAX, schedule: process.nextTick }
     ),
-    readLocal: readLocal(false),
-    readUnverified: readLocal(true),
-    readStored: batched((keys: readonly BlockKey[]) => shell().store.read(keys), {
-      max: LOOKUP_BATCH_MAX,
-      schedule: setImmediate
-    }),
     want: (wanted) => void want(wanted)
   }
+  const { uncompressed, asStored } = createLocalReads(() => shell().store)
+  const readReplica = (cid: CID, wanted: Wanted, signal: AbortSignal) =>
+    readBlock(state, cid, wanted, { signal, local: uncompressed.verified, isReplica: true })
   return {
-    get: async (cid, signal, ref, asItIs = false) =>
-      (await readBlock(state, cid, { key: keyOf(cid), ref }, { signal, asItIs })).bytes,
-    stored: (cid, { signal, ref, asItIs = false }) =>
-      readBlock(
-        state,
-        cid,
-        { key: keyOf(cid), ref },
-        { signal, asItIs, isReplica: true, retainsFrame: true }
-      ),
-    forwarded: (key, forwarder, signal) =>
-      readBlock(state, cidOfKey(key, 'raw'), { key, forwarder }, { signal, isReplica: true }),
-    replica: (cid, signal) => readBlock(state, cid, { key: keyOf(cid) }, { signal, isReplica: true }),
+    async get(cid, signal, ref, asItIs = false) {
+      const local = asItIs ? uncompressed.unverified : uncompressed.verified
+      return (await readBlock(state, cid, { key: keyOf(cid), ref }, { signal, local, isReplica: false }))
+        .bytes
+    },
+    stored(cid, { signal, ref, asItIs = false }) {
+      const local = asItIs ? asStored.unverified : asStored.verified
+      return readBlock(state, cid, { key: keyOf(cid), ref }, { signal, local, isReplica: true })
+    },
+    forwarded: (key, forwarder, signal) => readReplica(cidOfKey(key, 'raw'), { key, forwarder }, signal),
+    replica: (cid, signal) => readReplica(cid, { key: keyOf(cid) }, signal),
     fetch: (action) => startTransfer(state, action),
     cancel: (transfer) => state.transfers.get(transfer)?.abort(NOT_WANTED),
     over({ key, found, tried }) {
@@ -180,46 +166,23 @@ function wantAll(shell: ReadsDeps, blocks: readonly Wanted[]): void {
   }
 }
 
-interface ReadOptions {
+interface ReadOptions extends Pick<Waiting, 'isReplica'> {
   signal: AbortSignal | undefined
-  /** A local block is not verified. */
-  asItIs?: boolean
-  /** A local block is not decompressed. */
-  retainsFrame?: boolean
-  /** As in `Waiting`. */
-  isReplica?: boolean
-}
-
-/** A local block in its stored form. Undefined if it is absent or corrupt. */
-async function storedLocally(state: State, key: BlockKey, asItIs: boolean): Promise<StoredBytes | undefined> {
-  const held = await state.readStored(key)
-  if (held === undefined) return undefined
-  const stored = { bytes: held.bytes, uncompressedSize: held.uncompressedSize }
-  if (asItIs) return stored
-  const block = await verifiedBlock(key, stored, true)
-  if (block !== undefined && block !== stored.bytes) blockBuffers.give(block)
-  if (block !== undefined) return stored
-  // The store's own verification retries the read, and deletes and reports a corrupt copy.
-  const bytes = await state.readLocal(key)
-  return bytes && { bytes }
+  /** It is tried before any other node. */
+  local: LocalRead
 }
 
 async function readBlock(
   state: State,
   cid: CID,
   wanted: Wanted,
-  { signal, asItIs = false, retainsFrame = false, isReplica = false }: ReadOptions
+  { signal, local, isReplica }: ReadOptions
 ): Promise<StoredBytes> {
   signal?.throwIfAborted()
   state.shell().usable()
   const { key, forwarder } = wanted
-  if (retainsFrame) {
-    const stored = await storedLocally(state, key, asItIs)
-    if (stored !== undefined) return stored
-  } else {
-    const bytes = await (asItIs ? state.readUnverified(key) : state.readLocal(key))
-    if (bytes !== undefined) return { bytes }
-  }
+  const block = await local(key)
+  if (block !== undefined) return block
   signal?.throwIfAborted() // it may have been aborted meanwhile, before there was a listener
   state.shell().usable()
   const { promise, resolve, reject } = Promise.withResolvers<StoredBytes>()
