@@ -31,6 +31,7 @@ encrypt('every read command works on encrypted data, and reports a missing key',
     const list = jsonLines((await cairn('ls', '--json')).stdout)
     assert.equal(list.map(({ name }) => name).sort(), ['mine', 'tree/'])
     assert.is(new Set(list.map(({ root }) => root)).size, 1, 'the same is kept once')
+    for (const { bytes } of list) assert.is(bytes, 2_500_003, 'the size of the files, not of their blocks')
 
     for (const name of ['mine', 'tree/']) {
       for (const command of ['ls', 'stat', 'status', 'sums']) {

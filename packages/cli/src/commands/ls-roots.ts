@@ -1,14 +1,6 @@
 /** `cairn ls` without an argument: the user's names and pins, each labelled as other commands accept it. */
 import { type Client, type Pin, putFacts, type Ref } from '@cairn/client'
-import {
-  BACKUP_REPORT,
-  BUCKET_CREATED,
-  CairnError,
-  DEDUP_KEY,
-  isTrashName,
-  KEYS_BUCKET,
-  lastEdit
-} from '@cairn/core'
+import { BUCKET_CREATED, CairnError, DEDUP_KEY, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { duration, fitted, plural, safe, size } from '../output/format.ts'
 import { keyIds } from '../session/keys.ts'
 import type { Session } from '../session/session.ts'
@@ -30,7 +22,7 @@ interface RootRow {
   createdMs: number | undefined
   /** Set if some of its blocks are known to be on no node. */
   lost?: true
-  /** Set for an encrypted pin or backup. */
+  /** Set for an encrypted name or pin. */
   hiddenAs?: string | undefined
 }
 
@@ -47,7 +39,7 @@ export async function listRoots(session: Session): Promise<void> {
   const report = async (row: RootRow): Promise<void> => {
     if (await isLost?.(row.root)) row.lost = true
     // JSON lines are streamed, unless their size must be decrypted. A table needs all rows for its widths.
-    if (out.json && !isEncryptedBackup(row)) out.result(row, () => '')
+    if (out.json && !isEncrypted(row)) out.result(row, () => '')
     else rootRows.push(row)
   }
   const owners = await client.refs.owners(signal)
@@ -62,11 +54,10 @@ export async function listRoots(session: Session): Promise<void> {
     signal
   )
   for (const ref of refs) {
-    const { root, replicas, lifetimeMs, owner, sequence } = ref
+    const { root, replicas, lifetimeMs, owner, sequence, hiddenAs } = ref
     if (root === undefined) continue
     const putInfo = putFacts(ref)
     const name = isResolved(ref) ? ref.name : `${owner}/${ref.name}`
-    const hiddenAs = BACKUP_REPORT in ref.metadata ? ref.hiddenAs : undefined
     const details = {
       root,
       bytes: putInfo?.bytes ?? sizes.get(ref),
@@ -79,7 +70,7 @@ export async function listRoots(session: Session): Promise<void> {
   for await (const pin of client.pins.list({ signal })) await report({ ...pin, kind: 'pin', name: pin.name })
   const isLocked = (row: RootRow): boolean => shared !== undefined && !out.json && isHidden(row)
   const readable = rootRows.filter((row) => !isLocked(row))
-  const shown = await withBackupSizes(session, out.json ? readable : withoutStates(readable))
+  const shown = await withPlainSizes(session, out.json ? readable : withoutStates(readable))
   if (out.json) {
     for (const row of shown) out.result(row, () => '')
     return
@@ -106,19 +97,18 @@ async function namesOf({ home, signal, ...session }: Session, isOpen: boolean): 
   return names
 }
 
-const isEncryptedBackup = ({ kind, name, hiddenAs }: RootRow): boolean =>
-  hiddenAs !== undefined && (kind === 'name' || parseTitle(name) !== undefined)
+const isEncrypted = ({ hiddenAs }: RootRow): boolean => hiddenAs !== undefined
 
-/** Gives encrypted backups the size of their files, as `backup ls` does. They are moved to the end. */
-async function withBackupSizes(session: Session, rows: readonly RootRow[]): Promise<RootRow[]> {
-  const backups = rows.filter(isEncryptedBackup)
-  if (backups.length === 0) return [...rows]
-  const sized = await withFileBytes(session, backups).catch((error: unknown) => {
+/** Gives encrypted content the size of its files, as `backup ls` does. Those rows are moved to the end. */
+async function withPlainSizes(session: Session, rows: readonly RootRow[]): Promise<RootRow[]> {
+  const encrypted = rows.filter(isEncrypted)
+  if (encrypted.length === 0) return [...rows]
+  const sized = await withFileBytes(session, encrypted).catch((error: unknown) => {
     if (session.signal.aborted || !CairnError.is(error)) throw error
-    session.out.warn(`encrypted backups are listed with their stored size: ${safe(error.message)}`)
-    return backups
+    session.out.warn(`encrypted content is listed with its stored size: ${safe(error.message)}`)
+    return encrypted
   })
-  return [...rows.filter((row) => !isEncryptedBackup(row)), ...sized]
+  return [...rows.filter((row) => !isEncrypted(row)), ...sized]
 }
 
 /** One row per backup: its name or, if that was removed, its newest state. */
