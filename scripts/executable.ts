@@ -3,11 +3,11 @@
  * dependencies.
  *
  *   npm run executable -- --for linux-arm64    or win32-x64; macOS builds must be signed on a Mac
- *   npm run executable -- --node 24            for a Linux without libatomic, which Node 26 needs
  *   npm run executable -- --out DIR
  *   npm run executable -- --root DIR           container root file system: executable, files and libraries
  */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -15,16 +15,16 @@ import { parseArgs } from 'node:util'
 import { layRoot } from './pack/empty-system.ts'
 import { layFolder } from './pack/folder.ts'
 import { inject } from './pack/inject.ts'
+import { dropLibatomic } from './pack/libatomic.ts'
 import { layBlake3, layLevel } from './pack/native.ts'
 import { nodeBinary, versionFor } from './pack/node-binary.ts'
-import { PREFERRED, preferredMajor } from './runtimes.mjs'
+import { PREFERRED } from './runtimes.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const own = `${process.platform}-${process.arch}`
 const { values } = parseArgs({
   options: {
     for: { type: 'string', default: own },
-    node: { type: 'string' },
     out: { type: 'string', default: join(root, 'dist') },
     root: { type: 'string' }
   }
@@ -40,14 +40,6 @@ if (values.root !== undefined && (system !== own || process.platform !== 'linux'
   process.stderr.write("hint: build it on Linux with the image's architecture, and without --for\n")
   process.exit(2)
 }
-const major = Number(values.node ?? preferredMajor() ?? PREFERRED[0])
-if (!PREFERRED.includes(major)) {
-  process.stderr.write(`error: there is no executable with Node ${values.node}\n`)
-  process.stderr.write(`hint: give --node ${PREFERRED.join(' or ')}\n`)
-  process.exit(2)
-}
-if (major === 26 && system.startsWith('linux') && values.root === undefined)
-  process.stderr.write('note: it needs libatomic; for a machine without that library, add --node 24\n')
 const scratch = mkdtempSync(join(tmpdir(), 'cairn-executable-'))
 try {
   const folder = join(scratch, 'files')
@@ -61,12 +53,22 @@ try {
   const name = `cairn-${version}-${system}${system.startsWith('win32') ? '.exe' : ''}`
   const out = join(resolve(values.out), name)
   mkdirSync(resolve(values.out), { recursive: true })
-  const nodeVersion = versionFor(major, system)
+  const nodeVersion = versionFor(PREFERRED[0], system)
   const binary = nodeBinary(nodeVersion, system, join(scratch, 'node'))
   const builder = system === own ? binary : nodeBinary(nodeVersion, own, join(scratch, 'builder'))
-  await inject({ root, folder, scratch, binary, builder, isMac, out })
+  await inject({ root, folder, scratch, binary, builder: startable(builder, nodeVersion), isMac, out })
+  if (system.startsWith('linux')) dropLibatomic(out, nodeVersion)
   if (values.root !== undefined) layRoot(out, resolve(values.root))
   process.stdout.write(`${out}\n`)
 } finally {
   rmSync(scratch, { recursive: true, force: true })
+}
+
+/** The machine that builds may lack libatomic too. */
+function startable(node: string, version: string): string {
+  if (process.platform !== 'linux' || spawnSync(node, ['--version']).status === 0) return node
+  const copy = join(scratch, 'startable')
+  copyFileSync(node, copy)
+  dropLibatomic(copy, version)
+  return copy
 }

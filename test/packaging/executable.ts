@@ -97,6 +97,10 @@ async function inImage(folder: string, command: string): Promise<void> {
   assert.equal(addons.map((path) => basename(path)).sort(), ['blake3.node', 'level.node'])
   for (const addon of addons) await run('chroot', [root, `/${loader}`, '--list', `/${addon}`], { env })
   assert.ok(paths.some((path) => basename(path) === 'libnss_dns.so.2'))
+  assert.not.ok(
+    paths.some((path) => path.includes('libatomic')),
+    'the node has run without libatomic'
+  )
 
   // Outside the image, the files are unpacked into the cache.
   rmSync(join(root, PREINSTALLED), { recursive: true })
