@@ -15,8 +15,10 @@ import { spanOf } from './packed-access.ts'
 
 /** The largest page that a reader accepts, as stored and decompressed. */
 export const PAGE_BYTES_MAX = 256 * 1024
-/** The cache counts each page as this largest size, so it holds at most 32 MiB. */
-const CACHED_PAGES_MAX = 128
+/** A restore reads several hundred files ahead, and returns to a page after the folders between its files. */
+const CACHED_BYTES_MAX = 16 * 1024 * 1024
+/** The weight of a page in the cache besides its bytes, and all of it while the page loads. */
+const ENTRY_BYTES = 2 * 1024
 /** Separates the ids of pages from those of other blocks in the derivation of keys. */
 const PAGE_PREFIX = Uint8Array.of(5)
 
@@ -40,7 +42,10 @@ export function createPageReader<Options>(
   release: (bytes: Uint8Array) => void
 ): PageReader<Options> {
   /** `signal` can abort a page that is still loading, which is therefore not shared with other callers. */
-  const cache = createLru<string, Abortable & { bytes: Promise<Uint8Array> }>({ max: CACHED_PAGES_MAX })
+  const cache = createLru<string, Abortable & { bytes: Promise<Uint8Array>; length: number }>({
+    max: CACHED_BYTES_MAX,
+    weigh: ({ length }) => ENTRY_BYTES + length
+  })
 
   const load = async (access: Uint8Array, options?: Options): Promise<Uint8Array> => {
     const ciphertext = await fetch(cidOfDigest(access.subarray(0, HASH_BYTES), CODECS.raw), options)
@@ -55,15 +60,13 @@ export function createPageReader<Options>(
     const signal = (options as Abortable | undefined)?.signal
     const cached = cache.get(id)
     if (cached !== undefined && (cached.signal === undefined || cached.signal === signal)) return cached.bytes
-    const page = { bytes: load(access, options), signal }
-    cache.set(id, page)
-    page.bytes.then(
-      () => {
-        page.signal = undefined
-      },
+    const bytes = load(access, options)
+    cache.set(id, { bytes, signal, length: 0 })
+    bytes.then(
+      ({ buffer }) => cache.set(id, { bytes, length: buffer.byteLength }),
       () => cache.delete(id) // the callers get the error
     )
-    return page.bytes
+    return bytes
   }
   return async (leaf, access, options) => {
     const page = await pageOf(access, options)
