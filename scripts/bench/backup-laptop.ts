@@ -6,6 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type BackupResults, LAPTOP_TITLE, record } from './backup-report.ts'
 import { type Daemons, run, until } from './daemons.ts'
+import { useCubic } from './sites/congestion.ts'
 import { type Line, type Site, withSites } from './sites/emulator.ts'
 import { argsOf } from './systems/cairn.ts'
 
@@ -27,6 +28,7 @@ export async function measureFromLaptop(setup: Setup, results: BackupResults): P
   const { folder, scratch, daemons } = setup
   await withSites([NODE_LINE, LAPTOP_LINE], async (sites) => {
     const [server, laptop] = sites as [Site, Site]
+    for (const site of sites) await useCubic(site)
     const env = await startNode(server, setup)
     const cairn = (...args: string[]) => {
       const target = ['--home', join(scratch, 'laptop'), '--node', `http://${server.address}:${API_PORT}`]
