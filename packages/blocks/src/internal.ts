@@ -2,7 +2,7 @@
 
 export { differingKeys } from './bucket/diff.ts'
 export { isPacked } from './encryption/access.ts'
-export { spanOf } from './encryption/packed-access.ts'
+export { spanOf, UNRECORDED_BYTES_MAX } from './encryption/packed-access.ts'
 export { createPacker, PACKED_BYTES_LIMIT, type PackerOptions } from './encryption/packer.ts'
 export { unwrapSecret, wrapSecret } from './encryption/wrap.ts'
 export { isDamagedFile } from './salvage/damage.ts'

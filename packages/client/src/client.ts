@@ -172,7 +172,7 @@ export function clientOver(
     if (owner !== undefined) yield* retainedContent(nodes, refs, { owner, signal })
   }
   const recordsOf = (signal: AbortSignal | undefined, root?: CID, target?: CID | string): Records => ({
-    fetchBlock: reader.fetchBlock,
+    reader,
     signal,
     pins: () => reader.records(() => retainedFor(target, signal), root, { signal })
   })

@@ -203,8 +203,15 @@ export function createSealer(
       for (let i = fullChunks.length; i < roundedUp(fullChunks.length); i++) {
         yield encryptPadding(CHUNK_BYTES, name, uint32(i - fullChunks.length))
       }
-      const text = { ...locations, size, endsMs, hasVersion1Leaves, hasUnpackedFiles }
-      const version = versionOf(text, packed.hasPages())
+      const text = {
+        ...locations,
+        size,
+        endsMs,
+        hasVersion1Leaves,
+        hasUnpackedFiles,
+        hasPages: packed.hasPages()
+      }
+      const version = versionOf(text)
       const head = await headBlock(headSecret, text, version)
       const all = yield* version === 1 ? setBlocks(set.entries()) : splitSetBlocks(set.entries(), index)
       yield head

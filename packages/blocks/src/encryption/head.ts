@@ -32,11 +32,13 @@ export interface Head {
   readonly hasVersion1Leaves?: boolean
   /** Whether a small file may have a block of its own, which a later upload should reproduce too. */
   readonly hasUnpackedFiles?: boolean
+  /** Whether small files share blocks, which takes version 3. */
+  readonly hasPages?: boolean
 }
 
 /** A tree has the lowest version that it can. A block of version 2 makes its ancestors' accesses so. */
-export function versionOf({ root, digests = root }: Head, hasPages: boolean): Version {
-  if (hasPages) return 3
+export function versionOf({ root, digests = root, hasPages }: Head): Version {
+  if (hasPages === true) return 3
   return isVersion1(root.access) && isVersion1(digests.access) ? 1 : 2
 }
 
@@ -81,7 +83,8 @@ export async function decryptHead(
   const flags = bytes[HEAD_BYTES - 1] as number
   const hasVersion1Leaves = version === 1 || (flags & FLAGS.version1Leaves) !== 0
   const hasUnpackedFiles = version < 3 || (flags & FLAGS.unpackedFiles) !== 0
-  return { root, size, endsMs, digests: accessIn(bytes, at, version), hasVersion1Leaves, hasUnpackedFiles }
+  const digests = accessIn(bytes, at, version)
+  return { root, size, endsMs, digests, hasVersion1Leaves, hasUnpackedFiles, hasPages: version === 3 }
 }
 
 function accessIn(bytes: Uint8Array, at: { offset: number }, version: Version): BlockAccess | undefined {

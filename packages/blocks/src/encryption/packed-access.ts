@@ -2,6 +2,12 @@
 import { concat } from '@cairn/core'
 import { ACCESS_BYTES, HASH_BYTES, PACKED, readUint32, SIZED_ACCESS_BYTES, uint32 } from './access.ts'
 
+/**
+ * A packed file of at most this size has no entry in the digest record. An entry takes 200 bytes even when it
+ * is compressed, which is about as much as such a file.
+ */
+export const UNRECORDED_BYTES_MAX = 512
+
 export interface Page {
   /** Its hash, key and stored size. */
   readonly access: Uint8Array

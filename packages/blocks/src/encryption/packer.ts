@@ -124,12 +124,13 @@ export function createPacker(secret: Uint8Array, sealer: Sealer, { packs, stored
       taken = undefined
       if (file === undefined) {
         hasUnpackedFiles ||= root.size < PACKED_BYTES_LIMIT
-        return
+        return false
       }
       const directory = open.at(-1) as Directory
       directory.files++
       const member = { leaf: file.leaf, node: file.node, content: file.content, root, stored: access }
       addGroups(directory, directory.grouper.add(member, name, root.size + FILE_WEIGHT))
+      return true
     },
     closeDirectory() {
       closed = open.pop() as Directory

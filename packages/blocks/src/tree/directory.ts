@@ -99,8 +99,9 @@ export interface DirectoryLayout {
   /**
    * Called for each file of the innermost open directory, after its last block.
    * @param unread the content of a known file, which had no blocks
+   * @returns whether the file is packed into a page
    */
-  addFile(name: string, file: Root, unread: ByteSource | undefined): void
+  addFile(name: string, file: Root, unread: ByteSource | undefined): boolean
   /** Called before the directory's blocks. Returns their writer, unless it is the usual one. */
   closeDirectory(): ShardWriter | undefined
 }
@@ -110,8 +111,8 @@ export interface TreeOptions extends WriteOptions {
   layout?: DirectoryLayout | undefined
   /** Chooses each file's `chunker`. It must not split a file of at most `CHUNK_BYTES`. */
   chunkerFor?: ((file: { path: readonly string[]; size?: number }) => Promise<Chunker>) | undefined
-  /** Called for each file after its last block. */
-  onFile?: (path: readonly string[], file: Root) => void
+  /** Called for each file after its last block. `isPacked` is the answer of `layout`. */
+  onFile?: (path: readonly string[], file: Root, isPacked: boolean) => void
   /** Called when a file is skipped after some of its blocks were yielded. Nothing links to those. */
   onLoose?: () => void
 }
@@ -132,7 +133,9 @@ export async function* treeBlocks(
     const { path } = entry
     if (path.length === 0 && entry.type !== 'directory') {
       if (open.length > 0) throw new RangeError('a tree whose root is a file cannot have other entries')
-      return yield* leafBlocks(entry, await withChunker(entry, options))
+      const root = yield* leafBlocks(entry, await withChunker(entry, options))
+      if (entry.type === 'file') options.onFile?.(path, root, false)
+      return root
     }
     const parents = entry.type === 'directory' ? path : path.slice(0, -1)
     const common = commonDepth(open, parents)
@@ -147,8 +150,10 @@ export async function* treeBlocks(
       for (const block of small?.blocks ?? []) yield block
       const root = small === undefined ? yield* unlessSkipped(entry, options) : small.root
       if (root === undefined) continue
-      if (small !== undefined) options.onFile?.(path, root)
-      if (entry.type === 'file') layout?.addFile(name, root, entry.known && entry.content)
+      if (entry.type === 'file') {
+        const isPacked = layout?.addFile(name, root, entry.known && entry.content) === true
+        options.onFile?.(path, root, isPacked)
+      }
       addEntry(parent, name, root)
     }
   }
@@ -213,11 +218,8 @@ async function* unlessSkipped(entry: Leaf, options: TreeOptions): AsyncGenerator
 }
 
 async function* leafBlocks(entry: Leaf, options: TreeOptions): AsyncGenerator<Block, Root> {
-  if (entry.type === 'file') {
-    const file = entry.known ?? (yield* withAttributes(fileBlocks(entry.content, options), entry, options))
-    options.onFile?.(entry.path, file)
-    return file
-  }
+  if (entry.type === 'file')
+    return entry.known ?? (yield* withAttributes(fileBlocks(entry.content, options), entry, options))
   const block = symlinkBlock(entry.target, options, entry.attributes)
   yield block
   return { cid: block.cid, size: 0, dagSize: block.bytes.length }

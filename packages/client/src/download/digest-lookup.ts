@@ -1,28 +1,34 @@
 /**
  * Lookup of stored file digests, through the digest records that pins reference. A record is only the
- * uploader's assertion; a digest contained in the CID takes precedence.
+ * uploader's assertion; a digest contained in the CID takes precedence. The digests of tiny files in pages
+ * are in no record, and are computed.
  */
 import {
   CODECS,
   type Digested,
   type Digests,
+  type GetBlock,
+  isEncrypted,
   type NamedDigest,
+  type Opener,
   type Root,
   readFile,
   readRecord,
-  type WalkEntry
+  type WalkEntry,
+  walk
 } from '@cairn/blocks'
-import { toHex } from '@cairn/core'
+import { CairnError, toHex } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { BareRoot, Pin } from '../nodes/types.ts'
-import type { FetchBlock } from './fetch-blocks.ts'
+import { hasDerivedDigests, withDerivedDigests } from './derived-digests.ts'
+import type { FetchBlock, FetchOptions } from './fetch-blocks.ts'
 import { READ_AHEAD_BLOCKS } from './get.ts'
 
 /** Files looked up in one pass over the records, at about 300 bytes each. */
 const LOOKUPS_MAX = 20_000
 
 export interface Records {
-  readonly fetchBlock: FetchBlock
+  readonly reader: { fetchBlock: FetchBlock; head: Opener<FetchOptions>['head'] }
   pins(): AsyncIterable<Pin | BareRoot>
   readonly signal: AbortSignal | undefined
 }
@@ -40,11 +46,37 @@ export interface WithDigests {
   readonly digests: Digests
 }
 
-async function* filesOf(records: Records, pin: BareRoot): AsyncGenerator<Digested, void> {
-  const { fetchBlock, signal } = records
+function blocksOf({ reader, signal }: Records): GetBlock {
+  return (cid) => reader.fetchBlock(cid, { signal })
+}
+
+async function* recordedFiles(records: Records, pin: BareRoot): AsyncGenerator<Digested, void> {
   if (pin.digests === undefined) return
-  const bytes = readFile(pin.digests, (cid) => fetchBlock(cid, { signal }), { readAhead: READ_AHEAD_BLOCKS })
+  const bytes = readFile(pin.digests, blocksOf(records), { readAhead: READ_AHEAD_BLOCKS })
   for await (const file of readRecord(bytes)) if (!contradicted(file)) yield file
+}
+
+/** False for a tree that this client cannot open, whose record is not searched either. */
+async function hasPages({ reader, signal }: Records, { root, digests }: Pin): Promise<boolean> {
+  if (root.code !== CODECS['dag-pb'] || (digests !== undefined && !isEncrypted(digests))) return false
+  try {
+    return (await reader.head(root, { signal }))?.hasPages === true
+  } catch (error) {
+    if (CairnError.is(error, 'WRONG_SECRET') || CairnError.is(error, 'NO_PROVIDER')) return false
+    throw error
+  }
+}
+
+async function* unrecordedFiles(root: CID, getBlock: GetBlock): AsyncGenerator<Omit<Digested, 'digests'>> {
+  for await (const entry of walk(root, getBlock, { readAhead: READ_AHEAD_BLOCKS }))
+    if (entry.type === 'file' && hasDerivedDigests(entry.cid))
+      yield { path: entry.path.join('/'), cid: entry.cid, size: entry.size }
+}
+
+async function* filesOf(records: Records, pin: Pin): AsyncGenerator<Digested, void> {
+  const getBlock = blocksOf(records)
+  yield* recordedFiles(records, pin)
+  if (await hasPages(records, pin)) yield* withDerivedDigests(unrecordedFiles(pin.root, getBlock), getBlock)
 }
 
 /** Whether a digest contradicts the CID, which contains the hash of a single-block file. */
@@ -94,8 +126,11 @@ export async function digestsByCid(
   cids: readonly CID[],
   root: CID
 ): Promise<Map<string, Digests>> {
-  const missing = new Set(cids.map(String))
   const found = new Map<string, Digests>()
+  const tiny = cids.filter(hasDerivedDigests).map((cid) => ({ cid }))
+  for await (const { cid, digests } of withDerivedDigests(tiny, blocksOf(records)))
+    found.set(`${cid}`, digests)
+  const missing = new Set(cids.map(String).filter((key) => !found.has(key)))
   let failure: { error: unknown } | undefined
   const first: BareRoot[] = []
   const others: BareRoot[] = []
@@ -103,7 +138,7 @@ export async function digestsByCid(
   for (const pin of [...first, ...others]) {
     if (missing.size === 0) break
     try {
-      for await (const { cid, digests } of filesOf(records, pin)) {
+      for await (const { cid, digests } of recordedFiles(records, pin)) {
         const key = cid.toString()
         if (!missing.delete(key)) continue
         found.set(key, digests)

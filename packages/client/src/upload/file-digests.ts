@@ -16,6 +16,7 @@ import {
   type TreeOptions,
   treeBlocks
 } from '@cairn/blocks'
+import { UNRECORDED_BYTES_MAX } from '@cairn/blocks/internal'
 import { pieceBytes } from '@cairn/core'
 import { leavesOf } from '#aside'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
@@ -61,13 +62,14 @@ export async function* digestedBlocks(
   let pending: Promise<Digests> = Promise.resolve({})
   let lastReport: Promise<void> = Promise.resolve()
   let root: 'file' | 'directory' = 'directory'
-  const report = async (before: Promise<void>, { file, path, promised }: PendingDigests) => {
+  const report = async (before: Promise<void>, { file, path, isPacked, promised }: PendingDigests) => {
     await before
     const digests = await promised
     onFile?.(path, file, digests)
     const { cid, size } = file
     const text = path.length === 0 ? rootName : path.join('/')
     expected?.see({ path: text, cid, size, digests })
+    if (isPacked && size <= UNRECORDED_BYTES_MAX) return
     const stored: { [name in DigestName]?: string } = {}
     for (const name of names) if (digests[name] !== undefined) stored[name] = digests[name]
     record?.add({ path: text, cid, size, digests: stored })
@@ -78,9 +80,9 @@ export async function* digestedBlocks(
     }),
     {
       ...options,
-      onFile(path, file) {
+      onFile(path, file, isPacked) {
         if (path.length === 0) root = 'file'
-        lastReport = report(lastReport, { path, file, promised: pending })
+        lastReport = report(lastReport, { path, file, isPacked, promised: pending })
         lastReport.catch(() => {}) // awaited at the end
       }
     }
@@ -109,6 +111,7 @@ export async function* digestedBlocks(
 interface PendingDigests {
   path: readonly string[]
   file: Root
+  isPacked: boolean
   promised: Promise<Digests>
 }
 

@@ -6,6 +6,7 @@ import {
   accessTo,
   createSealer,
   dagBlocks,
+  digestsOf,
   encryptedRoot,
   keptAs,
   readFile,
@@ -18,10 +19,13 @@ import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { findByDigest, withDigests } from '../../src/download/digest-lookup.ts'
 import { createDecryptingReader } from '../../src/encryption/decrypting-reader.ts'
 import { encrypted, type PlainBlocks } from '../../src/encryption/encrypt-upload.ts'
 import { encryptedFiles } from '../../src/encryption/file-map.ts'
 import { reuseSubtree } from '../../src/encryption/subtree.ts'
+import { listOf } from '../../src/nodes/list.ts'
+import type { Pin } from '../../src/nodes/types.ts'
 import type { UploadBlocks } from '../../src/nodes/upload-blocks.ts'
 import { contentDefined } from '../../src/upload/chunking.ts'
 import { digestedBlocks, type KnownFile } from '../../src/upload/file-digests.ts'
@@ -148,8 +152,8 @@ test('an edit among 30,000 files stores at most 150 kB, and a restore of one rea
   const { files, blocks, fetched, readerWith, backUp } = backupsOf([...small, ...folder('flat', 15_000)])
   const first = await backUp()
   assert.is(first.fileBytes, 30_000 * 200)
-  assert.ok(first.addedBytes < 30_000 * 500, `${first.addedBytes} bytes`)
-  assert.ok(blocks.size < 2_200, `${blocks.size} blocks`)
+  assert.ok(first.addedBytes < 30_000 * 280, `${first.addedBytes} bytes`)
+  assert.ok(blocks.size < 700, `${blocks.size} blocks`)
   const edits = [
     () => files.set('7/7', noise('changed')),
     () => files.set('flat/777x', noise('added')),
@@ -184,6 +188,30 @@ test('an update gives the root of a first backup, with neighbours from the disk 
     assert.is(`${root}`, `${(await backupsOf([...files]).backUp()).root}`)
     const again = await backUp()
     assert.equal([`${again.root}`, again.reads], [`${root}`, 0])
+  }
+})
+
+test('every file has its digests and is found once, whether or not the record lists it', async () => {
+  const sizes = [0, 512, 513, 70_000].map((size) => [`a/${size}`, noise('sized', size)] as const)
+  for (const initial of [sizes, folder('only tiny', 130)]) {
+    const { files, readerWith, backUp } = backupsOf(initial)
+    const { root } = await backUp()
+    const reader = readerWith()
+    async function* retained() {
+      yield { root, owner: 'me' } as Pin
+    }
+    const records = { reader, signal: undefined, pins: () => reader.records(retained) }
+    const listed = await listOf(() => withDigests(records, root, walk(root, reader.fetchBlock)))
+    assert.is(listed.length, files.size)
+    for (const { path, digests } of listed)
+      assert.equal(digests, await digestsOf([files.get(path.join('/')) as Uint8Array]))
+    for (const { path, digests } of listed.slice(-4)) {
+      const found = await listOf(() => findByDigest(records, { name: 'md5', hex: digests.md5 as string }))
+      assert.equal(
+        found.map((file) => file.path),
+        [path.join('/')]
+      )
+    }
   }
 })
 
