@@ -26,7 +26,6 @@ const MEASURES = {
   times: { heading: 'time', divisor: 1_000, unit: 's' }
 }
 
-const HEADLINE = /(<!-- backups: begin -->\n)[\s\S]*?(<!-- backups: end -->)/
 const HEADLINE_ROWS: readonly [label: string, measure: Measure, title: string][] = [
   ['backup over 20 Mbit/s: bytes sent', 'traffic', `${LAPTOP_TITLE}: first backup`],
   ['backup over 20 Mbit/s: time', 'times', `${LAPTOP_TITLE}: first backup`],
@@ -81,17 +80,16 @@ export function tablesOf(results: BackupResults): string {
   return tables.join('\n\n')
 }
 
-/** @throws Error if the README lacks the markers, or a row was not measured */
-export function withBackupHeadline(readme: string, results: BackupResults): string {
-  if (!HEADLINE.test(readme)) throw new Error('the README has no `<!-- backups: begin -->` and `end` lines')
+/** The README's table. @throws Error if a row was not measured */
+export function headlineOf(results: BackupResults): string {
   const body = HEADLINE_ROWS.map(([label, measure, title]) => {
     const columns = results[measure].get(title)
     if (columns === undefined) throw new Error(`"${title}" was not measured: run sources, laptop and small`)
     return [label, ...columns.map((values) => cellOf(measure, values))]
   })
   const caption =
-    `Backups of ${SOURCES_TITLE} to one node, single runs (${results.machine}). ` +
+    `Backups of ${SOURCES_TITLE} to one node, one run (${results.machine}). ` +
     '[Method and more rows](docs/reference/benchmarks.md#backups).'
   const table = markdownOf(['workload', ...columnsOf(results)], body)
-  return readme.replace(HEADLINE, `$1${table}\n\n${caption}\n$2`)
+  return `${table}\n\n${caption}`
 }

@@ -1,20 +1,21 @@
 /**
  * Backups on one node with one replica, plain and encrypted, beside restic with a local repository: the bytes
  * that each adds on disk, and the times of a first backup, an unchanged one and a restore. `laptop` adds
- * the bytes and times on a slow line, and `--docs` writes the main rows into the README.
+ * the bytes and times on a slow line, and `--docs` writes the tables into the manual and the README.
  *
  * Run: npm run bench -- backup [--seeds 4] [--only random,dump,sources,small,laptop] [--scale 1]
  *   [--restic PATH] [--docs]
  */
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { availableParallelism, cpus, tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { INPUTS, type Input, writeSources } from './backup-inputs.ts'
 import { measureFromLaptop } from './backup-laptop.ts'
-import { type BackupResults, LAPTOP_TITLE, record, tablesOf, withBackupHeadline } from './backup-report.ts'
+import { type BackupResults, headlineOf, LAPTOP_TITLE, record, tablesOf } from './backup-report.ts'
 import { createDaemons, type Daemons, run } from './daemons.ts'
 import { flagsOf } from './flags.ts'
+import { BENCHMARKS_PAGE, README, writeSections } from './sections.ts'
 import { versionIn } from './system.ts'
 import { cli, startNode } from './systems/cairn.ts'
 
@@ -31,7 +32,8 @@ const SETTLE_MS = 2_600
 
 const flags = flagsOf({ seeds: 4, only: undefined, scale: 1, restic: 'restic', docs: false })
 if (!(flags.scale > 0 && flags.scale <= 1)) throw new Error('--scale must be above 0, and at most 1')
-if (flags.docs && flags.scale !== 1) throw new Error('--docs needs the full inputs: omit --scale')
+if (flags.docs && (flags.scale !== 1 || flags.only !== undefined))
+  throw new Error('--docs needs all inputs in full: omit --only and --scale')
 const results: BackupResults = {
   machine: `${availableParallelism()} cores of ${cpus()[0]?.model.trim()}, Node.js ${process.versions.node}`,
   resticVersion: versionIn(await run(flags.restic, ['version'])),
@@ -56,12 +58,13 @@ for (const name of names) {
     await rm(scratch, { recursive: true })
   }
 }
-console.log(`${results.machine}\n\n${tablesOf(results)}`)
-if (flags.seeds > 1) console.log(`\nRanges are over ${flags.seeds} seeds, after their mean.`)
+const ranges = flags.seeds > 1 ? ` Ranges are over ${flags.seeds} seeds, after their mean.` : ''
+const report = `Machine: ${results.machine}.${ranges}\n\n${tablesOf(results)}`
+console.log(report)
 if (flags.scale !== 1) console.log(`\nThe inputs had about ${flags.scale} of the sizes in their titles.`)
 if (flags.docs) {
-  const readme = new URL('../../README.md', import.meta.url)
-  await writeFile(readme, withBackupHeadline(await readFile(readme, 'utf8'), results))
+  await writeSections(BENCHMARKS_PAGE, { backups: report })
+  await writeSections(README, { backups: headlineOf(results) })
 }
 
 async function measureLaptop(scratch: string, daemons: Daemons): Promise<void> {

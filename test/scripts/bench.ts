@@ -8,12 +8,12 @@ import { promisify } from 'node:util'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
+  headlineOf,
   LAPTOP_TITLE,
   type Rows,
   SMALL_FILES_TITLE,
   SOURCES_TITLE,
-  tablesOf,
-  withBackupHeadline
+  tablesOf
 } from '../../scripts/bench/backup-report.ts'
 import { pageSectionsOf, type Results, readmeSectionsOf, type Sample } from '../../scripts/bench/report.ts'
 import { BENCHMARKS_PAGE, README, withSections } from '../../scripts/bench/sections.ts'
@@ -75,11 +75,8 @@ bench("the README's table of backups takes its rows from the measured ones", () 
     times: rowsOf(...steps(LAPTOP_TITLE), ...steps(SOURCES_TITLE))
   }
   assert.match(tablesOf(results), `| ${LAPTOP_TITLE}: restore | 3 MB | 1 MB | 2 MB | 1.50, 0.50 |`)
-  const stale = '<!-- backups: begin -->\nSTALE\n<!-- backups: end -->'
-  const readme = withBackupHeadline(stale, results)
-  assert.match(readme, '| backup over 20 Mbit/s: bytes sent | 3 MB | 1 MB | 2 MB |')
-  assert.not.match(readme, 'STALE')
-  assert.throws(() => withBackupHeadline(stale, { ...results, sizes: rowsOf() }), /not measured/)
+  assert.match(headlineOf(results), '| backup over 20 Mbit/s: bytes sent | 3 MB | 1 MB | 2 MB |')
+  assert.throws(() => headlineOf({ ...results, sizes: rowsOf() }), /not measured/)
 })
 
 bench.run()
