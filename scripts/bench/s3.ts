@@ -36,6 +36,8 @@ const SIZES = (flags.kib?.split(',').map(Number) ?? Array.from({ length: 9 }, (_
 const SMALL_BYTES = 4 * KIB
 /** Node.js needs some thousand requests to compile the hot code. */
 const WARM_UP_SECONDS = 5
+/** Too large to travel with its commit, so it runs other code, and at a lower rate. */
+const WARM_UP_BLOCKS: Workload = { method: 'PUT', bytes: 129 * KIB, clients: 32 }
 const DATA = KINDS.filter((kind) => flags.data === undefined || kind === flags.data)
 if (DATA.length === 0) throw new Error(`--data takes one of ${KINDS}, not ${flags.data}`)
 /** Shares of the mixed workload, as in MinIO's `warp mixed`. */
@@ -85,6 +87,7 @@ try {
     for (const method of ['PUT', 'GET'] as const)
       for (const clients of [32, 1])
         await closedLoop(contender, { method, bytes: SMALL_BYTES, clients }, WARM_UP_SECONDS)
+    await closedLoop(contender, WARM_UP_BLOCKS, 4 * WARM_UP_SECONDS)
     await contender.daemons.idle()
   }
   for (let round = 1; round <= flags.rounds; round++)
