@@ -191,6 +191,8 @@ encrypt('nodes cannot read the titles of an encrypted backup', async () => {
     assert.is(made.exit, 0, made.stderr)
     const states = jsonLines((await cairn('backup', 'ls', 'mine', '--json')).stdout)
     assert.match(String(states[0]?.name), /^mine@/)
+    const md5OfA = '0cc175b9c0f1b6a831c399e269772661'
+    assert.match((await cairn('find', md5OfA)).stdout, `a.txt  1 B  in ${states[0]?.name}`)
     const reported = await elsewhere({ folder, ...scope }, 'ls', '--json')
     assert.equal([reported.exit, reported.stdout.includes('mine')], [0, false], reported.stdout)
 

@@ -28,7 +28,7 @@ import { lazyTrash } from './lazy-trash.ts'
 import { nameDecryptor, withHiddenNames, withPlainNames } from './names/encrypted-names.ts'
 import type { RefKey } from './names/keys.ts'
 import { splitOwner } from './names/owners.ts'
-import { createPins, retainedContent } from './names/pins.ts'
+import { createPins } from './names/pins.ts'
 import { currentRef } from './names/read-before-update.ts'
 import { createRefs, mayStartWithName } from './names/refs.ts'
 import { replacedCounts, retainCurrent, retainingRefs } from './names/replaced-versions.ts'
@@ -168,8 +168,9 @@ export function clientOver(
 
   async function* retainedFor(target: CID | string | undefined, signal: AbortSignal | undefined) {
     const { owner } = splitOwner(`${target ?? ''}`)
-    yield* retainedContent(nodes, refs, { signal })
-    if (owner !== undefined) yield* retainedContent(nodes, refs, { owner, signal })
+    const { retainedRoots } = await import('./lazy-calls.ts')
+    yield* retainedRoots({ pins, refs }, { signal })
+    if (owner !== undefined) yield* retainedRoots({ pins, refs }, { owner, signal })
   }
   const recordsOf = (signal: AbortSignal | undefined, root?: CID, target?: CID | string): Records => ({
     reader,

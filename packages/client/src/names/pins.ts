@@ -11,8 +11,7 @@ import { type List, listOf } from '../nodes/list.ts'
 import { withOwner } from '../nodes/missing-owners.ts'
 import { jsonPost, type Nodes } from '../nodes/nodes.ts'
 import type { Pin } from '../nodes/types.ts'
-import type { RefOptions, Refs } from './ref-types.ts'
-import { retainedRecords, rootsKept } from './retained-blocks.ts'
+import type { RefOptions } from './ref-types.ts'
 
 export interface PinOptions {
   name?: string
@@ -130,34 +129,6 @@ async function* listPins(nodes: Nodes, { owner, signal }: RefOptions): AsyncGene
     if ((reply as { all?: boolean }).all === true) return
   }
   if (failures.length === nodes.all.length) throw failures[0]
-}
-
-/** The content that is searched for digests. Those of strangers may be false, and need `owner`. */
-export async function* retainedContent(
-  nodes: Nodes,
-  refs: Refs,
-  options: RefOptions
-): AsyncGenerator<Pin, void> {
-  yield* listPins(nodes, options)
-  for (const ref of await refs.list({ ...options, trusted: true })) {
-    const { owner, name, replicas, lifetimeMs } = ref
-    const records = retainedRecords(ref)
-    for (const [i, root] of rootsKept(ref).entries()) {
-      const digests = records[i]
-      const details = {
-        owner,
-        root,
-        upload: '',
-        name,
-        replicas,
-        lifetimeMs,
-        blocks: 0,
-        bytes: 0,
-        createdMs: 0
-      }
-      yield digests === undefined ? details : { ...details, digests }
-    }
-  }
 }
 
 /** Asks each node in turn: in an open network a pin is removed by the node that made it. */

@@ -1,0 +1,32 @@
+/** The roots whose digest records are searched: all pins, and each state that a name retains, as a pin. */
+import type { Pin } from '../nodes/types.ts'
+import type { Pins } from './pins.ts'
+import type { RefOptions, Refs } from './ref-types.ts'
+import { retainedRecords, rootsKept } from './retained-blocks.ts'
+
+/** The digests of strangers may be false, so their roots need `owner`. */
+export async function* retainedRoots(
+  { pins, refs }: { pins: Pins; refs: Refs },
+  options: RefOptions
+): AsyncGenerator<Pin, void> {
+  yield* pins.list(options)
+  for (const ref of await refs.list({ ...options, trusted: true })) {
+    const { owner, name, replicas, lifetimeMs } = ref
+    const records = retainedRecords(ref)
+    for (const [i, root] of rootsKept(ref).entries()) {
+      const digests = records[i]
+      const details = {
+        owner,
+        root,
+        upload: '',
+        name,
+        replicas,
+        lifetimeMs,
+        blocks: 0,
+        bytes: 0,
+        createdMs: 0
+      }
+      yield digests === undefined ? details : { ...details, digests }
+    }
+  }
+}
