@@ -20,16 +20,9 @@ function importsBelow(directory: string): Imports {
   )
 }
 
-/**
- * `packages/core/src/refs/rules/ballot.ts` -> `refs/rules`; empty for a top-level file.
- * A folder `legacy` is part of its parent.
- */
+/** `packages/core/src/refs/rules/ballot.ts` -> `refs/rules`; empty for a top-level file. */
 function moduleOf(path: string): string {
-  return path
-    .split('/')
-    .slice(3, -1)
-    .join('/')
-    .replace(/\/legacy$/, '')
+  return path.split('/').slice(3, -1).join('/')
 }
 
 function againstOrder(imports: Imports, modules: readonly string[]): string[] {

@@ -17,7 +17,7 @@ import { cairn, clientOf, kill, type Node, stop, type World, withNodes } from '.
 
 const WAIT_MS = 90_000
 const BUCKET = 'busy'
-const ADVICE = 'it runs cairn 0.1.0. Upgrade every node to 0.2.0, then to 0.3.0'
+const ADVICE = 'it runs cairn 0.1.0. Upgrade that node'
 /** What 0.1.0 makes of the refusal. Its log omits the hint. */
 const OLD_MESSAGE = /version 1002/
 const OLD_HINT = 'update cairn on this machine'

@@ -1,14 +1,14 @@
 /**
  * Rolling upgrade from the real code of the last release while it serves S3 and names, with a node killed
- * halfway: every acknowledged write survives, old and new nodes read each other's changes, the protocol level
- * rises with the last node, and the old library and CLI work. The release run adds 0.3.0, and 0.2.0, whose
- * network can only be upgraded while it is stopped. Needs the git history and npm.
+ * halfway: every acknowledged write survives, old and new nodes read each other's changes, and the old
+ * library and CLI work. The release run adds a network of 0.4.0 whose protocol level was never raised, and
+ * those of 0.3.0 and 0.2.0, which can only be upgraded while they are stopped. Needs the git history and npm.
  */
 // limit: 600 s
 // campaign
 // beside others
 import { randomBytes } from 'node:crypto'
-import { readFile, writeFile } from 'node:fs/promises'
+import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   CreateBucketCommand,
@@ -19,7 +19,6 @@ import {
 } from '@aws-sdk/client-s3'
 import { isDeltaBlock } from '@cairn/blocks'
 import type { S3Key } from '@cairn/client'
-import { LEVEL_MAX } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -31,10 +30,11 @@ import { eventually } from '../support/eventually.ts'
 import { cairn, clientOf, healed, kill, met, type Node, stop, withNodes } from '../support/nodes.ts'
 import { s3ClientOf, WITH_S3 } from '../support/s3.ts'
 
-const LAST = { version: '0.4.0', commit: 'f15954a6', level: 4 }
-/** The releases whose nodes can run beside the current one, and those that are refused. */
-const ROLLING = sampleOf([LAST], [LAST, { version: '0.3.0', commit: '77e0b0e4', level: 3 }])
-const STOPPED = sampleOf([], [{ version: '0.2.0', commit: '354d8ba1' }])
+const LAST = { version: '0.4.0', commit: 'f15954a6' }
+const REFUSED = [
+  { version: '0.3.0', commit: '77e0b0e4' },
+  { version: '0.2.0', commit: '354d8ba1' }
+]
 const Bucket = 'upgrade'
 /** Written only before the upgrade. */
 const IDLE = 'idle'
@@ -129,10 +129,14 @@ async function changeThroughEach(nodes: readonly Node[], key: S3Key, step: numbe
   }
 }
 
-function levelRaised(node: Node): Promise<true> {
-  return eventually(`${node.name} is at level ${LEVEL_MAX}`, WAIT_MS, async () => {
-    return (await clientOf([node]).status()).protocol?.level === LEVEL_MAX || undefined
+function atLevel(node: Node, level: number): Promise<true> {
+  return eventually(`${node.name} is at level ${level}`, WAIT_MS, async () => {
+    return (await clientOf([node]).status()).protocol?.level === level || undefined
   })
+}
+
+function logged({ name, events }: Node, text: string): Promise<true> {
+  return eventually(`${name} logs ${text}`, WAIT_MS, () => JSON.stringify(events).includes(text) || undefined)
 }
 
 async function run(main: string, ...args: string[]): Promise<string> {
@@ -156,98 +160,110 @@ async function storeFormat({ home }: Node): Promise<number> {
 
 const upgrade = suite('upgrade under S3 load')
 
-for (const { version, commit, level } of ROLLING)
+upgrade(
+  `from ${LAST.version}: all is served, nothing is lost, and the old library and CLI work`,
+  withNodes(async (world) => {
+    const earlier = checkOut(LAST.commit, join(world.folder, 'earlier'))
+    if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
+    const nodes = await world.network(3, { main: earlier.main, flags: FLAGS })
+    const first = nodes[0] as Node
+    const key = await eventually('the first S3 key exists', WAIT_MS, async () => {
+      return (await clientOf([first]).s3Keys.list())[0]
+    })
+    const creator = await s3ClientOf(first, key)
+    await creator.send(new CreateBucketCommand({ Bucket }))
+    await creator.send(new CreateBucketCommand({ Bucket: IDLE }))
+    await creator.send(new PutObjectCommand({ Bucket: IDLE, Key: 'early', Body: 'early' }))
+    creator.destroy()
+    await clientOf([first]).put('before the upgrade', { ref: { name: NAME } })
+
+    const acknowledged: string[] = []
+    for (const [i, node] of [...nodes].entries()) {
+      const others = nodes.filter((other) => other !== node)
+      const step = underLoad(others, key, acknowledged, async () => {
+        await (i === 1 ? kill : stop)([node])
+        nodes[i] = await world.restart(node, { flags: FLAGS })
+        await met(nodes)
+      })
+      await Promise.all([step, updateNameDuring(others[0] as Node, step)])
+      await changeThroughEach(nodes, key, i)
+    }
+
+    const oldCli = (...args: string[]) => run(earlier.main, '--home', first.home, ...args)
+    const program = join(world.folder, 'earlier/packages/client/src/program.ts')
+    await writeFile(program, OLD_PROGRAM)
+    // The load keeps the bucket from being folded for being idle.
+    await underLoad(nodes.slice(1), key, acknowledged, async () => {
+      await deltasWritten(first)
+      const before = [...acknowledged]
+      const last = before.at(-1) as string
+      const { keys, texts } = JSON.parse(await run(program, first.url, first.token, last))
+      const listed = new Set(keys)
+      assert.equal(texts, [last, 'kept'])
+      assert.equal(
+        [...before, 'kept', 'removed'].filter((one) => !listed.has(one)),
+        ['removed']
+      )
+      await deltasWritten(first)
+      const latest = acknowledged.at(-1)
+      assert.is(await oldCli('cat', `${Bucket}/${latest}`), latest)
+    })
+    const file = join(world.folder, 'file')
+    for (const text of ['created', 'updated']) {
+      await writeFile(file, text)
+      await oldCli('put', file, '--name', 'by-old-cli')
+      assert.is(await oldCli('cat', 'by-old-cli'), text)
+    }
+
+    await healed(nodes, WAIT_MS)
+    await Promise.all(
+      nodes.map(async (node, i) => {
+        const s3 = await s3ClientOf(node, key)
+        // Each object contains its key.
+        const check = async (Bucket: string, Key: string) => {
+          const { Body } = await s3.send(new GetObjectCommand({ Bucket, Key }))
+          assert.is(await Body?.transformToString(), Key)
+        }
+        for (const Key of acknowledged.filter((_, at) => at % nodes.length === i)) await check(Bucket, Key)
+        await s3.send(new CreateBucketCommand({ Bucket: IDLE }))
+        await check(IDLE, 'early')
+        await check('by-old-library', 'kept')
+        const absent = await s3
+          .send(new HeadBucketCommand({ Bucket: 'never-created' }))
+          .catch((error) => error)
+        assert.is(absent.$metadata.httpStatusCode, 404)
+        s3.destroy()
+      })
+    )
+
+    await assertConsistent(clientOf([first]))
+  })
+)
+
+for (const { version, commit } of sampleOf([], [LAST]))
   upgrade(
-    `from ${version}: all is served, nothing is lost, and the old library and CLI work`,
+    `from ${version}: a level that an absent node has held back rises with the first upgrade`,
     withNodes(async (world) => {
       const earlier = checkOut(commit, join(world.folder, 'earlier'))
       if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
-      const nodes = await world.network(3, { main: earlier.main, flags: FLAGS })
-      const first = nodes[0] as Node
-      const key = await eventually('the first S3 key exists', WAIT_MS, async () => {
-        return (await clientOf([first]).s3Keys.list())[0]
-      })
-      const creator = await s3ClientOf(first, key)
-      await creator.send(new CreateBucketCommand({ Bucket }))
-      await creator.send(new CreateBucketCommand({ Bucket: IDLE }))
-      await creator.send(new PutObjectCommand({ Bucket: IDLE, Key: 'early', Body: 'early' }))
-      creator.destroy()
-      await clientOf([first]).put('before the upgrade', { ref: { name: NAME } })
-
-      const acknowledged: string[] = []
-      for (const [i, node] of [...nodes].entries()) {
-        const others = nodes.filter((other) => other !== node)
-        const step = underLoad(others, key, acknowledged, async () => {
-          await (i === 1 ? kill : stop)([node])
-          nodes[i] = await world.restart(node, { flags: FLAGS })
-          await met(nodes)
-        })
-        await Promise.all([step, updateNameDuring(others[0] as Node, step)])
-        await changeThroughEach(nodes, key, i)
-        if (i !== 1 || level === LEVEL_MAX) continue
-        const { stdout } = await cairn(['--home', first.home, 'status'])
-        assert.match(stdout, `protocol level ${level}; level ${LEVEL_MAX} is held back by`)
-        assert.match(stdout, `(runs ${version}: upgrade it)`)
-      }
-      await Promise.all(nodes.map(levelRaised))
-
-      const oldCli = (...args: string[]) => run(earlier.main, '--home', first.home, ...args)
-      const program = join(world.folder, 'earlier/packages/client/src/program.ts')
-      await writeFile(program, OLD_PROGRAM)
-      // The load keeps the bucket from being folded for being idle.
-      await underLoad(nodes.slice(1), key, acknowledged, async () => {
-        await deltasWritten(first)
-        const before = [...acknowledged]
-        const last = before.at(-1) as string
-        const { keys, texts } = JSON.parse(await run(program, first.url, first.token, last))
-        const listed = new Set(keys)
-        assert.equal(texts, [last, 'kept'])
-        assert.equal(
-          [...before, 'kept', 'removed'].filter((one) => !listed.has(one)),
-          ['removed']
-        )
-        await deltasWritten(first)
-        const latest = acknowledged.at(-1)
-        assert.is(await oldCli('cat', `${Bucket}/${latest}`), latest)
-      })
-      const file = join(world.folder, 'file')
-      for (const text of ['created', 'updated']) {
-        await writeFile(file, text)
-        await oldCli('put', file, '--name', 'by-old-cli')
-        assert.is(await oldCli('cat', 'by-old-cli'), text)
-      }
-
-      await healed(nodes, WAIT_MS)
-      await Promise.all(
-        nodes.map(async (node, i) => {
-          const s3 = await s3ClientOf(node, key)
-          // Each object contains its key.
-          const check = async (Bucket: string, Key: string) => {
-            const { Body } = await s3.send(new GetObjectCommand({ Bucket, Key }))
-            assert.is(await Body?.transformToString(), Key)
-          }
-          for (const Key of acknowledged.filter((_, at) => at % nodes.length === i)) await check(Bucket, Key)
-          await s3.send(new CreateBucketCommand({ Bucket: IDLE }))
-          await check(IDLE, 'early')
-          await check('by-old-library', 'kept')
-          const absent = await s3
-            .send(new HeadBucketCommand({ Bucket: 'never-created' }))
-            .catch((error) => error)
-          assert.is(absent.$metadata.httpStatusCode, 404)
-          s3.destroy()
-        })
-      )
-
-      await assertConsistent(clientOf([first]))
-      if (level === LEVEL_MAX) return
-      const invite = await clientOf([first]).invite()
-      const late = await cairn(['join', invite, '--home', join(world.folder, 'late')], earlier)
-      assert.is(late.exit, 1, late.stderr)
-      assert.match(late.stderr, 'update cairn on this machine')
+      const [one, other, absent] = (await world.network(3, earlier)) as [Node, Node, Node]
+      await clientOf([one]).bucket(Bucket).put('early', 'early')
+      await stop([one, other, absent])
+      for (const { home } of [one, other, absent]) await rm(join(home, 'protocol.json'))
+      const old = await world.restart(one, earlier)
+      await atLevel(old, 3)
+      const upgraded = await world.restart(other, {})
+      await atLevel(old, 4)
+      await clientOf([upgraded]).bucket(Bucket).put('late', 'late')
+      const returned = await world.restart(absent, earlier)
+      await atLevel(returned, 4)
+      for (const node of [old, upgraded, returned])
+        for (const key of ['early', 'late'])
+          assert.is(await (await clientOf([node]).bucket(Bucket).get(key))?.text(), key, node.name)
     })
   )
 
-for (const { version, commit } of STOPPED)
+for (const { version, commit } of sampleOf([], REFUSED))
   upgrade(
     `from ${version}: a running node is refused, crashed nodes start, and the old library and CLI work`,
     withNodes(async (world) => {
@@ -260,15 +276,22 @@ for (const { version, commit } of STOPPED)
       await clientOf([one]).bucket(Bucket).put('early', 'early')
       assert.is(await (await clientOf([other]).bucket(Bucket).get('early'))?.text(), 'early')
       await kill([other])
-      const upgraded = await world.restart(other, {})
-      await eventually('the old node is refused', WAIT_MS, () => {
-        return (
-          JSON.stringify(upgraded.events).includes('cairn 0.2.0. Upgrade every node to 0.3.0') || undefined
-        )
-      })
+      let upgraded = await world.restart(other, {})
+      await logged(upgraded, 'it runs cairn 0.3.0 or 0.2.0. Upgrade that node')
+      await logged(one, 'version 1002')
+      if (version === '0.3.0') {
+        // The manual's remedy for a node that was upgraded too early.
+        const last = checkOut(LAST.commit, join(world.folder, 'last'))
+        if ('missing' in last) return console.log(`SKIPPED: ${last.missing}`)
+        await stop([upgraded])
+        const downgraded = await world.restart(other, last)
+        await met([one, downgraded])
+        await kill([downgraded])
+        upgraded = await world.restart(other, {})
+      }
       await kill([one])
       const nodes = [upgraded, await world.restart(one, {})]
-      await Promise.all(nodes.map(levelRaised))
+      await met(nodes)
       const program = join(world.folder, 'earlier/packages/client/src/program.ts')
       await writeFile(program, OLD_PROGRAM)
       const seen = JSON.parse(await run(program, upgraded.url, upgraded.token, 'early'))

@@ -570,6 +570,6 @@ export interface ProtocolStatus {
   level: number
   /** The highest level of the answering node. */
   supported: number
-  /** The nodes that keep `level` below `supported`. */
+  /** The nodes that keep `level` below `supported`. Only a node of 0.4.0 reports any. */
   heldBackBy: { id: string; name: string; reason: string }[]
 }

@@ -3,7 +3,6 @@
  * follow-up work run afterwards, in `coreStep`.
  */
 
-import { onLevelPersisted } from './admission/level-agreement.ts'
 import { forgetOffline, restrictRoster } from './admission/roster.ts'
 import { onListed, onListFailed, onLookupResult } from './anti-entropy/listing.ts'
 import {
@@ -146,9 +145,6 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
         { ...event, members: restorePersisted(core, event, dataMs) },
         nowMs
       )
-    case 'level-persisted':
-      onLevelPersisted(core, event)
-      return []
     case 'ref-forget-nodes':
       if (core.roster !== undefined) forgetOffline(core.roster, core.holders, event.ids)
       return []
@@ -172,8 +168,6 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'ref-read':
     case 'ref-draft':
     case 'ref-propose':
-    case 'ref-finish':
-    case 'ref-space':
     case 'ref-list':
     case 'ref-persisted':
     case 'ref-collected':

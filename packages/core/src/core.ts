@@ -5,7 +5,6 @@
  * in order; (3) report finished I/O as events; (4) send a `tick` at `coreDeadline`.
  */
 
-import { levelDeadline, levelTick, onLevelMember } from './admission/level-agreement.ts'
 import type { CompareAction } from './anti-entropy/messages.ts'
 import {
   reconcileDeadline,
@@ -22,7 +21,6 @@ import { gcDeadline, gcForget, gcTick, isBeingReleased, onDiffering } from './gc
 import { recordWork } from './membership/idle.ts'
 import { recordRequest } from './membership/isolation.ts'
 import { isOnline, type Member } from './membership/member.ts'
-import { LEVEL_0_4, peerLevel } from './membership/protocol-level.ts'
 import { ownMember } from './membership/state.ts'
 import { members, deadline as membershipDeadline, step as membershipStep } from './membership/swim.ts'
 import { directoryTick } from './mirrors/discovery.ts'
@@ -67,7 +65,6 @@ function otherModulesDeadline(core: Core): number {
     gcDeadline(core.gc, core),
     surveysDeadline(core.surveys),
     refsDeadline(core.refs),
-    levelDeadline(core),
     mirrorsDeadline(core.mirrors),
     core.mirrorDirectory.advertiseAtMs,
     core.mirrorDirectory.reportReadsAtMs,
@@ -129,7 +126,6 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
   emit(answerRecounts(core.surveys, core, dataMs))
   emit(queriesTick(core.surveys.open, surveyContext(core, dataMs)))
   emit(refsTick(core.refs, refContext(core, dataMs)))
-  emit(levelTick(core, dataMs))
   emit(mirrorsTick(core.mirrors, mirrorContext(core, dataMs), dataMs))
   const learnersOf = (id: string) => onlineLearners(core.refs.table, core.holders, id)
   emit(
@@ -200,8 +196,7 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
   applyMember(core.holders, member, dataMs)
   if (core.roster !== undefined) updateRoster(core.roster, member)
   recordAttendance(core.gc.attendance, member, core.config, core.steppedMs)
-  onLevelMember(core, member.id, dataMs)
-  setReporting(core.uplink, member.id, isOnline(member.state) && peerLevel(core, member.id) >= LEVEL_0_4)
+  setReporting(core.uplink, member.id, isOnline(member.state))
   const audit = auditMember(core.auditing, member.id, isOnline(member.state))
   if (isOnline(member.state)) {
     if (core.incarnations.get(member.id) !== member.incarnation) {

@@ -1,6 +1,5 @@
 /** Construction of a core from the state of its modules. */
 
-import { createLevelAgreement } from './admission/level-agreement.ts'
 import { createReconciler } from './anti-entropy/reconciler.ts'
 import { createAuditing } from './audits/audits.ts'
 import type { PeerId } from './base/block.ts'
@@ -85,7 +84,6 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
     config,
     membership,
     roster,
-    levelAgreement: createLevelAgreement(nowMs),
     holders,
     uplink,
     writes: createWrites(id, config, lines),

@@ -13,7 +13,6 @@ export {
   ledgerCodec,
   NETWORK_SECRET_BYTES
 } from './admission/ledger.ts'
-export { levelHeldBackBy } from './admission/level-agreement.ts'
 export {
   credibleRefusal,
   EXCLUDED_MARK,
@@ -127,6 +126,7 @@ export {
 } from './core.ts'
 export { createCore } from './create.ts'
 export * from './deprecated.ts'
+export * from './deprecated-protocol.ts'
 export {
   type BlockFinding,
   type CheckedBlock,
@@ -166,9 +166,7 @@ export {
   LEVEL_0_4,
   LEVEL_MAX,
   LEVEL_MIN,
-  levelOfVersion,
-  networkLevel,
-  peerLevel
+  levelOfVersion
 } from './membership/protocol-level.ts'
 export { RESERVATION_RENEWAL_MS } from './membership/relays.ts'
 export { shortestRoundTripMs } from './membership/round-trips.ts'
@@ -290,12 +288,8 @@ export {
 export {
   INLINE_HANDOFF_MS,
   INLINE_MARK,
-  INLINE_MESSAGE_BYTES_MAX,
-  type InlineAction,
-  type InlineBlock,
   isInline,
-  type LoggedBlock,
-  mayInline
+  type LoggedBlock
 } from './refs/rules/inline.ts'
 export { LOG_MARK, type LogMark, leavesLogIntact, logMarkOf } from './refs/rules/log-mark.ts'
 export * from './refs/rules/name.ts'

@@ -3,7 +3,6 @@
  * each member's requests are rate-limited.
  */
 
-import { onLevelMessage } from './admission/level-agreement.ts'
 import { onCompareMessage } from './anti-entropy/reconciler.ts'
 import { onAuditMessage } from './audits/audits.ts'
 import { recordMessageFrom } from './audits/faults.ts'
@@ -11,6 +10,7 @@ import type { PeerId } from './base/block.ts'
 import { DATA_LIMITS as LIMITS } from './base/limits.ts'
 import { onGcMessage } from './gc/gc.ts'
 import { isOnline } from './membership/member.ts'
+import { LEVEL_REPLY } from './membership/protocol-level.ts'
 import { ownMember } from './membership/state.ts'
 import { step as membershipStep } from './membership/swim.ts'
 import { onDirectoryMessage, shareDirectory } from './mirrors/discovery.ts'
@@ -47,7 +47,8 @@ export function receive(
     return membershipStep(core.membership, { type: 'message', from, message }, nowMs)
   }
   // A node that is joining asks before gossip has made it a member.
-  if (message.type === 'level') return onLevelMessage(core, from, message)
+  if (message.type === 'level')
+    return message.wantsReply ? [{ type: 'send', to: from, message: LEVEL_REPLY }] : []
   if (!admit(core, from, message, nowMs)) return []
   if (isSeat(message)) {
     return core.rounds === undefined ? [] : onSeatMessage(core.rounds, from, message, dataMs)

@@ -1,6 +1,5 @@
 /** Events, actions and state of the state machine in `core.ts`. */
 
-import type { LevelAction, LevelAgreement, LevelEvent } from './admission/level-agreement.ts'
 import type { CompareAction, Listed } from './anti-entropy/messages.ts'
 import type { Reconciler } from './anti-entropy/state.ts'
 import type { AuditEvent, Auditing } from './audits/audits.ts'
@@ -85,7 +84,6 @@ export type CoreEvent =
   | SeatEvent
   | RefEvent
   | MirrorEvent
-  | LevelEvent
 
 export type CoreAction =
   | { type: 'send'; to: PeerId; message: Message }
@@ -93,7 +91,7 @@ export type CoreAction =
   | { type: 'check-copy'; key: BlockKey; from: PeerId; reason: string }
   | Exclude<
       | (MembershipAction | WriteAction | FetchAction | CompareAction | SurveyAction | GcAction)
-      | (RefAction | AuditAction | ScrubAction | MirrorAction | SeatAction | LevelAction),
+      | (RefAction | AuditAction | ScrubAction | MirrorAction | SeatAction),
       { type: 'send' } | { type: 'mirror-poll' } | { type: 'missing' } | { type: 'differing' }
     >
 
@@ -121,7 +119,6 @@ export interface Core {
   readonly membership: Membership
   /** Undefined if anyone may join, because nodes then come and go without notice. */
   readonly roster: NodeRoster | undefined
-  readonly levelAgreement: LevelAgreement
   readonly holders: Holders
   readonly uplink: Uplink
   readonly writes: Writes

@@ -10,7 +10,6 @@ import { hasAttended } from './gc/attendance.ts'
 import { tombstoneLifetimeMs } from './gc/tombstones.ts'
 import { isOnline, type Member, offersSpace } from './membership/member.ts'
 import { isSmall, neighboursOf } from './membership/neighbours.ts'
-import { LEVEL_0_4, networkLevel, peerLevel } from './membership/protocol-level.ts'
 import { requestSlackMs } from './membership/round-trips.ts'
 import type { KeptMember } from './membership/state.ts'
 import { members } from './membership/swim.ts'
@@ -45,7 +44,6 @@ export function refContext({ holders, membership, bornMs }: Core, nowMs: number)
     isStarting,
     isIdle: membership.idleness.isIdle,
     slackMs: requestSlackMs(membership.probing.roundTrips),
-    levelOf: (peer) => peerLevel({ membership }, peer),
     isIsolated: isStarting && onlineMembers(holders).every((id) => id === membership.self)
   }
 }
@@ -66,7 +64,6 @@ export function logView(core: Core, owner: PeerId, nowMs: () => number): LogView
     self: table.self,
     isOnline: isUp,
     mayJoin,
-    isUpgraded: () => networkLevel(core) >= LEVEL_0_4,
     voters(name) {
       const voters = knownRef(table, idOf(name))?.entry.best?.record.electorate ?? []
       return { online: voters.filter(mayJoin), quorum: majorityOf(voters) }

@@ -3,7 +3,6 @@
  * arrival; no later code checks their shape again.
  */
 
-import { LEVEL_MESSAGES, type LevelMessage } from './admission/level-agreement.ts'
 import { CLAIM_SYNC_MESSAGES, COMPARE_MESSAGES, type CompareMessage } from './anti-entropy/messages.ts'
 import { AUDIT_MESSAGES, type AuditMessage } from './audits/messages.ts'
 import { blockKeyCodec } from './base/block.ts'
@@ -12,9 +11,9 @@ import type { GcMessage } from './gc/gc.ts'
 import { COLLECT_MESSAGES } from './gc/messages.ts'
 import { RELEASE_MESSAGES } from './gc/release.ts'
 import { GOSSIP_CASES, GOSSIP_TAGS, type Gossip } from './membership/messages.ts'
+import { LEVEL_MESSAGES, type LevelMessage } from './membership/protocol-level.ts'
 import { HEAT_MESSAGES, type HeatMessage, MIRROR_MESSAGES, type MirrorMessage } from './mirrors/discovery.ts'
 import { REF_MESSAGES, type RefMessage } from './refs/messages.ts'
-import { INLINE_MESSAGE_BYTES_MAX } from './refs/rules/inline.ts'
 import { AT_RISK_MESSAGES, type AtRiskMessage } from './safety/at-risk.ts'
 import { SCRUB_MESSAGES, type ScrubMessage } from './safety/scrub.ts'
 import { SURVEY_MESSAGES, type SurveyMessage } from './safety/survey.ts'
@@ -56,11 +55,6 @@ const messageCodec = union(
   { ...GOSSIP_CASES, ...MESSAGES },
   { ...GOSSIP_TAGS, ...tagsOf(MESSAGES) }
 ) as Codec<unknown> as Codec<Message>
-
-/** The size limit of this message. Only a proposal with its blocks may exceed `MESSAGE_BYTES_MAX`. */
-export function messageBytesMax({ type }: Message): number {
-  return type === 'ref-inline' ? INLINE_MESSAGE_BYTES_MAX : MESSAGE_BYTES_MAX
-}
 
 export function encodeMessage(message: Message): Uint8Array {
   return encode(messageCodec, message)

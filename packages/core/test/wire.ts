@@ -115,22 +115,7 @@ const refMessages = {
   'ref-list': fc.record({ token: varint, owner: fc.option(peerId, { nil: undefined }), after: refAfter }),
   'ref-listed': fc.record({ token: varint, records: some(known), next: refAfter }),
   'ref-expiry-poll': fc.record({ token: varint, id: hex(32), hash: hex(32) }),
-  'ref-expiry-vote': fc.record({ token: varint }),
-  'ref-inline': fc.record({
-    token: varint,
-    record: bytes(300),
-    receipts: some(bytes(120)),
-    chain: some(known),
-    blocks: some(fc.record({ key, bytes: bytes(300), proof: bytes(120), isHolder: fc.boolean() }))
-  }),
-  'ref-logged': fc.record({ token: varint }),
-  'ref-committed': fc.record({
-    id: hex(32),
-    hash: hex(32),
-    receipts: some(bytes(120)),
-    isOnHolders: fc.boolean()
-  }),
-  'ref-space': fc.record({ hasSpace: fc.boolean(), wantsReply: fc.boolean() })
+  'ref-expiry-vote': fc.record({ token: varint })
 }
 
 /** One arbitrary for each type of message. */

@@ -7,6 +7,7 @@ import {
   checkMetadata,
   checkRefName,
   isClaimGroupName,
+  LEVEL_MAX,
   leaseHereMs,
   members,
   type PeerId,
@@ -49,7 +50,6 @@ import { selectNodes } from './health/node-selectors.ts'
 import { nodeUsages, storedTotals } from './health/node-usage.ts'
 import { checkPaths } from './health/path-check.ts'
 import { peersOf } from './health/peer-list.ts'
-import { protocolStatus } from './health/protocol-level.ts'
 import { outlookOf } from './health/reachability.ts'
 import { createSafetyReporter, safetyOfDag } from './health/status.ts'
 import { proofOf } from './health/storage-proofs.ts'
@@ -382,7 +382,7 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
         damage: shell.damage.status(),
         connection: connectivityOf(shell),
         forecast: safety.forecast(),
-        protocol: protocolStatus(shell),
+        protocol: core.roster && { level: LEVEL_MAX, supported: LEVEL_MAX, heldBackBy: [] },
         leaseMs: leaseHereMs(core),
         ...(clockProblem && { clockProblem }),
         ...(measured && { seat: seatHere(core), ...measured })

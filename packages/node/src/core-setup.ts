@@ -45,7 +45,6 @@ export function coreOf(parts: CoreParts): Core {
       facts: metadata,
       incarnation: settings.incarnation + 1,
       isHidden: settings.hidden === true,
-      level: home.level(network.id),
       externalHost: settings.externalHost,
       siteHost: settings.siteHost,
       life: incarnationOf(disk.identity),

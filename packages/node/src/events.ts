@@ -9,19 +9,18 @@ import {
   LEVEL_MIN,
   levelOfVersion,
   type Message,
-  networkLevel,
   type PeerId,
   withoutFeatures
 } from '@cairn/core'
 import { throttleLog } from './base/log-throttle.ts'
 import { watchForDuplicate } from './net/duplicate-identity.ts'
-import { belowNetworkLevel, outdatedPeer } from './net/handshake-errors.ts'
+import { outdatedPeer } from './net/handshake-errors.ts'
 import type { DiscoveredPeers } from './net/joining.ts'
 import type { TransportEvents } from './net/transport-types.ts'
 import { monotonicMs } from './shell/loop.ts'
 import type { Shell } from './shell/shell.ts'
 
-type TransportEventsDeps = Pick<Shell, 'core' | 'refs' | 'expediteSummaries' | 'beforeCompare' | 'fail'>
+type TransportEventsDeps = Pick<Shell, 'core' | 'expediteSummaries' | 'beforeCompare' | 'fail'>
 
 const DUPLICATE_HINT = 'is another process running with a copy of this data directory?'
 /** A node that admitted this one answers within a second, or ten on a loaded machine. */
@@ -50,7 +49,6 @@ export function transportEvents(to: {
       if (message === undefined) return
       const shell = to.shell()
       checkVersion(from, message, shell?.core)
-      if (message.type === 'ref-inline' && shell?.refs.admit(message) !== true) return
       const error = shell && duplicate.inspect(message, shell.core.placementRecord, monotonicMs())
       if (error === undefined) {
         const receive = (): void => dispatch({ type: 'message', from, message })
@@ -92,14 +90,13 @@ export function transportEvents(to: {
 function checkVersion(from: PeerId, message: Message, core: Core | undefined): void {
   const reports = message.type === 'entries' ? message.entries : 'rumours' in message ? message.rumours : []
   const [reported] = reports.flatMap((one) => ('member' in one && one.member.id === from ? one.member : []))
-  const required = core === undefined ? LEVEL_MIN : networkLevel(core)
-  // A peer that others have introduced need not introduce itself. Its gossip may announce an upgrade.
-  const known = required > LEVEL_MIN || isGossip(message) ? undefined : core?.membership.table.known.get(from)
+  // A peer that others have introduced need not introduce itself. Its gossip may announce an upgrade, and
+  // where nodes join by invite, so has its handshake.
+  const isAnnounced = isGossip(message) || core?.roster !== undefined
+  const known = isAnnounced ? undefined : core?.membership.table.known.get(from)
   const version = reported?.version ?? (known?.member.state === 'alive' ? known.member.version : undefined)
-  if (version === undefined || levelOfVersion(version) >= required) return
-  throw required > LEVEL_MIN
-    ? belowNetworkLevel(from, required)
-    : outdatedPeer(from, withoutFeatures(version))
+  if (version !== undefined && levelOfVersion(version) < LEVEL_MIN)
+    throw outdatedPeer(from, withoutFeatures(version))
 }
 
 function decoded(from: PeerId, bytes: Uint8Array, warn: (text: string) => void): Message | undefined {

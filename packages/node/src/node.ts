@@ -12,7 +12,6 @@ import {
   DEFAULTS,
   dialRoutes,
   isError,
-  LEVEL_MAX,
   shortestRoundTripMs
 } from '@cairn/core'
 import { observersOf } from '@cairn/core/internal'
@@ -281,8 +280,6 @@ async function start(
   const directory = { joined: settings.expectsDirectory === true }
   const refOptions = { ...refFiles.options, shared: claimer.shared ? claimer.id : undefined, directory }
   const founds = known === undefined && created !== undefined
-  // A network of friends has never had a lower level.
-  if (!network.open && (founds || network.personal)) await home.saveLevel(network.id, LEVEL_MAX)
   const core = coreOf({ options, settings, network, home, transport, disk, crypto, refs: refOptions, founds })
   await home.saveSettings({ ...settings, listen: stableListen(settings.listen, transport.ports()) })
   if (known === undefined && !joins) await Promise.all([compression.initialize(), minCopies.initialize()])

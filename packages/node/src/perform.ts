@@ -11,7 +11,6 @@ import { listCopies, trimReplicas, verifyCopies } from './blocks/surplus-replica
 import { logConnectivity } from './health/connectivity.ts'
 import { recordDeparture, updateForgotten } from './health/forget.ts'
 import { trackVisits } from './health/loss-token.ts'
-import { persistLevel } from './health/protocol-level.ts'
 import { isolationText } from './health/status-text.ts'
 import type { CoreAnswer, Shell } from './shell/shell.ts'
 
@@ -68,7 +67,6 @@ const HANDLERS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction &
   },
   forget: ({ transport }, { id }) => transport.setAddresses(id, []),
   'persist-members': persistMembers,
-  'persist-level': persistLevel,
   discover: ({ transport }, { how }) => transport.discover(how),
   alone: (shell, { missed }) => shell.log('warn', isolationText(shell, missed)),
   log: ({ log }, { text }) => log('info', text),
@@ -83,9 +81,6 @@ const HANDLERS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction &
   summarize: (shell) => shell.summariesDelivered(),
   'persist-ref': ofRefs,
   'drop-ref': ofRefs,
-  'log-blocks': ofRefs,
-  'release-blocks': ofRefs,
-  'ref-unstored': ofRefs,
   'persist-boot'(shell, action) {
     if (action.isBehind) shell.losses.record() // a node that was restored has lost its later blocks too
     ofRefs(shell, action)

@@ -27,7 +27,6 @@ export async function openPrivateAdmission(
   if (id === undefined || !isByInvite(credentials)) return undefined
   return {
     gatekeeper: await openGatekeeper(home, id, { readmits: credentials.personal === true }),
-    level: () => home.level(id),
     refusals: new Map(),
     redeem: async (once, peer) => await redeemInvite(getShell(), once, peer),
     checkClock: wallClock.check,

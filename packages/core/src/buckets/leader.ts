@@ -6,7 +6,6 @@
 import type { PeerId } from '../base/block.ts'
 import { createLru } from '../base/lru.ts'
 import type { Runtime, Task } from '../base/task.ts'
-import { LEVEL_0_4, networkLevel } from '../membership/protocol-level.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
 import { quorumCount } from '../refs/quorum-count.ts'
 import { compareRefs, refId } from '../refs/rules/record.ts'
@@ -49,14 +48,13 @@ export interface LeaderView extends Distances {
 export function leaderView(core: { refs: Refs; holders: Holders } & Measurements, owner: PeerId): LeaderView {
   const { table } = core.refs
   const idOf = (name: string) => refId({ owner, name }, table.crypto.sha256)
-  const { membership } = core
   const distances = distancesOf(core)
   return {
     ...distances,
     self: table.self,
     online: () => onlineMembers(core.holders).toSorted(),
-    isPipelined: () =>
-      membership !== undefined && distances.isDistant() && networkLevel({ membership }) >= LEVEL_0_4,
+    // Only nodes that share their names forward batches or have logs.
+    isPipelined: () => core.refs.roster !== undefined && distances.isDistant(),
     candidates(name) {
       // A node whose disk is full, read-only or hung may be unable to log a proposal.
       const isFull = (peer: PeerId) => Number(core.holders.standing.get(peer)?.full === true)

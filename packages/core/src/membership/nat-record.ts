@@ -6,7 +6,7 @@
 import type { PeerId } from '../base/block.ts'
 import { MEMBER_LIMITS } from '../base/limits.ts'
 
-/** The zone by which 0.3.0 marks an undialable member, and by which it recognises one. */
+/** The zone of an undialable member whose site is not known. */
 export const BEHIND_ROUTER = 'behind a router'
 /** Reservations per member, so that it stays reachable when one relay fails. */
 export const RELAYS_PER_MEMBER = 2

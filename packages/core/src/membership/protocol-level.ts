@@ -1,30 +1,30 @@
 /**
  * Protocol levels. A level stands for all wire formats of one release, and a node gossips the highest that it
- * supports. A private network also stores a level, which all its nodes support and which is never lowered
- * (`admission/level-agreement.ts`). In other networks, two peers use the lower of their own levels.
+ * supports. This release speaks only level 4, that of 0.4.0, and refuses every peer below it.
  */
-import type { PeerId } from '../base/block.ts'
-import type { Membership } from './state.ts'
+import { bool, hex, type Tagged, tagged, u8 } from '../base/codec.ts'
+import { SHA256_BYTES } from '../base/crypto.ts'
 
 export const LEVEL_0_4 = 4
 /** The levels that this release speaks. */
-export const LEVEL_MIN = 3
+export const LEVEL_MIN = LEVEL_0_4
 export const LEVEL_MAX = LEVEL_0_4
 
-type Node = { membership: Pick<Membership, 'level' | 'table'> }
+export const LEVEL_MESSAGES = {
+  /** The sender's level. The hash of its roster matters only between two nodes of level 3. */
+  level: tagged(200, { level: u8, roster: hex(SHA256_BYTES), wantsReply: bool })
+}
+export type LevelMessage = Tagged<typeof LEVEL_MESSAGES>
+
+/** A node of 0.4.0 stays at level 3, and keeps asking, until one of its peers reports level 4. */
+export const LEVEL_REPLY: LevelMessage = {
+  type: 'level',
+  level: LEVEL_MAX,
+  roster: '00'.repeat(SHA256_BYTES),
+  wantsReply: false
+}
 
 /** The level of a gossiped version: the number that ends its build metadata, or else N for release 0.N. */
 export function levelOfVersion(version: string): number {
-  return Number((/\+\D*(\d+)$/.exec(version) ?? /^0\.([12])\./.exec(version))?.[1] ?? LEVEL_MIN)
-}
-
-/** The level that every node supports. A peer may learn of a raise later, and must understand it before. */
-export function networkLevel({ membership }: Node): number {
-  return membership.level
-}
-
-/** The highest level that a peer is known to support. */
-export function peerLevel({ membership: { level, table } }: Node, peer: PeerId): number {
-  if (level === LEVEL_MAX) return level
-  return Math.max(level, levelOfVersion(table.known.get(peer)?.member.version ?? ''))
+  return Number((/\+\D*(\d+)$/.exec(version) ?? /^0\.([12])\./.exec(version))?.[1] ?? 3)
 }

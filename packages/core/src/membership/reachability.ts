@@ -8,7 +8,6 @@ import { describe } from './local-member.ts'
 import type { MemberMetadata } from './member.ts'
 import type { Gossip } from './messages.ts'
 import { isIpHost, isSameSite } from './nat-record.ts'
-import { LEVEL_0_4, peerLevel } from './protocol-level.ts'
 import { reviewRelays } from './relays.ts'
 import {
   type DialBack,
@@ -124,8 +123,7 @@ function conclude(state: Membership, answers: readonly DialBack[], nowMs: number
   reach.rounds = isHidden === reach.isHidden ? 0 : reach.rounds + 1
   if (reach.rounds === ROUNDS || !reach.hasResult) Object.assign(reach, { isHidden, rounds: 0 })
   reach.hasResult = true
-  if (!reach.isHidden) reach.host = undefined
-  else if (state.isPublic || !hasOlderMember(state)) reach.host = observedHost(answers, reach.host)
+  reach.host = reach.isHidden ? observedHost(answers, reach.host) : undefined
   if (haveFailed(answers, false) || reach.configured.addresses.length === 0)
     state.out.push({ type: 'seek-address' })
   reviewRelays(state, nowMs)
@@ -156,13 +154,6 @@ function observedHost(answers: readonly DialBack[], current: string | undefined)
     (best, host) => (votesOf(host) > votesOf(best) ? host : best),
     current
   )
-}
-
-/** A node of 0.3.0 uses no relay, so replicas must not spread over sites that it cannot reach. */
-function hasOlderMember(membership: Membership): boolean {
-  const { table, joining } = membership
-  const unseen = [...joining.remembered.keys()].filter((id) => !table.known.has(id))
-  return [...table.online, ...table.dead, ...unseen].some((id) => peerLevel({ membership }, id) < LEVEL_0_4)
 }
 
 /** Records a new connection. If few members have replied so far, the next round starts sooner. */
@@ -199,6 +190,5 @@ export function onReachMessage(
 
 export function dialledAnew(membership: Membership, peer: PeerId, { reached, host }: DialBack): void {
   if (!membership.reach.dialling.delete(peer)) return
-  const hasHost = isIpHost(host) && peerLevel({ membership }, peer) >= LEVEL_0_4
-  send(membership, peer, hasHost ? { type: 'observed', reached, host } : { type: 'dialled', reached })
+  send(membership, peer, isIpHost(host) ? { type: 'observed', reached, host } : { type: 'dialled', reached })
 }

@@ -5,7 +5,6 @@
 import type { PeerId } from '../base/block.ts'
 import { describe } from './local-member.ts'
 import { isBehindNat, RELAYS_PER_MEMBER } from './nat-record.ts'
-import { LEVEL_0_4, peerLevel } from './protocol-level.ts'
 import { isDirect, type Membership, type Reservations } from './state.ts'
 import { locate, mix } from './table.ts'
 
@@ -71,7 +70,7 @@ export function onReserved(state: Membership, relay: PeerId, isGranted: boolean,
 function mayRelay(membership: Membership, id: PeerId): boolean {
   const member = membership.table.known.get(id)?.member
   if (member === undefined || member.state === 'leaving' || member.state === 'left') return false
-  return id !== membership.self && !isBehindNat(member) && peerLevel({ membership }, id) >= LEVEL_0_4
+  return id !== membership.self && !isBehindNat(member)
 }
 
 /**

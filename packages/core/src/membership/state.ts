@@ -75,8 +75,6 @@ export interface Membership {
   readonly isOnRoster: ((id: PeerId) => boolean) | undefined
   /** The only possible members, once a private network has replaced its secret. */
   admitted: ReadonlySet<PeerId> | undefined
-  /** The network's protocol level. */
-  level: number
   readonly table: Table
   readonly rumours: Rumours
   readonly suspicions: Map<PeerId, Suspicion>

@@ -40,7 +40,6 @@ import {
   startUrgent,
   tickProbing
 } from './probe.ts'
-import { LEVEL_MIN } from './protocol-level.ts'
 import {
   createReach,
   delayReach,
@@ -121,8 +120,6 @@ export interface MembershipOptions {
   isLocal?: (id: PeerId) => boolean
   /** Whether this member was undialable in its previous run. */
   isHidden?: boolean
-  /** The stored protocol level of a private network. */
-  level?: number | undefined
   /** Its router's outside address in that run. */
   externalHost?: string | undefined
   /** The IPv4 address that it had taken from a neighbour in that run. */
@@ -143,7 +140,6 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     isAttested: isVouched,
     isOnRoster: options.isOnRoster,
     admitted: undefined,
-    level: options.level ?? LEVEL_MIN,
     table: createTable(),
     rumours: createRumours(),
     suspicions: new Map(),

@@ -4,7 +4,6 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { createLru, type Lru } from '../base/lru.ts'
-import { LEVEL_0_4, LEVEL_MIN } from '../membership/protocol-level.ts'
 import type { Holders } from '../placement/holders.ts'
 import { REF_PAGE, REF_RANGES, type RefMessage } from './messages.ts'
 import { writeEntry } from './rules/entry.ts'
@@ -40,8 +39,6 @@ export interface Comparisons {
 
 export interface ComparisonContext {
   holders: Holders
-  /** The protocol level of a peer. */
-  levelOf?(peer: PeerId): number
 }
 
 export function createComparisons(): Comparisons {
@@ -57,7 +54,7 @@ export function startComparison(
 ): ComparisonMessage | undefined {
   const shared = sharedWith(state.shared, table, context.holders, peer)
   if (shared.size === 0) return undefined
-  return { type: 'ref-compare', digest: totalDigest(shared, formOf(shared, context, peer)) }
+  return { type: 'ref-compare', digest: totalDigest(shared, formOf(shared)) }
 }
 
 /** Returns the replies. */
@@ -72,7 +69,7 @@ export function onComparisonMessage(
   const shared = sharedWith(state.shared, table, context.holders, from)
   switch (message.type) {
     case 'ref-compare': {
-      const form = formOf(shared, context, from)
+      const form = formOf(shared)
       if (totalDigest(shared, form) === message.digest) return []
       return [form === 'list' ? pageAfter(shared) : { type: 'ref-ranges', digests: rangeDigests(shared) }]
     }
@@ -93,9 +90,7 @@ export function onComparisonMessage(
   }
 }
 
-function formOf({ size }: SharedRefs, { levelOf = () => LEVEL_MIN }: ComparisonContext, peer: PeerId) {
-  return size > LISTED_AT_ONCE_MAX && levelOf(peer) >= LEVEL_0_4 ? 'tree' : 'list'
-}
+const formOf = ({ size }: SharedRefs) => (size > LISTED_AT_ONCE_MAX ? 'tree' : 'list')
 
 /** Lists as many as fit into a page. If most differ, the peer's pages repair more refs per round. */
 function listDifferingRanges(shared: SharedRefs, theirs: readonly string[]): RefMessage[] {

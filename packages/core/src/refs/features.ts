@@ -1,7 +1,7 @@
 /**
- * The build metadata of a gossiped version, such as `0.4.0+drnxivgbfhplz4`: the feature letters that nodes of
- * 0.3.0 wait for, and then the protocol level (`membership/protocol-level.ts`). This release reads only the
- * letter `f`, which a node withholds while it cannot compute fingerprint sums.
+ * The build metadata of a gossiped version, such as `0.4.0+drnxivgbfhplz4`: a letter for each feature, and
+ * then the protocol level (`membership/protocol-level.ts`). Nodes read only the level and the letter `f`,
+ * which a node withholds while it cannot compute fingerprint sums.
  */
 import type { PeerId } from '../base/block.ts'
 import type { Membership } from '../membership/state.ts'
@@ -45,7 +45,7 @@ interface Network {
   membership: Pick<Membership, 'table'>
 }
 
-/** @deprecated Use `networkLevel`, which does not depend on the nodes that have been heard of. */
+/** @deprecated Every peer that is admitted has all features but `fingerprint-sums`. */
 export function allNodesSupport({ refs: { roster }, membership }: Network, feature: Feature): boolean {
   if (roster === undefined) return false
   const { known } = membership.table

@@ -90,8 +90,8 @@ export interface ListContext {
   isExpired(known: KnownRef): boolean
   /** Whether this node's own names count towards the quorums of a listing. */
   eligibility(): Eligibility
-  /** Whether the peer limits the rate of requests for pages. */
-  limitsPages?(peer: PeerId): boolean
+  /** Whether peers limit the rate of requests for pages. */
+  limitsPages?: boolean
 }
 
 /** Asks every online node for the refs of one owner, or of all owners. */
@@ -241,7 +241,7 @@ export function onListed(
   }
   if (next !== undefined) {
     const pages = (listing.bursts.get(from)?.pages ?? 0) + 1
-    const mustWait = pages >= BURST_PAGES_MAX && context.limitsPages?.(from) === true
+    const mustWait = pages >= BURST_PAGES_MAX && context.limitsPages === true
     listing.bursts.set(from, { pages, after: mustWait ? next : undefined })
     return mustWait ? [] : [requestPage(listing, context, from, { token, after: next })]
   }

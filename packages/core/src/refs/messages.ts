@@ -1,6 +1,6 @@
 /** Wire messages of the ref protocol. */
 
-import { blockKeyCodec, type PeerId } from '../base/block.ts'
+import type { PeerId } from '../base/block.ts'
 import {
   bool,
   bytes,
@@ -16,10 +16,8 @@ import {
   varint
 } from '../base/codec.ts'
 import { SHA256_BYTES, SIGNATURE_BYTES } from '../base/crypto.ts'
-import { PART_BYTES_MAX } from '../claims/claim.ts'
 import { DIRECTORY_MESSAGES } from './directory-messages.ts'
 import { ENTRY_BYTES_MAX, RIVALS_MAX, refEntryCodec } from './rules/entry.ts'
-import { INLINE_BLOCKS_MAX, INLINE_BYTES_MAX } from './rules/inline.ts'
 import { refReceiptBytes } from './rules/receipt.ts'
 import { PREDECESSORS_MAX, REF_BYTES_MAX } from './rules/record.ts'
 import { historyCodec, markCodec, signedMarkCodec } from './rules/rollback-detection.ts'
@@ -36,24 +34,16 @@ const known = struct({ record: bytes(REF_BYTES_MAX), receipts: list(refReceiptBy
 
 const REFUSALS = ['not-a-voter', 'stale', 'rival', 'bad-ancestry', 'unproven'] as const
 
-const proposal = {
-  token: varint,
-  record: bytes(REF_BYTES_MAX),
-  /** The votes that the record already has. */
-  receipts: list(refReceiptBytes, 64),
-  chain: list(known, Math.max(RIVALS_MAX, PREDECESSORS_MAX) + 1)
-}
-const inlineBlock = struct({
-  key: blockKeyCodec,
-  bytes: bytes(INLINE_BYTES_MAX),
-  proof: bytes(PART_BYTES_MAX),
-  isHolder: bool
-})
-
 export const REF_MESSAGES = {
   ...DIRECTORY_MESSAGES,
   /** Requests a vote for a record. `chain` holds its predecessors with their receipts. */
-  'ref-propose': tagged(80, proposal),
+  'ref-propose': tagged(80, {
+    token: varint,
+    record: bytes(REF_BYTES_MAX),
+    /** The votes that the record already has. */
+    receipts: list(refReceiptBytes, 64),
+    chain: list(known, Math.max(RIVALS_MAX, PREDECESSORS_MAX) + 1)
+  }),
   'ref-vote': tagged(81, { token: varint, receipt: refReceiptBytes }),
   /** Refuses a vote, and returns the voter's entry. */
   'ref-refuse': tagged(82, { token: varint, why: oneOf(REFUSALS), entry: refEntryCodec }),
@@ -70,7 +60,7 @@ export const REF_MESSAGES = {
   'ref-compare': tagged(87, { digest }),
   /** Answers a digest mismatch with one page of per-ref digests. */
   'ref-page': tagged(88, { after: optional(id), items, last: bool }),
-  /** From level 4 on, answers a mismatch among many refs with a digest for each range of their ids. */
+  /** Answers a mismatch among many refs with a digest for each range of their ids. */
   'ref-ranges': tagged(116, { digests: list(digest, REF_RANGES) }),
   /** Lists the refs in ranges that differ. */
   'ref-range-list': tagged(117, { ranges: list(varint, REF_RANGES), items }),
@@ -90,14 +80,8 @@ export const REF_MESSAGES = {
   'ref-listed': tagged(94, { token: varint, records: list(known, 512), next: optional(id) }),
   /** Expiry poll. The receiver stays silent if the record has not expired, or if it knows a later one. */
   'ref-expiry-poll': tagged(95, { token: varint, id, hash: id }),
-  'ref-expiry-vote': tagged(96, { token: varint }),
-  /** A proposal with its blocks. A voter answers as to `ref-propose`, any other holder with `ref-logged`. */
-  'ref-inline': tagged(110, { ...proposal, blocks: list(inlineBlock, INLINE_BLOCKS_MAX) }),
-  'ref-logged': tagged(111, { token: varint }),
-  /** Announces the commit of an inline record. `isOnHolders`: its blocks are durable on all their holders. */
-  'ref-committed': tagged(112, { id, hash: id, receipts: list(refReceiptBytes, 64), isOnHolders: bool }),
-  /** Reports whether the sender has the space for inline commits. */
-  'ref-space': tagged(113, { hasSpace: bool, wantsReply: bool })
+  'ref-expiry-vote': tagged(96, { token: varint })
+  // Tags 110 to 113 were those of 0.3.0's inline commits.
 }
 
 export type RefMessage = Tagged<typeof REF_MESSAGES>

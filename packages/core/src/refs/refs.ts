@@ -6,7 +6,6 @@
 
 import type { PeerId } from '../base/block.ts'
 import { CairnError } from '../base/errors.ts'
-import { LEVEL_0_4 } from '../membership/protocol-level.ts'
 import { forgetLoad } from '../transfer/peer-load.ts'
 import { createRtoEstimator } from '../transfer/rto.ts'
 import { onAdopted, onAdoptionPersisted, onNamed, onNames } from './adoption.ts'
@@ -33,8 +32,6 @@ import {
   refGcTick,
   setClock
 } from './gc.ts'
-import { advanceWait, watchInline } from './legacy/inline-finish.ts'
-import { onCommitted, onInline, spaceReport } from './legacy/inline-voter.ts'
 import { startListing } from './listing.ts'
 import type { RefMessage } from './messages.ts'
 import { advanceUpdate, dueReconfigurations, onRefused, onUpdatePersisted, onVote } from './proposer.ts'
@@ -44,7 +41,6 @@ import { onMark, onMarked, onVoterSaved, rollbackCheckDeadline, rollbackCheckTic
 import { createNodeRoster } from './roster.ts'
 import type { RefWant } from './rules/draft.ts'
 import type { KnownRef, RefEntry } from './rules/entry.ts'
-import { createInlineCommits } from './rules/inline.ts'
 import { type RefRecord, refId } from './rules/record.ts'
 import { DIRECTORY_NAME } from './rules/system-names.ts'
 import { updateDeadline } from './rules/update.ts'
@@ -106,7 +102,6 @@ export function createRefs(
     directory,
     antiEntropy: createAntiEntropy(nowMs),
     gc: createRefGc(options.shared, nowMs),
-    inline: createInlineCommits(),
     roster: options.hasRoster === true ? createNodeRoster() : undefined,
     voter: createVoterState(options, options.restored !== undefined || Boolean(options.lost?.length), nowMs),
     deferred: [],
@@ -173,11 +168,6 @@ export function onRefEvent(refs: Refs, outer: RefContext, event: RefEvent): RefA
       return startDraft(refs, context, event)
     case 'ref-propose':
       return registerAndPropose(refs, context, event)
-    case 'ref-finish':
-      return watchInline(refs, context, event.request, event.record)
-    case 'ref-space':
-      refs.inline.hasSpace = event.hasSpace
-      return []
     case 'ref-list':
       return startListing(refs.antiEntropy, refs.table, antiEntropyContext(refs, context), event)
     case 'ref-persisted':
@@ -240,14 +230,6 @@ function receive(refs: Refs, context: LoopbackContext, from: PeerId, message: Re
       return onVote(refs, context, from, message)
     case 'ref-refuse':
       return onRefused(refs, context, from, message)
-    case 'ref-inline':
-      return onInline(refs, context, from, message)
-    case 'ref-logged':
-      return [] // only a node of 0.3.0 proposes inline
-    case 'ref-committed':
-      return onCommitted(refs, context, message)
-    case 'ref-space':
-      return message.wantsReply ? [spaceReport(refs, from)] : []
     case 'ref-query':
     case 'ref-check':
       return onQuery(refs, context, from, message)
@@ -258,8 +240,6 @@ function receive(refs: Refs, context: LoopbackContext, from: PeerId, message: Re
       return onList(refs, context, { from, message }, isExpired)
     }
     case 'ref-entry':
-      if (refs.inline.waits.has(message.token))
-        return mergePeerEntry(refs, context, message.id, message.entry)
       return onEntryReply(refs, context, from, message)
     case 'ref-unchanged':
       return onUnchanged(refs, context, from, message.token)
@@ -340,7 +320,6 @@ export function refsTick(refs: Refs, outer: RefContext): RefAction[] {
   const { nowMs } = context
   const actions = [...catchUpTick(refs, context), ...rollbackCheckTick(refs, context)]
   for (const update of [...refs.updates.values()]) actions.push(...advanceUpdate(refs, context, update))
-  for (const [request, wait] of refs.inline.waits) actions.push(...advanceWait(refs, context, request, wait))
   for (const quorumRead of [...refs.reads.values()])
     actions.push(...quorumReadTick(refs, context, quorumRead))
   if (nowMs >= refs.renewAtMs) {
@@ -361,12 +340,10 @@ function antiEntropyContext(refs: Refs, context: RefContext) {
   const { gc, table } = refs
   const { nowMs } = context
   const eligibility = () => eligibilityToList(refs, context)
-  const limitsPages = (peer: PeerId) =>
-    refs.roster === undefined || (context.levelOf?.(peer) ?? 0) < LEVEL_0_4
   return {
     ...context,
     eligibility,
-    limitsPages,
+    limitsPages: refs.roster === undefined,
     isExpired: (known: KnownRef) => isUnlisted(gc, table, known, nowMs)
   }
 }
@@ -377,7 +354,6 @@ export function refsDeadline(refs: Refs): number {
   for (const { untilMs, retryAtMs, widenAtMs = untilMs } of refs.reads.values()) {
     next = Math.min(next, untilMs, retryAtMs, widenAtMs)
   }
-  for (const { queryAtMs } of refs.inline.waits.values()) next = Math.min(next, queryAtMs)
   next = Math.min(next, rollbackCheckDeadline(refs), catchUpDeadline(refs))
   if (refs.directory !== undefined) next = Math.min(next, directoryDeadline(refs.directory))
   const [persistAtMs = next] = refs.dirty.values()

@@ -15,7 +15,6 @@ import type { NodeRoster } from './roster.ts'
 import { isListed } from './rules/directory.ts'
 import type { Draft, RefWant } from './rules/draft.ts'
 import { type KnownRef, markForks, type RefEntry, type RefEntryBytes } from './rules/entry.ts'
-import type { InlineAction, InlineCommits } from './rules/inline.ts'
 import { compareRefs, type RefRecord } from './rules/record.ts'
 import type { Mark } from './rules/rollback-detection.ts'
 import type { Update, UpdateOutcome } from './rules/update.ts'
@@ -45,10 +44,6 @@ export type RefEvent =
   | { type: 'ref-draft'; request: number; want: RefWant }
   /** Proposes a signed record whose blocks are stored. */
   | { type: 'ref-propose'; request: number; record: RefRecord }
-  /** Finishes an inline record whose blocks may not be stored. See also `ref-unstored`. */
-  | { type: 'ref-finish'; request: number; record: RefRecord }
-  /** Whether this node has ample free space for logged blocks. */
-  | { type: 'ref-space'; hasSpace: boolean }
   /** Lists the refs that any node stores, of one owner or of all. */
   | { type: 'ref-list'; request: number; owner: PeerId | undefined }
   /** The state of a `persist-ref` or `persist-boot` is on disk, or could not be written. */
@@ -62,7 +57,6 @@ export type RefEvent =
 export type RefAction =
   | AntiEntropyAction
   | RefGcAction
-  | InlineAction
   /**
    * Replace the ref's stored state. With `awaited`, answer `ref-persisted` once it is durable; otherwise the
    * write may be delayed. With `barrier`, all earlier states of all refs must be durable by then, too.
@@ -86,8 +80,6 @@ export type RefAction =
     }
   | { type: 'ref-drafted'; request: number; draft: Draft | { type: 'unknown' } }
   | { type: 'ref-updated'; request: number; outcome: UpdateOutcome | { type: 'failed'; reason: string } }
-  /** The record cannot be finished from here until its blocks are stored. Store them, then propose it. */
-  | { type: 'ref-unstored'; request: number }
   /** Reconfigure this ref by the update that `reconfigurationOf` describes. */
   | { type: 'renew-ref'; owner: PeerId; name: string }
   | { type: 'ref-changed'; record: RefRecord; forks: RefRecord[] }
@@ -142,7 +134,6 @@ export interface Refs {
   readonly directory: NameDirectory | undefined
   readonly antiEntropy: AntiEntropy
   readonly gc: RefGc
-  readonly inline: InlineCommits
   readonly voter: VoterState
   readonly deferred: DeferredRequest[]
   /** Answers to marks, which are sent after the next write of the voter state. */
@@ -172,8 +163,6 @@ export interface RefContext {
   nowMs: number
   /** What to add to timeouts because the nodes are far apart. */
   slackMs?: number
-  /** The protocol level of a peer. */
-  levelOf?(peer: PeerId): number
   /** This node has no work (`../membership/idle.ts`). */
   isIdle?: boolean
   /** Other nodes exist, but none has been reached since the start. */

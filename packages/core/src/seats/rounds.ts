@@ -51,7 +51,7 @@ export function seatingFor(rounds: Rounds, members: readonly Member[], nowMs: nu
     startMs < (leaseExpiry.leases.offline.get(id)?.sinceMs ?? Number.NEGATIVE_INFINITY) + graceMs
   const seating = seatingOf(seats, { capacityOf, isOnline: isUp }, startMs)
   for (const [id, member] of seating.members) {
-    // At most one of N replicas is placed on undialable members of 0.3.0, which use no relay.
+    // Only 0.3.0 gossips this zone here. Nodes of 0.4.0 still admit it, and placement must agree with theirs.
     if (known.get(id)?.zone === BEHIND_ROUTER) seating.members.set(id, { ...member, zone: BEHIND_ROUTER })
   }
   if (seating.members.has(self) || seating.newcomers.has(self)) return seating

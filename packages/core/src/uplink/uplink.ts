@@ -73,7 +73,7 @@ export interface Uplink {
   isLocal(peer: PeerId): boolean
   /** Whether a peer is another machine in the LAN, which the owner's limit spares. Set by the core. */
   isInLan(peer: PeerId): boolean
-  /** The online peers that report progress and fetch from forwarders, which nodes of 0.3.0 do not. */
+  /** The online peers. They report progress, and fetch from forwarders. */
   readonly reporting: Set<PeerId>
   readonly bottleneck: Bottleneck
   readonly competition: Competition

@@ -285,7 +285,7 @@ spreading('a listing of many pages stays below the rate at which its peer drops 
   const metadata = [...'ab'].map((key) => ({ key, value: 'x'.repeat(500) }))
   const records = Array.from({ length: 1_500 }, (_, i) => record([], { name: `n${i}`, metadata }))
   const [{ spread, table }, other] = [member(0), member(1, ...records)]
-  const context = { ...contextAt(0, holdersOf(2)), limitsPages: () => true }
+  const context = { ...contextAt(0, holdersOf(2)), limitsPages: true }
   const actions: AntiEntropyAction[] = startListing(spread, table, context, { request: 1, owner: undefined })
   const requestedAtMs: number[] = []
   while (actions[0]?.type !== 'refs-listed') {

@@ -12,6 +12,7 @@ import { holdersOf, peer } from '../support/data.ts'
 import { cryptoOf, NETWORK, record, voted } from '../support/refs.ts'
 
 const comparison = suite('comparison of refs')
+const LISTED_REF_BYTES = 40
 const holders = holdersOf(3)
 const committed = (one: RefRecord) => voted(one, 'a', 'b')
 const named = (name: string) => committed(record([], { name }))
@@ -26,13 +27,12 @@ function nodeWith(n: number, refs: typeof idle) {
 type Ref = (typeof idle)[number]
 type Node = ReturnType<typeof nodeWith>
 
-const compare = (ours: typeof idle, theirs: typeof idle, level = 4) =>
-  roundOf(nodeWith(0, ours), nodeWith(1, theirs), level)
+const compare = (ours: typeof idle, theirs: typeof idle) => roundOf(nodeWith(0, ours), nodeWith(1, theirs))
 
 /** The ids that one round finds, and the bytes and types of its messages. It delivers no records. */
-function roundOf(first: Node, second: Node, level = 4) {
+function roundOf(first: Node, second: Node) {
   const round = { found: [] as string[], bytes: 0, types: new Set<string>() }
-  const context = { holders, levelOf: () => level }
+  const context = { holders }
   const send = (from: Node, to: Node, message: ComparisonMessage): void => {
     round.bytes += encodeMessage(message).length
     round.types.add(message.type)
@@ -46,19 +46,18 @@ function roundOf(first: Node, second: Node, level = 4) {
 
 const idsOf = (...refs: typeof idle) => refs.map(({ record: { id } }) => id).sort()
 
-comparison('changed and missing refs are found without listing the idle ones, except for 0.3.0', () => {
+comparison('changed and missing refs are found without listing the idle ones', () => {
   const [here, there, before] = [named('here'), named('there'), named('busy')]
   const after = committed(record([before.record], { name: 'busy' }))
-  const at = (level: number) => compare([...idle, here, before], [...idle, there, after], level)
-  const [older, current] = [at(3), at(4)]
-  for (const { found } of [older, current]) assert.equal(found.sort(), idsOf(here, there, after))
-  assert.equal([...older.types].sort(), ['ref-compare', 'ref-next', 'ref-page', 'ref-want'])
-  assert.ok(current.bytes < older.bytes / 10, `${current.bytes} bytes against ${older.bytes}`)
+  const { found, bytes } = compare([...idle, here, before], [...idle, there, after])
+  assert.equal(found.sort(), idsOf(here, there, after))
+  assert.ok(bytes < (idle.length * LISTED_REF_BYTES) / 10, `${bytes} bytes`)
 })
 
-comparison('a node that lacks most refs gets as many per round as from whole lists', () => {
-  const few = idle.slice(0, 10)
-  assert.equal(compare(few, idle).found, compare(few, idle, 3).found)
+comparison('a node that lacks most refs gets them from whole lists, which find more per round', () => {
+  const { found, types } = compare(idle.slice(0, 10), idle)
+  assert.ok(types.has('ref-page') && !types.has('ref-range-list'))
+  assert.is(found.length, 3 * 64, 'the limit of a round, for each of three pages')
 })
 
 comparison('ranges that stay different hide no others', () => {
@@ -70,7 +69,7 @@ comparison('ranges that stay different hide no others', () => {
 
 comparison('a change hashes only its range, and gives the digest of a node that has just started', () => {
   const { state, table } = nodeWith(0, idle)
-  const start = (from = state) => startComparison(from, table, { holders, levelOf: () => 4 }, peer(1))
+  const start = (from = state) => startComparison(from, table, { holders }, peer(1))
   const { sha256 } = table.crypto
   let hashedBytes = 0
   table.crypto.sha256 = (bytes) => {

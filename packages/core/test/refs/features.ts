@@ -41,7 +41,7 @@ features('the gossiped version fits its field, and users see the release', () =>
   assert.equal([NEW, '0.1.0'].map(withoutFeatures), ['0.4.0', '0.1.0'])
 })
 
-features('the gossiped version has every letter that a node of 0.3.0 waits for, and then the level', () => {
+features('the gossiped version ends with the level', () => {
   assert.is(NEW, '0.4.0+drnxivgbfhplz4')
   assert.equal(['0.1.0', OLD, '0.3.0+drnxivgbfhplz', NEW, '1.0.0+f12'].map(levelOfVersion), [1, 2, 3, 4, 12])
 })

@@ -14,10 +14,6 @@ const entry = { records: [{ record: bytes, receipts: [bytes] }] }
 messages('every message round-trips through its encoding', () => {
   const all: Message[] = [
     { type: 'ref-propose', token: 1, record: bytes, receipts: [bytes], chain: entry.records },
-    { type: 'ref-inline', token: 1, record: Uint8Array.of(1), receipts: [], chain: [], blocks: [] },
-    { type: 'ref-logged', token: 1 },
-    { type: 'ref-committed', id: 'ab'.repeat(32), hash: 'cd'.repeat(32), receipts: [], isOnHolders: true },
-    { type: 'ref-space', hasSpace: true, wantsReply: false },
     { type: 'ref-vote', token: 1, receipt: bytes },
     { type: 'ref-refuse', token: 1, why: 'rival', entry },
     { type: 'ref-query', token: 1, id },

@@ -2,6 +2,7 @@ import type { RefRecord } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { onRefEvent, refsTick } from '../../src/refs/refs.ts'
+import { INLINE_MARK } from '../../src/refs/rules/inline.ts'
 import { refId } from '../../src/refs/rules/record.ts'
 import type { Refs } from '../../src/refs/state.ts'
 import { holdersOf, peer } from '../support/data.ts'
@@ -124,6 +125,27 @@ reading('of two concurrent proposals one may be committed, unless all voters den
   at.down.clear()
   assert.is(begun(1), 0, 'it did not')
 })
+
+reading(
+  'an inline record that no voter of a quorum has voted for is not finished: its blocks may be lost',
+  () => {
+    for (const isInline of [true, false]) {
+      const at = world(3)
+      set(at, 0, 1)
+      const metadata = isInline ? [{ key: INLINE_MARK, value: '2' }] : []
+      const want = { owner: OWNER, name: 'photos', root: Uint8Array.of(2) }
+      const lost = draftOf(at, 0, { ...want, metadata }) as RefRecord
+      proposeApart(at, [[0, lost]])
+      // Member 1 learns of it by a read, which is no vote.
+      at.down = new Set([2])
+      const read = { type: 'ref-read', request: 5, id: lost.id, latest: true } as const
+      perform(at, 1, onRefEvent(at.refs[1] as Refs, contextOf(at), read))
+      tick(at, 50)
+      at.down = new Set([0])
+      assert.is(draftOf(at, 1, { ...want, root: Uint8Array.of(3) })?.sequence, isInline ? 2 : undefined)
+    }
+  }
+)
 
 /** The result of a `latest` read on a node without state, while the nodes in `down` are silent. */
 function absence(at: World, down: readonly number[] = []) {

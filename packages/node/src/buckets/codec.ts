@@ -83,7 +83,7 @@ const batchCodec = struct({
 })
 /**
  * Follows a batch that has direct uploads or is pipelined: the sequence of the claims of each change, or 0. A
- * pipelined batch then ends with its `pipelined`, which 0.3.0 cannot read.
+ * pipelined batch then ends with its `pipelined`.
  */
 const claimsCodec = list(list(varint, CHANGES_MAX), CHANGES_MAX)
 const errorCodec = struct({

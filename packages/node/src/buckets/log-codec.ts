@@ -23,6 +23,7 @@ import {
   struct,
   text,
   u8,
+  u16,
   varint
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
@@ -55,7 +56,7 @@ const entriesCodec = list(entryCodec, MESSAGE_BYTES_MAX)
 const versionCodec = struct({ epoch: varint, sequence: varint })
 const header = { name: text(REF_NAME_BYTES_MAX), id: text(16) }
 
-/** Each type of request uses only some of the fields. Only 0.3.0 sets the two flags. */
+/** Each type of request uses only some of the fields. */
 const requestCodec = struct({
   type: oneOf(['open', 'append', 'store', 'confirm', 'read', 'seal', 'trim', 'checkpoint'] as const),
   ...header,
@@ -63,8 +64,7 @@ const requestCodec = struct({
   index: varint,
   folded: varint,
   after: varint,
-  isUnsealed: bool,
-  isOnHolders: bool,
+  reserved: u16,
   entry: optional(entryCodec)
 })
 /** Follows a request whose `onHolders` is not empty. */
@@ -163,8 +163,7 @@ export function encodeRequest(
     index: request.type === 'checkpoint' ? request.horizon : 0,
     folded: 0,
     after: 0,
-    isUnsealed: false,
-    isOnHolders: false,
+    reserved: 0,
     ...request,
     entry
   }
@@ -177,9 +176,9 @@ export function encodeRequest(
 /** @throws CairnError BAD_MESSAGE, BLOCK_CORRUPT */
 export function decodeRequest(message: Uint8Array, find: FindPayload): LogRequest<Changes> {
   const from = { bytes: message, offset: 0 }
-  const { type, entry, namedBy, isOnHolders, ...fields } = requestCodec.read(from)
-  const listed = from.offset < message.length ? decode(indexesCodec, message.subarray(from.offset)) : []
-  const rest = { ...fields, horizon: fields.index, onHolders: isOnHolders ? [fields.index - 1] : listed }
+  const { type, entry, namedBy, reserved: _, ...fields } = requestCodec.read(from)
+  const onHolders = from.offset < message.length ? decode(indexesCodec, message.subarray(from.offset)) : []
+  const rest = { ...fields, horizon: fields.index, onHolders }
   const hasEntry = type === 'append' || type === 'store'
   if (hasEntry && entry !== undefined) return { ...rest, type, entry: entryOf(entry, find) }
   if (type === 'open' && namedBy !== undefined) return { ...rest, type, namedBy }

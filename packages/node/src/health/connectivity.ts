@@ -3,12 +3,10 @@ import type { Connectivity } from '@cairn/blocks'
 import {
   isBehindNat,
   isOnline,
-  LEVEL_0_4,
   type Member,
   members,
   onlineRelaysOf,
   type PeerId,
-  peerLevel,
   relayTo,
   siteOf
 } from '@cairn/core'
@@ -100,12 +98,11 @@ export function lostRelayOf(shell: Ports): PeerId | undefined {
   return isCutOff ? others.find(isStoppedServer)?.id : undefined
 }
 
-function remedyFor({ core, nameOf }: Ports, others: readonly Member[]): string {
+function remedyFor({ nameOf }: Ports, others: readonly Member[]): string {
   const stopped = others.find(isStoppedServer)
   if (stopped !== undefined) {
     const replacing = 'If it is lost for good, do not run recover: see "Replace a lost relay" in the manual'
     return `start ${nameOf(stopped.id)}, or another node with an open port. ${replacing}`
   }
-  const isOld = ({ id, state }: Member) => isOnline(state) && peerLevel(core, id) < LEVEL_0_4
-  return others.some(isOld) ? 'upgrade the remaining nodes' : 'start a node with an open port'
+  return 'start a node with an open port'
 }

@@ -10,7 +10,6 @@ import { join, resolve } from 'node:path'
 import {
   CairnError,
   LEVEL_MAX,
-  LEVEL_MIN,
   NETWORK_ID_BYTES,
   type PeerId,
   REPLICAS_MAX,
@@ -113,7 +112,7 @@ const forgottenFile = z.object({
 
 const admissionFile = z.object({ ...version, network: z.string(), ledger: z.base64() })
 
-const levelFile = z.object({ ...version, network: z.string(), level: z.int().min(LEVEL_MIN) })
+const levelFile = z.object({ ...version, level: z.int() })
 
 const linksFile = z.object({
   ...version,
@@ -208,9 +207,6 @@ export interface Home {
   /** The encoded admission ledger of this network, if it has one. */
   ledger(network: string): Promise<Uint8Array | undefined>
   saveLedger(network: string, ledger: Uint8Array): Promise<void>
-  /** The stored protocol level of this network. */
-  level(network: string): number
-  saveLevel(network: string, level: number): Promise<void>
   settings(): Promise<Settings | undefined>
   saveSettings(settings: Settings): Promise<void>
   members(): Promise<SavedMember[]>
@@ -255,7 +251,7 @@ export async function openHome(path: string): Promise<Home> {
   const lock = await takeLock(home)
   try {
     await readRecord(home, 'node.json', settingsFile)
-    let protocol = await readLevel(home)
+    await checkLevel(home)
     const identity = await openIdentity(join(home, 'identity.key'))
     const token = await openToken(join(home, 'token'))
     const forgotten = (await readRecord(home, 'forgotten.json', forgottenFile))?.members ?? []
@@ -290,11 +286,6 @@ export async function openHome(path: string): Promise<Home> {
       },
       saveLedger: (network, ledger) =>
         writeRecord(home, 'admission.json', { network, ledger: Buffer.from(ledger).toString('base64') }),
-      level: (network) => (protocol?.network === network ? protocol.level : LEVEL_MIN),
-      async saveLevel(network, level) {
-        await writeRecord(home, 'protocol.json', { network, level })
-        protocol = { network, level }
-      },
       settings: () => readRecord(home, 'node.json', settingsFile),
       saveSettings: (settings) => writeRecord(home, 'node.json', settings),
       members: async () =>
@@ -310,9 +301,10 @@ export async function openHome(path: string): Promise<Home> {
   }
 }
 
-async function readLevel(home: string): Promise<{ network: string; level: number } | undefined> {
+/** A lower level than this release's is ignored and left as it is, so that a downgrade finds it unchanged. */
+async function checkLevel(home: string): Promise<void> {
   const stored = await readRecord(home, 'protocol.json', levelFile)
-  if (stored === undefined || stored.level <= LEVEL_MAX) return stored
+  if (stored === undefined || stored.level <= LEVEL_MAX) return
   const text = `this node's network uses protocol level ${stored.level}; this cairn speaks up to ${LEVEL_MAX}`
   throw new CairnError('NEWER_VERSION', text, { hint: 'run the release that the other nodes run' })
 }

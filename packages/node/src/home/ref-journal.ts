@@ -1,5 +1,5 @@
 /**
- * Write-ahead log of ref states and of the blocks of inline commits, with group commit: concurrent writers
+ * Write-ahead log of ref states and of the payloads of bucket logs, with group commit: concurrent writers
  * share one sync. No record becomes durable before the blocks that were added earlier. A log file is deleted
  * once the ref files have been checkpointed.
  */

@@ -1,6 +1,6 @@
 /**
  * Network-wide pause of a bucket's commits (`core/src/buckets/pause.ts`) for another update of its ref. Every
- * node is asked, because any may commit. One that is slow or runs 0.3.0 goes on competing with the update.
+ * node is asked, because any may commit. One that is slow goes on competing with the update.
  */
 import { runTask, systemRuntime } from '@cairn/blocks'
 import {

@@ -44,7 +44,6 @@ async function handOver(shell: HandoverDeps, signal: AbortSignal): Promise<strin
     for (; !(await holds()); shell.usable()) await delay(POLL_MS, undefined, { signal })
   }
   await until(() => !['unknown', 'changing'].includes(directoryPhase(refs, holders)))
-  await until(() => !shell.core.levelAgreement.isSaving)
   if (directoryPhase(refs, holders) === 'no-quorum') return 'the directory of names has no quorum'
   const keys = { owner: shell.claimer.id, name: KEYS_BUCKET }
   await shell.refs.get(keys)

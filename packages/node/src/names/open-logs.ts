@@ -5,7 +5,7 @@ import type { RefView } from '../api/refs.ts'
 import { within } from '../base/within.ts'
 import type { AttachedLog, BucketLogs } from '../shell/subsystems.ts'
 import { hasOpenLog } from './log-marks.ts'
-import { reportSpace } from './payload-space.ts'
+import { hasPayloadSpace } from './payload-space.ts'
 import { getRef } from './ref-reads.ts'
 import { type State, votersOnline } from './ref-state.ts'
 
@@ -35,10 +35,7 @@ export function createBucketLogs({ shell, files }: State): BucketLogs {
       ...files.logs,
       logBlocks: files.logBlocks,
       releaseBlocks: files.releaseBlocks,
-      hasSpace() {
-        reportSpace(shell(), files)
-        return shell().core.refs.inline.hasSpace
-      }
+      hasSpace: () => hasPayloadSpace(shell(), files)
     }
   }
 }

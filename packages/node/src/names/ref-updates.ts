@@ -9,7 +9,6 @@ import {
   DIRECTORY_NAME,
   fromRefName,
   isClaimGroupName,
-  isInline,
   leavesLogIntact,
   newRefWriter,
   onRefWriter,
@@ -232,10 +231,6 @@ export async function claimAndPropose(
   replicaChange?: ReplicaChange
 ): Promise<ActionOf<'ref-updated'>> {
   const shell = state.shell()
-  if (isInline(record) && record.owner === shell.claimer.id) {
-    const finished = await ask<'ref-updated' | 'ref-unstored'>(state, { type: 'ref-finish', record })
-    if (finished.type === 'ref-updated') return finished
-  }
   const best = bestRef(shell.core.refs, record.id)
   const last = replicaChange === undefined ? best : await replicaChange.onProposal(record, best)
   await shell.claims.claimProposal(record, last, added)

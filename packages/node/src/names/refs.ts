@@ -23,7 +23,6 @@ import { finalEntry, finalRecord, finalRecords } from './final-records.ts'
 import { fenceUpload, raiseHorizon } from './horizon.ts'
 import { latestNames, namesIn, recordsIn } from './listing.ts'
 import { createBucketLogs, listFolded, withLogFolded } from './open-logs.ts'
-import { admitInline, reportSpace } from './payload-space.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { getRef } from './ref-reads.ts'
 import { type ActionOf, ask, type RefStateDeps, type State } from './ref-state.ts'
@@ -83,10 +82,6 @@ export function createNodeRefs(shell: () => RefStateDeps, files: RefFiles): Node
       if (record !== undefined && !views.has(record)) views.set(record, recordView(shell(), record))
       return record && views.get(record)
     },
-    admit(message) {
-      reportSpace(shell(), files)
-      return admitInline(files, message)
-    },
     reconfigure: (ref) => renewRef(state, ref),
     perform(action) {
       if (action.type === 'persist-boot' && action.isBehind !== isBehind) {
@@ -104,7 +99,6 @@ export function createNodeRefs(shell: () => RefStateDeps, files: RefFiles): Node
     fenceUpload: (upload) => fenceUpload(state, upload),
     start() {
       shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
-      reportSpace(shell(), files)
       servePauses(shell())
       timer = setInterval(() => scan(state), SCAN_MS)
       timer.unref()
@@ -128,13 +122,6 @@ function perform(
     case 'persist-ref':
       if (action.awaited) background(state.shell(), confirm(state, action.token, persist(files, action)))
       else files.persistSoon(action.id, action.bytes)
-      return
-    case 'log-blocks':
-      state.shell().recordForeground()
-      background(state.shell(), confirm(state, action.token, files.logBlocks(action.hash, action.blocks)))
-      return
-    case 'release-blocks':
-      files.releaseBlocks(action.hash)
       return
     case 'drop-ref':
       background(state.shell(), files.drop(action.id))
@@ -172,6 +159,5 @@ async function confirm({ shell }: State, token: number | undefined, write: Promi
 
 function scan(state: State): void {
   state.shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
-  reportSpace(state.shell(), state.files)
   state.shell().claims.scan()
 }

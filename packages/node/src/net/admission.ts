@@ -3,7 +3,7 @@
  * starts it. In a private network, a listener that is still joining refuses that handshake and starts its own
  * on the same connection. So it can join members that it cannot dial.
  */
-import { CairnError, isError, LEVEL_MIN, type PeerId } from '@cairn/core'
+import { CairnError, isError, type PeerId } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import { isLoopback, isOfThisMachine, usableAddresses, withoutPeer } from '../channels/address.ts'
 import { isIndirect, isRelayed, rankOf } from '../channels/path-rank.ts'
@@ -22,7 +22,7 @@ import {
   notPublicError,
   recordRefusal
 } from './peers.ts'
-import { friendsHandshake, privateHandshake } from './private-handshake.ts'
+import { friendsHandshake, outdatedHandshake, privateHandshake } from './private-handshake.ts'
 import { publicHandshake } from './public-handshake.ts'
 
 /** Both sides may dial at once for both roles. More is an attack or a bug. */
@@ -221,7 +221,7 @@ export function handshakesOf({ credentials, privateAdmission }: LinkState): Hand
   if (privateAdmission !== undefined && credentials.personal)
     return [friendsHandshake(privateAdmission), openHandshake]
   if (privateAdmission !== undefined)
-    return [privateHandshake(privateAdmission), privateHandshake(privateAdmission, LEVEL_MIN), openHandshake]
+    return [privateHandshake(privateAdmission), outdatedHandshake(privateAdmission), openHandshake]
   return isPublic(credentials) ? [publicHandshake, openHandshake] : [openHandshake]
 }
 

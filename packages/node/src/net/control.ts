@@ -3,7 +3,7 @@
  * connection. Delivery is best-effort: a full queue drops the oldest frames, a lost stream loses the newest,
  * and senders retry. A stream per request would cost seven times as much.
  */
-import { CairnError, INLINE_MESSAGE_BYTES_MAX, type PeerId } from '@cairn/core'
+import { CairnError, type PeerId } from '@cairn/core'
 import type { ByteChannel } from '../channels/channel.ts'
 import { createRateLimit, type RateLimit } from './rate-limit.ts'
 
@@ -15,7 +15,7 @@ export const CONTROL_FRAME_BYTES_MAX = 64 * 1024
  */
 const QUEUE_FRAMES_MAX = 256
 const QUEUE_BYTES_MAX = 1024 * 1024
-/** Factor on the byte limit of the queue in a private network, whose proposals carry blocks. */
+/** Factor on the byte limit of the queue in a private network, whose peers are trusted. */
 const PRIVATE_QUEUE_FACTOR = 4
 /** Factor on the rate limit there: each S3 request may cost a frame. */
 const PRIVATE_RATE_FACTOR = 64
@@ -45,7 +45,6 @@ export function createControl(options: {
   isPrivate?(): boolean
 }): Control {
   const { isPrivate = () => false } = options
-  const frameBytesMax = (): number => (isPrivate() ? INLINE_MESSAGE_BYTES_MAX : CONTROL_FRAME_BYTES_MAX)
   const sendQueues = new Map<PeerId, SendQueue>()
   const limits = new Map<PeerId, { rateLimit: RateLimit; streams: number }>()
   let dropped = 0
@@ -85,8 +84,8 @@ export function createControl(options: {
 
   return {
     send(peer, bytes) {
-      if (bytes.length > frameBytesMax())
-        throw new RangeError(`a control frame above ${frameBytesMax() / 1024} KiB`)
+      if (bytes.length > CONTROL_FRAME_BYTES_MAX)
+        throw new RangeError(`a control frame above ${CONTROL_FRAME_BYTES_MAX / 1024} KiB`)
       const queueBytesMax = QUEUE_BYTES_MAX * (isPrivate() ? PRIVATE_QUEUE_FACTOR : 1)
       const sendQueue = sendQueues.get(peer) ?? { queue: [], bytes: 0, running: false }
       sendQueues.set(peer, sendQueue)
@@ -102,7 +101,7 @@ export function createControl(options: {
         rateLimit: createRateLimit(() => performance.now(), factor),
         streams: 0
       }
-      const next = () => readFrame(channel, frameBytesMax())
+      const next = () => readFrame(channel)
       limits.set(peer, known)
       known.streams++
       try {
@@ -120,11 +119,11 @@ export function createControl(options: {
 }
 
 /** The next frame, or undefined at the end. @throws CairnError BAD_MESSAGE */
-async function readFrame(channel: ByteChannel, bytesMax: number): Promise<Uint8Array | undefined> {
+async function readFrame(channel: ByteChannel): Promise<Uint8Array | undefined> {
   const length = new Uint8Array(LENGTH_BYTES)
   if (!(await channel.fill(length, true))) return undefined
   const size = new DataView(length.buffer).getUint32(0)
-  if (size > bytesMax) {
+  if (size > CONTROL_FRAME_BYTES_MAX) {
     throw new CairnError('BAD_MESSAGE', `malformed control frame: ${size} bytes`)
   }
   const frame = new Uint8Array(size)

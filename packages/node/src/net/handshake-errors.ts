@@ -128,17 +128,8 @@ export function wrongVersion(peer: PeerId, theirs: number, ours: number): CairnE
 
 /** The advice is in the message, because the log omits hints. */
 export function outdatedPeer(peer: PeerId, release: string): CairnError {
-  const steps = release.startsWith('0.1.') ? '0.2.0, then to 0.3.0' : '0.3.0'
-  return new CairnError(
-    'WRONG_VERSION',
-    `refused ${peer}: it runs cairn ${release}. Upgrade every node to ${steps} before this release`,
-    { hint: 'a network whose nodes are all stopped can skip releases' }
-  )
-}
-
-export function belowNetworkLevel(peer: PeerId, level: number): CairnError {
-  return new CairnError(
-    'WRONG_VERSION',
-    `refused ${peer}: this network has protocol level ${level}. Upgrade that node to 0.${level}.0 or later`
-  )
+  const remedy = 'Upgrade that node: this release works only with 0.4.0 and later'
+  return new CairnError('WRONG_VERSION', `refused ${peer}: it runs cairn ${release}. ${remedy}`, {
+    hint: 'stop all nodes and upgrade them together, or upgrade all of them one release at a time'
+  })
 }

@@ -3,7 +3,7 @@
  * has authenticated, or if it proves the current secret or a valid invite. Each side proves every secret that
  * it has, because the other may have missed a rotation. The ledgers are merged before any other protocol
  * runs, so a node that was offline learns of an expulsion from the first member that it meets. N is the
- * highest protocol level of both ends, and a peer below the network's level is refused.
+ * protocol level.
  *
  *     dialler   opening   { role, network, nonce, terms? }
  *     listener  challenge { nonce, proofs }                                  or a refusal
@@ -22,6 +22,7 @@ import {
   hex,
   LEDGER_LIMITS,
   LEVEL_MAX,
+  LEVEL_MIN,
   ledgerCodec,
   list,
   NETWORK_SECRET_BYTES,
@@ -52,7 +53,7 @@ import {
   ROLES,
   refusalCodec
 } from './handshake.ts'
-import { belowNetworkLevel, REASONS, type Reason } from './handshake-errors.ts'
+import { outdatedPeer, REASONS, type Reason } from './handshake-errors.ts'
 
 /** A proof of each secret, and of the invite under each. */
 const PROOFS_MAX = 2 * (LEDGER_LIMITS.rotations + 1)
@@ -82,8 +83,6 @@ type Steps = HandshakeSteps<Message>
 
 export interface PrivateAdmission {
   gatekeeper: Gatekeeper
-  /** The network's stored protocol level. */
-  level(): number
   /** The peers that have refused this node as a former member, until they admit it again. */
   refusals: Map<PeerId, Exclusion>
   /** Uses up a single-use invite. False if another node has used it. @throws CairnError without a quorum */
@@ -100,13 +99,15 @@ export function friendsHandshake(admission: PrivateAdmission): Handshake {
   return { ...privateHandshake(admission), protocol: `/cairn/hello/friends/${LEVEL_MAX}` }
 }
 
+/** The handshake of 0.2.0 and 0.3.0. It is offered only to tell both operators why that node is refused. */
+export function outdatedHandshake(admission: PrivateAdmission): Handshake {
+  return privateHandshake(admission, 3)
+}
+
 export function privateHandshake(admission: PrivateAdmission, level = LEVEL_MAX): Handshake {
   return defineHandshake({
     protocol: `/cairn/hello/${level}`,
-    versionError({ peer, outdated }) {
-      if (level < admission.level()) return belowNetworkLevel(peer, admission.level())
-      return level < LEVEL_MAX ? outdated : undefined // 0.2.0 has the handshake of 0.3.0
-    },
+    versionError: ({ peer }) => (level < LEVEL_MIN ? outdatedPeer(peer, '0.3.0 or 0.2.0') : undefined),
     version: PROTOCOL_VERSION,
     bytesMax: UNTRUSTED_BYTES_MAX,
     messages: privateMessages,

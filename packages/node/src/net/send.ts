@@ -2,7 +2,7 @@
  * Encoding and sending of control messages. A message that cannot be encoded is a bug; it is logged and
  * dropped, and the protocol recovers as from any lost message.
  */
-import { encodeMessage, type Message, messageBytesMax, type PeerId } from '@cairn/core'
+import { encodeMessage, MESSAGE_BYTES_MAX, type Message, type PeerId } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 
 /** Minimum interval between log lines about dropped messages, ms. */
@@ -33,8 +33,8 @@ export function createSend(by: {
   const bytesOf = (message: Message): Uint8Array | undefined => {
     try {
       const bytes = encodeMessage(message)
-      if (bytes.length <= messageBytesMax(message)) return bytes
-      throw new RangeError(`${bytes.length} bytes exceed the limit of ${messageBytesMax(message)}`)
+      if (bytes.length <= MESSAGE_BYTES_MAX) return bytes
+      throw new RangeError(`${bytes.length} bytes exceed the limit of ${MESSAGE_BYTES_MAX}`)
     } catch (cause) {
       logDrop(message, cause)
       return undefined

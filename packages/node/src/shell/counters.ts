@@ -16,13 +16,7 @@ const PERIODIC: ReadonlySet<Message['type']> = new Set([
   'ref-marked'
 ])
 /** The control messages that a read or an update of a name waits for an answer to. */
-const REQUESTS: ReadonlySet<Message['type']> = new Set([
-  'ref-query',
-  'ref-check',
-  'ref-propose',
-  'ref-inline',
-  'ref-push'
-])
+const REQUESTS: ReadonlySet<Message['type']> = new Set(['ref-query', 'ref-check', 'ref-propose', 'ref-push'])
 
 export function createCounters(): Counters {
   const messages = { messagesSent: 0, requestsSent: 0, messageBytesSent: 0, periodicMessagesSent: 0 }

@@ -8,7 +8,6 @@ import type {
   Change,
   CommitPauses,
   CoreAction,
-  Message,
   MirrorAction,
   OwnerQuota,
   PeerId,
@@ -301,8 +300,6 @@ export interface NodeRefs {
   records(): Promise<{ records: RefRecord[]; responders: PeerId[] }>
   /** The latest committed record in this node's memory. */
   local(ref: RefName): RefRecordView | undefined
-  /** Whether the core may see a peer's inline proposal. */
-  admit(message: Message & { type: 'ref-inline' }): boolean
   /** Writes a record with the same value and the next configuration of voters. */
   reconfigure(ref: RefName): Promise<unknown>
   perform(action: Exclude<RefAction, { type: 'send' } | ClaimsAction>): void

@@ -1,5 +1,5 @@
 import { keyOf } from '@cairn/blocks'
-import { type BlockKey, networkLevel, unsignedClaim } from '@cairn/core'
+import { type BlockKey, unsignedClaim } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
@@ -28,7 +28,6 @@ versions(
     assert.equal((await shellOf(net.at(1)).store.stat(key))?.claims, [claim])
     await net.stopAll()
     const shell = shellOf(await net.restart(1))
-    assert.is(networkLevel(shell.core), 4)
     const change = { ...claim, kind: 'ref', id: '00'.repeat(32) } as const
     assert.is(makeClaims(shell, change, [key]).get(key)?.proof[0], 2)
   })

@@ -118,7 +118,7 @@ admission(
     ]
     for (const proofOf of proofs) {
       const connection = await stranger.dial(addressOf(member), { force: true })
-      const line = lpStream(await connection.newStream('/cairn/hello/3'))
+      const line = lpStream(await connection.newStream('/cairn/hello/4'))
       const report = (hello: Decoded<typeof privateMessages>) =>
         line.write(encode(codec, { version: PROTOCOL_VERSION, hello }))
       const receive = async () => decode(codec, (await line.read()).subarray()).hello
@@ -143,6 +143,23 @@ admission(
     }
     await until(() => member.log.length === 3, 'the member notes each')
     assert.equal(member.log, Array(3).fill(`WRONG_SECRET ${stranger.peerId.toString().slice(-4)}`))
+  })
+)
+
+admission(
+  'a node of 0.3.0 is asked to update, and the member logs the refusal',
+  scoped(async (use) => {
+    const network = newNetwork({ open: false })
+    const member = use(await openPeer(network))
+    const old = use(await openStranger())
+    const codec = struct({ version: u16, hello: privateMessages })
+    const line = lpStream(await old.dialProtocol(addressOf(member), '/cairn/hello/3'))
+    const nonce = randomBytes(32)
+    const hello = { type: 'opening', role: 'control', network: network.id, nonce, terms: undefined } as const
+    await line.write(encode(codec, { version: PROTOCOL_VERSION, hello }))
+    assert.is(decode(codec, (await line.read()).subarray()).version, 1_002)
+    await until(() => member.log.length === 1, 'the member notes it')
+    assert.equal(member.log, [`WRONG_VERSION ${old.peerId.toString().slice(-4)}`])
   })
 )
 

@@ -1,4 +1,4 @@
-import { INLINE_MESSAGE_BYTES_MAX, type PeerId } from '@cairn/core'
+import type { PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type ByteChannel, partsOf } from '../../src/channels/channel.ts'
@@ -32,13 +32,13 @@ function slowChannel() {
 const control = suite('control')
 
 control(
-  'frames of 0 to 1 MiB arrive in a private network intact and in order, both ways',
+  'frames of 0 to 64 KiB arrive intact and in order, both ways',
   scoped(async (use) => {
     const { server, client } = use(await openPair())
     const texts = [
       '',
       'a',
-      'b'.repeat(INLINE_MESSAGE_BYTES_MAX),
+      'b'.repeat(CONTROL_FRAME_BYTES_MAX),
       ...Array.from({ length: 200 }, (_, i) => `n${i}`)
     ]
     for (const text of texts) client.transport.send(server.id, Buffer.from(text))
@@ -50,11 +50,9 @@ control(
     server.transport.send(client.id, Buffer.from('back'))
     await until(() => client.messages.length === 1, 'the answer arrives')
     assert.throws(
-      () => client.transport.send(server.id, new Uint8Array(INLINE_MESSAGE_BYTES_MAX + 1)),
-      /1024 KiB/
+      () => client.transport.send(server.id, new Uint8Array(CONTROL_FRAME_BYTES_MAX + 1)),
+      /64 KiB/
     )
-    const open = createControl({ open: async () => slowChannel().channel, deliver: () => {} })
-    assert.throws(() => open.send(PEER, new Uint8Array(CONTROL_FRAME_BYTES_MAX + 1)), /64 KiB/)
   })
 )
 

@@ -66,7 +66,6 @@ export async function membershipOf(
   const privateAdmission: PrivateAdmission = {
     gatekeeper: await openGatekeeper(home, admission.id ?? ''),
     refusals: new Map(),
-    level: () => 3,
     redeem: async () => false,
     async checkClock() {},
     log() {}

@@ -23,7 +23,7 @@ import {
   type Task
 } from '@cairn/core'
 import { SHARED } from '../cluster/refs.ts'
-import type { Cluster, RefDisk } from '../cluster/state.ts'
+import { type Cluster, diskOf, type RefDisk } from '../cluster/state.ts'
 import { hash256 } from '../engine/hash.ts'
 import { peerOf } from '../engine/simulation.ts'
 import type { Request, Tree } from './content.ts'
@@ -134,7 +134,7 @@ function storageOf(node: number, process: Process, audit: LogAudit): LogStorage<
     const others = (disk.logs ?? []).filter((one) => one.id !== id)
     disk.logs = replica === undefined ? others : [...others, replica]
   }
-  const hasSpace = () => (cluster.cores[node] as Core).refs.inline.hasSpace
+  const hasSpace = () => diskOf(cluster, node).limit > 0
   function* allocate(): Task<void> {
     yield* sync()
     if (!hasSpace()) throw NO_SPACE

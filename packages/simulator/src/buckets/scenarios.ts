@@ -79,7 +79,6 @@ export function fillDisks({ world: { cluster } }: Stage, nodes: readonly number[
   for (const node of nodes) {
     diskOf(cluster, node).limit = 0
     feed(cluster, node, { type: 'free-space', isShort: true })
-    feed(cluster, node, { type: 'ref-space', hasSpace: false })
   }
 }
 

@@ -35,8 +35,6 @@ export interface BucketSetup {
   readonly line?: Line | undefined
   readonly limits?: Partial<typeof LOG_LIMITS>
   readonly config?: Partial<Config>
-  /** The version that the nodes gossip, if not this one. */
-  readonly version?: string
 }
 
 /** The world, and the requests that were part of any proposal. */
@@ -45,7 +43,6 @@ export type BucketRun = BucketWorld & { readonly proposed: ReadonlySet<Request> 
 /** The events with which a node starts. */
 export function boot(cluster: Cluster, node: number): void {
   feed(cluster, node, { type: 'ref-clock', atMs: cluster.nowMs })
-  feed(cluster, node, { type: 'ref-space', hasSpace: true })
 }
 
 export async function startBuckets(setup: BucketSetup): Promise<BucketRun> {
@@ -56,8 +53,7 @@ export async function startBuckets(setup: BucketSetup): Promise<BucketRun> {
     nodes: nodes + standby,
     link: line === undefined ? LAN : { ...link, loss: 0 },
     config,
-    directory: true,
-    version: () => setup.version
+    directory: true
   })
   cluster.refs.onRef = (node, action) => {
     if (action.type === 'renew-ref') reconfigure(cluster, node, action)

@@ -20,9 +20,6 @@ import {
   enqueue,
   type HeldClaim,
   isInRange,
-  LEVEL_MAX,
-  LEVEL_MIN,
-  levelOfVersion,
   MESSAGE_BYTES_MAX,
   type Message,
   type Core as NodeCore,
@@ -63,7 +60,6 @@ export function simulateCluster(options: ClusterOptions): Cluster {
   const cores: NodeCore[] = []
   const disks = Array.from({ length: nodes }, () => createDisk(hash256))
   const refs = createRefWorld(nodes)
-  const firstLevel = firstLevelOf(options)
   const sim = emptySimulation<Message, CoreEvent, CoreAction>({
     ...{ seed, nodes, link, wire, messageBytesMax: MESSAGE_BYTES_MAX },
     create(node, boot, random, nowMs) {
@@ -82,9 +78,8 @@ export function simulateCluster(options: ClusterOptions): Cluster {
       if (seats !== undefined)
         metadata.addresses = options.router?.(node) === undefined ? [id, addressOf(node)] : []
       const uplink = createUplink((peer) => isFastPair(cluster.network, node, nodeOf(peer)))
-      const level = refs.levels.get(node) ?? firstLevel
       const core = createCore(
-        { ...details, ...isPublic, level, uplink, refs: { ...refsOf(refs, node), directory } },
+        { ...details, ...isPublic, uplink, refs: { ...refsOf(refs, node), directory } },
         nowMs
       )
       cores[node] = core
@@ -137,13 +132,6 @@ export function simulateCluster(options: ClusterOptions): Cluster {
   }
   startNodes(cluster)
   return cluster
-}
-
-/** A private network starts at the level of its oldest node. */
-function firstLevelOf({ nodes, seats, version }: ClusterOptions): number {
-  const versions = Array.from({ length: nodes }, (_, node) => version?.(node))
-  const hasOlder = versions.some((one) => one !== undefined && levelOfVersion(one) < LEVEL_MAX)
-  return seats !== undefined || hasOlder ? LEVEL_MIN : LEVEL_MAX
 }
 
 function roleOf({ directory = false }: ClusterOptions, node: number, boot: number) {
@@ -280,12 +268,6 @@ function perform(cluster: Cluster, node: number, action: CoreAction): void {
 
 const ACTS: Acts = {
   send: recordReleaseMessages,
-  'persist-level'(cluster, node, { level }) {
-    later(cluster, node, SYNC_MS, () => {
-      cluster.refs.levels.set(node, level)
-      feed(cluster, node, { type: 'level-persisted', level, isDurable: true })
-    })
-  },
   'persist-members': ({ refs }, node, { members }) => void refs.remembered.set(node, members),
   'send-blocks': (cluster, node, action) => sendBlocks(cluster, node, action),
   'fetch-blocks': fetchBlocks,
@@ -342,9 +324,6 @@ const ACTS: Acts = {
   inquired: ({ inquiries }, _node, { request, silent }) => void inquiries.set(request, silent),
   'persist-ref': performRef,
   'drop-ref': performRef,
-  'log-blocks': performRef,
-  'release-blocks': performRef,
-  'ref-unstored': performRef,
   'persist-boot': performRef,
   'ref-read-finished': performRef,
   'ref-drafted': performRef,

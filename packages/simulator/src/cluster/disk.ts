@@ -16,7 +16,6 @@ import {
   isMirrorsOnly,
   isUnclaimed,
   type Listed,
-  type LoggedBlock,
   mergeClaims,
   replicasOf,
   SLOTS,
@@ -54,8 +53,6 @@ export interface SimulatedDisk {
   /** The partitions reported as non-empty, so that an emptied slot is reported once. */
   readonly reported: Set<number>
   readonly written: Written[]
-  /** Logged blocks of inline commits of which this node is no holder, by record. */
-  readonly logged: Map<string, readonly LoggedBlock[]>
   /** The tombstones of blocks that were collected. */
   readonly collected: Map<BlockKey, HeldClaim[]>
   /** When the disk first saw that a claim had ended, by key and claimant. */
@@ -85,7 +82,6 @@ export function createDisk(sha256: Crypto['sha256']): SimulatedDisk {
     scheme: 'sorted',
     reported: new Set(),
     written: [],
-    logged: new Map(),
     collected: new Map(),
     tombstonedMs: new Map(),
     rotten: new Set(),

@@ -2,7 +2,6 @@
 
 import {
   DIRECTORY_NAME,
-  isInline,
   newRefWriter,
   onRefWriter,
   type PeerId,
@@ -19,7 +18,6 @@ import {
 import { hash256 } from '../engine/hash.ts'
 import { seals } from '../engine/members.ts'
 import { feed } from '../engine/simulation.ts'
-import { performBlockLog } from './block-log.ts'
 import { type Cluster, later, type RefWorld } from './state.ts'
 
 /** Time to write and sync a small file and its directory, ms. */
@@ -40,7 +38,6 @@ export function createRefWorld(nodes: number): RefWorld {
   return {
     disks,
     remembered: new Map(),
-    levels: new Map(),
     starts: 0,
     requests: new Map(),
     ...event,
@@ -78,10 +75,6 @@ export function performRef(cluster: Cluster, node: number, action: Performed): v
         feed(cluster, node, { type: 'ref-persisted', token: action.token, atMs: cluster.nowMs })
       })
       return
-    case 'log-blocks':
-    case 'release-blocks':
-      performBlockLog(cluster, node, action, PERSIST_MS)
-      return
     case 'drop-ref':
       disk.states.delete(action.id)
       return
@@ -111,7 +104,7 @@ type RefRequest = { type: 'ref-draft'; want: RefWant } | { type: 'ref-read'; id:
 function ask<T extends RefAction['type']>(
   cluster: Cluster,
   node: number,
-  event: RefRequest | { type: 'ref-propose' | 'ref-finish'; record: RefRecord },
+  event: RefRequest | { type: 'ref-propose'; record: RefRecord },
   done: (action: RefAction & { type: T }) => void
 ): void {
   const request = cluster.nextId++
@@ -168,7 +161,7 @@ export function reconfigure(cluster: Cluster, node: number, ref: Pick<RefWant, '
   })
 }
 
-/** Proposes a record after `onHold`. Another writer's inline record is first left to the core to finish. */
+/** Proposes a record after `onHold`. */
 export function proposeAt(
   cluster: Cluster,
   node: number,
@@ -176,14 +169,8 @@ export function proposeAt(
   done: (action: RefAction & { type: 'ref-updated' }) => void
 ): void {
   const propose = (): void => ask(cluster, node, { type: 'ref-propose', record }, done)
-  const hold = (): void => cluster.refs.onHold(node, record, propose, isOwn)
   if (isCommitted) propose()
-  else if (isOwn || !isInline(record)) hold()
-  else {
-    ask<'ref-updated' | 'ref-unstored'>(cluster, node, { type: 'ref-finish', record }, (answer) =>
-      answer.type === 'ref-updated' ? done(answer) : hold()
-    )
-  }
+  else cluster.refs.onHold(node, record, propose, isOwn)
 }
 
 /** Reads a ref through a node. */

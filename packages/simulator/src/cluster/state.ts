@@ -200,8 +200,6 @@ export interface RefWorld {
   readonly disks: RefDisk[]
   /** The members that each node has stored for its next run. */
   readonly remembered: Map<number, (CoreEvent & { type: 'remember' })['members']>
-  /** The protocol level that each node has stored. */
-  readonly levels: Map<number, number>
   /** The number of starts of all nodes so far. */
   starts: number
   readonly requests: Map<number, { node: number; boot: number; onAction: (action: RefAction) => void }>
@@ -212,10 +210,7 @@ export interface RefWorld {
   ) => void
   /** Called for every record that a writer signs. */
   onSigned: (record: RefRecord) => void
-  /**
-   * Writes a record's claims, then calls `propose` to start the vote. If the writer has signed the record
-   * itself, it may pass the blocks instead.
-   */
+  /** Writes a record's claims, then calls `propose` to start the vote. `isOwn`: this writer has signed it. */
   onHold: (node: number, record: RefRecord, propose: () => void, isOwn: boolean) => void
   /** A mutant: the disk acknowledges a write several seconds before it is durable. */
   syncsLate: boolean

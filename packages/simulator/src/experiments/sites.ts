@@ -1,5 +1,5 @@
 /** Nodes at different sites, each behind a line of its own, and clients that upload and download there. */
-import { type BlockKey, type SettledBlock, withFeatures } from '@cairn/core'
+import type { BlockKey, SettledBlock } from '@cairn/core'
 import { freshKeys, type PutOptions, put, read, simulateCluster } from '../cluster/cluster.ts'
 import { type Cluster, type ClusterOptions, diskOf, joinOthers, later, type Read } from '../cluster/state.ts'
 import { setLine } from '../engine/network.ts'
@@ -20,17 +20,14 @@ export interface SitesOptions extends Pick<ClusterOptions, 'router'> {
   roundTripMs?: number
   loss?: number
   queueMs?: number
-  /** Whether a node speaks only the protocol of 0.3.0. */
-  isOld?: (node: number) => boolean
 }
 
 export const bytesPerMsOf = (mbit: number): number => 125 * mbit
 
 export function simulateSites(options: SitesOptions): Cluster {
-  const { lines, seed = 1, roundTripMs = 100, loss = 0, queueMs = 2_000, isOld } = options
+  const { lines, seed = 1, roundTripMs = 100, loss = 0, queueMs = 2_000 } = options
   const link = { delayMsMin: roundTripMs / 2, delayMsMax: roundTripMs / 2, loss, duplication: 0 }
-  const version = (node: number) => withFeatures('0.3.0', isOld?.(node) ? 'delivery-reports' : undefined)
-  const cluster = simulateCluster({ seed, nodes: lines.length, link, router: options.router, version })
+  const cluster = simulateCluster({ seed, nodes: lines.length, link, router: options.router })
   for (const [node, [up, down]] of lines.entries()) {
     setLine(cluster.network, node, { up: bytesPerMsOf(up), down: bytesPerMsOf(down), queueMs })
     joinOthers(cluster, node)

@@ -6,7 +6,6 @@
 import { byzantineGossip } from '../experiments/byzantine-gossip.ts'
 import { directoryChurn, divergedRosters } from '../experiments/directory.ts'
 import { expulsion } from '../experiments/expulsion.ts'
-import { inlineCommits } from '../experiments/inline-commits.ts'
 import { leases } from '../experiments/leases.ts'
 import { minorityCreation, splitVote, twoVotersLost } from '../experiments/name-quorums.ts'
 import { surviveSwarm } from '../scenario/sybil.ts'
@@ -39,7 +38,6 @@ export const EXPERIMENTS = {
   slander: byzantineGossip,
   leases,
   swarm: surviveSwarm,
-  inlineCommits,
   minorityCreation: (seed) => minorityCreation(seed, false),
   divergedRosters,
   directoryChurn,
@@ -69,14 +67,6 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'core/src/admission/merge.ts',
     find: 'valid.some(removesIssuer) || ',
     put: ''
-  },
-  {
-    name: 'an inline record is finished without its blocks',
-    seed: 3,
-    experiment: 'inlineCommits',
-    file: 'core/src/refs/legacy/inline-finish.ts',
-    find: 'const wait = {',
-    put: 'return propose(refs, context, { request, record }); const wait = {'
   },
   {
     name: 'a commit is reported before it is final',

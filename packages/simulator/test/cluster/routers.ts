@@ -1,6 +1,6 @@
 /** Full cores behind NAT routers. */
 // limit: 180 s
-import { BEHIND_ROUTER, type Core, type Member, members, onlineRelaysOf, SEAT_RULES } from '@cairn/core'
+import { type Core, type Member, members, onlineRelaysOf, SEAT_RULES } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { copiesOf, freshKeys, put, reopenDisk, simulateCluster } from '../../src/cluster/cluster.ts'
@@ -86,20 +86,6 @@ routers('the nodes of one home form a zone, although they are the majority and r
     const zones = copiesOf(cluster, key).map((node) => recordOf(cluster, node).zone)
     assert.equal(zones, [undefined, 'site 11.0.1.1', 'cabin'])
   }
-})
-
-routers('copies spread over the homes once the last node is upgraded, and none is missing meanwhile', () => {
-  let isUpgraded = false
-  const version = (node: number) => (node === 1 && !isUpgraded ? '0.3.0+drnxivgbfhplz' : undefined)
-  const cluster = gathered([SERVER, SERVER, 1, 2, 3], { version })
-  const keys = expectStored(cluster, 1)
-  assert.equal([recordOf(cluster, 2).zone, relaysOf(cluster, 2)], [BEHIND_ROUTER, [0]])
-  isUpgraded = true
-  restartNode(cluster, 1)
-  expectWithin(cluster, 700_000, 'three homes hold a block', () => {
-    assert.ok(keys.every((key) => copiesOf(cluster, key).length >= 3))
-    return keys.some((key) => copiesOf(cluster, key).filter((node) => node > 1).length === 3)
-  })
 })
 
 routers(

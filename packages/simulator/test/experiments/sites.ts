@@ -81,11 +81,8 @@ function assertReadOnce(cluster: Cluster, { keys }: SiteUpload, mbitMin: number)
 
 const sites = suite('sites')
 
-sites('an upload over DSL collapses without delivery reports, and fills the line with them', () => {
+sites('an upload over DSL fills the line', () => {
   const lines = [[5, 50] as const, ...homes(4)]
-  const old = simulateSites({ lines, isOld: () => true })
-  assert.ok(finishUploads(old, [startUpload(old, 0, 30)]).failed > 0)
-  assert.ok((old.network.sentBytes[0] as number) > 3 * 30 * CHUNK_BYTES)
   const cluster = simulateSites({ lines })
   assertEfficient(measure(cluster, [startUpload(cluster, 0, 30)]), 0.9)
 })
@@ -293,12 +290,6 @@ for (const [name, fault] of Object.entries(FAULTS)) {
     for (const { receipts } of upload.settled) assert.ok(receipts.length >= 3)
   })
 }
-
-sites('a node of 0.3.0 gets its copies directly', () => {
-  const cluster = simulateSites({ lines: homes(3), isOld: (node) => node === 2 })
-  const { byAll } = measure(cluster, [startUpload(cluster, 0, 4)])
-  assert.ok(byAll <= 1.5, `${byAll}`)
-})
 
 sites('a put to a holder that stores nothing fails within the timeout, and names it', () => {
   const cluster = simulateSites({ lines: homes(3) })

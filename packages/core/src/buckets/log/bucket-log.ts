@@ -72,7 +72,7 @@ export function createBucketLog<Ref extends BucketRecord, Request, Update, Chang
       const mark = markOf(version)
       if (mark === undefined || (!version?.log?.entries.length && mark.horizon >= horizon)) return
       const request = { type: 'checkpoint', name, id: mark.id, horizon } as const
-      const leader = view.isUpgraded() ? mark.members.slice(0, 1) : []
+      const leader = mark.members.slice(0, 1)
       const timeoutMs = QUORUM_MS + CHECKPOINT_REQUESTS * view.slackMs()
       const [done] = yield* accepting(state.ports, leader, request, { quorum: 1, timeoutMs })
       if (done === undefined) yield* close(state, name, mark.id)

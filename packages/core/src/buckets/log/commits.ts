@@ -142,15 +142,16 @@ function recordPorts<Ref extends BucketRecord, Request, Update, Changes>(
   state: LogState<Ref, Update, Changes>,
   ports: LogCommitPorts<Ref, Request, Update, Changes>
 ): CommitPorts<Ref, Request, { tree: Update; isLoggable: boolean }> {
-  const { runtime, traits, register, view, storage } = ports
+  const { runtime, traits, register, storage } = ports
   return {
-    ...{ runtime, traits },
+    runtime,
+    traits,
     register: {
       read: (name) => close(state, name),
       swap(name, { to, ...rest }) {
         if (typeof to === 'string') return register.swap(name, { to, ...rest })
         const proposal = { to: to.tree, ...rest }
-        const opens = to.isLoggable && !rest.reserve && storage.hasSpace() && view.isUpgraded()
+        const opens = to.isLoggable && !rest.reserve && storage.hasSpace()
         return opens && !isBackingOff(state, name)
           ? transition(state, name, () => commitOpening(state, name, proposal))
           : register.swap(name, proposal)

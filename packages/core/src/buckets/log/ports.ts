@@ -112,8 +112,6 @@ export interface LogView extends Distances {
   isOnline(peer: PeerId): boolean
   /** Whether a voter can be a member of a new log. */
   mayJoin(peer: PeerId): boolean
-  /** False while a node may run 0.3.0, whose readers expect the leader to confirm the log for them. */
-  isUpgraded(): boolean
   namedLogs(): readonly NamedLog[]
   /** The voters that may join, and the size of a majority of all its voters. */
   voters(name: string): { online: readonly PeerId[]; quorum: number }
