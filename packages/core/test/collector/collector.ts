@@ -47,7 +47,7 @@ function createStore() {
     released: BlockLink[],
     retained: BlockLink[],
     limits?: CollectorLimits,
-    next?: BlockLink
+    more: Pick<TreeCollection, 'next' | 'abandoned'> = {}
   ) => {
     const work = {
       blocksRead: 0,
@@ -76,7 +76,7 @@ function createStore() {
     }
     const index: ReferenceIndex = { ...memory, read, write }
     const ports = { blocks, index, ...(limits && { limits }) }
-    assert.ok(collectTrees({ released, retained, next, isDamaged: false }, ports).next().done)
+    assert.ok(collectTrees({ released, retained, ...more, isDamaged: false }, ports).next().done)
     return work
   }
   const leaves = (count: number) => Array.from({ length: count }, (_, i) => leaf(`${i}`))
@@ -107,7 +107,9 @@ collector('roots that are released long after they were replaced give each block
   const roots = Array.from({ length: 20 }, (_, i) => tree(all.slice(10 * i), 10))
   const ended = roots
     .slice(0, -1)
-    .flatMap((root, i) => collect([root], [roots[Math.min(19, i + 8)] as BlockLink], SMALL, roots[i + 1]))
+    .flatMap((root, i) =>
+      collect([root], [roots[Math.min(19, i + 8)] as BlockLink], SMALL, { next: roots[i + 1] })
+    )
     .flatMap(({ tombstones }) => tombstones.flat())
   assert.equal(
     all.map(({ key }) => ended.filter((one) => one === key).length),
@@ -118,7 +120,7 @@ collector('roots that are released long after they were replaced give each block
 collector('a root that a later collection releases again costs nothing until then', () => {
   const { leaves, tree, collect } = createStore()
   const [before, after] = [tree(leaves(200)), tree(leaves(199))]
-  const { rowsRead, rowsWritten, tombstones } = collect([before], [after], SMALL, before)
+  const { rowsRead, rowsWritten, tombstones } = collect([before], [after], SMALL, { next: before })
   assert.equal([rowsRead, rowsWritten, tombstones], [0, 0, []])
 })
 
@@ -162,11 +164,21 @@ collector('an unreadable node keeps only its ancestors claimed', () => {
   assert.equal(ended, [leaf('b').key, intact.key])
 })
 
+collector('the blocks of an abandoned upload end, unless a retained root or the next one has them', () => {
+  const { leaf, node, collect } = createStore()
+  const abandoned = ['lost', 'retained', 'next'].map((text) => leaf(text).key)
+  const { tombstones } = collect([], [node([leaf('retained')])], SMALL, {
+    abandoned,
+    next: node([leaf('next')])
+  })
+  assert.equal(tombstones.flat(), [leaf('lost').key])
+})
+
 collector('an unreadable next root does not stop a collection', () => {
   const { graph, leaf, node, collect } = createStore()
   const [released, next] = [node([leaf('a')]), node([leaf('a'), leaf('b')])]
   graph.set(next.key, new CairnError('NO_PROVIDER', 'never stored'))
-  const { tombstones } = collect([released], [node([leaf('c')])], SMALL, next)
+  const { tombstones } = collect([released], [node([leaf('c')])], SMALL, { next })
   assert.equal(tombstones.flat(), [leaf('a').key, released.key])
 })
 

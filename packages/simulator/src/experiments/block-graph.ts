@@ -2,7 +2,7 @@
 import { type BlockKey, type BlockLink, pick, RAW_CODEC, type Random, toHex, toUtf8 } from '@cairn/core'
 import { hash256 } from '../engine/hash.ts'
 
-export const DAG_PB = 0x70
+const DAG_PB = 0x70
 
 /** The links of every inner node that was ever made. */
 export type BlockGraph = Map<BlockKey, readonly BlockLink[]>

@@ -19,8 +19,7 @@ import {
   seeded,
   startTask,
   suspend,
-  type Task,
-  type TreeCollection
+  type Task
 } from '@cairn/core'
 import { addNode, type BlockGraph, editTree, leafOf, linksIn, markBlocks } from './block-graph.ts'
 
@@ -59,12 +58,7 @@ export function createCollectorWorld(seed: number, names: number, hasCopies: boo
   return { random, graph, names: all, limits, hasCopies, lost: new Set(), faultRate: 0 }
 }
 
-export function writeClaims(
-  name: CollectedName,
-  keys: Iterable<BlockKey>,
-  sequence: number,
-  live: boolean
-): void {
+function writeClaims(name: CollectedName, keys: Iterable<BlockKey>, sequence: number, live: boolean): void {
   for (const key of keys) {
     const known = name.claims.get(key)
     if (known === undefined || outranks({ sequence, live }, known)) name.claims.set(key, { sequence, live })
@@ -103,27 +97,14 @@ export interface RunningCollection {
   readonly reads: BlockKey[]
 }
 
-export interface CollectionPlan extends TreeCollection {
-  /** The sequence of the tombstones. */
-  readonly sequence: number
-  onDone(): void
-}
-
-function currentPlan({ sequence, retained, isDamaged, released }: CollectedName): CollectionPlan {
-  const roots = [...released]
-  const onDone = (): void => {
-    for (const one of roots) released.delete(one)
-  }
-  return { sequence, retained, isDamaged, released: roots.map(({ root }) => root), onDone }
-}
-
-/** Starts to collect, by default for the name's current record. The name may move on meanwhile. */
+/** Starts to collect for the name's current record. The name may move on meanwhile. */
 export function startCollection(
   world: CollectorWorld,
   name: CollectedName,
-  memory: MemoryIndex,
-  { sequence, onDone, ...collection } = currentPlan(name)
+  memory: MemoryIndex
 ): RunningCollection {
+  const { sequence, retained, isDamaged } = name
+  const released = [...name.released]
   const { random, graph, lost, limits } = world
   let pending: (() => void) | undefined
   let pendingKeys: readonly BlockKey[] = []
@@ -190,9 +171,12 @@ export function startCollection(
     }
   }
   startTask(
-    collectTrees(collection, { blocks, index, limits }),
+    collectTrees(
+      { retained, isDamaged, released: released.map(({ root }) => root) },
+      { blocks, index, limits }
+    ),
     () => {
-      onDone()
+      for (const one of released) name.released.delete(one)
       run.state = 'done'
     },
     (error) => {

@@ -1,7 +1,8 @@
 /** Every interleaving of two nodes that add one state, its removal, and a node that drops entries. */
-import { groupEntryStatus } from '@cairn/core'
+import { claimGroupName, claimsInGroup, groupEntryStatus, groupOfPin } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { cryptoOf, OWNER } from '../../support/refs.ts'
 
 const test = suite('claim groups')
 const GROUP = 'group'
@@ -59,6 +60,13 @@ test('a member always has an entry', () => {
 
 test('it would lose it if a joining entry were dropped', () => {
   assert.is(losesState([readGroup, readPin, dropEntries(['released', 'joining'])]), true)
+})
+
+test('a removed pin has left its group, although its metadata still names it', () => {
+  const group = claimGroupName('documents', 3, cryptoOf(OWNER).sha256)
+  const pin = { sequence: 1, replicas: 3, lifetimeMs: 0, metadata: claimsInGroup(undefined, group) }
+  assert.is(groupOfPin({ ...pin, root: Uint8Array.of(1) }), group)
+  assert.is(groupOfPin({ ...pin, root: undefined }), undefined)
 })
 
 test.run()
