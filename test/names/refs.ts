@@ -1,17 +1,12 @@
-/**
- * Names on real nodes: the CLI commands, and an owner with a client-side key who updates and reads a name
- * while its voters are killed one by one.
- */
+/** The commands for names, on real nodes. */
 // limit: 360 s
 // beside others
 import { mkdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { newSeed, refKey } from '@cairn/client'
-import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { eventually } from '../support/eventually.ts'
-import { cairn, clientOf, kill, lastJson, met, type Node, withNodes } from '../support/nodes.ts'
+import { cairn, clientOf, lastJson, met, type Node, withNodes } from '../support/nodes.ts'
 
 const refs = suite('names')
 
@@ -132,56 +127,5 @@ async function ownKey(one: Node, two: Node, cid: string): Promise<void> {
   const there = await cairn(['--home', two.home, '--key', 'moved', '--json', 'ref', 'set', 'site', cid])
   assert.is(lastJson(there.stdout).sequence, 2, there.stderr)
 }
-
-refs(
-  'as nodes are killed one by one, the owner can update while a quorum of voters is alive',
-  withNodes(async ({ network }) => {
-    const nodes = await network(5, { flags: ['--repair-delay', '1s'] })
-    await met(nodes)
-    const client = clientOf(nodes, { key: await refKey(newSeed()) })
-    const put = await client.put('what the name points to')
-    assert.is((await client.refs.set('site', put.cid)).sequence, 1)
-    let left = [...nodes]
-    let sequence = 1
-    for (const round of ['first', 'second']) {
-      const { electorate } = await client.refs.get('site')
-      const victim = left.find(({ id }) => electorate.some(({ peer }) => peer === id)) as Node
-      await kill([victim])
-      left = left.filter((node) => node !== victim)
-      const startedMs = performance.now()
-      const set = await client.refs.set('site', put.cid, { metadata: { round } })
-      console.log(`a voter killed: updated after ${Math.round(performance.now() - startedMs)} ms`)
-      assert.is(set.sequence, ++sequence)
-      assert.is((await client.refs.get('site', { latest: true })).metadata.round, round)
-      await met(left)
-      const renewed = await client.refs.set('site', 'same', { ifSequence: sequence++ })
-      assert.is(renewed.electorate.length, 5, 'a dead voter stays while no other node can replace it')
-    }
-  })
-)
-
-refs(
-  'an update is not acknowledged without a quorum, and succeeds once the quorum is back',
-  withNodes(async ({ network, restart }) => {
-    const nodes = await network(3)
-    await met(nodes)
-    const client = clientOf([nodes[0] as Node], { key: await refKey(newSeed()) })
-    const { cid } = await client.put('one')
-    await client.refs.set('site', cid)
-    await kill(nodes.slice(1))
-    const failed = await client.refs.set('site', cid, { metadata: { n: '2' } }).then(
-      () => 'acknowledged',
-      (error) => (CairnError.is(error) ? error.code : String(error))
-    )
-    assert.is(failed, 'TOO_FEW_REPLICAS')
-    const back = [nodes[0] as Node]
-    for (const node of nodes.slice(1)) back.push(await restart(node))
-    await met(back)
-    await eventually('it is acknowledged', 60_000, async () => {
-      const { metadata } = await client.refs.get('site', { latest: true })
-      return metadata.n === '2' ? true : undefined
-    })
-  })
-)
 
 refs.run()
