@@ -1,5 +1,6 @@
 /** A backup after a small change, and the removal of a state, cost the same for ten times the files. */
 // limit: 600 s
+// release only
 // beside others
 // campaign
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'

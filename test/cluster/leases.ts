@@ -3,6 +3,7 @@
  * for longer than that, while the data of an online owner stays.
  */
 // limit: 300 s
+// release only
 // beside others
 import { join } from 'node:path'
 import { suite } from 'uvu'

@@ -1,5 +1,6 @@
 /** Many small files are put, removed and collected, and the node stays below 300 MB. */
 // limit: 600 s
+// release only
 // campaign
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

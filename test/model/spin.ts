@@ -4,6 +4,7 @@
  * instance; other runs check one of each model.
  */
 // limit: 600 s
+// release only
 // beside others
 // campaign
 import { execFileSync, spawnSync } from 'node:child_process'

@@ -1,11 +1,13 @@
 /**
  * Failure detection time with default settings. Timings are asserted because they are guaranteed: 5 s for a
- * killed process, and 15 s for one that is silent with its sockets open.
+ * killed process, and 15 s for one that is silent with its sockets open. A release adds cut links.
  */
 // limit: 480 s
+// campaign
 import { setTimeout as wait } from 'node:timers/promises'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { sampleOf } from '../support/campaign.ts'
 import { eventually } from '../support/eventually.ts'
 import { cutOff, joined, spaces, WHY_NO_SPACES } from '../support/netns.ts'
 import { buried, clientOf, kill, met, type Node, signal, withNodes } from '../support/nodes.ts'
@@ -69,48 +71,50 @@ detection(
   })
 )
 
-detection(
-  'a partitioned node with open sockets and its peers declare each other dead within 15 s',
-  withNodes(async (world) => {
-    if (WHY_NO_SPACES !== undefined) return console.log(`SKIPPED: ${WHY_NO_SPACES}`)
-    await spaces(async (space) => {
-      const flags = ['--listen', `${space.outer}:0`]
-      const four = await world.network(4, { flags })
-      const invite = await clientOf(four).invite()
-      const far = await joined(world, space, invite)
-      await eventually('the far node is known to all', GIVE_UP_MS, async () => {
-        const seen = await Promise.all(four.map(async (node) => (await clientOf([node]).status()).alive))
-        return seen.every((alive) => alive === 5) ? true : undefined
+if (sampleOf(false, true))
+  detection(
+    'a partitioned node with open sockets and its peers declare each other dead within 15 s',
+    withNodes(async (world) => {
+      if (WHY_NO_SPACES !== undefined) return console.log(`SKIPPED: ${WHY_NO_SPACES}`)
+      await spaces(async (space) => {
+        const flags = ['--listen', `${space.outer}:0`]
+        const four = await world.network(4, { flags })
+        const invite = await clientOf(four).invite()
+        const far = await joined(world, space, invite)
+        await eventually('the far node is known to all', GIVE_UP_MS, async () => {
+          const seen = await Promise.all(four.map(async (node) => (await clientOf([node]).status()).alive))
+          return seen.every((alive) => alive === 5) ? true : undefined
+        })
+        const heal = cutOff(space, 'both')
+        within(await deadAfter(four, far, performance.now()), SILENT_MS, 'a node that is cut off')
+        heal()
+        await eventually('it is back', GIVE_UP_MS, async () => {
+          const seen = await Promise.all(four.map(async (node) => (await clientOf([node]).status()).alive))
+          return seen.every((alive) => alive === 5) ? true : undefined
+        })
+        const wrong = buried(four).filter((line) => !line.endsWith(`: ${far.name}`))
+        assert.equal(wrong, [], 'nobody else was held for dead')
       })
-      const heal = cutOff(space, 'both')
-      within(await deadAfter(four, far, performance.now()), SILENT_MS, 'a node that is cut off')
-      heal()
-      await eventually('it is back', GIVE_UP_MS, async () => {
-        const seen = await Promise.all(four.map(async (node) => (await clientOf([node]).status()).alive))
-        return seen.every((alive) => alive === 5) ? true : undefined
-      })
-      const wrong = buried(four).filter((line) => !line.endsWith(`: ${far.name}`))
-      assert.equal(wrong, [], 'nobody else was held for dead')
     })
-  })
-)
+  )
 
-detection(
-  'a node that can send but not receive is declared dead within 15 s',
-  withNodes(async (world) => {
-    if (WHY_NO_SPACES !== undefined) return console.log(`SKIPPED: ${WHY_NO_SPACES}`)
-    await spaces(async (space) => {
-      const four = await world.network(4, { flags: ['--listen', `${space.outer}:0`] })
-      const far = await joined(world, space, await clientOf(four).invite())
-      await eventually('the far node is known to all', GIVE_UP_MS, async () => {
-        const seen = await Promise.all(four.map(async (node) => (await clientOf([node]).status()).alive))
-        return seen.every((alive) => alive === 5) ? true : undefined
+if (sampleOf(false, true))
+  detection(
+    'a node that can send but not receive is declared dead within 15 s',
+    withNodes(async (world) => {
+      if (WHY_NO_SPACES !== undefined) return console.log(`SKIPPED: ${WHY_NO_SPACES}`)
+      await spaces(async (space) => {
+        const four = await world.network(4, { flags: ['--listen', `${space.outer}:0`] })
+        const far = await joined(world, space, await clientOf(four).invite())
+        await eventually('the far node is known to all', GIVE_UP_MS, async () => {
+          const seen = await Promise.all(four.map(async (node) => (await clientOf([node]).status()).alive))
+          return seen.every((alive) => alive === 5) ? true : undefined
+        })
+        const heal = cutOff(space, 'in')
+        within(await deadAfter(four, far, performance.now()), SILENT_MS, 'a node that is deaf')
+        heal()
       })
-      const heal = cutOff(space, 'in')
-      within(await deadAfter(four, far, performance.now()), SILENT_MS, 'a node that is deaf')
-      heal()
     })
-  })
-)
+  )
 
 detection.run()

@@ -1,5 +1,6 @@
 /** Block bytes between real nodes behind emulated lines. The simulator covers more cases. */
 // limit: 400 s
+// release only
 // beside others
 import { randomBytes } from 'node:crypto'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'

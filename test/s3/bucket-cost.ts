@@ -1,5 +1,6 @@
 /** On three nodes, requests cost the same in a bucket of many times the size, anti-entropy included. */
 // limit: 600 s
+// release only
 // campaign
 // beside others
 import { suite } from 'uvu'

@@ -40,41 +40,42 @@ function assertSimilar(small: Cost, large: Cost): void {
   }
 }
 
-cost(
-  'a PUT, a DELETE and a page of a listing cost at most 1.5 times as much in a bucket of many times the size',
-  scoped(async (use) => {
-    const net = use(await openNodes(1, OPTIONS))
-    await net.at(0).buckets.create('b')
-    /** A restart empties the caches, and the counts on disk must outlast it. */
-    const restart = async (): Promise<CairnNode> => {
-      await net.at(0).stop()
-      const node = await net.restart(0)
-      await node.scrub() // otherwise its first pass could begin at any moment
-      return node
-    }
-    const costsAt = async (stored: number, count: number) => {
-      await loadObjects(net.at(0), 'b', stored, count)
-      await quiet(net.nodes)
-      const key = keyAt(count / 2)
-      await restart()
-      const page = await costOf(net.nodes, async () => {
-        assert.is((await net.at(0).buckets.page('b', { limit: 500, after: key })).entries.length, 500)
-      })
-      await restart()
-      const deletion = await costOfFreeing(net, 1, () => net.at(0).buckets.change('b', [{ key }]))
-      await restart()
-      const content = Buffer.alloc(4_096, key)
-      const write = await costOf(net.nodes, () => putObjects(net.at(0), 'b', { [key]: content }))
-      return { page, deletion, write }
-    }
-    const [small, large] = [await costsAt(0, 2_500), await costsAt(2_500, sampleOf(10_000, 25_000))]
-    for (const operation of ['page', 'deletion', 'write'] as const) {
-      assert.ok(small[operation].blocksRead > 0, operation)
-      assert.equal(excessCost(small[operation], large[operation]), [], operation)
-    }
-    await assertConsistent(net.at(0))
-  })
-)
+if (sampleOf(false, true))
+  cost(
+    'a PUT, a DELETE and a page of a listing cost at most 1.5 times as much in a far larger bucket',
+    scoped(async (use) => {
+      const net = use(await openNodes(1, OPTIONS))
+      await net.at(0).buckets.create('b')
+      /** A restart empties the caches, and the counts on disk must outlast it. */
+      const restart = async (): Promise<CairnNode> => {
+        await net.at(0).stop()
+        const node = await net.restart(0)
+        await node.scrub() // otherwise its first pass could begin at any moment
+        return node
+      }
+      const costsAt = async (stored: number, count: number) => {
+        await loadObjects(net.at(0), 'b', stored, count)
+        await quiet(net.nodes)
+        const key = keyAt(count / 2)
+        await restart()
+        const page = await costOf(net.nodes, async () => {
+          assert.is((await net.at(0).buckets.page('b', { limit: 500, after: key })).entries.length, 500)
+        })
+        await restart()
+        const deletion = await costOfFreeing(net, 1, () => net.at(0).buckets.change('b', [{ key }]))
+        await restart()
+        const content = Buffer.alloc(4_096, key)
+        const write = await costOf(net.nodes, () => putObjects(net.at(0), 'b', { [key]: content }))
+        return { page, deletion, write }
+      }
+      const [small, large] = [await costsAt(0, 2_500), await costsAt(2_500, 25_000)]
+      for (const operation of ['page', 'deletion', 'write'] as const) {
+        assert.ok(small[operation].blocksRead > 0, operation)
+        assert.equal(excessCost(small[operation], large[operation]), [], operation)
+      }
+      await assertConsistent(net.at(0))
+    })
+  )
 
 cost(
   'dropping a root costs the same under ten times the files, and removing the name deletes its counts',

@@ -1,5 +1,6 @@
-/** The headline benchmark runs, and its tables report what was measured. No timing is asserted. */
+/** The tables of the benchmarks report what was measured. A release also runs the headline benchmark. */
 // limit: 120 s
+// campaign
 // beside others
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -17,32 +18,35 @@ import {
 } from '../../scripts/bench/backup-report.ts'
 import { pageSectionsOf, type Results, readmeSectionsOf, type Sample } from '../../scripts/bench/report.ts'
 import { BENCHMARKS_PAGE, README, withSections } from '../../scripts/bench/sections.ts'
+import { sampleOf } from '../support/campaign.ts'
 
 const BENCH = fileURLToPath(new URL('../../scripts/bench.ts', import.meta.url))
 
 const bench = suite('npm run bench')
 
-bench('every workload runs against Cairn', async () => {
-  const small = [
-    '--only',
-    'cairn',
-    '--rounds',
-    '1',
-    '--seconds',
-    '0.1',
-    '--mib',
-    '2',
-    '--files',
-    '5',
-    '--json'
-  ]
-  const { stdout } = await promisify(execFile)(process.execPath, [...process.execArgv, BENCH, ...small])
-  const { samples, largePuts } = JSON.parse(stdout) as Results
-  assert.is(new Set(samples.map(({ workload }) => workload)).size, 10)
-  assert.ok(samples.every(({ value }) => value > 0))
-  assert.is(largePuts.map(({ data }) => data).join(), 'mix,text,executable,database,media,random')
-  for (const { floor } of largePuts) assert.ok(floor.hashing > 0 && floor.encryption > 0 && floor['I/O'] > 0)
-})
+if (sampleOf(false, true))
+  bench('every workload runs against Cairn', async () => {
+    const small = [
+      '--only',
+      'cairn',
+      '--rounds',
+      '1',
+      '--seconds',
+      '0.1',
+      '--mib',
+      '2',
+      '--files',
+      '5',
+      '--json'
+    ]
+    const { stdout } = await promisify(execFile)(process.execPath, [...process.execArgv, BENCH, ...small])
+    const { samples, largePuts } = JSON.parse(stdout) as Results
+    assert.is(new Set(samples.map(({ workload }) => workload)).size, 10)
+    assert.ok(samples.every(({ value }) => value > 0))
+    assert.is(largePuts.map(({ data }) => data).join(), 'mix,text,executable,database,media,random')
+    for (const { floor } of largePuts)
+      assert.ok(floor.hashing > 0 && floor.encryption > 0 && floor['I/O'] > 0)
+  })
 
 bench('tables show medians and ranges, and mark the best system of each row', () => {
   const of = (system: string, unit: Sample['unit'], ...values: number[]): Sample[] =>

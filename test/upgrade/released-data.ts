@@ -1,6 +1,7 @@
 /**
  * Data compatibility: the current code opens a cluster from each release, returns every byte, accepts an
- * update of each name, and loses nothing when a node is killed.
+ * update of each name, and loses nothing when a node is killed. CI opens the oldest and the latest, and a
+ * release all of them.
  */
 // limit: 400 s
 // campaign
@@ -128,19 +129,20 @@ async function exercise(world: World, release: Release, key: S3Key, buckets: str
   for (const node of sampleOf(others.slice(0, 1), others)) await verify(node)
 }
 
-released(
-  '892b72d2: the S3 key, plain and encrypted buckets, an encrypted name and a backup',
-  withNodes(async (world) => {
-    const release = await startRelease(world, '892b72d2', WITH_S3)
-    const [key] = await clientOf([release.nodes[0]]).s3Keys.list()
-    assert.ok(key)
-    mustBeListed(release, key)
-    assert.is(release.contents.size, 7)
-    // The documented upgrade step for a key that opens an encrypted bucket.
-    await succeed(release.home, 's3', 'keys', 'make-private', key.id)
-    await exercise(world, release, key, BUCKETS)
-  })
-)
+if (sampleOf(false, true))
+  released(
+    '892b72d2: the S3 key, plain and encrypted buckets, an encrypted name and a backup',
+    withNodes(async (world) => {
+      const release = await startRelease(world, '892b72d2', WITH_S3)
+      const [key] = await clientOf([release.nodes[0]]).s3Keys.list()
+      assert.ok(key)
+      mustBeListed(release, key)
+      assert.is(release.contents.size, 7)
+      // The documented upgrade step for a key that opens an encrypted bucket.
+      await succeed(release.home, 's3', 'keys', 'make-private', key.id)
+      await exercise(world, release, key, BUCKETS)
+    })
+  )
 
 async function s3KeysOf(release: Release) {
   const { home, nodes } = release
@@ -175,23 +177,24 @@ async function checkLockedVersion({ nodes, sections }: Release, key: S3Key): Pro
   }
 }
 
-released(
-  '354d8ba1: the same with a private S3 key, and a locked and tagged earlier version',
-  withNodes(async (world) => {
-    const release = await startRelease(world, '354d8ba1', WITH_S3)
-    const { nodes, contents } = release
-    const { key, privateKey } = await s3KeysOf(release)
-    assert.is(contents.size, 8)
-    await eventually('the backup state has joined its claim group', HEAL_MS, async () => {
-      const refs = await clientOf([nodes[0]]).refs.list({ all: true, pins: true })
-      return refs.find(
-        ({ metadata }) => metadata.title?.startsWith('photos@') && hasOnlyGroupClaims(metadata)
-      )
+if (sampleOf(false, true))
+  released(
+    '354d8ba1: the same with a private S3 key, and a locked and tagged earlier version',
+    withNodes(async (world) => {
+      const release = await startRelease(world, '354d8ba1', WITH_S3)
+      const { nodes, contents } = release
+      const { key, privateKey } = await s3KeysOf(release)
+      assert.is(contents.size, 8)
+      await eventually('the backup state has joined its claim group', HEAL_MS, async () => {
+        const refs = await clientOf([nodes[0]]).refs.list({ all: true, pins: true })
+        return refs.find(
+          ({ metadata }) => metadata.title?.startsWith('photos@') && hasOnlyGroupClaims(metadata)
+        )
+      })
+      await exercise(world, release, privateKey, [...BUCKETS, 'versions'])
+      await checkLockedVersion(release, key)
     })
-    await exercise(world, release, privateKey, [...BUCKETS, 'versions'])
-    await checkLockedVersion(release, key)
-  })
-)
+  )
 
 for (const commit of sampleOf(['f15954a6'], ['77e0b0e4', 'f15954a6']))
   released(

@@ -3,6 +3,7 @@
  * retain every request body, which adds up to the size of the file.
  */
 // limit: 240 s
+// release only
 // beside others
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -1,4 +1,5 @@
 // limit: 180 s
+// release only
 /** A public network too large for a full mesh. */
 import { actingHolders, type CoreAction, TESTNET_RULES } from '@cairn/core'
 import { suite } from 'uvu'
