@@ -56,6 +56,6 @@ async function blocksOf(
     return await client.getBlock(one, { signal })
   }
   const cids: string[] = []
-  for await (const block of dagBlocks(cid, read)) cids.push(`${block.cid}`)
+  for await (const block of dagBlocks(cid, read, { unread: true })) cids.push(`${block.cid}`)
   return cids
 }

@@ -2,6 +2,7 @@
 import { keyOf, parseCid } from '@cairn/blocks'
 import { type BlockKey, CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
+import { serialQueue } from '../base/serial-queue.ts'
 
 /** Each takes some 300 bytes of memory. */
 const REFUSED_MAX = 100_000
@@ -21,29 +22,26 @@ export function createBlocklist(
   save: (cids: readonly string[]) => Promise<void>
 ): Blocklist {
   let refused: ReadonlyMap<BlockKey, CID> = mapOf(stored.map(parseCid))
-  const change = async (next: ReadonlyMap<BlockKey, CID>): Promise<void> => {
-    await save([...next.values()].map(String))
-    refused = next
-  }
+  const serialize = serialQueue()
+  const change = (compute: () => ReadonlyMap<BlockKey, CID>): Promise<void> =>
+    serialize(async () => {
+      const next = compute()
+      if (next.size > REFUSED_MAX) {
+        const message = `a node can refuse at most ${REFUSED_MAX} blocks, not ${next.size}`
+        throw new CairnError('TOO_LARGE', message, {
+          hint: 'refuse only the root; the other blocks cannot be found without it'
+        })
+      }
+      await save([...next.values()].map(String))
+      refused = next
+    })
   return {
     has: (key) => refused.has(key),
     list: () => [...refused.values()],
-    async add(cids) {
-      const next = new Map([...refused, ...mapOf(cids)])
-      if (next.size > REFUSED_MAX) {
-        throw new CairnError(
-          'TOO_LARGE',
-          `a node can refuse at most ${REFUSED_MAX} blocks, not ${next.size}`,
-          {
-            hint: 'refuse only the root; the other blocks cannot be found without it'
-          }
-        )
-      }
-      await change(next)
-    },
-    async remove(cids) {
+    add: (cids) => change(() => new Map([...refused, ...mapOf(cids)])),
+    remove(cids) {
       const removed = mapOf(cids)
-      await change(new Map([...refused].filter(([key]) => !removed.has(key))))
+      return change(() => new Map([...refused].filter(([key]) => !removed.has(key))))
     }
   }
 }
