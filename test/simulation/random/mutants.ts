@@ -5,7 +5,9 @@
 import type { Edit } from '../machine/bundle.ts'
 import type { Fault, NetworkPlan, Plan, Work } from './steps.ts'
 
-/** Something that a plan has: its kind of network, a type of step, a large put, or a node without capacity. */
+/**
+ * Something that a plan has: its kind of network, a type of step, a large put, or a node without capacity.
+ */
 type Trait = NetworkPlan['kind'] | Fault['type'] | Work['type'] | 'large' | 'relay-only'
 
 export interface Mutant {
