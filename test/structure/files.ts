@@ -129,6 +129,11 @@ files('nothing is declared with `using`', () => {
   none(found, 'Node 22 cannot parse it, and sources run as they are: use try and finally')
 })
 
+files('no object literal is spread into another', () => {
+  const found = code().flatMap((path) => matches(path, /\.\.\.\{/))
+  none(found, 'it only saves lines, and hides misspelled fields from the compiler: list the fields directly')
+})
+
 files('no test uses .only or .skip', () => {
   const found = tests().flatMap((path) => matches(path, /\.\s*(?:only|skip)\s*\(/))
   none(found, 'run all: a test that cannot run here prints `SKIPPED: why` and returns')

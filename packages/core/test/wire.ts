@@ -190,11 +190,15 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
   promise: fc.record({ runId: hex(8), attempt: varint, keys: some(key) }),
   'more-claims': fc.record({ blocks: some(fc.record({ key, claims: hex(8) })) }),
   'gc-query-batch': fc.record({
-    ...{ runId: hex(8), round: varint, part: varint },
+    runId: hex(8),
+    round: varint,
+    part: varint,
     groups: some(fc.record({ replicas, forS: varint, claims: some(register), keys: some(key) }))
   }),
   'gc-agree-batch': fc.record({
-    ...{ runId: hex(8), round: varint, part: varint },
+    runId: hex(8),
+    round: varint,
+    part: varint,
     same: fc.uint8Array({ maxLength: 128 })
   }),
   'bad-copy': fc.record({ key, reason: fc.string({ maxLength: 64 }) }),
@@ -219,7 +223,12 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
   'scrub-progress': fc.record({
     run: hex(8),
     state: fc.constantFrom('running', 'done', 'refused'),
-    ...{ blocks: varint, bytes: varint, total: varint, damaged: varint, refetched: varint, besides: varint }
+    blocks: varint,
+    bytes: varint,
+    total: varint,
+    damaged: varint,
+    refetched: varint,
+    besides: varint
   }),
   'ask-hold': fc.record({ token: varint, keys: some(key) }),
   hold: fc.record({ token: varint, signed: bytes(300) }),

@@ -115,7 +115,9 @@ export function runningShell({
   ending.add(outside.close)
   return {
     outside,
-    ...{ ...parts, id: home.identity.id, reads },
+    ...parts,
+    id: home.identity.id,
+    reads,
     ...withQuotas(getShell, { ...parts, uploads }),
     transport: countingTransport(transport, counters),
     send: createSend({
@@ -131,14 +133,12 @@ export function runningShell({
       log,
       measure: () => measureClocks(getShell())
     }),
-    ...{
-      refs,
-      claims,
-      mirrors,
-      coreRequests,
-      drained: settled,
-      scrubs: createNetworkScrubs(getShell, scrub)
-    },
+    refs,
+    claims,
+    mirrors,
+    coreRequests,
+    drained: settled,
+    scrubs: createNetworkScrubs(getShell, scrub),
     trusted: trustedHeaders(TRUSTED_HEADERS_MAX),
     dispatch: loop.dispatch,
     eventsProcessed: loop.taken,

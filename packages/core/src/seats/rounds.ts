@@ -158,7 +158,11 @@ function expiryContext(
 ): ExpiryContext {
   const isUp = (id: PeerId) => id === self || isOnline(memberOf(id)?.state ?? 'dead')
   return {
-    ...{ self, holders, sha256, isOnline: isUp, others },
+    self,
+    holders,
+    sha256,
+    isOnline: isUp,
+    others,
     knownSinceMs: (id) => knownSinceMs(seats, id),
     seesMajority() {
       const seated = [...seats.seated.keys()]

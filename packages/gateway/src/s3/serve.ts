@@ -101,7 +101,14 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
   const releases = createReleases(onBug)
   const state: ServerState = {
     s3: {
-      ...{ files, buckets, keys, region, now, encrypt, onBug, heartbeatMs },
+      files,
+      buckets,
+      keys,
+      region,
+      now,
+      encrypt,
+      onBug,
+      heartbeatMs,
       beforeCreateBucket: options.beforeCreateBucket,
       clock: options.clock,
       recentUploads: createRecentUploads(),

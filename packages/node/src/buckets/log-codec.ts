@@ -72,7 +72,10 @@ const indexesCodec = list(varint, MESSAGE_BYTES_MAX)
 const requestWithIndexesCodec = struct({ fields: requestCodec, onHolders: indexesCodec })
 const replyCodec = struct({
   type: oneOf(['refused', 'accepted', 'entries'] as const),
-  ...{ folded: varint, last: varint, isIntact: bool, entries: entriesCodec }
+  folded: varint,
+  last: varint,
+  isIntact: bool,
+  entries: entriesCodec
 })
 /** With `replica` it replaces the stored one. Otherwise it appends its entry or, without one, discards. */
 const recordCodec = struct({

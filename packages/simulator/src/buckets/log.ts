@@ -83,7 +83,9 @@ export function createLog(
   const core = cluster.cores[node] as Core
   return createBucketLog<SimulatedRef, Request, Tree, Changes>({
     ...parts,
-    ...{ runtime: process, traits: REQUEST_TRAITS, limits: options.limits },
+    runtime: process,
+    traits: REQUEST_TRAITS,
+    limits: options.limits,
     view: logView(core, SHARED, () => cluster.nowMs),
     storage: storageOf(node, process, logAudit),
     changes: {

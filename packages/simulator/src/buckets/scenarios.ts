@@ -45,7 +45,9 @@ export async function play(
       .candidates(NAME)
       .map(nodeOf)
     return yield* scenario({
-      ...{ world, history, nodes: [...new Set([...candidates, ...world.members])] },
+      world,
+      history,
+      nodes: [...new Set([...candidates, ...world.members])],
       write: (via, change) => history.perform(via, { type: 'write', changes: [change] }, 3 * ANSWER_MS),
       wait: (ms) => sleep(clock, ms)
     })

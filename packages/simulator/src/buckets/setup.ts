@@ -16,8 +16,11 @@ const SETTLE_MS = 2_000
 const SETTLE_TRIPS = 60
 /** Without blocks, their anti-entropy and collection only cost time. */
 const NO_BLOCKS = {
-  ...{ compareIntervalMs: 20_000, compareChangedMs: 20_000, compareIdleMs: 20_000 },
-  ...{ collectIntervalMs: 20_000, releaseIntervalMs: 20_000 }
+  compareIntervalMs: 20_000,
+  compareChangedMs: 20_000,
+  compareIdleMs: 20_000,
+  collectIntervalMs: 20_000,
+  releaseIntervalMs: 20_000
 }
 
 export interface BucketSetup {
@@ -70,9 +73,18 @@ export async function startBuckets(setup: BucketSetup): Promise<BucketRun> {
     for (const request of requests) proposed.add(request)
   }
   return {
-    ...{ cluster, random: seeded(seed * 7_919 + 3), computing: [], ids: 0 },
-    ...{ kind, content: await createContent(kind), storage, proposed },
-    ...{ hasLogs: kind !== 'encrypted' && setup.hasLogs !== false, logAudit, foldMs: 0, hasPayloads: true },
+    cluster,
+    random: seeded(seed * 7_919 + 3),
+    computing: [],
+    ids: 0,
+    kind,
+    content: await createContent(kind),
+    storage,
+    proposed,
+    hasLogs: kind !== 'encrypted' && setup.hasLogs !== false,
+    logAudit,
+    foldMs: 0,
+    hasPayloads: true,
     members: new Set(Array(nodes).keys()),
     keyless: new Set(setup.keyless),
     limits: { ...LOG_LIMITS, ...setup.limits },

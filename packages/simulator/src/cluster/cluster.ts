@@ -61,7 +61,11 @@ export function simulateCluster(options: ClusterOptions): Cluster {
   const disks = Array.from({ length: nodes }, () => createDisk(hash256))
   const refs = createRefWorld(nodes)
   const sim = emptySimulation<Message, CoreEvent, CoreAction>({
-    ...{ seed, nodes, link, wire, messageBytesMax: MESSAGE_BYTES_MAX },
+    seed,
+    nodes,
+    link,
+    wire,
+    messageBytesMax: MESSAGE_BYTES_MAX,
     create(node, boot, random, nowMs) {
       const id = peerOf(node)
       const capacity = options.capacity?.(node) ?? 2 ** 40

@@ -130,7 +130,13 @@ export function claimsToMake(
     (root) => claimer.shared || logged.some((one) => includesRoot([one.root], root))
   )
   return {
-    ...{ kind: 'ref', id: record.id, sequence, live: true, replicas, roots, except },
+    kind: 'ref',
+    id: record.id,
+    sequence,
+    live: true,
+    replicas,
+    roots,
+    except,
     logged: [...others, ...current],
     alone: soleVoterOf(record) === claimer.self,
     incomplete
@@ -179,7 +185,13 @@ export function forkClaimsToMake(
   const sequence = claimSequence(best) + 1
   const others = logged.filter(({ root }) => !includesRoot(roots, root))
   return {
-    ...{ kind: 'ref', id, sequence, live: true, replicas, roots, except: [] },
+    kind: 'ref',
+    id,
+    sequence,
+    live: true,
+    replicas,
+    roots,
+    except: [],
     logged: [...others, ...roots.map((root) => ({ root, sequence, replicas }))],
     alone: false,
     incomplete: roots
