@@ -13,6 +13,8 @@ export interface Version {
 }
 
 export class History {
+  /** The replication factor of its name. */
+  replicas: number
   /** The last acknowledged write, or the last result of a read. */
   #current: Version = { label: 'nothing', content: undefined }
   /** The last version that had all its copies, and the acknowledged ones since. */
@@ -23,6 +25,10 @@ export class History {
   /** The acknowledged writes that overlapped the current one, until a read shows which has won. */
   #rivals: Version[] = []
   #overlapping: Version[] | undefined
+
+  constructor(replicas: number) {
+    this.replicas = replicas
+  }
 
   get current(): Version {
     return this.#current

@@ -4,6 +4,7 @@
  */
 import type { Files, Host } from '../scenario/host.ts'
 import { type Census, type Content, takeCensus } from './census.ts'
+import { FreedBlocks } from './freed-blocks.ts'
 import { History, isVersionOf, type Version } from './history.ts'
 import { keyOfBytes } from './stored-blocks.ts'
 
@@ -30,21 +31,24 @@ export class Oracle {
   #split: Map<string, Version> | undefined
   /** The step that first wrote each block, by key. */
   readonly #written = new Map<string, string>()
+  readonly #freed: FreedBlocks
 
   constructor(hosts: readonly Host[], replicas = 3) {
     this.#hosts = hosts
+    this.#freed = new FreedBlocks(hosts)
     this.#replicas = replicas
     this.majority = Math.floor(replicas / 2) + 1
   }
 
   historyOf(target: string): History {
-    if (!this.histories.has(target)) this.histories.set(target, new History())
+    if (!this.histories.has(target)) this.histories.set(target, new History(this.#replicas))
     return this.histories.get(target)!
   }
 
   /** Call it before the write is sent. */
   beginWrite(target: string, version: Version): void {
     this.historyOf(target).begin(version)
+    if (version.content !== undefined) this.#freed.reset() // it may store any of them again
     for (const bytes of Object.values(version.content?.files ?? {}))
       if (!this.#written.has(keyOfBytes(bytes))) this.#written.set(keyOfBytes(bytes), version.label)
   }
@@ -67,7 +71,7 @@ export class Oracle {
         `${target} was acknowledged with ${promised}, but has ${copies}`
       )
     // The census does not see the index of a bucket, so only a folder is known to be whole.
-    const isWhole = promised === this.#replicas && content.root !== undefined
+    const isWhole = promised === this.historyOf(target).replicas && content.root !== undefined
     if (isWhole && this.#split === undefined) this.historyOf(target).markReplicated()
   }
 
@@ -99,8 +103,8 @@ export class Oracle {
   }
 
   /** Whether the faults since everything last had all its copies may have destroyed some content. */
-  mayHaveLost({ wasReplicated }: { wasReplicated: boolean }): boolean {
-    return this.losses >= (wasReplicated ? this.#replicas : 1)
+  mayHaveLost({ wasReplicated }: { wasReplicated: boolean }, replicas = this.#replicas): boolean {
+    return this.losses >= (wasReplicated ? replicas : 1)
   }
 
   /** The versions that a name or key may have now. */
@@ -124,19 +128,32 @@ export class Oracle {
 
   /** A read has failed although every node is online, and `recover` has run. */
   checkUnreadable(target: string, reason: string): void {
-    if (!this.mayHaveLost({ wasReplicated: this.historyOf(target).isProtected }))
+    const { isProtected, replicas } = this.historyOf(target)
+    if (!this.mayHaveLost({ wasReplicated: isProtected }, replicas))
       throw new Violation('a write endangers only itself', `${target} cannot be read: ${reason}`)
   }
 
   /** Always true: a version that had all its copies, or a later one, lacks only those of lost disks. */
   checkCopies(): void {
     const census = takeCensus(this.#hosts)
-    // The sides of a split each take themselves for the whole network.
-    const needed = this.#split === undefined ? this.#replicas - this.losses : 1
-    for (const [target, { isProtected, recoverable }] of this.histories) {
+    this.#checkStaysFreed(census)
+    for (const [target, { isProtected, recoverable, replicas }] of this.histories) {
+      // The sides of a split each take themselves for the whole network.
+      const needed = this.#split === undefined ? replicas - this.losses : 1
       if (!isProtected || mostCopies(census, recoverable) >= needed) continue
       const evidence = `${target} has ${mostCopies(census, recoverable)} copies after ${this.losses} losses`
       throw new Violation('a write endangers only itself', `${evidence} (${labelsOf(recoverable)})`)
+    }
+  }
+
+  /** A node that returns must not bring back a block that the others have collected meanwhile. */
+  #checkStaysFreed(census: Census): void {
+    if (this.losses > 0 || this.#split !== undefined) this.#freed.reset()
+    else {
+      const revived = this.#freed.update(census, this.#written.keys())
+      if (revived === undefined) return
+      const evidence = `${revived.host} had freed a block of ${this.#written.get(revived.key)}, and has it again`
+      throw new Violation('any absence ends well', evidence)
     }
   }
 
@@ -145,7 +162,7 @@ export class Oracle {
     const census = takeCensus(this.#hosts)
     for (const [target, history] of this.histories) {
       const latest = this.#split === undefined ? history.latest : this.#possible(history)
-      if (mostCopies(census, latest) >= copies) continue
+      if (mostCopies(census, latest) >= Math.min(copies, history.replicas)) continue
       const evidence = `${target} has ${mostCopies(census, latest)} copies (${labelsOf(latest)})`
       throw new Violation('HEALTHY is earned', `${observer.name} says HEALTHY, but ${evidence}`)
     }

@@ -8,7 +8,7 @@ import { Violation } from '../oracle/oracle.ts'
 import type { Files, Host } from '../scenario/host.ts'
 import { EXIT } from './exit-codes.ts'
 import type { Run } from './run.ts'
-import { BACKUP, type FolderWork } from './steps.ts'
+import { BACKUP, type FolderWork, SCRATCH } from './steps.ts'
 import { remove, type Writer, write } from './write.ts'
 
 const FILES_PER_FOLDER = 4
@@ -19,6 +19,8 @@ const LARGE_FILE_BYTES = 1024 * 1024
 
 export async function playFolderWork(writer: Writer, work: FolderWork): Promise<void> {
   switch (work.type) {
+    case 'get':
+      return void (await readFolder(writer.run, writer.host, work.name))
     case 'remove':
       return await remove(writer, work.name)
     case 'pin':
@@ -47,16 +49,20 @@ export function storeFolder(writer: Writer, name: string, files: Files): Promise
   const content: Content = { files, isEncrypted: run.network.encrypts }
   run.folders.set(name, content)
   host.writeFiles(`/${name}`, files)
+  const history = run.oracle.historyOf(name)
+  if (name === SCRATCH) history.replicas = 1
   return write(writer, name, content, async () => {
     const command = name === BACKUP ? `backup /${name} --keep-last 2` : `put /${name}`
-    const flags = `--name ${name} --json${run.network.encrypts ? ' --encrypt' : ''}`
-    const { exit, stdout } = await host.cairn(`${command} ${flags}`, { exit: 'any' })
+    const words = [command, `--name ${name} --json`]
+    if (run.network.encrypts) words.push('--encrypt')
+    if (name === SCRATCH) words.push('--replicas 1')
+    const { exit, stdout } = await host.cairn(words.join(' '), { exit: 'any' })
     const results = stdout.split('\n').flatMap((line) => (line === '' ? [] : JSON.parse(line)))
     const { cid, ref, replicas } = results.find((result) => 'cid' in result) ?? {}
     content.root = cid
     if (name === BACKUP && cid !== undefined && wallClockMs(host.machine) < EARLIEST_TIME_MS)
       throw new Violation('any absence ends well', `${host.name} has saved a backup in 1970`)
-    if (exit === 0) return run.network.replicas
+    if (exit === 0) return history.replicas
     // Whatever is saved must be stored, even if the command reports no copy.
     return exit === EXIT.underReplicated && ref !== undefined ? Math.max(1, replicas) : undefined
   })

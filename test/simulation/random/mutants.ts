@@ -3,12 +3,13 @@
  * random runs must find it. `npm run simulate:nodes -- --teeth` reports how many seeds that takes.
  */
 import type { Edit } from '../machine/bundle.ts'
-import type { Fault, NetworkPlan, Plan, Work } from './steps.ts'
+import { type Fault, type NetworkPlan, type Plan, SCRATCH, type Work } from './steps.ts'
 
 /**
- * Something that a plan has: its kind of network, a type of step, a large put, or a node without capacity.
+ * Something that a plan has: its kind of network, a type of step, a large put, one with a single copy, or a
+ * node without capacity.
  */
-type Trait = NetworkPlan['kind'] | Fault['type'] | Work['type'] | 'large' | 'relay-only'
+type Trait = NetworkPlan['kind'] | Fault['type'] | Work['type'] | 'large' | 'single-copy' | 'relay-only'
 
 export interface Mutant {
   /** A plan without these cannot show the fault. Its seed counts as tried, but is not played. */
@@ -21,7 +22,7 @@ const MAY_BE_LOST = 'const mayBeLost = '
 
 export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'no-fallbacks': {
-    needs: ['night', 'lose-disk'],
+    needs: ['night'],
     edit: {
       file: 'core/src/refs/rules/fallbacks.ts',
       find: 'base === undefined || (yield* hasCopies(latest, base))',
@@ -29,7 +30,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     }
   },
   'skipped-blocks-count-as-replicated': {
-    needs: ['night'],
+    needs: ['lose-disk'],
     edit: {
       file: 'client/src/upload/state-copies.ts',
       find: 'skips ? (counted?.replicas ?? 0) : tally.wanted',
@@ -49,7 +50,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edit: { file: 'core/src/safety/walks.ts', find: 'return token === NO_LOSSES ||', put: 'return true ||' }
   },
   'lost-files-are-not-sent-again': {
-    needs: ['night', 'lose-disk'],
+    needs: ['single-copy'],
     edit: {
       file: 'client/src/names/retained-content.ts',
       find: 'return { ...count, root, wanted,',
@@ -77,7 +78,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     }
   },
   'tombstones-expire-before-a-node-returns': {
-    needs: ['go-away'],
+    needs: ['go-away', 'remove'],
     edit: { file: 'core/src/gc/tombstones.ts', find: 'haveAllAttended || isFull ?', put: 'true ?' }
   },
   'absent-nodes-are-not-dialled': {
@@ -101,7 +102,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     }
   },
   'no-new-claims-after-a-loss': {
-    needs: ['private', 'lose-disk'],
+    needs: ['private', 'single-copy'],
     edit: { file: COMMIT_CLAIMS, find: MAY_BE_LOST, put: `${MAY_BE_LOST}!shell().claimer.shared && ` }
   },
   'no-new-claims-after-a-lease': {
@@ -131,6 +132,7 @@ export function canShow({ network, steps }: Plan, { needs }: Mutant): boolean {
     traits.add(step.work.type)
     if (step.crash !== undefined) traits.add(step.crash.type)
     if ('change' in step.work && step.work.change === 'large') traits.add('large')
+    if ('name' in step.work && step.work.name === SCRATCH) traits.add('single-copy')
   }
   return needs.every((trait) => traits.has(trait))
 }

@@ -7,6 +7,7 @@ import { createRandom, type Random } from '../machine/random.ts'
 import { DAY, HOUR, MINUTE, SECOND } from '../scenario/simulate.ts'
 import {
   type Action,
+  BACKUP,
   type Crash,
   type Fault,
   FOLDERS,
@@ -14,6 +15,7 @@ import {
   type NetworkPlan,
   type NodePlan,
   type Plan,
+  SCRATCH,
   type Work
 } from './steps.ts'
 
@@ -100,12 +102,22 @@ const REPEATS = [
   doWork({ type: 'backup', change: 'none' }, 'any')
 ]
 
-/** A user who is told of too few copies tries again. */
-function withRetries(random: Random, steps: Placed[]): Placed[] {
+/** Users work on one thing for a while: they write it again, or retry a put that reported too few copies. */
+function withRepeats(random: Random, steps: Placed[]): Placed[] {
   return steps.flatMap((step) => {
-    const isRetried = 'work' in step && 'change' in step.work && random.below(3) === 0
-    return isRetried ? [step, { ...step, work: { ...step.work, change: 'none' } }] : step
+    if (!('work' in step) || !('change' in step.work || 'bytes' in step.work)) return step
+    const retry = 'change' in step.work ? { ...step, work: { ...step.work, change: 'none' as const } } : step
+    return random.pick([[step], [step, step], [step, retry]])
   })
+}
+
+/** The read of what a step writes. */
+function readBack(step: Placed): Placed[] {
+  if (!('work' in step)) return []
+  const { work } = step
+  if ('key' in work) return [doWork({ type: 's3-get', key: work.key }, 'any')]
+  const name = 'name' in work ? work.name : work.type === 'backup' ? BACKUP : undefined
+  return name === undefined ? [] : [doWork({ type: 'get', name }, 'any')]
 }
 
 type Episode = (draws: Draws) => Placed[]
@@ -113,7 +125,7 @@ type Episode = (draws: Draws) => Placed[]
 /** Most machines are off, and one writes. It may not see the morning. */
 const night: Episode = ({ random, work }) => [
   fault({ type: 'night' }),
-  ...withRetries(random, work('this', 2, 4)),
+  ...withRepeats(random, work('this', 2, 3)),
   doWork({ type: 'gc' }),
   ...random.pick<Placed[]>([
     [MORNING],
@@ -127,19 +139,33 @@ const night: Episode = ({ random, work }) => [
 const holiday: Episode = ({ random, work }) => {
   const week = [fault({ type: 'jump', ms: 9 * DAY }), doWork({ type: 'gc' }, 'any')]
   const departure: Placed = { fault: { type: 'go-away' }, on: random.pick(['this', 'first']) }
-  return [departure, ...work('any', 2, 3), doWork({ type: 'gc' }), ...week, ...week, MORNING]
+  const removals = random.pick([[], [doWork({ type: 'remove', name: FOLDERS[0]! }, 'any')]])
+  return [departure, ...work('any', 1, 3), ...removals, doWork({ type: 'gc' }), ...week, ...week, MORNING]
 }
 
 const day: Episode = ({ work }) => work('any', 3, 5)
 
+/** Each strikes during a command, or right after it. */
 const crashes: Episode = ({ random, work }) =>
   work('any', 2, 3).flatMap((step) => {
     const type = random.pick<Crash>(['kill', 'power-cut', 'blackout'])
-    return [
-      { ...step, crash: { type, afterMs: COMMAND_START_MS + random.below(random.pick([50, 500, 1_500])) } },
-      MORNING
-    ]
+    const afterMs = COMMAND_START_MS + random.below(random.pick([50, 500, 1_500]))
+    const struck = random.below(4) === 0 ? [step, fault({ type })] : [{ ...step, crash: { type, afterMs } }]
+    return [...struck, MORNING, ...readBack(step)]
   })
+
+/** A disk dies by day, and the user stores everything again before its copies are replaced. */
+const deadDisk: Episode = ({ random }) => {
+  const scratch = doWork({ type: 'put', name: SCRATCH, change: 'none' }, 'any')
+  return [
+    scratch,
+    fault({ type: 'lose-disk' }),
+    ...REPEATS,
+    scratch,
+    doWork({ type: 'gc' }, 'any'),
+    settle(random)
+  ]
+}
 
 const singleFault: Episode = ({ random, work }) => [
   fault(drawFrom(SINGLE_FAULTS, random)(random)),
@@ -181,7 +207,8 @@ const ANY_NETWORK_EPISODES: Weighted<Episode> = [
   [5, night],
   [2, holiday],
   [3, crashes],
-  [4, singleFault],
+  [3, singleFault],
+  [2, deadDisk],
   [1, flatBattery]
 ]
 

@@ -5,6 +5,8 @@
 import type { Router } from '../machine/machine.ts'
 
 export const FOLDERS = ['photos', 'site']
+/** A name with one copy, so that a lost disk takes some of its blocks and leaves the others. */
+export const SCRATCH = 'scratch'
 export const BACKUP = 'letters'
 export const BUCKET = 'bkt'
 export const VERSIONED_BUCKET = 'versions'
@@ -32,7 +34,7 @@ export type Crash = 'kill' | 'power-cut' | 'blackout'
 export type FolderWork =
   | { type: 'put'; name: string; change: 'none' | 'one-file' | 'large' }
   | { type: 'backup'; change: 'none' | 'one-file' }
-  | { type: 'remove' | 'pin'; name: string }
+  | { type: 'get' | 'remove' | 'pin'; name: string }
 
 export type ObjectWork =
   | { type: 's3-put' | 's3-multipart' | 's3-version' | 's3-race' | 'library-put'; key: string; bytes: number }
