@@ -10,7 +10,7 @@ import { drawPlan } from './random/plan.ts'
 import { play } from './random/play.ts'
 
 const SEEDS = sampleOf(
-  [3, 26],
+  [4, 14],
   Array.from({ length: 30 }, (_, i) => i + 1)
 )
 
