@@ -148,13 +148,14 @@ export class Oracle {
 
   /** A node that returns must not bring back a block that the others have collected meanwhile. */
   #checkStaysFreed(census: Census): void {
-    if (this.losses > 0 || this.#split !== undefined) this.#freed.reset()
-    else {
-      const revived = this.#freed.update(census, this.#written.keys())
-      if (revived === undefined) return
-      const evidence = `${revived.host} had freed a block of ${this.#written.get(revived.key)}, and has it again`
-      throw new Violation('any absence ends well', evidence)
+    if (this.losses > 0 || this.#split !== undefined) {
+      this.#freed.reset()
+      return
     }
+    const revived = this.#freed.update(census, this.#written.keys())
+    if (revived === undefined) return
+    const block = `a block of ${this.#written.get(revived.key)}`
+    throw new Violation('any absence ends well', `${revived.host} had freed ${block}, and has it again`)
   }
 
   /** A node says HEALTHY, so whatever the names retain must have at least this many copies. */
