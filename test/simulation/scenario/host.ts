@@ -123,9 +123,10 @@ export class Host {
     return (await this.#request(this.#endpoints().url + path, { method: 'POST', headers })).status
   }
 
-  /** The value of one of its node's metrics, summed over its labels. */
+  /** The value of one of its node's metrics. A name without labels gives the sum over all labels. */
   async metric(name: string): Promise<number> {
-    const lines = (await this.#get('/metrics')).split('\n').filter((one) => one.split(/[ {]/)[0] === name)
+    const isSample = (line: string) => line.startsWith(`${name} `) || line.startsWith(`${name}{`)
+    const lines = (await this.#get('/metrics')).split('\n').filter(isSample)
     if (lines.length === 0) throw new RangeError(`there is no metric ${name}`)
     return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0)
   }
