@@ -1,4 +1,5 @@
 /** An embedded node has the same API and results as a node reached over HTTP. */
+// limit: 120 s
 // beside others
 import { existsSync } from 'node:fs'
 import { type Client, createClient } from '@cairn/client'

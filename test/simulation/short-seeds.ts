@@ -1,12 +1,12 @@
 // own process
 // beside others
-/** The first episode of two random runs on small networks. */
+/** The first episode of two random runs on two nodes: a blackout, and a night. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { drawPlan } from './random/plan.ts'
 import { play } from './random/play.ts'
 
-const SEEDS = [10, 16]
+const SEEDS = [55, 56]
 
 const runs = suite('short random runs')
 
