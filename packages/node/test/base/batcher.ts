@@ -75,16 +75,24 @@ test('callers that arrive during a request share the next one', async () => {
   assert.is(requested.length, 5, 'no request was in flight')
 })
 
-test('shared requests are spaced apart, and a single caller is not delayed', async () => {
+test('shared requests are spaced apart', async () => {
+  const spacingMs = 100
+  /** Node rounds a timer's start and its delay down, on a clock that ticks once per millisecond. */
+  const roundingMs = 3
   const beganMs: number[] = []
-  const ask = coalesce(async () => beganMs.push(performance.now()), 30)
+  const ask = coalesce(async () => beganMs.push(performance.now()), spacingMs)
+  // Taken before the first request, so that a pause of this process can only lengthen the interval.
+  const askedMs = performance.now()
   await Promise.all([ask('a'), ask('a'), ask('a')])
-  assert.ok((beganMs[1] as number) - (beganMs[0] as number) > 28)
   assert.is(beganMs.length, 2)
-  const before = ask('a')
-  const alone = ask('a')
-  await before
-  assert.is(await Promise.race([alone, new Promise((resolve) => setTimeout(resolve, 15, 'late'))]), 4)
+  assert.ok((beganMs[1] as number) - askedMs >= spacingMs - roundingMs)
+})
+
+test('the spacing does not delay a single caller', async () => {
+  let requests = 0
+  const ask = coalesce(async () => ++requests, 10_000)
+  const both = Promise.all([ask('a'), ask('a')])
+  assert.equal(await Promise.race([both, new Promise(setImmediate)]), [1, 2])
 })
 
 test.run()
