@@ -1,12 +1,14 @@
 /**
  * Group commit of one-block files. An upload costs a sync of its journal, and a transfer and a sync for each
  * holder, regardless of its block count. Files that arrive while one is in flight therefore share the next,
- * and then reach their bucket's commit together.
+ * and then reach their bucket's commit together. On one site, a small batch also waits briefly for more
+ * (`commit-delay.ts`).
  */
 import { type Block, createGroupCommit, type GroupCommit } from '@cairn/blocks'
 import { omitUndefined } from '@cairn/core'
 import type { PutFileOptions } from '../api/files.ts'
 import type { OpenUpload } from '../shell/subsystems.ts'
+import { type CommitDelay, createCommitDelay } from './commit-delay.ts'
 
 /** Limits of one shared upload. */
 const BLOCKS_MAX = 256
@@ -29,42 +31,58 @@ export function grouped(
   isDistant: () => boolean
 ): (block: Block, options: FileOptions) => Promise<Release> {
   const queues = new Map<string, GroupCommit<Block, Release>>()
-  return (block, { replicas, ack, bucket }) => {
+  const delay = createCommitDelay()
+  return async (block, { replicas, ack, bucket }) => {
     const key = `${replicas} ${ack} ${bucket?.id} ${bucket?.sequence} ${bucket?.minCopies}`
     const queue =
       queues.get(key) ??
-      createQueue(
-        (blocks) => store(blocks, omitUndefined({ replicas, ack, bucket })),
+      createQueue((blocks) => store(blocks, omitUndefined({ replicas, ack, bucket })), {
         isDistant,
-        () => queues.delete(key)
-      )
+        delay,
+        onIdle: () => queues.delete(key)
+      })
     queues.set(key, queue)
-    return queue.add(block)
+    const onEnded = delay.onQueued(block.bytes.length)
+    try {
+      return once(await queue.add(block), onEnded)
+    } catch (error) {
+      onEnded()
+      throw error
+    }
   }
+}
+
+interface QueueOptions {
+  isDistant(): boolean
+  delay: CommitDelay
+  onIdle(): void
 }
 
 function createQueue(
   store: (blocks: readonly Block[]) => Promise<Release>,
-  isDistant: () => boolean,
-  onIdle: () => void
+  { isDistant, delay, onIdle }: QueueOptions
 ) {
   let storing = 0
   let startNext: (() => void) | undefined
   const mayStart = (): boolean => storing === 0 || (storing < PIPELINED_FILES_MAX && isDistant())
+  const forSiblings = () => (isDistant() ? undefined : delay.wait())
   const queue: GroupCommit<Block, Release> = createGroupCommit({
     fit: batchLength,
     concurrent: true,
     linger() {
-      if (mayStart()) return undefined
-      return new Promise((resolve) => {
+      if (mayStart()) return forSiblings()
+      return new Promise<void>((resolve) => {
         startNext = resolve
-      })
+      }).then(forSiblings)
     },
     async commit(blocks) {
       storing += blocks.length
+      const bytes = blocks.reduce((sum, block) => sum + block.bytes.length, 0)
+      const onUploaded = delay.onUpload(blocks.length, bytes)
       try {
-        return blocks.map(shared(blocks.length, await store(blocks)))
+        return new Array<Release>(blocks.length).fill(shared(blocks.length, await store(blocks)))
       } finally {
+        onUploaded()
         storing -= blocks.length
         if (mayStart()) startNext?.()
         if (storing === 0 && queue.isIdle()) onIdle()
@@ -83,17 +101,23 @@ function batchLength(waiting: readonly Block[]): number {
   return end < 0 ? waiting.length : end
 }
 
-/** Reference count: each owner gets its own release, and the last one releases the claim. */
-function shared(owners: number, release: Release): () => Release {
+/** Reference count: each owner calls the result once, and the last one releases the claim. */
+function shared(owners: number, release: Release): Release {
   let remaining = owners
   let areCommitted = true
-  return () => {
-    let isOpen = true
-    return async (isCommitted) => {
-      if (!isOpen) return
-      isOpen = false
-      areCommitted &&= isCommitted
-      if (--remaining === 0) await release(areCommitted)
-    }
+  return async (isCommitted) => {
+    areCommitted &&= isCommitted
+    if (--remaining === 0) await release(areCommitted)
+  }
+}
+
+/** The release of one file, which its owner may call several times. */
+function once(release: Release, onEnded: () => void): Release {
+  let isOpen = true
+  return async (isCommitted) => {
+    if (!isOpen) return
+    isOpen = false
+    onEnded()
+    await release(isCommitted)
   }
 }
