@@ -147,5 +147,6 @@ async function warnOfFailures(session: Session, { failed }: Pick<LeaseRenewal, '
   }
   if (failed.length > FAILURES_MAX)
     out.warn(`and ${failed.length - FAILURES_MAX} more: cairn key renew --json`)
+  out.info('Start any offline nodes, and run cairn key renew. If they are lost for good, run cairn recover.')
   return EXIT.failure
 }
