@@ -60,7 +60,7 @@ export class Oracle {
   acknowledge(target: string, version: Version, promised: number, { side = false } = {}): void {
     const { content, label } = version
     this.historyOf(target).confirm(version)
-    this.#split?.set(`${target} on the ${side ? 'small' : 'large'} side`, version)
+    this.#split?.set(sideOf(target, side), version)
     if (content === undefined) return
     const census = takeCensus(this.#hosts)
     for (const key of census.blocksOf(content)) if (!this.#written.has(key)) this.#written.set(key, label)
@@ -129,6 +129,8 @@ export class Oracle {
   /** A read has failed although every node is online, and `recover` has run. */
   checkUnreadable(target: string, reason: string): void {
     const { isProtected, replicas } = this.historyOf(target)
+    // The small side continues with a version that the large side has replaced, and may have collected.
+    if (this.#split?.has(sideOf(target, false))) return
     if (!this.mayHaveLost({ wasReplicated: isProtected }, replicas))
       throw new Violation('a write endangers only itself', `${target} cannot be read: ${reason}`)
   }
@@ -180,6 +182,10 @@ export class Oracle {
     const remaining = [...this.#written].filter(([key]) => census.storesWith(key).length > 0)
     return [...new Set(remaining.map(([key, label]) => `${label} on ${census.storesWith(key).join(', ')}`))]
   }
+}
+
+function sideOf(target: string, isSmall: boolean): string {
+  return `${target} on the ${isSmall ? 'small' : 'large'} side`
 }
 
 /** A deletion needs no copies, so it counts as having all. */

@@ -37,15 +37,17 @@ export async function checkCollection(run: Run): Promise<void> {
   const hasFsck = network.kind === 'private'
   await removeEverything(run, host)
   if (hasFsck && run.mayLeakClaims) await endUnlistedClaims(host)
+  const check = async () => (hasFsck ? await host.cairn('fsck', { exit: 'any' }) : undefined)
   for (const days of JUMP_DAYS) {
-    if (oracle.remainingBlocks().length === 0) break
+    // What a power cut has left of a commit waits for the weekly check.
+    if (oracle.remainingBlocks().length === 0 && !(await check())?.exit) return
     // The claims of a lost owner end only with its lease.
     if (network.kind === 'public' && days > SHORT_JUMP_DAYS) await outlastLeases(sim)
     if (days > 0) sim.jump(days * DAY)
     await sim.sleep(CATCH_UP_MS)
     for (const one of membersOf(run)) await one.cairn('gc --now')
   }
-  const fsck = hasFsck ? await host.cairn('fsck', { exit: 'any' }) : undefined
+  const fsck = await check()
   const remaining = oracle.remainingBlocks()
   if (remaining.length > 0) {
     const usage = await host.cairn('usage', { exit: 'any' })

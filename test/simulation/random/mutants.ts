@@ -30,11 +30,11 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     }
   },
   'skipped-blocks-count-as-replicated': {
-    needs: ['lose-disk'],
+    needs: ['night'],
     edit: {
       file: 'client/src/upload/state-copies.ts',
-      find: 'skips ? (counted?.replicas ?? 0) : tally.wanted',
-      put: 'tally.wanted'
+      find: 'skips ? copies : undefined',
+      put: 'skips && copies ? { ...copies, replicas: tally.wanted } : undefined'
     }
   },
   's3-accepts-one-copy': {

@@ -154,17 +154,11 @@ const crashes: Episode = ({ random, work }) =>
     return [...struck, MORNING, ...readBack(step)]
   })
 
-/** A disk dies by day, and the user stores everything again before its copies are replaced. */
+/** A disk dies by day. The user may store everything again before its copies are replaced. */
 const deadDisk: Episode = ({ random }) => {
   const scratch = doWork({ type: 'put', name: SCRATCH, change: 'none' }, 'any')
-  return [
-    scratch,
-    fault({ type: 'lose-disk' }),
-    ...REPEATS,
-    scratch,
-    doWork({ type: 'gc' }, 'any'),
-    settle(random)
-  ]
+  const repeats = random.pick([[], [...REPEATS, scratch, doWork({ type: 'gc' }, 'any')]])
+  return [scratch, fault({ type: 'lose-disk' }), ...repeats, settle(random)]
 }
 
 const singleFault: Episode = ({ random, work }) => [

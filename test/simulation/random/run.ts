@@ -96,8 +96,8 @@ async function expiringToken(host: Host): Promise<Run['token']> {
 export async function recoverKey(run: Run, role: Role): Promise<void> {
   if (run.phrase === undefined || !workersOf(run).includes(role)) return
   const { exit, stderr } = await role.host.cairn('key recover', { stdin: run.phrase, exit: 'any' })
-  // A name from the night may have lost its quorum with its node. `recover` follows.
-  if (exit !== 0 && !stderr.includes('run cairn recover'))
+  // A name may have lost its quorum or its only copy with a node. `recover` follows.
+  if (exit !== 0 && !(run.oracle.losses > 0 && stderr.includes('run cairn recover')))
     throw new Error(`cairn key recover failed: ${stderr}`)
 }
 
