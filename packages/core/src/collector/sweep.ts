@@ -19,6 +19,8 @@ const LARGE_SUBTREE_BLOCKS = 64
 const LARGE_SUBTREES_MAX = 65_536
 /** The sweep passes over this many unreadable nodes. More suggest an outage, in which each read is slow. */
 const UNREADABLE_MAX = 256
+/** Remembered failures: those of the unreadable nodes and of their ancestors. Others are walked again. */
+const FAILED_MAX = 65_536
 
 export interface Sweeping {
   readonly blocks: ClaimedBlocks
@@ -138,7 +140,7 @@ function* visit(state: Sweep, fetched: Fetched, depth: number): Task<number | Ca
 }
 
 function fail({ failed }: Sweep, node: BlockLink, error: CairnError): CairnError {
-  if (failed.size < LARGE_SUBTREES_MAX) failed.set(idOf(node), error)
+  if (failed.size < FAILED_MAX) failed.set(idOf(node), error)
   return error
 }
 
