@@ -78,14 +78,7 @@ export function withHiddenNames(all: InliningRefs, secrets: readonly Uint8Array[
     const owner = options.owner ?? (await creator?.(options.signal))
     const ref = await undefinedIfNotFound(
       refs.get(name, { ...options, ...(owner === undefined ? {} : { owner }) })
-    ).catch((error: unknown) => {
-      if (!CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
-      const message = error.message.replace(name, () => typed)
-      throw new CairnError(error.code, message, {
-        cause: error,
-        ...(error.shellHint && { hint: error.shellHint })
-      })
-    })
+    ).catch(rethrowAs(typed, name))
     return { name, ref: ref?.root === undefined ? undefined : ref, hasForks: (ref?.forks.length ?? 0) > 0 }
   }
   const get: Refs['get'] = async (name, options) => {
@@ -112,12 +105,15 @@ export function withHiddenNames(all: InliningRefs, secrets: readonly Uint8Array[
     ...refs,
     ...readsFrom(get),
     get,
-    set: async (name, root, options = {}) =>
-      await decryptName(await refs.set(await nameToSet(name, options), root, options)),
+    async set(name, root, options = {}) {
+      const stored = await nameToSet(name, options)
+      return await decryptName(await refs.set(stored, root, options).catch(rethrowAs(name, stored)))
+    },
     sharedName: async (name, options) => await refs.sharedName(await nameToSet(name, options), options),
     async rm(name, options = {}) {
       const hidden = await find(name, { signal: options.signal })
-      return await decryptName(await refs.rm(hidden?.ref === undefined ? name : hidden.name, options))
+      const stored = hidden?.ref === undefined ? name : hidden.name
+      return await decryptName(await refs.rm(stored, options).catch(rethrowAs(name, stored)))
     },
     list: ({ name, ...options } = {}) =>
       listOfAll(async () => {
@@ -127,6 +123,18 @@ export function withHiddenNames(all: InliningRefs, secrets: readonly Uint8Array[
         )
         return await Promise.all((await Promise.all(lists)).flat().map(decryptName))
       })
+  }
+}
+
+/** Reports a missing quorum under the name that the user typed, instead of the one that nodes see. */
+function rethrowAs(typed: string, stored: string): (error: unknown) => never {
+  return (error) => {
+    if (typed === stored || !CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
+    const message = error.message.replace(stored, () => typed)
+    throw new CairnError(error.code, message, {
+      cause: error,
+      ...(error.shellHint && { hint: error.shellHint })
+    })
   }
 }
 

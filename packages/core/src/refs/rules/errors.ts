@@ -37,11 +37,13 @@ function quorumHint(refName: string, count: QuorumCount | undefined): string {
   return `retry when more nodes are online; if they are lost for good, run ${remedy}`
 }
 
-function countText({ online, voters, behind }: QuorumCount): string {
+function countText({ online, voters, behind, isKnown }: QuorumCount): string {
   const needed = Math.floor(voters / 2) + 1
   const text = `${online} of ${voters} voters online, ${needed} needed`
   if (behind !== undefined) return `${text}, but ${behind} cannot vote before catching up with the others`
-  return online < needed ? text : `${text}, but too few answered in time`
+  if (online < needed) return text
+  // The voters of a new name may be whoever is online by now, and not those that were asked.
+  return isKnown ? `${text}, but too few answered in time` : 'too few nodes answered in time'
 }
 
 /** The error for a failed update. `refName` is the name as records spell it; `rootText` formats a root. */

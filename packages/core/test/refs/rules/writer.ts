@@ -133,4 +133,10 @@ writers('an error has the name as people type it, and its hint is a command that
   assert.match(error.hint ?? '', /client\.refs\.set\('my web\/site', 'same'/)
 })
 
+writers('an error does not count the voters of a new name as if enough were online', () => {
+  const count = { online: 1, voters: 1, isKnown: false }
+  const { message } = refFailure('a', { type: 'too-few', record: undefined, silent: [] }, String, count)
+  assert.is(message, 'no quorum for a (too few nodes answered in time): nothing was changed')
+})
+
 writers.run()
