@@ -58,14 +58,24 @@ export async function checkCopies(
   return count
 }
 
-/** Claims a ref's trees again if its root is stored without its claim. That usually costs one lookup. */
-export async function restoreMissingClaims(shell: CopyCheckDeps, known: RefRecordView): Promise<void> {
+/**
+ * Claims a ref's trees again if its root is stored without its claim. That usually costs one lookup.
+ * @param checksTrees whether to look up the other blocks too
+ */
+export async function restoreMissingClaims(
+  shell: CopyCheckDeps,
+  known: RefRecordView,
+  { checksTrees }: { checksTrees: boolean }
+): Promise<void> {
   const isUnclaimed = async (ref: RefRecordView | undefined): Promise<boolean> => {
     if (ref?.root === undefined || !canName(ref.root)) return false
     const lookup = { replicas: ref.replicas, claimants: claimantsOf(shell, ref) }
-    return [...(await lookUpReplicas(shell, [keyOf(ref.root)], lookup)).values()].some(
-      (one) => one.isUnclaimed
-    )
+    const [root] = (await lookUpReplicas(shell, [keyOf(ref.root)], lookup)).values()
+    if (root?.isUnclaimed === true) return true
+    if (!checksTrees || root?.holders.length === 0) return false
+    // Beside blocks that only the absent node has, any of the others may lack its claim.
+    const { hasUnclaimed, isMissing } = await countCopies(shell, rootsOfView(ref), lookup)
+    return hasUnclaimed || isMissing
   }
   if (!(await isUnclaimed(known))) return
   // A later record may have released that root. Without a quorum it is claimed anyway, which loses no data.
