@@ -23,11 +23,16 @@ export type ClaimGroupsDeps = LostBlocksDeps & Pick<Shell, 'refs'>
 /** An entry whose pin has not joined after this time is dropped, ms. Joining takes at most two votes. */
 const JOINING_MS_MAX = 3_600_000
 
+/** The size of a tree that cannot be walked. */
+const UNKNOWN_SIZE: TreeSize = { blocks: 0, bytes: 0 }
+
 /** A pin that is about to join. */
 export interface Joiner extends Pick<GroupEntry, 'pin' | 'after'> {
   /** The root first. */
   readonly trees: readonly CID[]
   readonly replicas: number
+  /** Whether a recovery has found that it has lost blocks. */
+  readonly isDamaged?: boolean
 }
 
 export interface ClaimGroups {
@@ -88,8 +93,9 @@ async function update(
   }
   const index = encodeIndex(entries)
   if (joiners.length === 0 && `${index?.root}` === `${ref?.root}` && forks.length === 0) return {}
+  const hasDamagedJoiner = joiners.some(({ isDamaged }) => isDamaged)
   const inherited = omitUndefined({
-    [DAMAGED_MARK]: ref?.root && ref.metadata[DAMAGED_MARK],
+    [DAMAGED_MARK]: (ref?.root && ref.metadata[DAMAGED_MARK]) ?? (hasDamagedJoiner ? '1' : undefined),
     [RESOLVED_FORKS]: ref?.metadata[RESOLVED_FORKS]
   })
   const request = {
@@ -185,17 +191,22 @@ async function withoutEntry(
     const { name, sequence, replicas } = member
     const pin = await latestPin(shell, name)
     if (typeof pin === 'object' && groupOfPin(pin) !== groupOfPin(member)) continue
-    joiners.push({ pin: name, after: sequence - 1, trees: rootsOfView(member), replicas })
+    const isDamaged = DAMAGED_MARK in member.metadata
+    joiners.push({ pin: name, after: sequence - 1, trees: rootsOfView(member), replicas, isDamaged })
   }
   return joiners
 }
 
 /** Adds the entries of a pin, that of its root last. Returns false if a tree is no UnixFS tree. */
 async function append(shell: ClaimGroupsDeps, entries: GroupEntry[], joiner: Joiner): Promise<boolean> {
-  const { pin, after, trees } = joiner
+  const { pin, after, trees, isDamaged } = joiner
   const get = (cid: CID) => shell.reads.get(cid)
-  const newest = entries.at(-1)
+  const newest = entries.findLast(({ size }) => size.blocks > 0)
   for (const tree of trees.toReversed()) {
+    if (isDamaged === true) {
+      entries.push({ pin, after, tree, size: UNKNOWN_SIZE })
+      continue
+    }
     const base = tree === trees[0] ? newest : undefined
     // The newest tree may have lost blocks that the new one does not need.
     const size = await treeSize(get, tree, base).catch((error: unknown) => {

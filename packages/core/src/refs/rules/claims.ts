@@ -12,6 +12,7 @@ import { adoptedUploads, UPLOAD_TOMBSTONE_SEQUENCE } from './pin-claims.ts'
 import { soleVoterOf } from './promotion.ts'
 import { hasPinMark, type RefRecord } from './record.ts'
 import { claimSequence, hasReusableClaims, keptRoots, toClaim, toEnd } from './retention.ts'
+import { isClaimGroupName } from './system-names.ts'
 
 /** Logged roots of a name that are read at a time: some minutes of a busy bucket's commits. */
 export const LOGGED_ROOTS_MAX = 65_536
@@ -118,7 +119,11 @@ export function claimsToMake(
   const before = last && adoptedUploads(last, claimer.id).uploads.length === 0 ? last : undefined
   const claimed = before === undefined ? [] : claimedTrees(claimer, record, before)
   const roots = retainedTrees(record, claimer)
-  const incomplete = mayBeLost && last ? retainedTrees(last, claimer) : incompleteTrees(claimer, record, last)
+  const incomplete = [
+    ...(mayBeLost && last ? retainedTrees(last, claimer) : incompleteTrees(claimer, record, last)),
+    // The index of a claim group may be rebuilt from its pins, of which some have lost blocks.
+    ...(isClaimGroupName(record.name) && isDamaged(record) ? roots : [])
+  ]
   if (roots.every((root) => includesRoot(claimed, root) && !includesRoot(incomplete, root))) return undefined
   // These claims replace those of `before` even if the record loses (`replica-change.ts`).
   const replicas = Math.max(record.replicas, before?.root === undefined ? 0 : before.replicas)
