@@ -56,7 +56,11 @@ export function storeFolder(writer: Writer, name: string, files: Files): Promise
     const words = [command, `--name ${name} --json`]
     if (run.network.encrypts) words.push('--encrypt')
     if (name === SCRATCH) words.push('--replicas 1')
-    const { exit, stdout } = await host.cairn(words.join(' '), { exit: 'any' })
+    const send = (...flags: string[]) => host.cairn([...words, ...flags].join(' '), { exit: 'any' })
+    const first = await send()
+    // The lost state of a name no longer shows whether it was encrypted.
+    const mustChoose = first.stdout.includes('add --encrypt or --no-encrypt')
+    const { exit, stdout } = mustChoose ? await send('--no-encrypt') : first
     const results = stdout.split('\n').flatMap((line) => (line === '' ? [] : JSON.parse(line)))
     const { cid, ref, replicas } = results.find((result) => 'cid' in result) ?? {}
     content.root = cid

@@ -2,13 +2,16 @@
  * Encrypted names, which nodes store but cannot read. A client with the encryption key looks them up and
  * lists them in plain text. A name stays encrypted or plain, as it was created.
  */
-import { hideName, openLabel, openName, type Safety } from '@cairn/blocks'
+import { HIDDEN_PREFIX, hideName, openLabel, openName, type Safety } from '@cairn/blocks'
 import { CairnError, fromRefName, refNameArgument, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { listOfAll } from '../nodes/list.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { InliningRefs, RefOptions, RefSetOptions, Refs } from './ref-types.ts'
 import { readsFrom } from './refs.ts'
+
+/** An encrypted name within a sentence. */
+const HIDDEN_NAME = new RegExp(`${HIDDEN_PREFIX}[\\w-]+`, 'g')
 
 export interface Named {
   name: string
@@ -44,8 +47,12 @@ async function withLabel<T extends Named>(secret: Uint8Array, named: T): Promise
 
 /** Spells out encrypted names in the sentences of a status. Each problem's `name` stays as nodes see it. */
 export async function withPlainNames<T extends Safety>(status: T, decryptName: DecryptName): Promise<T> {
-  if (status.nameProblems === undefined) return status
   let { reason } = status
+  for (const name of new Set(reason.match(HIDDEN_NAME))) {
+    const { name: title } = await decryptName<Named>({ name })
+    reason = reason.replaceAll(name, () => title)
+  }
+  if (status.nameProblems === undefined) return { ...status, reason }
   const nameProblems = []
   for (const problem of status.nameProblems) {
     const { name: title, hiddenAs } = await decryptName<Named>({ name: problem.name })
@@ -59,7 +66,6 @@ export async function withPlainNames<T extends Safety>(status: T, decryptName: D
     const message = problem.message
       .replace(problem.command, () => command)
       .replace(problem.title, () => title)
-    reason = reason.replaceAll(problem.title, () => title)
     nameProblems.push({ ...problem, title, command, message })
   }
   return { ...status, reason, nameProblems }

@@ -35,6 +35,7 @@ import {
   isSwapConflict,
   KEYS_BUCKET,
   omitUndefined,
+  type PeerId,
   PIN_MARK,
   PLAIN_MARK,
   RULES_MARK,
@@ -46,6 +47,7 @@ import { claimedNodes } from '../blocks/claimed-nodes.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import { rootsOfView } from '../claims/trees.ts'
 import { createFiles } from '../files/files.ts'
+import type { Claimer } from '../home/claim-signer.ts'
 import { type LossScan, withLossScan } from '../names/loss-scan.ts'
 import { setPinRef } from '../names/pin-updates.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -55,7 +57,7 @@ import { type CredentialCopyDeps, restoreCredentials } from './credential-copy.t
 import { type EarlierState, earlierStatesOf, readableState } from './earlier-states.ts'
 import type { BucketRef } from './trees.ts'
 
-export type SalvageDeps = CredentialCopyDeps & Pick<Shell, 'secrets' | 'trusted'>
+export type SalvageDeps = CredentialCopyDeps & Pick<Shell, 'secrets' | 'siblings' | 'trusted'>
 
 type Salvaged = Losses & Pick<Damage, 'earlier'>
 
@@ -84,7 +86,7 @@ async function salvageName(job: Job, name: string, options: SalvageOptions): Pro
   let group: string | undefined
   const attempt = async (ref: Awaited<ReturnType<typeof read>>): Promise<Salvaged> => {
     if (ref?.root === undefined) return noLosses()
-    group = owner === shell.claimer.id && pinOf(ref) ? groupOfPin(ref) : undefined
+    group = signerOf(shell, owner) && pinOf(ref) ? groupOfPin(ref) : undefined
     await job.scan.add(rootsOfView(ref))
     return await salvageRef(job, { ...ref, root: ref.root })
   }
@@ -113,7 +115,7 @@ async function salvageRef(job: Job, found: BucketRef): Promise<Salvaged> {
   const isMarked = DAMAGED_MARK in found.metadata
   if (scan.count() === 0 && !isMarked) return noLosses()
   // A pin's root never changes, and other keys' names cannot be signed here.
-  const isOwn = found.owner === shell.claimer.id
+  const isOwn = signerOf(shell, found.owner) !== undefined
   const mark = job.accept ? DAMAGE_ACCEPTED : '1'
   const ref = isOwn && found.metadata[DAMAGED_MARK] !== mark ? await setMark(job, found, mark) : found
   job.isNew ||= isOwn && !isMarked
@@ -124,21 +126,33 @@ async function salvageRef(job: Job, found: BucketRef): Promise<Salvaged> {
     scan.isLost(ref.root) && earlier && !(await isBucket(job, { ...earlier, metadata: {} }))
   const isRebuilt = !wasDirectory && (await isBucket(job, ref))
   const { losses, after = ref } = isRebuilt
-    ? await rebuildBucket(job, ref, isOwn && pinOf(ref) === undefined)
+    ? await rebuildBucket(job, ref, isOwn && pinOf(ref) === undefined && (await isInUse(shell, ref)))
     : { losses: await lossesOfDirectory(job, ref.root), after: undefined }
   if (isOwn && scan.count() <= job.rebuilt && losses.objectCount === 0) await setMark(job, after, undefined)
   if (earlier === undefined || (isRebuilt && losses.objectCount === 0)) return losses
   return { ...losses, earlier: { root: `${earlier.root}`, sequence: earlier.sequence } }
 }
 
+/** This node's key, or that of a sibling: the node that it has replaced, for example. */
+function signerOf({ claimer, siblings }: SalvageDeps, owner: PeerId): Claimer | undefined {
+  return [claimer, ...siblings.signers()].find(({ id }) => id === owner)
+}
+
+/** Buckets are written by their name alone, and this node's own name hides that of a sibling. */
+async function isInUse({ claimer, refs }: SalvageDeps, { owner, name }: BucketRef): Promise<boolean> {
+  return owner === claimer.id || (await refs.get({ owner: claimer.id, name }))?.owner === owner
+}
+
 async function setMark({ shell }: Job, ref: BucketRef, mark: string | undefined): Promise<BucketRef> {
+  const { refs } = shell
+  const claimer = signerOf(shell, ref.owner) ?? shell.claimer
   const metadata = withMarks(ref.metadata, { [DAMAGED_MARK]: mark })
   const update = { root: 'same', ifSequence: ref.sequence, metadata, settle: true } as const
   if (pinOf(ref) !== undefined) {
-    await setPinRef(shell, ref.name, { ...update, anew: true })
+    await setPinRef({ refs, claimer }, ref.name, { ...update, anew: true })
     return { ...ref, metadata }
   }
-  return { ...(await shell.refs.set(ref.name, update, shell.claimer)), root: ref.root }
+  return { ...(await refs.set(ref.name, update, claimer)), root: ref.root }
 }
 
 async function isBucket(

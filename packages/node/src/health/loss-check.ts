@@ -15,6 +15,7 @@ import {
   isReportedDamage,
   type LossSurvey,
   type LossTokenDeps,
+  recoverableOwners,
   surveyLosses,
   tokenCodec
 } from './loss-token.ts'
@@ -94,8 +95,8 @@ export function createLossCheck(shell: LossCheckDeps, walker: Walker, marker: Lo
   }
 }
 
-async function markedNames({ refs, claimer }: LossCheckDeps): Promise<LostName[]> {
-  const all = await refs.list(claimer.id)
+async function markedNames(shell: LossCheckDeps): Promise<LostName[]> {
+  const all = (await Promise.all(recoverableOwners(shell).map((owner) => shell.refs.list(owner)))).flat()
   return all
     .filter(({ name, metadata }) => isReportedDamage(name, metadata[DAMAGED_MARK]))
     .map((ref) => lostNameOf(ref, 'current'))
@@ -110,13 +111,14 @@ function unchecked(counted: Safety, gap?: string): Safety {
   return { ...counted, verdict: 'under-replicated', reason }
 }
 
-function withLosses({ claimer, network }: LossCheckDeps, counted: Safety, result: WalkResult): Safety {
+function withLosses(shell: LossCheckDeps, counted: Safety, result: WalkResult): Safety {
+  const { claimer, network } = shell
   const { lost, lostBlocks } = result
   const unmarked = lost.filter(({ isMarked }) => !isMarked)
   const marked = lost.filter(({ isMarked }) => isMarked).slice(0, PROBLEMS_MAX)
   const nameProblems: NameProblem[] = marked.map((one) => problemOf(one, claimer.shared))
   const describe = () =>
-    network.genesis === undefined ? lostText(unmarked, claimer.id) : expiredText(unmarked)
+    network.genesis === undefined ? lostText(unmarked, recoverableOwners(shell)) : expiredText(unmarked)
   const [none = 0, ...others] = counted.byCopies
   return {
     ...counted,

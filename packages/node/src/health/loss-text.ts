@@ -71,12 +71,12 @@ function remedyOf({ name, isEarlier }: LostName, recover: string): string {
   return `The current state is intact; cairn ref set ${typed} ${typed} --keep 0 drops the earlier ones`
 }
 
-/** The reason for losses that no recovery has recorded. It can record only those of names of `recoverer`. */
-export function lostText(lost: readonly LostName[], recoverer: PeerId): string {
+/** The reason for losses that no recovery has recorded. It can record only those of names of `owners`. */
+export function lostText(lost: readonly LostName[], owners: readonly PeerId[]): string {
   const titles = [...new Set(lost.map(({ title }) => title))]
   const more = titles.length - TITLES_SHOWN_MAX
   const shown = titles.slice(0, TITLES_SHOWN_MAX).join(', ')
-  const remedy = lost.some(({ owner }) => owner === recoverer)
+  const remedy = lost.some(({ owner }) => owners.includes(owner))
     ? 'run cairn recover --yes, and then store the data again or remove it'
     : 'store the data again or remove it, with the key that owns the name'
   return (

@@ -33,7 +33,7 @@ import {
 import { NO_CONTENT, onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
-export type LossTokenDeps = QueryDeps & Pick<Shell, 'losses' | 'crypto'>
+export type LossTokenDeps = QueryDeps & Pick<Shell, 'losses' | 'crypto' | 'siblings'>
 
 export const tokenCodec = hex(LOSS_TOKEN_BYTES)
 const reportCodec = struct({
@@ -107,12 +107,20 @@ export function isReportedDamage(name: string, mark: string | undefined): boolea
   return mark !== undefined && mark !== DAMAGE_ACCEPTED && !isClaimGroupName(name)
 }
 
+/** The owners of the names whose losses a recovery on this node can record. */
+export function recoverableOwners({ claimer, siblings }: LossTokenDeps): PeerId[] {
+  return [claimer, ...siblings.signers()].map(({ id }) => id)
+}
+
 /** A recovery may find a loss that no event explains. A former voter's record is outdated. */
-function damagedNames({ id: self, core: { refs, holders }, claimer }: LossTokenDeps): string[] {
+function damagedNames(shell: LossTokenDeps): string[] {
+  const { id: self, core } = shell
+  const { refs, holders } = core
+  const owners = recoverableOwners(shell)
   const names: string[] = []
   for (const { entry } of refs.table.stored.values()) {
     const record = entry.best?.record
-    if (record?.root === undefined || record.owner !== claimer.id) continue
+    if (record?.root === undefined || !owners.includes(record.owner)) continue
     const mark = record.metadata.find(({ key }) => key === DAMAGED_MARK)?.value
     if (isReportedDamage(record.name, mark) && isStoredBy(refs.table, holders, record.id, self))
       names.push(`${record.id} ${record.epoch}`)

@@ -1,0 +1,116 @@
+// limit: 300 s
+// own process
+// beside others
+/** The way back to HEALTHY after a node was lost with writes that only it had. Random runs found each. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { takeCensus } from './oracle/census.ts'
+import type { Host } from './scenario/host.ts'
+import {
+  formFriendsNetwork,
+  formNetwork,
+  join,
+  randomFiles,
+  untilConnected,
+  untilHealthy,
+  untilOffline,
+  verdictOf
+} from './scenario/network.ts'
+import { SECOND, type Simulation, simulate } from './scenario/simulate.ts'
+
+const SEED = Number(process.env.CAIRN_SEED ?? 1)
+const FLAGS = '--capacity 64MiB'
+/** Long enough to replace an offline voter. */
+const REPLACEMENT_MS = 25 * SECOND
+
+async function formHomes(sim: Simulation) {
+  const [relay, a, b, c] = [sim.host('relay'), sim.host('a'), sim.host('b'), sim.host('c')]
+  await formNetwork(sim, [[relay, '--capacity 0'], ...[a, b, c].map((host) => [host, FLAGS] as const)])
+  return { relay, a, b, c }
+}
+
+async function switchOff(sim: Simulation, host: Host): Promise<void> {
+  await host.shutDown()
+  await sim.sleep(REPLACEMENT_MS)
+}
+
+const recovery = suite('recovery')
+
+recovery('an object that was restored at night stays, although the node that claimed it is lost', () =>
+  simulate(SEED, async (sim) => {
+    const { relay, a, b, c } = await formHomes(sim)
+    const body = sim.random.bytes(2_000)
+    await a.s3('PUT', '/bkt')
+    await a.s3('PUT', '/bkt/kept', { body: sim.random.bytes(2_000) })
+    await a.s3('PUT', '/bkt/restored', { body })
+    await untilHealthy(sim, a)
+    await sim.sleep(15 * SECOND)
+    await switchOff(sim, c)
+    await b.cairn('rm bkt/restored')
+    await sim.sleep(REPLACEMENT_MS)
+    await switchOff(sim, b)
+    await a.cairn('trash restore bkt')
+    await a.cairn('gc --now')
+    a.replaceDisk()
+
+    await Promise.all([b.start('start'), c.start('start')])
+    await untilConnected(sim, [relay, b, c])
+    await sim.sleep(60 * SECOND)
+    for (const host of [b, c]) await host.cairn('gc --now')
+    assert.is(takeCensus([b, c]).copiesOf({ files: { body } }), 2)
+  })
+)
+
+recovery('the states of a backup share their claims again, beside one whose loss was accepted', () =>
+  simulate(SEED, async (sim) => {
+    const { relay, a, b, c } = await formHomes(sim)
+    const backUp = (host: Host, exit: number) => {
+      host.writeFiles('/letters', randomFiles(sim, 'letter', 2, 2_000))
+      return host.cairn('backup /letters --name letters', { exit })
+    }
+    await backUp(a, 0)
+    for (const host of [b, c]) await switchOff(sim, host)
+    await backUp(a, 6)
+    await relay.cairn('backup ls letters', { prints: /letters@.*\nletters@/ })
+    await a.cairn('gc --now')
+    a.replaceDisk()
+    await Promise.all([b.start('start'), c.start('start')])
+    await untilConnected(sim, [relay, b, c])
+    await untilOffline(sim, b, [a])
+    await b.cairn('forget a')
+    await b.cairn('recover --yes --accept-losses', { exit: [0, 7] })
+
+    await backUp(b, 6)
+    await b.cairn('backup ls letters', { prints: /(letters@.*\n){3}/ })
+    assert.not.match(b.log.join('\n'), 'claims all its blocks')
+  })
+)
+
+recovery('a replacement machine lists and accepts what the lost one has taken along', () =>
+  simulate(SEED, async (sim) => {
+    const [server, ann, bob, cat] = [sim.host('server'), sim.host('ann'), sim.host('bob'), sim.host('cat')]
+    await formFriendsNetwork(
+      sim,
+      [server, ann, bob].map((host) => [host, FLAGS])
+    )
+    const { phrase } = JSON.parse((await ann.cairn('key phrase --json')).stdout)
+    ann.writeFiles('/scans', randomFiles(sim, 'scan', 24, 70_000))
+    await ann.cairn('put /scans --name scans --replicas 1')
+    await sim.sleep(15 * SECOND)
+    ann.replaceDisk()
+    await untilOffline(sim, server, [ann])
+    await server.cairn('forget ann')
+
+    await join(cat, server, FLAGS)
+    await untilConnected(sim, [server, bob, cat])
+    await cat.cairn('key recover', { stdin: phrase, exit: 1, prints: /run cairn recover/ })
+    await sim.until('the loss is found', async () => (await verdictOf(cat)) === 'lost')
+    await cat.cairn('status', { exit: 7, prints: /some blocks of scans\..*run cairn recover --yes/ })
+    await cat.cairn('recover --yes', { exit: 7, prints: /data was lost in scans/ })
+    await cat.cairn('status', { exit: 7, prints: /scans: data is lost/ })
+    await cat.cairn('recover --yes --accept-losses')
+    await untilHealthy(sim, cat)
+  })
+)
+
+recovery.run()
