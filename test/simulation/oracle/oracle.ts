@@ -31,6 +31,8 @@ export class Oracle {
   #split: Map<string, Version> | undefined
   /** The step that first wrote each block, by key. */
   readonly #written = new Map<string, string>()
+  /** Written before a lease ended. Claims below a lost block cannot be found, so these blocks may stay. */
+  readonly #expired = new Set<string>()
   readonly #freed: FreedBlocks
 
   constructor(hosts: readonly Host[], replicas = 3) {
@@ -92,7 +94,7 @@ export class Oracle {
   /** The owner's lease has ended, which is as bad as the loss of every holder. */
   expireEverything(): void {
     this.losses = this.#replicas
-    this.#written.clear() // the claims below a lost block cannot be found, so they stay
+    for (const key of this.#written.keys()) this.#expired.add(key)
   }
 
   /** Call once everything has been read and has all its copies. No earlier write can take effect any more. */
@@ -179,7 +181,9 @@ export class Oracle {
   /** Written blocks that are still in a store, described for a message. */
   remainingBlocks(): string[] {
     const census = takeCensus(this.#hosts)
-    const remaining = [...this.#written].filter(([key]) => census.storesWith(key).length > 0)
+    const remaining = [...this.#written].filter(
+      ([key]) => !this.#expired.has(key) && census.storesWith(key).length > 0
+    )
     return [...new Set(remaining.map(([key, label]) => `${label} on ${census.storesWith(key).join(', ')}`))]
   }
 }
