@@ -4,7 +4,7 @@
  */
 import { wallClockMs } from '../machine/machine.ts'
 import type { Host } from '../scenario/host.ts'
-import { outlastLeases } from '../scenario/network.ts'
+import { outlastLeases, untilConnected } from '../scenario/network.ts'
 import { SECOND } from '../scenario/simulate.ts'
 import { membersOf, type Role, type Run, workersOf } from './run.ts'
 import type { Crash, Fault } from './steps.ts'
@@ -125,6 +125,9 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
     case 'morning':
       await Promise.all(membersOf(run).map(repair))
       return await sim.sleep(WAKE_UP_MS)
+    case 'dawn': // a morning that does not wait for repair
+      await Promise.all(membersOf(run).map(repair))
+      return await untilConnected(sim, membersOf(run))
     case 'cut-line':
       return host.setLine({ isCut: true })
     case 'new-address':

@@ -22,7 +22,7 @@ const MAY_BE_LOST = 'const mayBeLost = '
 
 export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'no-fallbacks': {
-    needs: ['night'],
+    needs: ['night', 'lose-disk'],
     edit: {
       file: 'core/src/refs/rules/fallbacks.ts',
       find: 'base === undefined || (yield* hasCopies(latest, base))',
@@ -30,7 +30,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     }
   },
   'skipped-blocks-count-as-replicated': {
-    needs: ['night'],
+    needs: ['dawn'],
     edit: {
       file: 'client/src/upload/state-copies.ts',
       find: 'skips ? copies : undefined',
@@ -46,7 +46,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     }
   },
   'healthy-without-a-walk': {
-    needs: ['lose-disk'],
+    needs: ['single-copy'],
     edit: { file: 'core/src/safety/walks.ts', find: 'return token === NO_LOSSES ||', put: 'return true ||' }
   },
   'lost-files-are-not-sent-again': {
@@ -82,7 +82,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edit: { file: 'core/src/gc/tombstones.ts', find: 'haveAllAttended || isFull ?', put: 'true ?' }
   },
   'absent-nodes-are-not-dialled': {
-    needs: ['jump'],
+    needs: ['cut-line', 'jump'],
     edit: { file: 'core/src/membership/persistence.ts', find: 'remember(state, expired, nowMs)', put: '' }
   },
   'a-clock-of-1970-is-trusted': {

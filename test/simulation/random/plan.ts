@@ -102,13 +102,22 @@ const REPEATS = [
   doWork({ type: 'backup', change: 'none' }, 'any')
 ]
 
+const CHANGES: readonly Work[] = [
+  { type: 'put', name: FOLDERS[0]!, change: 'one-file' },
+  { type: 'backup', change: 'one-file' }
+]
+
 /** Users work on one thing for a while: they write it again, or retry a put that reported too few copies. */
 function withRepeats(random: Random, steps: Placed[]): Placed[] {
   return steps.flatMap((step) => {
     if (!('work' in step) || !('change' in step.work || 'bytes' in step.work)) return step
-    const retry = 'change' in step.work ? { ...step, work: { ...step.work, change: 'none' as const } } : step
-    return random.pick([[step], [step, step], [step, retry]])
+    return random.pick([[step], [step, step], [step, retryOf(step)[0] ?? step]])
   })
+}
+
+/** A put or backup once more, without a change. Nothing for any other step. */
+function retryOf(step: Placed): Placed[] {
+  return 'work' in step && 'change' in step.work ? [{ ...step, work: { ...step.work, change: 'none' } }] : []
 }
 
 /** The read of what a step writes. */
@@ -122,25 +131,33 @@ function readBack(step: Placed): Placed[] {
 
 type Episode = (draws: Draws) => Placed[]
 
-/** Most machines are off, and one writes. It may not see the morning. */
-const night: Episode = ({ random, work }) => [
-  fault({ type: 'night' }),
-  ...withRepeats(random, work('this', 2, 3)),
-  doWork({ type: 'gc' }),
-  ...random.pick<Placed[]>([
-    [MORNING],
-    [fault({ type: 'jump', ms: 9 * DAY }), MORNING],
-    [fault({ type: 'lose-disk' }), settle(random)],
-    [fault({ type: 'lose-disk' }), MORNING, ...REPEATS, settle(random)]
-  ])
-]
+/** Most machines are off, and one writes. It may not see the morning, or repeat its writes before repair. */
+const night: Episode = ({ random, work }) => {
+  const writes = withRepeats(random, work('this', 2, 3))
+  return [
+    fault({ type: 'night' }),
+    ...writes,
+    doWork({ type: 'gc' }),
+    ...random.pick<Placed[]>([
+      [MORNING],
+      [fault({ type: 'dawn' }), ...writes.flatMap(retryOf).slice(-1), MORNING],
+      [fault({ type: 'jump', ms: 9 * DAY }), MORNING],
+      [fault({ type: 'lose-disk' }), settle(random)],
+      [fault({ type: 'lose-disk' }), MORNING, ...REPEATS, settle(random)]
+    ])
+  ]
+}
 
-/** One machine is off for weeks, while the others write, delete and collect. */
+/** One machine is off for weeks, or has no line, while the others write, delete and collect. */
 const holiday: Episode = ({ random, work }) => {
   const week = [fault({ type: 'jump', ms: 9 * DAY }), doWork({ type: 'gc' }, 'any')]
-  const departure: Placed = { fault: { type: 'go-away' }, on: random.pick(['this', 'first']) }
-  const removals = random.pick([[], [doWork({ type: 'remove', name: FOLDERS[0]! }, 'any')]])
-  return [departure, ...work('any', 1, 3), ...removals, doWork({ type: 'gc' }), ...week, ...week, MORNING]
+  const departure = random.pick<Placed[]>([
+    [fault({ type: 'go-away' })],
+    [{ fault: { type: 'go-away' }, on: 'first' }],
+    [fault({ type: 'cut-line' }), fault({ type: 'sleep', ms: 30 * SECOND })]
+  ])
+  const removal = doWork({ type: 'remove', name: FOLDERS[0]! }, 'any')
+  return [...departure, ...work('any', 1, 3), removal, doWork({ type: 'gc' }), ...week, ...week, MORNING]
 }
 
 const day: Episode = ({ work }) => work('any', 3, 5)
@@ -178,8 +195,16 @@ const restoredNode: Episode = ({ work }) => [
 const split: Episode = ({ random, work }) => [
   fault({ type: 'split' }),
   ...work('this', 1, 3),
-  ...work('any', 2, 4),
+  ...work('any', 1, 3),
+  // The first node is on the other side, so this forks whatever the recovery has continued.
+  doWork(random.pick(CHANGES), 'first'),
   settle(random)
+]
+
+/** Commands that rewrite a bucket's settings run beside a writer. */
+const newSettings: Episode = ({ random, work }) => [
+  doWork({ type: random.pick(['set-keep', 'set-keep', 'set-replicas']) }),
+  ...work('any', 1, 2)
 ]
 
 const flatBattery: Episode = () => [
@@ -207,7 +232,7 @@ const ANY_NETWORK_EPISODES: Weighted<Episode> = [
 ]
 
 const EPISODES_BY_KIND: Record<NetworkPlan['kind'], Weighted<Episode>> = {
-  private: [...ANY_NETWORK_EPISODES, [1, restoredNode], [2, split]],
+  private: [...ANY_NETWORK_EPISODES, [1, restoredNode], [2, split], [1, newSettings]],
   friends: ANY_NETWORK_EPISODES,
   public: [...ANY_NETWORK_EPISODES, [3, expiredLease]]
 }

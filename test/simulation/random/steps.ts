@@ -50,7 +50,7 @@ export type Administration =
 export type Work = FolderWork | ObjectWork | Administration
 
 export type Fault =
-  | { type: Crash | 'shut-down' | 'go-away' | 'night' | 'morning' | 'cut-line' | 'new-address' }
+  | { type: Crash | 'shut-down' | 'go-away' | 'night' | 'dawn' | 'morning' | 'cut-line' | 'new-address' }
   | { type: 'disk-full' | 'disk-error' | 'lose-disk' | 'snapshot' | 'restore-snapshot' }
   | { type: 'leave' | 'split' | 'boot-in-1970' | 'outstay-lease' }
   | { type: 'wrong-clock' | 'sleep' | 'jump'; ms: number }
