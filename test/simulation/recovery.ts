@@ -2,6 +2,8 @@
 // own process
 // beside others
 /** The way back to HEALTHY after a node was lost with writes that only it had. Random runs found each. */
+import { keyOf } from '@cairn/blocks'
+import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { takeCensus } from './oracle/census.ts'
@@ -83,6 +85,25 @@ recovery('the states of a backup share their claims again, beside one whose loss
     await backUp(b, 6)
     await b.cairn('backup ls letters', { prints: /(letters@.*\n){3}/ })
     assert.not.match(b.log.join('\n'), 'claims all its blocks')
+  })
+)
+
+recovery('an accepted loss does not hide a later one in the same name', () =>
+  simulate(SEED, async (sim) => {
+    const { relay, a, b, c } = await formHomes(sim)
+    a.writeFiles('/scans', randomFiles(sim, 'scan', 24, 2_000))
+    await a.cairn('put /scans --name scans --replicas 1')
+    const { root } = JSON.parse((await a.cairn('ref get scans --json')).stdout)
+    const [rootHolder] = takeCensus([a, b, c]).storesWith(keyOf(CID.parse(root)))
+    for (const host of [a, b, c].filter(({ name }) => name !== rootHolder)) {
+      host.replaceDisk()
+      await untilOffline(sim, relay, [host])
+      await relay.cairn(`forget ${host.name}`)
+      await sim.until('the loss is reported', async () => (await verdictOf(relay)) === 'lost')
+      await relay.cairn('recover --yes --accept-losses', { exit: 7 })
+      await sim.until('it is accepted', async () => (await verdictOf(relay)) !== 'lost')
+      await sim.sleep(REPLACEMENT_MS)
+    }
   })
 )
 

@@ -28,6 +28,14 @@ export { observersOf } from './membership/routes.ts'
 export type { RouteFailures } from './membership/state.ts'
 export { isFullEverywhere, onlyCounted } from './placement/holders.ts'
 export { knownEntry } from './refs/refs.ts'
+export {
+  ACCEPTED_MARK,
+  acceptedMarkOf,
+  areLossesAccepted,
+  type LostBlocks,
+  NO_LOST_BLOCKS,
+  withLostBlock
+} from './refs/rules/accepted-losses.ts'
 export { includesRoot, isDamageAccepted } from './refs/rules/claims.ts'
 export {
   type Availability,

@@ -41,6 +41,7 @@ import {
   RULES_MARK,
   refId
 } from '@cairn/core'
+import { ACCEPTED_MARK, acceptedMarkOf, areLossesAccepted, isDamageAccepted } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import type { SalvageOptions } from '../api/buckets.ts'
 import { claimedNodes } from '../blocks/claimed-nodes.ts'
@@ -60,6 +61,10 @@ import type { BucketRef } from './trees.ts'
 export type SalvageDeps = CredentialCopyDeps & Pick<Shell, 'secrets' | 'siblings' | 'trusted'>
 
 type Salvaged = Losses & Pick<Damage, 'earlier'>
+
+type Marks = Readonly<Record<string, string | undefined>>
+
+const NO_MARKS: Marks = { [DAMAGED_MARK]: undefined, [ACCEPTED_MARK]: undefined }
 
 interface Job extends SalvageOptions {
   readonly shell: SalvageDeps
@@ -116,9 +121,8 @@ async function salvageRef(job: Job, found: BucketRef): Promise<Salvaged> {
   if (scan.count() === 0 && !isMarked) return noLosses()
   // A pin's root never changes, and other keys' names cannot be signed here.
   const isOwn = signerOf(shell, found.owner) !== undefined
-  const mark = job.accept ? DAMAGE_ACCEPTED : '1'
-  const ref = isOwn && found.metadata[DAMAGED_MARK] !== mark ? await setMark(job, found, mark) : found
-  job.isNew ||= isOwn && !isMarked
+  const ref = isOwn ? await setMarks(job, found, damageMarks(job)) : found
+  job.isNew ||= isOwn && (!isMarked || exceedsAcceptance(job, found))
   job.states = await earlierStatesOf(shell, ref)
   const earlier = await readableState(job, ref.root)
   // The first write by key makes a directory a bucket. If that write is lost, the directory is what remains.
@@ -128,7 +132,7 @@ async function salvageRef(job: Job, found: BucketRef): Promise<Salvaged> {
   const { losses, after = ref } = isRebuilt
     ? await rebuildBucket(job, ref, isOwn && pinOf(ref) === undefined && (await isInUse(shell, ref)))
     : { losses: await lossesOfDirectory(job, ref.root), after: undefined }
-  if (isOwn && scan.count() <= job.rebuilt && losses.objectCount === 0) await setMark(job, after, undefined)
+  if (isOwn && scan.count() <= job.rebuilt && losses.objectCount === 0) await setMarks(job, after, NO_MARKS)
   if (earlier === undefined || (isRebuilt && losses.objectCount === 0)) return losses
   return { ...losses, earlier: { root: `${earlier.root}`, sequence: earlier.sequence } }
 }
@@ -143,10 +147,21 @@ async function isInUse({ claimer, refs }: SalvageDeps, { owner, name }: BucketRe
   return owner === claimer.id || (await refs.get({ owner: claimer.id, name }))?.owner === owner
 }
 
-async function setMark({ shell }: Job, ref: BucketRef, mark: string | undefined): Promise<BucketRef> {
+function exceedsAcceptance({ scan }: Job, ref: BucketRef): boolean {
+  const record = { metadata: Object.entries(ref.metadata).map(([key, value]) => ({ key, value })) }
+  return isDamageAccepted(record) && !areLossesAccepted(record, scan.lost())
+}
+
+function damageMarks({ accept, scan }: Job): Marks {
+  if (accept !== true) return { ...NO_MARKS, [DAMAGED_MARK]: '1' }
+  return { [DAMAGED_MARK]: DAMAGE_ACCEPTED, [ACCEPTED_MARK]: acceptedMarkOf(scan.lost()) }
+}
+
+async function setMarks({ shell }: Job, ref: BucketRef, marks: Marks): Promise<BucketRef> {
+  if (Object.entries(marks).every(([key, value]) => ref.metadata[key] === value)) return ref
   const { refs } = shell
   const claimer = signerOf(shell, ref.owner) ?? shell.claimer
-  const metadata = withMarks(ref.metadata, { [DAMAGED_MARK]: mark })
+  const metadata = withMarks(ref.metadata, marks)
   const update = { root: 'same', ifSequence: ref.sequence, metadata, settle: true } as const
   if (pinOf(ref) !== undefined) {
     await setPinRef({ refs, claimer }, ref.name, { ...update, anew: true })

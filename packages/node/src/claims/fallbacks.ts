@@ -20,6 +20,7 @@ import {
 } from '@cairn/core'
 import {
   type Availability,
+  areLossesAccepted,
   availabilityOf,
   continuedStates,
   droppedRoots,
@@ -27,13 +28,14 @@ import {
   FALLBACKS_MAX,
   type FallbackPorts,
   type Fallbacks,
-  isDamageAccepted,
   mayHaveFallbacks,
   mergedStates,
   type NameState,
+  NO_LOST_BLOCKS,
   observeRecord,
   reviewFallbacks,
-  storingNodeCount
+  storingNodeCount,
+  withLostBlock
 } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import { pauseAfter } from '../base/duty-cycle.ts'
@@ -239,7 +241,7 @@ async function decide(
     replicas,
     needed: availability.needed,
     waits: listed.length === 0 && availability.writable >= availability.needed,
-    acceptsLosses: isDamageAccepted(record)
+    isLossAccepted: (key: BlockKey) => areLossesAccepted(record, withLostBlock(NO_LOST_BLOCKS, key))
   }
   const ports: FallbackPorts = {
     claimOn: (one) => promiseTask(claimOnRoot(shell, record, one, [shell.claimer.id])),

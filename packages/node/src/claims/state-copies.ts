@@ -23,8 +23,8 @@ export interface CopyCount {
   readonly needed: number
   /** Whether to wait for copies that are still being sent. */
   readonly waits: boolean
-  /** Whether to pass over blocks without any copy, because the user has accepted their loss. */
-  readonly acceptsLosses: boolean
+  /** Whether to pass over a block without any copy, because the user has accepted its loss. */
+  isLossAccepted(key: BlockKey): boolean
 }
 
 /** Whether each block below `root` that is not below `base` has the needed copies. */
@@ -63,11 +63,11 @@ function readerOfRemains({ reads }: StateCopiesDeps): (cid: CID) => Promise<Uint
 async function lackingCopies(
   shell: StateCopiesDeps,
   keys: readonly BlockKey[],
-  { replicas, needed, acceptsLosses }: CopyCount
+  { replicas, needed, isLossAccepted }: CopyCount
 ): Promise<BlockKey[]> {
   const found = await lookUpReplicas(shell, keys, { replicas, claimants: [] })
   return keys.filter((key) => {
     const copies = found.get(key)?.holders.length ?? 0
-    return copies < needed && !(copies === 0 && acceptsLosses)
+    return copies < needed && !(copies === 0 && isLossAccepted(key))
   })
 }

@@ -23,7 +23,7 @@ import {
   toHex,
   toUtf8
 } from '@cairn/core'
-import { isDamageAccepted } from '@cairn/core/internal'
+import { areLossesAccepted, isDamageAccepted, NO_LOST_BLOCKS, withLostBlock } from '@cairn/core/internal'
 import type { ScratchSet } from '@cairn/store'
 import { pauseAfter } from '../base/duty-cycle.ts'
 import { checkedClaims, type KnownClaimsDeps } from '../blocks/known-claims.ts'
@@ -76,11 +76,14 @@ export function walkNames(shell: NameWalkDeps, siblings: Signers, options: WalkO
     const pause = isBackground ? dutyCycle(signal) : async () => undefined
     const scan = createBlockScan(shell, set, { signal, pause, onGap })
     const records = await listRetaining(shell, siblings, onGap)
+    // A name with accepted losses is known to lack blocks, which is no reason to walk each of the others.
+    const sound = records.filter((record) => !isDamageAccepted(record))
     let isAnyMissing = false
-    for await (const blocks of scan.blocksBelow(records.flatMap(rootsOf), scopeOf(shell, 0, [])))
+    for await (const blocks of scan.blocksBelow(sound.flatMap(rootsOf), scopeOf(shell, 0, [])))
       isAnyMissing ||= blocks.some(({ held }) => !held)
     const walk: Walk = { ...options, shell, set, scan, result, generation: 1 }
-    if (isAnyMissing || isBackground) for (const record of records) await checkName(walk, record)
+    const suspects = isAnyMissing || isBackground ? records : records.filter(isDamageAccepted)
+    for (const record of suspects) await checkName(walk, record)
     return result
   })
 }
@@ -122,7 +125,7 @@ async function listRetaining(shell: NameWalkDeps, siblings: Signers, onGap: (rea
 }
 
 function isRetaining(record: RefRecord): boolean {
-  return record.root !== undefined && !isDamageAccepted(record) && !isClaimGroupName(record.name)
+  return record.root !== undefined && !isClaimGroupName(record.name)
 }
 
 /** Names with the same claimants, such as the states of a backup, share a scope. */
@@ -156,6 +159,9 @@ async function checkTrees(walk: Walk, name: CheckedName): Promise<Reach | 'relea
   let lostIn: Reach | undefined
   let isReleased = false
   let isRepinned = false
+  /** Only of a name with accepted losses. A block may be in several of its trees. */
+  const lost = new Set<BlockKey>()
+  let newlyLost = 0
   for (const [reach, roots] of treesOf(name)) {
     for await (const blocks of scan.blocksBelow(roots, scope)) {
       if (blocks.some(({ held }) => !held)) walk.generation++
@@ -166,11 +172,16 @@ async function checkTrees(walk: Walk, name: CheckedName): Promise<Reach | 'relea
       const { released = [], missing = [], unclaimed = [] } = Object.groupBy(findings, (one) => kindOf(one))
       isReleased ||= name.state === 'changed' && released.some(({ held }) => !held)
       if (missing.length > 0) lostIn ??= reach
-      result.lostBlocks += (await addNew(set, missing, ({ key }) => LOST + key)).length
+      // A recovery does not search forks, so it cannot accept their losses one by one.
+      if (reach !== 'fork' && isDamageAccepted(name.record)) for (const { key } of missing) lost.add(key)
+      newlyLost += (await addNew(set, missing, ({ key }) => LOST + key)).length
       if (unclaimed.length > 0 && name.state === 'stable')
         isRepinned = await claimAgain(shell, name, unclaimed)
     }
   }
+  const summary = [...lost].reduce(withLostBlock, NO_LOST_BLOCKS)
+  if (lostIn !== undefined && areLossesAccepted(name.record, summary)) return 'intact'
+  result.lostBlocks += newlyLost
   return lostIn ?? (isReleased ? 'released' : 'intact')
 }
 

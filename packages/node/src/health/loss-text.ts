@@ -3,6 +3,7 @@ import { HIDDEN_PREFIX } from '@cairn/blocks'
 import {
   bool,
   counted,
+  DAMAGE_ACCEPTED,
   DAMAGED_MARK,
   type Decoded,
   isTrashName,
@@ -49,7 +50,7 @@ export function lostNameOf(
     title: `${isEarlier ? 'an earlier state of ' : ''}${title}`.slice(0, TITLE_CHARS_MAX),
     root: `${root}`,
     voters: electorate.length,
-    isMarked: DAMAGED_MARK in metadata,
+    isMarked: DAMAGED_MARK in metadata && metadata[DAMAGED_MARK] !== DAMAGE_ACCEPTED,
     isEarlier
   }
 }

@@ -7,11 +7,12 @@ import {
   DAMAGED_MARK,
   fromRefName,
   internalRefKind,
-  omitUndefined,
   RESOLVED_FORKS,
   type RefRecord
 } from '@cairn/core'
 import {
+  ACCEPTED_MARK,
+  acceptedMarkOf,
   type ForkState,
   forkPinTerms,
   forkStatesToRetain,
@@ -86,7 +87,10 @@ export function pinForkState(shell: ForkPinDeps, forked: ForkState): Promise<voi
         replicas: forked.replicas
       }
       // The mark lets the pin claim an incomplete tree. The loss is older than the pin, so it is no alarm.
-      const damage = omitUndefined({ [DAMAGED_MARK]: scan.count() > 0 ? DAMAGE_ACCEPTED : undefined })
+      const damage =
+        scan.count() === 0
+          ? {}
+          : { [DAMAGED_MARK]: DAMAGE_ACCEPTED, [ACCEPTED_MARK]: acceptedMarkOf(scan.lost()) }
       return { pin, digests: undefined, claims: { ...claimsAnew(now), ...damage } }
     })
   })

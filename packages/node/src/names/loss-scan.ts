@@ -4,6 +4,7 @@
  */
 import { keyOf } from '@cairn/blocks'
 import type { PeerId } from '@cairn/core'
+import { type LostBlocks, NO_LOST_BLOCKS, withLostBlock } from '@cairn/core/internal'
 import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import { cidSet } from '../base/cid-set.ts'
@@ -29,6 +30,8 @@ export interface LossScan {
   outside(cids: readonly CID[]): Promise<CID[]>
   isLost(cid: CID): boolean
   count(): number
+  /** The lost blocks of all walked trees. */
+  lost(): LostBlocks
 }
 
 interface ScanOptions {
@@ -46,19 +49,23 @@ export function withLossScan<T>(
 
 function createLossScan(shell: LossScanDeps, set: ScratchSet, { gone, signal }: ScanOptions): LossScan {
   const lost = cidSet()
+  let summary = NO_LOST_BLOCKS
   let count = 0
+  const addLost = (cid: CID): void => {
+    if (lost.add(cid)) summary = withLostBlock(summary, keyOf(cid))
+  }
   const entryOf = (cid: CID) => FOUND + keyOf(cid)
   const read = (cid: CID) =>
     shell.reads.get(cid, signal).catch(async (error: unknown) => {
       if (!(await isLost(shell, cid, error, gone))) throw error
-      lost.add(cid)
+      addLost(cid)
       return NOTHING
     })
   const walk = async (roots: readonly CID[]): Promise<void> => {
     let leaves: CID[] = []
     const check = async (): Promise<void> => {
       signal?.throwIfAborted()
-      for (const cid of await lostAmong(shell, leaves.splice(0, LEAVES_AT_ONCE), gone)) lost.add(cid)
+      for (const cid of await lostAmong(shell, leaves.splice(0, LEAVES_AT_ONCE), gone)) addLost(cid)
     }
     for await (const found of walkTrees(roots, { visited: set, prefix: VISITED, read })) {
       const cids = found.map(({ cid }) => cid)
@@ -79,6 +86,7 @@ function createLossScan(shell: LossScanDeps, set: ScratchSet, { gone, signal }: 
       return cids.filter((_, i) => !isFound[i])
     },
     isLost: (cid) => lost.has(cid),
-    count: () => count
+    count: () => count,
+    lost: () => summary
   }
 }

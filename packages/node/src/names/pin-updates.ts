@@ -1,6 +1,7 @@
 /** Updates of a pin's ref, by compare-and-swap. */
 
 import { CairnError, DAMAGED_MARK, groupOfPin, hasPastClaims, omitUndefined } from '@cairn/core'
+import { ACCEPTED_MARK } from '@cairn/core/internal'
 import type { OnWork, Pin } from '../api/node.ts'
 import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
@@ -115,7 +116,8 @@ async function markSiblings(shell: PinUpdatesDeps, first: RefRecordView): Promis
 export function requestOf({ pin, digests, claims }: Next, now: RefRecordView | undefined): RefRequest {
   const { root, replicas, lifetimeMs } = pin
   const more = now?.metadata[MORE] === '1' ? { [MORE]: '1' } : {}
-  const damage = omitUndefined({ [DAMAGED_MARK]: now?.root && now.metadata[DAMAGED_MARK] })
+  const marks = now?.root === undefined ? {} : now.metadata
+  const damage = omitUndefined({ [DAMAGED_MARK]: marks[DAMAGED_MARK], [ACCEPTED_MARK]: marks[ACCEPTED_MARK] })
   const metadata = { ...metadataOf(pin, digests), ...claims, ...more, ...damage }
   return { root, replicas, lifetimeMs, keep: DIGESTS_MAX, metadata, ifSequence: now?.sequence ?? 0 }
 }
