@@ -17,6 +17,9 @@ export async function playAdministration(writer: Writer, { type }: Administratio
   switch (type) {
     case 'gc':
       return await tryCommand('gc --now')
+    case 'gc-everywhere':
+      for (const one of membersOf(run)) if (one.isRunning) await one.cairn('gc --now', { exit: 'any' })
+      return
     case 'scrub':
       return await tryCommand('scrub --now')
     case 'fsck':

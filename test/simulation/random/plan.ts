@@ -157,7 +157,8 @@ const holiday: Episode = ({ random, work }) => {
     [fault({ type: 'cut-line' }), fault({ type: 'sleep', ms: 30 * SECOND })]
   ])
   const removal = doWork({ type: 'remove', name: FOLDERS[0]! }, 'any')
-  return [...departure, ...work('any', 1, 3), removal, doWork({ type: 'gc' }), ...week, ...week, MORNING]
+  const collection = doWork({ type: 'gc-everywhere' })
+  return [...departure, ...work('any', 1, 3), removal, collection, ...week, ...week, MORNING]
 }
 
 const day: Episode = ({ work }) => work('any', 3, 5)

@@ -41,7 +41,7 @@ export type ObjectWork =
   | { type: 's3-get' | 's3-delete' | 's3-delete-version' | 'trash'; key: string }
 
 export type Administration =
-  | { type: 'gc' | 'status' | 'use-token' | 'untrash' | 'scrub' | 'fsck' }
+  | { type: 'gc' | 'gc-everywhere' | 'status' | 'use-token' | 'untrash' | 'scrub' | 'fsck' }
   /** A friend tries to destroy the owner's data. */
   | { type: 'meddle' }
   /** Each runs beside a writer of the bucket. */
