@@ -125,14 +125,19 @@ export function applyMetadata(state: Membership, member: OnlineMember, from: Pee
 
 /**
  * A restarted member may have lost its incarnation and use an outdated one. Sending it our record makes it
- * take a higher one.
+ * take a higher one. In a public network it ignores the report of its death at another incarnation, because
+ * anyone could invent that, so it needs the record that it has signed then too.
  */
 function sendNewerRecord(state: Membership, rumour: OnlineMember): void {
   const known = state.table.known.get(rumour.id)?.member
-  if (known === undefined || (known.state !== 'alive' && known.state !== 'leaving')) return
+  if (known === undefined || known.state === 'left' || known.state === 'suspect') return
+  if (known.state === 'dead' && !state.isPublic) return
   if (known.incarnation === rumour.incarnation && sameMetadata(known, rumour)) return
   if (known.incarnation < rumour.incarnation) return
-  send(state, rumour.id, { type: 'news', rumours: [{ type: 'metadata', member: known as OnlineMember }] })
+  // Its signature covers the state in which it was last online.
+  const states = known.state === 'dead' ? ['alive', 'leaving'] : [known.state]
+  const records = states.map((signed) => ({ ...known, state: signed }) as OnlineMember)
+  send(state, rumour.id, { type: 'news', rumours: records.map((member) => ({ type: 'metadata', member })) })
 }
 
 /** Applies an untrusted accusation. It confirms our own suspicion, or else only triggers a probe. */
