@@ -1,7 +1,7 @@
 // limit: 300 s
 // own process
 // beside others
-/** The way back to HEALTHY after a node was lost with writes that only it had. Random runs found each. */
+/** The way back to HEALTHY after a node was lost or has been away. Random runs found each. */
 import { keyOf } from '@cairn/blocks'
 import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
@@ -11,6 +11,7 @@ import type { Host } from './scenario/host.ts'
 import {
   formFriendsNetwork,
   formNetwork,
+  formPublicNetwork,
   join,
   randomFiles,
   untilConnected,
@@ -104,6 +105,57 @@ recovery('an accepted loss does not hide a later one in the same name', () =>
       await sim.until('it is accepted', async () => (await verdictOf(relay)) !== 'lost')
       await sim.sleep(REPLACEMENT_MS)
     }
+  })
+)
+
+recovery('a removed pin gets new voters once most of its own are forgotten', () =>
+  simulate(SEED, async (sim) => {
+    const [a, b, c] = [sim.host('a'), sim.host('b'), sim.host('c')]
+    const lose = async (host: Host): Promise<void> => {
+      host.replaceDisk()
+      await untilOffline(sim, a, [host])
+      await a.cairn(`forget ${host.name}`)
+    }
+    await formNetwork(sim, [
+      [a, `${FLAGS} --replicas 2`],
+      [b, FLAGS]
+    ])
+    a.writeFiles('/photos', randomFiles(sim, 'photo', 2, 2_000))
+    const { stdout: root } = await a.cairn('put /photos --only-cid')
+    await lose(b)
+    await join(c, a, FLAGS)
+    await untilConnected(sim, [a, c])
+    await a.cairn('recover --yes')
+    await c.cairn(`pin rm ${root}`)
+    await lose(c)
+    await a.cairn('recover --yes')
+    await sim.sleep(REPLACEMENT_MS)
+    const { stdout, stderr } = await a.cairn('fsck', { exit: 'any' })
+    assert.not.match(stdout + stderr, 'no quorum')
+  })
+)
+
+recovery('in a public network, a home that was declared dead rejoins with an outdated incarnation', () =>
+  simulate(SEED, async (sim) => {
+    const [server, other] = [sim.host('server'), sim.host('other')]
+    const home = sim.host('home', { router: sim.router() })
+    await formPublicNetwork(
+      sim,
+      [server, other, home].map((host) => [host, FLAGS])
+    )
+    await home.shutDown()
+    const earlier = home.machine.disk.snapshot()
+    await home.start('start')
+    // Each raises its incarnation. A node saves that only now and then, which the earlier disk stands for.
+    for (let change = 0; change < 3; change++) {
+      home.changeAddress()
+      await sim.sleep(REPLACEMENT_MS)
+    }
+    await switchOff(sim, home)
+    await untilOffline(sim, server, [home])
+    home.replaceDisk(earlier)
+    await home.start('start')
+    await untilConnected(sim, [server, other, home], 30 * SECOND)
   })
 )
 

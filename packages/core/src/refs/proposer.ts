@@ -214,11 +214,11 @@ function isReconfigurationDue(
 ): boolean {
   const { id, owner, root, lifetimeMs, metadata } = record
   if (id === directory?.id || (owner !== table.self && owner !== gc.shared)) return false
+  const isResponsible = () => owner === table.self || onlineSlotLearners(table, holders, id)[0] === table.self
+  if (isStrandedPin(roster, record)) return isResponsible()
   // A removed name stays in the directory, and its voters decide whether it exists.
   if (root === undefined && (directory === undefined || !isListed(record))) return false
   const isPin = hasPinMark(metadata)
-  const isResponsible = () => owner === table.self || onlineSlotLearners(table, holders, id)[0] === table.self
-  if (isStrandedPin(roster, record)) return isResponsible()
   // There may be thousands of pins. None is reconfigured for a mere restart, or if that would restart its
   // lifetime.
   if (isPin && owner !== table.self && lifetimeMs > 0) return false

@@ -144,7 +144,8 @@ export function reconfigurationOf(refs: Refs, { owner, name }: Pick<RefWant, 'ow
   const best = bestRef(refs, refId({ owner, name }, refs.table.crypto.sha256))
   // Pending proposals under the shared key may be superseded.
   const want = { owner, name, settle: owner !== refs.table.self }
-  if (best !== undefined && isStrandedPin(refs.roster, best)) return { ...want, root: 'same', recover: true }
+  if (best !== undefined && isStrandedPin(refs.roster, best))
+    return { ...want, root: best.root && 'same', recover: true }
   const isRemoved = best !== undefined && best.root === undefined
   return isRemoved ? { ...want, root: undefined, ifSequence: best.sequence } : { ...want, root: 'same' }
 }

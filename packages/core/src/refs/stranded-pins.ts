@@ -9,8 +9,9 @@ import type { NodeRoster } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
 import { hasPinMark, type RefRecord } from './rules/record.ts'
 
+/** A removed pin counts too: without a quorum its removal is never final, and nothing is released. */
 export function isStrandedPin(roster: NodeRoster | undefined, record: RefRecord): boolean {
-  const { root, metadata, electorate } = record
-  if (roster === undefined || root === undefined || !hasPinMark(metadata)) return false
+  const { metadata, electorate } = record
+  if (roster === undefined || !hasPinMark(metadata)) return false
   return !hasMajorities([electorate], (peer) => roster.nodes.has(peer))
 }
