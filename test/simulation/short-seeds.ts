@@ -1,6 +1,6 @@
 // own process
 // beside others
-/** The first episode of two random runs on two nodes: a blackout, and a night. */
+/** The first episode of two random runs on two nodes: a blackout, and a holiday. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { drawPlan } from './random/plan.ts'

@@ -42,11 +42,11 @@ export function grouped(
         onIdle: () => queues.delete(key)
       })
     queues.set(key, queue)
-    const onEnded = delay.onQueued(block.bytes.length)
+    const onFinished = delay.onQueued(block.bytes.length)
     try {
-      return once(await queue.add(block), onEnded)
+      return once(await queue.add(block), onFinished)
     } catch (error) {
-      onEnded()
+      onFinished()
       throw error
     }
   }
@@ -112,12 +112,12 @@ function shared(owners: number, release: Release): Release {
 }
 
 /** The release of one file, which its owner may call several times. */
-function once(release: Release, onEnded: () => void): Release {
+function once(release: Release, onFinished: () => void): Release {
   let isOpen = true
   return async (isCommitted) => {
     if (!isOpen) return
     isOpen = false
-    onEnded()
+    onFinished()
     await release(isCommitted)
   }
 }
