@@ -17,6 +17,7 @@ const WAKE_UP_MS = 15 * SECOND
 const NODES_FOR_TWO_LOSSES = 5
 
 export function crash(run: Run, host: Host, type: Crash): void {
+  run.hasCrashed = true
   if (type === 'kill') host.kill()
   else for (const one of type === 'blackout' ? membersOf(run) : [host]) one.cutPower()
 }

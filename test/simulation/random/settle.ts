@@ -107,6 +107,12 @@ export async function untilReplicated(run: Run, host: Host): Promise<void> {
   run.isCalm = true
 }
 
+/** Claims that a crash has leaked ask for the higher factor until the weekly check (docs/known-issues.md). */
+async function lowerFactor({ network, hasCrashed }: Run, host: Host): Promise<void> {
+  await host.cairn(setReplicas(network.replicas))
+  if (hasCrashed) await host.cairn('fsck --repair', { exit: 'any' })
+}
+
 export async function settle(run: Run, removal: Removal, label: string): Promise<void> {
   const { oracle, network } = run
   await reassemble(run, removal)
@@ -119,7 +125,7 @@ export async function settle(run: Run, removal: Removal, label: string): Promise
     for (const one of observers) if ((await verdictOf(one)) === 'healthy') oracle.checkHealthy(one, 1)
     await recover(host)
   }
-  if (run.hasRaisedFactor) await host.cairn(setReplicas(network.replicas))
+  if (run.hasRaisedFactor) await lowerFactor(run, host)
   run.hasRaisedFactor = false
   await readAll({ run, host, label })
   if (needsRecovery) await recover(host, '--discard-lost-ranges --accept-losses')
