@@ -30,6 +30,7 @@ export { isFullEverywhere, onlyCounted } from './placement/holders.ts'
 export { knownEntry } from './refs/refs.ts'
 export {
   ACCEPTED_MARK,
+  acceptanceMarks,
   acceptedMarkOf,
   areLossesAccepted,
   type LostBlocks,
@@ -61,6 +62,7 @@ export {
 export { resolvesOtherForks } from './refs/rules/forks.ts'
 export { claimsToRestore } from './refs/rules/lost-claims.ts'
 export { hasPinMark } from './refs/rules/record.ts'
+export { SET_BACK_MARK, setBackMarkOf } from './refs/rules/set-back.ts'
 export { onlineLearners, REFS_MAX } from './refs/table.ts'
 export {
   createLossHistory,

@@ -5,6 +5,7 @@
 import { parseCid, stat } from '@cairn/blocks'
 import { type Client, type Damage, rootsKept } from '@cairn/client'
 import { CairnError, isUnreadable } from '@cairn/core'
+import { SET_BACK_MARK, setBackMarkOf } from '@cairn/core/internal'
 import { statesOf } from '../trees/backup-states.ts'
 import { blocksOf, find } from '../trees/dag.ts'
 import { digestsFor } from './ref-history.ts'
@@ -49,9 +50,10 @@ export async function fallBack(
   // The digests of a state that the name does not keep have been released.
   const { digests: _lost, ...withoutDigests } = now.metadata
   const isKept = rootsKept(now).some((one) => one.equals(root))
-  const metadata = isKept ? digestsFor(now, root) : { metadata: withoutDigests }
+  const metadata = { ...(isKept ? (digestsFor(now, root).metadata ?? now.metadata) : withoutDigests) }
+  if (now.epoch > 0) metadata[SET_BACK_MARK] = setBackMarkOf({ epoch: now.epoch, root: now.root.bytes })
   const set = await client.refs
-    .set(name, root, { ifSequence: now.sequence, ...metadata, signal })
+    .set(name, root, { ifSequence: now.sequence, metadata, signal })
     .catch((error: unknown) => {
       if (!isUnreadable(error)) throw error
     })

@@ -5,7 +5,7 @@
  * number. If one of the ten was deleted meanwhile, the filter still shows the new one 24 times in 25.
  */
 import type { BlockKey } from '../../base/block.ts'
-import { isDamageAccepted } from './claims.ts'
+import { DAMAGE_ACCEPTED, DAMAGED_MARK, isDamageAccepted } from './claims.ts'
 import type { RefRecord } from './record.ts'
 
 /** Metadata key, beside `DAMAGED_MARK`. Its value is the number, a space, and the filter in hexadecimal. */
@@ -30,6 +30,11 @@ export function withLostBlock({ count, filter }: LostBlocks, key: BlockKey): Los
 
 export function acceptedMarkOf({ count, filter }: LostBlocks): string {
   return `${count} ${filter.toString(16)}`
+}
+
+/** The metadata of a name in which the loss of these blocks is accepted. */
+export function acceptanceMarks(lost: LostBlocks): Record<string, string> {
+  return { [DAMAGED_MARK]: DAMAGE_ACCEPTED, [ACCEPTED_MARK]: acceptedMarkOf(lost) }
 }
 
 /** Whether the user has accepted the loss of these blocks. Without the mark, an acceptance covers any. */

@@ -9,13 +9,17 @@ import type { RefBody, RefMetadata } from './record.ts'
 export const RECOVERIES = 'recovered.epochs'
 /** As many recoveries as fit a metadata value. */
 const RECOVERIES_MAX = 12
+/** The branch of the records before any recovery. */
+const FIRST_BRANCH = '0'
 
 type Lineage = Pick<RefBody, 'epoch' | 'since' | 'sequence' | 'metadata'>
 
 const entriesOf = (metadata: RefMetadata): string[] =>
   metadata.find(({ key }) => key === RECOVERIES)?.value.split(' ') ?? []
 
-function recoveriesOf({ metadata }: Lineage): { epoch: number; since: number; id: string | undefined }[] {
+function recoveriesOf({
+  metadata
+}: Pick<RefBody, 'metadata'>): { epoch: number; since: number; id: string | undefined }[] {
   return entriesOf(metadata).map((entry) => {
     const [epoch, since, id] = entry.split(':')
     return { epoch: Number(epoch), since: Number(since), id }
@@ -29,6 +33,16 @@ export function withRecovery(
 ): RefMetadata {
   const value = [...entriesOf(metadata), `${epoch}:${since}:${id}`].slice(-RECOVERIES_MAX).join(' ')
   return [...metadata.filter(({ key }) => key !== RECOVERIES), { key: RECOVERIES, value }]
+}
+
+/**
+ * An id that the records of one branch share, from a recovery up to the next. Of two such records, the lower
+ * is an ancestor of the higher. Undefined after a recovery without an id.
+ */
+export function branchOf(record: Pick<RefBody, 'epoch' | 'metadata'>): string | undefined {
+  return record.epoch === 0
+    ? FIRST_BRANCH
+    : recoveriesOf(record).find(({ epoch }) => epoch === record.epoch)?.id
 }
 
 /** Whether their recoveries prove that `best` does not descend from the record, which ranks lower. */
