@@ -20,6 +20,7 @@ import type { CairnNode, NodeEvent } from './api/node.ts'
 import type { NodeOptions } from './api/options.ts'
 import { broadcast } from './base/broadcast.ts'
 import { asCairnError } from './base/errors.ts'
+import { withoutRepeats } from './base/log-throttle.ts'
 import { createShutdown, type Shutdown, withinLimit } from './base/shutdown.ts'
 import { tuneV8 } from './base/v8-tuning.ts'
 import { bulkServer } from './blocks/block-server.ts'
@@ -167,7 +168,10 @@ async function start(
   })
   ending.add(async () => events.end())
   const early = earlyEvents()
-  const log: Shell['log'] = (level, text) => events.emit({ type: 'log', level, text, atMs: Date.now() })
+  const log = withoutRepeats(
+    (level, text) => events.emit({ type: 'log', level, text, atMs: Date.now() }),
+    () => performance.now()
+  )
   let shell: Shell | undefined
   const getShell = (): Shell => {
     if (shell !== undefined) return shell

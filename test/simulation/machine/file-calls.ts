@@ -34,7 +34,8 @@ export function buffersOf(data: Data): Uint8Array[] {
 }
 
 function fail(code: string, subject: unknown): never {
-  throw errnoError(code, subject)
+  // The node tells the errors of a disk from its own bugs by this field.
+  throw Object.assign(errnoError(code, subject), { syscall: 'simulated' })
 }
 
 export function fileCallsOf({ machine }: Pick<Process, 'machine'>) {

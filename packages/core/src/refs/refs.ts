@@ -57,7 +57,7 @@ import {
 } from './state.ts'
 import { isStrandedPin } from './stranded-pins.ts'
 import { createRefTable, knownRef, loadRef, type RefTable } from './table.ts'
-import { onPropose, onVotePersisted } from './voter.ts'
+import { onPropose, onVoteFailed, onVotePersisted } from './voter.ts'
 import { createVoterState, witnessOf } from './voter-state.ts'
 import { createRefWorklist } from './worklist.ts'
 
@@ -386,6 +386,8 @@ function onPersisted(
     case 'update':
       return onUpdatePersisted(refs, context, after, event)
     case 'vote':
-      return event.failed === undefined ? onVotePersisted(refs, context, after, event.atMs) : []
+      return event.failed === undefined
+        ? onVotePersisted(refs, context, after, event.atMs)
+        : onVoteFailed(refs, context, after)
   }
 }

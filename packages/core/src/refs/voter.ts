@@ -170,6 +170,15 @@ export function onVotePersisted(
   return [...sendTo(refs, context, after.to, voted), ...own.merged]
 }
 
+/** Abstains, because the vote could not be written. The proposer then waits less long for it. */
+export function onVoteFailed(
+  refs: Refs,
+  context: LoopbackContext,
+  { to, token }: AfterPersist & { type: 'vote' }
+): RefAction[] {
+  return sendTo(refs, context, to, { type: 'ref-refuse', token, why: 'unproven', entry: { records: [] } })
+}
+
 /** Releases this node's receipt for a record once the vote is durable. */
 export function releaseVote(
   refs: Refs,

@@ -20,6 +20,8 @@ export const PROPOSE_RETRY_MS = 500
 export const PROPOSE_TIMEOUT_MS = 3_000
 /** The timeout while a quorum is online, ms: on an overloaded machine a vote takes seconds. */
 export const QUORUM_TIMEOUT_MS = 30_000
+/** The wait for a voter that abstains, ms. A catch-up takes seconds, but a full disk stays full. */
+const ABSTENTION_TIMEOUT_MS = 10_000
 /**
  * Wait for silent voters after others have voted for a rival, ms. Then the rivals are settled, or two writers
  * would wait for each other. Above a vote on a busy machine; too short a wait only costs another round.
@@ -129,8 +131,10 @@ export function outcomeOf(
   if (update.isDurable && isAcknowledged(record, receipts)) return { type: 'acknowledged', ...result }
   if (isRefused(update, nowMs, isOnline)) return { type: 'refused', ...result, refusals: [...refusals] }
   if (nowMs < update.untilMs) return undefined
+  const mayVote = (peer: PeerId): boolean =>
+    isOnline(peer) && (refusals.get(peer) !== 'unproven' || nowMs < update.startedMs + ABSTENTION_TIMEOUT_MS)
   const isQuorumPossible = record.voters.every((group) => {
-    return group.filter((peer) => receipts.has(peer) || isOnline(peer)).length >= majorityOf(group)
+    return group.filter((peer) => receipts.has(peer) || mayVote(peer)).length >= majorityOf(group)
   })
   if (isQuorumPossible && nowMs < update.startedMs + QUORUM_TIMEOUT_MS) {
     update.untilMs = nowMs + RECHECK_MS

@@ -1,0 +1,36 @@
+// limit: 300 s
+// own process
+// beside others
+/** File systems that other programs have filled, so that a node cannot even write a vote. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { formNetwork, randomFiles } from './scenario/network.ts'
+import { SECOND, simulate } from './scenario/simulate.ts'
+
+const SEED = Number(process.env.CAIRN_SEED ?? 1)
+
+const fullDisks = suite('full disks')
+
+fullDisks('an update fails soon if most voters cannot write, and they log that once', () =>
+  simulate(SEED, async (sim) => {
+    const [a, b, c] = [sim.host('a'), sim.host('b'), sim.host('c')]
+    await formNetwork(
+      sim,
+      [a, b, c].map((host) => [host, '--capacity 64MiB'])
+    )
+    a.writeFiles('/photos', randomFiles(sim, 'photo', 2, 2_000))
+    await a.cairn('put /photos --name photos')
+    for (const host of [b, c]) host.setWriteError('ENOSPC')
+
+    const { scheduler } = sim.world
+    const startedMs = scheduler.nowMs
+    await a.cairn('ref set photos photos --keep 3', { exit: 6, prints: /no quorum/ })
+    assert.ok(scheduler.nowMs - startedMs < 15 * SECOND, `it took ${scheduler.nowMs - startedMs} ms`)
+    assert.is(b.log.filter((line) => line.includes('could not save a name')).length, 1)
+
+    for (const host of [b, c]) host.setWriteError(undefined)
+    await a.cairn('ref set photos photos --keep 3')
+  })
+)
+
+fullDisks.run()
