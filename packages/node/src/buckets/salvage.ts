@@ -27,7 +27,6 @@ import {
   CairnError,
   COUNTED_MARK,
   claimantOf,
-  DAMAGE_ACCEPTED,
   DAMAGED_MARK,
   DEDUP_KEY,
   fromRefName,
@@ -35,22 +34,21 @@ import {
   isSwapConflict,
   KEYS_BUCKET,
   omitUndefined,
-  type PeerId,
   PIN_MARK,
   PLAIN_MARK,
   RULES_MARK,
   refId
 } from '@cairn/core'
-import { ACCEPTED_MARK, acceptedMarkOf, areLossesAccepted, isDamageAccepted } from '@cairn/core/internal'
+import { ACCEPTED_MARK, acceptanceMarks, areLossesAccepted, isDamageAccepted } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import type { SalvageOptions } from '../api/buckets.ts'
 import { claimedNodes } from '../blocks/claimed-nodes.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import { rootsOfView } from '../claims/trees.ts'
 import { createFiles } from '../files/files.ts'
-import type { Claimer } from '../home/claim-signer.ts'
 import { type LossScan, withLossScan } from '../names/loss-scan.ts'
 import { setPinRef } from '../names/pin-updates.ts'
+import { ownKey } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Pending } from '../shell/subsystems.ts'
 import type { BucketRefs } from './bucket-refs.ts'
@@ -91,7 +89,7 @@ async function salvageName(job: Job, name: string, options: SalvageOptions): Pro
   let group: string | undefined
   const attempt = async (ref: Awaited<ReturnType<typeof read>>): Promise<Salvaged> => {
     if (ref?.root === undefined) return noLosses()
-    group = signerOf(shell, owner) && pinOf(ref) ? groupOfPin(ref) : undefined
+    group = ownKey(shell, owner) && pinOf(ref) ? groupOfPin(ref) : undefined
     await job.scan.add(rootsOfView(ref))
     return await salvageRef(job, { ...ref, root: ref.root })
   }
@@ -120,7 +118,7 @@ async function salvageRef(job: Job, found: BucketRef): Promise<Salvaged> {
   const isMarked = DAMAGED_MARK in found.metadata
   if (scan.count() === 0 && !isMarked) return noLosses()
   // A pin's root never changes, and other keys' names cannot be signed here.
-  const isOwn = signerOf(shell, found.owner) !== undefined
+  const isOwn = ownKey(shell, found.owner) !== undefined
   const ref = isOwn ? await setMarks(job, found, damageMarks(job)) : found
   job.isNew ||= isOwn && (!isMarked || exceedsAcceptance(job, found))
   job.states = await earlierStatesOf(shell, ref)
@@ -137,11 +135,6 @@ async function salvageRef(job: Job, found: BucketRef): Promise<Salvaged> {
   return { ...losses, earlier: { root: `${earlier.root}`, sequence: earlier.sequence } }
 }
 
-/** This node's key, or that of a sibling: the node that it has replaced, for example. */
-function signerOf({ claimer, siblings }: SalvageDeps, owner: PeerId): Claimer | undefined {
-  return [claimer, ...siblings.signers()].find(({ id }) => id === owner)
-}
-
 /** Buckets are written by their name alone, and this node's own name hides that of a sibling. */
 async function isInUse({ claimer, refs }: SalvageDeps, { owner, name }: BucketRef): Promise<boolean> {
   return owner === claimer.id || (await refs.get({ owner: claimer.id, name }))?.owner === owner
@@ -154,13 +147,13 @@ function exceedsAcceptance({ scan }: Job, ref: BucketRef): boolean {
 
 function damageMarks({ accept, scan }: Job): Marks {
   if (accept !== true) return { ...NO_MARKS, [DAMAGED_MARK]: '1' }
-  return { [DAMAGED_MARK]: DAMAGE_ACCEPTED, [ACCEPTED_MARK]: acceptedMarkOf(scan.lost()) }
+  return acceptanceMarks(scan.lost())
 }
 
 async function setMarks({ shell }: Job, ref: BucketRef, marks: Marks): Promise<BucketRef> {
   if (Object.entries(marks).every(([key, value]) => ref.metadata[key] === value)) return ref
   const { refs } = shell
-  const claimer = signerOf(shell, ref.owner) ?? shell.claimer
+  const claimer = ownKey(shell, ref.owner) ?? shell.claimer
   const metadata = withMarks(ref.metadata, marks)
   const update = { root: 'same', ifSequence: ref.sequence, metadata, settle: true } as const
   if (pinOf(ref) !== undefined) {

@@ -30,6 +30,7 @@ import {
   recordVisit,
   VERIFIED_TOKENS_MAX
 } from '@cairn/core/internal'
+import { ownKeys } from '../shell/own-keys.ts'
 import { NO_CONTENT, onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
@@ -108,8 +109,8 @@ export function isReportedDamage(name: string, mark: string | undefined): boolea
 }
 
 /** The owners of the names whose losses a recovery on this node can record. */
-export function recoverableOwners({ claimer, siblings }: LossTokenDeps): PeerId[] {
-  return [claimer, ...siblings.signers()].map(({ id }) => id)
+export function recoverableOwners(shell: LossTokenDeps): PeerId[] {
+  return ownKeys(shell).map(({ id }) => id)
 }
 
 /** A recovery may find a loss that no event explains. A former voter's record is outdated. */

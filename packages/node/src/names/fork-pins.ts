@@ -3,16 +3,13 @@ import {
   CairnError,
   claimsAnew,
   counted,
-  DAMAGE_ACCEPTED,
-  DAMAGED_MARK,
   fromRefName,
   internalRefKind,
   RESOLVED_FORKS,
   type RefRecord
 } from '@cairn/core'
 import {
-  ACCEPTED_MARK,
-  acceptedMarkOf,
+  acceptanceMarks,
   type ForkState,
   forkPinTerms,
   forkStatesToRetain,
@@ -87,10 +84,7 @@ export function pinForkState(shell: ForkPinDeps, forked: ForkState): Promise<voi
         replicas: forked.replicas
       }
       // The mark lets the pin claim an incomplete tree. The loss is older than the pin, so it is no alarm.
-      const damage =
-        scan.count() === 0
-          ? {}
-          : { [DAMAGED_MARK]: DAMAGE_ACCEPTED, [ACCEPTED_MARK]: acceptedMarkOf(scan.lost()) }
+      const damage = scan.count() === 0 ? {} : acceptanceMarks(scan.lost())
       return { pin, digests: undefined, claims: { ...claimsAnew(now), ...damage } }
     })
   })
