@@ -15,28 +15,19 @@ import { unlessHung, withDiskReserve } from './disk-reserve.ts'
 const OTHERS = 0o077
 
 export async function writeAtomically(path: string, data: string | Uint8Array, mode = 0o600): Promise<void> {
-  await withDiskReserve(path, () => replaceFile(path, data, { mode, synced: true }))
+  await withDiskReserve(path, () => replaceFile(path, data, mode))
   await syncDirectory(dirname(path))
 }
 
 /** Atomic write without the directory sync, which the caller does once for many files. */
 export async function writeSynced(path: string, data: string | Uint8Array): Promise<void> {
-  await withDiskReserve(path, () => replaceFile(path, data, { mode: 0o600, synced: true }))
+  await withDiskReserve(path, () => replaceFile(path, data, 0o600))
 }
 
-/** Atomic write without syncs. It survives a kill, but a power failure may leave the old file or none. */
-export async function writeUnsynced(path: string, data: string | Uint8Array): Promise<void> {
-  await withDiskReserve(path, () => replaceFile(path, data, { mode: 0o600, synced: false }))
-}
-
-async function replaceFile(
-  path: string,
-  data: string | Uint8Array,
-  { mode, synced }: { mode: number; synced: boolean }
-): Promise<void> {
+async function replaceFile(path: string, data: string | Uint8Array, mode: number): Promise<void> {
   const temporary = join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`)
   try {
-    await writeFile(temporary, data, { flag: 'wx', mode, flush: synced })
+    await writeFile(temporary, data, { flag: 'wx', mode, flush: true })
     await renameWithRetry(temporary, path)
   } catch (cause) {
     await rm(temporary, { force: true })

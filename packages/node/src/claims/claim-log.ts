@@ -10,10 +10,6 @@ import * as z from 'zod'
 import { openClaimJournal, type RowFormat } from '../home/claim-journal.ts'
 import { parseCid } from './trees.ts'
 
-/** Maximum roots per name held only in memory. The name's own history covers that many. */
-const UNWRITTEN_MAX = 8
-/** Maximum names with unwritten roots, at about 500 bytes each. */
-const UNWRITTEN_NAMES_MAX = 10_000
 const FILE = /^([0-9a-f]{64})\.claimed$/
 
 const logFile = z.object({
@@ -29,12 +25,11 @@ const ROOT_ROWS: RowFormat<LoggedRoot> = {
   decode: (bytes) => bytes.toString().split('\n').filter(Boolean).map(parseLine)
 }
 
-/** Calls for one name must be serialized. */
+/** Calls for one name must be serialized. A change is durable once it resolves. */
 export interface ClaimLog {
   of(id: string): Promise<readonly LoggedRoot[]>
-  /** Replaces the name's log. Written once it resolves. */
+  /** Replaces the name's log. */
   persist(id: string, logged: readonly LoggedRoot[]): Promise<void>
-  /** Appends in memory, and writes in batches. */
   add(id: string, logged: readonly LoggedRoot[]): Promise<void>
   /** Passes the roots of each backlog file to `release`, and then deletes the file. Needs no serializing. */
   drain(id: string, release: (logged: readonly LoggedRoot[]) => Promise<void>): Promise<void>
@@ -46,7 +41,6 @@ export function openClaimLog(home: string): ClaimLog {
   const journal = openClaimJournal(join(home, 'refs'), ROOT_ROWS)
   const backlog = openClaimJournal(join(home, 'claim-backlog'), ROOT_ROWS)
   const fileOf = (id: string) => `${id}.claimed`
-  const unwritten = new Map<string, readonly LoggedRoot[]>()
   /** The number of roots appended to a name's file since it was last written whole. */
   const appended = new Map<string, number>()
   /** Names that have a log file. Most have none, so this saves each update a file lookup. */
@@ -57,7 +51,7 @@ export function openClaimLog(home: string): ClaimLog {
   }
   const all = async (id: string): Promise<LoggedRoot[]> => {
     const onDisk = (await written()).has(id) ? await journal.read(fileOf(id)) : []
-    return [...onDisk, unwritten.get(id) ?? []].flat()
+    return [...onDisk].flat()
   }
   const persist = async (id: string, logged: readonly LoggedRoot[]): Promise<void> => {
     const known = await written()
@@ -68,20 +62,17 @@ export function openClaimLog(home: string): ClaimLog {
       known.add(id)
       await journal.replace(fileOf(id), rest)
     } else if (known.delete(id)) await journal.remove(fileOf(id))
-    unwritten.delete(id)
     appended.delete(id)
   }
   return {
     of: all,
     persist,
     async add(id, logged) {
-      const recent = [...(unwritten.get(id) ?? []), ...logged]
-      unwritten.set(id, recent)
-      if (recent.length <= UNWRITTEN_MAX && unwritten.size <= UNWRITTEN_NAMES_MAX) return
-      const count = (appended.get(id) ?? 0) + recent.length
-      if (!(await written()).has(id) || count > LOGGED_ROOTS_MAX) return await persist(id, await all(id))
-      await journal.append(fileOf(id), recent)
-      unwritten.delete(id)
+      if (logged.length === 0) return
+      const count = (appended.get(id) ?? 0) + logged.length
+      if (!(await written()).has(id) || count > LOGGED_ROOTS_MAX)
+        return await persist(id, [...(await all(id)), ...logged])
+      await journal.append(fileOf(id), logged)
       appended.set(id, count)
     },
     async drain(id, release) {

@@ -10,12 +10,10 @@ import { openClaimLog } from './claim-log.ts'
 import { isCollectorOf } from './collector.ts'
 import { createStandbyRoots } from './standby-roots.ts'
 
-/** The log of one name, while it is locked. */
+/** The log of one name, while it is locked. A change is durable once it resolves. */
 export interface RootLog {
   read(): Promise<readonly LoggedRoot[]>
-  /** Written once it resolves. */
   replace(roots: readonly LoggedRoot[]): Promise<void>
-  /** Written in batches. A crash may lose the latest few, which the name's history still has. */
   append(roots: readonly LoggedRoot[]): Promise<void>
 }
 

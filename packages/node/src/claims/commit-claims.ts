@@ -51,7 +51,7 @@ export function claimProposal(state: CommitState, offered: Proposal, losses: Pos
 }
 
 /**
- * The usual case in a bucket: the writer has listed every new block. No tree is read and no file is written.
+ * The usual case in a bucket: the writer has listed every new block, so no tree is read.
  * Returns false, having done nothing, if the list does not suffice.
  */
 async function claimListedBlocks(

@@ -1,13 +1,12 @@
 /**
- * The unsynced journal: append-only files that list what this node has claimed, so that it can end those
- * claims later. A power cut may lose rows, which leaks claims but loses no data. Whatever must survive one
- * goes to a synced journal (`ref-journal.ts`, `shared-journal.ts`).
+ * Append-only files that list what this node is about to claim, so that it can end those claims later. Rows
+ * are synced. A removal is not, because ending a claim twice is harmless.
  */
 import { open, truncate, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type BlockKey, toHex } from '@cairn/core'
 import { withDiskReserve } from '../base/disk-reserve.ts'
-import { errnoOf, makeDirectory, readdirIfExists, readIfExists, writeUnsynced } from '../base/files.ts'
+import { errnoOf, makeDirectory, readdirIfExists, readIfExists, writeAtomically } from '../base/files.ts'
 
 /** Keys per batch that is read. */
 export const BATCH_KEYS = 512
@@ -41,7 +40,7 @@ export function openClaimJournal<Row>(directory: string, format: RowFormat<Row>)
     files: async () => (await readdirIfExists(directory)).sort(),
     append: (file, rows) =>
       withDiskReserve(directory, () => inDirectory(() => appendRows(pathOf(file), format.encode(rows)))),
-    replace: (file, rows) => inDirectory(() => writeUnsynced(pathOf(file), format.encode(rows))),
+    replace: (file, rows) => inDirectory(() => writeAtomically(pathOf(file), format.encode(rows))),
     async read(file) {
       const bytes = await readIfExists(pathOf(file))
       return bytes === undefined ? [] : format.decode(bytes)
@@ -50,20 +49,15 @@ export function openClaimJournal<Row>(directory: string, format: RowFormat<Row>)
   }
 }
 
-interface AppendOptions {
-  /** Written first, unless the file has it. */
-  header?: Uint8Array
-  isSynced?: boolean
-}
-
 /**
  * A partial write on a full disk is undone, because it would misalign later rows. The file is truncated by
  * its path, because Windows refuses that through a handle that appends.
+ * @param header written first, unless the file has it
  */
 export async function appendRows(
   path: string,
   rows: Uint8Array,
-  { header = new Uint8Array(), isSynced }: AppendOptions = {}
+  header: Uint8Array = new Uint8Array()
 ): Promise<void> {
   const file = await open(path, 'a', 0o600)
   try {
@@ -76,7 +70,7 @@ export async function appendRows(
         await truncate(path, start)
         throw cause
       })
-    if (isSynced) await file.datasync()
+    await file.datasync()
   } finally {
     await file.close()
   }

@@ -205,9 +205,7 @@ async function checkpoint(state: State): Promise<void> {
 async function changeFile({ directory, inFiles }: State, change: JournalChange): Promise<void> {
   const path = join(directory, change.file)
   if (change.type === 'append')
-    return await withDiskReserve(path, () =>
-      appendRows(path, change.rows, { header: change.header, isSynced: true })
-    )
+    return await withDiskReserve(path, () => appendRows(path, change.rows, change.header))
   if (change.type === 'remove') await unlink(path).catch(unlessGone)
   else {
     await renameWithRetry(path, join(directory, change.to)).catch(unlessGone)
