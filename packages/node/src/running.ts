@@ -14,6 +14,7 @@ import { createExternalAddresses } from './health/reachability.ts'
 import { createNetworkScrubs } from './health/scrub-network.ts'
 import type { Claimer } from './home/claim-signer.ts'
 import type { MirrorFiles } from './home/mirror-files.ts'
+import { isAmongFriends } from './home/network.ts'
 import { nameOf } from './home/node-names.ts'
 import type { RefFiles } from './home/ref-files.ts'
 import { createNodeMirrors } from './names/mirrors.ts'
@@ -98,7 +99,7 @@ export function runningShell({
   })
   const secret = sumSecret(parts.network)
   const options = () => ({ scheme: core.reconciler.scheme, secret })
-  const surplusShare = parts.network.personal && !parts.network.open ? FRIENDS_SURPLUS_SHARE : undefined
+  const surplusShare = isAmongFriends(parts.network) ? FRIENDS_SURPLUS_SHARE : undefined
   const summaries = startSummaries(store, loop.dispatch, log, { options, surplusShare })
   ending.add(() => withinLimit(uploads.journal.close()))
   ending.add(async () => {

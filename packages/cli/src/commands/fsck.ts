@@ -25,8 +25,9 @@ export function addFsck(root: Command, program: Program): void {
     .command('fsck')
     .summary('find missing blocks, and wrong or leaked claims')
     .description(
-      'Walks every name and pin of a private network, and compares their blocks with the claims on all ' +
-        'nodes. Writes may continue meanwhile. Exits with 7 if a problem remains, and with 6 if the check ' +
+      'Walks every name and pin of a private network, or your own among friends, and compares their ' +
+        'blocks with the claims on all nodes. ' +
+        'Writes may continue meanwhile. Exits with 7 if a problem remains, and with 6 if the check ' +
         'was incomplete, as when a node is offline. Its totals include internal names, unlike cairn usage.'
     )
     .option('--repair', 'claim unclaimed blocks, and end leaked claims')

@@ -10,6 +10,8 @@ import { type ClaimCheckDeps, checkedClaims } from './known-claims.ts'
 
 export type LostBlocksDeps = ClaimCheckDeps & Pick<Shell, 'id' | 'core' | 'store' | 'transport' | 'reads'>
 
+export type OtherNodes = Record<'online' | 'offline', PeerId[]>
+
 /** Concurrent reads that confirm a loss. Each block has at most 2 MiB. */
 const READS_AT_ONCE = 32
 
@@ -21,11 +23,11 @@ const READS_AT_ONCE = 32
 export async function lostAmong(
   shell: LostBlocksDeps,
   cids: readonly CID[],
-  gone: readonly PeerId[] = []
+  gone: readonly PeerId[] = [],
+  { online, offline } = otherNodes(shell)
 ): Promise<CID[]> {
   const heads = await shell.store.heads(cids.map((cid) => keyOf(cid)))
   const unclaimed = new Map(cids.filter((_, i) => heads[i] === undefined).map((cid) => [keyOf(cid), cid]))
-  const { online, offline } = otherNodes(shell)
   for (const peer of online) {
     await shell.transport.fetchBlocks(peer, [...unclaimed.keys()], {
       claimsOnly: true,
@@ -63,10 +65,7 @@ export async function isLost(
   return isUnreadable(error) && (await lostAmong(shell, [cid], gone)).length > 0
 }
 
-export function otherNodes({
-  id,
-  core: { refs, holders }
-}: Pick<Shell, 'id' | 'core'>): Record<'online' | 'offline', PeerId[]> {
+export function otherNodes({ id, core: { refs, holders } }: Pick<Shell, 'id' | 'core'>): OtherNodes {
   if (refs.roster === undefined) return { online: [], offline: [] }
   const isOnline = (peer: PeerId) => holders.standing.get(peer)?.online === true
   // A node that is leaving is off the roster, but still has blocks.

@@ -42,6 +42,7 @@ import { pauseAfter } from '../base/duty-cycle.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { claimOf, type KnownClaimsDeps } from '../blocks/known-claims.ts'
 import { type FallbackFiles, isSameList, openFallbackFiles } from '../home/fallback-files.ts'
+import { type OwnKeysDeps, ownKeys } from '../shell/own-keys.ts'
 import type { ClaimedRoots } from './claimed-roots.ts'
 import { isCollectorOf } from './collector.ts'
 import { type DeletedLeavesDeps, releaseDeletedLeaves } from './deleted-leaves.ts'
@@ -50,7 +51,7 @@ import { hasCopies, type StateCopiesDeps } from './state-copies.ts'
 import type { TombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
-type FallbacksDeps = KnownClaimsDeps & StateCopiesDeps & DeletedLeavesDeps
+type FallbacksDeps = OwnKeysDeps & KnownClaimsDeps & StateCopiesDeps & DeletedLeavesDeps
 
 /** Names whose last review is remembered. Any other starts from its oldest state that is still claimed. */
 const REVIEWS_MAX = 10_000
@@ -370,7 +371,7 @@ async function claimedStates(state: State, record: RefRecord): Promise<NameState
   if (!mayHaveFallbacks(record, nameClaimer(shell))) return []
   const { copies } = await state.peers.read(record.id, { fresh: true })
   const candidates = [earlierStates(record), await state.files.get(record.id), ...copies.values()]
-  const signers = [shell.claimer.id, record.owner] // the owner may be a sibling that is lost
+  const signers = [record.owner, ...ownKeys(shell).map(({ id }) => id)]
   const found: NameState[] = []
   for (const one of continuedStates(record, candidates.flat()).toReversed()) {
     if ((await claimOnRoot(shell, record, one.root, signers)) === 'live') found.push(one)

@@ -19,12 +19,14 @@ import { CID } from 'multiformats/cid'
 import type { OnWork } from '../api/node.ts'
 import { claimOf } from '../blocks/known-claims.ts'
 import { type LostBlocksDeps, lostAmong } from '../blocks/lost-blocks.ts'
+import { type AllPeersDeps, allPeers, knowsAllPeers } from '../health/all-peers.ts'
 import type { Claimer } from '../home/claim-signer.ts'
+import { isAmongFriends } from '../home/network.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
 import { uploadFor } from './trees.ts'
 
-type TombstonesDeps = LostBlocksDeps & Pick<Shell, 'uploads' | 'network' | 'siblings'>
+type TombstonesDeps = LostBlocksDeps & AllPeersDeps & Pick<Shell, 'uploads' | 'siblings'>
 
 export interface TombstoneWriter {
   /**
@@ -81,7 +83,9 @@ function claimedBlocks(shell: TombstonesDeps, claims: TreeClaims): ClaimedBlocks
     },
     areTombstoned: (keys) => promiseTask(Promise.all(keys.map(isTombstoned))),
     *isLost({ key, codec }) {
-      return isAllOnline(shell) && (yield* promiseTask(lostAmong(shell, [cidOfKey(key, codec)]))).length > 0
+      const peers = allPeers(shell)
+      if (!knowsAllPeers(shell) || peers.offline.length > 0) return false
+      return (yield* promiseTask(lostAmong(shell, [cidOfKey(key, codec)], [], peers))).length > 0
     },
     *tombstone(keys) {
       for (const by of signersOf(shell)) {
@@ -99,7 +103,7 @@ function claimedBlocks(shell: TombstonesDeps, claims: TreeClaims): ClaimedBlocks
  * last, because its tombstone tells a later collection that the block is done.
  */
 function signersOf({ network, claimer, siblings }: TombstonesDeps): readonly Claimer[] {
-  return network.personal && network.genesis === undefined ? [...siblings.signers(), claimer] : [claimer]
+  return isAmongFriends(network) ? [...siblings.signers(), claimer] : [claimer]
 }
 
 async function readLinks(shell: TombstonesDeps, node: BlockLink): Promise<BlockLink[] | CairnError> {
@@ -110,11 +114,4 @@ async function readLinks(shell: TombstonesDeps, node: BlockLink): Promise<BlockL
     if (CairnError.is(error)) return error
     throw error
   }
-}
-
-/** False in a network without a roster, where that cannot be known. */
-function isAllOnline({ core: { refs, holders } }: TombstonesDeps): boolean {
-  return (
-    refs.roster !== undefined && [...refs.roster.nodes.keys()].every((id) => holders.standing.get(id)?.online)
-  )
 }

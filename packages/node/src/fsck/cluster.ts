@@ -1,12 +1,23 @@
 /** The nodes under check. A node that fails a request is not queried again, and the check is incomplete. */
 import { type BlockKey, decode, encode, mergeClaims, type PeerId, type RefRecord, SLOTS } from '@cairn/core'
-import { otherNodes } from '../blocks/lost-blocks.ts'
+import { type AllPeersDeps, allPeers } from '../health/all-peers.ts'
+import { ownKeys } from '../shell/own-keys.ts'
 import { type ClusterProgress, callNodes, type QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { StoredBlock } from './ledger.ts'
-import { type Cursor, type FsckQuery, LOOK_UP, PROOF, RELEASE, type RpcDeps, SCAN } from './rpc.ts'
+import {
+  type Cursor,
+  type FsckQuery,
+  LOOK_UP,
+  PROOF,
+  RELEASE,
+  type RpcDeps,
+  SCAN,
+  SCAN_OWNED,
+  sharesClaims
+} from './rpc.ts'
 
-export type ClusterDeps = QueryDeps & RpcDeps & Pick<Shell, 'refs'>
+export type ClusterDeps = QueryDeps & RpcDeps & AllPeersDeps & Pick<Shell, 'refs'>
 
 /** Time that a node may spend reading its index for one response, ms. */
 const READ_MS = 30_000
@@ -16,17 +27,17 @@ const LISTINGS_MAX = 4
 export interface Cluster {
   /** Why the check lacks some node's part, one sentence each. Includes nodes that have joined meanwhile. */
   gaps(): string[]
-  /** The records of all names, including removed ones. */
+  /** The records of all names, including removed ones. Among friends, only those of this node's user. */
   listNames(): Promise<RefRecord[]>
   scan(onBlocks: (blocks: StoredBlock[]) => Promise<void>): Promise<void>
   lookUp(keys: readonly BlockKey[]): Promise<Map<BlockKey, StoredBlock>>
   proofOf(key: BlockKey, claimant: string): Promise<Uint8Array | undefined>
-  /** Has all nodes finish their releases. Returns the claimants that are still in use. */
+  /** Has the user's nodes finish their releases. Returns the claimants that are still in use. */
   release(waitMs: number): Promise<ClusterProgress & { inUse: Set<string> }>
 }
 
 export function clusterOf(shell: ClusterDeps): Cluster {
-  const members = new Set([shell.id, ...(shell.claimer.shared ? otherNodes(shell).online : [])])
+  const members = new Set([shell.id, ...allPeers(shell).online])
   const answering = new Set(members)
   const unresponsive: PeerId[] = []
   const gaps = new Map<PeerId, string>()
@@ -55,9 +66,18 @@ export function clusterOf(shell: ClusterDeps): Cluster {
     }
     return own === undefined ? answers : answers.set(shell.id, own)
   }
+  const owners = ownKeys(shell).map(({ id }) => id)
+  const nextPages = (cursors: Map<PeerId, Cursor>) =>
+    shell.claimer.shared
+      ? query(SCAN, cursors)
+      : query(SCAN_OWNED, new Map([...cursors].map(([peer, from]) => [peer, { from, owners }])))
+  const releaseRound = (request: { waitMs: number; isLast: boolean }) => {
+    const requests = [...toAll(request)].filter(([peer]) => sharesClaims(shell, peer))
+    return query(RELEASE, new Map(requests), request.waitMs)
+  }
   return {
     gaps() {
-      const { online, offline } = otherNodes(shell)
+      const { online, offline } = allPeers(shell)
       for (const peer of offline) addGap(peer, 'is offline')
       for (const peer of online) if (!members.has(peer)) addGap(peer, 'came online during the check')
       return [...gaps.values()]
@@ -68,12 +88,12 @@ export function clusterOf(shell: ClusterDeps): Cluster {
         const silent = [...members].filter((peer) => !responders.includes(peer) && !gaps.has(peer))
         if (silent.length > 0 && attempt < LISTINGS_MAX) continue
         for (const peer of silent) addGap(peer, 'did not list its names')
-        return records
+        return records.filter(({ owner }) => sharesClaims(shell, owner))
       }
     },
     async scan(onBlocks) {
       for (let cursors = toAll<Cursor>({ slot: 0, after: undefined }); cursors.size > 0; ) {
-        const pages = await query(SCAN, cursors)
+        const pages = await nextPages(cursors)
         cursors = new Map()
         for (const [peer, { blocks, next }] of pages) {
           await onBlocks(blocks)
@@ -102,8 +122,8 @@ export function clusterOf(shell: ClusterDeps): Cluster {
       return [...answers.values()].find(({ proof }) => proof !== undefined)?.proof
     },
     async release(waitMs) {
-      await query(RELEASE, toAll({ waitMs: waitMs / 2, isLast: false }), waitMs / 2)
-      const answers = await query(RELEASE, toAll({ waitMs: waitMs / 2, isLast: true }), waitMs / 2)
+      await releaseRound({ waitMs: waitMs / 2, isLast: false })
+      const answers = await releaseRound({ waitMs: waitMs / 2, isLast: true })
       for (const [peer, { pending }] of answers) if (!pending) addGap(peer, 'did not finish its collection')
       const lists = [...answers.values()].map(({ pending }) => pending)
       return {

@@ -13,6 +13,7 @@ import { createLedger, type JoinedBlock, type Ledger } from './ledger.ts'
 import { type CheckedName, claimantsOf, readName, refreshName, walkName } from './names.ts'
 import { endClaims, type RepairDeps, restoreClaims } from './repair.ts'
 import { createTally, nameGaps, type Tally } from './report.ts'
+import { hasFsck } from './rpc.ts'
 
 export type FsckDeps = ClusterDeps & RepairDeps & Pick<Shell, 'home'>
 
@@ -47,10 +48,10 @@ export function createFsck(shell: FsckDeps): (options?: CheckOptions) => Promise
   let isRunning = false
   return async (options = {}) => {
     shell.usable()
-    if (!shell.claimer.shared) {
+    if (!hasFsck(shell)) {
       throw new CairnError(
         'BAD_REQUEST',
-        'fsck needs a private network: other nodes do not list their claims',
+        'fsck needs a private network or one of friends: strangers do not list their claims',
         {
           hint: 'cairn status shows the replication of this network'
         }
@@ -133,6 +134,8 @@ async function settle(check: Check, suspects: readonly JoinedBlock<CheckedName>[
     checkBlock({ ...scanned, ...now.get(scanned.key) }, namesOf)
       // A claim that is newer than the scan may also be newer than the list of pending claimants.
       .filter((finding) => !('claim' in finding) || covers(scanned.claims, [finding.claim]))
+      // Among friends the names of other keys are not checked, and neither are the claims made for them.
+      .filter(({ type, name }) => shell.claimer.shared || type !== 'uncommitted' || name !== undefined)
       .map((finding): Finding => ({ ...finding, key: scanned.key }))
   )
   for (const name of new Set(findings.map(({ name }) => name))) if (name) await refreshName(shell, name)

@@ -13,6 +13,7 @@ import {
   type BlockKey,
   CairnError,
   checkBlock,
+  claimantsOfName,
   isClaimGroupName,
   mergeClaims,
   type PeerId,
@@ -41,7 +42,7 @@ import { namesOf } from '../shell/peer-names.ts'
 import { privatePeers } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type BlockScan, type BlockScanDeps, createBlockScan, type ScannedBlock } from './block-scan.ts'
-import { type CheckedName, claimantsOf, readName, refreshName, treesOf } from './names.ts'
+import { type CheckedName, readName, refreshName, treesOf } from './names.ts'
 import { type RepairDeps, restoreClaims } from './repair.ts'
 
 type NameWalkDeps = BlockScanDeps & KnownClaimsDeps & RepairDeps & Pick<Shell, 'home'>
@@ -137,7 +138,8 @@ async function checkName(walk: Walk, listed: RefRecord): Promise<void> {
   const { shell, result } = walk
   let record = listed
   for (let attempt = 1; attempt <= ATTEMPTS_MAX; attempt++) {
-    const claimants = claimantsOf(shell, record)
+    // The claims of a sibling do not count, because they may end with its lease.
+    const claimants = claimantsOfName(record, shell.claimer.id, shell.crypto.sha256)
     const name: CheckedName = { ...claimants, record, forks: [], state: 'stable', isUnreadable: false }
     const outcome = await checkTrees(walk, name)
     if (outcome === 'intact') return

@@ -1,20 +1,22 @@
 /** The names under check, each fixed at one final record, and the walk of their trees. */
 import {
   claimantsOfName,
+  collectionHorizon,
   isUnreadable,
   type NameClaimants,
   type Reach,
   type RefEntry,
   type RefRecord
 } from '@cairn/core'
-import type { CID } from 'multiformats/cid'
+import { CID } from 'multiformats/cid'
 import { NOTHING } from '../blocks/dag.ts'
 import { walkTrees } from '../blocks/tree-walk.ts'
 import { rootsOf } from '../claims/trees.ts'
+import { type OwnKeysDeps, ownKeys } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Ledger } from './ledger.ts'
 
-export type NamesDeps = Pick<Shell, 'claimer' | 'crypto' | 'refs' | 'reads'>
+export type NamesDeps = OwnKeysDeps & Pick<Shell, 'crypto' | 'refs' | 'reads' | 'claims'>
 
 export interface CheckedName extends NameClaimants {
   readonly record: RefRecord
@@ -25,8 +27,14 @@ export interface CheckedName extends NameClaimants {
   isUnreadable: boolean
 }
 
-export function claimantsOf({ claimer, crypto }: Pick<Shell, 'claimer' | 'crypto'>, record: RefRecord) {
-  return claimantsOfName(record, claimer.id, crypto.sha256)
+/** Each of the user's machines may have claimed a name's blocks. */
+export function claimantsOf(shell: OwnKeysDeps & Pick<Shell, 'crypto'>, record: RefRecord): NameClaimants {
+  const byKey = ownKeys(shell).map(({ id }) => claimantsOfName(record, id, shell.crypto.sha256))
+  return {
+    protecting: byKey.flatMap(({ protecting }) => protecting),
+    all: byKey.flatMap(({ all }) => all),
+    sequence: collectionHorizon(record)
+  }
 }
 
 export async function readName(shell: NamesDeps, listed: RefRecord): Promise<CheckedName> {
@@ -69,13 +77,25 @@ export async function walkName(shell: NamesDeps, name: CheckedName, number: numb
       name.isUnreadable = true
       return NOTHING
     })
-  for (const [reach, roots] of treesOf(name)) {
+  for (const [reach, roots] of [...treesOf(name), await fallbacksOf(shell, name)]) {
     for await (const found of walkTrees(roots, { ...ledger.visitedBy(number), read, onUndecodable })) {
       const cids = found.map(({ cid }) => cid)
       await ledger.addReached(number, reach, cids)
       onBlocks(cids.length)
     }
   }
+}
+
+/**
+ * A collector reports a name with fallbacks as pending, but a lost sibling cannot. Like a fork, a fallback
+ * may have claims and may lack blocks.
+ */
+async function fallbacksOf(
+  { siblings, claims }: NamesDeps,
+  { record }: CheckedName
+): Promise<[Reach, CID[]]> {
+  const states = siblings.signers().length === 0 ? [] : await claims.claimedStates(record)
+  return ['fork', states.map(({ root }) => CID.decode(root))]
 }
 
 /** Strictest first, because a subtree is visited only once. */

@@ -12,13 +12,23 @@ import {
 } from '@cairn/core'
 import { changeOf, readPeerClaim } from '../blocks/claim-versions.ts'
 import { recordView } from '../names/ref-views.ts'
+import { ownKey } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Cluster } from './cluster.ts'
 import type { CheckedName } from './names.ts'
 
 export type RepairDeps = Pick<
   Shell,
-  'network' | 'crypto' | 'trusted' | 'claimer' | 'uploads' | 'reads' | 'refs' | 'claims' | 'nameOf'
+  | 'network'
+  | 'crypto'
+  | 'trusted'
+  | 'claimer'
+  | 'siblings'
+  | 'uploads'
+  | 'reads'
+  | 'refs'
+  | 'claims'
+  | 'nameOf'
 >
 
 /**
@@ -58,22 +68,22 @@ export async function endClaims(
   name: CheckedName | undefined,
   blocks: readonly [Leak, ...Leak[]]
 ): Promise<void> {
-  const { claimer, uploads } = shell
   const [{ key, claim: leaked }] = blocks
   const proof = await cluster.proofOf(key, leaked.claimant)
   const verified = proof && readPeerClaim(shell, key, proof)
   const change = verified?.claimant === leaked.claimant ? changeOf(shell, verified.proof) : undefined
-  if (change?.owner !== claimer.id) {
+  const by = change && ownKey(shell, change.owner)
+  if (change === undefined || by === undefined) {
     throw new CairnError(
       'FORBIDDEN',
-      `a claim on ${cidOfKey(key, 'raw')} was not signed with the network's key`
+      `a claim on ${cidOfKey(key, 'raw')} was signed with a key that this node lacks`
     )
   }
   const { kind, id, replicas } = change
   const sequence = kind === 'ref' && name !== undefined ? name.sequence : UPLOAD_TOMBSTONE_SEQUENCE
-  const claim = { kind, id, sequence, live: false, by: claimer }
+  const claim = { kind, id, sequence, live: false, by }
   const keys = blocks.map((one) => one.key)
-  await uploads.claim(id.slice(0, 32), keys, { replicas, ack: 'quorum', claim })
+  await shell.uploads.claim(id.slice(0, 32), keys, { replicas, ack: 'quorum', claim })
 }
 
 interface Leak {

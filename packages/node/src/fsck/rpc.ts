@@ -1,4 +1,4 @@
-/** The requests of the check to every node of a private network, including the local one. */
+/** The requests of the check to every node, including the local one. */
 import {
   blockKeyCodec,
   bool,
@@ -9,6 +9,8 @@ import {
   list,
   optional,
   PART_BYTES_MAX,
+  type PeerId,
+  peerIdCodec,
   registerCodec,
   SLOTS,
   struct,
@@ -17,13 +19,19 @@ import {
 } from '@cairn/core'
 import { CLAIMS_PER_BLOCK_MAX, type Store } from '@cairn/store'
 import { within } from '../base/within.ts'
+import { ownerOf } from '../blocks/owners.ts'
+import { isAmongFriends } from '../home/network.ts'
+import { ownKey, ownKeys } from '../shell/own-keys.ts'
 import { type RpcQuery, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
+import { SIBLINGS_MAX } from '../shell/subsystems.ts'
 import { claimantsOf } from './names.ts'
 
 export type RpcDeps = Pick<
   Shell,
+  | 'network'
   | 'claimer'
+  | 'siblings'
   | 'crypto'
   | 'core'
   | 'store'
@@ -78,6 +86,26 @@ export const SCAN = query({
       }
     }
     return { blocks: found, next: { slot: SLOTS, after: undefined } }
+  }
+})
+
+/** The same among friends, with only the live claims of these owners. */
+export const SCAN_OWNED = query({
+  subject: 'fsck-scan-owned',
+  request: struct({ from: cursor, owners: list(peerIdCodec, 1 + SIBLINGS_MAX) }),
+  response: SCAN.response,
+  async serve(shell, { from, owners }) {
+    const page = await SCAN.serve(shell, from)
+    const ownerByClaimant = new Map<string, PeerId | undefined>()
+    for (const block of page.blocks) {
+      const live = block.claims.filter((claim) => claim.live)
+      for (const { claimant } of live) {
+        if (ownerByClaimant.get(claimant) === undefined)
+          ownerByClaimant.set(claimant, await ownerOf(shell.store, claimant, block.key))
+      }
+      block.claims = live.filter(({ claimant }) => owners.some((id) => id === ownerByClaimant.get(claimant)))
+    }
+    return { blocks: page.blocks.filter(({ claims }) => claims.length > 0), next: page.next }
   }
 })
 
@@ -152,7 +180,7 @@ async function release(
   shell: RpcDeps,
   scope: 'collector' | 'all'
 ): Promise<{ pending: string[]; hasFailed: boolean }> {
-  const { claimer, crypto, core, uploads } = shell
+  const { crypto, core, uploads } = shell
   await shell.during(uploads.sweep()).catch((error: unknown) => {
     if (!CairnError.is(error)) throw error
     shell.log('warn', `could not release finished uploads: ${error.message}`)
@@ -166,21 +194,38 @@ async function release(
     ...(entry.best !== undefined && unreleased.has(id) ? [entry.best] : [])
   ])
   const of = (kind: 'ref' | 'upload', id: string) =>
-    claimantOf({ kind, owner: claimer.id, id }, crypto.sha256)
+    ownKeys(shell).map((key) => claimantOf({ kind, owner: key.id, id }, crypto.sha256))
   const pending = [
-    ...unswept.map((id) => of('upload', id)),
-    ...[...unreleased].map((id) => of('ref', id)),
+    ...unswept.flatMap((id) => of('upload', id)),
+    ...[...unreleased].flatMap((id) => of('ref', id)),
     ...records.flatMap(({ record }) => claimantsOf(shell, record).all)
   ]
   return { pending, hasFailed: names.hasFailed }
 }
 
+/** Strangers must not start a scan of the disk. */
+export function hasFsck({ claimer, network }: Pick<Shell, 'claimer' | 'network'>): boolean {
+  return claimer.shared || isAmongFriends(network)
+}
+
+/** Whether that node makes claims for the same user. */
+export function sharesClaims(shell: RpcDeps, peer: PeerId): boolean {
+  return shell.claimer.shared || ownKey(shell, peer) !== undefined
+}
+
 export function serveFsck(shell: RpcDeps): void {
-  if (!shell.claimer.shared) return // strangers must not start a scan of the disk
+  if (!hasFsck(shell)) return
   const serve = <Q, R>(query: FsckQuery<Q, R>) =>
     serveQuery(shell, query, (request) => query.serve(shell, request))
-  serve(SCAN)
+  if (shell.claimer.shared) serve(SCAN)
+  else serve(SCAN_OWNED)
   serve(LOOK_UP)
   serve(PROOF)
-  serve(RELEASE)
+  serveQuery(shell, RELEASE, async (request, from) => {
+    // A new machine of the same user is unknown until the next exchange of keys.
+    if (!sharesClaims(shell, from)) await shell.siblings.exchangeKeys()
+    return sharesClaims(shell, from)
+      ? await RELEASE.serve(shell, request)
+      : { pending: undefined, hasFailed: true }
+  })
 }

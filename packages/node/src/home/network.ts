@@ -92,6 +92,10 @@ export function newNetwork(options: {
   return { id, open: false, ...(options.personal && { personal: true }), replicas, secret }
 }
 
+export function isAmongFriends({ personal, open }: Pick<Network, 'personal' | 'open'>): boolean {
+  return personal === true && !open
+}
+
 export function networkOf(genesis: Genesis): Network {
   const id = genesisId(encodeGenesis(genesis))
   return { id, open: true, personal: true, replicas: genesis.replicas, genesis }

@@ -39,7 +39,7 @@ export async function openSiblings(
           continue
         }
         await saveSibling(home.path, key)
-        signers = sorted([...signers, signerOf(key)])
+        signers = sorted([...signers.filter(({ id }) => id !== key.id), signerOf(key)])
         shell.log('info', `${shell.nameOf(key.id)} has the same encryption key: its names can be used here`)
       }
       if (signers.length > 0) await shell.quotas?.exchangeSiblings(shell.transport.connectedPeers())

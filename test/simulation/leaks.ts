@@ -1,0 +1,102 @@
+// limit: 300 s
+// own process
+// beside others
+/** Deleted data is freed, whatever has happened to the node that claimed it. Random runs found each. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { takeCensus } from './oracle/census.ts'
+import { storedBlocks } from './oracle/stored-blocks.ts'
+import type { Host } from './scenario/host.ts'
+import {
+  formFriendsNetwork,
+  formNetwork,
+  join,
+  randomFiles,
+  untilConnected,
+  untilOffline
+} from './scenario/network.ts'
+import { SECOND, type Simulation, simulate } from './scenario/simulate.ts'
+
+const SEED = Number(process.env.CAIRN_SEED ?? 1)
+const FLAGS = '--capacity 256MiB'
+
+const blockCountOf = (host: Host): number => takeCensus([host]).blockCountOf(host)
+
+/** Returns within a millisecond, so that the command which sends the block is still running. */
+async function untilBlockArrives({ world }: Simulation, host: Host): Promise<void> {
+  const before = blockCountOf(host)
+  while (blockCountOf(host) <= before) await world.scheduler.sleep(1)
+}
+
+const leaks = suite('leaks')
+
+leaks('a crash between the claims of a commit and its vote leaks none of them', () =>
+  simulate(SEED, async (sim) => {
+    const hosts = [sim.host('a'), sim.host('b'), sim.host('c')] as const
+    const [a, b] = hosts
+    await formNetwork(
+      sim,
+      hosts.map((host) => [host, FLAGS])
+    )
+    // A bucket that retains an earlier state has no log, so each write is a commit.
+    await a.s3('PUT', '/bkt')
+    await a.cairn('ref set bkt bkt --keep 1')
+    await a.s3('PUT', '/bkt/first', { body: sim.random.bytes(2_000) })
+    await sim.sleep(5 * SECOND)
+    const write = a.s3('PUT', '/bkt/cut', { body: sim.random.bytes(2_000) }).then(
+      () => 'answered',
+      () => 'interrupted'
+    )
+    await Promise.all(hosts.map((host) => untilBlockArrives(sim, host)))
+    for (const host of hosts) host.kill()
+    assert.is(await write, 'interrupted')
+
+    await Promise.all(hosts.map((host) => host.start('start')))
+    await untilConnected(sim, hosts)
+    await b.s3('PUT', '/bkt/later', { body: sim.random.bytes(2_000) })
+    await b.cairn('fsck', { prints: /no problems found$/ })
+  })
+)
+
+leaks("among friends, fsck frees the upload of a lost machine, and nobody else's data", () =>
+  simulate(SEED, async (sim) => {
+    const [server, ann, bob, cat] = [sim.host('server'), sim.host('ann'), sim.host('bob'), sim.host('cat')]
+    await formFriendsNetwork(
+      sim,
+      [server, ann, bob].map((host) => [host, FLAGS])
+    )
+    const { phrase } = JSON.parse((await ann.cairn('key phrase --json')).stdout)
+    for (const host of [ann, bob]) {
+      for (const folder of ['/letters', '/pinned']) host.writeFiles(folder, randomFiles(sim, 'f', 2, 2_000))
+      await host.cairn('backup /letters --name letters')
+      await host.cairn('put /pinned')
+    }
+    await sim.sleep(30 * SECOND)
+    for (const host of [ann, bob, server]) await host.cairn('gc --now')
+    const needed = [...storedBlocks(server.machine.disk).keys()]
+    const files = randomFiles(sim, 'scan', 1, 200_000)
+    ann.writeFiles('/scans', files)
+    const put = ann.cairn('put /scans --name scans --no-encrypt', { exit: 137 })
+    while (takeCensus([server]).copiesOf({ files }) === 0) await sim.world.scheduler.sleep(1)
+    ann.replaceDisk()
+    await put
+
+    await join(cat, server, FLAGS)
+    await untilConnected(sim, [server, bob, cat])
+    await untilOffline(sim, cat, [ann])
+    await cat.cairn('key recover', { stdin: phrase })
+    await cat.cairn('fsck --repair', { exit: 6, prints: /ann is offline/ })
+    await cat.cairn('expel ann --yes')
+    await sim.sleep(15 * SECOND)
+    await bob.cairn('fsck --repair', { prints: /no problems found$/ })
+    await cat.cairn('fsck', { exit: 7, prints: /0 missing, 0 unclaimed, [1-9]\d* leaked/ })
+    await cat.cairn('fsck --repair', { prints: /repaired$/ })
+    for (const host of [server, bob, cat]) await host.cairn('gc --now')
+
+    const census = takeCensus([server, bob, cat])
+    assert.is(census.copiesOf({ files }), 0)
+    for (const key of needed) assert.is(census.storesWith(key).length, 3)
+  })
+)
+
+leaks.run()
