@@ -20,6 +20,7 @@ export class History {
   /** The last version that had all its copies, and the acknowledged ones since. */
   #sinceReplicated: Version[] = [this.#current]
   readonly #unacknowledged = new Set<Version>()
+  readonly #all: Version[] = []
   /** The versions that were current when a deletion began. */
   readonly #deleted = new Set<Version>()
   /** The acknowledged writes that overlapped the current one, until a read shows which has won. */
@@ -59,7 +60,13 @@ export class History {
     for (const version of this.#deleted) if (version.content !== undefined) this.#unacknowledged.add(version)
   }
 
+  /** A recovery may go back to any earlier content. */
+  mayRevert(): void {
+    for (const version of this.#all) if (version.content !== undefined) this.#unacknowledged.add(version)
+  }
+
   begin(version: Version): void {
+    this.#all.push(version)
     if (version.content === undefined) for (const one of this.latest) this.#deleted.add(one)
     this.#unacknowledged.add(version)
   }

@@ -82,6 +82,13 @@ export class Oracle {
     this.#split = new Map()
   }
 
+  /** The small side has announced that it gave up the current version, which the large side still has. */
+  setBack(target: string): void {
+    const history = this.historyOf(target)
+    this.#split?.set(sideOf(target, false), history.current)
+    history.mayRevert()
+  }
+
   /** The forks have been resolved and garbage has been collected. */
   checkBothSidesRetained(): void {
     const census = takeCensus(this.#hosts)
@@ -126,6 +133,12 @@ export class Oracle {
     }
     history.confirm(found)
     return found
+  }
+
+  /** An encrypted folder can be read without some of its blocks, such as those of its digests. */
+  damageOf(target: string): string | undefined {
+    const copies = mostCopies(takeCensus(this.#hosts), [this.historyOf(target).current])
+    return copies === 0 ? 'one of its blocks is on no disk' : undefined
   }
 
   /** A read has failed although every node is online, and `recover` has run. */

@@ -43,7 +43,7 @@ export async function playAdministration(writer: Writer, { type }: Administratio
       run.hasRaisedFactor = true
       return await besideWrites(writer, async () => {
         await tryCommand(setReplicas(run.network.replicas + 1))
-        await tryCommand(setReplicas(run.network.replicas))
+        if (host.isRunning) await tryCommand(setReplicas(run.network.replicas))
       })
   }
 }

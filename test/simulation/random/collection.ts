@@ -23,37 +23,42 @@ async function removeEverything(run: Run, host: Host): Promise<void> {
   for (const title of await listedPins(run, host)) await removePin(run, host, title)
 }
 
-/** Only `fsck --repair` ends the claims that no node has written down. They belong to no existing name. */
-async function endUnlistedClaims(host: Host): Promise<void> {
+/**
+ * Only `fsck --repair` ends the claims that no node has written down. In a private network it must be needed
+ * only for those without a name, because the weekly check ends the others.
+ */
+async function endUnlistedClaims({ network }: Run, host: Host): Promise<void> {
   const report: Partial<FsckReport> = JSON.parse((await host.cairn('fsck --json', { exit: 'any' })).stdout)
   const { problems = [] } = report
-  if (problems.length > 0 && problems.every(({ name }) => name === undefined))
-    await host.cairn('fsck --repair')
+  if (problems.some(({ name }) => name === undefined || network.kind === 'friends'))
+    await host.cairn('fsck --repair', { exit: 'any' }) // the pin of a replaced state may lack blocks
+}
+
+async function checkClaims(host: Host): Promise<void> {
+  const { exit, stdout, stderr } = await host.cairn('fsck', { exit: 'any' })
+  if (exit !== 0) throw new Violation('fsck is clean', `${stdout}\n${stderr}`)
 }
 
 export async function checkCollection(run: Run): Promise<void> {
-  const { sim, oracle, network } = run
+  const { sim, oracle, network, mayLeakClaims } = run
   const host = run.roles[1]!.host
-  const hasFsck = network.kind === 'private'
+  const hasFsck = network.kind !== 'public'
+  const isClean = async () => !hasFsck || (await host.cairn('fsck', { exit: 'any' })).exit === 0
+  if (hasFsck && !mayLeakClaims) await checkClaims(host)
   await removeEverything(run, host)
-  if (hasFsck && run.mayLeakClaims) await endUnlistedClaims(host)
-  const check = async () => (hasFsck ? await host.cairn('fsck', { exit: 'any' }) : undefined)
+  if (hasFsck && !mayLeakClaims) await checkClaims(host)
   for (const days of JUMP_DAYS) {
-    // What a power cut has left of a commit waits for the weekly check.
-    if (oracle.remainingBlocks().length === 0 && !(await check())?.exit) return
+    if (hasFsck && mayLeakClaims) await endUnlistedClaims(run, host)
+    if (oracle.remainingBlocks().length === 0 && (await isClean())) return
     // The claims of a lost owner end only with its lease.
     if (network.kind === 'public' && days > SHORT_JUMP_DAYS) await outlastLeases(sim)
     if (days > 0) sim.jump(days * DAY)
     await sim.sleep(CATCH_UP_MS)
     for (const one of membersOf(run)) await one.cairn('gc --now')
   }
-  const fsck = await check()
+  if (hasFsck) await checkClaims(host)
   const remaining = oracle.remainingBlocks()
-  if (remaining.length > 0) {
-    const usage = await host.cairn('usage', { exit: 'any' })
-    const evidence = [`blocks remain of ${remaining.join('; ')}`, fsck?.stdout, usage.stdout]
-    throw new Violation('deleted data is freed', evidence.join('\n'))
-  }
-  if (fsck !== undefined && fsck.exit !== 0)
-    throw new Violation('fsck is clean', `${fsck.stdout}\n${fsck.stderr}`)
+  if (remaining.length === 0) return
+  const usage = await host.cairn('usage', { exit: 'any' })
+  throw new Violation('deleted data is freed', `blocks remain of ${remaining.join('; ')}\n${usage.stdout}`)
 }

@@ -17,7 +17,6 @@ const WAKE_UP_MS = 15 * SECOND
 const NODES_FOR_TWO_LOSSES = 5
 
 export function crash(run: Run, host: Host, type: Crash): void {
-  run.hasCrashed = true
   if (type === 'kill') host.kill()
   else for (const one of type === 'blackout' ? membersOf(run) : [host]) one.cutPower()
 }
@@ -89,7 +88,8 @@ async function split(run: Run, { host }: Role): Promise<void> {
   run.splitOff = host
   run.oracle.beginSplit()
   run.mayLeakClaims = true
-  await host.cairn('recover --yes', { exit: 'any' })
+  const { stdout } = await host.cairn('recover --yes', { exit: 'any' })
+  for (const [, name] of stdout.matchAll(/^(\w+): .* it was set back/gm)) run.oracle.setBack(name!)
 }
 
 /** The owner stays away until the others have deleted its data. */

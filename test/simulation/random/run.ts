@@ -42,8 +42,6 @@ export interface Run {
   hasVersions: boolean
   /** Whether the replication factor of the bucket may be above that of the network. */
   hasRaisedFactor: boolean
-  /** Whether a node has been killed, or has lost power. */
-  hasCrashed: boolean
   /** The node that has forced a recovery while the others were running. */
   splitOff: Host | undefined
   /** Whether something has happened after which the manual advises `fsck --repair`. */
@@ -82,7 +80,6 @@ export async function startRun(sim: Simulation, network: NetworkPlan): Promise<R
     isCalm: false,
     hasVersions: false,
     hasRaisedFactor: false,
-    hasCrashed: false,
     splitOff: undefined,
     mayLeakClaims: false
   }

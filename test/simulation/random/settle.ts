@@ -5,7 +5,7 @@
 import { createRandom } from '../machine/random.ts'
 import { Violation } from '../oracle/oracle.ts'
 import type { Host } from '../scenario/host.ts'
-import { join, untilConnected, untilHealthy, untilOffline, verdictOf } from '../scenario/network.ts'
+import { join, peersOf, untilConnected, untilHealthy, untilOffline, verdictOf } from '../scenario/network.ts'
 import { DAY, SECOND } from '../scenario/simulate.ts'
 import { setReplicas } from './administration.ts'
 import { EXIT } from './exit-codes.ts'
@@ -47,6 +47,12 @@ async function reassemble(run: Run, removal: Removal): Promise<void> {
   for (const role of roles) if (role.state !== 'member') await replace(run, role, removal)
   await untilConnected(sim, membersOf(run))
   await sim.sleep(CATCH_UP_MS)
+  if (run.network.kind === 'friends') await forgetOffline(roles[1]!.host)
+}
+
+/** Among friends, each node has its own list of forgotten ones. */
+async function forgetOffline(host: Host): Promise<void> {
+  for (const { id, state } of await peersOf(host)) if (state === 'dead') await host.cairn(`forget ${id}`)
 }
 
 /** The user's names: folders, backups and buckets. */
@@ -86,7 +92,7 @@ function storeAgain(writer: Writer, target: string): Promise<void> {
 async function readAll(writer: Writer): Promise<void> {
   const { run, host } = writer
   for (const target of run.oracle.histories.keys()) {
-    const failure = await read(writer, target)
+    const failure = (await read(writer, target)) ?? run.oracle.damageOf(target)
     if (failure === undefined) continue
     run.oracle.checkUnreadable(target, failure)
     await storeAgain(writer, target)
@@ -107,12 +113,6 @@ export async function untilReplicated(run: Run, host: Host): Promise<void> {
   run.isCalm = true
 }
 
-/** Claims that a crash has leaked ask for the higher factor until the weekly check (docs/known-issues.md). */
-async function lowerFactor({ network, hasCrashed }: Run, host: Host): Promise<void> {
-  await host.cairn(setReplicas(network.replicas))
-  if (hasCrashed) await host.cairn('fsck --repair', { exit: 'any' })
-}
-
 export async function settle(run: Run, removal: Removal, label: string): Promise<void> {
   const { oracle, network } = run
   await reassemble(run, removal)
@@ -125,7 +125,7 @@ export async function settle(run: Run, removal: Removal, label: string): Promise
     for (const one of observers) if ((await verdictOf(one)) === 'healthy') oracle.checkHealthy(one, 1)
     await recover(host)
   }
-  if (run.hasRaisedFactor) await lowerFactor(run, host)
+  if (run.hasRaisedFactor) await host.cairn(setReplicas(network.replicas))
   run.hasRaisedFactor = false
   await readAll({ run, host, label })
   if (needsRecovery) await recover(host, '--discard-lost-ranges --accept-losses')
