@@ -181,6 +181,8 @@ recovery('a replacement machine lists and accepts what the lost one has taken al
     await cat.cairn('status', { exit: 7, prints: /some blocks of scans\..*run cairn recover --yes/ })
     await cat.cairn('recover --yes', { exit: 7, prints: /data was lost in scans/ })
     await cat.cairn('status', { exit: 7, prints: /scans: data is lost/ })
+    await cat.cairn('forget ann')
+    await cat.cairn('fsck', { exit: 7, prints: /^scans +[1-9]/m })
     await cat.cairn('recover --yes --accept-losses')
     await untilHealthy(sim, cat)
   })

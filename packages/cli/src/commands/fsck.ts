@@ -1,5 +1,6 @@
 /** `cairn fsck`: compares the blocks that names and pins reach with the claims on all nodes. */
-import type { FsckName, FsckProgress, FsckReport } from '@cairn/client'
+import { HIDDEN_PREFIX } from '@cairn/blocks'
+import type { Client, FsckName, FsckProgress, FsckReport } from '@cairn/client'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { count, plural, safe, table } from '../output/format.ts'
@@ -39,9 +40,26 @@ async function fsck(session: Session, command: Command): Promise<number> {
   const repair = command.opts<{ repair?: boolean }>().repair === true
   const onProgress = ({ phase, blocks }: FsckProgress): void =>
     out.live.show(() => `${PHASES[phase]}: ${plural(blocks, 'block')}`)
-  const report = await (await session.client()).fsck({ repair, signal, onProgress })
-  out.report(report, () => fsckText(report, repair))
+  const client = await session.client()
+  const report = await client.fsck({ repair, signal, onProgress })
+  const readable = out.json ? report : await withPlainNames(report, client, signal)
+  out.report(report, () => fsckText(readable, repair))
   return EXITS[report.verdict]
+}
+
+/** The node reports encrypted names and labels as it stores them. */
+async function withPlainNames(report: FsckReport, client: Client, signal: AbortSignal): Promise<FsckReport> {
+  const { problems, obstacles } = report
+  const texts = [...problems.map(({ name = '' }) => name), ...obstacles]
+  if (!texts.some((text) => text.includes(HIDDEN_PREFIX))) return report
+  const listed = [...(await client.refs.list({ signal })), ...(await client.pins.list({ signal }))]
+  const plainNames = new Map(listed.map(({ hiddenAs, name }) => [hiddenAs, name]))
+  const plain = (text: string): string => text.replace(/\S+/g, (word) => plainNames.get(word) ?? word)
+  return {
+    ...report,
+    problems: problems.map((row) => (row.name === undefined ? row : { ...row, name: plain(row.name) })),
+    obstacles: obstacles.map(plain)
+  }
 }
 
 function fsckText(report: FsckReport, repair: boolean): string {
