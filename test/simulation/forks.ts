@@ -1,13 +1,13 @@
 // limit: 300 s
 // own process
 // beside others
-/** A node that was only cut off has forced a recovery, and meets the others again. Random runs found each. */
+/** A node has worked alone while it was cut off, and meets the others again. Random runs found each. */
 import { keyOf } from '@cairn/blocks'
 import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { takeCensus } from './oracle/census.ts'
-import type { Host } from './scenario/host.ts'
+import type { Files, Host } from './scenario/host.ts'
 import { formNetwork, randomFiles, untilConnected, untilHealthy, untilOffline } from './scenario/network.ts'
 import { SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
@@ -88,6 +88,58 @@ forks('a state that a recovery took for lost is a fork when its nodes return', (
     await a.cairn('ref resolve photos')
     await untilHealthy(sim, a)
     await c.cairn('get photos --output /restored')
+  })
+)
+
+forks('two pins of the same content, made apart under different titles, both stay', () =>
+  simulate(SEED, async (sim) => {
+    const [a, b, c] = await formThree(sim)
+    a.writeFiles('/photos', randomFiles(sim, 'photo', 2, 2_000))
+    await a.cairn('put /photos --name photos')
+    const { root } = await photosOn(a)
+    c.setLine({ isCut: true })
+    await untilOffline(sim, c, [a, b])
+    await c.cairn(`pin add ${root} --title theirs`, { exit: [0, 6] })
+    // After a second record on this side, the other one looks like its ancestor.
+    for (const replicas of [2, 3])
+      await a.cairn(`pin add ${root} --title ours --replicas ${replicas}`, { exit: [0, 6] })
+
+    c.setLine({ isCut: false })
+    await untilConnected(sim, [a, b, c])
+    await sim.sleep(30 * SECOND)
+    await untilHealthy(sim, b)
+    await b.cairn(`pin rm ${root} --title ours`)
+    await b.cairn('rm photos --yes')
+    for (const host of [a, b, c]) await host.cairn('gc --now')
+    await b.cairn('pin ls', { prints: /theirs/ })
+    await b.cairn(`get ${root} --output /restored`)
+  })
+)
+
+forks('a recovered state gets back the blocks that the other side has released meanwhile', () =>
+  simulate(SEED, async (sim) => {
+    const [a, b, c] = await formThree(sim)
+    const put = (files: Files) => {
+      a.writeFiles('/photos', files)
+      return a.cairn('put /photos --name photos --replicas 2 --keep 0')
+    }
+    const files = randomFiles(sim, 'photo', 24, 2_000)
+    await put(files)
+    await untilHealthy(sim, c)
+    c.setLine({ isCut: true })
+    await untilOffline(sim, c, [a, b])
+    await c.withClient('recover photos', ({ refs }) => refs.set('photos', 'same', { recover: true }))
+    await c.withClient('update photos', ({ refs }) => refs.set('photos', 'same'))
+    await put({ ...files, ...randomFiles(sim, 'photo', 10, 2_000) })
+    await sim.sleep(30 * SECOND)
+
+    c.setLine({ isCut: false })
+    await untilConnected(sim, [a, b, c])
+    await untilForked(sim, a)
+    await a.cairn('ref resolve photos')
+    for (const host of [a, b, c]) await host.cairn('gc --now')
+    await b.cairn('get photos --output /restored')
+    assert.equal(b.readFiles('/restored'), files)
   })
 )
 

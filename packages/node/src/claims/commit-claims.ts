@@ -129,13 +129,17 @@ export async function claimAgain({ shell, claimedRoots }: CommitState, plan: Hol
   return await claimTrees(shell(), plan).finally(logRoots)
 }
 
-/** Claims what is left of a name's forks. Returns true if all their blocks were found. */
+/**
+ * Claims what is left of both sides of a forked name. Each may have released blocks that the other needs, and
+ * could not reach. Returns true if all blocks were found.
+ */
 export async function claimForks(state: CommitState, records: FinalRecords): Promise<boolean> {
   // A pin's fork has the pin's own root. Claims of the ref on it would outlast those of the pin's upload.
   if (hasPinMark(records.best.metadata) && records.best.root !== undefined) return true
-  const plan = forkClaimsToMake(nameClaimer(state.shell()), records, [])
+  const { best, forks } = records
+  const plan = forkClaimsToMake(nameClaimer(state.shell()), { best, forks: [...forks, best] }, [])
   const missing = plan === undefined ? 0 : await claimAgain(state, plan)
   const name = fromRefName(records.best.name)
-  if (missing > 0) state.shell().log('warn', `a fork of ${name} lacks ${counted(missing, 'block')}`)
+  if (missing > 0) state.shell().log('warn', `${name} and its forks lack ${counted(missing, 'block')}`)
   return missing === 0
 }

@@ -1,12 +1,15 @@
 /**
  * Merge of a pin's fork. A pin is updated without a quorum if need be, so any partition can fork it. Both
- * sides have the same root, and only their terms can differ. An unresolved fork would retain that root for
- * ever, although nothing lists it.
+ * sides have the same root, and only their titles and terms can differ. An unresolved fork would retain that
+ * root for ever, although nothing lists it.
  */
-import { omitUndefined } from '@cairn/core'
+import { claimsAnew, DAMAGED_MARK, omitUndefined } from '@cairn/core'
+import type { Pin } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import { type ForkPinDeps, pinForkState } from './fork-pins.ts'
+import { withLossScan } from './loss-scan.ts'
+import { change, createPinsState } from './pin-updates.ts'
 import { createPins } from './pins.ts'
 
 /** Adds to the current state of a pin whatever its fork has asked for. The fork can then be resolved. */
@@ -18,6 +21,7 @@ export async function mergePinFork(
   const [ours, theirs] = [pinOf(current), pinOf(fork)]
   if (theirs === undefined) return
   const { root, name } = theirs
+  if (name !== current.metadata.title) return await addSeparately(shell, theirs, fork)
   if (ours === undefined) {
     // A removal ends the pin that it has seen. One that the other side has made anew is retained for a while.
     if (current.metadata.created !== fork.metadata.created)
@@ -28,6 +32,18 @@ export async function mergePinFork(
   const lifetimeMs = longerLifetime(ours.lifetimeMs, theirs.lifetimeMs)
   if (replicas !== ours.replicas || lifetimeMs !== ours.lifetimeMs)
     await createPins(shell).pinStored(root, omitUndefined({ name, replicas, lifetimeMs, mustExist: true }))
+}
+
+/** Each title is a pin of its own, which neither the terms nor the removal of another may affect. */
+async function addSeparately(shell: ForkPinDeps, pin: Pin, fork: RefRecordView): Promise<void> {
+  await withLossScan(shell, {}, async (scan) => {
+    await change(createPinsState(shell), pin, async (now) => {
+      if (now?.root !== undefined) return undefined
+      await scan.add([pin.root])
+      const damage = scan.count() === 0 ? {} : { [DAMAGED_MARK]: '1' }
+      return { pin, digests: fork.metadata.digests, claims: { ...claimsAnew(now), ...damage } }
+    })
+  })
 }
 
 /** 0 stands for ever. */

@@ -3,7 +3,7 @@
  * in its metadata as resolved. Every record after that one inherits the list.
  */
 import { CairnError } from '../../base/errors.ts'
-import type { RefMetadata, RefRecord } from './record.ts'
+import { hasPinMark, type RefMetadata, type RefRecord } from './record.ts'
 import { branchOf } from './recoveries.ts'
 import { internalRefKind } from './system-names.ts'
 
@@ -38,13 +38,25 @@ export function isResolvedFork({ metadata }: Pick<RefRecord, 'metadata'>, fork: 
 
 /** Whether a resolved fork descends from the record, which a node that was off may still have. */
 export function precedesResolvedFork(best: RefRecord, record: RefRecord): boolean {
-  // Without any recovery, forks come from separate creations of a name, which all have the first branch.
-  if (best.epoch === 0) return false
+  // Separate creations of a ref share the first branch. They fork pins, and names without a recovery.
+  if (best.epoch === 0 || hasPinMark(best.metadata)) return false
   const positions = resolvedIn(best).filter(isPosition)
   return positions.some((position) => {
     const [branch, sequence = ''] = position.split(':')
     return branch === branchOf(record) && record.sequence < Number.parseInt(sequence, SEQUENCE_RADIX)
   })
+}
+
+/**
+ * Whether the record is another pin than `best`, although both have one ref and one root. Nodes that are
+ * apart choose the same ref for the first pin of a root. Only a removal frees that ref for another title.
+ */
+export function isOtherPin(record: RefRecord, best: RefRecord): boolean {
+  if (record.root === undefined || !hasPinMark(record.metadata) || !hasPinMark(best.metadata)) return false
+  const titleOf = ({ metadata }: RefRecord) => metadata.find(({ key }) => key === 'title')?.value
+  const since = best.history.filter(({ sequence }) => sequence >= record.sequence)
+  const isComplete = since.some(({ sequence }) => sequence === record.sequence)
+  return titleOf(record) !== titleOf(best) && isComplete && since.every(({ root }) => root !== undefined)
 }
 
 /** Whether the side of this fork has itself replaced it, by another of these records. */
