@@ -19,7 +19,7 @@ import {
   untilOffline,
   verdictOf
 } from './scenario/network.ts'
-import { SECOND, type Simulation, simulate } from './scenario/simulate.ts'
+import { DAY, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const FLAGS = '--capacity 64MiB'
@@ -156,6 +156,30 @@ recovery('in a public network, a home that was declared dead rejoins with an out
     home.replaceDisk(earlier)
     await home.start('start')
     await untilConnected(sim, [server, other, home], 30 * SECOND)
+  })
+)
+
+recovery('in a public network, a voter that has lost its seat while it was away still makes a quorum', () =>
+  simulate(SEED, async (sim) => {
+    const [away, owner, other] = [sim.host('away'), sim.host('owner'), sim.host('other')]
+    await formPublicNetwork(
+      sim,
+      [away, owner, other].map((host) => [host, FLAGS])
+    )
+    const put = (exit: number) => {
+      owner.writeFiles('/photos', randomFiles(sim, 'photo', 2, 2_000))
+      return owner.cairn('put /photos --name photos', { exit, prints: /photos .* replicas/ })
+    }
+    await put(0)
+    await switchOff(sim, away)
+    for (let week = 0; week < 2; week++) {
+      sim.jump(9 * DAY)
+      await sim.sleep(15 * SECOND)
+    }
+    await Promise.all([owner.shutDown(), other.shutDown()])
+    await Promise.all([owner.start('start'), away.start('start')])
+    await untilConnected(sim, [away, owner])
+    await put(6)
   })
 )
 

@@ -42,6 +42,7 @@ export function refContext({ holders, membership, bornMs }: Core, nowMs: number)
     holders,
     nowMs,
     isStarting,
+    isAlive: (peer) => membership.table.known.get(peer)?.member.state === 'alive',
     isIdle: membership.idleness.isIdle,
     slackMs: requestSlackMs(membership.probing.roundTrips),
     isIsolated: isStarting && onlineMembers(holders).every((id) => id === membership.self)

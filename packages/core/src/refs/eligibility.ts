@@ -20,6 +20,11 @@ const STAND_INS = 5
 
 type Group = readonly PeerId[]
 
+/** A voter remains one after it has lost its seat, so it must remain a witness too. */
+export function canWitness({ holders, isAlive }: RefContext, peer: PeerId): boolean {
+  return holders.standing.get(peer)?.online ?? isAlive?.(peer) ?? false
+}
+
 /** The result of the rollback check in these groups, whose members become witnesses. */
 export function rollbackCheckIn(
   { voter, table }: Refs,
@@ -31,7 +36,7 @@ export function rollbackCheckIn(
   const hasAnswered = (peer: PeerId) => peer === self || witnessOf(voter, peer).hasAnswered
   const silent = (own.length > 0 ? own : groups).flat().filter((peer) => !hasAnswered(peer))
   if (silent.length === 0) return 'counts'
-  const online = silent.filter((peer) => context.holders.standing.get(peer)?.online === true)
+  const online = silent.filter((peer) => canWitness(context, peer))
   if (!hasMajorities(own, hasAnswered)) {
     return hasMajorities(own, (peer) => hasAnswered(peer) || online.includes(peer)) ? 'checking' : 'abstains'
   }

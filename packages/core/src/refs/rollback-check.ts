@@ -6,7 +6,7 @@
 import type { PeerId } from '../base/block.ts'
 import { evictOldest } from '../base/lru.ts'
 import { onlineMembers } from '../placement/holders.ts'
-import { STRAGGLER_WAIT_MS } from './eligibility.ts'
+import { canWitness, STRAGGLER_WAIT_MS } from './eligibility.ts'
 import type { RefMessage } from './messages.ts'
 import { includesMark, MARKS_MAX, markStatement, withMark } from './rules/rollback-detection.ts'
 import { nextRetryMs } from './rules/update.ts'
@@ -74,7 +74,7 @@ export function announce(refs: Refs, context: RefContext): RefAction[] {
   voter.announceAtMs = Number.POSITIVE_INFINITY
   if (voter.announcement === undefined) return actions
   for (const [to, witness] of voter.witnesses) {
-    if (holders.standing.get(to)?.online !== true) continue
+    if (!canWitness(context, to)) continue
     if (nowMs >= witness.sendAtMs) {
       witness.firstSentMs ??= nowMs
       witness.sendAtMs = nextRetryMs({ startedMs: witness.firstSentMs }, STRAGGLER_WAIT_MS, nowMs)

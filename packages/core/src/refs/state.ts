@@ -161,6 +161,8 @@ export interface Refs {
 export interface RefContext {
   holders: Holders
   nowMs: number
+  /** Whether gossip has a node as online. `holders` lacks one that has no seat in a public network. */
+  isAlive?(peer: PeerId): boolean
   /** What to add to timeouts because the nodes are far apart. */
   slackMs?: number
   /** This node has no work (`../membership/idle.ts`). */
