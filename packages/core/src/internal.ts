@@ -63,7 +63,7 @@ export { resolvesOtherForks } from './refs/rules/forks.ts'
 export { claimsToRestore } from './refs/rules/lost-claims.ts'
 export { hasPinMark } from './refs/rules/record.ts'
 export { SET_BACK_MARK, setBackMarkOf } from './refs/rules/set-back.ts'
-export { onlineLearners, REFS_MAX } from './refs/table.ts'
+export { dropRef, onlineLearners, REFS_MAX } from './refs/table.ts'
 export {
   createLossHistory,
   LOSS_TOKEN_BYTES,

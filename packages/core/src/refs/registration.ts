@@ -102,7 +102,9 @@ export function advanceRegistration(
   }
   const { best, rivals = [] } = knownRef(table, record.id)?.entry ?? {}
   const refused: UpdateOutcome = { type: 'refused', record, receipts: [], refusals: [] }
-  if (best !== undefined) return end(best.record.hash === record.hash ? undefined : refused)
+  // A successor gets here if this node has dropped its entry since the draft, for example after a handover.
+  if (best !== undefined)
+    return end([record.hash, ...record.predecessors].includes(best.record.hash) ? undefined : refused)
   if (hasMajorities(groups, (peer) => responders.has(peer))) {
     return end(rivals.every((rival) => includesVoters(record, rival.record)) ? undefined : refused)
   }

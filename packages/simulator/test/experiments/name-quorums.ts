@@ -1,5 +1,6 @@
 // limit: 120 s
 import { RESOLVED_FORKS, type RefRecord, resolvingForks } from '@cairn/core'
+import { dropRef } from '@cairn/core/internal'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -47,6 +48,17 @@ quorums('without a directory, two of five nodes create only pins until the other
   feed(cluster, 0, { type: 'ref-forget-nodes', ids: [2, 3, 4].map(peerOf) })
   assert.is(readName(cluster, 0), 'absent')
   assert.is(writeName(cluster, 0, 1)?.type, 'acknowledged')
+})
+
+quorums('a node can propose a record although it has handed the name over since the draft', () => {
+  const cluster = fiveNodes(1)
+  writeName(cluster, 0, 1)
+  cluster.refs.onHold = (node, { id }, propose) => {
+    cluster.refs.onHold = (_node, _record, proposeAtOnce) => proposeAtOnce()
+    dropRef(cluster.cores[node]!.refs.table, id)
+    propose()
+  }
+  assert.is(writeName(cluster, 0, 2)?.type, 'acknowledged')
 })
 
 function forksAt(cluster: Cluster, node: number): RefRecord[] {
