@@ -5,7 +5,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { takeCensus } from './oracle/census.ts'
-import { storedBlocks } from './oracle/stored-blocks.ts'
+import { segmentBytes, storedBlocks } from './oracle/stored-blocks.ts'
 import type { Host } from './scenario/host.ts'
 import {
   formFriendsNetwork,
@@ -15,12 +15,14 @@ import {
   untilConnected,
   untilOffline
 } from './scenario/network.ts'
-import { SECOND, type Simulation, simulate } from './scenario/simulate.ts'
+import { DAY, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const FLAGS = '--capacity 256MiB'
 
 const blockCountOf = (host: Host): number => takeCensus([host]).blockCountOf(host)
+
+const storeBytesOf = ({ machine }: Host): Buffer => segmentBytes(machine.disk)
 
 /** Returns within a millisecond, so that the command which sends the block is still running. */
 async function untilBlockArrives({ world }: Simulation, host: Host): Promise<void> {
@@ -55,6 +57,33 @@ leaks('a crash between the claims of a commit and its vote leaks none of them', 
     await untilConnected(sim, hosts)
     await b.s3('PUT', '/bkt/later', { body: sim.random.bytes(2_000) })
     await b.cairn('fsck', { prints: /no problems found$/ })
+  })
+)
+
+leaks('a pin expires although an interrupted update has claimed its blocks again', () =>
+  simulate(SEED, async (sim) => {
+    const hosts = [sim.host('a'), sim.host('b'), sim.host('c')] as const
+    const [a, b] = hosts
+    await formNetwork(
+      sim,
+      hosts.map((host) => [host, FLAGS])
+    )
+    const files = randomFiles(sim, 'photo', 2, 2_000)
+    a.writeFiles('/photos', files)
+    const { stdout: root } = await a.cairn('put /photos --only-cid')
+    await a.cairn(`pin add ${root} --lifetime 1d`)
+    await sim.sleep(15 * SECOND)
+    const before = storeBytesOf(b)
+    const update = a.cairn(`pin add ${root} --lifetime 2d`, { exit: 137 })
+    while (storeBytesOf(b).equals(before)) await sim.world.scheduler.sleep(1)
+    a.cutPower()
+    await update
+    await a.start('start')
+
+    sim.jump(3 * DAY)
+    await sim.sleep(30 * SECOND)
+    for (const host of hosts) await host.cairn('gc --now')
+    assert.is(takeCensus(hosts).copiesOf({ files }), 0)
   })
 )
 

@@ -51,6 +51,11 @@ export function storedBlocks(disk: Disk): Map<string, Buffer> {
   return new Map(held.map(({ key, bytes }) => [key, bytes]))
 }
 
+/** The content of all segments, which also changes when only a claim is stored. */
+export function segmentBytes(disk: Disk): Buffer {
+  return Buffer.concat(filesIn(disk, 'store', '.car').map(([, inode]) => contentOf(inode)))
+}
+
 /** A small write to a bucket is durable in the write-ahead log before the store has it. */
 export function isInJournal(disk: Disk, bytes: Buffer): boolean {
   return filesIn(disk, 'refs', '.journal').some(([, inode]) => contentOf(inode).includes(bytes))

@@ -2,11 +2,14 @@
  * The occasions for a release. The core schedules the collector's (`refs/gc.ts`), and each node scans for the
  * names whose logged roots or fallbacks are due. All of them first obtain a final record.
  */
-import { horizonWindowMs, isHorizonIdle, type RefRecord } from '@cairn/core'
+import { canName, keyOf } from '@cairn/blocks'
+import { claimantOf, claimSequence, horizonWindowMs, isHorizonIdle, type RefRecord } from '@cairn/core'
 import { forEachDespiteFailures } from '../base/for-each.ts'
+import { claimOf } from '../blocks/known-claims.ts'
 import type { ClaimsAction } from '../shell/subsystems.ts'
 import { releaseLoggedRoots, releaseRecord } from './release.ts'
 import type { State } from './state.ts'
+import { rootsOf } from './trees.ts'
 
 export async function collect(
   state: State,
@@ -19,10 +22,26 @@ export async function collect(
     if (final === undefined || (expired && final.hash !== record.hash)) return
     const { waitsForHorizon } = await releaseRecord(state, final, { expired })
     if (waitsForHorizon) await raiseIdleHorizon(state, final)
+    if (expired) await fenceRenewal(state, final)
     failed = false
   } finally {
     state.shell().dispatch({ type: 'ref-collected', id, hash: record.hash, expired, failed })
   }
+}
+
+/**
+ * An interrupted update has claimed the blocks above the tombstones of the expired record, and no later
+ * record will come. So the name is removed, which ends those claims too.
+ */
+async function fenceRenewal({ shell }: State, record: RefRecord): Promise<void> {
+  const { claimer, crypto, refs } = shell()
+  const { id, owner, name, replicas, sequence } = record
+  const [root] = rootsOf(record)
+  if (owner !== claimer.id || root === undefined || !canName(root)) return
+  const claimants = [claimantOf({ kind: 'ref', owner, id }, crypto.sha256)]
+  const claim = await claimOf(shell(), keyOf(root), { claimants, replicas })
+  if (claim?.live === true && claim.sequence > claimSequence(record))
+    await refs.set(name, { root: undefined, ifSequence: sequence, settle: true }, claimer)
 }
 
 /** Releases the fallbacks that are no longer needed. @throws the first failure, after all other names */
