@@ -137,10 +137,8 @@ function rethrowAs(typed: string, stored: string): (error: unknown) => never {
   return (error) => {
     if (typed === stored || !CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
     const message = error.message.replace(stored, () => typed)
-    throw new CairnError(error.code, message, {
-      cause: error,
-      ...(error.shellHint && { hint: error.shellHint })
-    })
+    const hint = error.shellHint?.replace(refNameArgument(stored), () => refNameArgument(toRefName(typed)))
+    throw new CairnError(error.code, message, { cause: error, ...(hint && { hint }) })
   }
 }
 
