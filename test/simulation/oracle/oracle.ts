@@ -31,8 +31,8 @@ export class Oracle {
   #split: Map<string, Version> | undefined
   /** The step that first wrote each block, by key. */
   readonly #written = new Map<string, string>()
-  /** Written before a lease ended. Claims below a lost block cannot be found, so these blocks may stay. */
-  readonly #expired = new Set<string>()
+  /** Blocks that a public network may fail to free (docs/known-issues.md). */
+  readonly #mayStay = new Set<string>()
   readonly #freed: FreedBlocks
 
   constructor(hosts: readonly Host[], replicas = 3) {
@@ -98,10 +98,18 @@ export class Oracle {
     }
   }
 
-  /** The owner's lease has ended, which is as bad as the loss of every holder. */
+  /** The owner's lease has ended, as if every holder were lost. Claims below a lost block may leak. */
   expireEverything(): void {
     this.losses = this.#replicas
-    for (const key of this.#written.keys()) this.#expired.add(key)
+    for (const key of this.#written.keys()) this.#mayStay.add(key)
+  }
+
+  /** In a public network, no tombstone reaches a block whose only copy is on a node without a seat. */
+  mayStrandSingleCopies(): void {
+    const census = takeCensus(this.#hosts)
+    for (const { replicas, current } of this.histories.values())
+      if (replicas === 1 && current.content)
+        for (const key of census.blocksOf(current.content)) this.#mayStay.add(key)
   }
 
   /** Call once everything has been read and has all its copies. No earlier write can take effect any more. */
@@ -195,7 +203,7 @@ export class Oracle {
   remainingBlocks(): string[] {
     const census = takeCensus(this.#hosts)
     const remaining = [...this.#written].filter(
-      ([key]) => !this.#expired.has(key) && census.storesWith(key).length > 0
+      ([key]) => !this.#mayStay.has(key) && census.storesWith(key).length > 0
     )
     return [...new Set(remaining.map(([key, label]) => `${label} on ${census.storesWith(key).join(', ')}`))]
   }

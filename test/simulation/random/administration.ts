@@ -76,7 +76,7 @@ async function meddle({ run, host: owner, label }: Writer): Promise<void> {
   const roots = [...run.folders.values()].flatMap(({ root }) => root ?? [])
   const removals = roots.map((root) => `rm ${root} --all`)
   for (const line of [pick([...removals, 'recover --yes', 'trash purge --all --yes']), 'gc --now'])
-    await friend.cairn(line, { exit: 'any' })
+    if (friend.isRunning) await friend.cairn(line, { exit: 'any' })
 }
 
 /** Only after a boot in 1970, because a clock that is a little behind cannot know of the expiry. */

@@ -146,6 +146,7 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
     case 'sleep':
       return await sim.sleep(fault.ms)
     case 'jump':
+      if (run.network.kind === 'public') run.oracle.mayStrandSingleCopies()
       sim.jump(fault.ms)
       return await sim.sleep(WAKE_UP_MS)
     case 'snapshot':
