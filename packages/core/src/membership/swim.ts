@@ -272,6 +272,7 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
       onReserved(state, event.relay, event.isGranted, nowMs)
       return
     case 'attested':
+      state.persistDueMs = nowMs // the seats are saved with the members
       askForAttested(state)
       return
     case 'found':

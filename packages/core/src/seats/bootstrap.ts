@@ -32,12 +32,21 @@ export interface Bootstrap {
   readonly replies: Map<PeerId, { seats: Voucher[]; absences: Absence[]; complete: boolean }>
   /** Whether this is a resync of a running member that has fallen behind. */
   readonly isResync: boolean
+  /** The vouched members at the first attempt. Any other is asked only once it has earned a seat. */
+  known?: ReadonlySet<PeerId>
+  tickAtMs: number
   untilMs: number
   waitMs: number
 }
 
-export function createBootstrap(isResync = false): Bootstrap {
-  return { replies: new Map(), isResync, untilMs: Number.NEGATIVE_INFINITY, waitMs: TIMEOUT_MS }
+export function createBootstrap(isResync = false, nowMs = 0): Bootstrap {
+  return {
+    replies: new Map(),
+    isResync,
+    tickAtMs: nowMs,
+    untilMs: Number.NEGATIVE_INFINITY,
+    waitMs: TIMEOUT_MS
+  }
 }
 
 /** Runs the bootstrap, retrying with other members if too few reply or agree. Returns true when done. */
@@ -71,7 +80,8 @@ export function bootstrapTick(
   }
   if (!hasTimedOut || others.length === 0) return false
   const isNew = ![...seats.attested.keys()].some((id) => id !== self)
-  const sources = isNew ? others : others.filter((id) => seats.attested.has(id))
+  if (!isNew) bootstrap.known ??= new Set(seats.attested.keys())
+  const sources = others.filter((id) => isNew || bootstrap.known?.has(id) || seats.seated.has(id))
   replies.clear()
   bootstrap.untilMs = nowMs + bootstrap.waitMs
   bootstrap.waitMs = Math.min(2 * bootstrap.waitMs, TIMEOUT_MAX_MS)

@@ -112,9 +112,9 @@ function reviewMissed(rounds: Rounds, context: SeatContext): void {
 
 export function roundsDeadline(rounds: Rounds): number {
   const { bootstrap, toDial, dialling, vouchers, announceMs, nextMs, endMs, leaseExpiry, reports } = rounds
-  const isBusy = bootstrap !== undefined || toDial.length > 0
+  const workMs = Math.min(bootstrap?.tickAtMs ?? endMs, toDial.length > 0 ? nextMs : endMs)
   const isReady = vouchers.length > 0 && toDial.length === 0 && dialling.size === 0
-  const dueMs = Math.min(endMs, isBusy ? nextMs : endMs, isReady ? announceMs : endMs, reports.forwardAtMs)
+  const dueMs = Math.min(endMs, workMs, isReady ? announceMs : endMs, reports.forwardAtMs)
   return Math.min(dueMs, rounds.reviewMs, expiryDeadline(leaseExpiry), ...dialling.values())
 }
 
@@ -192,10 +192,10 @@ function advanceBootstrap(
   { bootstrap, others }: { bootstrap: Bootstrap; others: () => readonly PeerId[] },
   nowMs: number
 ): SeatAction[] {
-  if (nowMs < rounds.nextMs) return []
+  if (nowMs < bootstrap.tickAtMs) return []
   const actions: SeatAction[] = []
   const emit = (action: SeatAction) => void actions.push(action)
-  rounds.nextMs = nowMs + BOOTSTRAP_TICK_MS
+  bootstrap.tickAtMs = nowMs + BOOTSTRAP_TICK_MS
   if (
     bootstrapTick(
       bootstrap,
@@ -235,7 +235,7 @@ function beginRound(rounds: Rounds, context: SeatContext, nowMs: number): SeatAc
   const isBehind =
     neighbours() !== undefined &&
     unseated > Math.max(RESYNC_MIN_UNSEATED, seats.seated.size / RESYNC_SEATS_DIVISOR)
-  if (isBehind) rounds.bootstrap ??= createBootstrap(true)
+  if (isBehind) rounds.bootstrap ??= createBootstrap(true, nowMs)
   const { lengthMs, leftMs } = roundAt(seats, nowMs)
   rounds.endMs = nowMs + leftMs
   // With less than half a round left, vouchers would arrive too late.

@@ -82,7 +82,7 @@ export function createRounds(
     nowMs
   )
   meet(seats, self, undefined, nowMs)
-  const bootstrap = founds ? undefined : createBootstrap()
+  const bootstrap = founds ? undefined : createBootstrap(false, nowMs)
   const none = {
     toDial: [],
     dialling: new Map(),
