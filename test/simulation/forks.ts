@@ -8,19 +8,10 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { takeCensus } from './oracle/census.ts'
 import type { Files, Host } from './scenario/host.ts'
-import { formNetwork, randomFiles, untilConnected, untilHealthy, untilOffline } from './scenario/network.ts'
+import { formThree, randomFiles, untilConnected, untilHealthy, untilOffline } from './scenario/network.ts'
 import { SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
-
-async function formThree(sim: Simulation) {
-  const hosts = [sim.host('a'), sim.host('b'), sim.host('c')] as const
-  await formNetwork(
-    sim,
-    hosts.map((host) => [host, '--capacity 64MiB'])
-  )
-  return hosts
-}
 
 async function photosOn(host: Host): Promise<{ root: string; forks: { root: string }[] }> {
   return JSON.parse((await host.cairn('ref get photos --json')).stdout)

@@ -4,7 +4,7 @@
 /** File systems that other programs have filled, so that a node cannot even write a vote. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { formNetwork, randomFiles } from './scenario/network.ts'
+import { formThree, randomFiles } from './scenario/network.ts'
 import { SECOND, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
@@ -13,11 +13,7 @@ const fullDisks = suite('full disks')
 
 fullDisks('an update fails soon if most voters cannot write, and they log that once', () =>
   simulate(SEED, async (sim) => {
-    const [a, b, c] = [sim.host('a'), sim.host('b'), sim.host('c')]
-    await formNetwork(
-      sim,
-      [a, b, c].map((host) => [host, '--capacity 64MiB'])
-    )
+    const [a, b, c] = await formThree(sim)
     a.writeFiles('/photos', randomFiles(sim, 'photo', 2, 2_000))
     await a.cairn('put /photos --name photos')
     for (const host of [b, c]) host.setWriteError('ENOSPC')

@@ -11,30 +11,24 @@ import type { Host } from './scenario/host.ts'
 import {
   formFriendsNetwork,
   formNetwork,
-  formPublicNetwork,
   join,
+  REPLACEMENT_MS,
   randomFiles,
+  switchOff,
   untilConnected,
   untilHealthy,
   untilOffline,
   verdictOf
 } from './scenario/network.ts'
-import { DAY, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
+import { SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const FLAGS = '--capacity 64MiB'
-/** Long enough to replace an offline voter. */
-const REPLACEMENT_MS = 25 * SECOND
 
 async function formHomes(sim: Simulation) {
   const [relay, a, b, c] = [sim.host('relay'), sim.host('a'), sim.host('b'), sim.host('c')]
   await formNetwork(sim, [[relay, '--capacity 0'], ...[a, b, c].map((host) => [host, FLAGS] as const)])
   return { relay, a, b, c }
-}
-
-async function switchOff(sim: Simulation, host: Host): Promise<void> {
-  await host.shutDown()
-  await sim.sleep(REPLACEMENT_MS)
 }
 
 const recovery = suite('recovery')
@@ -132,54 +126,6 @@ recovery('a removed pin gets new voters once most of its own are forgotten', () 
     await sim.sleep(REPLACEMENT_MS)
     const { stdout, stderr } = await a.cairn('fsck', { exit: 'any' })
     assert.not.match(stdout + stderr, 'no quorum')
-  })
-)
-
-recovery('in a public network, a home that was declared dead rejoins with an outdated incarnation', () =>
-  simulate(SEED, async (sim) => {
-    const [server, other] = [sim.host('server'), sim.host('other')]
-    const home = sim.host('home', { router: sim.router() })
-    await formPublicNetwork(
-      sim,
-      [server, other, home].map((host) => [host, FLAGS])
-    )
-    await home.shutDown()
-    const earlier = home.machine.disk.snapshot()
-    await home.start('start')
-    // Each raises its incarnation. A node saves that only now and then, which the earlier disk stands for.
-    for (let change = 0; change < 3; change++) {
-      home.changeAddress()
-      await sim.sleep(REPLACEMENT_MS)
-    }
-    await switchOff(sim, home)
-    await untilOffline(sim, server, [home])
-    home.replaceDisk(earlier)
-    await home.start('start')
-    await untilConnected(sim, [server, other, home], 30 * SECOND)
-  })
-)
-
-recovery('in a public network, a voter that has lost its seat while it was away still makes a quorum', () =>
-  simulate(SEED, async (sim) => {
-    const [away, owner, other] = [sim.host('away'), sim.host('owner'), sim.host('other')]
-    await formPublicNetwork(
-      sim,
-      [away, owner, other].map((host) => [host, FLAGS])
-    )
-    const put = (exit: number) => {
-      owner.writeFiles('/photos', randomFiles(sim, 'photo', 2, 2_000))
-      return owner.cairn('put /photos --name photos', { exit, prints: /photos .* replicas/ })
-    }
-    await put(0)
-    await switchOff(sim, away)
-    for (let week = 0; week < 2; week++) {
-      sim.jump(9 * DAY)
-      await sim.sleep(15 * SECOND)
-    }
-    await Promise.all([owner.shutDown(), other.shutDown()])
-    await Promise.all([owner.start('start'), away.start('start')])
-    await untilConnected(sim, [away, owner])
-    await put(6)
   })
 )
 

@@ -1,11 +1,13 @@
 /** The steps that most scenarios share: forming a network as the manual does, and waiting for it. */
 import type { NodeStatus, PeerInfo } from '@cairn/client'
 import type { Files, Host } from './host.ts'
-import { MINUTE, type Simulation } from './simulate.ts'
+import { MINUTE, SECOND, type Simulation } from './simulate.ts'
 
 const LISTEN = '--listen 0.0.0.0:4001'
 /** Longer than the absences of a random run. Holders count no time that they were suspended for. */
 const LEASE_MINUTES = 6
+/** Long enough to replace an offline voter. */
+export const REPLACEMENT_MS = 25 * SECOND
 
 /** The new node serves S3 if the inviting one does. */
 export async function join(host: Host, via: Host, flags = ''): Promise<void> {
@@ -40,7 +42,17 @@ export async function formNetwork(sim: Simulation, flagsByHost: FlagsByHost): Pr
   for (const host of hosts) host.s3Key = key
 }
 
-/** The same for a network of friends, without S3. */
+/** A private network of the hosts `a`, `b` and `c`, which can all dial each other. */
+export async function formThree(sim: Simulation): Promise<readonly [Host, Host, Host]> {
+  const hosts = [sim.host('a'), sim.host('b'), sim.host('c')] as const
+  await formNetwork(
+    sim,
+    hosts.map((host) => [host, '--capacity 64MiB'])
+  )
+  return hosts
+}
+
+/** Like `formNetwork`, for a network of friends, without S3. */
 export async function formFriendsNetwork(sim: Simulation, flagsByHost: FlagsByHost): Promise<void> {
   await assemble(sim, flagsByHost, '--friends')
 }
@@ -62,10 +74,15 @@ export function outlastLeases(sim: Simulation): Promise<void> {
   return sim.sleep((LEASE_MINUTES + 1) * MINUTE)
 }
 
-function untilSeated(sim: Simulation, host: Host): Promise<void> {
+export function untilSeated(sim: Simulation, host: Host): Promise<void> {
   return sim.until(`${host.name} has a seat`, async () => {
     return (await host.api<NodeStatus>('/v1/status')).seat?.state === 'seated'
   })
+}
+
+export async function switchOff(sim: Simulation, host: Host): Promise<void> {
+  await host.shutDown()
+  await sim.sleep(REPLACEMENT_MS)
 }
 
 export async function peersOf(host: Host): Promise<PeerInfo[]> {

@@ -3,18 +3,22 @@
  * each person owns their data, this node finds their keys in the escrow, and then treats their names as its
  * own. Its own name takes precedence over a sibling's, and siblings rank by id.
  */
-import { KEYS_BUCKET, type PeerId } from '@cairn/core'
+import { CairnError, fromRefName, KEYS_BUCKET, type PeerId, refId } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
+import { offlineNodes } from '../health/forget.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import { cryptoOf, type Identity } from '../home/identity.ts'
+import { onlineNodes } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import { type NodeRefs, SIBLINGS_MAX, type Siblings } from '../shell/subsystems.ts'
+import { type NodeRefs, type RefName, SIBLINGS_MAX, type Siblings } from '../shell/subsystems.ts'
 import { escrowOf, readSiblings, saveSibling } from './key-escrow.ts'
 
 type SiblingsDeps = Pick<
   Shell,
   'id' | 'home' | 'network' | 'refs' | 'secrets' | 'quotas' | 'transport' | 'nameOf' | 'log'
 >
+
+type SiblingNamesDeps = Pick<Shell, 'id' | 'refs' | 'claims' | 'core' | 'crypto' | 'home'>
 
 const signerOf = (key: Identity): Claimer => ({ id: key.id, crypto: cryptoOf(key), shared: false })
 const sorted = (signers: Claimer[]): Claimer[] => signers.sort((a, b) => (a.id < b.id ? -1 : 1))
@@ -51,7 +55,8 @@ export async function openSiblings(
 /**
  * The refs as buckets and callers use them: a name that this node lacks and a sibling has is the sibling's.
  */
-export function withSiblingNames({ id, refs }: Pick<Shell, 'id' | 'refs'>, siblings: Siblings): NodeRefs {
+export function withSiblingNames(shell: SiblingNamesDeps, siblings: Siblings): NodeRefs {
+  const { id, refs } = shell
   // S3 keys are encrypted with the key of their node, and serve only that node.
   const isShared = (owner: PeerId | undefined, name = ''): boolean =>
     owner === id && name !== KEYS_BUCKET && siblings.signers().length > 0
@@ -61,6 +66,8 @@ export function withSiblingNames({ id, refs }: Pick<Shell, 'id' | 'refs'>, sibli
     for (const { id: owner } of siblings.signers()) {
       const found = await refs.get({ owner, name }, options)
       if (found?.root !== undefined) return found
+      if (found === undefined && (await isOutOfReach(shell, siblings, { owner, name })))
+        throw outOfReach(name)
     }
     return own
   }
@@ -88,4 +95,21 @@ export function withSiblingNames({ id, refs }: Pick<Shell, 'id' | 'refs'>, sibli
       return [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
     }
   }
+}
+
+/**
+ * Whether a sibling's name that was not found is probably on the offline nodes: this node has claimed its
+ * blocks, and reaches no majority. A new name would hide it.
+ */
+async function isOutOfReach(shell: SiblingNamesDeps, siblings: Siblings, ref: RefName): Promise<boolean> {
+  const missed = offlineNodes(shell).filter((peer) => !siblings.signers().some(({ id }) => id === peer))
+  if (onlineNodes(shell).length > missed.length) return false
+  return (await shell.claims.claimedNames()).includes(refId(ref, shell.crypto.sha256))
+}
+
+function outOfReach(name: string): CairnError {
+  const cause = 'another of your machines has created it, and no online node has its record'
+  return new CairnError('TOO_FEW_REPLICAS', `no quorum for ${fromRefName(name)}: ${cause}`, {
+    hint: 'retry when more nodes are online; for each that is lost for good: cairn forget NODE'
+  })
 }
