@@ -9,7 +9,7 @@ import { segmentBytes, storedBlocks } from './oracle/stored-blocks.ts'
 import type { Host } from './scenario/host.ts'
 import {
   formFriendsNetwork,
-  formNetwork,
+  formThree,
   join,
   randomFiles,
   untilConnected,
@@ -30,16 +30,23 @@ async function untilBlockArrives({ world }: Simulation, host: Host): Promise<voi
   while (blockCountOf(host) <= before) await world.scheduler.sleep(1)
 }
 
+/** `cat` has not joined. It will replace `ann`, whose recovery phrase is returned too. */
+async function formFriends(sim: Simulation) {
+  const [server, ann, bob, cat] = [sim.host('server'), sim.host('ann'), sim.host('bob'), sim.host('cat')]
+  await formFriendsNetwork(
+    sim,
+    [server, ann, bob].map((host) => [host, FLAGS])
+  )
+  const { phrase } = JSON.parse((await ann.cairn('key phrase --json')).stdout)
+  return { server, ann, bob, cat, phrase }
+}
+
 const leaks = suite('leaks')
 
 leaks('a crash between the claims of a commit and its vote leaks none of them', () =>
   simulate(SEED, async (sim) => {
-    const hosts = [sim.host('a'), sim.host('b'), sim.host('c')] as const
+    const hosts = await formThree(sim)
     const [a, b] = hosts
-    await formNetwork(
-      sim,
-      hosts.map((host) => [host, FLAGS])
-    )
     // A bucket that retains an earlier state has no log, so each write is a commit.
     await a.s3('PUT', '/bkt')
     await a.cairn('ref set bkt bkt --keep 1')
@@ -62,12 +69,8 @@ leaks('a crash between the claims of a commit and its vote leaks none of them', 
 
 leaks('a pin expires although an interrupted update has claimed its blocks again', () =>
   simulate(SEED, async (sim) => {
-    const hosts = [sim.host('a'), sim.host('b'), sim.host('c')] as const
+    const hosts = await formThree(sim)
     const [a, b] = hosts
-    await formNetwork(
-      sim,
-      hosts.map((host) => [host, FLAGS])
-    )
     const files = randomFiles(sim, 'photo', 2, 2_000)
     a.writeFiles('/photos', files)
     const { stdout: root } = await a.cairn('put /photos --only-cid')
@@ -89,12 +92,7 @@ leaks('a pin expires although an interrupted update has claimed its blocks again
 
 leaks("among friends, fsck frees the upload of a lost machine, and nobody else's data", () =>
   simulate(SEED, async (sim) => {
-    const [server, ann, bob, cat] = [sim.host('server'), sim.host('ann'), sim.host('bob'), sim.host('cat')]
-    await formFriendsNetwork(
-      sim,
-      [server, ann, bob].map((host) => [host, FLAGS])
-    )
-    const { phrase } = JSON.parse((await ann.cairn('key phrase --json')).stdout)
+    const { server, ann, bob, cat, phrase } = await formFriends(sim)
     for (const host of [ann, bob]) {
       for (const folder of ['/letters', '/pinned']) host.writeFiles(folder, randomFiles(sim, 'f', 2, 2_000))
       await host.cairn('backup /letters --name letters')
@@ -125,6 +123,35 @@ leaks("among friends, fsck frees the upload of a lost machine, and nobody else's
     const census = takeCensus([server, bob, cat])
     assert.is(census.copiesOf({ files }), 0)
     for (const key of needed) assert.is(census.storesWith(key).length, 3)
+  })
+)
+
+leaks("among friends, fsck frees a lost machine's pin that has expired since", () =>
+  simulate(SEED, async (sim) => {
+    const { server, ann, bob, cat, phrase } = await formFriends(sim)
+    const pinFor = async (lifetime: string) => {
+      const files = randomFiles(sim, 'photo', 2, 2_000)
+      ann.writeFiles('/photos', files)
+      const { stdout: root } = await ann.cairn('put /photos --name photos --only-cid --no-encrypt')
+      await ann.cairn(`pin add ${root} --lifetime ${lifetime}`)
+      await ann.cairn('rm photos --yes')
+      return { files }
+    }
+    const [expired, current] = [await pinFor('1d'), await pinFor('30d')]
+    await sim.sleep(15 * SECOND)
+    ann.replaceDisk()
+    sim.jump(3 * DAY)
+    await untilOffline(sim, server, [ann])
+
+    await join(cat, server, FLAGS)
+    await untilConnected(sim, [server, bob, cat])
+    await cat.cairn('key recover', { stdin: phrase })
+    await cat.cairn('expel ann --yes')
+    await sim.sleep(30 * SECOND)
+    await cat.cairn('fsck --repair', { prints: /repaired$/ })
+    for (const host of [server, bob, cat]) await host.cairn('gc --now')
+    const census = takeCensus([server, bob, cat])
+    assert.equal([census.copiesOf(expired), census.copiesOf(current)], [0, 3])
   })
 )
 

@@ -35,7 +35,7 @@ const REMOVED_MS = 300_000
  */
 const FORKS_RECLAIM_MS = 120_000
 /** Added to a lifetime that is measured from the clocks of other nodes, ms. It covers any wrong time zone. */
-const SKEW_MARGIN_MS = 26 * 3_600_000
+export const SKEW_MARGIN_MS = 26 * 3_600_000
 /** Timeout of an expiry poll, ms. */
 const POLL_TIMEOUT_MS = 5_000
 /** Concurrent expiry polls. */

@@ -1,5 +1,15 @@
 /** The nodes under check. A node that fails a request is not queried again, and the check is incomplete. */
-import { type BlockKey, decode, encode, mergeClaims, type PeerId, type RefRecord, SLOTS } from '@cairn/core'
+import {
+  type BlockKey,
+  type Change,
+  decode,
+  encode,
+  mergeClaims,
+  type PeerId,
+  type RefRecord,
+  SLOTS
+} from '@cairn/core'
+import { changeOf, type ReadDeps, readPeerClaim } from '../blocks/claim-versions.ts'
 import { type AllPeersDeps, allPeers } from '../health/all-peers.ts'
 import { ownKeys } from '../shell/own-keys.ts'
 import { type ClusterProgress, callNodes, type QueryDeps } from '../shell/queries.ts'
@@ -17,7 +27,7 @@ import {
   sharesClaims
 } from './rpc.ts'
 
-export type ClusterDeps = QueryDeps & RpcDeps & AllPeersDeps & Pick<Shell, 'refs'>
+export type ClusterDeps = QueryDeps & RpcDeps & AllPeersDeps & ReadDeps & Pick<Shell, 'refs'>
 
 /** Time that a node may spend reading its index for one response, ms. */
 const READ_MS = 30_000
@@ -31,7 +41,8 @@ export interface Cluster {
   listNames(): Promise<RefRecord[]>
   scan(onBlocks: (blocks: StoredBlock[]) => Promise<void>): Promise<void>
   lookUp(keys: readonly BlockKey[]): Promise<Map<BlockKey, StoredBlock>>
-  proofOf(key: BlockKey, claimant: string): Promise<Uint8Array | undefined>
+  /** The verified change that has made a claim. Undefined if no node has its proof. */
+  changeBehind(key: BlockKey, claimant: string): Promise<Change | undefined>
   /** Has the user's nodes finish their releases. Returns the claimants that are still in use. */
   release(waitMs: number): Promise<ClusterProgress & { inUse: Set<string> }>
 }
@@ -117,9 +128,11 @@ export function clusterOf(shell: ClusterDeps): Cluster {
       }
       return found
     },
-    async proofOf(key, claimant) {
+    async changeBehind(key, claimant) {
       const answers = await query(PROOF, toAll({ key, claimant }))
-      return [...answers.values()].find(({ proof }) => proof !== undefined)?.proof
+      const proof = [...answers.values()].find((answer) => answer.proof !== undefined)?.proof
+      const verified = proof && readPeerClaim(shell, key, proof)
+      return verified?.claimant === claimant ? changeOf(shell, verified.proof) : undefined
     },
     async release(waitMs) {
       await releaseRound({ waitMs: waitMs / 2, isLast: false })

@@ -9,6 +9,7 @@ import type { FsckOptions } from '../api/node.ts'
 import { withScratchSet } from '../home/scratch.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type Cluster, type ClusterDeps, clusterOf } from './cluster.ts'
+import { expiredNameFinder, type FindExpiredName } from './expired-names.ts'
 import { createLedger, type JoinedBlock, type Ledger } from './ledger.ts'
 import { type CheckedName, claimantsOf, readName, refreshName, walkName } from './names.ts'
 import { endClaims, type RepairDeps, restoreClaims } from './repair.ts'
@@ -37,6 +38,7 @@ interface Check {
   readonly cluster: Cluster
   readonly names: readonly CheckedName[]
   namesOf(claimant: string): readonly CheckedName[]
+  readonly findExpiredName: FindExpiredName
   readonly tally: Tally
   /** The claimants that a write or a collection was still using after the scan. */
   pending?: Set<string>
@@ -90,7 +92,16 @@ async function run(shell: FsckDeps, ledger: Ledger, options: CheckOptions): Prom
     ({ claimant }) => claimant
   )
   const namesOf = (claimant: string) => byClaimant.get(claimant)?.map(({ name }) => name) ?? []
-  const check: Check = { shell, options, cluster, names, namesOf, tally: createTally(), reclaimed: new Set() }
+  const check: Check = {
+    shell,
+    options,
+    cluster,
+    names,
+    namesOf,
+    findExpiredName: expiredNameFinder(shell, cluster),
+    tally: createTally(),
+    reclaimed: new Set()
+  }
   const onCompared = progress('compare')
   const suspects: JoinedBlock<CheckedName>[] = []
   let joined = 0
@@ -130,14 +141,13 @@ async function settle(check: Check, suspects: readonly JoinedBlock<CheckedName>[
   const { shell, cluster, namesOf, tally, options } = check
   check.pending ??= await pendingClaimants(check)
   const now = await cluster.lookUp(suspects.map(({ key }) => key))
-  const findings = suspects.flatMap((scanned) =>
+  const differences = suspects.flatMap((scanned) =>
     checkBlock({ ...scanned, ...now.get(scanned.key) }, namesOf)
       // A claim that is newer than the scan may also be newer than the list of pending claimants.
       .filter((finding) => !('claim' in finding) || covers(scanned.claims, [finding.claim]))
-      // Among friends the names of other keys are not checked, and neither are the claims made for them.
-      .filter(({ type, name }) => shell.claimer.shared || type !== 'uncommitted' || name !== undefined)
       .map((finding): Finding => ({ ...finding, key: scanned.key }))
   )
+  const findings = await withExpiredNames(check, differences)
   for (const name of new Set(findings.map(({ name }) => name))) if (name) await refreshName(shell, name)
   const gaps = { ofNodes: cluster.gaps().length > 0, any: gapsOf(check).length > 0 }
   const confirmed: Finding[] = []
@@ -150,6 +160,25 @@ async function settle(check: Check, suspects: readonly JoinedBlock<CheckedName>[
     }
   }
   if (options.repair === true) await repair(check, confirmed)
+}
+
+/** Decides on the claims of refs that no node lists. */
+async function withExpiredNames(
+  { shell, findExpiredName }: Check,
+  findings: readonly Finding[]
+): Promise<Finding[]> {
+  const decided: Finding[] = []
+  for (const finding of findings) {
+    if (finding.type !== 'uncommitted' || finding.name !== undefined) {
+      decided.push(finding)
+      continue
+    }
+    const name = await findExpiredName(finding.key, finding.claim)
+    if (name !== undefined) decided.push({ ...finding, type: 'leaked', name })
+    // Among friends the names of other keys are not checked, and neither are the claims made for them.
+    else if (shell.claimer.shared) decided.push(finding)
+  }
+  return decided
 }
 
 /** Call after the scan. The second listing finds the pins that have adopted an upload since the first. */

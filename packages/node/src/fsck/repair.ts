@@ -10,7 +10,6 @@ import {
   type Register,
   UPLOAD_TOMBSTONE_SEQUENCE
 } from '@cairn/core'
-import { changeOf, readPeerClaim } from '../blocks/claim-versions.ts'
 import { recordView } from '../names/ref-views.ts'
 import { ownKey } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -69,9 +68,7 @@ export async function endClaims(
   blocks: readonly [Leak, ...Leak[]]
 ): Promise<void> {
   const [{ key, claim: leaked }] = blocks
-  const proof = await cluster.proofOf(key, leaked.claimant)
-  const verified = proof && readPeerClaim(shell, key, proof)
-  const change = verified?.claimant === leaked.claimant ? changeOf(shell, verified.proof) : undefined
+  const change = await cluster.changeBehind(key, leaked.claimant)
   const by = change && ownKey(shell, change.owner)
   if (change === undefined || by === undefined) {
     throw new CairnError(
