@@ -14,6 +14,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'timestamps that are stored or sent': [
     'cli/commands/backup-dry-run.ts',
     'cli/commands/backup-run.ts',
+    'cli/commands/restore.ts',
     'cli/commands/backup-schedule.ts',
     'client/names/put-metadata.ts',
     'client/upload/bucket.ts',

@@ -57,18 +57,25 @@ function runOf({ changes, flags, sources: { root, paths } }: Plan, selection: Fi
   return { changes, skipped: selection.skipped(), sources, allowShrink, atMs: Date.now() }
 }
 
+/** What a put has done before the update of its name, which may then fail. */
+interface Attempt {
+  sentBytes: number
+  hadMissingBlocks: boolean
+}
+
 async function save(session: Session, plan: Plan): Promise<{ exit: number; pruning?: Pruning }> {
   const { home, out, signal } = session
   const { sources, flags } = plan
   const { name, allowShrink = false } = flags
-  const put = await putWithRecord(session, plan).catch((error: unknown) => {
+  const attempt: Attempt = { sentBytes: 0, hadMissingBlocks: false }
+  const put = await putWithRecord(session, plan, attempt).catch((error: unknown) => {
     // Stdin cannot be read twice, and only a local node can update the name later.
     if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || sources.root === '-') throw error
     return error
   })
   if (put instanceof CairnError) {
     if (!(await hasNode(home))) throw put
-    return { exit: await saveWithoutName(session, plan) }
+    return { exit: await saveWithoutName(session, plan, attempt) }
   }
   const { exit, result, selection } = put
   const { cid: root, ref } = result
@@ -116,9 +123,11 @@ async function summarize(session: Session, put: PutOutcome, previous: BackupStat
 }
 
 /** Stores the folder, and commits the backup's record together with the root. */
-function putWithRecord(session: Session, plan: Plan): Promise<PutOutcome> {
+function putWithRecord(session: Session, plan: Plan, attempt: Attempt): Promise<PutOutcome> {
   const { name } = plan.flags
-  const amend: PutFlags['amend'] = async (metadata, { before, root, encrypted: encrypt }, selection) => {
+  const amend: PutFlags['amend'] = async (metadata, update, selection) => {
+    const { before, root, encrypted: encrypt, sentBytes = 0 } = update
+    attempt.sentBytes = sentBytes
     // Another run may have changed the settings meanwhile. A name that was removed starts without any.
     const isNewer = before?.root !== undefined && before.sequence >= (plan.ref?.sequence ?? 0)
     const previous = (isNewer ? before : plan.ref)?.metadata
@@ -131,8 +140,11 @@ function putWithRecord(session: Session, plan: Plan): Promise<PutOutcome> {
       run
     })
   }
+  const onMissingBlocks = (): void => {
+    attempt.hadMissingBlocks = true
+  }
   // Each state has its own pin, so the name need not retain earlier roots.
-  return putSources(session, plan.sources, { ...plan.put, name, keep: 0, amend })
+  return putSources(session, plan.sources, { ...plan.put, name, keep: 0, amend, onMissingBlocks })
 }
 
 function reportSettings({ out }: Session, plan: Plan, stored: BackupSettings): void {
@@ -143,7 +155,7 @@ function reportSettings({ out }: Session, plan: Plan, stored: BackupSettings): v
 }
 
 /** Saves a state while its name has no quorum, and leaves the name's update to the node. */
-async function saveWithoutName(session: Session, plan: Plan): Promise<number> {
+async function saveWithoutName(session: Session, plan: Plan, attempt: Attempt): Promise<number> {
   const { home, out, signal } = session
   const { name, key } = plan.flags
   const client = await session.client()
@@ -156,12 +168,24 @@ async function saveWithoutName(session: Session, plan: Plan): Promise<number> {
     name: requestedEncryption === undefined ? name : undefined,
     encrypt: requestedEncryption
   })
-  const title = titleAt(name, nextStateMs(states, Date.now()))
-  const put = await putSources(session, plan.sources, { ...plan.put, encrypt, title, parent: latest?.root })
+  const newTitle = titleAt(name, nextStateMs(states, Date.now()))
+  const put = await putSources(session, plan.sources, {
+    ...plan.put,
+    encrypt,
+    title: newTitle,
+    parent: latest?.root
+  })
   const { exit, result, selection } = put
+  // A duplicate would displace an earlier state. It stays only to claim blocks that were stored again.
+  const isUnchanged = latest?.root.equals(result.cid) === true && !attempt.hadMissingBlocks
+  if (isUnchanged && latest.name !== newTitle) await client.pins.rm(result.cid, { name: newTitle })
+  const title = isUnchanged ? latest.name : newTitle
   const run = runOf(plan, selection)
   await writeRecord(home, 'pending', { name, title, savedMs: run.atMs, key, run })
-  const summary = await summarize(session, put, latest)
+  // Small blocks are sent by both puts, and the others only by the first.
+  const sentBytes = Math.max(attempt.sentBytes, result.sentBytes)
+  const summary = await summarize(session, { ...put, result: { ...result, sentBytes } }, latest)
+  if (isUnchanged) out.info(`nothing has changed since ${safe(title)}`)
   out.result(
     { title, root: result.cid, pending: true, skipped: run.skipped, summary },
     () => `${safe(title)}  ${summaryText(summary)} added`

@@ -48,6 +48,8 @@ export interface PutFlags extends SelectionFlags, ReportFlags {
   title?: string
   /** Called before anything is sent, if the content will be encrypted. */
   onEncrypt?(): Promise<void>
+  /** With a name: called if its previous state lacks blocks, which this put then sends again. */
+  onMissingBlocks?(): void
   /** With a name: returns its final metadata, once the content is stored. */
   amend?(metadata: Ref['metadata'], update: RefUpdate, selection: FileSelection): Promise<Ref['metadata']>
 }
@@ -269,6 +271,7 @@ async function reusableContent(
     onTooLarge
   })
   if (kept?.copies?.isMissing === true) {
+    flags.onMissingBlocks?.()
     session.out.warn(
       `the previous state of ${safe(name)} has lost blocks, or has them only on offline nodes.\n` +
         '  Every file is read again, and whatever is missing is sent.'

@@ -23,6 +23,8 @@ export interface RefUpdate {
   before: Ref | undefined
   root: UploadRoot['cid']
   encrypted: boolean
+  /** The bytes that the put has sent. Absent if its blocks travel with the update. */
+  sentBytes?: number | undefined
 }
 
 export interface PointDependencies extends RetentionDependencies {
@@ -45,11 +47,15 @@ export interface RefSetResult {
 export async function pointRef(
   { refs, ...deps }: PointDependencies,
   { name, signal, amend, backup, ...options }: RefToPoint,
-  { root, state }: { root: UploadRoot; state: StateCheck }
+  { root, state, sentBytes }: { root: UploadRoot; state: StateCheck; sentBytes: number }
 ): Promise<RefSetResult> {
   const before = await currentRef(refs, name, signal)
   const [writer] = await refs.owners(signal)
-  const metadata = await metadataOf(before, { ...options, amend, writer, proof: state.proof(before) }, root)
+  const metadata = await metadataOf(
+    before,
+    { ...options, amend, writer, sentBytes, proof: state.proof(before) },
+    root
+  )
   const ref = await refs.set(name, root.cid, {
     hide: root.encrypted !== undefined,
     ...options,
@@ -96,17 +102,19 @@ interface MetadataSources extends Pick<RefSetOptions, 'metadata'> {
   amend: RefToPoint['amend']
   writer: string | undefined
   proof?: string | undefined
+  sentBytes?: number
 }
 
 async function metadataOf(
   before: Ref | undefined,
-  { metadata, amend, writer, proof }: MetadataSources,
+  { metadata, amend, writer, proof, sentBytes }: MetadataSources,
   root: UploadRoot
 ): Promise<Record<string, string>> {
   const inherited = { ...before?.metadata, ...metadata, ...digestsAfter(before, root) }
   const merged = { ...inherited, ...putMetadataOf(root, Object.keys(inherited), { writer, proof }) }
   return (
-    (await amend?.(merged, { before, root: root.cid, encrypted: root.encrypted !== undefined })) ?? merged
+    (await amend?.(merged, { before, root: root.cid, encrypted: root.encrypted !== undefined, sentBytes })) ??
+    merged
   )
 }
 

@@ -215,7 +215,11 @@ async function point(
   const { checkState, pointRef, reclaimOn } = await import('./send.ts')
   await withFailover(upload, (node) => reclaimOn(upload, node))
   const state = await checkState(upload, ref, root)
-  const pointed = await pointRef(deps, { ...ref, signal: upload.signal }, { root, state })
+  const pointed = await pointRef(
+    deps,
+    { ...ref, signal: upload.signal },
+    { root, state, sentBytes: upload.tally.sentBytes }
+  )
   await endClaims(upload)
   return pointed
 }
