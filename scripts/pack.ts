@@ -5,12 +5,12 @@
  *
  *   npm run pack -- --repository https://example.org/us/cairn.git    source URL; default: git's origin
  *   npm run pack -- --out DIR
- *   npm run pack -- --branch package     also commit it to a branch, for `npm install git+URL#package`
+ *   npm run pack -- --branch package     also commit them, for `git+URL#package` and `git+URL#package-client`
  *   npm run pack -- --here               build in place, for `scripts/prepare.mjs`
  */
 import { execFileSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { commitFolder } from './pack/branch.ts'
@@ -61,7 +61,12 @@ if (repository === undefined) {
 mkdirSync(out, { recursive: true })
 await layFolder({ root, folder, withTypes: true, repository })
 const file = pack(folder)
-await layClient({ root, folder: join(out, 'client'), withTypes: true, repository })
-process.stderr.write(`the client alone: ${join(out, pack(join(out, 'client')))}\n`)
-if (values.branch !== undefined) commitFolder(root, folder, values.branch, file.replace(/\.tgz$/, ''))
+const clientFolder = join(out, 'client')
+await layClient({ root, folder: clientFolder, withTypes: true, repository })
+const clientFile = pack(clientFolder)
+process.stderr.write(`the client alone: ${join(out, clientFile)}\n`)
+if (values.branch !== undefined) {
+  commitFolder(root, folder, values.branch, basename(file, '.tgz'))
+  commitFolder(root, clientFolder, `${values.branch}-client`, basename(clientFile, '.tgz'))
+}
 process.stdout.write(`${join(out, file)}\n`)
