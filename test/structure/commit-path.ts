@@ -1,5 +1,5 @@
 // beside others
-/** The decisions of a bucket write are made in core, where the simulator runs them, not in its adapters. */
+/** The listed adapters of a bucket write use no timer or randomness, which belong to decisions in core. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { importsOf, lineAt, read } from './source.ts'

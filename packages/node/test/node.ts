@@ -56,7 +56,7 @@ node(
 )
 
 node(
-  'blocks use the configured bulk port',
+  'a node listens on the configured bulk port',
   scoped(async (use) => {
     const bulkPort = await reservePort()
     const net = use(await openNodes(1, { bulkPort }))

@@ -79,7 +79,8 @@ function fsckText(report: FsckReport, repair: boolean): string {
     pending > 0 && `${plural(pending, 'claim')} skipped: ${PENDING_CAUSES}`,
     ...report.obstacles.map((obstacle) => `incomplete: ${safe(obstacle)}`),
     unverified > 0 && `${plural(unverified, 'difference')} could not be checked or repaired`,
-    verdict === 'incomplete' && 'Run it again when all nodes are online and healthy.'
+    verdict === 'incomplete' &&
+      'Run it again when all nodes are online and healthy. If one is lost for good: cairn forget NODE'
   ]
     .filter((line) => line !== false)
     .join('\n')

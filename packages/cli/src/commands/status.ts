@@ -174,7 +174,7 @@ function stateText({ full, readOnly, capacity }: Usage): string {
 function lastForecastText(forecast: Forecast, nowMs: number): string {
   const { blocks, bytes, atMs } = forecast
   const what = `${plural(blocks, 'block')} (${size(bytes)})`
-  return `the last repair, of ${what}: ${forecastText(forecast)}; ${duration(Math.max(0, nowMs - atMs))} ago`
+  return `the last ${forecastText(forecast)} for ${what}, ${duration(Math.max(0, nowMs - atMs))} ago`
 }
 
 type DagStatus = Safety & {

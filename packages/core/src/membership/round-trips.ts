@@ -46,6 +46,7 @@ export function recordAck(trips: RoundTrips, from: PeerId, seq: number, nowMs: n
   const elapsedMs = nowMs - trip.probe.sentMs
   trip.probe = undefined
   if (elapsedMs > ROUND_TRIP_MS_MAX) return
+  // The lower of the last two samples, so that one delayed reply does not count.
   trip.usualMs = Math.min(elapsedMs, trip.lastMs ?? elapsedMs)
   trip.lastMs = elapsedMs
   trip.shortestMs = Math.min(elapsedMs, trip.shortestMs ?? elapsedMs)

@@ -207,7 +207,9 @@ function remedy({ name, problem }: RefProblem, isPrivate: boolean): string {
 /** `no quorum for photos, the S3 keys; unresolved fork in backups` */
 export function summaryOf(problems: readonly NameProblem[]): string {
   const part = (kind: NameProblem['problem'], lead: string): string[] => {
-    const titles = problems.flatMap(({ problem, title }) => (problem === kind ? [title] : []))
+    const isInternal = ({ name }: NameProblem) => name === DIRECTORY_NAME || isClaimGroupName(name)
+    const usersFirst = problems.toSorted((a, b) => Number(isInternal(a)) - Number(isInternal(b)))
+    const titles = usersFirst.flatMap(({ problem, title }) => (problem === kind ? [title] : []))
     const more = titles.length > SUMMARY_NAMES_MAX ? ` and ${titles.length - SUMMARY_NAMES_MAX} more` : ''
     return titles.length === 0 ? [] : [`${lead} ${titles.slice(0, SUMMARY_NAMES_MAX).join(', ')}${more}`]
   }

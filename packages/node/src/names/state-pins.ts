@@ -164,7 +164,8 @@ async function sweep(state: PinsState): Promise<void> {
     const joined = await state.serial(`${root}`, () => join(state, root, { name, backup, mustExist: true }))
     if (joined !== undefined) await endReplacedClaims(shell, joined.name)
   }
-  const pins = refs.flatMap((ref) => (hasOnlyGroupClaims(ref.metadata) ? [] : (pinOf(ref) ?? [])))
+  const withOwnClaims = refs.filter(({ metadata }) => !hasOnlyGroupClaims(metadata))
+  const pins = withOwnClaims.flatMap((ref) => pinOf(ref) ?? [])
   // Oldest first, so that each is compared with its predecessor.
   for (const pin of pins
     .filter(({ lifetimeMs }) => lifetimeMs === 0)
