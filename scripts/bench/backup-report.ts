@@ -22,7 +22,7 @@ export const LAPTOP_TITLE = "Go's sources over 20 Mbit/s"
 
 const MEASURES = {
   sizes: { heading: 'bytes added on disk', divisor: 1e6, unit: 'MB' },
-  traffic: { heading: 'bytes on the line', divisor: 1e6, unit: 'MB' },
+  traffic: { heading: 'bytes on the link', divisor: 1e6, unit: 'MB' },
   times: { heading: 'time', divisor: 1_000, unit: 's' }
 }
 

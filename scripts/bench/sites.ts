@@ -1,5 +1,5 @@
 /**
- * Nodes at different sites, behind emulated links: Cairn beside Garage and the limit of the line. It prints a
+ * Nodes at different sites, behind emulated links: Cairn beside Garage and the limit of the link. It prints a
  * Markdown table.
  *
  * Run: npm run bench -- sites [--rows upload,backup,slow-site,files,homes,loss,uneven-holders]
@@ -54,7 +54,7 @@ console.log(
   `Unless stated, five sites ${rtt} ms apart with ${up} Mbit/s up and ${down} down, ` +
     `a queue of ${queue} ms and ${loss} % loss. TCP uses CUBIC.\n`
 )
-const header = ['', ...titles, 'limit of the line']
+const header = ['', ...titles, 'limit of the link']
 printRow(header)
 printRow(header.map(() => '---'))
 for (const workload of workloads) {

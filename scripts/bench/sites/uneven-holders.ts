@@ -33,7 +33,7 @@ export function unevenHolders(line: Line, scale: number): Workload {
       await run(...cairnAt(cluster, READER, 'get', 'file', '-o', output))
       const seconds = (performance.now() - startedMs) / 1_000
       await run('cmp', [input, output])
-      return [`${time(seconds)}, ${(limitSeconds / seconds).toFixed(2)} of the lines`]
+      return [`${time(seconds)}, ${(limitSeconds / seconds).toFixed(2)} of the links`]
     }
   }
 }

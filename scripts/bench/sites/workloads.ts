@@ -51,7 +51,7 @@ export const WORKLOADS: Readonly<Record<string, (line: Line, scale: number) => W
       lines: copies(5, line),
       rows: [
         [`ten PUTs of ${amount(bytes / MIB)} MiB at once`, time(transferSeconds(count * bytes, line.upMbit))],
-        ['bytes that the site sends per byte of them', (1 / PAYLOAD_SHARE).toFixed(2)],
+        ['bytes uploaded per byte of object data', (1 / PAYLOAD_SHARE).toFixed(2)],
         ['small requests meanwhile: median, slowest', time(line.rttMs / 1_000)]
       ],
       async measure(cluster) {
@@ -66,7 +66,7 @@ export const WORKLOADS: Readonly<Record<string, (line: Line, scale: number) => W
         const share = transferSeconds(large.length * bytes, line.upMbit) / seconds
         const failed = count - large.length
         return [
-          `${time(seconds)}, ${share.toFixed(2)} of the line${failures(failed)}`,
+          `${time(seconds)}, ${share.toFixed(2)} of the link${failures(failed)}`,
           (((await sentWhenQuiet(site)) - before) / count / bytes).toFixed(2),
           `${time(median(small))}, ${time(quantile(small, 1))}${failures(errors.length - failed)}`
         ]
