@@ -12,6 +12,7 @@ import {
   formThree,
   join,
   randomFiles,
+  switchOff,
   untilConnected,
   untilOffline
 } from './scenario/network.ts'
@@ -87,6 +88,28 @@ leaks('a pin expires although an interrupted update has claimed its blocks again
     await sim.sleep(30 * SECOND)
     for (const host of hosts) await host.cairn('gc --now')
     assert.is(takeCensus(hosts).copiesOf({ files }), 0)
+  })
+)
+
+leaks('a stand-in hands its old tombstones over soon after the holders have returned', () =>
+  simulate(SEED, async (sim) => {
+    const hosts = await formThree(sim)
+    const [a, b, c] = hosts
+    await join(sim.host('relay'), a, '--capacity 0')
+    const files = randomFiles(sim, 'scan', 24, 2_000)
+    a.writeFiles('/scans', files)
+    await a.cairn('put /scans --name scans --replicas 2')
+    for (const host of [b, c]) await switchOff(sim, host)
+    await a.cairn('rm scans --yes')
+    await a.cairn('gc --now')
+    sim.jump(9 * DAY)
+    await sim.sleep(15 * SECOND)
+
+    await Promise.all([b.start('start'), c.start('start')])
+    await sim.sleep(90 * SECOND)
+    for (const host of hosts) await host.cairn('gc --now')
+    const census = takeCensus(hosts)
+    for (const body of Object.values(files)) assert.is(census.copiesOf({ files: { body } }), 0)
   })
 )
 

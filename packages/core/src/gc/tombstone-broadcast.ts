@@ -105,9 +105,14 @@ export function recordCollected(
   broadcast.listing = undefined
   broadcast.fromSlot = next ?? 0
   const isBroadcast = isBroadcastRound(broadcast.rounds)
+  // The holders have just changed, and those that have returned must not wait for the daily broadcast.
+  const isHandedBack = ({ key, replicas }: TombstonedCopy): boolean =>
+    broadcast.rounds === 0 &&
+    !actingHolders(deps.holders, slotOf(key), replicas).includes(deps.reconciler.self)
   const expiredCopies: TombstonedCopy[] = []
   for (const copy of copies) {
-    const isDue = copy.forMs < deps.config.keepEndedMs ? isBroadcast : broadcast.includesOld
+    const isDue =
+      copy.forMs < deps.config.keepEndedMs ? isBroadcast : broadcast.includesOld || isHandedBack(copy)
     if (isExpired(copy)) expiredCopies.push(copy)
     else if (isDue && copy.claims.length <= LIMITS.releaseClaims) broadcast.queue.push(copy)
   }
