@@ -168,10 +168,14 @@ async function start(
   })
   ending.add(async () => events.end())
   const early = earlyEvents()
-  const log = withoutRepeats(
+  const emitLine = withoutRepeats(
     (level, text) => events.emit({ type: 'log', level, text, atMs: Date.now() }),
     () => performance.now()
   )
+  const log: Shell['log'] = (level, text) => {
+    // Nobody listens during the start. A line from then must not suppress its repetition.
+    if (events.listeners() > 0) emitLine(level, text)
+  }
   let shell: Shell | undefined
   const getShell = (): Shell => {
     if (shell !== undefined) return shell
