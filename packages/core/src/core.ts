@@ -138,7 +138,14 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
   return actions
 }
 
-const WORK: ReadonlySet<CoreEvent['type']> = new Set(['served', 'put', 'want', 'stored', 'ref-propose'])
+const WORK: ReadonlySet<CoreEvent['type']> = new Set([
+  'served',
+  'put',
+  'want',
+  'stored',
+  'ref-draft',
+  'ref-propose'
+])
 
 /** Whether an event stems from a request or a repair, and not from a periodic check. */
 function isWork(event: CoreEvent): boolean {

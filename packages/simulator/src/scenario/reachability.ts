@@ -110,7 +110,7 @@ const FAULTS: Record<string, (world: World) => void> = {
     runTo(cluster, cluster.nowMs + RECONNECT_MS)
     expectConnected(world, 0)
     for (const home of homes) {
-      const result = writeName(cluster, home, cluster.nextId % 256)?.type
+      const result = update(cluster, home)?.type
       if (result !== 'acknowledged') throw new Broken(`a vote through ${home} ends as ${result}`)
     }
     allowances.clear()
@@ -139,10 +139,15 @@ function interrupt({ cluster, servers, homes }: World, forMs: number): void {
   }
 }
 
+/** Settles the proposals that failed updates have left, as a node does for the names of the network. */
+function update(cluster: Cluster, node: number) {
+  return writeName(cluster, node, cluster.nextId % 256, { settle: true })
+}
+
 function expectQuickAnswers({ cluster, homes }: World): void {
   for (const home of homes) {
     const startMs = cluster.nowMs
-    writeName(cluster, home, cluster.nextId % 256)
+    update(cluster, home)
     const tookMs = cluster.nowMs - startMs
     if (tookMs > NO_QUORUM_MS) throw new Broken(`a request through ${home} hangs for ${tookMs} ms`)
   }

@@ -14,4 +14,8 @@ for (let seed = first; seed <= last; seed++) {
   })
 }
 
+reachability('an update fails in time if it is the first request of a node that is cut off', () => {
+  assert.is(playReachability(89), undefined)
+})
+
 reachability.run()
