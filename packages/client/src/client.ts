@@ -6,9 +6,11 @@ import {
   carOf,
   type Damage,
   folderOf,
+  HIDDEN_PREFIX,
   parseCid,
   parseDigest,
   readDirectory,
+  type Safety,
   stat as statOf
 } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
@@ -25,7 +27,7 @@ import type { Encryption } from './encryption/encryption.ts'
 import { lazyBlocksByUrl } from './lazy-by-url.ts'
 import { lazyMirrors } from './lazy-mirrors.ts'
 import { lazyTrash } from './lazy-trash.ts'
-import { nameDecryptor, withHiddenNames, withPlainNames } from './names/encrypted-names.ts'
+import { type DecryptName, nameDecryptor, withHiddenNames } from './names/encrypted-names.ts'
 import type { RefKey } from './names/keys.ts'
 import { splitOwner } from './names/owners.ts'
 import { createPins } from './names/pins.ts'
@@ -182,7 +184,7 @@ export function clientOver(
   function status(cid: CID | string, options?: Signalled): Promise<DagStatus>
   async function status(cid?: CID | string, { signal }: Signalled = {}): Promise<NodeStatus | DagStatus> {
     if (cid === undefined)
-      return withPlainNames(toNodeStatus(await nodes.anyJson({ path: '/v1/status' })), decryptName)
+      return await inPlainText(toNodeStatus(await nodes.anyJson({ path: '/v1/status' })), decryptName)
     return await statusAt(nodes, await cidAt(cid, signal), signal)
   }
   return withCheckedOptions({
@@ -198,7 +200,7 @@ export function clientOver(
     async whatIf(lose, options = {}) {
       const { whatIf } = await import('./lazy-calls.ts')
       const found = await whatIf({ nodes, refs, pins: pins.list({ signal: options.signal }) }, lose, options)
-      return { ...found, network: await withPlainNames(found.network, decryptName) }
+      return { ...found, network: await inPlainText(found.network, decryptName) }
     },
     async waitFor(cid, { replicas, signal }) {
       for (;;) {
@@ -320,7 +322,7 @@ function nodeCalls(nodes: Nodes, first: NodeAt, decryptName: ReturnType<typeof n
     },
     page: async ({ secret } = {}) => (await import('./lazy-calls.ts')).signInLink(nodes, first, secret),
     safetyWithout: async (lose, { signal } = {}) =>
-      withPlainNames(await (await import('./lazy-calls.ts')).safetyWithout(nodes, lose, signal), decryptName),
+      inPlainText(await (await import('./lazy-calls.ts')).safetyWithout(nodes, lose, signal), decryptName),
     ...adminCalls(nodes, first),
     ...admissionCalls(nodes, first),
     prove: async (cid, options = {}) =>
@@ -381,4 +383,10 @@ function hasCopies({ byCopies, blocks, wanted }: DagStatus, replicas: number): b
     )
   }
   return blocks > 0 && byCopies.slice(0, replicas).every((count) => count === 0)
+}
+
+/** Spells out the encrypted names of a status. Most statuses have none, and need no further code. */
+async function inPlainText<T extends Safety>(status: T, decryptName: DecryptName): Promise<T> {
+  if (status.nameProblems === undefined && !status.reason.includes(HIDDEN_PREFIX)) return status
+  return await (await import('./lazy-calls.ts')).withPlainNames(status, decryptName)
 }

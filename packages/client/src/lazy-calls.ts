@@ -3,6 +3,7 @@
 export { blocksByUrl } from './download/by-url.ts'
 export { digestsByCid, findByDigest, withDigests } from './download/digest-lookup.ts'
 export { createMirrors } from './names/mirrors.ts'
+export { withPlainNames } from './names/plain-status.ts'
 export { retainedContentOf } from './names/retained-content.ts'
 export { retainedRoots } from './names/retained-roots.ts'
 export { safetyWithout, whatIf } from './names/what-if.ts'

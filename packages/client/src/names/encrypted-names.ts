@@ -2,16 +2,13 @@
  * Encrypted names, which nodes store but cannot read. A client with the encryption key looks them up and
  * lists them in plain text. A name stays encrypted or plain, as it was created.
  */
-import { HIDDEN_PREFIX, hideName, openLabel, openName, type Safety } from '@cairn/blocks'
+import { hideName, openLabel, openName } from '@cairn/blocks'
 import { CairnError, fromRefName, refNameArgument, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { listOfAll } from '../nodes/list.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { InliningRefs, RefOptions, RefSetOptions, Refs } from './ref-types.ts'
 import { readsFrom } from './refs.ts'
-
-/** An encrypted name within a sentence. */
-const HIDDEN_NAME = new RegExp(`${HIDDEN_PREFIX}[\\w-]+`, 'g')
 
 export interface Named {
   name: string
@@ -43,32 +40,6 @@ async function withName<T extends Named>(secret: Uint8Array, named: T): Promise<
 async function withLabel<T extends Named>(secret: Uint8Array, named: T): Promise<T | undefined> {
   const name = named.root === undefined ? named.name : await openLabel(secret, named.root, named.name)
   return name === named.name ? undefined : { ...named, name }
-}
-
-/** Spells out encrypted names in the sentences of a status. Each problem's `name` stays as nodes see it. */
-export async function withPlainNames<T extends Safety>(status: T, decryptName: DecryptName): Promise<T> {
-  let { reason } = status
-  for (const name of new Set(reason.match(HIDDEN_NAME))) {
-    const { name: title } = await decryptName<Named>({ name })
-    reason = reason.replaceAll(name, () => title)
-  }
-  if (status.nameProblems === undefined) return { ...status, reason }
-  const nameProblems = []
-  for (const problem of status.nameProblems) {
-    const { name: title, hiddenAs } = await decryptName<Named>({ name: problem.name })
-    if (hiddenAs === undefined) {
-      nameProblems.push(problem)
-      continue
-    }
-    const command = problem.command.replace(refNameArgument(hiddenAs), () =>
-      refNameArgument(toRefName(title))
-    )
-    const message = problem.message
-      .replace(problem.command, () => command)
-      .replace(problem.title, () => title)
-    nameProblems.push({ ...problem, title, command, message })
-  }
-  return { ...status, reason, nameProblems }
 }
 
 /** Wraps the refs API so that it also finds encrypted names. */

@@ -2,42 +2,18 @@
  * Retention of replaced versions. When an update discards most of a name's content, the old root gets a
  * temporary pin labelled `name@sequence`, which nodes of every version honour.
  */
-import {
-  CairnError,
-  declinesRetention,
-  REPLACED_RETENTION_MS,
-  replacedVersionLabel,
-  replacedVersionName,
-  shouldRetainReplaced
-} from '@cairn/core'
+import { declinesRetention, replacedVersionName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { FetchBlock } from '../download/fetch-blocks.ts'
-import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Pins } from './pins.ts'
 import type { InliningRefs, Ref, Refs, Replaced } from './ref-types.ts'
-
-export interface RetentionDependencies {
-  fetchBlock: FetchBlock
-  reader: Pick<DecryptingReader, 'fetchBlock' | 'plaintextCid'>
-  pins: Pick<Pins, 'add'>
-  retainedVersions: ReplacedCounts
-}
-
-/** Approximate number of retained replaced versions per name. */
-export interface ReplacedCounts {
-  of(name: string, signal: AbortSignal | undefined): Promise<number>
-  /** Increments the name's count. */
-  add(name: string): void
-}
+import type { ReplacedCounts, Replacement, RetentionDependencies } from './replaced-pin.ts'
 
 /**
  * Cache lifetime of the pin listing, ms, so that not every update lists all pins. Versions that other clients
  * pin meanwhile are not counted, and are retained in addition.
  */
 const REFRESH_MS = 60_000
-/** The most states of other nodes retained per name: a month of daily puts from ten machines. */
-const FOREIGN_MAX = 300
 
 export function replacedCounts(
   list: Pins['list'],
@@ -73,59 +49,19 @@ export function replacedCounts(
   }
 }
 
-interface Replacement {
-  now: CID
-  signal: AbortSignal | undefined
-  /** Another node wrote the previous root, which is then pinned however little has changed. */
-  foreign?: boolean
-  /** A backup that keeps most of another node's state continues it, as a replacement machine does. */
-  isBackup?: boolean
-}
-
 /**
  * Pins a name's previous root if the update discards most of it. A name with `keep` above 0 retains that root
  * until its next update, so this may run after the commit. Undefined if no pin is needed.
  */
 export async function retainReplaced(
-  { pins, retainedVersions, ...deps }: RetentionDependencies,
-  { name, root, sequence, replicas, lifetimeMs, hiddenAs }: Ref,
-  { now, signal, foreign, isBackup }: Replacement
+  deps: RetentionDependencies,
+  before: Ref,
+  replacement: Replacement
 ): Promise<Replaced | undefined> {
-  if (root === undefined || root.equals(now)) return undefined
-  let bytes = 0
-  const origin = foreign === true ? { foreign } : {}
-  try {
-    const { contentOverlap } = await import('./overlap.ts')
-    const overlap = await contentOverlap(deps, { before: root, newCid: now }, signal)
-    bytes = overlap.bytes
-    const losesMost = shouldRetainReplaced({ ...overlap, retainedVersions: 0 })
-    if (!losesMost && (foreign !== true || isBackup === true)) return undefined
-    if (foreign !== true) {
-      if (!shouldRetainReplaced({ ...overlap, retainedVersions: await retainedVersions.of(name, signal) }))
-        return undefined
-    } else if ((await retainedVersions.of(name, signal)) >= FOREIGN_MAX) {
-      throw new CairnError('FULL', `${FOREIGN_MAX} earlier states are already retained`)
-    }
-    // Content with a lifetime is not pinned for longer than that lifetime.
-    const pinLifetimeMs =
-      lifetimeMs === 0 ? REPLACED_RETENTION_MS : Math.min(lifetimeMs, REPLACED_RETENTION_MS)
-    const hide = hiddenAs !== undefined
-    const options = {
-      name: replacedVersionLabel(name, sequence),
-      hide,
-      replicas,
-      lifetimeMs: pinLifetimeMs,
-      signal
-    }
-    const pin = await pins.add(root, options)
-    retainedVersions.add(name)
-    return { root, sequence, bytes, pin, ...origin }
-  } catch (error) {
-    signal?.throwIfAborted()
-    if (!CairnError.is(error)) throw error
-    // Damaged or unreachable old content must not prevent its replacement.
-    return { root, sequence, bytes, pin: undefined, reason: error.message, ...origin }
-  }
+  const { root } = before
+  if (root === undefined || root.equals(replacement.now)) return undefined
+  const { pinIfDiscarded } = await import('./replaced-pin.ts')
+  return await pinIfDiscarded(deps, { ...before, root }, replacement)
 }
 
 /**

@@ -2,7 +2,8 @@ import { hideName, type Safety } from '@cairn/blocks'
 import { CairnError, refNameArgument, toRefName } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { nameDecryptor, withHiddenNames, withPlainNames } from '../../src/names/encrypted-names.ts'
+import { nameDecryptor, withHiddenNames } from '../../src/names/encrypted-names.ts'
+import { withPlainNames } from '../../src/names/plain-status.ts'
 import type { InliningRefs } from '../../src/names/ref-types.ts'
 
 test('a status spells out encrypted names only for a client with their key', async () => {
