@@ -13,9 +13,21 @@ const RULES = { ...SEAT_RULES, ageingMs: 2 * MINUTE_MS, roundMs: 20_000 }
 
 const seatedIn = (cluster: Cluster, node: number) => cluster.cores[node]?.holders.seating?.members.size ?? 0
 
-/** A network whose founders all have a seat. */
-function established(nodes = 8, founders = nodes): Cluster {
-  const cluster = simulateCluster({ seed: 3, nodes, link: LAN, seats: RULES })
+const publicNetwork = (nodes: number) => simulateCluster({ seed: 3, nodes, link: LAN, seats: RULES })
+
+/** The members that each node has saved last, from now on. */
+function savedMembers(cluster: Cluster): Map<number, KeptMember[]> {
+  const kept = new Map<number, KeptMember[]>()
+  const { observe } = cluster.options
+  cluster.options.observe = (node: number, action: CoreAction, atMs: number) => {
+    if (action.type === 'persist-members') kept.set(node, action.members)
+    observe(node, action, atMs)
+  }
+  return kept
+}
+
+/** Joins the first nodes, and waits until they all have a seat. */
+function establish(cluster: Cluster, founders: number): Cluster {
   for (let node = 1; node < founders; node++) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
   const all = Array.from({ length: founders }, (_, node) => node)
   const isComplete = () => all.every((node) => seatedIn(cluster, node) === founders)
@@ -26,7 +38,7 @@ function established(nodes = 8, founders = nodes): Cluster {
 const seats = suite('seats')
 
 seats('founders get their seats within 90 s, and a put then has three counted replicas', () => {
-  const cluster = established()
+  const cluster = establish(publicNetwork(8), 8)
   assert.ok(cluster.nowMs < 1.5 * MINUTE_MS, `${cluster.nowMs} ms`)
   const keys = freshKeys(cluster, 40)
   const done = put(cluster, 5, keys)
@@ -35,7 +47,7 @@ seats('founders get their seats within 90 s, and a put then has three counted re
 })
 
 seats('a newcomer can put at once, holds uncounted replicas, and gets a seat after ageing', () => {
-  const cluster = established(9, 8)
+  const cluster = establish(publicNetwork(9), 8)
   feed(cluster, 8, { type: 'join', addresses: [peerOf(3)] })
   const keys = freshKeys(cluster, 200)
   const done = put(cluster, 8, keys)
@@ -65,13 +77,9 @@ seats('a newcomer can put at once, holds uncounted replicas, and gets a seat aft
 })
 
 seats('a network restores its seats after a complete shutdown', () => {
-  const kept = new Map<number, KeptMember[]>()
-  const cluster = established(4)
-  const { observe } = cluster.options
-  cluster.options.observe = (node: number, action: CoreAction, atMs: number) => {
-    if (action.type === 'persist-members') kept.set(node, action.members)
-    observe(node, action, atMs)
-  }
+  const cluster = publicNetwork(4)
+  const kept = savedMembers(cluster)
+  establish(cluster, 4)
   runTo(cluster, cluster.nowMs + 2 * MINUTE_MS)
   for (let node = 0; node < 4; node++) kill(cluster, node)
   for (let node = 0; node < 4; node++) {
@@ -80,7 +88,7 @@ seats('a network restores its seats after a complete shutdown', () => {
     joinOthers(cluster, node)
   }
   const isComplete = () => [0, 1, 2, 3].every((node) => seatedIn(cluster, node) === 4)
-  assert.ok(runUntil(cluster, MINUTE_MS, isComplete))
+  assert.ok(isComplete(), 'before any round')
 })
 
 seats('a restart at any time of a round changes no elder, and all members agree soon after it', () => {
@@ -88,12 +96,7 @@ seats('a restart at any time of a round changes no elder, and all members agree 
   const rules = { ...RULES, ageingMs: 3 * MINUTE_MS, roundMs: MINUTE_MS }
   const link = { ...LAN, delayMsMin: 20, delayMsMax: 200 }
   const cluster = simulateCluster({ seed: 3, nodes, link, seats: rules })
-  const kept = new Map<number, KeptMember[]>()
-  const { observe } = cluster.options
-  cluster.options.observe = (node: number, action: CoreAction, atMs: number) => {
-    if (action.type === 'persist-members') kept.set(node, action.members)
-    observe(node, action, atMs)
-  }
+  const kept = savedMembers(cluster)
   for (let node = 1; node < nodes; node++) {
     runTo(cluster, 2_000 * node)
     feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
