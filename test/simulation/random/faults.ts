@@ -135,6 +135,8 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
       return role.plan.router && host.changeAddress()
     case 'disk-full':
     case 'disk-error':
+      // A failed disk stays failed, so that `repair` restarts its node.
+      if (host.machine.disk.writeError === 'EIO') return
       return host.setWriteError(fault.type === 'disk-full' ? 'ENOSPC' : 'EIO')
     case 'wrong-clock':
       return host.setClock(fault.ms)
