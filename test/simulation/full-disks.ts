@@ -29,4 +29,21 @@ fullDisks('an update fails soon if most voters cannot write, and they log that o
   })
 )
 
+fullDisks('the creation of a name fails as soon, and succeeds once there is space', () =>
+  simulate(SEED, async (sim) => {
+    const [a, b, c] = await formThree(sim)
+    a.writeFiles('/photos', randomFiles(sim, 'photo', 2, 2_000))
+    await a.cairn('put /photos --name photos')
+    for (const host of [b, c]) host.setWriteError('ENOSPC')
+
+    const { scheduler } = sim.world
+    const startedMs = scheduler.nowMs
+    await a.cairn('ref set copy photos', { exit: 6, prints: /no quorum/ })
+    assert.ok(scheduler.nowMs - startedMs < 20 * SECOND, `it took ${scheduler.nowMs - startedMs} ms`)
+
+    for (const host of [b, c]) host.setWriteError(undefined)
+    await a.cairn('ref set copy photos')
+  })
+)
+
 fullDisks.run()

@@ -36,7 +36,7 @@ import { startListing } from './listing.ts'
 import type { RefMessage } from './messages.ts'
 import { advanceUpdate, dueReconfigurations, onRefused, onUpdatePersisted, onVote } from './proposer.ts'
 import { onEntryReply, onUnchanged, quorumReadTick, startDraft, startRead } from './quorum-read.ts'
-import { onLookup, onRegister, onRegistered, registerAndPropose } from './registration.ts'
+import { onLookup, onRegister, onRegistered, onReplyNotStored, registerAndPropose } from './registration.ts'
 import { onMark, onMarked, onVoterSaved, rollbackCheckDeadline, rollbackCheckTick } from './rollback-check.ts'
 import { createNodeRoster } from './roster.ts'
 import type { RefWant } from './rules/draft.ts'
@@ -374,7 +374,9 @@ function onPersisted(
       if (event.failed !== undefined) return []
       return sendTo(refs, context, after.to, { type: 'ref-push-ack', token: after.token })
     case 'reply':
-      return event.failed === undefined ? sendTo(refs, context, after.to, after.message) : []
+      return event.failed === undefined
+        ? sendTo(refs, context, after.to, after.message)
+        : onReplyNotStored(refs, context, after)
     case 'directory':
       if (refs.directory !== undefined && event.failed === undefined) refs.directory.durable = after.hash
       return []

@@ -7,13 +7,14 @@ import type { PeerId } from '../base/block.ts'
 import type { DirectoryMessage } from './directory-messages.ts'
 import type { NameDirectory, Registration } from './directory-state.ts'
 import { eligibilityFor } from './eligibility.ts'
-import { ABSTAINED } from './messages.ts'
+import { ABSTAINED, isAbstention } from './messages.ts'
 import { propose } from './proposer.ts'
 import { afterCheck } from './rollback-check.ts'
 import { hasMajorities, isListed, isSameGroup, registrarGroups, unanimous } from './rules/directory.ts'
 import { ENTRY_BYTES_MAX, type RefEntryBytes, writeEntry } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
 import {
+  ABSTENTION_TIMEOUT_MS,
   nextRetryMs,
   PROPOSE_RETRY_MS,
   PROPOSE_TIMEOUT_MS,
@@ -22,6 +23,7 @@ import {
   type UpdateOutcome
 } from './rules/update.ts'
 import {
+  type AfterPersist,
   type LoopbackContext,
   mergePeerEntry,
   mergeRecords,
@@ -61,6 +63,7 @@ export function registerAndPropose(
     proposal,
     directoryHash: undefined,
     responders: new Set(),
+    abstained: new Set(),
     startedMs: nowMs,
     retryAtMs: nowMs
   }
@@ -81,7 +84,7 @@ export function advanceRegistration(
   registration: Registration
 ): RefAction[] {
   const { table, roster } = refs
-  const { proposal, responders, startedMs } = registration
+  const { proposal, responders, abstained, startedMs } = registration
   const { request, record } = proposal
   const { nowMs, holders } = context
   if (directory.registrations.get(request) !== registration) return []
@@ -110,7 +113,10 @@ export function advanceRegistration(
   }
   if (nowMs < registration.retryAtMs) return []
   const silent = [...new Set(groups.flat())].filter((peer) => !responders.has(peer))
-  const isQuorumPossible = hasMajorities(groups, (peer) => holders.standing.get(peer)?.online === true)
+  const mayAnswer = (peer: PeerId): boolean =>
+    holders.standing.get(peer)?.online === true &&
+    (!abstained.has(peer) || nowMs < startedMs + ABSTENTION_TIMEOUT_MS)
+  const isQuorumPossible = hasMajorities(groups, mayAnswer)
   if (nowMs >= startedMs + (isQuorumPossible ? QUORUM_TIMEOUT_MS : PROPOSE_TIMEOUT_MS)) {
     return end({ type: 'too-few', record, receipts: [], silent })
   }
@@ -195,14 +201,31 @@ export function onRegister(
   return [...actions, ...stored]
 }
 
+/** A registrar that could not store the record abstains. The proposer then waits less long for it. */
+export function onReplyNotStored(
+  refs: Refs,
+  context: LoopbackContext,
+  { to, message }: AfterPersist & { type: 'reply' }
+): RefAction[] {
+  if (message.type !== 'ref-lookup-reply') return []
+  const token = isAbstention(message.token) ? message.token : message.token + ABSTAINED
+  return sendTo(refs, context, to, { ...message, token, directory: NO_ENTRY, entry: NO_ENTRY })
+}
+
 export function onRegistered(
   refs: Refs,
   context: LoopbackContext,
   directory: NameDirectory,
   { from, message }: { from: PeerId; message: DirectoryMessage & { type: 'ref-lookup-reply' } }
 ): RefAction[] {
-  const registration = directory.registrations.get(message.token)
+  const abstains = isAbstention(message.token)
+  const registration = directory.registrations.get(abstains ? message.token - ABSTAINED : message.token)
   if (registration?.proposal.record.id !== message.id) return []
+  if (abstains) {
+    registration.abstained.add(from)
+    return []
+  }
+  registration.abstained.delete(from)
   const merged = mergePeerEntry(refs, context, message.id, message.entry)
   if (message.under === registration.directoryHash) registration.responders.add(from)
   return [...merged, ...advanceRegistration(refs, context, directory, registration)]

@@ -21,7 +21,7 @@ export const PROPOSE_TIMEOUT_MS = 3_000
 /** The timeout while a quorum is online, ms: on an overloaded machine a vote takes seconds. */
 export const QUORUM_TIMEOUT_MS = 30_000
 /** The wait for a voter that abstains, ms. A catch-up takes seconds, but a full disk stays full. */
-const ABSTENTION_TIMEOUT_MS = 10_000
+export const ABSTENTION_TIMEOUT_MS = 10_000
 /**
  * Wait for silent voters after others have voted for a rival, ms. Then the rivals are settled, or two writers
  * would wait for each other. Above a vote on a busy machine; too short a wait only costs another round.
