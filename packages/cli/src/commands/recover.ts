@@ -60,6 +60,17 @@ function flagsOf(command: Command) {
   return { yes, discardRanges: discardLostRanges, accept: acceptLosses }
 }
 
+/** The state from which a name is recovered. */
+type LastKnown = Pick<Ref, 'name' | 'owner' | 'sequence' | 'root' | 'electorate'>
+
+/** Undefined if no record is committed. The name's creation may still be pending, and can be recovered. */
+function committedState(reading: Promise<Ref>): Promise<Ref | undefined> {
+  return reading.catch((error: unknown) => {
+    if (!CairnError.is(error, 'NOT_FOUND')) throw error
+    return undefined
+  })
+}
+
 /** The result for one name. */
 interface Row {
   name: string
@@ -145,7 +156,11 @@ async function reportAllQuorums({ client, out }: Recovery): Promise<void> {
   })
 }
 
-function warnOfRisk(out: Session['out'], refs: readonly Ref[], peers: readonly PeerInfo[]): void {
+function warnOfRisk(
+  out: Session['out'],
+  refs: readonly Pick<Ref, 'electorate'>[],
+  peers: readonly PeerInfo[]
+): void {
   const risk = recoveryRiskText(refs, peers)
   if (risk !== undefined) out.warn(risk)
 }
@@ -164,7 +179,7 @@ function titleOf({ name, label }: Row): string {
 }
 const labelOf = (row: Row): string => safe(titleOf(row))
 
-function rowOf({ rows, online }: Recovery, ref: Ref): Row {
+function rowOf({ rows, online }: Recovery, ref: LastKnown): Row {
   const { name, owner, sequence, root } = ref
   const offline = offlineVoters(ref, online).map((voter) => voter.name)
   const row = rows.get(idOf(ref)) ?? { name, owner, sequence, root, offline, recovered: false }
@@ -173,21 +188,23 @@ function rowOf({ rows, online }: Recovery, ref: Ref): Row {
 }
 
 /**
- * The directory comes first. The status knows it, removed names, and voters that are online but cannot vote.
- * It leaves out pins, and reports only some hundred names.
+ * The directory comes first. The status knows it, removed names, unfinished creations, and voters that are
+ * online but cannot vote. It leaves out pins, and reports only some hundred names.
  */
-async function withoutQuorum({ client, online, signal }: Recovery): Promise<Ref[]> {
+async function withoutQuorum({ client, online, signal }: Recovery): Promise<LastKnown[]> {
   const listed = new Map((await client.refs.list({ trusted: true, signal })).map((ref) => [idOf(ref), ref]))
   const lost = new Map(
     [...listed].filter(([, ref]) => 2 * offlineVoters(ref, online).length >= ref.electorate.length)
   )
-  const unlisted: Ref[] = []
+  const unlisted: LastKnown[] = []
   for (const { name: stored, owner, problem } of (await client.status()).nameProblems ?? []) {
     if (problem !== 'no-quorum') continue
     const name = fromRefName(stored)
     const ref = listed.get(idOf({ owner, name }))
-    if (ref === undefined) unlisted.push(await client.refs.get(name, { owner, signal }))
-    else lost.set(idOf(ref), ref)
+    if (ref === undefined) {
+      const committed = await committedState(client.refs.get(name, { owner, signal }))
+      unlisted.push(committed ?? { name, owner, sequence: 0, root: undefined, electorate: [] })
+    } else lost.set(idOf(ref), ref)
   }
   return [...unlisted, ...lost.values()]
 }
@@ -203,7 +220,7 @@ async function attempt(job: Recovery, row: () => Row, step: () => Promise<void>)
   }
 }
 
-async function recoverAll(job: Recovery, first: readonly Ref[]): Promise<void> {
+async function recoverAll(job: Recovery, first: readonly LastKnown[]): Promise<void> {
   const { client, out, owners, rows, signal } = job
   // Offline nodes go first, so that the new configurations leave them out.
   for (const id of new Set(first.flatMap((ref) => offlineVoters(ref, job.online).map(({ peer }) => peer)))) {
@@ -310,6 +327,22 @@ function conclude({ out, discardRanges }: Recovery, rows: readonly Row[]): void 
   if (recovered.length === 0) out.info(rows.length === 0 ? 'Nothing to recover.' : 'Nothing more to recover.')
 }
 
+/** The voters of a pending creation are unknown here. @throws NOT_FOUND if a quorum knows no such name */
+async function votersToBypass(
+  client: Client,
+  name: string,
+  signal: AbortSignal
+): Promise<Pick<Ref, 'electorate'>> {
+  const committed = await committedState(client.refs.get(name, { signal }))
+  if (committed !== undefined) return committed
+  try {
+    return await client.refs.get(name, { latest: true, signal })
+  } catch (error) {
+    if (!CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
+    return { electorate: [] }
+  }
+}
+
 export async function recoverRef(
   { out, signal, ...session }: Session,
   name: string,
@@ -317,7 +350,7 @@ export async function recoverRef(
 ): Promise<void> {
   const { yes, ...options } = flagsOf(command)
   const client = await session.client()
-  const [before, peers] = [await client.refs.get(name, { signal }), await client.peers()]
+  const [before, peers] = [await votersToBypass(client, name, signal), await client.peers()]
   warnOfRisk(out, [before], peers)
   if (!yes) {
     throw new CairnError(

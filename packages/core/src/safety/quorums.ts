@@ -29,7 +29,10 @@ export function isConfirmedProblem(found: RefProblem, hasAnswered: (peer: PeerId
   return found.problem === 'fork' || 2 * offline.length >= found.voters
 }
 
-/** @param isGone whether a node has left or was forgotten. Only such voters count against a removed name. */
+/**
+ * @param isGone whether a node has left or was forgotten. Only such voters count against a name that was
+ * removed, or whose creation was never committed: they block its next use.
+ */
 export function refProblems(
   refs: Iterable<{ entry: RefEntry }>,
   canVote: (peer: PeerId, id: string) => boolean,
@@ -37,20 +40,19 @@ export function refProblems(
 ): RefProblem[] {
   const problems: RefProblem[] = []
   for (const { entry } of refs) {
-    if (entry.best === undefined) continue
-    const { record } = entry.best
+    const record = (entry.best ?? entry.rivals.at(-1))?.record
+    if (record === undefined) continue
     const { owner, name, root, electorate, metadata } = record
     if (hasPinMark(metadata)) continue
     const isDirectory = name === DIRECTORY_NAME && root === undefined
+    if (isDirectory && entry.best === undefined) continue
+    const exists = isDirectory || entry.best?.record.root !== undefined
     const groups = isDirectory ? registrarGroups(record) : openGroups(entry)
     const counts = (peer: PeerId) => canVote(peer, entry.id)
     const lost = groups.find((group) => !hasMajorities([group], counts))
     const voters = lost ?? electorate
     const ref = { owner, name, voters: voters.length, offline: voters.filter((peer) => !counts(peer)) }
-    if (
-      lost !== undefined &&
-      (root !== undefined || isDirectory || !hasMajorities([lost], (peer) => !isGone(peer)))
-    )
+    if (lost !== undefined && (exists || !hasMajorities([lost], (peer) => !isGone(peer))))
       problems.push({ ...ref, problem: 'no-quorum' })
     // The directory has no content that a fork could hold: its names are merged by anti-entropy.
     if (entry.forks.length > 0 && !isDirectory) problems.push({ ...ref, problem: 'fork' })
