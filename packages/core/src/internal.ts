@@ -65,6 +65,7 @@ export { claimsToRestore } from './refs/rules/lost-claims.ts'
 export { hasPinMark } from './refs/rules/record.ts'
 export { SET_BACK_MARK, setBackMarkOf } from './refs/rules/set-back.ts'
 export { dropRef, onlineLearners, REFS_MAX } from './refs/table.ts'
+export { unfinishedPin } from './refs/unfinished-pins.ts'
 export {
   createLossHistory,
   LOSS_TOKEN_BYTES,

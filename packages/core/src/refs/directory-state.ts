@@ -8,8 +8,8 @@ export interface Registration {
   /** Hash of the directory record under which `responders` was collected. */
   directoryHash: string | undefined
   readonly responders: Set<PeerId>
-  /** The registrars that could not store the record when they last answered, or were catching up. */
-  readonly abstained: Set<PeerId>
+  /** The registrars that could not store the record when they last answered. */
+  readonly failedWriters: Set<PeerId>
   readonly startedMs: number
   retryAtMs: number
 }

@@ -14,7 +14,15 @@ import { ENTRY_BYTES_MAX, type RefEntry, recordsOf, writeEntry } from './rules/e
 import { soleVoterOf } from './rules/promotion.ts'
 import { type RefReceipt, readVote } from './rules/receipt.ts'
 import { hasPinMark, majorityOf, type RefRecord } from './rules/record.ts'
-import { newUpdate, outcomeOf, UPDATES_MAX, type Update, votersOf, votersToSend } from './rules/update.ts'
+import {
+  isWriteFailure,
+  newUpdate,
+  outcomeOf,
+  UPDATES_MAX,
+  type Update,
+  votersOf,
+  votersToSend
+} from './rules/update.ts'
 import {
   type AfterPersist,
   type LoopbackContext,
@@ -29,6 +37,7 @@ import {
 } from './state.ts'
 import { isStrandedPin } from './stranded-pins.ts'
 import { ensureRef, knownRef, mayHaveMoreVoters, onlineLearners, onlineSlotLearners } from './table.ts'
+import { canFinishPin, unfinishedPin } from './unfinished-pins.ts'
 import { releaseVote, voteAtOnce } from './voter.ts'
 import { refsToVisit } from './worklist.ts'
 
@@ -37,6 +46,8 @@ const RENEWALS_MAX = 8
 /** First and longest backoff after a reconfiguration that changed nothing, ms. */
 const RENEW_RETRY_MS = 2_000
 const RENEW_RETRY_MAX_MS = 60_000
+/** The time that the proposer of a new pin has before another node finishes it, ms. Both may propose it. */
+const FINISH_PIN_AFTER_MS = 10_000
 
 export function propose(
   refs: Refs,
@@ -180,13 +191,18 @@ export function dueReconfigurations(refs: Refs, { holders, nowMs }: RefContext):
   const actions: RefAction[] = []
   for (const { entry } of refsToVisit(toReconfigure, table, view)) {
     const { id } = entry
-    const record = entry.best?.record ?? abandonedCreation(refs, entry)
+    const pin = unfinishedPin(entry)
+    const record = pin ?? entry.best?.record ?? abandonedCreation(refs, entry)
     if (record === undefined || busy.has(id)) continue
-    if (!isReconfigurationDue(refs, holders, record)) {
+    const isDue =
+      pin === undefined ? isReconfigurationDue(refs, holders, record) : canFinishPin(pin, { roster, holders })
+    if (!isDue || !isResponsibleFor(refs, holders, record)) {
       refs.renewals.delete(id)
       toReconfigure.ids.delete(id)
       continue
     }
+    if (pin !== undefined && !refs.renewals.has(id))
+      refs.renewals.set(id, { atMs: nowMs + FINISH_PIN_AFTER_MS, waitMs: RENEW_RETRY_MS })
     const { atMs, waitMs } = refs.renewals.get(id) ?? { atMs: nowMs, waitMs: RENEW_RETRY_MS }
     if (nowMs < atMs) continue
     const nextWaitMs = Math.min(2 * waitMs, RENEW_RETRY_MAX_MS)
@@ -207,15 +223,20 @@ function abandonedCreation(
     : undefined
 }
 
+function isResponsibleFor({ table, gc }: Refs, holders: Holders, { id, owner }: RefRecord): boolean {
+  return (
+    owner === table.self || (owner === gc.shared && onlineSlotLearners(table, holders, id)[0] === table.self)
+  )
+}
+
 function isReconfigurationDue(
-  { table, gc, roster, directory }: Refs,
+  { table, roster, directory }: Refs,
   holders: Holders,
   record: RefRecord
 ): boolean {
   const { id, owner, root, lifetimeMs, metadata } = record
-  if (id === directory?.id || (owner !== table.self && owner !== gc.shared)) return false
-  const isResponsible = () => owner === table.self || onlineSlotLearners(table, holders, id)[0] === table.self
-  if (isStrandedPin(roster, record)) return isResponsible()
+  if (id === directory?.id) return false
+  if (isStrandedPin(roster, record)) return true
   // A removed name stays in the directory, and its voters decide whether it exists.
   if (root === undefined && (directory === undefined || !isListed(record))) return false
   const isPin = hasPinMark(metadata)
@@ -224,11 +245,9 @@ function isReconfigurationDue(
   if (isPin && owner !== table.self && lifetimeMs > 0) return false
   if (soleVoterOf(record) !== undefined) return false
   // A reconfiguration restarts a lifetime, so such a name gets one only when it has too few voters online.
-  const isNeeded =
-    roster === undefined || lifetimeMs > 0 || isPin
-      ? mayHaveMoreVoters(holders, record, isPin)
-      : needsReconfiguration({ holders, roster }, record, Math.max(record.replicas, table.replicas))
-  return isNeeded && isResponsible()
+  return roster === undefined || lifetimeMs > 0 || isPin
+    ? mayHaveMoreVoters(holders, record, isPin)
+    : needsReconfiguration({ holders, roster }, record, Math.max(record.replicas, table.replicas))
 }
 
 /** The local write of a proposed record has finished or failed. */
@@ -266,5 +285,7 @@ export function onRefused(
   if (update === undefined) return []
   const merged = mergePeerEntry(refs, context, update.record.id, message.entry)
   update.refusals.set(from, message.why)
+  if (message.why === 'unproven' && isWriteFailure(message)) update.failedWriters.add(from)
+  else update.failedWriters.delete(from)
   return [...merged, ...advanceUpdate(refs, context, update)]
 }

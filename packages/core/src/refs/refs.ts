@@ -6,6 +6,7 @@
 
 import type { PeerId } from '../base/block.ts'
 import { CairnError } from '../base/errors.ts'
+import type { Holders } from '../placement/holders.ts'
 import { forgetLoad } from '../transfer/peer-load.ts'
 import { createRtoEstimator } from '../transfer/rto.ts'
 import { onAdopted, onAdoptionPersisted, onNamed, onNames } from './adoption.ts'
@@ -57,6 +58,7 @@ import {
 } from './state.ts'
 import { isStrandedPin } from './stranded-pins.ts'
 import { createRefTable, knownRef, loadRef, type RefTable } from './table.ts'
+import { finishingUpdate, unfinishedPin } from './unfinished-pins.ts'
 import { onPropose, onVoteFailed, onVotePersisted } from './voter.ts'
 import { createVoterState, witnessOf } from './voter-state.ts'
 import { createRefWorklist } from './worklist.ts'
@@ -139,9 +141,17 @@ function directoryOf(
   return createNameDirectory({ id, owner, ...directory }, nowMs)
 }
 
-/** The update that a `renew-ref` asks for: it changes nothing but the voters. */
-export function reconfigurationOf(refs: Refs, { owner, name }: Pick<RefWant, 'owner' | 'name'>): RefWant {
-  const best = bestRef(refs, refId({ owner, name }, refs.table.crypto.sha256))
+/** The update that a `renew-ref` asks for: it finishes a pending proposal, and changes only the voters. */
+export function reconfigurationOf(
+  refs: Refs,
+  { owner, name }: Pick<RefWant, 'owner' | 'name'>,
+  holders?: Holders
+): RefWant {
+  const entry = knownEntry(refs, refId({ owner, name }, refs.table.crypto.sha256))
+  const proposal = entry && unfinishedPin(entry)
+  if (entry !== undefined && proposal !== undefined)
+    return finishingUpdate(proposal, entry, { roster: refs.roster, holders })
+  const best = entry?.best?.record
   // Pending proposals under the shared key may be superseded.
   const want = { owner, name, settle: owner !== refs.table.self }
   if (best !== undefined && isStrandedPin(refs.roster, best))

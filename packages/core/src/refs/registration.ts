@@ -14,7 +14,8 @@ import { hasMajorities, isListed, isSameGroup, registrarGroups, unanimous } from
 import { ENTRY_BYTES_MAX, type RefEntryBytes, writeEntry } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
 import {
-  ABSTENTION_TIMEOUT_MS,
+  isWriteFailure,
+  mayStillWrite,
   nextRetryMs,
   PROPOSE_RETRY_MS,
   PROPOSE_TIMEOUT_MS,
@@ -63,7 +64,7 @@ export function registerAndPropose(
     proposal,
     directoryHash: undefined,
     responders: new Set(),
-    abstained: new Set(),
+    failedWriters: new Set(),
     startedMs: nowMs,
     retryAtMs: nowMs
   }
@@ -84,7 +85,7 @@ export function advanceRegistration(
   registration: Registration
 ): RefAction[] {
   const { table, roster } = refs
-  const { proposal, responders, abstained, startedMs } = registration
+  const { proposal, responders, startedMs } = registration
   const { request, record } = proposal
   const { nowMs, holders } = context
   if (directory.registrations.get(request) !== registration) return []
@@ -114,8 +115,7 @@ export function advanceRegistration(
   if (nowMs < registration.retryAtMs) return []
   const silent = [...new Set(groups.flat())].filter((peer) => !responders.has(peer))
   const mayAnswer = (peer: PeerId): boolean =>
-    holders.standing.get(peer)?.online === true &&
-    (!abstained.has(peer) || nowMs < startedMs + ABSTENTION_TIMEOUT_MS)
+    holders.standing.get(peer)?.online === true && mayStillWrite(registration, peer, nowMs)
   const isQuorumPossible = hasMajorities(groups, mayAnswer)
   if (nowMs >= startedMs + (isQuorumPossible ? QUORUM_TIMEOUT_MS : PROPOSE_TIMEOUT_MS)) {
     return end({ type: 'too-few', record, receipts: [], silent })
@@ -221,11 +221,9 @@ export function onRegistered(
   const abstains = isAbstention(message.token)
   const registration = directory.registrations.get(abstains ? message.token - ABSTAINED : message.token)
   if (registration?.proposal.record.id !== message.id) return []
-  if (abstains) {
-    registration.abstained.add(from)
-    return []
-  }
-  registration.abstained.delete(from)
+  if (abstains && isWriteFailure(message)) registration.failedWriters.add(from)
+  else registration.failedWriters.delete(from)
+  if (abstains) return []
   const merged = mergePeerEntry(refs, context, message.id, message.entry)
   if (message.under === registration.directoryHash) registration.responders.add(from)
   return [...merged, ...advanceRegistration(refs, context, directory, registration)]

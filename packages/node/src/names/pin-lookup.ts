@@ -27,6 +27,8 @@ export interface PinLocation {
 }
 
 export interface PinLocations {
+  /** The two names that the pin with this label may have. */
+  namesOf(root: CID, label: string | undefined): string[]
   /**
    * The pin with this label, or the name for it. `first` must be marked as having siblings before it is
    * created.
@@ -56,6 +58,7 @@ export function pinLocations({
     return (await refs.list(owner)).flatMap(located).filter(({ pin }) => pin.root.toV1().equals(root.toV1()))
   }
   return {
+    namesOf: (root, label) => [`${root.toV1()}`, nameOf(root, label)],
     async at(root, label) {
       const name = `${root.toV1()}`
       const first = await get(name)

@@ -1,7 +1,7 @@
 /** Updates of a pin's ref, by compare-and-swap. */
 
-import { CairnError, DAMAGED_MARK, groupOfPin, hasPastClaims, omitUndefined } from '@cairn/core'
-import { ACCEPTED_MARK } from '@cairn/core/internal'
+import { CairnError, DAMAGED_MARK, groupOfPin, hasPastClaims, omitUndefined, refId } from '@cairn/core'
+import { ACCEPTED_MARK, knownEntry, unfinishedPin } from '@cairn/core/internal'
 import type { OnWork, Pin } from '../api/node.ts'
 import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
@@ -96,6 +96,34 @@ export async function change<Unchanged extends Pin | undefined>(
 }
 
 const isNext = (result: Next | Pin | undefined): result is Next => result !== undefined && 'pin' in result
+
+/**
+ * Finishes an earlier attempt to create this pin, if this node knows one. Otherwise a recovery by the next
+ * attempt would replace its record, and nothing would list the claims of its upload any more.
+ * @returns whether its voters were bypassed. They may then have removed the pin, and ended those claims.
+ * @throws TOO_FEW_REPLICAS
+ */
+export async function finishEarlierAttempt(
+  { shell, locations }: PinsState,
+  pin: Pick<Pin, 'root' | 'name'>
+): Promise<{ isRecovered: boolean }> {
+  const { core, crypto, claimer, refs } = shell
+  const proposalOf = (name: string) => {
+    const entry = knownEntry(core.refs, refId({ owner: claimer.id, name }, crypto.sha256))
+    return entry && unfinishedPin(entry)
+  }
+  let isRecovered = false
+  for (const name of locations.namesOf(pin.root, pin.name)) {
+    if (proposalOf(name) !== undefined) await refs.reconfigure({ owner: claimer.id, name })
+    const proposal = proposalOf(name)
+    if (proposal === undefined) continue
+    const { replicas, lifetimeMs, keep } = proposal
+    const metadata = Object.fromEntries(proposal.metadata.map(({ key, value }) => [key, value]))
+    await refs.set(name, { root: pin.root, replicas, lifetimeMs, keep, metadata, recover: true }, claimer)
+    isRecovered = true
+  }
+  return { isRecovered }
+}
 
 /** Drops the entries of a former member. If that fails, the next sweep does it. */
 export async function leaveGroup({ shell, groups }: PinsState, group: string | undefined): Promise<void> {

@@ -35,6 +35,7 @@ import { defaultPinOf, type LocatedPin, severalPins } from './pin-lookup.ts'
 import {
   change,
   createPinsState,
+  finishEarlierAttempt,
   leaveGroup,
   type Next,
   type PinsState,
@@ -127,6 +128,7 @@ async function addFirst({ refs, claimer }: PinsDeps, next: Next): Promise<boolea
 async function add(state: PinsState, pin: Pin): Promise<Pin> {
   const { shell } = state
   const { uploads } = shell
+  const { isRecovered } = await finishEarlierAttempt(state, pin)
   let adopted: Promise<string | undefined> | undefined
   const begun = isUnknownLocally(shell, pin.root) ? await uploads.adopt(pin.upload) : undefined
   if (begun !== undefined) {
@@ -142,7 +144,7 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
     const merged = { ...pin, replicas, createdMs } // a put never expires, even if the earlier pin did
     // The claims of lost blocks were lost with them.
     const isDamaged = before !== undefined && now?.metadata[DAMAGED_MARK] !== undefined
-    const change = isDamaged ? 'anew' : changeByPut(now, { replicas, digests })
+    const change = isDamaged || isRecovered ? 'anew' : changeByPut(now, { replicas, digests })
     // Unless it adopts the upload's claims, the pin relies on those that it made before.
     if (before !== undefined && now !== undefined && change !== 'adopt') {
       const roots = rootsOfView(now).filter((root) => root.equals(pin.root) || root.equals(pin.digests))

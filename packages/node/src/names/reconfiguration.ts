@@ -35,7 +35,7 @@ export function createRenewals<T extends Renewal>(
     quietMs = now < logAtMs + quietMs ? Math.min(2 * quietMs, QUIET_MAX_MS) : QUIET_MS
     logAtMs = now + quietMs
     const more = failed.size > 1 ? `; the same for ${failed.size - 1} other names` : ''
-    log(`could not replace offline voters: ${reason}${more}`)
+    log(`could not replace voters or finish an update: ${reason}${more}`)
     failed.clear()
   }
   return async (one) => {
@@ -46,7 +46,8 @@ export function createRenewals<T extends Renewal>(
     try {
       const result = await renew(one)
       failed.delete(key)
-      if (result.type === 'acknowledged') return
+      // `moved`: a later record has been committed, so this update is no longer needed.
+      if (result.type === 'acknowledged' || result.type === 'moved') return
       failed.add(key)
       const silent = result.type === 'too-few' ? result.silent.map((peer) => nameOf(peer as PeerId)) : []
       const named = result.type === 'too-few' ? { ...result, silent } : result

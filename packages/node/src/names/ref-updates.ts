@@ -240,7 +240,7 @@ export async function claimAndPropose(
 export function renewRef(state: State, { owner, name }: RefName): Promise<RefResult> {
   const shell = state.shell()
   const { crypto } = owner === shell.id ? shell : shell.claimer
-  return update(state, reconfigurationOf(shell.core.refs, { owner, name }), { crypto })
+  return update(state, reconfigurationOf(shell.core.refs, { owner, name }, shell.core.holders), { crypto })
 }
 
 export function wantOf(owner: PeerId, name: string, request: RefRequest): RefWant {

@@ -69,7 +69,7 @@ export function draftRef(entry: RefEntry, want: RefWant, context: DraftContext):
   const { best } = entry
   const before = best?.record
   if (want.recover === true) return draftRecovery(entry, want, context)
-  const heads = headsOf(entry)
+  const heads = headsToResolve(entry)
   const [first, second] = heads
   // A single first record has nothing to be settled with. A voter that chose another reports it in its
   // refusal.
@@ -90,6 +90,14 @@ export function draftRef(entry: RefEntry, want: RefWant, context: DraftContext):
   const body = bodyOf(want, context, { before, predecessors: records, sequence: maxSequence + 1 })
   const draft = { ...body, voters: records.length === 0 ? [body.electorate] : votersAfter(records) }
   return { type: 'draft', body: draft, chain: chainOf(entry, draft) }
+}
+
+/** A pin's recovery repeats an update that has failed. It replaces that rival, and needs no settlement. */
+function headsToResolve(entry: RefEntry): KnownRef[] {
+  const heads = headsOf(entry)
+  const latest = heads.at(-1)?.record
+  if (latest === undefined || !hasPinMark(latest.metadata)) return heads
+  return heads.filter(({ record }) => record.epoch === latest.epoch)
 }
 
 /**

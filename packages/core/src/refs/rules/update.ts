@@ -5,7 +5,7 @@
 
 import type { PeerId } from '../../base/block.ts'
 import type { Refusal } from './ballot.ts'
-import type { KnownRef } from './entry.ts'
+import type { KnownRef, RefEntryBytes } from './entry.ts'
 import type { RefReceipt } from './receipt.ts'
 import { isAcknowledged, majorityOf, type RefRecord } from './record.ts'
 
@@ -20,8 +20,8 @@ export const PROPOSE_RETRY_MS = 500
 export const PROPOSE_TIMEOUT_MS = 3_000
 /** The timeout while a quorum is online, ms: on an overloaded machine a vote takes seconds. */
 export const QUORUM_TIMEOUT_MS = 30_000
-/** The wait for a voter that abstains, ms. A catch-up takes seconds, but a full disk stays full. */
-export const ABSTENTION_TIMEOUT_MS = 10_000
+/** The wait for a voter that has reported a failed write, ms. Its disk is probably full, and stays so. */
+const FAILED_WRITE_TIMEOUT_MS = 10_000
 /**
  * Wait for silent voters after others have voted for a rival, ms. Then the rivals are settled, or two writers
  * would wait for each other. Above a vote on a busy machine; too short a wait only costs another round.
@@ -57,6 +57,8 @@ export interface Update {
   readonly chain: readonly KnownRef[]
   readonly receipts: Map<PeerId, RefReceipt>
   readonly refusals: Map<PeerId, Refusal>
+  /** The voters that could not store the record when they last answered. */
+  readonly failedWriters: Set<PeerId>
   /** Whether the record is durable here. No commit is reported to the caller before that. */
   isDurable: boolean
   /** Whether voters are asked while it is still being written here. */
@@ -88,6 +90,7 @@ export function newUpdate(
     chain,
     receipts: own,
     refusals: new Map(),
+    failedWriters: new Set(),
     isDurable: false,
     sendsEarly,
     isSuperseded: false,
@@ -119,6 +122,20 @@ export function votersToSend(update: Update, nowMs: number, slackMs = 0): PeerId
   return votersOf(update.record).filter((peer) => !update.receipts.has(peer))
 }
 
+/** An abstention has no records if its sender could not write. A node that is catching up sends its entry. */
+export function isWriteFailure(abstention: { entry: RefEntryBytes }): boolean {
+  return abstention.entry.records.length === 0
+}
+
+/** Whether it is still worth waiting for a voter or a registrar to store the record. */
+export function mayStillWrite(
+  { failedWriters, startedMs }: Pick<Update, 'failedWriters' | 'startedMs'>,
+  peer: PeerId,
+  nowMs: number
+): boolean {
+  return !failedWriters.has(peer) || nowMs < startedMs + FAILED_WRITE_TIMEOUT_MS
+}
+
 /** The proposal's outcome. Undefined while it is pending. */
 export function outcomeOf(
   update: Update,
@@ -131,8 +148,7 @@ export function outcomeOf(
   if (update.isDurable && isAcknowledged(record, receipts)) return { type: 'acknowledged', ...result }
   if (isRefused(update, nowMs, isOnline)) return { type: 'refused', ...result, refusals: [...refusals] }
   if (nowMs < update.untilMs) return undefined
-  const mayVote = (peer: PeerId): boolean =>
-    isOnline(peer) && (refusals.get(peer) !== 'unproven' || nowMs < update.startedMs + ABSTENTION_TIMEOUT_MS)
+  const mayVote = (peer: PeerId): boolean => isOnline(peer) && mayStillWrite(update, peer, nowMs)
   const isQuorumPossible = record.voters.every((group) => {
     return group.filter((peer) => receipts.has(peer) || mayVote(peer)).length >= majorityOf(group)
   })

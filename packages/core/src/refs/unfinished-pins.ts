@@ -1,0 +1,52 @@
+/**
+ * Pins whose creation was proposed but not committed, for example because its voters had full disks. Such a
+ * proposal has already adopted the claims of its upload, and only the pin's removal can end them. So the
+ * nodes finish the creation. The pin is then listed, and its owner can remove it.
+ */
+import type { Holders } from '../placement/holders.ts'
+import type { NodeRoster } from './roster.ts'
+import { claimGroupOf } from './rules/claim-groups.ts'
+import { hasMajorities } from './rules/directory.ts'
+import type { RefWant } from './rules/draft.ts'
+import type { RefEntry } from './rules/entry.ts'
+import { adoptedUploads } from './rules/pin-claims.ts'
+import { hasPinMark, type RefRecord } from './rules/record.ts'
+
+/** The latest proposal that would create this pin from an upload, or create it again after a removal. */
+export function unfinishedPin({ best, rivals }: RefEntry): RefRecord | undefined {
+  const proposal = rivals.at(-1)?.record
+  if (proposal?.root === undefined || best?.record.root !== undefined) return undefined
+  if (!hasPinMark(proposal.metadata)) return undefined
+  // A recovery outranks even a later removal, which has ended the claims that it relies on.
+  if (best !== undefined && !proposal.predecessors.includes(best.record.hash)) return undefined
+  const { uploads } = adoptedUploads(proposal, proposal.owner)
+  return uploads.some((id) => claimGroupOf(id) === undefined) ? proposal : undefined
+}
+
+interface NetworkView {
+  readonly roster: NodeRoster | undefined
+  readonly holders: Holders | undefined
+}
+
+/** A public network has no roster. There, a voter is gone once placement has replaced it. */
+function areVotersGone({ voters }: RefRecord, { roster, holders }: NetworkView): boolean {
+  const nodes = roster?.nodes ?? holders?.standing
+  return nodes !== undefined && !hasMajorities(voters, (peer) => nodes.has(peer))
+}
+
+/** False while the proposal waits for voters that are merely offline. */
+export function canFinishPin(proposal: RefRecord, view: NetworkView): boolean {
+  const hasQuorum = hasMajorities(
+    proposal.voters,
+    (peer) => view.holders?.standing.get(peer)?.online === true
+  )
+  return hasQuorum || areVotersGone(proposal, view)
+}
+
+/** The update that finishes a proposal. It keeps any later state of the pin that its quorum read finds. */
+export function finishingUpdate(proposal: RefRecord, { best }: RefEntry, view: NetworkView): RefWant {
+  const { owner, name, root, replicas, lifetimeMs, keep, metadata } = proposal
+  const want = { owner, name, settle: true, anew: true }
+  if (areVotersGone(proposal, view)) return { ...want, root: 'same', recover: true }
+  return { ...want, root, replicas, lifetimeMs, keep, metadata, ifSequence: best?.record.sequence ?? 0 }
+}

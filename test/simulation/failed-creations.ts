@@ -1,0 +1,99 @@
+// limit: 300 s
+// own process
+// beside others
+/** Names and pins whose first record is proposed but not committed, because a voter's disk is full. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { takeCensus } from './oracle/census.ts'
+import type { Host } from './scenario/host.ts'
+import { formNetwork, join, randomFiles, untilHealthy, untilOffline } from './scenario/network.ts'
+import { DAY, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
+
+const SEED = Number(process.env.CAIRN_SEED ?? 1)
+const FLAGS = '--capacity 64MiB'
+const NO_QUORUM = { exit: 6, prints: /no quorum/ }
+
+async function formPair(sim: Simulation) {
+  const [a, b] = [sim.host('a'), sim.host('b')]
+  await formNetwork(sim, [
+    [a, `${FLAGS} --replicas 2`],
+    [b, FLAGS]
+  ])
+  a.writeFiles('/letters', randomFiles(sim, 'letter', 1, 2_000))
+  await a.cairn('put /letters --name letters')
+  await sim.sleep(15 * SECOND)
+  const files = randomFiles(sim, 'photo', 2, 2_000)
+  a.writeFiles('/photos', files)
+  return { a, b, files }
+}
+
+/** Returns the node that replaces the lost one. */
+async function loseAndReplace(sim: Simulation, lost: Host, survivor: Host): Promise<Host> {
+  lost.replaceDisk()
+  await untilOffline(sim, survivor, [lost])
+  await survivor.cairn(`forget ${lost.name}`)
+  const replacement = sim.host('c')
+  await join(replacement, survivor, FLAGS)
+  return replacement
+}
+
+/** Waits for the only pin, removes it, and collects all garbage. */
+async function removePin(sim: Simulation, hosts: readonly [Host, Host]): Promise<void> {
+  const [host] = hosts
+  const pinnedRoot = async () => /baf\w+/.exec((await host.cairn('pin ls --json')).stdout)?.[0]
+  await sim.until('the pin is listed', async () => (await pinnedRoot()) !== undefined)
+  await host.cairn(`pin rm ${await pinnedRoot()}`)
+  sim.jump(2 * DAY)
+  await sim.sleep(30 * SECOND)
+  for (const one of hosts) await one.cairn('gc --now')
+}
+
+const creations = suite('failed creations')
+
+for (const command of ['recover', 'ref recover photos']) {
+  creations(`cairn ${command} finishes a name whose voter is lost after the failure`, () =>
+    simulate(SEED, async (sim) => {
+      const { a, b, files } = await formPair(sim)
+      b.setWriteError('ENOSPC')
+      await a.cairn('put /photos --name photos', NO_QUORUM)
+      const c = await loseAndReplace(sim, b, a)
+      await a.cairn('status', { exit: 'any', prints: /photos: no quorum/ })
+
+      await a.cairn(command, { exit: 2, prints: /photos/ })
+      await a.cairn(`${command} --yes`)
+      await c.cairn('ls photos', { prints: /photo/ })
+      await a.cairn('recover --yes') // the directory of names has lost its quorum too
+      await untilHealthy(sim, a)
+      assert.is(takeCensus([a, c]).copiesOf({ files }), 2)
+      await a.cairn('ref recover misspelt', { exit: 4 })
+    })
+  )
+}
+
+creations('a pin appears once there is space, and its removal frees the blocks of every attempt', () =>
+  simulate(SEED, async (sim) => {
+    const { a, b, files } = await formPair(sim)
+    for (const pin of ['a new pin', 'a pin that was removed']) {
+      b.setWriteError('ENOSPC')
+      await a.cairn('put /photos', NO_QUORUM)
+      await a.cairn('put /photos', NO_QUORUM)
+      b.setWriteError(undefined)
+      await removePin(sim, [a, b])
+      assert.is(takeCensus([a, b]).copiesOf({ files }), 0, pin)
+    }
+  })
+)
+
+creations('a pin also appears if its voter is lost after the failure', () =>
+  simulate(SEED, async (sim) => {
+    const { a, b, files } = await formPair(sim)
+    b.setWriteError('ENOSPC')
+    await a.cairn('put /photos', NO_QUORUM)
+    const c = await loseAndReplace(sim, b, a)
+    await a.cairn('recover --yes')
+    await removePin(sim, [a, c])
+    assert.is(takeCensus([a, c]).copiesOf({ files }), 0)
+  })
+)
+
+creations.run()
