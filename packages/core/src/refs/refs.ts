@@ -35,8 +35,9 @@ import {
 } from './gc.ts'
 import { startListing } from './listing.ts'
 import type { RefMessage } from './messages.ts'
-import { advanceUpdate, dueReconfigurations, onRefused, onUpdatePersisted, onVote } from './proposer.ts'
+import { advanceUpdate, onRefused, onUpdatePersisted, onVote } from './proposer.ts'
 import { onEntryReply, onUnchanged, quorumReadTick, startDraft, startRead } from './quorum-read.ts'
+import { dueReconfigurations } from './reconfiguration-schedule.ts'
 import { onLookup, onRegister, onRegistered, onReplyNotStored, registerAndPropose } from './registration.ts'
 import { onMark, onMarked, onVoterSaved, rollbackCheckDeadline, rollbackCheckTick } from './rollback-check.ts'
 import { createNodeRoster } from './roster.ts'
@@ -56,7 +57,7 @@ import {
   type Refs,
   sendTo
 } from './state.ts'
-import { isStrandedPin } from './stranded-pins.ts'
+import { isStrandedExpiringPin, isStrandedPin } from './stranded-pins.ts'
 import { createRefTable, knownRef, loadRef, type RefTable } from './table.ts'
 import { finishingUpdate, unfinishedPin } from './unfinished-pins.ts'
 import { onPropose, onVoteFailed, onVotePersisted } from './voter.ts'
@@ -154,8 +155,11 @@ export function reconfigurationOf(
   const best = entry?.best?.record
   // Pending proposals under the shared key may be superseded.
   const want = { owner, name, settle: owner !== refs.table.self }
-  if (best !== undefined && isStrandedPin(refs.roster, best))
-    return { ...want, root: best.root && 'same', recover: true }
+  const isStranded = (pin: RefRecord): boolean =>
+    refs.roster === undefined && holders !== undefined
+      ? isStrandedExpiringPin(holders, pin)
+      : isStrandedPin(refs.roster, pin)
+  if (best !== undefined && isStranded(best)) return { ...want, root: best.root && 'same', recover: true }
   const isRemoved = best !== undefined && best.root === undefined
   return isRemoved ? { ...want, root: undefined, ifSequence: best.sequence } : { ...want, root: 'same' }
 }

@@ -13,6 +13,7 @@ import type { SeatRules } from '../seats/rules.ts'
 import type { KnownRef } from './rules/entry.ts'
 import { soleVoterOf } from './rules/promotion.ts'
 import type { RefRecord } from './rules/record.ts'
+import { isStrandedExpiringPin } from './stranded-pins.ts'
 import { mayHaveMoreVoters } from './table.ts'
 
 /** Bounds of the interval between two rounds of renewal, ms. Each round asks every online node. */
@@ -45,8 +46,9 @@ export function needsRenewal({ self, siblings, holders }: SiblingContext, owner:
 /** Whether this node must replace the offline voters of a name, which is otherwise left to its owner. */
 export function needsVotersFromSibling({ siblings, holders }: SiblingContext, record: RefRecord): boolean {
   if (!siblings.includes(record.owner) || !isOffline(holders, record.owner)) return false
-  // A reconfiguration would restart a lifetime.
-  if (record.lifetimeMs > 0 || soleVoterOf(record) !== undefined) return false
+  if (soleVoterOf(record) !== undefined) return false
+  // A reconfiguration restarts a lifetime, so it is the last resort.
+  if (record.lifetimeMs > 0) return isStrandedExpiringPin(holders, record)
   return mayHaveMoreVoters(holders, record, true)
 }
 

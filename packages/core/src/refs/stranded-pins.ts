@@ -5,6 +5,7 @@
  *
  * Voters that are merely offline strand nothing: on their side of a partition the pin may have been removed.
  */
+import { type Holders, onlineMembers } from '../placement/holders.ts'
 import type { NodeRoster } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
 import { hasPinMark, type RefRecord } from './rules/record.ts'
@@ -14,4 +15,16 @@ export function isStrandedPin(roster: NodeRoster | undefined, record: RefRecord)
   const { metadata, electorate } = record
   if (roster === undefined || !hasPinMark(metadata)) return false
   return !hasMajorities([electorate], (peer) => roster.nodes.has(peer))
+}
+
+/**
+ * The same in a public network, where nobody declares a node gone: placement has replaced most voters. Only a
+ * pin with a lifetime counts, because no user comes to remove it. A node that is alone cannot tell.
+ */
+export function isStrandedExpiringPin(holders: Holders, record: RefRecord): boolean {
+  const { root, metadata, lifetimeMs, electorate } = record
+  if (root === undefined || lifetimeMs === 0 || !hasPinMark(metadata)) return false
+  return (
+    !hasMajorities([electorate], (peer) => holders.standing.has(peer)) && onlineMembers(holders).length > 1
+  )
 }

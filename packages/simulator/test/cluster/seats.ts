@@ -124,16 +124,11 @@ seats('a restart at any time of a round changes no elder, and all members agree 
 
 seats('a lone founder keeps its seat across a restart, and does not bootstrap from a newcomer', () => {
   const cluster = simulateCluster({ seed: 5, nodes: 2, link: LAN, seats: RULES })
-  const kept: KeptMember[][] = []
-  const { observe } = cluster.options
-  cluster.options.observe = (node: number, action: CoreAction, atMs: number) => {
-    if (action.type === 'persist-members' && node === 0) kept.push(action.members)
-    observe(node, action, atMs)
-  }
+  const kept = savedMembers(cluster)
   runTo(cluster, 5_000)
   kill(cluster, 0)
   restart(cluster, 0)
-  feed(cluster, 0, { type: 'remember', members: kept.at(-1) ?? [] })
+  feed(cluster, 0, { type: 'remember', members: kept.get(0) ?? [] })
   feed(cluster, 1, { type: 'join', addresses: [peerOf(0)] })
   const done = put(cluster, 1, freshKeys(cluster, 3))
   assert.ok(runUntil(cluster, 15_000, () => done.settled !== undefined))
