@@ -109,6 +109,7 @@ strangers('a replacement machine that is cut off creates no second name beside t
     cat.setLine({ isCut: true })
     await sim.sleep(60 * SECOND)
     for (const name of names) await cat.cairn(`put /notes --name ${name}`, { exit: 6, prints: /no quorum/ })
+    for (const name of names) await cat.cairn(`rm ${name}`, { exit: 6 })
   })
 )
 

@@ -69,7 +69,7 @@ import { chargedRefs } from './names/own-refs.ts'
 import { createPins, type Pins } from './names/pins.ts'
 import { readConfirmingAbsence, withExpiry } from './names/public-read.ts'
 import { wantOf } from './names/ref-updates.ts'
-import { withSiblingNames } from './names/siblings.ts'
+import { isSibling, withSiblingNames } from './names/siblings.ts'
 import { usageOf } from './names/usage.ts'
 import { quotaApi } from './quota/quotas.ts'
 import { readCounters } from './shell/counters.ts'
@@ -198,10 +198,6 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     notes
   }
   return face
-}
-
-function isSibling(siblings: Siblings, peer: PeerId): boolean {
-  return siblings.signers().some(({ id }) => id === peer)
 }
 
 function networkInfo(

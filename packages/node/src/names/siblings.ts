@@ -18,7 +18,7 @@ type SiblingsDeps = Pick<
   'id' | 'home' | 'network' | 'refs' | 'secrets' | 'quotas' | 'transport' | 'nameOf' | 'log'
 >
 
-type SiblingNamesDeps = Pick<Shell, 'id' | 'refs' | 'claims' | 'core' | 'crypto' | 'home'>
+export type SiblingNamesDeps = Pick<Shell, 'id' | 'refs' | 'claims' | 'core' | 'crypto' | 'home'>
 
 const signerOf = (key: Identity): Claimer => ({ id: key.id, crypto: cryptoOf(key), shared: false })
 const sorted = (signers: Claimer[]): Claimer[] => signers.sort((a, b) => (a.id < b.id ? -1 : 1))
@@ -66,8 +66,7 @@ export function withSiblingNames(shell: SiblingNamesDeps, siblings: Siblings): N
     for (const { id: owner } of siblings.signers()) {
       const found = await refs.get({ owner, name }, options)
       if (found?.root !== undefined) return found
-      if (found === undefined && (await isOutOfReach(shell, siblings, { owner, name })))
-        throw outOfReach(name)
+      if (found === undefined) await checkInReach(shell, siblings, { owner, name })
     }
     return own
   }
@@ -98,13 +97,20 @@ export function withSiblingNames(shell: SiblingNamesDeps, siblings: Siblings): N
 }
 
 /**
- * Whether a sibling's name that was not found is probably on the offline nodes: this node has claimed its
- * blocks, and reaches no majority. A new name would hide it.
+ * Checks a name that was not found. A sibling's name is probably on the offline nodes if this node has claimed
+ * its blocks, and reaches no majority. It must not be reported as absent, and a new name would hide it.
+ * @throws CairnError TOO_FEW_REPLICAS
  */
-async function isOutOfReach(shell: SiblingNamesDeps, siblings: Siblings, ref: RefName): Promise<boolean> {
-  const missed = offlineNodes(shell).filter((peer) => !siblings.signers().some(({ id }) => id === peer))
-  if (onlineNodes(shell).length > missed.length) return false
-  return (await shell.claims.claimedNames()).includes(refId(ref, shell.crypto.sha256))
+export async function checkInReach(shell: SiblingNamesDeps, siblings: Siblings, ref: RefName): Promise<void> {
+  if (!isSibling(siblings, ref.owner)) return
+  const missed = offlineNodes(shell).filter((peer) => !isSibling(siblings, peer))
+  if (onlineNodes(shell).length > missed.length) return
+  if ((await shell.claims.claimedNames()).includes(refId(ref, shell.crypto.sha256)))
+    throw outOfReach(ref.name)
+}
+
+export function isSibling(siblings: Siblings, peer: PeerId): boolean {
+  return siblings.signers().some(({ id }) => id === peer)
 }
 
 function outOfReach(name: string): CairnError {

@@ -6,6 +6,7 @@ import {
   outcomeOf,
   PROPOSE_RETRY_MS,
   PROPOSE_TIMEOUT_MS,
+  QUORUM_TIMEOUT_MS,
   SPLIT_MS,
   votersOf,
   votersToSend
@@ -63,6 +64,14 @@ primary('after a vote for a rival, online voters are awaited briefly', () => {
 primary('a timeout names the silent voters', () => {
   const outcome = outcomeOf(update('a'), PROPOSE_TIMEOUT_MS, noneOnline)
   assert.equal(outcome?.type === 'too-few' && outcome.silent, ids('b', 'c'))
+})
+
+primary('voters that are catching up get the full timeout, unlike those that cannot write', () => {
+  const one = update('a')
+  for (const voter of ids('b', 'c')) one.refusals.set(voter, 'unproven')
+  assert.is(outcomeOf(one, QUORUM_TIMEOUT_MS - 5_000, allLive), undefined)
+  for (const voter of ids('b', 'c')) one.failedWriters.add(voter)
+  assert.is(outcomeOf(one, QUORUM_TIMEOUT_MS - 1, allLive)?.type, 'too-few')
 })
 
 primary('voters of two groups are asked once', () => {
