@@ -3,7 +3,11 @@
 // beside others
 /** Nodes of a public network that were away, cut off or replaced. Random runs found each. */
 import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { takeCensus } from './oracle/census.ts'
+import type { Host } from './scenario/host.ts'
 import {
+  formFriendsNetwork,
   formPublicNetwork,
   join,
   REPLACEMENT_MS,
@@ -112,5 +116,45 @@ strangers('a replacement machine that is cut off creates no second name beside t
     for (const name of names) await cat.cairn(`rm ${name}`, { exit: 6 })
   })
 )
+
+for (const [among, form] of Object.entries({ strangers: formPublicNetwork, friends: formFriendsNetwork })) {
+  strangers(`among ${among}, a name retains its last replicated state while a holder is off for weeks`, () =>
+    simulate(SEED, async (sim) => {
+      const [other, owner, away] = [sim.host('other'), sim.host('owner'), sim.host('away')]
+      const hosts = [other, owner, away]
+      await form(
+        sim,
+        hosts.map((host) => [host, FLAGS])
+      )
+      // Most of the folder stays, so no replaced version is pinned.
+      const unchanged = randomFiles(sim, 'film', 1, 20_000)
+      const put = async (exit: number) => {
+        const files = randomFiles(sim, 'photo', 2, 2_000)
+        owner.writeFiles('/photos', { ...unchanged, ...files })
+        await owner.cairn('put /photos --name photos --no-encrypt', { exit })
+        return { files }
+      }
+      const collect = async (online: readonly Host[]) => {
+        await sim.sleep(45 * SECOND)
+        for (const host of online) await host.cairn('gc --now')
+      }
+      const replicated = await put(0)
+      await sim.sleep(15 * SECOND)
+      await switchOff(sim, away)
+      for (let week = 0; week < 3; week++) {
+        sim.jump(9 * DAY)
+        await put(6)
+        await collect([owner, other])
+      }
+      assert.is(takeCensus(hosts).copiesOf(replicated), 3)
+
+      await away.start('start')
+      await sim.until('the earlier state is freed', async () => {
+        await collect(hosts)
+        return takeCensus([owner, other]).copiesOf(replicated) === 0
+      })
+    })
+  )
+}
 
 strangers.run()

@@ -39,6 +39,7 @@ export {
   withLostBlock
 } from './refs/rules/accepted-losses.ts'
 export { includesRoot, isDamageAccepted } from './refs/rules/claims.ts'
+export { hasMajorities } from './refs/rules/directory.ts'
 export {
   type Availability,
   availabilityOf,
@@ -105,4 +106,4 @@ export {
   type RelayAllowance,
   recordLimit
 } from './uplink/relay-allowance.ts'
-export { haveAllAttended, storingNodeCount } from './views.ts'
+export { haveAllAttended, possibleHolderCount, storingNodeCount } from './views.ts'

@@ -107,6 +107,15 @@ export function storingNodeCount({ roster, rounds, membership: { table } }: Core
   return [...(rounds?.seats.seated ?? table.known).keys()].filter(isStoring).length
 }
 
+/**
+ * The same, but at least `replicas` in a public network. There a node loses its seat by a long absence,
+ * although it still has its copies.
+ */
+export function possibleHolderCount(core: Core, replicas: number): number {
+  const storing = storingNodeCount(core)
+  return core.rounds === undefined ? storing : Math.max(storing, replicas)
+}
+
 /** Whether every node of the roster has lately been online for long enough to catch up. False without one. */
 export function haveAllAttended({ self, refs: { roster }, gc, config }: Core, nowMs: number): boolean {
   if (roster === undefined) return false

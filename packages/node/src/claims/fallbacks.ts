@@ -33,8 +33,8 @@ import {
   type NameState,
   NO_LOST_BLOCKS,
   observeRecord,
+  possibleHolderCount,
   reviewFallbacks,
-  storingNodeCount,
   withLostBlock
 } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
@@ -153,7 +153,7 @@ function observe(state: State, record: RefRecord): void {
 }
 
 function availabilityFor({ core }: FallbacksDeps, { replicas }: RefRecord): Availability {
-  return availabilityOf(core.holders, replicas, storingNodeCount(core))
+  return availabilityOf(core.holders, replicas, possibleHolderCount(core, replicas))
 }
 
 async function endClaims(state: State, record: RefRecord, claims: TreeClaims): Promise<void> {
