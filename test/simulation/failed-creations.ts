@@ -57,7 +57,7 @@ for (const command of ['recover', 'ref recover photos']) {
       b.setWriteError('ENOSPC')
       await a.cairn('put /photos --name photos', NO_QUORUM)
       const c = await loseAndReplace(sim, b, a)
-      await a.cairn('status', { exit: 'any', prints: /photos: no quorum/ })
+      await a.cairn('status', { exit: 'any', prints: /photos: no quorum.* without the forgotten b/ })
 
       await a.cairn(command, { exit: 2, prints: /photos/ })
       await a.cairn(`${command} --yes`)

@@ -158,4 +158,30 @@ recovery('a replacement machine lists and accepts what the lost one has taken al
   })
 )
 
+recovery('recover finds the claim group of a backup that a lost machine began at night', () =>
+  simulate(SEED, async (sim) => {
+    const [server, ann, bob, cat] = [sim.host('server'), sim.host('ann'), sim.host('bob'), sim.host('cat')]
+    await formFriendsNetwork(
+      sim,
+      [server, ann, bob].map((host) => [host, FLAGS])
+    )
+    const { phrase } = JSON.parse((await ann.cairn('key phrase --json')).stdout)
+    await sim.sleep(15 * SECOND)
+    await switchOff(sim, bob)
+    ann.writeFiles('/letters', randomFiles(sim, 'letter', 2, 2_000))
+    await ann.cairn('backup /letters --name letters', { exit: 6 })
+    ann.replaceDisk()
+    await bob.start('start')
+    await untilOffline(sim, server, [ann])
+
+    await join(cat, server, FLAGS)
+    await untilConnected(sim, [server, bob, cat])
+    await cat.cairn('key recover', { stdin: phrase, exit: 1 })
+    await cat.cairn('status', { exit: 'any', prints: /the states of a backup: no quorum/ })
+    await cat.cairn('recover --yes')
+    await untilHealthy(sim, cat)
+    await cat.cairn('fsck', { prints: /no problems found$/ })
+  })
+)
+
 recovery.run()

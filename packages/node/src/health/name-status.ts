@@ -1,7 +1,7 @@
 /**
  * Network-wide report of names and buckets that have no quorum or an unresolved fork. Each node stores only
  * some refs, so the report is the union of what all online nodes find. In a public network a node reports
- * its own names only, all of which it stores.
+ * its own names, all of which it stores, and those of its siblings.
  */
 
 import {
@@ -41,8 +41,9 @@ import { lockoutText } from '../shell/exclusion.ts'
 import { onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { lostRelayOf } from './connectivity.ts'
+import { type SiblingQuorumsDeps, siblingProblems } from './sibling-quorums.ts'
 
-export type NameStatusDeps = QueryDeps & Pick<Shell, 'privateNetwork' | 'home'>
+export type NameStatusDeps = QueryDeps & SiblingQuorumsDeps & Pick<Shell, 'privateNetwork' | 'home'>
 
 type ProblemSearch = (...args: [...Parameters<typeof abstentions>, (peer: PeerId) => boolean]) => RefProblem[]
 
@@ -101,9 +102,10 @@ export async function nameProblems(
   shell: NameStatusDeps,
   without: readonly PeerId[] = []
 ): Promise<{ problems: NameProblem[]; silent: PeerId[] }> {
-  const [{ answers, silent: unreported }, abstaining] = await Promise.all([
+  const [{ answers, silent: unreported }, abstaining, ofSiblings] = await Promise.all([
     queryNodes(shell, PROBLEMS, [...without]),
-    queryNodes(shell, ABSTENTIONS, [...without])
+    queryNodes(shell, ABSTENTIONS, [...without]),
+    siblingProblems(shell, without)
   ])
   const silent = [...new Set([...unreported, ...abstaining.silent])]
   const hasAnswered = (peer: PeerId) => (peer === shell.id || answers.has(peer)) && !without.includes(peer)
@@ -117,7 +119,7 @@ export async function nameProblems(
   const blocked = blockedByAbstentions(
     [...abstaining.answers.values(), localAbstentions(shell, without)].flat()
   )
-  const found = [...reported, ...localProblems(shell, without), ...blocked]
+  const found = [...reported, ...localProblems(shell, without), ...blocked, ...ofSiblings]
   const distinct = new Map(found.map((one) => [`${one.problem} ${one.name} ${one.owner}`, one]))
   const sorted = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, PROBLEMS_MAX)
   return { problems: sorted.map(([, one]) => describe(shell, one, without)), silent }
@@ -179,6 +181,8 @@ function missingVotes(
 /** The advice that precedes the command to recover. A recovery during a mere outage forks the name. */
 function outageAdvice(shell: NameStatusDeps, peers: readonly PeerId[], without: readonly PeerId[]): string {
   if (without.length > 0) return `Start ${peers.map(shell.nameOf).join(', ')}, or if lost for good`
+  if (peers.every((id) => shell.home.forgotten.has({ id, state: 'dead' })))
+    return `To continue without the forgotten ${peers.map(shell.nameOf).join(', ')}`
   const nodes = peers.map((peer) => ({
     name: shell.nameOf(peer),
     goneMs: stateAgeMs(shell.core.membership, peer, performance.now())

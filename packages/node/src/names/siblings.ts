@@ -4,6 +4,7 @@
  * own. Its own name takes precedence over a sibling's, and siblings rank by id.
  */
 import { CairnError, fromRefName, KEYS_BUCKET, type PeerId, refId } from '@cairn/core'
+import { hasMajorities } from '@cairn/core/internal'
 import type { RefView } from '../api/refs.ts'
 import { offlineNodes } from '../health/forget.ts'
 import type { Claimer } from '../home/claim-signer.ts'
@@ -30,6 +31,7 @@ export async function openSiblings(
   let signers = personal ? sorted((await readSiblings(home.path)).map(signerOf)) : []
   return {
     signers: () => signers,
+    names: new Set(),
     async exchangeKeys() {
       const shell = getShell()
       const [secret] = await shell.secrets()
@@ -75,7 +77,9 @@ export function withSiblingNames(shell: SiblingNamesDeps, siblings: Siblings): N
     get: (ref, options) => (isShared(ref.owner, ref.name) ? find(ref.name, options) : refs.get(ref, options)),
     async set(name, request, by, updateOptions) {
       if (!isShared(by?.id ?? id, name)) return await refs.set(name, request, by, updateOptions)
-      const owner = (await find(name))?.owner
+      const isRecovery = request.recover === true && request.root === 'same'
+      const blocked = isRecovery ? await ownerWithoutQuorum(shell, siblings, name) : undefined
+      const owner = blocked ?? (await find(name))?.owner
       return await refs.set(
         name,
         request,
@@ -94,6 +98,22 @@ export function withSiblingNames(shell: SiblingNamesDeps, siblings: Siblings): N
       return [...byName.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
     }
   }
+}
+
+/** Several machines may have a name, such as the claim group of a backup. Each is recovered in its turn. */
+async function ownerWithoutQuorum(
+  shell: SiblingNamesDeps,
+  siblings: Siblings,
+  name: string
+): Promise<PeerId | undefined> {
+  const online = onlineNodes(shell)
+  for (const owner of [shell.id, ...siblings.signers().map(({ id }) => id)]) {
+    const found = await shell.refs.get({ owner, name })
+    if (found?.root === undefined) continue
+    const voters = found.electorate.map(({ peer }) => peer)
+    if (!hasMajorities([voters], (peer) => online.includes(peer))) return owner
+  }
+  return undefined
 }
 
 /**

@@ -119,11 +119,17 @@ export const SIBLINGS_MAX = 32
 export interface Siblings {
   /** Their keys, in order of precedence. */
   signers(): readonly Claimer[]
+  /** Their names, without pins, as of the last renewal of leases. This node does not store most of them. */
+  names: Set<SiblingName>
   /**
    * Looks for new siblings, and deposits this node's key if it is missing. Does nothing without an encryption
    * key, or unless each person owns their data. @throws TOO_FEW_REPLICAS
    */
   exchangeKeys(): Promise<void>
+}
+
+export interface SiblingName extends RefName {
+  electorate: readonly PeerId[]
 }
 
 export interface Quotas {
