@@ -89,7 +89,7 @@ export function addPut(root: Command, program: Program): void {
     .option('--name <NAME>', 'store under this name, which all nodes share, instead of a pin', parseName)
     .option('--no-cache', 'with --name: also read files that look unchanged')
     .addOption(keepOption())
-    .addOption(lifetimeOption())
+    .addOption(lifetimeOption('with --name: expire this long after the last update, e.g. 30d; 0 for never'))
     .option('-v, --verbose', "also print the speed, the name's receipts and the command that restores it")
     .option('-Q, --only-cid', 'print only the CID')
     .option(

@@ -361,7 +361,13 @@ export async function recoverRef(
       }
     )
   }
-  const found = await client.refs.set(name, 'same', { recover: true, signal })
+  const found = await client.refs.set(name, 'same', { recover: true, signal }).catch((cause: unknown) => {
+    if (!CairnError.is(cause, 'NOT_FOUND')) throw cause
+    throw new CairnError('NOT_FOUND', `no online node has a record of ${name}, so it cannot be recovered`, {
+      hint: 'check its spelling with cairn ref ls, or start the offline nodes',
+      cause
+    })
+  })
   let damage: Damage | undefined
   let fallback: Fallback | undefined
   try {
