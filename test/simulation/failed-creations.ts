@@ -6,7 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { takeCensus } from './oracle/census.ts'
 import type { Host } from './scenario/host.ts'
-import { formNetwork, join, randomFiles, untilHealthy, untilOffline } from './scenario/network.ts'
+import { formNetwork, join, randomFiles, switchOff, untilHealthy, untilOffline } from './scenario/network.ts'
 import { DAY, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
@@ -69,6 +69,40 @@ for (const command of ['recover', 'ref recover photos']) {
     })
   )
 }
+
+creations('such a name is recovered while another node is merely off', () =>
+  simulate(SEED, async (sim) => {
+    const { a, b } = await formPair(sim)
+    b.setWriteError('ENOSPC')
+    await a.cairn('put /photos --name photos', NO_QUORUM)
+    const c = await loseAndReplace(sim, b, a)
+    await join(sim.host('d'), a, FLAGS)
+    await switchOff(sim, c)
+
+    await a.cairn('ref recover misspelt --yes', { exit: 6, prints: /cannot tell whether it exists/ })
+    await a.cairn('recover --yes', { prints: /photos/ })
+    await a.cairn('ref get photos --latest')
+  })
+)
+
+creations('a put that is repeated while the voter is off survives its return', () =>
+  simulate(SEED, async (sim) => {
+    const { a, b, files } = await formPair(sim)
+    b.setWriteError('ENOSPC')
+    await a.cairn('put /photos', NO_QUORUM)
+    b.cutPower()
+    await untilOffline(sim, a, [b])
+    await a.cairn('put /photos', { exit: 6, prints: /1\/2 replicas/ })
+    b.setWriteError(undefined)
+    await b.start('start')
+    await untilHealthy(sim, a)
+    for (const host of [a, b]) await host.cairn('gc --now')
+    assert.is(takeCensus([a, b]).copiesOf({ files }), 2)
+
+    await removePin(sim, [a, b])
+    assert.is(takeCensus([a, b]).copiesOf({ files }), 0)
+  })
+)
 
 creations('a pin appears once there is space, and its removal frees the blocks of every attempt', () =>
   simulate(SEED, async (sim) => {

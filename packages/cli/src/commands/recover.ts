@@ -63,10 +63,10 @@ function flagsOf(command: Command) {
 /** The state from which a name is recovered. */
 type LastKnown = Pick<Ref, 'name' | 'owner' | 'sequence' | 'root' | 'electorate'>
 
-/** Undefined if no record is committed. The name's creation may still be pending, and can be recovered. */
+/** Undefined if no committed record is known. The name's creation may be pending, and can be recovered. */
 function committedState(reading: Promise<Ref>): Promise<Ref | undefined> {
   return reading.catch((error: unknown) => {
-    if (!CairnError.is(error, 'NOT_FOUND')) throw error
+    if (!CairnError.is(error, 'NOT_FOUND') && !CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
     return undefined
   })
 }
@@ -361,13 +361,13 @@ export async function recoverRef(
       }
     )
   }
-  const found = await client.refs.set(name, 'same', { recover: true, signal }).catch((cause: unknown) => {
-    if (!CairnError.is(cause, 'NOT_FOUND')) throw cause
-    throw new CairnError('NOT_FOUND', `no online node has a record of ${name}, so it cannot be recovered`, {
-      hint: 'check its spelling with cairn ref ls, or start the offline nodes',
-      cause
+  const found = await client.refs
+    .set(name, 'same', { recover: true, signal })
+    .catch(async (error: unknown) => {
+      // No online node has a record. Only a quorum can say that there is no such name.
+      if (CairnError.is(error, 'NOT_FOUND')) await client.refs.get(name, { latest: true, signal })
+      throw error
     })
-  })
   let damage: Damage | undefined
   let fallback: Fallback | undefined
   try {

@@ -1,6 +1,14 @@
 /** Updates of a pin's ref, by compare-and-swap. */
 
-import { CairnError, DAMAGED_MARK, groupOfPin, hasPastClaims, omitUndefined, refId } from '@cairn/core'
+import {
+  bestRef,
+  CairnError,
+  DAMAGED_MARK,
+  groupOfPin,
+  hasPastClaims,
+  omitUndefined,
+  refId
+} from '@cairn/core'
 import { ACCEPTED_MARK, knownEntry, unfinishedPin } from '@cairn/core/internal'
 import type { OnWork, Pin } from '../api/node.ts'
 import type { RefRecordView, RefRequest } from '../api/refs.ts'
@@ -108,19 +116,23 @@ export async function finishEarlierAttempt(
   pin: Pick<Pin, 'root' | 'name'>
 ): Promise<{ isRecovered: boolean }> {
   const { core, crypto, claimer, refs } = shell
-  const proposalOf = (name: string) => {
-    const entry = knownEntry(core.refs, refId({ owner: claimer.id, name }, crypto.sha256))
-    return entry && unfinishedPin(entry)
-  }
   let isRecovered = false
   for (const name of locations.namesOf(pin.root, pin.name)) {
-    if (proposalOf(name) !== undefined) await refs.reconfigure({ owner: claimer.id, name })
-    const proposal = proposalOf(name)
-    if (proposal === undefined) continue
-    const { replicas, lifetimeMs, keep } = proposal
-    const metadata = Object.fromEntries(proposal.metadata.map(({ key, value }) => [key, value]))
-    await refs.set(name, { root: pin.root, replicas, lifetimeMs, keep, metadata, recover: true }, claimer)
-    isRecovered = true
+    const ref = { owner: claimer.id, name }
+    const id = refId(ref, crypto.sha256)
+    const pendingProposal = () => {
+      const entry = knownEntry(core.refs, id)
+      return entry && unfinishedPin(entry)
+    }
+    if (pendingProposal() === undefined) continue
+    await refs.reconfigure(ref)
+    const proposal = pendingProposal()
+    if (proposal !== undefined) {
+      const { replicas, lifetimeMs, keep } = proposal
+      const metadata = Object.fromEntries(proposal.metadata.map(({ key, value }) => [key, value]))
+      await refs.set(name, { root: pin.root, replicas, lifetimeMs, keep, metadata, recover: true }, claimer)
+    }
+    isRecovered ||= bestRef(core.refs, id)?.epoch !== 0
   }
   return { isRecovered }
 }
