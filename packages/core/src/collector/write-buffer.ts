@@ -37,7 +37,8 @@ export function createWriteBuffer(index: ReferenceIndex): WriteBuffer {
   }
   return {
     *load(keys) {
-      const missing = keys.filter((key) => !rows.has(key))
+      // A key may occur twice, and its pending change must survive the second occurrence.
+      const missing = [...new Set(keys)].filter((key) => !rows.has(key))
       if (missing.length === 0) return
       for (const [i, stored] of (yield* index.read(missing)).entries()) {
         const key = missing[i] as string
