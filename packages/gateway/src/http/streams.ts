@@ -148,23 +148,11 @@ export interface ReadOptions {
 /** For a consumer that copies each piece before it requests the next. */
 export const COPIED: ReadOptions = { copied: true }
 
-/**
- * A body up to this size that arrived with its headers is yielded as one piece, without a stall timer, bytes.
- * It is about one socket read, so joining copies little.
- */
-const AT_ONCE_BYTES_MAX = 64 * 1024
-
 /** The body's bytes. @throws TIMEOUT when nothing comes for STALL_MS */
 export async function* readBody(
   req: IncomingMessage,
   { copied = false, timeoutError }: ReadOptions = {}
 ): AsyncGenerator<Uint8Array> {
-  if (req.complete && req.readableFlowing === null && req.readableLength <= AT_ONCE_BYTES_MAX) {
-    const all: Uint8Array | null = req.read()
-    if (all !== null) yield all
-    if (all !== null && copied) freeNow(all)
-    return
-  }
   const sender = watchSender(STALL_MS, () => {
     req.destroy(timeoutError ?? new CairnError('TIMEOUT', `nothing was sent for ${STALL_MS / 1_000} s`))
   })

@@ -46,7 +46,7 @@ answer('buffered pieces are not joined, and each is freed when the next is reque
   server.closeAllConnections()
 })
 
-answer('a small complete body is one piece, and the connection stays usable', async () => {
+answer('a body that has arrived in pieces is read whole, and the connection stays usable', async () => {
   const server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
@@ -60,7 +60,7 @@ answer('a small complete body is one piece, and the connection stays usable', as
     while (!req.complete) await new Promise((resolve) => setImmediate(resolve))
     const copies: string[] = []
     for await (const piece of readBody(req, COPIED)) copies.push(Buffer.from(piece).toString())
-    assert.equal(copies, ['firstlater'])
+    assert.is(copies.join(''), 'firstlater')
     res.end()
     const [answered] = (await once(asking, 'response')) as [IncomingMessage]
     assert.is(asking.reusedSocket, again)
