@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { fileCallsOf } from './machine/file-calls.ts'
+import { fetchOf, httpOf } from './machine/http.ts'
 import { levelOf } from './machine/level.ts'
 import {
   createMachine,
@@ -20,6 +21,8 @@ import { timersOf } from './machine/timers.ts'
 
 /** Enough power cuts to see every outcome. These seeds depend on no shipped code. */
 const CUTS = 64
+/** Enough requests to see every order of arrival. */
+const REQUESTS = 64
 
 function inWorld(scenario: (world: World) => Promise<void>): Promise<void> {
   const world = createWorld(1)
@@ -128,6 +131,29 @@ machines('a cut line delays bytes, and a slow line takes its time', () =>
       counts.push(received.length)
     }
     assert.equal(counts, [0, 1, 1, 2])
+  })
+)
+
+machines('HTTP messages arrive in pieces: before, while and after a handler begins to read', () =>
+  inWorld(async (world) => {
+    const process = createProcess(createMachine(world, 'a', '198.60.0.1'))
+    const body = new Uint8Array(world.random.bytes(1_000))
+    const seen = new Set<string>()
+    const server = httpOf(process).createServer({}, async (req, res) => {
+      await world.scheduler.sleep(0.5)
+      seen.add(req.complete ? 'before' : req.readableLength > 0 ? 'while' : 'after')
+      res.end(Buffer.concat(await req.toArray()))
+    })
+    server.listen({ port: 80 })
+    for (let i = 0; i < REQUESTS; i++) {
+      const response = await fetchOf(process)('http://127.0.0.1', { method: 'PUT', body })
+      const pieces: Uint8Array[] = []
+      for await (const piece of response.body!) pieces.push(piece)
+      assert.ok(Buffer.concat(pieces).equals(body))
+      if (pieces.length > 1) seen.add('split response')
+    }
+    endProcess(process)
+    assert.equal([...seen].sort(), ['after', 'before', 'split response', 'while'])
   })
 )
 

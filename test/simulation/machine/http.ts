@@ -18,7 +18,7 @@ export function httpOf(process: Process) {
         respond(request, response)
       })
       server.removeAllListeners('listening') // Node would start a real timer for its header timeouts
-      return asServer(process, server, { allowHalfOpen: true })
+      return asServer(process, server, { allowHalfOpen: true, splitsWrites: true })
     }
   }
 }

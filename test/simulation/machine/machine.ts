@@ -18,7 +18,7 @@ const EPHEMERAL_PORT_MIN = 32_768
 export interface World {
   readonly seed: number
   readonly scheduler: Scheduler
-  /** Draws latencies and the effects of power cuts. */
+  /** Draws latencies, the pieces of HTTP messages, and the effects of power cuts. */
   readonly random: Random
   readonly machines: Machine[]
   /** Running hash of every delivered segment, with its time and its endpoints. */

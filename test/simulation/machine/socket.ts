@@ -3,6 +3,7 @@
  * down, a segment is retransmitted with exponential backoff, until the connection times out.
  */
 import { Duplex } from 'node:stream'
+import { splitAtRandom } from '../../../packages/gateway/test/support/pieces.ts'
 import { errnoError, later, type Machine, type Process } from './machine.ts'
 import { isLoopback, latencyMs, publicAddressOf } from './routes.ts'
 import type { ScheduledEvent } from './scheduler.ts'
@@ -14,12 +15,19 @@ const SEND_BUFFER_BYTES = 128 * 1024
 const RETRY_MS_MIN = 200
 const RETRY_MS_MAX = 120_000
 const GIVE_UP_MS = 925_000
+/**
+ * Pauses between the pieces of a split write, ms. They range from none, over a call to the disk, to a round
+ * trip between nodes, so that a piece arrives before, while or after a handler begins to read.
+ */
+const PAUSES_MS = [0, 0, 0.01, 0.1, 1, 30]
 
 type Segment = Buffer | 'FIN' | 'RST'
 type Done = (error?: Error | null) => void
 
 export interface SocketOptions {
   allowHalfOpen?: boolean
+  /** Whether both ends of the connection split their writes at seeded positions. */
+  splitsWrites?: boolean
   onread?: { buffer: Uint8Array | (() => Uint8Array); callback(count: number, into: Uint8Array): unknown }
 }
 
@@ -40,6 +48,7 @@ export class Socket extends Duplex {
   readonly #outbox: { segment: Segment; arrivalMs: number }[] = []
   readonly #inbox: Segment[] = []
   readonly #onread: SocketOptions['onread']
+  readonly #splitsWrites: boolean
   #readBuffer: Uint8Array | undefined
   #isReading = true
   #hasSentEnd = false
@@ -51,10 +60,11 @@ export class Socket extends Duplex {
     if (this.parser) setImmediate(() => this.parser?.close()) // it may be parsing right now
   }
 
-  constructor(process: Process, { allowHalfOpen = false, onread }: SocketOptions) {
+  constructor(process: Process, { allowHalfOpen = false, splitsWrites = false, onread }: SocketOptions) {
     super({ allowHalfOpen, highWaterMark: SEGMENT_BYTES_MAX })
     this.process = process
     this.#onread = onread
+    this.#splitsWrites = splitsWrites
     process.cleanups.add(this.#onProcessEnd)
   }
 
@@ -79,8 +89,14 @@ export class Socket extends Duplex {
   override _writev(chunks: { chunk: Uint8Array }[], done: Done): void {
     if (this.#peer === undefined) return void this.once('connect', () => this._writev(chunks, done))
     const bytes = Buffer.concat(chunks.map(({ chunk }) => chunk))
-    for (let at = 0; at < bytes.length; at += SEGMENT_BYTES_MAX)
-      this.#send(bytes.subarray(at, at + SEGMENT_BYTES_MAX))
+    const { random } = this.#machine.world
+    const isSplit = this.#splitsWrites || this.#peer.#splitsWrites
+    let delayMs = 0
+    for (const piece of isSplit ? splitAtRandom(bytes, random.below) : [bytes]) {
+      for (let at = 0; at < piece.length; at += SEGMENT_BYTES_MAX)
+        this.#send(piece.subarray(at, at + SEGMENT_BYTES_MAX), delayMs)
+      if (isSplit) delayMs += random.pick(PAUSES_MS)
+    }
     this.#activeAtMs = this.#nowMs
     const waitMs = this.#machine.lineFreeAtMs - this.#nowMs - this.#sendingMs(SEND_BUFFER_BYTES)
     if (waitMs > 0 && !isLoopback(this.remoteAddress)) later(this.process, waitMs, done)
@@ -160,12 +176,12 @@ export class Socket extends Duplex {
     this.#hasSentEnd = true
   }
 
-  #send(segment: Segment): void {
+  #send(segment: Segment, delayMs = 0): void {
     const machine = this.#machine
     const to = this.#peer!.#machine
     if (to !== machine)
       machine.lineFreeAtMs = Math.max(machine.lineFreeAtMs, this.#nowMs) + this.#sendingMs(segment.length)
-    const arrivalMs = (to === machine ? this.#nowMs : machine.lineFreeAtMs) + latencyMs(machine, to)
+    const arrivalMs = (to === machine ? this.#nowMs : machine.lineFreeAtMs) + latencyMs(machine, to) + delayMs
     if (this.#outbox.push({ segment, arrivalMs }) === 1) this.#transmit(arrivalMs - this.#nowMs, 0)
   }
 
