@@ -1,4 +1,4 @@
-packages: [packages/*, scripts, test/node24, test/node26]
+packages: [packages/*, scripts, test/node22, test/node24, test/node26]
 allowBuilds:
   classic-level: false # ships a prebuilt binary, so nothing needs compiling or downloading
   esbuild: false # likewise: its install script only checks that the platform package is present
@@ -8,7 +8,6 @@ ignoreScripts: true # the root `prepare` script is only for installs from a git 
 # would install listed ones for everyone who installs from a git URL, and does not support `workspace:`.
 publicHoistPattern:
   - "@cairn/*"
-  - "node-linux-*"
   - "@aws-sdk/client-s3"
   - "@biomejs/biome"
   - "@types/multicast-dns"

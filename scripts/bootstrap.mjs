@@ -1,12 +1,12 @@
 /**
  * Script launcher that works in a fresh clone with only Node 20 and npm. Installs the locked dependencies if
- * necessary, then runs the script from source on a pinned Node. Plain JavaScript with no package imports,
- * because it runs before any package is installed.
+ * necessary, then runs the script from source on the Node that Cairn fetches for its users. Plain JavaScript
+ * with no package imports, because it runs before any package is installed.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { constants } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { ensureBundle } from './cli-bundle.mjs'
 import { pinnedNode, preferredMajor } from './runtimes.mjs'
@@ -17,20 +17,18 @@ const PNPM = 'pnpm@12.21.0'
 const SAID_CHARS = 8_000
 /** Timeout of the registry check, ms. npm and pnpm by themselves retry for minutes. */
 const PING_MS = 8_000
-/** The first Node that runs TypeScript without a flag. Required only when there is no pinned Node. */
+/** The first Node that runs TypeScript without a flag. Required only when no pinned Node starts. */
 const NODE_LEAST = [22, 18]
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const bin = join(root, 'node_modules', '.bin')
-/** Tests and builds run on the oldest supported Node, so that nothing comes to need a newer one. */
-const pinned = pinnedNode(22)
 /**
  * `npx cairn` spends a second of CPU time reading every package below the root before it runs the root's own
  * command. It skips a directory that it cannot list, such as one that contains a file named like a scope.
  */
 const unlisted = join(root, 'node_modules', '@npx')
 
-/** Scripts that start nodes. They get the bundled CLI and the fastest Node. For tests, `test.ts` decides. */
+/** Scripts that start nodes. They get the bundled CLI. For tests, `test.ts` decides. */
 const START_NODES = ['packages/cli/src/main.ts', 'scripts/demo.ts', 'scripts/bench.ts']
 
 function fail(message, next) {
@@ -120,12 +118,13 @@ function spareNpx() {
 }
 
 function nodeToUse() {
-  if (existsSync(pinned)) return pinned
+  const preferred = preferredMajor()
+  if (preferred !== undefined) return pinnedNode(preferred)
   const [major, minor] = process.versions.node.split('.').map(Number)
   const enough = major > NODE_LEAST[0] || (major === NODE_LEAST[0] && minor >= NODE_LEAST[1])
   if (enough) return process.execPath
   return fail(
-    `no pinned Node for ${process.platform}-${process.arch}, and this is Node ${process.versions.node}`,
+    `no pinned Node starts on ${process.platform}-${process.arch}, and this is Node ${process.versions.node}`,
     `run it with Node ${NODE_LEAST.join('.')} or newer`
   )
 }
@@ -136,18 +135,15 @@ if (args.some((arg) => /^(?:join|--join(?:=.*)?)$/s.test(arg))) process.title = 
 if (entry === undefined) fail('no script given', 'node scripts/bootstrap.mjs SCRIPT [ARGUMENTS]')
 if (!isInstalled()) await install()
 spareNpx()
-const env = { ...process.env, PATH: [bin, process.env.PATH].join(delimiter) }
+const node = nodeToUse()
+const env = { ...process.env, PATH: [dirname(node), bin, process.env.PATH].join(delimiter) }
 // Child processes that run from source inherit these flags.
 const loader = pathToFileURL(join(root, 'scripts', 'caching-loader.mjs')).href
 const watchdog = pathToFileURL(join(root, 'scripts', 'exit-with-parent.mjs')).href
 const imports = ['--import', loader, '--import', watchdog]
 const flags = ['--disable-warning=ExperimentalWarning', ...imports, '--conditions=cairn-src']
-const node = nodeToUse()
-const startsNodes = START_NODES.includes(entry)
-if (startsNodes) ensureBundle(node, flags)
-const major = startsNodes ? preferredMajor() : undefined
-const runtime = major === undefined ? node : pinnedNode(major)
-process.exitCode = await run(runtime, [...flags, join(root, entry), ...args], {
+if (START_NODES.includes(entry)) ensureBundle(node, flags)
+process.exitCode = await run(node, [...flags, join(root, entry), ...args], {
   stdio: ['inherit', 'inherit', 'inherit', 'ipc'],
   env,
   cwd: process.cwd()

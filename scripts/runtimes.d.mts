@@ -1,3 +1,4 @@
+export const SUPPORTED: readonly [number, ...number[]]
 export const PREFERRED: readonly [number, ...number[]]
 export function pinnedVersion(major: number): string
 export function pinnedNode(major: number, system?: string): string

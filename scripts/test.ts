@@ -4,26 +4,28 @@
  *
  * npm test -- PART_OF_A_PATH ...   only the matching files, long ones included, without the checks
  * --all, --rest                    every test but those of a release; only those that `npm test` leaves out
- * --release                        the campaigns in full, of which every other run plays a fixed sample
+ * --release                        the campaigns in full, and the quick tests on every supported Node
  * --changed [--base REV]           the tests that import a file that differs from REV (default HEAD)
  * --core                           core only: its types, its tests and twenty seeds
- * --node PATH                      the Node.js binary that runs the test files
- * --newer-nodes                    also a part of the tests on Node 24 and 26, as in a release
+ * --node MAJOR, --node PATH        the pinned version or the binary of Node that runs the test files
+ * --oldest-node                    also the quick tests on the oldest supported Node
  * --no-check                       the test files only
- * --no-skips                       a test that skips for lack of a tool or a privilege fails
+ * --no-skips                       a test that skips fails, and so does a fallback to another Node
  */
+import { execFileSync } from 'node:child_process'
 import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { currentBundle, ensureBundle } from './cli-bundle.mjs'
+import { PREFERRED, pinnedNode, pinnedVersion } from './runtimes.mjs'
 import { changedSince, seers } from './test/changed.ts'
 import { ARM64_CHECK, CHECKS, type Check, runChecks } from './test/check.ts'
 import { batched, type Choice, choose } from './test/choose.ts'
 import { findTests, type TestFile } from './test/find.ts'
 import { killAll, type Owner, processesOf } from './test/leaks.ts'
-import { type NodeRun, onNewerNodes } from './test/newer-nodes.ts'
+import { type NodeRun, quickRunsOn, REPEATS, versionsLine } from './test/node-runs.ts'
 import { lastLine, report, slowest, sum } from './test/report.ts'
 import { type Outcome, runFiles } from './test/run.ts'
 import { runJobs, watchCpus } from './test/schedule.ts'
@@ -35,11 +37,13 @@ const AT_ONCE_MAX = AT_ONCE + availableParallelism()
 /** Time limit of a whole campaign, and of a file that gets only the CPU time that others leave. */
 const EXTENDED_LIMIT_MS = 3_600_000
 
+const USAGE = 'npm test -- [--all | --rest | --release | --changed | --core] [PATH ...]'
+
 /** Tests in these directories start nodes through the CLI. */
 const WITH_NODES = ['test/', 'packages/cli/', 'packages/client/']
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const { node, checks, choice, changed, newerNodes, noSkips, filters } = options()
+const { node, checks, choice, changed, repeats, noSkips, filters } = options()
 const running = new Set<Owner>()
 const outcomes: Outcome[] = []
 
@@ -67,6 +71,15 @@ const chosen =
       ? all.filter(({ path }) => seen.has(path))
       : choose(all, choice)
 
+const preferred = pinnedVersion(PREFERRED[0])
+if (noSkips && process.versions.node !== preferred)
+  wrong(
+    `this run must use Node ${preferred}, and this is Node ${process.versions.node}`,
+    'run it through npm, on Linux with libatomic (libatomic1 on Debian)'
+  )
+const version = execFileSync(node, ['--print', 'process.versions.node'], { encoding: 'utf8' }).trim()
+process.stdout.write(`${versionsLine(version, repeats)}\n`)
+
 // tsc and esbuild are Go programs. They need less CPU time with fewer garbage collections.
 process.env.GOGC ??= '300'
 if (chosen.some(({ path }) => WITH_NODES.some((folder) => path.startsWith(folder))))
@@ -90,7 +103,7 @@ const untimed = filesThat((file) => file.untimed && !file.exclusive)
 const queue = [
   () => runAll(filters.length > 0 || checks === CHECKS.release ? [] : checks),
   ...jobsOf(filesThat((file) => !file.untimed && !file.exclusive)),
-  ...(newerNodes ? onNewerNodes(root, named, choice === 'release') : []).flatMap((run) => jobsOf(run))
+  ...quickRunsOn(repeats, named).flatMap((run) => jobsOf(run))
 ]
 const concurrency = { min: AT_ONCE, max: AT_ONCE_MAX, watchLoad: watchCpus }
 const fixed = (count: number) => ({ ...concurrency, min: count, max: count })
@@ -149,7 +162,8 @@ interface Options {
   choice: Choice
   /** Run only the tests affected by files that differ from this revision. */
   changed: string | undefined
-  newerNodes: boolean
+  /** The major versions of Node that repeat the quick tests. */
+  repeats: readonly number[]
   noSkips: boolean
   filters: string[]
 }
@@ -166,12 +180,13 @@ function options(): Options {
         release: { type: 'boolean', default: false },
         changed: { type: 'boolean', default: false },
         core: { type: 'boolean', default: false },
-        'newer-nodes': { type: 'boolean', default: false },
+        'oldest-node': { type: 'boolean', default: false },
         'no-skips': { type: 'boolean', default: false }
       },
       allowPositionals: true
     })
-    const path = values.node ?? process.execPath
+    const { node = process.execPath } = values
+    const path = /^\d+$/.test(node) ? pinnedNode(Number(node)) : node
     if (!existsSync(path)) throw new Error(`no Node at ${path}`)
     const choice = (['release', 'all', 'rest', 'core'] as const).find((name) => values[name]) ?? 'quick'
     return {
@@ -179,7 +194,7 @@ function options(): Options {
       checks: values['no-check'] || values.changed ? [] : CHECKS[choice],
       choice,
       changed: values.changed ? values.base : undefined,
-      newerNodes: values['newer-nodes'] || values.release,
+      repeats: REPEATS[values.release ? 'every' : values['oldest-node'] ? 'oldest' : 'none'],
       noSkips: values['no-skips'],
       filters: positionals
     }
@@ -188,9 +203,7 @@ function options(): Options {
   }
 }
 
-function wrong(message: string): never {
-  process.stderr.write(
-    `error: ${message}\nhint: npm test -- [--all | --rest | --release | --changed | --core] [PATH ...]\n`
-  )
+function wrong(message: string, hint = USAGE): never {
+  process.stderr.write(`error: ${message}\nhint: ${hint}\n`)
   process.exit(2)
 }

@@ -16,7 +16,7 @@ jobs:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
     timeout-minutes: 100
-    # The tests need root, network namespaces and Debian's packages.
+    # The tests need root, network namespaces and Debian's packages. Node 20 only starts the pinned versions.
     container:
       image: node:20-bookworm
       options: --privileged --init
@@ -40,7 +40,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 26 # the lockfile pins Node only for Linux
       - run: npm test
 
   new-seeds:
@@ -59,7 +59,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20
+          node-version: 20 # only starts the pinned Node 26
       - name: Play seeds that no earlier night has played
         env:
           SCRIPT: ${{ matrix.script }}

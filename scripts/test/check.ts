@@ -1,19 +1,19 @@
 /** Checks other than test files: format, lint, types and simulator seeds. Each counts as one test. */
 import { spawn } from 'node:child_process'
-import { join } from 'node:path'
+import { resolve } from 'node:path'
 import type { Choice } from './choose.ts'
 import type { Outcome } from './run.ts'
 
 export interface Check {
   name: string
-  /** A command in `node_modules/.bin`. */
+  /** A command in `node_modules/.bin`, or an absolute path. */
   command: string
   args: readonly string[]
 }
 
 const simulate = (args: string): Check => ({
   name: `check: simulate ${args}`,
-  command: 'node',
+  command: process.execPath,
   args: [...process.execArgv, 'packages/simulator/src/main.ts', ...args.split(' ')]
 })
 
@@ -58,14 +58,14 @@ export const CHECKS: Record<Choice, readonly Check[]> = {
 /** It needs idle cores, because an emulated node must finish its handshakes in the usual time. */
 export const ARM64_CHECK: Check = {
   name: 'check: emulated ARM64',
-  command: 'node',
+  command: process.execPath,
   args: [...process.execArgv, 'scripts/arm64-check.ts']
 }
 
 export async function* runChecks(root: string, checks: readonly Check[]): AsyncGenerator<Outcome> {
   for (const { name, command, args } of checks) {
     const startedMs = performance.now()
-    const { code, output } = await finished(join(root, 'node_modules', '.bin', command), args, root)
+    const { code, output } = await finished(resolve(root, 'node_modules', '.bin', command), args, root)
     const seconds = (performance.now() - startedMs) / 1_000
     const problems = code === 0 ? [] : [`exited with ${code}`]
     const failed = problems.length

@@ -12,7 +12,7 @@ const LIMIT_DEFAULT_S = 120
 const LIMIT_MAX_S = 600
 /** Only the start of a file is searched for directives. */
 const HEAD_CHARS = 2_000
-const NEVER_SEARCHED = new Set(['node_modules', 'fixtures', 'dist', 'node24', 'node26'])
+const NEVER_SEARCHED = new Set(['node_modules', 'fixtures', 'dist'])
 const UNTIMED = /^(?:packages\/(?:core|simulator)|test\/model)\//
 
 export interface TestFile {

@@ -174,7 +174,7 @@ async function playAll(world: World, lane: number): Promise<void> {
       }
       console.log(`seed ${seed}: ${shown.join(' | ')}: ${acked.length} files; on three after ${tookS} s`)
     } catch (cause) {
-      const command = `CAIRN_SEEDS=${seed}-${seed} node --conditions=cairn-src test/cluster/schedules.ts`
+      const command = `CAIRN_SEEDS=${seed}-${seed} node scripts/bootstrap.mjs test/cluster/schedules.ts`
       const why = `seed ${seed} (${shown.join(' | ')}): ${(cause as Error).message}\nreplay: ${command}`
       throw new Error(why, { cause })
     }

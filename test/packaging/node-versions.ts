@@ -14,7 +14,7 @@ import { join } from 'node:path'
 import { CreateBucketCommand, GetObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { ROOT } from '../structure/tree.ts'
+import { PREFERRED, pinnedNode, SUPPORTED } from '../../scripts/runtimes.mjs'
 import { sampleOf } from '../support/campaign.ts'
 import { makeTree, treeOf } from '../support/data.ts'
 import { eventually } from '../support/eventually.ts'
@@ -33,14 +33,12 @@ import {
 import { packOnce } from '../support/packed.ts'
 import { s3ClientOf, WITH_S3 } from '../support/s3.ts'
 
-/** The workspace folder that pins each major version. */
-const PINNED = { 22: 'scripts', 24: 'test/node24', 26: 'test/node26' }
 const WAIT_MS = 120_000
 const LARGE_BYTES = 24 * 1024 * 1024
 const SMALL_OBJECTS = 10
 const Bucket = 'objects'
 
-async function exercise(world: World, program: string[], major: string): Promise<void> {
+async function exercise(world: World, program: string[], major: number): Promise<void> {
   const options = { program, flags: [...WITH_S3, '--repair-delay', '1s'] }
   const [first, second, third] = (await world.network(3, options)) as [Node, Node, Node]
   const run = async (node: Node, ...args: string[]): Promise<string> => {
@@ -94,7 +92,7 @@ async function exercise(world: World, program: string[], major: string): Promise
   await stop(nodes)
 }
 
-async function startAndStop(world: World, program: string[], major: string): Promise<void> {
+async function startAndStop(world: World, program: string[], major: number): Promise<void> {
   assert.match((await cairn(['version'], { program })).stdout, `(node ${major}.`)
   await stop(await world.network(1, { program, flags: WITH_S3 }))
 }
@@ -105,18 +103,11 @@ versions('the installed package works on Node 22, 24 and 26', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'installed-'))
   try {
     const command = await installWithNpm(folder, (await packOnce(folder)).store.tarball)
-    for (const [major, where] of Object.entries(PINNED)) {
-      const node = join(
-        ROOT,
-        where,
-        'node_modules',
-        `node-${process.platform}-${process.arch}`,
-        'bin',
-        'node'
-      )
+    for (const major of SUPPORTED) {
+      const node = pinnedNode(major)
       if (!existsSync(node)) return console.log(`SKIPPED: no Node ${major} is pinned for this platform`)
       const program = ['env', `CAIRN_CACHE=${join(folder, 'cache')}`, node, command]
-      const check = major === '26' ? exercise : sampleOf(startAndStop, exercise)
+      const check = major === PREFERRED[0] ? exercise : sampleOf(startAndStop, exercise)
       await withNodes((world) => check(world, program, major))()
     }
   } finally {

@@ -4,18 +4,20 @@
  * Tests the runner on deliberately broken files (fixtures/). Each must fail for its own reason, so a runner
  * that passes everything cannot pass here.
  */
-import { readdirSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { pinnedNode } from '../../scripts/runtimes.mjs'
 import { seers } from '../../scripts/test/changed.ts'
 import { batched, choose } from '../../scripts/test/choose.ts'
 import { describe, findTests, importsUvu } from '../../scripts/test/find.ts'
-import { onNewerNodes } from '../../scripts/test/newer-nodes.ts'
+import { quickRunsOn, REPEATS } from '../../scripts/test/node-runs.ts'
 import { lastLine, lineOf, report, slowest, sum } from '../../scripts/test/report.ts'
 import { type Outcome, runFiles } from '../../scripts/test/run.ts'
 import { withSkipsAsFailures } from '../../scripts/test/skips.ts'
+import { finished } from '../support/installed.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const fixtures = fileURLToPath(new URL('fixtures', import.meta.url))
@@ -93,15 +95,23 @@ runner('a file that declares its own process is alone in its batch', () => {
   assert.equal([...new Set(own.map(({ length }) => length))], [1])
 })
 
-runner('newer versions of Node repeat some of the tests, and more of them in a release', () => {
+runner('every quick test is repeated: on the oldest Node in CI, and on each in a release', () => {
   const files = findTests(root)
-  const versionsOf = (path: string, isRelease: boolean) =>
-    onNewerNodes(root, files, isRelease).flatMap((run) =>
-      run.files.some((one) => one.path === path) ? run.suffix : []
-    )
-  assert.equal(versionsOf('packages/blocks/test/memory/v8-tuning.ts', false), [' on Node 24', ' on Node 26'])
-  assert.equal(versionsOf('packages/store/test/maintenance/compact.ts', false), [])
-  assert.equal(versionsOf('packages/store/test/maintenance/compact.ts', true), [' on Node 26'])
+  const runsOf = (majors: readonly number[]) => quickRunsOn(majors, files).map((run) => [run.node, run.files])
+  const allQuickOn = (major: number) => [pinnedNode(major), choose(files, 'quick')]
+  assert.equal(runsOf(REPEATS.oldest), [22].map(allQuickOn))
+  assert.equal(runsOf(REPEATS.every), [22, 24, 26].map(allQuickOn))
+})
+
+runner('a run names its Node, and CI refuses the fallback to Node 24', async () => {
+  if (!existsSync(pinnedNode(24))) return console.log('SKIPPED: no Node is pinned for this platform')
+  const args = [...process.execArgv, 'scripts/test.ts', 'test/base/codec.ts']
+  const local = await finished(pinnedNode(24), args, { cwd: root })
+  assert.is(local.code, 0, local.stdout)
+  assert.match(local.stdout, /^testing on Node 24\./)
+  const strict = await finished(pinnedNode(24), [...args, '--no-skips'], { cwd: root })
+  assert.is(strict.code, 2)
+  assert.match(strict.stderr, /must use Node 26\..*\nhint: .*libatomic/)
 })
 
 runner('the slowest files are listed first, with wall and CPU time', async () => {

@@ -9,6 +9,7 @@ import { delimiter, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { currentBundle } from '../../scripts/cli-bundle.mjs'
+import { SUPPORTED } from '../../scripts/runtimes.mjs'
 import { ROOT } from '../structure/tree.ts'
 import { finished } from '../support/installed.ts'
 
@@ -112,7 +113,7 @@ starts('missing dependencies are installed without writing to stdout', () =>
   })
 )
 
-starts('a script that starts nodes gets the first preferred Node that starts, and others the oldest', () =>
+starts('every script gets the first preferred Node that starts, also as `node` on its PATH', () =>
   inClone(INSTALL, async (root, bin) => {
     const path = [bin, process.env.PATH].join(delimiter)
     const install = (folder: string, script: string): void => {
@@ -121,12 +122,12 @@ starts('a script that starts nodes gets the first preferred Node that starts, an
       writeFileSync(join(directory, 'node'), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
     }
     const runtimeOf = async (entry: string) => (await bootstrap(root, [entry], { path })).stdout.trim()
-    install('scripts', 'echo 22')
-    install('test/node24', 'echo 24')
-    install('test/node26', 'echo 26')
-    assert.equal([await runtimeOf('scripts/demo.ts'), await runtimeOf('scripts/test.ts')], ['26', '22'])
+    for (const major of SUPPORTED)
+      install(`test/node${major}`, `echo ${major}; [ "$1" = --version ] || node --version`)
+    for (const entry of ['demo', 'test', 'bench', 'simulate-nodes'])
+      assert.is(await runtimeOf(`scripts/${entry}.ts`), '26\n26', entry)
     install('test/node26', 'exit 127') // as the loader exits when libatomic is missing
-    assert.is(await runtimeOf('scripts/demo.ts'), '24')
+    assert.is(await runtimeOf('scripts/test.ts'), '24\n24')
   })
 )
 

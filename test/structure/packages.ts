@@ -2,7 +2,7 @@
 /** Manifests, lockfile and workspace: exact versions, no install scripts, no known vulnerabilities. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { PREFERRED, pinnedVersion } from '../../scripts/runtimes.mjs'
+import { PREFERRED, pinnedVersion, SUPPORTED } from '../../scripts/runtimes.mjs'
 import { filesBelow, manifestOf, none, PACKAGES, textOf } from './tree.ts'
 
 /** Packages with an install script, and whether it may run. Review a script before adding it here. */
@@ -82,6 +82,14 @@ packages('dependencies of scripts and tests are hoisted to the root', () => {
   none(missing, 'name it under publicHoistPattern in pnpm-workspace.yaml')
   const fetched = textOf('packages/cli/src/local/node-fallback.ts')
   assert.match(fetched, `VERSIONS = ['${PREFERRED.map(pinnedVersion).join("', '")}']`)
+})
+
+packages('the oldest pinned Node is the first release that Cairn accepts', () => {
+  const [major, minor, patch] = pinnedVersion(SUPPORTED[0]).split('.')
+  assert.is(patch, '0')
+  assert.match(textOf('packages/cli/src/local/node-version.ts'), `NODE_MIN = [${major}, ${minor}]`)
+  assert.match(textOf('packages/cli/package.json'), `"node": ">=${major}.${minor}"`)
+  assert.match(textOf('docs/start/install.md'), `needs Node ${major}.${minor} or newer`)
 })
 
 packages('no package compiles or fetches anything when it is installed', () => {

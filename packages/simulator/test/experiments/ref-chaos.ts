@@ -56,7 +56,7 @@ checker(`no acknowledged update or read is lost or reordered, seeds ${FIRST} to 
     }
     if (found.length === 0) continue
     const file = 'packages/simulator/test/experiments/ref-chaos.ts'
-    const command = `CAIRN_SEEDS=${seed}-${seed} node --conditions=cairn-src ${file}`
+    const command = `CAIRN_SEEDS=${seed}-${seed} node scripts/bootstrap.mjs ${file}`
     failures.push(
       `seed ${seed}: ${found.slice(0, 4).join('; ')}\nreplay: ${command}\n${chaos.log.join('\n')}`
     )

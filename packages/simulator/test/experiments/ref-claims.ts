@@ -52,7 +52,7 @@ claims(`retained roots stay claimed, and all else is eventually released, seeds 
     const { ledger, found } = run(seed)
     finished += ledger.tombstones
     const file = 'packages/simulator/test/experiments/ref-claims.ts'
-    const command = `CAIRN_SEEDS=${seed}-${seed} node --conditions=cairn-src ${file}`
+    const command = `CAIRN_SEEDS=${seed}-${seed} node scripts/bootstrap.mjs ${file}`
     assert.equal(found.slice(0, 5), [], `seed ${seed}; replay: ${command}`)
   }
   console.log(`${finished} claims ended`)
