@@ -23,6 +23,7 @@ const EMULATOR = ['-cpu', 'cortex-a72', '-L', LIBRARIES]
 const WAIT_MS = 600_000
 /** Several blocks, which are large enough for the hashing threads and for direct I/O. */
 const FILE_BYTES = 3_000_000
+const CLUSTER_FIXTURE = /^[\da-f]+\.tar\.gz$/
 /** A bucket that was killed with an open log, and the titles of backup states, which might also be names. */
 const NEEDS_QUORUM = /^logged$|@\d{4}-/
 
@@ -79,7 +80,7 @@ try {
   console.log('ok  the optional addons work')
 
   const program = ['env', `CAIRN_CACHE=${join(folder, 'cache')}`, QEMU, ...node, command]
-  for (const name of (await readdir(FIXTURES)).filter((name) => name.endsWith('.tar.gz'))) {
+  for (const name of (await readdir(FIXTURES)).filter((name) => CLUSTER_FIXTURE.test(name))) {
     const commit = name.replace('.tar.gz', '')
     await withNodes((world) => opensRelease(world, program, commit))()
     console.log(`ok  a data directory of ${commit} opens`)

@@ -5,17 +5,8 @@ import { ENTRY_POINTS, exportsOf, namedImportsOf } from './entry-points.ts'
 import { read } from './source.ts'
 import { filesBelow, none, textOf } from './tree.ts'
 
-const API_TYPES = ['ClockProblem', 'CopyCount', 'PathCheck']
-const NODE_TYPES = ['LinkAnnouncement', 'NodeClock', 'NodeLinkServers', 'NodePath', 'NodeRepair', 'Traffic']
-
 /** The public names that the next release adds, and must then support. Empty it after each release. */
-const UNRELEASED: Readonly<Record<string, readonly string[]>> = {
-  '@cairn/blocks': API_TYPES,
-  '@cairn/blocks/api': API_TYPES,
-  '@cairn/client': [...API_TYPES, 'CreatedLink', 'KeptCopies', 'KeyChange', 'LinkOptions', 'WatchOptions'],
-  '@cairn/node': [...API_TYPES, ...NODE_TYPES],
-  '@cairn/node/api': [...API_TYPES, ...NODE_TYPES]
-}
+const UNRELEASED: Readonly<Record<string, readonly string[]>> = {}
 
 function label(entryPoint: string, name: string): string {
   return `${entryPoint}: ${name}`

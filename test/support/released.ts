@@ -4,10 +4,13 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Client } from '@cairn/client'
 import { ROOT } from '../structure/tree.ts'
-import { clientOf, met, type Node, type World } from './nodes.ts'
+import { clientOf, met, type Node, type StartOptions, type World } from './nodes.ts'
 import { unpack } from './tar.ts'
 
-/** `COMMIT.tar.gz` is the data directory of `cairn cluster start 3`; `COMMIT.txt` lists its contents. */
+/**
+ * `COMMIT.tar.gz` is the data directory of `cairn cluster start 3`, and `COMMIT-friends.tar.gz` has those of
+ * a network of friends. The `.txt` file of the same name lists the contents.
+ */
 export const FIXTURES = join(ROOT, 'test', 'fixtures', 'released')
 /** The ports that the release used may be taken. */
 const FLAGS = ['--listen', '127.0.0.1:0', '--repair-delay', '1s']
@@ -42,14 +45,28 @@ export async function unpackRelease(world: World, commit: string): Promise<Omit<
 /** Starts the current code on a copy of a release's cluster. */
 export async function startRelease(world: World, commit: string, more: string[] = []): Promise<Release> {
   const unpacked = await unpackRelease(world, commit)
-  // As in `cairn cluster start`, the nodes rejoin with an invite of the first.
-  const flags = [...FLAGS, ...more]
-  const first = await world.start(join('home', 'cluster', 'n1'), { flags })
-  const options = { flags, join: await clientOf([first]).invite() }
-  const others = ['n2', 'n3'].map((name) => world.start(join('home', 'cluster', name), options))
+  const nodes = await startHomes(world, join('home', 'cluster'), ['n1', 'n2', 'n3'], { flags: more })
+  return { ...unpacked, nodes }
+}
+
+/** Starts unpacked data directories. As in `cairn cluster start`, they rejoin with an invite of the first. */
+export async function startHomes(
+  world: World,
+  folder: string,
+  [founder, ...rest]: readonly [string, ...string[]],
+  more: StartOptions
+): Promise<Release['nodes']> {
+  const options = { ...more, flags: [...FLAGS, ...(more.flags ?? [])] }
+  const first = await world.start(join(folder, founder), options)
+  const invite = await clientOf([first]).invite()
+  const others = rest.map((name) => world.start(join(folder, name), { ...options, join: invite }))
   const nodes: Release['nodes'] = [first, ...(await Promise.all(others))]
   await met(nodes)
-  return { ...unpacked, nodes }
+  return nodes
+}
+
+export async function secretsOf(home: string): Promise<Uint8Array[]> {
+  return [Buffer.from((await readFile(join(home, 'keys', 'secret'), 'utf8')).trim(), 'hex')]
 }
 
 /** Reads every byte below a name or a CID. */

@@ -7,7 +7,7 @@
 // campaign
 // beside others
 import { createHash } from 'node:crypto'
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   DeleteObjectCommand,
@@ -24,7 +24,7 @@ import { assertConsistent } from '../../packages/node/test/support/fsck.ts'
 import { sampleOf } from '../support/campaign.ts'
 import { eventually } from '../support/eventually.ts'
 import { cairn, clientOf, healed, kill, type Node, type World, withNodes } from '../support/nodes.ts'
-import { contentOf, type Release, startRelease } from '../support/released.ts'
+import { contentOf, type Release, secretsOf, startRelease } from '../support/released.ts'
 import { s3ClientOf, WITH_S3 } from '../support/s3.ts'
 
 const HEAL_MS = 60_000
@@ -43,10 +43,6 @@ async function changedFolder(world: World): Promise<string> {
 async function succeed(home: string, ...args: string[]): Promise<void> {
   const { exit, stderr } = await cairn(['--home', home, ...args])
   assert.is(exit, 0, stderr)
-}
-
-async function secretsOf(home: string): Promise<Uint8Array[]> {
-  return [Buffer.from((await readFile(join(home, 'keys', 'secret'), 'utf8')).trim(), 'hex')]
 }
 
 function mustBeListed({ sections }: Release, { id, secret }: S3Key): void {
@@ -196,7 +192,7 @@ if (sampleOf(false, true))
     })
   )
 
-for (const commit of sampleOf(['f15954a6'], ['77e0b0e4', 'f15954a6']))
+for (const commit of sampleOf(['0c7e2c9b'], ['77e0b0e4', 'f15954a6', '0c7e2c9b']))
   released(
     `${commit}: the same with compressed backups, a trash entry, a token, and a log that was open at a kill`,
     withNodes(async (world) => {
