@@ -29,7 +29,8 @@ registerHooks({
       return { url: new URL(specifier, parent).href, format: 'module', shortCircuit: true }
     }
     // Do not cache workspace packages, whose exports may change, or `require`, which resolves differently.
-    const isKept = !specifier.startsWith('@cairn/') && conditions.includes('import')
+    // Node 22.15 passes the conditions of `require` as a set.
+    const isKept = !specifier.startsWith('@cairn/') && [...conditions].includes('import')
     if (installed === undefined || bundle !== undefined || !isKept) return next(specifier, context)
     const known = found.urls[parent]?.[specifier]
     if (known !== undefined) return { url: known, format: 'module', shortCircuit: true }
