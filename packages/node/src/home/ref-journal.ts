@@ -89,6 +89,12 @@ interface Waiting {
   reject(error: unknown): void
 }
 
+/**
+ * A node that stops while its disk hangs cannot close its log. The handle must then stay reachable: since
+ * Node 25, collecting an open one ends the process, which may be a program that embeds the node.
+ */
+const openHandles = new Set<FileHandle>()
+
 /** Starts a log. @param first above the numbers of existing files, which the first rotation deletes */
 export function createRefJournal(
   directory: string,
@@ -112,14 +118,20 @@ export function createRefJournal(
 
   const closeFile = async (): Promise<void> => {
     await unlessHung(directory, async () => file?.handle.close()) // it waits for a write that hangs
+    if (file !== undefined) openHandles.delete(file.handle)
     file = undefined
   }
+  /** Sets `file` even if the caller has given up on a hung disk, so that the next write closes it. */
+  const openFile = (next: number): Promise<void> =>
+    withDiskReserve(pathOf(next), async () => {
+      file = { number: next, handle: await open(pathOf(next), 'w', 0o600) }
+      openHandles.add(file.handle)
+    })
   const write = async (bytes: Buffer): Promise<void> => {
     const isNew = file?.number !== number
     if (isNew) {
       await closeFile()
-      const path = pathOf(number)
-      file = { number, handle: await withDiskReserve(path, () => open(path, 'w', 0o600)) }
+      await openFile(number)
     }
     const { handle, number: present } = file as { number: number; handle: FileHandle }
     const size = sizeOf(present)
