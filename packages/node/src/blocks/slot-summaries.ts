@@ -135,9 +135,9 @@ export function startSummaries(
   const pause = async (ms: number): Promise<void> => {
     const untilMs = nowMs() + Math.min(ms, PAUSE_MS_MAX)
     const leftMs = (): number => Math.min(untilMs, changedMs + GATHER_MS_MANY) - nowMs()
-    while (flushing === 0 && !stopped && leftMs() > 0) {
+    for (let waitMs = leftMs(); flushing === 0 && !stopped && waitMs > 0; waitMs = leftMs()) {
       const { promise, resolve } = Promise.withResolvers<void>()
-      const timeout = setTimeout(resolve, leftMs())
+      const timeout = setTimeout(resolve, waitMs)
       endPause = resolve
       await promise
       clearTimeout(timeout)
@@ -180,7 +180,7 @@ export function startSummaries(
     sinceMs ??= nowMs()
     clearTimeout(timer)
     const quietMs = wasLarge ? GATHER_MS_MANY : GATHER_MS
-    timer = setTimeout(run, Math.min(quietMs, sinceMs + GATHER_MS_MAX - nowMs()))
+    timer = setTimeout(run, Math.max(0, Math.min(quietMs, sinceMs + GATHER_MS_MAX - nowMs())))
   }
   const again = setInterval(() => {
     if (failed) later()

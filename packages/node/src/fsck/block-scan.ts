@@ -94,7 +94,8 @@ export function createBlockScan(shell: BlockScanDeps, set: ScratchSet, options: 
 function missingBlockFinder(shell: BlockScanDeps, { signal, onGap }: ScanOptions) {
   let resumeMs = 0
   const throttle = async (): Promise<void> => {
-    if (performance.now() < resumeMs) await wait(resumeMs - performance.now(), undefined, { signal })
+    const leftMs = resumeMs - performance.now()
+    if (leftMs > 0) await wait(leftMs, undefined, { signal })
     resumeMs = performance.now() + INQUIRY_INTERVAL_MS
   }
   const holderOf = (key: BlockKey): PeerId | undefined =>

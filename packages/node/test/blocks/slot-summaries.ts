@@ -164,4 +164,20 @@ summaries('a large store pauses its summaries under writes, until a caller waits
   }
 })
 
+summaries('an overdue read is not scheduled with a negative delay, of which Node would warn', async () => {
+  let nowMs = 0
+  const ignore = (): void => undefined
+  const started = startSummaries(memoryStore({ capacity: 1_000 }), ignore, ignore, { nowMs: () => nowMs })
+  const timers = mock.method(globalThis, 'setTimeout').mock
+  try {
+    started.changed()
+    nowMs = 60_000
+    started.changed()
+    assert.is(timers.calls.at(-1)?.arguments[1], 0)
+  } finally {
+    timers.restore()
+    await started.stop()
+  }
+})
+
 summaries.run()
