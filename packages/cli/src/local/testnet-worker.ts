@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as wait } from 'node:timers/promises'
 import { CairnError } from '@cairn/core'
 import type { CairnNode, NodeOptions } from '@cairn/node'
+import { jsonLine } from './json-line.ts'
 
 export type WorkerCommand = { start: number; options: NodeOptions } | { stop: number } | { tell: 'cost' }
 export type WorkerEvent = { up: number } | { down: number } | { failed: number; why: string } | { cost: Cost }
@@ -46,7 +47,7 @@ export async function runWorker(
 ): Promise<void> {
   const { createNode } = await import('@cairn/node')
   const nodes = new Map<number, CairnNode>()
-  const report = (news: WorkerEvent): void => void stdout.write(`${JSON.stringify(news)}\n`)
+  const report = (news: WorkerEvent): void => void stdout.write(jsonLine(news))
   const execute = async (command: Exclude<WorkerCommand, { tell: 'cost' }>): Promise<void> => {
     const k = 'start' in command ? command.start : command.stop
     try {

@@ -11,6 +11,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { CairnError, DEFAULTS } from '@cairn/core'
 import type { NodeOptions } from '@cairn/node'
 import { CLUSTER_FOLDER } from '../session/home.ts'
+import { jsonLine } from './json-line.ts'
 import { ownCommand } from './own-command.ts'
 import { type Cost, ownCost, type WorkerCommand, type WorkerEvent } from './testnet-worker.ts'
 
@@ -124,7 +125,7 @@ export function openTestnet(options: TestnetOptions): Testnet {
     const one = async () => {
       for (const k of left) {
         const done = new Promise<void>((resolve) => waiting.set(k, resolve))
-        children[k % parts]?.stdin?.write(`${JSON.stringify(orderOf(k))}\n`)
+        children[k % parts]?.stdin?.write(jsonLine(orderOf(k)))
         await done
       }
     }
@@ -150,8 +151,7 @@ export function openTestnet(options: TestnetOptions): Testnet {
       const replies = new Promise<Cost[]>((done) => {
         costs = { received: [], done }
       })
-      for (const child of children)
-        child.stdin?.write(`${JSON.stringify({ tell: 'cost' } satisfies WorkerCommand)}\n`)
+      for (const child of children) child.stdin?.write(jsonLine({ tell: 'cost' } satisfies WorkerCommand))
       const all = [ownCost(), ...(await Promise.race([replies, broken.promise]))]
       return { cpuS: sumOf(all, 'cpuS'), bytes: sumOf(all, 'bytes') }
     },
