@@ -90,8 +90,12 @@ async function openSegment(path: string) {
   const file = await open(path, 'r').catch((cause: unknown) => {
     throw storeError(cause, `cannot read ${path}`)
   })
+  const { size } = await file.stat().catch(async (cause: unknown) => {
+    await file.close()
+    throw storeError(cause, `cannot read ${path}`)
+  })
   return {
-    size: (await file.stat()).size,
+    size,
     close: () => file.close(),
     async read(_segment: number, offset: number, length: number): Promise<Buffer> {
       const bytes = Buffer.alloc(length)

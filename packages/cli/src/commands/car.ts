@@ -56,10 +56,14 @@ async function importCar(session: Session, path: string): Promise<number> {
   const { out, signal } = session
   const file = path === '-' ? undefined : await open(path) // a stream's open error would crash the process
   const source = file?.createReadStream({ highWaterMark: 1024 * 1024 }) ?? out.streams.stdin
-  const upload = (await session.client()).car.import(source, { signal })
-  for await (const { bytes } of upload.progress()) out.live.show(() => `importing: ${size(bytes)}`)
-  const { cid, size: bytes, blocks, replicas, wanted } = await upload
-  const value = { cid, size: bytes, blocks, replicas, wanted }
-  out.result(value, () => `${cid}  ${size(bytes)}  ${replicas}/${wanted} replicas`)
-  return replicas < wanted ? EXIT.underReplicated : EXIT.ok
+  try {
+    const upload = (await session.client()).car.import(source, { signal })
+    for await (const { bytes } of upload.progress()) out.live.show(() => `importing: ${size(bytes)}`)
+    const { cid, size: bytes, blocks, replicas, wanted } = await upload
+    const value = { cid, size: bytes, blocks, replicas, wanted }
+    out.result(value, () => `${cid}  ${size(bytes)}  ${replicas}/${wanted} replicas`)
+    return replicas < wanted ? EXIT.underReplicated : EXIT.ok
+  } finally {
+    if (file !== undefined) source.destroy() // closes the file
+  }
 }

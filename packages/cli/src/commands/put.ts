@@ -126,6 +126,10 @@ export async function putSources(
   const startedMs = performance.now()
   const selection = selectFiles(flags, sources.root)
   const receipts = flags.receipts === undefined ? undefined : await writeReceipts(flags.receipts)
+  const fail = async (error: unknown): Promise<never> => {
+    await receipts?.close() // receipts that came before the failure stay valid
+    throw error
+  }
   const { name, upload, total, cache, trees } = await begin({
     client,
     session,
@@ -135,12 +139,9 @@ export async function putSources(
     receipts,
     encrypt,
     limits
-  })
+  }).catch(fail)
   const following = follow(upload, out, total)
-  const result = await upload.then(undefined, async (error) => {
-    await receipts?.close() // receipts that came before the failure stay valid
-    throw error
-  })
+  const result = await upload.then(undefined, fail)
   await receipts?.close()
   await following
   await cache?.save()
