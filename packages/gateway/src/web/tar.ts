@@ -14,10 +14,9 @@ interface Source {
 /** The top-level entry is named after the CID. */
 export function tarOf(cid: CID, source: Source): AsyncIterable<Uint8Array> {
   const { readable, controller } = createTarPacker()
-  pack(cid, controller, source).then(
-    () => controller.finalize(),
-    (error: unknown) => controller.error(error) // the reader of the stream gets the error
-  )
+  pack(cid, controller, source)
+    .then(() => controller.finalize()) // throws if the reader has cancelled
+    .catch((error: unknown) => controller.error(error)) // the reader of the stream gets the error
   return readable
 }
 

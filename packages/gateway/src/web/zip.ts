@@ -14,8 +14,14 @@ interface Source {
 type Entries = Parameters<typeof makeZip>[0]
 
 /** The archive has no top-level folder, because unpacking tools create one named after the zip. */
-export function zipOf(cid: CID, source: Source): AsyncIterable<Uint8Array> {
-  return makeZip(entriesOf(cid, source) as Entries, { buffersAreUTF8: true })
+export async function* zipOf(cid: CID, source: Source): AsyncGenerator<Uint8Array> {
+  const entries = entriesOf(cid, source)
+  try {
+    // Cancelling the writer would leave its current file open, so the entries are closed instead.
+    yield* makeZip(entries as Entries, { buffersAreUTF8: true }).values({ preventCancel: true })
+  } finally {
+    await entries.return()
+  }
 }
 
 async function* entriesOf(cid: CID, { files, getBlock, signal }: Source) {
@@ -28,9 +34,14 @@ async function* entriesOf(cid: CID, { files, getBlock, signal }: Source) {
     const name = entry.path.length === 0 ? cid.toString() : entry.path.join('/')
     const header = { name, lastModified: modified(entry) }
     if (entry.type === 'directory') yield { ...header, name: `${name}/` }
-    else if (entry.type === 'file')
-      yield { ...header, size: entry.size, input: files.get(entry.cid, { signal }) }
-    else yield { ...header, input: entry.target } // a zip has no symlinks that all systems know
+    else if (entry.type === 'file') {
+      const pieces = files.get(entry.cid, { signal })[Symbol.asyncIterator]()
+      try {
+        yield { ...header, size: entry.size, input: { [Symbol.asyncIterator]: () => pieces } }
+      } finally {
+        await pieces.return?.()
+      }
+    } else yield { ...header, input: entry.target } // a zip has no symlinks that all systems know
   }
 }
 
