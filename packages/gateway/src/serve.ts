@@ -20,8 +20,9 @@ import {
   rejectMalformedRequests
 } from './http/listen.ts'
 import { createReadiness, type Readiness } from './http/readiness.ts'
+import { readJson } from './http/request-body.ts'
 import { closeWhenRevoked } from './http/revocation.ts'
-import { readJson, SAFE_HEADERS, sendError, sendJson, toCairnError } from './http/streams.ts'
+import { SAFE_HEADERS, sendError, sendJson, toCairnError } from './http/streams.ts'
 import { wantsPage } from './http/web-ui-assets.ts'
 import { createBulk } from './routes/bulk.ts'
 import { pathToSignIn } from './routes/credentials.ts'
@@ -112,6 +113,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
     respond: (req, res) => dispatch(guard, { node, server: api, req, res }),
     respondWithError: (cause, _req, res) =>
       sendError(res, cause instanceof HttpError ? cause.error : toCairnError(cause, onBug)),
+    onBug,
     keepAliveMs: KEEP_ALIVE_MS
   })
   server.on('request', () => requests++)

@@ -80,24 +80,27 @@ function halfSent(
 
 load(
   'stalled uploads and missing bodies block nobody for long',
-  during(async (at) => {
-    const [large, small] = [someBlocks(1, 1_000_000), someBlocks(1, 1_000)]
-    const half = (await collect(carOf([], large))).subarray(0, 500_000)
-    const hung = [half, half].map((sent) => halfSent(at, 50_000_000, sent))
-    const car = await collect(carOf([], small))
-    try {
-      await until(() => at.held().sending > 0)
-      assert.is((await send(at, car)).status, 200, 'room is held for what arrives')
-      while (hung.length < BULK_MAX) hung.push(halfSent(at, 50_000_000, new Uint8Array(0)))
-      await until(async () => (await send(at, car)).status === 503)
-      await until(async () => (await send(at, car)).status === 200)
-      const reported = hung.find((one) => one.received() !== '')?.received() ?? ''
-      assert.match(reported, /^HTTP\/1.1 504 /)
-      assert.match(reported, /while others waited/)
-    } finally {
-      for (const { socket } of hung) socket.destroy()
-    }
-  })
+  during(
+    async (at) => {
+      const [large, small] = [someBlocks(1, 1_000_000), someBlocks(1, 1_000)]
+      const half = (await collect(carOf([], large))).subarray(0, 500_000)
+      const hung = [half, half].map((sent) => halfSent(at, 50_000_000, sent))
+      const car = await collect(carOf([], small))
+      try {
+        await until(() => at.held().sending > 0)
+        assert.is((await send(at, car)).status, 200, 'room is held for what arrives')
+        while (hung.length < BULK_MAX) hung.push(halfSent(at, 50_000_000, new Uint8Array(0)))
+        await until(async () => (await send(at, car)).status === 503)
+        await until(async () => (await send(at, car)).status === 200)
+        const reported = hung.find((one) => one.received() !== '')?.received() ?? ''
+        assert.match(reported, /^HTTP\/1.1 503 /)
+        assert.match(reported, /while others waited/)
+      } finally {
+        for (const { socket } of hung) socket.destroy()
+      }
+    },
+    { direct: true }
+  )
 )
 
 load('close waits for a running response, but not for idle connections', async () => {
@@ -126,22 +129,25 @@ load('close waits for a running response, but not for idle connections', async (
 
 load(
   '1,000 slowloris connections do not block the server',
-  during(async (at) => {
-    const { hostname, port } = new URL(at.url)
-    const sockets = await Promise.all(
-      Array.from({ length: 1_000 }, async () => {
-        const socket = connect(Number(port), hostname).on('error', () => {})
-        await new Promise((resolve) => socket.once('connect', resolve))
-        socket.write('GET /v1/status HTTP/1.1\r\nHost: loc')
-        return socket
-      })
-    )
-    try {
-      assert.is((await ask(`${at.url}/healthz`)).status, 200)
-    } finally {
-      for (const socket of sockets) socket.destroy()
-    }
-  })
+  during(
+    async (at) => {
+      const { hostname, port } = new URL(at.url)
+      const sockets = await Promise.all(
+        Array.from({ length: 1_000 }, async () => {
+          const socket = connect(Number(port), hostname).on('error', () => {})
+          await new Promise((resolve) => socket.once('connect', resolve))
+          socket.write('GET /v1/status HTTP/1.1\r\nHost: loc')
+          return socket
+        })
+      )
+      try {
+        assert.is((await ask(`${at.url}/healthz`)).status, 200)
+      } finally {
+        for (const socket of sockets) socket.destroy()
+      }
+    },
+    { direct: true }
+  )
 )
 
 load.run()

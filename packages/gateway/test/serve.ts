@@ -4,9 +4,9 @@ import { type Block, carOf } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { serveNode } from '../src/serve.ts'
 import { loneNode } from './support/lone.ts'
 import { ask, CID_TEXT, collect, during, errorOf, ID, send, someBlocks, until } from './support/served.ts'
+import { serveNode } from './support/splitting.ts'
 
 const serve = suite('serveNode')
 
@@ -138,7 +138,8 @@ serve(
     at.node.emit({ type: 'repair', blocks: 1, bytes: 1, left: 0, atMs: 1 })
     at.node.emit({ type: 'log', level: 'info', text: 'hello', atMs: 2 })
     const reader = (response.body as ReadableStream<Uint8Array>).getReader()
-    const line = new TextDecoder().decode((await reader.read()).value)
+    let line = ''
+    while (!line.endsWith('\n')) line += Buffer.from((await reader.read()).value as Uint8Array)
     assert.equal(JSON.parse(line), { type: 'log', level: 'info', text: 'hello', atMs: 2 })
     stop.abort()
   })

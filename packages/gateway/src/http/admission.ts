@@ -22,8 +22,8 @@ export interface Transfer {
   progress(): number | undefined
   /** Must end the transfer, and so release its permit. */
   evict(): void
-  /** Called repeatedly while others wait, so that the transfer can release a part of its permit. */
-  onContention?(): void
+  /** Called repeatedly while others wait, so that the transfer can release its permit, or a part of it. */
+  onContention?(idleMs: number): void
 }
 
 export interface Clock {
@@ -74,7 +74,7 @@ export function createAdmission(
       seen.idleMs = progress !== undefined && progress === seen.progress ? seen.idleMs + POLL_MS : 0
       seen.progress = progress
     }
-    if (permits.waiting > 0) for (const transfer of running.keys()) transfer.onContention?.()
+    if (permits.waiting > 0) for (const [transfer, seen] of running) transfer.onContention?.(seen.idleMs)
     evictIdle(permits.waiting)
     if (running.size > 0) return
     stopPolling?.()

@@ -76,7 +76,7 @@ export async function sendWithHeartbeat<T extends object>(
     if (!signal.aborted) res.write(text)
   }
   const begin = (): void => {
-    if (signal.aborted) return
+    if (signal.aborted || res.headersSent) return // an eviction sends its own response
     res.writeHead(200, { 'content-type': lines ? LINES_TYPE : 'application/json' })
     write(heartbeatLine)
     heartbeatTimer = setInterval(write, heartbeat.signMs, heartbeatLine)

@@ -8,11 +8,12 @@ import {
 } from 'node:net'
 import { CairnError } from '@cairn/core'
 import { isWildcard, LOOPBACK, reachableAddress } from './host.ts'
+import { discardBody } from './request-body.ts'
 import { createTlsAcceptor, type TlsCertificate } from './tls.ts'
 
-/** Timeout for request headers, against slowloris clients, ms. It allows for retransmissions. */
-const HEADERS_TIMEOUT_MS = 30_000
-/** Interval of node:http's timeout check, ms. Its default of 30 s would double HEADERS_TIMEOUT_MS. */
+/** Timeout for request headers, against slowloris clients, ms. It allows eight losses on a full line. */
+const HEADERS_TIMEOUT_MS = 120_000
+/** Interval of node:http's timeout check, ms. Its default would add 30 s to HEADERS_TIMEOUT_MS. */
 const CHECK_MS = 2_000
 /** Connection limit. A guess: below the usual 4,096 file descriptors, leaving enough for the store. */
 const CONNECTIONS_MAX = 2_000
@@ -20,16 +21,20 @@ const CONNECTIONS_MAX = 2_000
 const READ_BYTES = 64 * 1024
 /** Grace period for running requests at shutdown, ms. */
 const CLOSE_MS = 2_000
+/** Time in which a client can read the refusal of a malformed request, ms. Several round trips. */
+const LINGER_MS = 2_000
 const LOOPBACK_ADDRESS = '127.0.0.1'
 
 export interface Responder {
   respond(req: IncomingMessage, res: ServerResponse): Promise<void>
   /** Sends the error that `respond` has thrown. */
   respondWithError(cause: unknown, req: IncomingMessage, res: ServerResponse): void
+  /** Receives an error that `respondWithError` has thrown. */
+  onBug(error: unknown): void
   keepAliveMs: number
 }
 
-export function createHttpServer({ respond, respondWithError, keepAliveMs }: Responder): Server {
+export function createHttpServer({ respond, respondWithError, onBug, keepAliveMs }: Responder): Server {
   const options = {
     headersTimeout: HEADERS_TIMEOUT_MS,
     requestTimeout: 0, // uploads may take any time; the body's reader detects stalls
@@ -37,37 +42,25 @@ export function createHttpServer({ respond, respondWithError, keepAliveMs }: Res
     keepAliveTimeout: keepAliveMs,
     highWaterMark: READ_BYTES
   }
-  const server = createServer(options, async (req, res) => {
-    // Readers and writers see a broken connection. Without a listener it would crash the process.
-    res.on('error', () => {})
+  const serve = async (req: IncomingMessage, res: ServerResponse): Promise<void> => {
     try {
       await respond(req, res)
     } catch (cause) {
       if (!res.destroyed) respondWithError(cause, req, res) // otherwise the client is gone
     } finally {
-      drain(req)
+      discardBody(req)
     }
+  }
+  const server = createServer(options, (req, res) => {
+    // Readers and writers see a broken connection. Without a listener it would crash the process.
+    res.on('error', () => {})
+    serve(req, res).catch((error: unknown) => {
+      res.destroy()
+      onBug(error)
+    })
   })
   server.maxConnections = CONNECTIONS_MAX
   return server
-}
-
-/**
- * Bytes of a refused body that are discarded so that the client sees the error. Beyond this the connection is
- * closed.
- */
-const DRAINED_BYTES_MAX = 64 * 1024 * 1024
-
-/** Discards the rest of a body. A client that is disconnected while sending never sees the response. */
-function drain(req: IncomingMessage): void {
-  const isConsumed = req.complete && req.readableLength === 0 // true of most requests, which have no body
-  if (isConsumed || req.readableEnded || req.destroyed) return
-  let left = DRAINED_BYTES_MAX
-  req.on('data', (part: Uint8Array) => {
-    left -= part.length
-    if (left < 0) req.destroy()
-  })
-  req.resume() // a handler that had begun to read has paused the request
 }
 
 /** Options that all servers of a node have. */
@@ -173,12 +166,15 @@ const NO_HTTP = new CairnError('BAD_REQUEST', 'this is not an HTTP request', {
 
 /** Answers unparsable requests with the usual JSON error. */
 export function rejectMalformedRequests(server: Server): void {
+  const refused = new WeakSet<object>()
   const busy = new WeakSet<object>()
   server.on('request', ({ socket }, res: ServerResponse) => {
     busy.add(socket)
     res.once('close', () => busy.delete(socket))
   })
   server.on('clientError', (cause: NodeJS.ErrnoException, socket) => {
+    // Each further piece fails to parse too. A reset could keep the client from reading the response.
+    if (refused.has(socket)) return
     if (!socket.writable || busy.has(socket) || cause.code === 'ECONNRESET') {
       socket.destroy()
       return
@@ -192,6 +188,8 @@ export function rejectMalformedRequests(server: Server): void {
       `content-length: ${Buffer.byteLength(body)}`
     ]
     socket.end(`${head.join('\r\n')}\r\n\r\n${body}`)
+    refused.add(socket)
+    setTimeout(() => socket.destroy(), LINGER_MS).unref()
   })
 }
 

@@ -1,15 +1,11 @@
-/** Request and response streams on node:http, with backpressure and stall timeouts, and JSON errors. */
+/** Response streams on node:http, with backpressure and stall timeouts, and JSON errors. */
 
-import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
-import { finished } from 'node:stream'
+import type { OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import { diskError } from '@cairn/blocks/fs'
-import { freeNow } from '@cairn/blocks/hashing'
 import { CairnError, type ErrorCode } from '@cairn/core'
 import { toJson } from '@cairn/node'
 import { retryAfterMs } from './retry-queue.ts'
 
-/** A client that sends nothing for this long is disconnected, ms: four retransmissions on a full line. */
-export const STALL_MS = 60_000
 /**
  * A client must read one slice in this time, ms. Only the completion of a write is visible, so larger writes
  * are sliced. That allows 9 kbit/s for each connection.
@@ -138,163 +134,14 @@ export async function flushed(res: ServerResponse, signal: AbortSignal): Promise
   })
 }
 
-export interface ReadOptions {
-  /** Whether the consumer is done with a piece when it requests the next, so that its memory can be freed. */
-  copied?: boolean
-  /** The error when nothing comes for STALL_MS. A TIMEOUT by default. */
-  timeoutError?: Error
-}
-
-/** For a consumer that copies each piece before it requests the next. */
-export const COPIED: ReadOptions = { copied: true }
-
-/** The body's bytes. @throws TIMEOUT when nothing comes for STALL_MS */
-export async function* readBody(
-  req: IncomingMessage,
-  { copied = false, timeoutError }: ReadOptions = {}
-): AsyncGenerator<Uint8Array> {
-  const sender = watchSender(STALL_MS, () => {
-    req.destroy(timeoutError ?? new CairnError('TIMEOUT', `nothing was sent for ${STALL_MS / 1_000} s`))
-  })
-  try {
-    // `piecesOf` leaves the connection open when reading stops, so that the client still gets the error.
-    for await (const chunk of piecesOf(req)) {
-      sender.pause()
-      yield chunk
-      sender.resume()
-      if (copied) freeNow(chunk)
-    }
-  } finally {
-    sender.end()
-  }
-}
-
-/** The most bytes queued for a reader. With less, pausing the socket slows puts down. */
-const QUEUED_BYTES_MAX = 1024 * 1024
-
-/** The queue between a request's socket and the consumer of its body. */
-export interface BodyQueue {
-  /** Bytes that the consumer has taken. */
-  consumed(): number
-  /** Lets the queue hold so many more bytes. */
-  extend(bytes: number): void
-}
-
-const bodyQueues = new WeakMap<IncomingMessage, BodyQueue>()
-
-/** Undefined unless the body is being read. */
-export const bodyQueueOf = (req: IncomingMessage): BodyQueue | undefined => bodyQueues.get(req)
-
-/**
- * Yields the body's pieces unchanged. The stream's own iterator concatenates all buffered pieces, which costs
- * a slow consumer an extra copy of every byte.
- */
-async function* piecesOf(req: IncomingMessage): AsyncGenerator<Uint8Array> {
-  const pieces: Uint8Array[] = []
-  let [isFinished, failure] = [false, undefined as Error | null | undefined]
-  let [queued, consumed, extra] = [0, 0, 0]
-  let wake = (): void => {}
-  const enqueue = (piece: Uint8Array): void => {
-    pieces.push(piece)
-    queued += piece.length
-    // The queue grows with what was consumed, so a request that waits for admission holds little.
-    if (queued >= extra + Math.min(QUEUED_BYTES_MAX, consumed / 4)) req.pause()
-    wake()
-  }
-  const stopWatching = finished(req, { writable: false }, (error) => {
-    isFinished = true
-    failure = error
-    wake()
-  })
-  req.on('data', enqueue)
-  bodyQueues.set(req, {
-    consumed: () => consumed,
-    extend(bytes) {
-      extra += bytes
-      req.resume()
-    }
-  })
-  try {
-    for (;;) {
-      const piece = pieces.shift()
-      if (piece !== undefined) {
-        queued -= piece.length
-        consumed += piece.length
-        if (queued < extra) req.resume()
-        yield piece
-      } else if (failure) throw failure
-      else if (isFinished) return
-      else {
-        req.resume()
-        await new Promise<void>((resolve) => {
-          wake = resolve
-        })
-      }
-    }
-  } finally {
-    bodyQueues.delete(req)
-    stopWatching()
-    req.off('data', enqueue)
-    req.pause()
-  }
-}
-
-/**
- * Calls `onTimeout` when the sender has been silent for `limitMs`. Time spent processing a piece does not
- * count, because holders may be slow. One timer serves all pieces: a reset costs as much as a read.
- */
-export function watchSender(limitMs: number, onTimeout: () => void) {
-  let waitingSinceMs: number | undefined = performance.now()
-  const check = (): void => {
-    const leftMs = (waitingSinceMs ?? performance.now()) + limitMs - performance.now()
-    if (leftMs > 0) timer = setTimeout(check, leftMs)
-    else onTimeout()
-  }
-  let timer = setTimeout(check, limitMs)
-  return {
-    pause() {
-      waitingSinceMs = undefined
-    },
-    resume() {
-      waitingSinceMs = performance.now()
-    },
-    end: () => clearTimeout(timer)
-  }
-}
-
-/** @throws TOO_LARGE */
-export async function* withSizeLimit(body: AsyncIterable<Uint8Array>, bytesMax: number) {
-  let length = 0
-  for await (const part of body) {
-    length += part.length
-    if (length > bytesMax) throw tooLarge(bytesMax)
-    yield part
-  }
-}
-
-/** @throws TOO_LARGE, BAD_REQUEST */
-export async function readJson(req: IncomingMessage, bytesMax: number): Promise<unknown> {
-  const parts: Uint8Array[] = []
-  for await (const part of withSizeLimit(readBody(req), bytesMax)) parts.push(part)
-  try {
-    return JSON.parse(Buffer.concat(parts).toString())
-  } catch (cause) {
-    throw new CairnError('BAD_REQUEST', 'the body is not JSON', { cause, hint: 'send one JSON object' })
-  }
-}
-
-export function tooLarge(bytesMax: number): CairnError {
-  return new CairnError('TOO_LARGE', `the body is larger than ${bytesMax} bytes`, {
-    hint: 'split it into smaller requests'
-  })
-}
-
 /** A signal that is aborted if the connection closes before the response is complete. */
 export function disconnectSignal(res: ServerResponse): AbortSignal {
   const controller = new AbortController()
-  res.once('close', () => {
+  const onClose = (): void => {
     if (!res.writableFinished) controller.abort(new CairnError('UNREACHABLE', 'the client has disconnected'))
-  })
+  }
+  if (res.destroyed) onClose()
+  else res.once('close', onClose)
   return controller.signal
 }
 

@@ -9,7 +9,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import type { ImportSource } from '@cairn/blocks'
 import { CairnError, errorsOf, omitUndefined } from '@cairn/core'
 import aws4 from 'aws4'
-import { withSizeLimit } from '../http/streams.ts'
+import { withSizeLimit } from '../http/request-body.ts'
 import { encode } from '../s3/address.ts'
 
 /** Attempts of a request. With the doubling delay they span 25 s, enough for a server's restart. */

@@ -12,12 +12,12 @@ import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
 import type { TrackedTransfer } from '../http/admission.ts'
 import { fillWhileIdle } from '../http/idle-filler.ts'
+import { readJson } from '../http/request-body.ts'
 import {
   CONTENT_TYPES,
   disconnectSignal,
   flushed,
   mediaTypeOf,
-  readJson,
   toCairnError,
   write
 } from '../http/streams.ts'

@@ -38,14 +38,11 @@ export function createBulk(): Bulk {
   }
 }
 
+/** The error is BUSY because clients retry that. On a full line, a working client can be idle too. */
 function evict(req: IncomingMessage, res: ServerResponse): void {
-  const error = new CairnError(
-    'TIMEOUT',
-    `the transfer was idle for ${IDLE_MS / 1_000} s while others waited`,
-    {
-      hint: 'retry; acknowledged blocks need not be sent again'
-    }
-  )
+  const error = new CairnError('BUSY', `the transfer was idle for ${IDLE_MS / 1_000} s while others waited`, {
+    hint: 'retry; acknowledged blocks need not be sent again'
+  })
   if (res.headersSent) return void req.destroy(error)
   res.setHeader('connection', 'close')
   res.once('finish', () => req.destroy(error)) // the client gets the error first

@@ -1,7 +1,6 @@
 /** Routes that upload complete files, for programs that do not build blocks themselves. */
-import type { IncomingMessage } from 'node:http'
 import { CairnError, omitUndefined } from '@cairn/core'
-import type { CairnNode, StoredFile } from '@cairn/node'
+import type { StoredFile } from '@cairn/node'
 import { cid, type NodeContext, number, PIN_LABEL, PUT_QUERY, text } from '@cairn/node/routes'
 import * as z from 'zod'
 import { sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
@@ -22,7 +21,7 @@ export const FILE_ROUTES = [
     response: z.object({ files: z.array(z.object({ name: text.optional(), cid, size: number })) }),
     run({ node, server, req, res, query }) {
       const options = { ...server.heartbeat, afterBody: true }
-      return sendWithHeartbeat(res, (work) => storeFiles(node, req, query, work), options)
+      return sendWithHeartbeat(res, (work) => storeFiles({ node, req, res }, query, work), options)
     }
   }),
   streamRoute('put-file', 'PUT /name/:name/*path', {
@@ -42,8 +41,7 @@ export const FILE_ROUTES = [
 
 /** Stores all files, then pins each. */
 async function storeFiles(
-  node: CairnNode,
-  req: IncomingMessage,
+  { node, req, res }: Omit<ServerContext, 'server'>,
   query: z.output<typeof QUERY>,
   work: WorkContext
 ) {
@@ -51,7 +49,7 @@ async function storeFiles(
   const { filesIn } = await import('../web/multipart-form.ts') // loaded on demand, for a faster start
   const stored: { name: string | undefined; file: StoredFile }[] = []
   try {
-    for await (const { name = defaultName, bytes } of filesIn(req))
+    for await (const { name = defaultName, bytes } of filesIn(req, res))
       stored.push({ name, file: await node.files.put(bytes, { ...options, signal: work.signal }) })
     if (stored.length === 0)
       throw new CairnError('BAD_REQUEST', 'the form contains no file', {

@@ -4,7 +4,8 @@ import { toJson } from '@cairn/node'
 import { bucketIn, check, checkIssuedHere, flag, number, shapeOf, text } from '@cairn/node/routes'
 import * as z from 'zod'
 import { LINES_AT_ONCE, sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
-import { readJson, write } from '../http/streams.ts'
+import { readJson } from '../http/request-body.ts'
+import { write } from '../http/streams.ts'
 import { streamRoute } from './route.ts'
 
 /** Size limit of a request, bytes. A system's bundle of certificates has about 250 kB. */

@@ -5,12 +5,12 @@ import { hash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { openSum, type RunningSum } from '@cairn/blocks/hashing'
 import type { PutFileOptions } from '@cairn/node'
-import { readBody, STALL_MS } from '../http/streams.ts'
+import { readBody, STALL_MS } from '../http/request-body.ts'
+import { withAdmission } from '../http/upload-admission.ts'
 import { readChunked } from './aws-chunked.ts'
 import { type Algorithm, base64Of, type Expected, expectedChecksum, verifyChecksum } from './checksums.ts'
 import { S3Error } from './errors.ts'
 import { type Chain, headerText, type Signed, UNSIGNED } from './signature-v4.ts'
-import { withAdmission } from './upload-admission.ts'
 
 /** Limit on an XML body, bytes: enough for 1,000 escaped keys of 1,024 bytes. */
 const XML_BYTES_MAX = 8 * 1024 * 1024
@@ -190,12 +190,7 @@ const STALLED = new S3Error('RequestTimeout', `No data of the body arrived for $
 /** Yields the raw body. @throws S3Error RequestTimeout if nothing arrives for STALL_MS */
 export async function* receive(req: IncomingMessage, res: ServerResponse): AsyncGenerator<Uint8Array> {
   if (/100-continue/i.test(req.headers.expect ?? '')) res.writeContinue()
-  try {
-    yield* withAdmission(readBody(req, { copied: true, timeoutError: STALLED }), res)
-  } finally {
-    // Discards the rest of a refused body. Browsers read the error only once they have sent everything.
-    req.resume()
-  }
+  yield* withAdmission(readBody(req, { copied: true, timeoutError: STALLED }), res)
 }
 
 /** Reads and verifies a small body. @throws S3Error EntityTooLarge, BadDigest */

@@ -5,7 +5,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createSemaphore, type Release } from '@cairn/node'
-import { bodyQueueOf } from '../http/streams.ts'
+import { bodyQueueOf } from '../http/request-body.ts'
 
 const MIB = 1024 * 1024
 /** Bytes read ahead per interval. Linux wakes a sender once a third of its 4 MiB buffer is free. */

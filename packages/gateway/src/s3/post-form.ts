@@ -1,8 +1,5 @@
 /** Streaming reader of a POST upload's form: the fields, which are small and come first, then one file. */
-import type { Readable } from 'node:stream'
-import { pipeline } from 'node:stream/promises'
-import { CairnError, isError } from '@cairn/core'
-import { Busboy, type BusboyInstance } from '@fastify/busboy'
+import { type FormOptions, readForm } from '../http/form.ts'
 import { S3Error } from './errors.ts'
 
 /** Limit on the names and values of all fields, bytes. S3's own limit. */
@@ -10,6 +7,12 @@ export const FIELDS_BYTES_MAX = 20 * 1024
 const FIELDS_MAX = 200
 /** Limit on the bytes before and after the file. Far above the fields, because the parser reads ahead. */
 const FRAMING_BYTES_MAX = 1024 * 1024
+
+const PARSER_OPTIONS: Pick<FormOptions, 'isPartAFile' | 'limits'> = {
+  // Some clients give every field a file name.
+  isPartAFile: (name) => name?.toLowerCase() === 'file',
+  limits: { files: 1, fields: FIELDS_MAX, fieldSize: FIELDS_BYTES_MAX + 1 }
+}
 
 export interface Form {
   /** By name in lower case. As in S3, fields after the file are ignored. */
@@ -30,76 +33,43 @@ export async function withForm<T>(
   body: AsyncIterable<Uint8Array>,
   use: (form: Form) => Promise<T>
 ): Promise<T> {
-  const parser = openParser(type)
+  if (!/^multipart\/form-data/i.test(type)) throw malformed('its Content-Type is not multipart/form-data')
   const fields = new Map<string, string>()
-  const begun = Promise.withResolvers<Form>()
-  let [fieldsBytes, framingBytes] = [0, 0]
-  let file: Readable | undefined
-  let failure: Error | undefined
-  const fail = (cause: unknown): void => {
-    failure ??= cause instanceof S3Error || CairnError.is(cause) ? cause : malformedBy(cause)
-    begun.reject(failure)
-    file?.destroy(failure)
-    parser.destroy()
-  }
+  let [fieldsBytes, framingBytes, isInFile] = [0, 0, false]
   async function* pieces(): AsyncGenerator<Buffer> {
     for await (const piece of body) {
-      if (file === undefined || file.readableEnded) framingBytes += piece.length
+      if (!isInFile) framingBytes += piece.length
       if (framingBytes > FRAMING_BYTES_MAX) throw tooLarge()
       yield Buffer.from(piece)
     }
   }
-  async function* content(part: Readable): AsyncGenerator<Uint8Array> {
-    try {
-      yield* part as AsyncIterable<Uint8Array>
-    } catch (cause) {
-      fail(cause)
+  const parts = readForm(pieces(), { ...PARSER_OPTIONS, contentType: type, malformed })
+  async function* content(bytes: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    isInFile = true
+    yield* bytes
+    isInFile = false
+    for await (const part of parts) {
+      if (part.type === 'too-many-fields') throw tooLarge()
+      if (part.type !== 'field') throw malformed('it has more than one file')
     }
-    await parsed
-    if (failure !== undefined) throw failure
   }
-  parser.on('field', (fieldName = '', value, _, isTruncated) => {
-    if (file !== undefined) return
-    const name = fieldName.toLowerCase()
-    fieldsBytes += Buffer.byteLength(name + value)
-    if (isTruncated || fieldsBytes > FIELDS_BYTES_MAX) fail(tooLarge())
-    else if (fields.has(name)) fail(malformed(`it has two fields named ${name.slice(0, 100)}`))
-    else fields.set(name, value)
-  })
-  parser.on('file', (_, part, filename = '') => {
-    file = part.on('error', fail)
-    begun.resolve({ fields, filename, file: content(part) })
-  })
-  parser.on('fieldsLimit', () => fail(tooLarge()))
-  parser.on('filesLimit', () => fail(malformed('it has more than one file')))
-  const parsed = pipeline(pieces(), parser).then(
-    () => begun.reject(malformed('it has no field named file')),
-    fail
-  )
-  try {
-    return await use(await begun.promise)
-  } finally {
-    parser.destroy()
+  // No `for await`: leaving it would close `parts`, and the file could then end before the form does.
+  for (let next = await parts.next(); next.done !== true; next = await parts.next()) {
+    const part = next.value
+    if (part.type === 'file')
+      return await use({ fields, filename: part.filename ?? '', file: content(part.bytes) })
+    if (part.type !== 'field') throw tooLarge()
+    const name = part.name.toLowerCase()
+    fieldsBytes += Buffer.byteLength(name + part.value)
+    if (part.isTruncated || fieldsBytes > FIELDS_BYTES_MAX) throw tooLarge()
+    if (fields.has(name)) throw malformed(`it has two fields named ${name.slice(0, 100)}`)
+    fields.set(name, part.value)
   }
-}
-
-function openParser(type: string): BusboyInstance {
-  if (!/^multipart\/form-data/i.test(type)) throw malformed('its Content-Type is not multipart/form-data')
-  try {
-    return new Busboy({
-      headers: { 'content-type': type },
-      // Some clients give every field a file name.
-      isPartAFile: (name) => name?.toLowerCase() === 'file',
-      limits: { files: 1, fields: FIELDS_MAX, fieldSize: FIELDS_BYTES_MAX + 1 }
-    })
-  } catch (cause) {
-    throw malformedBy(cause)
-  }
+  throw malformed('it has no field named file')
 }
 
 const malformed = (why: string): S3Error =>
   new S3Error('MalformedPOSTRequest', `The form cannot be read: ${why}.`)
-const malformedBy = (cause: unknown): S3Error => malformed(isError(cause) ? cause.message : String(cause))
 
 function tooLarge(): S3Error {
   return new S3Error(

@@ -131,6 +131,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
       await dispatch(state, req, res)
     },
     respondWithError: (cause, req, res) => sendError(req, res, toS3Error(cause, onBug)),
+    onBug,
     keepAliveMs: KEEP_ALIVE_MS
   })
   // A client that waits for `100 Continue` gets it once its body is read, and not if the request is refused.

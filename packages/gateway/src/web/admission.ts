@@ -1,4 +1,4 @@
-/** Admission of the file gateway's requests. An evicted media player resumes with a range request. */
+/** Admission of the file gateway's downloads. An evicted media player resumes with a range request. */
 import type { ServerResponse } from 'node:http'
 import { createAdmission } from '../http/admission.ts'
 import { SELF_LIMITED } from '../http/download.ts'

@@ -47,6 +47,7 @@ export async function servePublic(
     },
     respondWithError: (cause, req, res) =>
       sendRefusal(res, cause instanceof HttpError ? cause : refusalOf(cause, onBug), wantsJson(req)),
+    onBug,
     keepAliveMs: KEEP_ALIVE_MS
   })
   rejectMalformedRequests(server)

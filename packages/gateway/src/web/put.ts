@@ -8,7 +8,9 @@ import { bucketIn, changeObject, type Principal } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import { conditionOf } from '../http/conditions.ts'
 import { type HeartbeatSettings, sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
-import { COPIED, readBody, sendJson } from '../http/streams.ts'
+import { COPIED, readBody } from '../http/request-body.ts'
+import { sendJson } from '../http/streams.ts'
+import { withAdmission } from '../http/upload-admission.ts'
 import type { Address } from './address.ts'
 import { typeByName } from './content-type.ts'
 import type { Site } from './request.ts'
@@ -82,13 +84,14 @@ async function openBucket({ buckets, network }: WritableSite, name: string): Pro
 async function putFile(
   site: WritableSite,
   { name, key }: Destination,
-  { req, principal, nowMs }: WriteRequest,
+  { req, res, principal, nowMs }: WriteRequest,
   signal: AbortSignal
 ): Promise<PutResult> {
   const condition = conditionOf(req.headers)
   const bucket = await openBucket(site, fromRefName(name))
   const files = bucket?.encrypted ?? site.files
-  const file = await files.put(readBody(req, COPIED), { signal, bucket: bucket?.uploadTarget?.() })
+  const body = withAdmission(readBody(req, COPIED), res)
+  const file = await files.put(body, { signal, bucket: bucket?.uploadTarget?.() })
   try {
     const { cid, size } = file
     const etag = Buffer.from(file.md5).toString('hex')

@@ -51,8 +51,6 @@ interface ServerState {
   links: ShareLinks
   checkToken: TokenCheck
   limitReads: Limiter
-  /** Separate from reads, so that stalled uploads delay no download. */
-  limitWrites: Limiter
   heartbeat: WriteRequest['heartbeat']
 }
 
@@ -67,7 +65,6 @@ export async function serveFiles(site: Site, options: ServeFilesOptions = {}): P
     links: createShareLinks(site, { servesAllBlocks: true }),
     checkToken: createTokenCheck(site, () => performance.now()),
     limitReads: createLimiter(),
-    limitWrites: createLimiter(),
     heartbeat: { heartbeat: options.patience ?? HEARTBEAT_TIMING, onBug }
   }
   return await servePublic(site, { ...options, host, port, flag: '--files' }, (req, res) =>
@@ -103,7 +100,7 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
     checkScope(principal, method === 'PUT' ? ['name', 'add'] : ['name'], address.root.name)
     closeWhenRevoked(res, () => isTokenValid(state.site, req))
     const change = { req, res, principal, nowMs: Date.now(), heartbeat: state.heartbeat }
-    await state.limitWrites(res, signal, () => changeFile(state.site, address, change))
+    await changeFile(state.site, address, change)
   } else {
     const allow = 'cid' in address.root ? METHODS : `${METHODS}, PUT, DELETE`
     throw new HttpError(405, `${method} is not allowed here`, { allow })

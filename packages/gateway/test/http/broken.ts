@@ -7,7 +7,12 @@ import { createHttpServer, listen, rejectMalformedRequests } from '../../src/htt
 
 /** The response to `sent`, or to a request that node:http rejected with `code`. */
 async function answerTo(sent: string, code?: string): Promise<{ status: string; error: { code: string } }> {
-  const server = createHttpServer({ respond: async () => {}, respondWithError: () => {}, keepAliveMs: 1_000 })
+  const server = createHttpServer({
+    respond: async () => {},
+    respondWithError: () => {},
+    onBug: () => {},
+    keepAliveMs: 1_000
+  })
   rejectMalformedRequests(server)
   const { url, close } = await listen(server, { host: '127.0.0.1', port: 0 })
   try {
@@ -29,6 +34,23 @@ broken('a header timeout is retryable, and malformed input is not', async () => 
   assert.equal([late.status, late.error.code], ['408', 'BUSY'])
   const other = await answerTo('\x16\x03\x01 hello\r\n\r\n')
   assert.equal([other.status, other.error.code], ['400', 'BAD_REQUEST'])
+})
+
+broken('an error while an error is sent closes the connection, and is reported as a bug', async () => {
+  const bugs: unknown[] = []
+  const server = createHttpServer({
+    respond: () => Promise.reject(new Error('refused')),
+    respondWithError: (_cause, _req, res) => void res.setHeader('location', '\n'),
+    onBug: (error) => void bugs.push(error),
+    keepAliveMs: 1_000
+  })
+  const { url, close } = await listen(server, { host: '127.0.0.1', port: 0 })
+  try {
+    assert.instance(await fetch(url).catch((error: unknown) => error), TypeError)
+    assert.is(bugs.length, 1)
+  } finally {
+    await close()
+  }
 })
 
 broken.run()

@@ -7,8 +7,8 @@ import { carOf, cidOf, type UsageReport } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { serveNode } from '../../src/serve.ts'
 import { loneNode } from '../support/lone.ts'
+import { serveNode } from '../support/splitting.ts'
 
 const late = suite('slow responses')
 

@@ -8,8 +8,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { closeWhenRevoked } from '../../src/http/revocation.ts'
 import { createKeyRing } from '../../src/s3/access-keys.ts'
-import { serveS3 } from '../../src/s3/serve.ts'
-import { serveNode } from '../../src/serve.ts'
+import { serveNode, serveS3 } from '../support/splitting.ts'
 
 const HOUR_MS = 3_600_000
 

@@ -6,7 +6,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { keyRingOf } from '../../src/s3/access-keys.ts'
 import { serveS3OfNode } from '../../src/s3/serve-node.ts'
-import { serveNode } from '../../src/serve.ts'
+import { serveNode } from '../support/splitting.ts'
 
 const BRIEF = { lifetimeMs: 3_600_000 }
 

@@ -1,8 +1,8 @@
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { serveNode } from '../../src/serve.ts'
 import { type Lone, loneNode } from '../support/lone.ts'
+import { serveNode } from '../support/splitting.ts'
 
 const files = suite('POST /v1/files')
 

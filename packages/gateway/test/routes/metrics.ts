@@ -7,8 +7,8 @@ import * as assert from 'uvu/assert'
 import { createBucketMetrics } from '../../src/routes/bucket-metrics.ts'
 import { createMetrics } from '../../src/routes/metrics.ts'
 import { METRICS_TYPE, textOf } from '../../src/routes/metrics-format.ts'
-import { serveNode } from '../../src/serve.ts'
 import { type Lone, loneNode } from '../support/lone.ts'
+import { serveNode } from '../support/splitting.ts'
 
 const metrics = suite('createMetrics')
 

@@ -10,7 +10,7 @@ import * as assert from 'uvu/assert'
 import { z } from 'zod'
 import type { Description, Operation } from '../../src/routes/openapi.ts'
 import { ROUTES } from '../../src/routes/table.ts'
-import { serveNode } from '../../src/serve.ts'
+import { serveNode } from '../support/splitting.ts'
 
 const openapi = suite('openapi')
 

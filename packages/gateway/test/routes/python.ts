@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { serveNode } from '../../src/serve.ts'
 import { withSite } from '../support/site.ts'
+import { serveNode } from '../support/splitting.ts'
 
 const python = suite('python')
 const PAGE = new URL('../../../../docs/use/http.md', import.meta.url)

@@ -3,8 +3,9 @@ import type { Right } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ROUTES, type Route } from '../../src/index.ts'
-import { type ServeOptions, serveNode } from '../../src/serve.ts'
+import type { ServeOptions } from '../../src/serve.ts'
 import { type Lone, loneNode } from '../support/lone.ts'
+import { serveNode } from '../support/splitting.ts'
 
 const rights = suite('rights')
 

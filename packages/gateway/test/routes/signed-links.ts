@@ -4,8 +4,8 @@ import { applyChanges, cidOf, directoryBlocks, emptyBucket, fileBlocks, keyOf } 
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { serveNode } from '../../src/serve.ts'
 import { type Lone, loneNode } from '../support/lone.ts'
+import { serveNode } from '../support/splitting.ts'
 
 async function storeFolder(node: Lone, files: Record<string, string>): Promise<CID> {
   const entries = []

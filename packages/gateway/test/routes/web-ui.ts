@@ -2,8 +2,8 @@
 import { gzipSync } from 'node:zlib'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { serveNode } from '../../src/serve.ts'
 import { loneNode } from '../support/lone.ts'
+import { serveNode } from '../support/splitting.ts'
 
 /** Size limit of the web UI, gzipped, so that a phone on a slow link loads it in seconds. */
 const PAGE_BYTES_MAX = 250_000

@@ -4,7 +4,7 @@ import { S3 } from '@aws-sdk/client-s3'
 import { blockBuffers, createNode, type Files } from '@cairn/node'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { serveS3 } from '../../src/s3/serve.ts'
+import { serveS3 } from '../support/splitting.ts'
 
 const Bucket = 'photos'
 const secret = 'secret'

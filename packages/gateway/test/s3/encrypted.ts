@@ -21,8 +21,9 @@ import type { CID } from 'multiformats/cid'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createUploadSweep } from '../../src/s3/multipart-state.ts'
-import { type ServingS3, serveS3 } from '../../src/s3/serve.ts'
+import type { ServingS3 } from '../../src/s3/serve.ts'
 import { codeOf } from '../support/s3.ts'
+import { serveS3 } from '../support/splitting.ts'
 
 const MIB = 1024 * 1024
 const SECRET = new Uint8Array(randomBytes(32))

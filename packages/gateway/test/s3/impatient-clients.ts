@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { readBody } from '../../src/http/streams.ts'
+import { readBody } from '../../src/http/request-body.ts'
 import { keepAliveIfImpatient } from '../../src/s3/impatient-clients.ts'
 import { until } from '../support/served.ts'
 

@@ -8,7 +8,8 @@ import { Upload } from '@aws-sdk/lib-storage'
 import { type CairnNode, createNode } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type ServingS3, serveS3 } from '../../src/s3/serve.ts'
+import type { ServingS3 } from '../../src/s3/serve.ts'
+import { serveS3 } from '../support/splitting.ts'
 
 const CAPACITY_BYTES = 256 * 1024 * 1024
 const secret = 'secret'

@@ -8,8 +8,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type AccessKey, keyRingOf } from '../../src/s3/access-keys.ts'
 import { serveS3OfNode } from '../../src/s3/serve-node.ts'
-import { serveNode } from '../../src/serve.ts'
 import { codeOf } from '../support/s3.ts'
+import { serveNode } from '../support/splitting.ts'
 
 test('a shared key opens an encrypted bucket only while no other node can read it', async () => {
   const owner = await createNode({

@@ -12,8 +12,8 @@ import {
 } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { serveS3 } from '../../src/s3/serve.ts'
 import { codeOf } from '../support/s3.ts'
+import { serveS3 } from '../support/splitting.ts'
 
 const Bucket = 'photos'
 const secret = 'secret'

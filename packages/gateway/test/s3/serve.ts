@@ -164,10 +164,13 @@ serve('an unauthenticated upload is refused before its body has arrived', async 
     const socket = connect(Number(new URL(serving.url).port), '127.0.0.1')
     await once(socket, 'connect')
     socket.write('PUT /photos/a HTTP/1.1\r\nhost: a\r\ncontent-length: 100\r\n\r\nhalf')
-    const [answer] = (await once(socket, 'data')) as [Buffer]
-    assert.match(answer.toString(), /^HTTP\/1\.1 403 /)
-    assert.match(answer.toString(), '<Code>AccessDenied</Code>')
-    socket.destroy()
+    let answer = ''
+    for await (const piece of socket) {
+      answer += piece
+      if (answer.includes('</Error>')) break
+    }
+    assert.match(answer, /^HTTP\/1\.1 403 /)
+    assert.match(answer, '<Code>AccessDenied</Code>')
   })
 })
 

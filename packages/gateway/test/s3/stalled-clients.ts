@@ -9,6 +9,7 @@ import { blockBuffers, createNode } from '@cairn/node'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { KEY, withBucket } from '../support/s3.ts'
+import { until } from '../support/served.ts'
 
 /** More than the 64 transfers that run at once. */
 const STALLED = 80
@@ -16,10 +17,11 @@ const object = { Bucket: 'photos', Key: 'film' }
 
 test(
   'paused downloads block nobody, and resume at the right byte',
-  withBucket(async ({ client, clientOf }) => {
+  withBucket(async ({ client, clientOf, serving }) => {
     const Body = randomBytes(16 * 1024 * 1024)
     await client.send(new PutObjectCommand({ ...object, Body }))
-    const get = async () => (await clientOf(KEY).send(new GetObjectCommand(object))).Body as Readable
+    const get = async () =>
+      (await clientOf(KEY, serving.localUrl).send(new GetObjectCommand(object))).Body as Readable
     const paused = await Promise.all(Array.from({ length: STALLED }, get))
     try {
       for (const body of [await get(), ...paused.slice(0, 2), ...paused.slice(-2)])
@@ -31,27 +33,28 @@ test(
 )
 
 test(
-  'a stalled upload loses its slot to one that waits',
-  withBucket(async ({ client, clientOf }) => {
-    const size = 1024 * 1024
-    const abort = new AbortController()
-    const stalled = Array.from({ length: STALLED }, () => {
-      const Body = new PassThrough()
-      Body.write(Buffer.alloc(size / 4))
-      return clientOf(KEY)
-        .send(new PutObjectCommand({ ...object, Body, ContentLength: size }), { abortSignal: abort.signal })
-        .then(
-          () => 'stored',
-          (error: { code?: string }) => error.code
-        )
-    })
-    try {
-      assert.is(await Promise.race(stalled), 'ECONNRESET')
-      assert.ok((await client.send(new PutObjectCommand({ ...object, Body: Buffer.alloc(size) }))).ETag)
-    } finally {
-      abort.abort()
-      await Promise.all(stalled)
+  'a stalled upload passes its slot to one that waits, and continues later',
+  withBucket(async ({ client, clientOf, files }) => {
+    const half = randomBytes(128 * 1024)
+    const complete = Buffer.concat([half, half])
+    const admitted = new Set<unknown>()
+    const { put } = files
+    async function* watched(source: Parameters<typeof put>[0]) {
+      for await (const piece of source) {
+        admitted.add(source)
+        yield piece
+      }
     }
+    files.put = (source, options) => put(watched(source), options)
+    const bodies = Array.from({ length: STALLED }, () => new PassThrough())
+    const stalled = bodies.map((Body) => {
+      Body.write(half)
+      return clientOf(KEY).send(new PutObjectCommand({ ...object, Body, ContentLength: complete.length }))
+    })
+    await until(() => admitted.size === STALLED)
+    const { ETag } = await client.send(new PutObjectCommand({ ...object, Body: complete }))
+    for (const body of bodies) body.end(half)
+    for (const response of await Promise.all(stalled)) assert.is(response.ETag, ETag)
   })
 )
 

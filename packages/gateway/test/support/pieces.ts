@@ -1,4 +1,5 @@
 /** Seeded splitting of a message into the pieces in which a network might deliver it. */
+import { seeded } from '@cairn/core'
 
 const CUTS_MAX = 3
 /** Parsers change their state at line ends, so some cuts fall within this many bytes of one. */
@@ -20,4 +21,9 @@ function drawCut(bytes: Buffer, below: Draw): number {
   if (below(2) === 0) return anywhere
   const lineEnd = below(2) === 0 ? bytes.indexOf('\r\n', anywhere) : bytes.lastIndexOf('\r\n', anywhere)
   return Math.max(0, (lineEnd < 0 ? bytes.length : lineEnd) - NEAR_BYTES + below(2 * NEAR_BYTES + 1))
+}
+
+export function seededDraw(seed: number): Draw {
+  const random = seeded(seed)
+  return (limit) => Math.floor(random() * limit)
 }

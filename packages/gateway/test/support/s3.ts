@@ -1,9 +1,10 @@
 /** An S3 server on in-memory files and buckets, with an AWS SDK client. */
 import { CreateBucketCommand, S3Client, S3ServiceException } from '@aws-sdk/client-s3'
 import type { Buckets } from '@cairn/node'
-import { type ServeS3Options, type ServingS3, serveS3 } from '../../src/s3/serve.ts'
+import type { ServeS3Options, ServingS3 } from '../../src/s3/serve.ts'
 import type { Access } from '../../src/s3/signature-v4.ts'
 import { createMemoryBuckets, createMemoryFiles, type MemoryFiles } from './memory.ts'
+import { serveS3 } from './splitting.ts'
 
 export const KEY = 'CKTEST'
 export const SECRET = 'secret'

@@ -4,8 +4,9 @@ import { type Block, cidOf } from '@cairn/blocks'
 import { concat } from '@cairn/core'
 import * as assert from 'uvu/assert'
 import type { Route } from '../../src/index.ts'
-import { type ServeOptions, serveNode } from '../../src/serve.ts'
+import { type ServeOptions, serveNode as serveDirectly } from '../../src/serve.ts'
 import { type Lone, loneNode } from './lone.ts'
+import { serveNode } from './splitting.ts'
 
 export const ID = '00112233445566778899aabbccddeeff'
 export const CID_TEXT = cidOf(Uint8Array.of(1)).toString()
@@ -19,9 +20,14 @@ export interface Served {
   close: () => Promise<void>
 }
 
-export async function served(options: Partial<ServeOptions> = {}, node = loneNode()): Promise<Served> {
+export interface ServedOptions extends Partial<ServeOptions> {
+  /** Without the splitting proxy, for a test of the order or the number of connections. */
+  direct?: true
+}
+
+export async function served({ direct, ...options }: ServedOptions = {}, node = loneNode()): Promise<Served> {
   let stops = 0
-  const serving = await serveNode(node, { onStop: () => stops++, ...options })
+  const serving = await (direct ? serveDirectly : serveNode)(node, { onStop: () => stops++, ...options })
   return {
     node,
     url: serving.url,
@@ -35,7 +41,7 @@ export async function served(options: Partial<ServeOptions> = {}, node = loneNod
 /** Wraps a test body so that a server runs for its duration. */
 export function during(
   body: (at: Served) => Promise<void>,
-  options: Partial<ServeOptions> = {},
+  options: ServedOptions = {},
   node = loneNode()
 ): () => Promise<void> {
   return async () => {

@@ -4,8 +4,9 @@ import { CairnError, toRefName } from '@cairn/core'
 import type { Buckets, RefView } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
 import type { Site } from '../../src/web/request.ts'
-import { type ServeFilesOptions, serveFiles } from '../../src/web/serve.ts'
+import type { ServeFilesOptions } from '../../src/web/serve.ts'
 import { type Lone, loneNode } from './lone.ts'
+import { serveFiles } from './splitting.ts'
 
 export interface TestSite {
   node: Lone

@@ -5,7 +5,7 @@ import { createNode } from '@cairn/node'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ARCHIVES_MAX } from '../../src/web/respond.ts'
-import { serveFiles } from '../../src/web/serve.ts'
+import { serveFiles } from '../support/splitting.ts'
 
 /** Concurrent uploads. As many archives are requested, and most of them queue. */
 const SLOTS = 64

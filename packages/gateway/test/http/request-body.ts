@@ -1,9 +1,11 @@
 import { once } from 'node:events'
-import { Agent, createServer, type IncomingMessage, request, type ServerResponse } from 'node:http'
-import type { AddressInfo } from 'node:net'
+import { Agent, createServer, IncomingMessage, request, type ServerResponse } from 'node:http'
+import { type AddressInfo, Socket } from 'node:net'
+import { buffer } from 'node:stream/consumers'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { COPIED, readBody, toCairnError, watchSender } from '../../src/http/streams.ts'
+import { COPIED, discardBody, readBody, watchSender } from '../../src/http/request-body.ts'
+import { toCairnError } from '../../src/http/streams.ts'
 
 const LIMIT_MS = 20
 const answer = suite('answer')
@@ -68,6 +70,35 @@ answer('a body that has arrived in pieces is read whole, and the connection stay
   }
   agent.destroy()
   server.close()
+})
+
+/** A request of which these pieces have arrived. */
+function arrived(headers: Record<string, string>, ...pieces: (string | null)[]): IncomingMessage {
+  const req = Object.assign(new IncomingMessage(new Socket()), { headers, complete: pieces.includes(null) })
+  for (const piece of pieces) req.push(piece)
+  return req
+}
+
+const outcomeOf = (req: IncomingMessage): Promise<string> =>
+  buffer(readBody(req)).then(String, (error) => error.code ?? error.name)
+
+answer('a body fails unless its message has ended, has its declared length, and was read whole', async () => {
+  assert.is(await outcomeOf(arrived({ 'content-length': '2' }, 'a', 'b', null)), 'ab')
+  assert.is(await outcomeOf(arrived({ 'content-length': '3' }, 'a', 'b', null)), 'BAD_REQUEST')
+  assert.is(await outcomeOf(Object.assign(arrived({}, 'a', null), { complete: false })), 'BAD_REQUEST')
+  assert.is(await outcomeOf(arrived({}, 'a').destroy()), 'BAD_REQUEST')
+  assert.is(await outcomeOf(arrived({}, 'a', 'b', null).destroy()), 'BAD_REQUEST')
+  const begun = arrived({}, 'a', 'b', null)
+  begun.read(1)
+  assert.is(await outcomeOf(begun), 'RangeError')
+})
+
+answer('a reader that outlives its route fails, and does not hold up the rest of the body', async () => {
+  const req = arrived({}, 'a')
+  const outcome = outcomeOf(req)
+  discardBody(req)
+  assert.is(await outcome, 'BAD_REQUEST')
+  assert.not.ok(req.isPaused())
 })
 
 answer('a full disk is reported as such, and other system errors as bugs', () => {
