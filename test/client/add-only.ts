@@ -3,10 +3,10 @@
 // limit: 180 s
 import { cidOf } from '@cairn/blocks'
 import { type Client, createClient, newSeed } from '@cairn/client'
-import { serveFiles, serveNode } from '@cairn/gateway'
 import { type CairnNode, createNode } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { serveFiles, serveNode } from '../../packages/gateway/test/support/splitting.ts'
 import { eventually } from '../support/eventually.ts'
 import { failureOf, randomBytes } from './support/world.ts'
 

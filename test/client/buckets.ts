@@ -5,12 +5,12 @@ import { type Client, createClient } from '@cairn/client'
 import { keyvStore } from '@cairn/client/keyv'
 import { cairnDriver } from '@cairn/client/unstorage'
 import { CairnError } from '@cairn/core'
-import { serveNode } from '@cairn/gateway'
 import { createNode } from '@cairn/node'
 import Keyv from 'keyv'
 import { createStorage } from 'unstorage'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { serveNode } from '../../packages/gateway/test/support/splitting.ts'
 import { eventually } from '../support/eventually.ts'
 
 const buckets = suite('client buckets')

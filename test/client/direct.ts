@@ -3,10 +3,10 @@
 // beside others
 import { carOf, cidOf, keyOf, parseCid } from '@cairn/blocks'
 import { type Client, type ClientOptions, createClient } from '@cairn/client'
-import { serveNode } from '@cairn/gateway'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { bytesOf } from '../../packages/blocks/test/support/dag.ts'
+import { serveNode } from '../../packages/gateway/test/support/splitting.ts'
 import { flipBlock } from '../../packages/node/test/support/flip.ts'
 import { eventually, type Nodes, openNodes } from '../../packages/node/test/support/nodes.ts'
 import { type BadProxy, type Fault, startProxy } from './support/proxy.ts'

@@ -4,10 +4,10 @@
 import { existsSync } from 'node:fs'
 import { type Client, createClient } from '@cairn/client'
 import { CairnError } from '@cairn/core'
-import { serveNode } from '@cairn/gateway'
 import { type CairnNode, createNode } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { serveNode } from '../../packages/gateway/test/support/splitting.ts'
 
 const embedded = suite('embedded')
 

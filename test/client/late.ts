@@ -2,10 +2,10 @@
 // beside others
 import { createClient, type UsageReport, type WorkProgress } from '@cairn/client'
 import { CairnError } from '@cairn/core'
-import { serveNode } from '@cairn/gateway'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Lone, loneNode } from '../../packages/gateway/test/support/lone.ts'
+import { serveNode } from '../../packages/gateway/test/support/splitting.ts'
 
 const late = suite('a client of slow nodes')
 

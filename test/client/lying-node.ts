@@ -27,10 +27,10 @@ import {
   signVote,
   toHex
 } from '@cairn/core'
-import { serveNode } from '@cairn/gateway'
 import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { serveNode } from '../../packages/gateway/test/support/splitting.ts'
 import { type Nodes, openNodes } from '../../packages/node/test/support/nodes.ts'
 import { type Json, type Liar, type Lie, startLiar } from './support/liar.ts'
 

@@ -3,10 +3,10 @@
 // beside others
 import { createClient } from '@cairn/client'
 import { CairnError } from '@cairn/core'
-import { serveNode } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { serveNode } from '../../packages/gateway/test/support/splitting.ts'
 import { openNodes } from '../../packages/node/test/support/nodes.ts'
 import { eventually } from '../support/eventually.ts'
 

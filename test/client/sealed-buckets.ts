@@ -6,11 +6,11 @@ import { text as textOf } from 'node:stream/consumers'
 import { dagBlocks } from '@cairn/blocks'
 import { type Client, type ClientOptions, createClient } from '@cairn/client'
 import { CairnError, toHex } from '@cairn/core'
-import { serveNode } from '@cairn/gateway'
 import { type CairnNode, createNode, type Files } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { serveNode } from '../../packages/gateway/test/support/splitting.ts'
 import { randomBytes } from './support/world.ts'
 
 const MIB = 1024 * 1024

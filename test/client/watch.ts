@@ -3,10 +3,10 @@
 // limit: 180 s
 import { type Bucket, type Client, createClient, type Fetch, type KeyChange, newSeed } from '@cairn/client'
 import { LOG_MARK } from '@cairn/core'
-import { serveNode } from '@cairn/gateway'
 import { type CairnNode, createNode } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { serveNode } from '../../packages/gateway/test/support/splitting.ts'
 import { eventually } from '../support/eventually.ts'
 import { failureOf } from './support/world.ts'
 

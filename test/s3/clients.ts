@@ -1,10 +1,8 @@
 /** Real S3 clients against three nodes: the AWS SDK and, if installed, the AWS CLI, rclone and restic. */
 // limit: 480 s
 // beside others
-import { execFile, spawnSync } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { promisify } from 'node:util'
 import {
   CreateBucketCommand,
   GetObjectCommand,
@@ -18,33 +16,15 @@ import * as assert from 'uvu/assert'
 import { makeTree, treeOf } from '../support/data.ts'
 import { eventually } from '../support/eventually.ts'
 import { cairn, clientOf, kill, type Node, withNodes } from '../support/nodes.ts'
+import { lacks, RUN_MS, run, runAws, runRclone } from '../support/programs.ts'
 import { s3ClientOf, s3Of, WITH_S3 } from '../support/s3.ts'
 
 const clients = suite('S3 clients')
-/** Deadline for one client run on a busy machine. */
-const RUN_MS = 120_000
 
 interface Site {
   nodes: [Node, Node, Node]
   key: S3Key
   folder: string
-}
-
-const lacks = (program: string, debian = program): boolean => {
-  const isMissing = spawnSync(program, ['version']).error !== undefined
-  if (isMissing) console.log(`SKIPPED: there is no ${program} (install Debian's ${debian})`)
-  return isMissing
-}
-
-async function run(program: string, args: readonly string[], env: Record<string, string>): Promise<string> {
-  // Drop the user's settings: AWS_CA_BUNDLE alone stops rclone 1.60 from using any S3 service.
-  const own = Object.entries(process.env).filter(([name]) => !/^(AWS|RCLONE|RESTIC)_/.test(name))
-  const options = {
-    env: { ...Object.fromEntries(own), ...env },
-    timeout: RUN_MS,
-    maxBuffer: 64 * 1024 * 1024
-  }
-  return (await promisify(execFile)(program, args, options)).stdout
 }
 
 /** The AWS SDK writes through one node and reads through the others, and the CLI sees the same data. */
@@ -87,14 +67,7 @@ async function useSdk({ nodes, key, folder }: Site): Promise<void> {
 async function useRclone({ nodes, key, folder }: Site): Promise<void> {
   if (lacks('rclone')) return
   const rclone = async (node: Node, ...args: string[]) =>
-    run('rclone', args, {
-      RCLONE_CONFIG: join(folder, 'rclone.conf'),
-      RCLONE_CONFIG_CAIRN_TYPE: 's3',
-      RCLONE_CONFIG_CAIRN_PROVIDER: 'Other',
-      RCLONE_CONFIG_CAIRN_ENDPOINT: await s3Of(node),
-      RCLONE_CONFIG_CAIRN_ACCESS_KEY_ID: key.id,
-      RCLONE_CONFIG_CAIRN_SECRET_ACCESS_KEY: key.secret
-    })
+    runRclone({ endpoint: await s3Of(node), key, folder }, args)
   const source = await makeTree(join(folder, 'source'), { mebibytes: 6, small: 40 })
   await rclone(nodes[0], 'copy', source, 'cairn:rclone')
   await rclone(nodes[1], 'check', '--download', source, 'cairn:rclone')
@@ -106,15 +79,7 @@ async function useRclone({ nodes, key, folder }: Site): Promise<void> {
 async function useAwsCli({ nodes, key, folder }: Site): Promise<void> {
   if (lacks('aws', 'awscli')) return
   const aws = async (node: Node, ...args: string[]) =>
-    run('aws', args, {
-      AWS_ENDPOINT_URL: await s3Of(node),
-      AWS_REGION: 'cairn',
-      AWS_ACCESS_KEY_ID: key.id,
-      AWS_SECRET_ACCESS_KEY: key.secret,
-      AWS_CONFIG_FILE: join(folder, 'none'),
-      AWS_SHARED_CREDENTIALS_FILE: join(folder, 'none'),
-      AWS_EC2_METADATA_DISABLED: 'true'
-    })
+    runAws({ endpoint: await s3Of(node), key, folder }, args)
   const source = await makeTree(join(folder, 'source'), { mebibytes: 10, small: 5 })
   await aws(nodes[0], 's3', 'mb', 's3://aws-cli')
   await aws(nodes[0], 's3', 'sync', source, 's3://aws-cli')

@@ -14,6 +14,8 @@ export interface Space {
   inner: string
   /** The interface in the namespace. */
   device: string
+  /** The other end of its link. */
+  outerDevice: string
 }
 
 /** The directory in which `ip netns` keeps named namespaces. */
@@ -71,14 +73,19 @@ export async function spaces(use: (space: Space) => Promise<void>): Promise<void
   const name = nameOf(k)
   // 198.18.0.0/15 is reserved for network tests (RFC 2544), so it conflicts with no real network.
   const prefix = `198.18.${process.pid % 256}`
-  const space = { name, outer: `${prefix}.${4 * k + 1}`, inner: `${prefix}.${4 * k + 2}`, device: 'eth0' }
-  const outside = `cv${process.pid}-${k}`
+  const space = {
+    name,
+    outer: `${prefix}.${4 * k + 1}`,
+    inner: `${prefix}.${4 * k + 2}`,
+    device: 'eth0',
+    outerDevice: `cv${process.pid}-${k}`
+  }
   sweepSpaces()
   try {
     run('ip', 'netns', 'add', name)
-    run('ip', 'link', 'add', outside, 'type', 'veth', 'peer', 'name', space.device, 'netns', name)
-    run('ip', 'addr', 'add', `${space.outer}/30`, 'dev', outside)
-    run('ip', 'link', 'set', outside, 'up')
+    run('ip', 'link', 'add', space.outerDevice, 'type', 'veth', 'peer', 'name', space.device, 'netns', name)
+    run('ip', 'addr', 'add', `${space.outer}/30`, 'dev', space.outerDevice)
+    run('ip', 'link', 'set', space.outerDevice, 'up')
     inside(space, 'ip', 'addr', 'add', `${space.inner}/30`, 'dev', space.device)
     inside(space, 'ip', 'link', 'set', space.device, 'up')
     inside(space, 'ip', 'link', 'set', 'lo', 'up')
@@ -90,6 +97,13 @@ export async function spaces(use: (space: Space) => Promise<void>): Promise<void
 
 export function inside(space: Space, ...command: string[]): void {
   run('ip', 'netns', 'exec', space.name, ...command)
+}
+
+/** Limits both directions. The burst of two packets makes even a small message arrive in several reads. */
+export function limitRate(space: Space, rate: string): void {
+  const filter = ['root', 'tbf', 'rate', rate, 'burst', '3kb', 'latency', '200ms']
+  run('tc', 'qdisc', 'add', 'dev', space.outerDevice, ...filter)
+  inside(space, 'tc', 'qdisc', 'add', 'dev', space.device, ...filter)
 }
 
 /** Drops incoming packets, or both directions, while sockets stay open. Returns a function that undoes it. */

@@ -2,9 +2,10 @@
 
 import { type Client, type ClientOptions, createClient } from '@cairn/client'
 import { CairnError } from '@cairn/core'
-import { type ServeOptions, serveNode } from '@cairn/gateway'
+import type { ServeOptions } from '@cairn/gateway'
 import * as assert from 'uvu/assert'
 import { type Lone, loneNode } from '../../../packages/gateway/test/support/lone.ts'
+import { serveNode } from '../../../packages/gateway/test/support/splitting.ts'
 import { someBytes } from '../../support/data.ts'
 import { type BadProxy, type Fault, startProxy } from './proxy.ts'
 
