@@ -1,4 +1,6 @@
 /** `cairn rm`: remove a name, a path within it, or a pin, by the label that `cairn ls` shows. */
+
+import { encryptedRoot } from '@cairn/blocks'
 import type { Client, Meant, Pin, Ref } from '@cairn/client'
 import { CairnError, RULES_MARK, TRASH_LIFETIME_MS_MAX } from '@cairn/core'
 import { type Command, Option } from 'commander'
@@ -115,6 +117,9 @@ async function isPinned(
 ): Promise<boolean> {
   const cid = await client.locate([root, ...path].join('/'), { signal }).catch(async (error) => {
     if (CairnError.is(error, 'BAD_REQUEST') && (await client.isEncrypted(root, { signal }))) {
+      // An object of an encrypted bucket can be removed, but cannot have a pin.
+      if (encryptedRoot(root, await client.getBlock(root, { signal, decrypt: false })) === undefined)
+        return undefined
       const message = `nothing was removed: ${safe(ref.name)} is an encrypted folder and cannot be edited`
       throw new CairnError('BAD_REQUEST', message, {
         hint: `delete the path in your local copy, then run: cairn put DIR --name ${quoted(ref.name)}`

@@ -223,9 +223,12 @@ async function prepare(
   const deleted = changes.flatMap(({ key, object }) => (object === undefined ? [key] : []))
   const ranges = deleted.length === 0 ? [] : await lostRangesOf(before, get)
   const all = [...changes, ...deletionRecords(ranges, deleted)]
-  const { root, blocks } = await sealBucket(secret, await applyChanges(before, all.map(linked), get))
+  const { root, blocks: created } = await sealBucket(secret, await applyChanges(before, all.map(linked), get))
+  if (root.equals(before)) return { refused, update: undefined }
+  // A deletion can leave an existing node as the root. Nodes accept a commit only with its root block.
+  const blocks = created.length > 0 ? created : [{ cid: root, bytes: await deps.fetchBlock(root) }]
   const files = changes.flatMap(({ object }) => (object === undefined ? [] : [keptAs(object.cid)]))
-  return { refused, update: root.equals(before) ? undefined : { root, blocks, files, step: stepOf(changes) } }
+  return { refused, update: { root, blocks, files, step: stepOf(changes) } }
 }
 
 /**

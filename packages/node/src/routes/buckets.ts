@@ -107,7 +107,7 @@ export const BUCKET_ROUTES = [
       /** Shared by the commits of one user action. */
       step: z.string().regex(STEP_PATTERN).exactOptional(),
       root: CID_TEXT,
-      /** The new blocks of the tree. */
+      /** The new blocks of the tree, and its root even if that is not new. */
       nodes: z.array(z.base64url()).min(1),
       /** The new files, already uploaded. */
       files: z.array(CID_TEXT)
