@@ -94,8 +94,11 @@ export function createSealer(
   const key = keyFor(secret, 'blocks')
   const scratch = newScratch()
   const set = newBlockSet()
-  /** Blocks awaiting a parent, with the number of links still expected. */
-  const unlinked = new Map<string, { access: Uint8Array; linksLeft: number; entries: number }>()
+  /**
+   * Blocks awaiting a parent. Equal blocks can have different accesses, such as a small file and the end of
+   * a larger one. Each CID therefore has a stack, whose top belongs to the next parent.
+   */
+  const unlinked = new Map<string, { access: Uint8Array; entries: number }[]>()
   /** The hashes of the large directories and of the digest record's blocks. */
   const index = new Set<string>()
   const packed = createPackedLinks(set)
@@ -103,21 +106,26 @@ export function createSealer(
 
   const record = (cid: CID, access: Uint8Array, entries = 0): void => {
     const id = idOfCid(cid.bytes)
-    unlinked.set(id, { access, entries, linksLeft: (unlinked.get(id)?.linksLeft ?? 0) + 1 })
+    const stack = unlinked.get(id)
+    if (stack === undefined) unlinked.set(id, [{ access, entries }])
+    else stack.push({ access, entries })
   }
   const claimChild = (cid: Uint8Array): Uint8Array => {
     const id = idOfCid(cid)
-    const inPage = packed.take(id)
-    if (inPage !== undefined) return inPage
-    const found = unlinked.get(id)
+    const stack = unlinked.get(id) ?? []
+    const found = stack.pop()
     if (found === undefined) throw new RangeError('a block links to a block that was not supplied before it')
-    if (--found.linksLeft === 0) unlinked.delete(id)
+    if (stack.length === 0) unlinked.delete(id)
     return found.access
   }
+  /** Only an entry of a directory may lie in a page. A chunk with the same bytes has its own block. */
+  const claimLink = ({ name, cid }: Link): Uint8Array =>
+    (name === '' ? undefined : packed.take(idOfCid(cid))) ?? claimChild(cid)
   /** The files and directories below a node. The links within a file have no name. */
   const entriesBelow = (links: readonly Link[]): number =>
     links.reduce(
-      (sum, { name, cid }) => sum + (name === '' ? 0 : 1 + (unlinked.get(idOfCid(cid))?.entries ?? 0)),
+      (sum, { name, cid }) =>
+        sum + (name === '' ? 0 : 1 + (unlinked.get(idOfCid(cid))?.at(-1)?.entries ?? 0)),
       0
     )
   const encryptAndAdd = async (text: Plaintext) => {
@@ -143,7 +151,7 @@ export function createSealer(
       if (cid.code !== CODECS.raw) {
         const { links } = decodeNode(bytes)
         const entries = entriesBelow(links)
-        const children = links.map((link) => claimChild(link.cid))
+        const children = links.map(claimLink)
         const inlined = inlineNode(bytes, children)
         if (inlined !== undefined) return record(cid, inlined, entries)
         const version = children.every(isVersion1) ? 1 : 2
@@ -189,7 +197,7 @@ export function createSealer(
         const id = idOfCid(cid)
         const links = (wanted.get(id) ?? 0) + 1
         wanted.set(id, links)
-        return links > packed.count(id) + (unlinked.get(id)?.linksLeft ?? 0)
+        return links > packed.count(id) + (unlinked.get(id)?.length ?? 0)
       })
     },
     async *end({ cid, size }, digests, hasUnpackedFiles = false) {

@@ -39,10 +39,12 @@ export async function* encrypted(
   const packer = packs && createPacker(secret, sealer, { packs, stored: stored && storedPages(stored) })
   const blocks = plain(packer)
   const unreported = { bytes: 0 }
+  let hasTreeBlocks = false
   try {
     let next = await blocks.next()
     for (; next.done !== true; next = await blocks.next()) {
       const { cid, bytes, beside } = next.value
+      hasTreeBlocks ||= beside !== true
       if (beside !== true && cid.code === CODECS.raw) unreported.bytes += bytes.length
       if (packer !== undefined && beside !== true) {
         const isTaken = await packer.take(next.value)
@@ -60,7 +62,10 @@ export async function* encrypted(
           : sealer.keep({ cid, access, start: 0, bytes: bytes.length, beside: true })
       yield* withProgress(output, unreported, cid.code !== CODECS.raw)
     }
-    const { size, digests } = next.value
+    const { cid, size, digests } = next.value
+    // The tree is a single known file, so no directory has asked for it.
+    if (stored !== undefined && !hasTreeBlocks)
+      yield* reuseStoredFile({ cid: cid.bytes, size }, sealer, stored)
     const root = yield* withProgress(sealer.end(next.value, digests, packer?.hasUnpackedFiles()), unreported)
     return { ...root, encrypted: { size, label: (name) => sealLabel(secret, root.cid, name) } }
   } finally {
@@ -79,15 +84,21 @@ function storedPages({ files, reader, readLeaf, signal }: StoredFiles): PackerOp
 export async function* reuseStoredChildren(
   node: Uint8Array,
   sealer: Sealer,
+  stored: StoredFiles
+): AsyncGenerator<UploadBlock, void> {
+  for (const link of sealer.missing(node)) yield* reuseStoredFile(link, sealer, stored)
+}
+
+async function* reuseStoredFile(
+  { cid, size }: { cid: Uint8Array; size: number },
+  sealer: Sealer,
   { files, ...options }: StoredFiles
 ): AsyncGenerator<UploadBlock, void> {
-  for (const { cid, size } of sealer.missing(node)) {
-    const file = files.get(textOfCid(cid))
-    if (file === undefined) throw new RangeError(`the linked block ${textOfCid(cid)} was not uploaded`)
-    if (sealer.reuseInlined(file)) continue
-    for await (const block of reuseSubtree({ sealer, ...options }, { cid: file, start: 0, bytes: size }))
-      yield { ...block, fileBytes: 0 }
-  }
+  const file = files.get(textOfCid(cid))
+  if (file === undefined) throw new RangeError(`the linked block ${textOfCid(cid)} was not uploaded`)
+  if (sealer.reuseInlined(file)) return
+  for await (const block of reuseSubtree({ sealer, ...options }, { cid: file, start: 0, bytes: size }))
+    yield { ...block, fileBytes: 0 }
 }
 
 /** Attributes the file bytes that were read to the next block, for progress reporting. */

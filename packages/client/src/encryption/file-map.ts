@@ -27,7 +27,7 @@ export async function encryptedFiles(
   const head = await reader.head(root, { signal })
   if (head === undefined) return undefined
   const getBlock: GetBlock = (cid) => reader.fetchBlock(cid, { signal })
-  const files = await filesBelow(root, getBlock)
+  const files = await filesBelow(head.root.cid, getBlock)
   for await (const { cid } of head.digests ? dagBlocks(head.digests.cid, getBlock, { unread: true }) : [])
     if (cid.code === CODECS.raw) files.set(textOfCid(cid.bytes), cid)
   return fileMap(files)

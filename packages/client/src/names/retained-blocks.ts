@@ -1,5 +1,5 @@
 /** Blocks that a ref already retains. An update skips them if their copies are known. */
-import { recordCids } from '@cairn/blocks'
+import { type GetBlock, recordCids } from '@cairn/blocks'
 import { keptRoots } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
@@ -48,9 +48,9 @@ export function retainedRecords({ root, keep, metadata }: Pick<Ref, 'root' | 'ke
 
 /**
  * Filters out the blocks that the ref already retains. If none is left, yields the last one, so that the
- * put has receipts.
+ * put has receipts. A single known file comes without any block, so its root is fetched for that.
  */
-export async function* withoutRetained(blocks: UploadBlocks, kept: Kept): UploadBlocks {
+export async function* withoutRetained(blocks: UploadBlocks, kept: Kept, getBlock: GetBlock): UploadBlocks {
   try {
     let isNew = false
     let last: UploadBlock | undefined
@@ -61,7 +61,8 @@ export async function* withoutRetained(blocks: UploadBlocks, kept: Kept): Upload
       isNew = true
       yield last
     }
-    if (!isNew && last !== undefined) yield { ...last, beside: true }
+    const { cid } = next.value
+    if (!isNew) yield { ...(last ?? { cid, bytes: await getBlock(cid) }), beside: true }
     return next.value
   } finally {
     await blocks.return(undefined as never) // the source is closed even if the reader stops early

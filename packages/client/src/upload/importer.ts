@@ -126,9 +126,10 @@ export function putTree(
     cdc: cdcRequest({ ...deps, reader }, { ...options, chunker, parent })
   })
   const blocks = cache === undefined ? imported : fillingCache(imported, cache)
+  const getBlock = (cid: CID) => deps.fetchBlock(cid, { signal })
   return startPut(
     deps,
-    { blocks: kept === undefined ? blocks : withoutRetained(blocks, kept), total },
+    { blocks: kept === undefined ? blocks : withoutRetained(blocks, kept, getBlock), total },
     { ...options, incremental: { kept }, isEncrypted: async () => (await secretOf()) !== undefined }
   )
 }

@@ -31,7 +31,7 @@ export interface ParentTree {
   hasFixedLeaf(cid: CID): boolean
   /** Whether this leaf is encrypted in version 1, in a small file or one that was read. */
   hasVersion1Leaf(cid: CID): Promise<boolean>
-  /** Whether this small leaf has an encrypted block of its own. */
+  /** Whether this leaf is a small file that has an encrypted block of its own. */
   hasUnpackedLeaf(cid: CID): Promise<boolean>
 }
 
@@ -62,11 +62,14 @@ export function parentTree(
   }
   const getBlock: GetBlock = async (cid) => {
     const bytes = await fetchBlock(cid)
-    for (const { cid: child, size = 0 } of linksOf(cid, bytes)) {
+    const links = linksOf(cid, bytes)
+    // The last chunk of a longer file is never packed, so it shows nothing about an equal small file.
+    const areChunks = links.length > 1 && readNode(cid, bytes).type === 'file'
+    for (const { cid: child, size = 0 } of links) {
       const access = accessTo(child)
       if (child.code !== CODECS.raw || access === undefined || isPacked(access)) continue
       if (isVersion1(access)) add(version1Leaves, child)
-      if (size < PACKED_BYTES_LIMIT) add(unpackedLeaves, child)
+      if (!areChunks && size < PACKED_BYTES_LIMIT) add(unpackedLeaves, child)
     }
     return bytes
   }
