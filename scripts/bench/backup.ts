@@ -10,6 +10,7 @@ import { mkdir, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { availableParallelism, cpus, tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
+import { settlingTimeMs } from '@cairn/cli/internal'
 import { INPUTS, type Input, writeSources } from './backup-inputs.ts'
 import { measureFromLaptop } from './backup-laptop.ts'
 import { type BackupResults, headlineOf, LAPTOP_TITLE, record, tablesOf } from './backup-report.ts'
@@ -27,8 +28,8 @@ interface Tool {
   restore(folder: string, target: string): Promise<string>
 }
 
-/** Cairn reads a file again if it was younger than 2.5 s at the previous backup. */
-const SETTLE_MS = 2_600
+/** Cairn reads a file again if it was younger than this at the previous backup. */
+const SETTLE_MS = (await settlingTimeMs()) + 100
 
 const flags = flagsOf({ seeds: 4, only: undefined, scale: 1, restic: 'restic', docs: false })
 if (!(flags.scale > 0 && flags.scale <= 1)) throw new Error('--scale must be above 0, and at most 1')
@@ -96,6 +97,7 @@ async function measure(input: Input, scratch: string, daemons: Daemons): Promise
     const backUp = (tool: Tool) => tool.backUp(folder)
     await mkdir(folder)
     await input.write(folder, seed, flags.scale)
+    if (seed === 0) console.error(`  waiting ${Math.round(SETTLE_MS / 1_000)} s for the files to settle`)
     await Promise.all([daemons.idle(), seed === 0 && wait(SETTLE_MS)])
     await step({ size: title, time: `${title}: first backup` }, backUp)
     if (seed === 0) {

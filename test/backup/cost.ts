@@ -11,8 +11,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { jsonLines } from '../../packages/cli/test/support/run.ts'
 import { inProcess } from '../../packages/cli/test/support/scope.ts'
+import { withSettledFiles } from '../../packages/cli/test/support/settled.ts'
 import { assertScales, type Measured, measure } from '../../packages/node/test/support/cluster-cost.ts'
-import { eventually, openNodes } from '../../packages/node/test/support/nodes.ts'
+import { openNodes } from '../../packages/node/test/support/nodes.ts'
 import { sampleOf } from '../support/campaign.ts'
 
 const test = suite('cost of backups')
@@ -23,8 +24,6 @@ const CASES = [
   { files: 2_000, flags: ['--encrypt', '--no-preserve'] }
 ]
 const FILES_PER_FOLDER = 20
-/** Files that changed more recently are read again by the next backup. */
-const RACY_MS = 2_600
 
 const pathOf = (tree: string, i: number) =>
   join(tree, `${i % 15}`, `${Math.floor(i / 15 / FILES_PER_FOLDER)}`, `${i}`)
@@ -34,8 +33,6 @@ async function writeTree(tree: string, files: number): Promise<void> {
     await mkdir(dirname(pathOf(tree, i)), { recursive: true })
     await writeFile(pathOf(tree, i), `${i}`.padEnd(200))
   }
-  const settledMs = Date.now() + RACY_MS
-  await eventually(async () => Date.now() > settledMs, 'the files have settled')
 }
 
 async function costsOf(tree: string, flags: string[]): Promise<Record<'backup' | 'removal', Measured>> {
@@ -73,8 +70,8 @@ for (const { files, flags } of sampleOf(CASES.slice(0, 1), CASES)) {
     const folder = await mkdtemp(join(tmpdir(), 'cairn-backup-cost-'))
     try {
       await Promise.all([writeTree(join(folder, 'few'), files), writeTree(join(folder, 'many'), 10 * files)])
-      const few = await costsOf(join(folder, 'few'), flags)
-      const many = await costsOf(join(folder, 'many'), flags)
+      const few = await withSettledFiles(() => costsOf(join(folder, 'few'), flags))
+      const many = await withSettledFiles(() => costsOf(join(folder, 'many'), flags))
       for (const step of ['backup', 'removal'] as const) assertScales(few[step], many[step], step)
     } finally {
       await rm(folder, { recursive: true, force: true })

@@ -1,19 +1,17 @@
 // limit: 240 s
 /** Encrypted data is readable with its key, and on another machine only after `cairn key recover`. */
-import { readdir, readFile, stat, writeFile } from 'node:fs/promises'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { setTimeout as wait } from 'node:timers/promises'
 import { serveFiles } from '@cairn/gateway'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { jsonLines } from './support/run.ts'
 import { inProcess, inScope, type Scope } from './support/scope.ts'
+import { inSettledScope } from './support/settled.ts'
 
 const encrypt = suite('encrypt')
-/** Longer than the timestamp granularity in `stat-cache.ts`. */
-const SETTLED_MS = 3_000
 
 /** Runs the CLI with a separate data directory, as on another machine. */
 function elsewhere({ folder, url, node }: Omit<Scope, 'cairn' | 'put'>, ...args: string[]) {
@@ -157,11 +155,8 @@ encrypt('an encrypted bucket is readable locally, and elsewhere with only the ph
 })
 
 encrypt('an update reads and sends only changed files, and keeps the rest', async () => {
-  await inScope(async ({ folder, cairn, put, node }) => {
+  await inSettledScope(async ({ folder, cairn, put, node }) => {
     const tree = join(folder, 'tree')
-    // Recently modified files are always read again.
-    const { ctimeMs } = await stat(join(tree, 'sub/big'))
-    while (Date.now() - ctimeMs < SETTLED_MS) await wait(100)
     await put(tree, '--encrypt', '--name', 'mine')
     const bytes = (await node.status()).usage.bytes
     await writeFile(join(tree, 'a.txt'), 'changed')

@@ -10,10 +10,10 @@ import { type PutFlags, putSources } from '../src/commands/put.ts'
 import { type IncrementalLimits, trackLimits } from '../src/local/incremental-limits.ts'
 import { act, type Program } from '../src/session/session.ts'
 import { sourcesOf } from '../src/trees/sources.ts'
-import { inScope, type Scope } from './support/scope.ts'
+import type { Scope } from './support/scope.ts'
+import { inSettledScope } from './support/settled.ts'
 
 const test = suite('incremental limits')
-/** Installed files are old enough for the stat cache. New ones would need a wait. */
 const FOLDER = fileURLToPath(new URL('.', import.meta.resolve('commander')))
 
 async function put({ folder, url, node }: Scope, encrypt: boolean, max: Partial<IncrementalLimits>) {
@@ -47,7 +47,7 @@ const CASES: [Partial<IncrementalLimits>, RegExp][] = [
 
 for (const encrypt of [false, true]) {
   test(`every run beyond a limit warns once, and stores the same root: encrypt ${encrypt}`, () =>
-    inScope(async (scope) => {
+    inSettledScope(async (scope) => {
       const { root } = await put(scope, encrypt, {})
       for (const [max, expected] of CASES) {
         for (let run = 0; run < 2; run++) {

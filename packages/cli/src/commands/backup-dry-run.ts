@@ -1,6 +1,6 @@
 /**
  * `cairn backup --dry-run`: lists what a run would add, change, remove and expire, and writes nothing. Files
- * are compared by size, mode and time, or by content if the backup stores no times.
+ * are compared by size, mode and time, or by content with `--no-cache` or if the backup stores no times.
  */
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -57,7 +57,7 @@ export async function dryRun(session: Session, plan: Plan): Promise<number> {
     const isSame =
       other?.type === entry.type &&
       attributesText(other) === attributesText(entry) &&
-      (other.type === 'file' && other.attributes !== undefined
+      (other.type === 'file' && other.attributes !== undefined && flags.cache !== false
         ? other.size === size
         : await hasSameContent(onDisk, entry, { other, getBlock }))
     if (isSame) continue

@@ -29,6 +29,8 @@ export interface BackupFlags extends SettingFlags {
   encrypt?: boolean
   replicas?: number
   allowShrink?: boolean
+  /** False after `--no-cache`. */
+  cache?: boolean
   dryRun?: boolean
   /** The signing key, from the global option. */
   key?: string
@@ -48,13 +50,15 @@ export interface Plan {
 
 export function flagsOf(command: Command): BackupFlags & { every?: number; at?: number } {
   const key = command.optsWithGlobals<GlobalOptions>().key ?? process.env.CAIRN_KEY
-  return { ...command.opts<BackupFlags>(), ...(key ? { key } : {}) }
+  // Commander sets `cache` by default, but there is no `--cache` that a schedule could repeat.
+  const { cache, ...flags } = command.opts<BackupFlags>()
+  return { ...flags, ...(cache === false ? { cache } : {}), ...(key ? { key } : {}) }
 }
 
 /** Flags come first, then the options of a schedule that has not run yet, then the remembered settings. */
 export async function planRun(session: Session, paths: readonly string[], flags: BackupFlags): Promise<Plan> {
   const { home, out, signal } = session
-  const { name, encrypt } = flags
+  const { name, encrypt, cache } = flags
   const sources = sourcesOf(paths)
   const ref = await backupRef(await session.client(), name, signal)
   const replicas = flags.replicas ?? session.settings.replicas ?? (await replicasOf(session, ref))
@@ -84,7 +88,7 @@ export async function planRun(session: Session, paths: readonly string[], flags:
     preserve: true,
     chunker: 'cdc',
     ...selection,
-    ...omitUndefined({ encrypt, replicas }),
+    ...omitUndefined({ encrypt, replicas, cache }),
     ack: 'all',
     isBackup: true
   } as const

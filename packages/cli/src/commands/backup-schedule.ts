@@ -60,6 +60,7 @@ export async function schedule(session: Session, inputs: string[], command: Comm
   const what = `${paths.map(safe).join(', ')} ${scheduleText(plan)}`
   out.result({ ...plan, hidden }, () => `scheduled ${safe(name)}: ${what}`)
   if (settingsText(settings) !== '') out.info(`It uses: ${settingsText(settings)}`)
+  if (flags.cache === false) out.info('Each scheduled run reads all files (--no-cache).')
   if (settings.hidden !== true) {
     const examples = hidden.length === 0 ? '' : `, such as ${hidden.map(safe).join(', ')}`
     out[hidden.length === 0 ? 'info' : 'warn'](`hidden files are left out${examples}; --hidden includes them`)

@@ -132,6 +132,7 @@ function backupFlags(command: Command): Command {
       parseTimeZone
     )
     .option('--allow-shrink', 'accept an empty or much smaller folder, and let larger states expire')
+    .option('--no-cache', 'also read files that look unchanged')
     .option('--encrypt', 'encrypt on this machine; later backups stay encrypted')
     .option('--no-encrypt', 'store unencrypted, even if the last backup was encrypted')
     .option('--hidden', 'include hidden files')

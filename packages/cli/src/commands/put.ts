@@ -222,7 +222,7 @@ async function begin({
   }
   const isDirectory = (await stat(path)).isDirectory()
   const name = refName ?? flags.title ?? basename(resolve(path)) + (isDirectory ? '/' : '')
-  const cache = await cacheFor(session, flags, sources, limits)
+  const cache = await cacheFor(session, { ...flags, encrypt }, sources, limits)
   const trees = refName === undefined ? undefined : await openTreeCache(session.home, path, refName, limits)
   const retained = await reusableContent({ client, session, flags, limits }, trees)
   const files = retained?.encrypted
@@ -263,7 +263,8 @@ async function reusableContent(
   cache: TreeCache | undefined
 ): Promise<Kept | undefined> {
   const { name, replicas = 0 } = flags
-  if (name === undefined || flags.cache === false) return undefined
+  // A backup must learn of missing blocks even if it reuses nothing.
+  if (name === undefined || (flags.cache === false && flags.onMissingBlocks === undefined)) return undefined
   const onTooLarge = () => limits.exceeded.add('entries')
   const kept = await client.kept(name, {
     signal: session.signal,
@@ -278,6 +279,7 @@ async function reusableContent(
         '  Every file is read again, and whatever is missing is sent.'
     )
   }
+  if (flags.cache === false) return undefined
   // A higher replication factor needs a further copy of every block.
   return replicas > (kept?.copies?.wanted ?? 0) ? undefined : kept
 }
@@ -298,14 +300,11 @@ async function cacheFor(
   sources: Sources,
   limits: LimitTracker
 ): Promise<StatCache | undefined> {
-  const { name, expect, digests = ['all'], hash = 'sha2-256', preserve, chunker, isBackup } = flags
+  const { name, expect, encrypt } = flags
+  const { digests = 'all', hash = 'sha2-256', preserve = false, chunker = 'fixed' } = flags
   if (name === undefined || expect !== undefined) return undefined
-  // Backups of different paths may have the same common parent.
-  const below = sources.paths.flatMap(({ inTree }) => inTree)
-  const settings = [hash, ...digests, ...(preserve === true ? ['preserve'] : []), ...below]
-  // A backup accepts files of either chunker, and so keeps the cache of version 0.2.0.
-  if (chunker === 'cdc' && isBackup !== true) settings.push(chunker)
-  return openStatCache(session.home, sources.root, settings, limits)
+  const settings = { hash, digests, preserve, chunker, encrypt }
+  return openStatCache(session.home, { path: sources.root, name, settings }, limits)
 }
 
 /** Draws the progress, also between confirmations, which are far apart on a slow line. */

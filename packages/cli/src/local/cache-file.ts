@@ -11,10 +11,26 @@ export interface CacheFile {
   write(body: readonly Uint8Array[]): Promise<void>
 }
 
-export function openCacheFile(home: string, key: string, extension: string, limits: LimitTracker): CacheFile {
+interface CacheFileId {
+  /** Selects the file. */
+  key: string
+  extension: string
+  /** Follows the key in its line. A file that was written with other settings counts as empty. */
+  settings?: string
+}
+
+/** The stat caches of releases up to 0.5.0, which may have missed writes through a memory mapping. */
+const OBSOLETE_EXTENSION = '.stats'
+
+export function openCacheFile(
+  home: string,
+  { key, extension, settings = '' }: CacheFileId,
+  limits: LimitTracker
+): CacheFile {
   const directory = join(home, 'cache')
   const path = join(directory, `${sha256(key).slice(0, 32)}.${extension}`)
-  const headerOf = (body: readonly Uint8Array[]) => Buffer.from(`${sha256(`${key}\n`, body)}\n${key}\n`)
+  const keyLine = `${key}${settings}\n`
+  const headerOf = (body: readonly Uint8Array[]) => Buffer.from(`${sha256(keyLine, body)}\n${keyLine}`)
   return {
     async read() {
       const bytes = await readFile(path).catch(() => Buffer.alloc(0))
@@ -23,7 +39,6 @@ export function openCacheFile(home: string, key: string, extension: string, limi
       return headerOf([body]).equals(bytes.subarray(0, start)) ? body : Buffer.alloc(0)
     },
     async write(body) {
-      // Version 0.2.0 cannot read an empty body.
       if (body.every((part) => part.length === 0)) return await rm(path, { force: true })
       await mkdir(directory, { recursive: true, mode: 0o700 })
       await replaceFile(path, [headerOf(body), ...body])
@@ -38,7 +53,11 @@ function sha256(text: string, parts: readonly Uint8Array[] = []): string {
 
 async function evict(directory: string, { max, exceeded }: LimitTracker): Promise<void> {
   const filesMax = 2 * max.folders
-  const names = await readdir(directory)
+  const names: string[] = []
+  for (const name of await readdir(directory)) {
+    if (name.endsWith(OBSOLETE_EXTENSION)) await rm(join(directory, name), { force: true })
+    else names.push(name)
+  }
   if (names.length <= filesMax) return
   exceeded.add('folders')
   const aged = await Promise.all(

@@ -1,7 +1,7 @@
 /**
  * Stat cache for incremental puts, like git's index: a file is not read again while its size, times and inode
  * are unchanged. Files modified too recently for their timestamps to reveal another change are not cached
- * ("racy git"). An entry is used only if the name still retains that file's blocks.
+ * (`settling-time.ts`). An entry is used only if the name still retains that file's blocks.
  * The body has a line of JSON for each file. It stays in buffers, because it can exceed V8's longest string.
  */
 import type { BigIntStats } from 'node:fs'
@@ -10,14 +10,10 @@ import { parseCid, type Root, textOfCid } from '@cairn/blocks'
 import type { Kept, KnownFile } from '@cairn/client'
 import { openCacheFile } from './cache-file.ts'
 import { trackLimits } from './incremental-limits.ts'
+import { settlingTimeMs } from './settling-time.ts'
 
-/**
- * Files modified within this time are not cached, ms. It exceeds the timestamp resolution of every common
- * file system: FAT has two seconds.
- */
-const TIMES_GRANULARITY_MS = 2_500
 const NS_PER_MS = 1_000_000n
-const VERSION = 1
+const VERSION = 2
 /** New lines move from the heap to a buffer in batches of about 500 kB. */
 const BATCH_LINES = 1_024
 const NEWLINE = 0x0a
@@ -43,15 +39,22 @@ export interface StatCache {
   save(): Promise<void>
 }
 
-/** @param settings the options that affect a file's blocks and digests */
+export interface StatCacheId {
+  path: string
+  name: string
+  /** The options that affect a file's blocks and digests. A change of them empties the cache. */
+  settings: object
+}
+
 export async function openStatCache(
   home: string,
-  path: string,
-  settings: readonly string[],
+  { path, name, settings }: StatCacheId,
   limits = trackLimits()
 ): Promise<StatCache> {
-  const file = openCacheFile(home, JSON.stringify([VERSION, resolve(path), ...settings]), 'stats', limits)
+  const key = JSON.stringify([VERSION, resolve(path), name])
+  const file = openCacheFile(home, { key, extension: 'files', settings: JSON.stringify(settings) }, limits)
   const body = await file.read()
+  const settlingMs = await settlingTimeMs()
   const offsets = indexLines(body)
   const next = createBodyWriter(body)
   let [files, bytes] = [0, 0]
@@ -77,7 +80,7 @@ export async function openStatCache(
       return { cid: parseCid(cid), size, dagSize, ...(digests === undefined ? {} : { digests }) }
     },
     onRead(parts, stats, openedMs) {
-      const settled = BigInt(Math.floor(openedMs) - TIMES_GRANULARITY_MS) * NS_PER_MS
+      const settled = BigInt(Math.floor(openedMs) - settlingMs) * NS_PER_MS
       if (stats.mtimeNs < settled && stats.ctimeNs < settled) readFiles.set(parts.join('/'), statsOf(stats))
     },
     onFile(parts, { cid, size, dagSize }, digests) {

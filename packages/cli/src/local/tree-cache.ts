@@ -19,7 +19,11 @@ export async function openTreeCache(
   name: string,
   limits = trackLimits()
 ): Promise<TreeCache & { save(): Promise<void> }> {
-  const file = openCacheFile(home, JSON.stringify([VERSION, resolve(path), name]), 'trees', limits)
+  const file = openCacheFile(
+    home,
+    { key: JSON.stringify([VERSION, resolve(path), name]), extension: 'trees' },
+    limits
+  )
   const { max, exceeded } = limits
   const body = await file.read()
   // Offsets of records in `body` and in `next`. A view for each block would double the use of the heap.
