@@ -12,6 +12,8 @@ import { filesBelow, none, PACKAGES, textOf } from './tree.ts'
 /** Files that need wall time, by reason: `PACKAGE/PATH` below the package's `src`. */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'timestamps that are stored or sent': [
+    'blocks/trash/batches.ts',
+    'blocks/trash/restore.ts',
     'cli/commands/backup-dry-run.ts',
     'cli/commands/backup-run.ts',
     'cli/commands/restore.ts',
@@ -28,6 +30,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/buckets/committer.ts',
     'node/buckets/log-entries.ts',
     'node/buckets/salvage.ts',
+    'node/names/ref-updates.ts',
     'node/buckets/settings.ts',
     'node/buckets/trash.ts',
     'node/cairn-node.ts',

@@ -10,6 +10,8 @@ export interface ObjectAttributes {
   etag: string
   /** Milliseconds since 1970. */
   modifiedMs: number
+  /** When it returned to its key: from the trash, or because the later versions were deleted. */
+  restoredMs?: number
   /** The content type, if one was given. */
   type?: string
   /**
@@ -98,6 +100,7 @@ export function encodeObjectAttributes(object: ObjectAttributes): Uint8Array {
   if (retention !== undefined) attributes.varint(13, retention.untilMs)
   const flags = flagsOf(object)
   if (flags !== 0) attributes.varint(14, flags)
+  if (object.restoredMs !== undefined) attributes.varint(15, Math.floor(object.restoredMs))
   const bytes = attributes.end()
   if (bytes.length <= OBJECT_ATTRIBUTES_BYTES_MAX) return bytes
   throw new CairnError('TOO_LARGE', `an object with ${bytes.length} bytes of headers and metadata`, {
@@ -154,6 +157,7 @@ function readNumber(attributes: ObjectAttributes, field: number, value: number, 
   else if (field === 12) attributes.version = { id, rank: value }
   else if (field === 13) attributes.retention = { mode: 'compliance', untilMs: value }
   else if (field === 14) readFlags(attributes, value)
+  else if (field === 15) attributes.restoredMs = value
 }
 
 function readFlags(attributes: ObjectAttributes, flags: number): void {

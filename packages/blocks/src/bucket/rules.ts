@@ -98,7 +98,6 @@ export type Decision =
 interface Bucket extends VersionedBucket {
   readonly settings: BucketSettings
   readonly counters: Counters | undefined
-  readonly nowMs: number
 }
 
 /** @param view includes the changes of earlier callers in the same commit */

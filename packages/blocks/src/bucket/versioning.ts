@@ -24,6 +24,7 @@ export interface VersionedBucket {
   readonly entries: WriteSet
   /** The file of entries without content. In an encrypted bucket it is encrypted. */
   readonly emptyFile: CID
+  readonly nowMs: number
 }
 
 export interface DestroyOptions extends LockOptions {
@@ -59,7 +60,8 @@ export async function addVersion(
   const latest = await latestVersion(entries, key)
   if (latest !== undefined && !latest.deleteMarker) {
     entries.write({ key })
-    archive(bucket, key, entryOf(latest))
+    const { restoredMs: _, ...noncurrent } = entryOf(latest)
+    archive(bucket, key, noncurrent)
   }
   const rank = Math.max(impliedRank(id), latest === undefined ? 0 : rankOf(latest) + 1)
   const stamped = { ...object, version: { id, rank } }
@@ -83,7 +85,7 @@ export async function removeVersion(
   const [next] = await entries.range({ prefix: versionsOf(key), limit: 1 })
   if (next === undefined || next.deleteMarker) return
   unarchive(bucket, key, next)
-  entries.write({ key, object: entryOf(next) })
+  entries.write({ key, object: { ...entryOf(next), restoredMs: bucket.nowMs } })
 }
 
 /** @throws Refusal PRECONDITION_FAILED, OBJECT_LOCKED, CLOCK_UNCONFIRMED */

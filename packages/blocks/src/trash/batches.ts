@@ -28,6 +28,8 @@ export interface OpenTree {
   /** Decrypts, if the tree is encrypted. */
   readonly getBlock: GetBlock
   readonly secret: Uint8Array | undefined
+  /** The step of the bucket's last edit, if it had one. */
+  readonly lastStep?: string | undefined
 }
 
 /** A bucket, as a node or a client with its key reaches it. */
@@ -81,9 +83,13 @@ export async function objectsAfter(
   return await fullPage((options) => pageOf(root, getBlock, options), range)
 }
 
-/** A put that overwrites nothing. As with an S3 copy, a lock stays with the old version. */
+/**
+ * A put that overwrites nothing. As with an S3 copy, a lock stays with the old version, and an object under
+ * another key gets a new time.
+ */
 export function putAt(key: string, from: StoredObject): ConditionalChange {
   const { key: _key, version: _version, retention: _retention, legalHold: _legalHold, ...object } = from
+  if (key !== from.key) object.modifiedMs = Date.now()
   return { key, object, ifNoneMatch: '*' }
 }
 

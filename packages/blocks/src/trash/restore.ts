@@ -41,8 +41,13 @@ export async function restoreEntry(bucket: EditedBucket, entry: TrashEntry, into
   const folder = into.replace(/^\/+/, '').replace(/([^/])$/, '$1/')
   const step = newStep()
   const total: Restored = { restored: 0, present: 0, skipped: 0, skippedKeys: [] }
+  // Without an edit in between, no key has had other content, and the bucket gets back its earlier root.
+  let isUndo = true
   for (let after: string | undefined; ; ) {
-    const batch = await commitBatch(bucket, step, (tree) => plan(tree, entry, { folder, after }))
+    const batch = await commitBatch(bucket, step, (tree) => {
+      isUndo &&= tree.lastStep === entry.id || tree.lastStep === step
+      return plan(tree, entry, { folder, after, isUndo })
+    })
     if (batch.last === undefined) return total
     after = batch.last
     total.restored += batch.restored
@@ -65,7 +70,7 @@ interface Planned {
 async function plan(
   { root, getBlock, secret }: OpenTree,
   entry: TrashEntry,
-  { folder, after }: { folder: string; after: string | undefined }
+  { folder, after, isUndo }: { folder: string; after: string | undefined; isUndo: boolean }
 ): Promise<Planned> {
   if (entry.encrypted !== (secret !== undefined)) throw otherEncryption(entry)
   const get = (key: string): Promise<StoredObject | undefined> => getObject(root, key, getBlock)
@@ -78,13 +83,24 @@ async function plan(
     if (current?.etag === retained.etag) batch.present++
     else if (current !== undefined || source === undefined) batch.skipped.push(key)
     else {
-      batch.changes.push(putAt(key, source), ...(movedTo === undefined ? [] : [deleteOf(source)]))
+      const object = withOriginalTime(source, retained, isUndo)
+      batch.changes.push(putAt(key, object), ...(movedTo === undefined ? [] : [deleteOf(source)]))
       batch.restored++
     }
     batch.last = retained.key
     if (isFull(source ?? retained, key)) break
   }
   return batch
+}
+
+/** The object as it was under its old key, unless it has been overwritten since its move. */
+function withOriginalTime(
+  source: StoredObject,
+  { key, etag, modifiedMs }: StoredObject,
+  isUndo: boolean
+): StoredObject {
+  if (source.etag !== etag) return source
+  return { ...source, key, modifiedMs, ...(isUndo ? {} : { restoredMs: Date.now() }) }
 }
 
 function otherEncryption({ name, encrypted }: TrashEntry): CairnError {

@@ -15,7 +15,15 @@ import {
   type TrashUpdate
 } from '@cairn/blocks'
 import { type EditedBucket, editPaths, isFullyRestored, restoreEntry } from '@cairn/blocks/trash'
-import { CairnError, isMarked, isUnreadable, noSuchBucket, omitUndefined, toRefName } from '@cairn/core'
+import {
+  CairnError,
+  isMarked,
+  isUnreadable,
+  lastEdit,
+  noSuchBucket,
+  omitUndefined,
+  toRefName
+} from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import { withOwner } from '../nodes/missing-owners.ts'
 import { jsonPost } from '../nodes/nodes.ts'
@@ -168,10 +176,16 @@ async function openBucket(deps: BucketDependencies, name: string, { signal, onPr
   const ref = await latest()
   const bucket = (secret: Uint8Array): EditedBucket => ({
     async open() {
-      const root = (await latest())?.root
-      if (root === undefined) throw noSuchBucket(toRefName(name))
+      const current = await latest()
+      if (current?.root === undefined) throw noSuchBucket(toRefName(name))
+      const { root } = current
       const getBlock = (cid: typeof root) => deps.reader.fetchBlock(cid, { signal })
-      return { root, getBlock, secret: await secretAt({ ...deps, secrets }, root) }
+      return {
+        root,
+        getBlock,
+        secret: await secretAt({ ...deps, secrets }, root),
+        lastStep: lastEdit(current).step
+      }
     },
     change: (changes) => encrypted.change(changes, secret),
     onProgress(files) {

@@ -11,18 +11,28 @@ export interface Version {
   etag: string
   /** Modification time, ms since 1970, if known. */
   modifiedMs?: number
+  /** Until this time the URL may have had other content with a later date, as before a rollback. */
+  restoredMs?: number
+}
+
+/** An object of a name whose content was last replaced as a whole at `replacedMs`. */
+export function afterReplacement<T extends Version>(version: T, replacedMs = 0): T {
+  const { modifiedMs = 0, restoredMs = 0 } = version
+  return replacedMs > Math.max(modifiedMs, restoredMs) ? { ...version, restoredMs: replacedMs } : version
 }
 
 /** @param header looks up a request header by name */
 export function evaluateRead(
   header: (name: string) => string | undefined,
-  { etag, modifiedMs }: Version
+  { etag, modifiedMs, restoredMs = 0 }: Version
 ): Verdict {
   const seconds = modifiedMs === undefined ? undefined : Math.floor(modifiedMs / 1_000)
   const isModifiedSince = (name: string): boolean | undefined => {
     const date = header(name)
     const ms = date === undefined ? Number.NaN : Date.parse(date)
-    return Number.isNaN(ms) || seconds === undefined ? undefined : seconds > ms / 1_000
+    if (Number.isNaN(ms) || seconds === undefined) return undefined
+    // A reader that sends the content's own date has this content.
+    return seconds !== Math.floor(ms / 1_000) && (seconds > ms / 1_000 || restoredMs >= ms)
   }
   const match = header('if-match')
   if (match !== undefined) {

@@ -13,6 +13,7 @@ import {
 } from '@cairn/blocks'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { Applied, OpenBucket, StoredObject } from '@cairn/node'
+import { afterReplacement } from '../http/conditions.ts'
 import { queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
 import type { S3Request } from './request.ts'
@@ -45,7 +46,8 @@ export async function lookUpVersion(
 ): Promise<StoredObject | undefined> {
   if (versionId !== undefined) return await findVersion(viewOfSnapshot(snapshot), key, versionId)
   const object = await snapshot.get(key)
-  if (object !== undefined || (await snapshot.settings()).versioning === undefined) return object
+  if (object !== undefined) return afterReplacement(object, snapshot.replacedMs)
+  if ((await snapshot.settings()).versioning === undefined) return undefined
   return await latestVersion(viewOfSnapshot(snapshot), key)
 }
 

@@ -1,17 +1,14 @@
 /** Responses of known length, with range and conditional requests. */
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { Range } from '@cairn/node'
-import { evaluateRead, matchesIfRange } from '../http/conditions.ts'
+import { afterReplacement, evaluateRead, matchesIfRange, type Version } from '../http/conditions.ts'
 import { sendRange } from '../http/download.ts'
 import { rangeOf } from '../http/range.ts'
 import { HttpError } from './http-error.ts'
 import type { FileRequest } from './request.ts'
 
-export interface Content {
+export interface Content extends Version {
   size: number
-  /** The ETag, without quotes. */
-  etag: string
-  modifiedMs?: number
   headers: OutgoingHttpHeaders
   read(range: Range | undefined, readAhead: number): AsyncIterable<Uint8Array>
   /** Protects the content from garbage collection until the returned function is called. */
@@ -47,8 +44,8 @@ export async function sendContent(request: FileRequest, content: Content): Promi
 }
 
 /** @throws HttpError if a precondition fails */
-export function isUnchanged({ req }: FileRequest, version: { etag: string; modifiedMs?: number }): boolean {
-  const verdict = evaluateRead((name) => textOf(req.headers[name]), version)
+export function isUnchanged({ req, replacedMs }: FileRequest, version: Version): boolean {
+  const verdict = evaluateRead((name) => textOf(req.headers[name]), afterReplacement(version, replacedMs))
   if (verdict === 'failed')
     throw new HttpError(412, `precondition failed: the current ETag is ${version.etag}`)
   return verdict === 'unchanged'

@@ -15,6 +15,8 @@ export type Site = Pick<
 export interface FileRequest {
   site: Site
   address: Address
+  /** When the content of the address's name was last replaced as a whole. */
+  replacedMs?: number
   wanted: RequestedFormat
   req: IncomingMessage
   res: ServerResponse

@@ -211,7 +211,9 @@ async function sendFile(request: FileRequest, file: File, version: CID): Promise
   return sendContent(request, {
     size,
     etag: (isNamed ? attributes?.etag : undefined) ?? version.toString(),
-    ...(attributes === undefined ? {} : { modifiedMs: attributes.modifiedMs }),
+    ...(attributes === undefined
+      ? {}
+      : { modifiedMs: attributes.modifiedMs, restoredMs: attributes.restoredMs ?? 0 }),
     headers: {
       ...cacheHeaders(request),
       'content-type': await typeOfFile(request, file),

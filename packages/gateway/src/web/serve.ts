@@ -147,8 +147,9 @@ async function read(
       throw new HttpError(412, `${cid} is not on the disk of this node`)
     return site.get(cid, { signal })
   }
-  const root = 'cid' in address.root ? address.root.cid : await rootOf(site, address.root)
-  const request: FileRequest = { site, address, wanted, req, res, getBlock, signal }
+  const { cid: root, replacedMs } =
+    'cid' in address.root ? { cid: address.root.cid, replacedMs: 0 } : await rootOf(site, address.root)
+  const request: FileRequest = { site, address, wanted, req, res, getBlock, signal, replacedMs }
   const found = await find(root, address.path, getBlock).catch((error: unknown) => {
     // Gateways answer 404 for content that no node provides.
     if (CairnError.is(error, 'NO_PROVIDER')) throw new HttpError(404, error.message)

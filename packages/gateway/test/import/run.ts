@@ -92,6 +92,7 @@ async function contentsOf({ buckets }: TestBucket): Promise<object[]> {
   for await (const { version, versionId, cid, ...entry } of listVersions(await buckets.snapshot(Bucket))) {
     const headers = Object.entries(entry.headers ?? {}).filter(([name]) => !/^x-cairn|sum/.test(name))
     const { type = 'binary/octet-stream', tags = {}, legalHold = false } = entry
+    delete entry.restoredMs // each side has deleted the later versions at its own time
     all.push({ ...entry, type, tags, legalHold, cid: `${cid}`, headers: Object.fromEntries(headers) })
   }
   return all

@@ -43,7 +43,7 @@ export async function withSite(
 function getRef(roots: ReadonlyMap<string, CID>): Site['refs']['get'] {
   return async ({ name }) => {
     const root = roots.get(name)
-    return root === undefined ? undefined : ({ root } as RefView)
+    return root === undefined ? undefined : ({ root, metadata: {} } as RefView)
   }
 }
 

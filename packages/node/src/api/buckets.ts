@@ -73,6 +73,8 @@ export interface OpenBucket {
   readonly isDirectory?: boolean
   /** When the bucket got its first objects, ms since 1970. Lifecycle rules count no age before it. */
   readonly sinceMs?: number | undefined
+  /** When its content was last replaced as a whole, as by a rollback, ms since 1970. */
+  readonly replacedMs?: number
   /** For `Files.put`. Undefined in a public network. */
   uploadTarget?(): UploadTarget | undefined
   settings(): Promise<BucketSettings>

@@ -27,6 +27,7 @@ import { coalesce } from '../base/batcher.ts'
 import { serveClaimedNodes } from '../blocks/claimed-nodes.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import { createFiles } from '../files/files.ts'
+import { replacedMsOf } from '../names/replacement-time.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { ClientUploads } from '../shell/subsystems.ts'
 import { createBucketRefs, requireBucket } from './bucket-refs.ts'
@@ -171,6 +172,7 @@ export function createBuckets(
         replicas: ref.replicas,
         uploadTarget: () => (known ? undefined : knownBuckets.confirmedTarget(ref)),
         sinceMs: sinceOf(ref.metadata) ?? (await tree.get(SETTINGS_KEY))?.modifiedMs,
+        replacedMs: replacedMsOf(ref.metadata),
         isDirectory: tree.isOverBase && !tree.root.equals(ref.root),
         async settings() {
           const root = `${ref.root}`

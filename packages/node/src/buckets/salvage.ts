@@ -48,6 +48,7 @@ import { rootsOfView } from '../claims/trees.ts'
 import { createFiles } from '../files/files.ts'
 import { type LossScan, withLossScan } from '../names/loss-scan.ts'
 import { setPinRef } from '../names/pin-updates.ts'
+import { withReplacedMark } from '../names/replacement-time.ts'
 import { ownKey } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Pending } from '../shell/subsystems.ts'
@@ -215,7 +216,9 @@ async function rebuildBucket(
     const files: Pending[] = []
     for await (const { cid } of dagBlocks(root, get, { skip, unread: true }))
       files.push(added.get(`${cid}`) ?? { cid })
-    const update = { ifSequence: ref.sequence, metadata: withMarks(ref.metadata, marks) }
+    // A lost range may now have the objects of an earlier state.
+    const metadata = withReplacedMark(withMarks(ref.metadata, marks), Date.now())
+    const update = { ifSequence: ref.sequence, metadata }
     const after = await job.refs.point(
       ref.name,
       { root, before: ref.root, nodes: [], files, reserve: true },

@@ -2,7 +2,7 @@
 
 import { ciphertextIn, HIDDEN_PREFIX, openLabel, type TrashEntry, type TrashUpdate } from '@cairn/blocks'
 import { type EditedBucket, editPaths, isFullyRestored, restoreEntry } from '@cairn/blocks/trash'
-import { CairnError, fromRefName, TRASH_LIFETIME_MS, toRefName } from '@cairn/core'
+import { CairnError, fromRefName, lastEdit, TRASH_LIFETIME_MS, toRefName } from '@cairn/core'
 import type { Buckets } from '../api/buckets.ts'
 import type { Trash, TrashStep, TrashWork } from '../api/trash.ts'
 import type { BucketRefs } from './bucket-refs.ts'
@@ -22,7 +22,10 @@ export interface TrashParts {
 export function createTrash(parts: TrashParts): Trash {
   const { buckets, bucketRefs, trees, entries } = parts
   const editedBucket = (name: string, { onProgress, signal }: TrashWork): EditedBucket => ({
-    open: async () => await trees.open(await bucketRefs.latest(toRefName(name))),
+    async open() {
+      const ref = await bucketRefs.latest(toRefName(name))
+      return { ...(await trees.open(ref)), lastStep: lastEdit(ref).step }
+    },
     change: (changes) => buckets.change(name, changes),
     onProgress(files) {
       onProgress?.({ files })

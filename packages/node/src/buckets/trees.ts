@@ -37,6 +37,7 @@ import {
 import { BUCKET_CREATED, CairnError, createLru, fromRefName, type LoggedBucket } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
+import { dateMs, putMsOf, replacedMsOf } from '../names/replacement-time.ts'
 import type { Shell } from '../shell/shell.ts'
 
 /** Size limit of the cache of inner nodes and deltas: enough for a few million objects. */
@@ -57,13 +58,11 @@ const OVERLAYS_MAX = 100
 const PUT = 'put'
 /** Metadata key with the time at which a directory without a put time became a bucket. */
 const SINCE = 'bucket.since'
-/** The latest valid date, ms. */
-const DATE_MS_MAX = 8.64e15
 
 /** Creation time and put time of a name. Each defaults to the other, or to 0. */
 export function timesOf(metadata: Readonly<Record<string, string>>): { createdMs: number; putMs: number } {
   const createdMs = dateMs(metadata[BUCKET_CREATED])
-  const putMs = dateMs(metadata[PUT]?.split(' ')[2])
+  const putMs = putMsOf(metadata)
   return { createdMs: createdMs || putMs, putMs: putMs || createdMs }
 }
 
@@ -76,12 +75,6 @@ export function sinceOf(metadata: Readonly<Record<string, string>>): number | un
 /** Metadata for the first write to a directory. One that `ref set` brought has no put time of its own. */
 export function sinceMarkOf({ root, metadata }: BucketRef, nowMs: number): Record<string, string> {
   return metadata[PUT]?.startsWith(`${root} `) ? {} : { [SINCE]: `${nowMs}` }
-}
-
-/** Parses a time. Returns 0 if it is invalid, because users can write metadata too. */
-function dateMs(text: string | undefined): number {
-  const ms = Number(text)
-  return Number.isInteger(ms) && ms > 0 && ms <= DATE_MS_MAX ? ms : 0
 }
 
 export interface BucketTree extends BucketSnapshot {
@@ -273,5 +266,5 @@ function noBucket({ name }: RefRecordView): CairnError {
 
 function baseOf({ name, root, metadata }: BucketRef): Base {
   const [digests] = recordCids(metadata.digests)
-  return { cid: root, name: fromRefName(name), modifiedMs: timesOf(metadata).putMs, digests }
+  return { cid: root, name: fromRefName(name), modifiedMs: replacedMsOf(metadata), digests }
 }

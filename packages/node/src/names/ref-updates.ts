@@ -35,6 +35,7 @@ import { retainForks } from './fork-pins.ts'
 import { endLog, hasOpenLog, withoutLogMark } from './log-marks.ts'
 import { type ActionOf, ask, type State, votersOnline } from './ref-state.ts'
 import { outcomeView, rootText, updateOf } from './ref-views.ts'
+import { withReplacementTime } from './replacement-time.ts'
 
 interface Change {
   request: RefRequest
@@ -169,7 +170,11 @@ async function runWriter(
     if (next.type === 'draft') {
       if (next.afterMs > 0) await delay(next.afterMs)
       await updateOptions.pause?.renew()
-      next = onRefWriter(writer, { type: 'drafted', draft: await draftOf(state, next.want, updateOptions) })
+      const draft = await draftOf(state, next.want, updateOptions)
+      // Not in `draftOf`: a client with its own key refuses a draft with metadata that it has not requested.
+      if (draft.type === 'draft' && updateOptions.bucket !== true)
+        draft.body = withReplacementTime(draft.chain.at(-1)?.record, draft.body, Date.now())
+      next = onRefWriter(writer, { type: 'drafted', draft })
     } else if (next.type === 'sign') {
       const record = signRef(next.body, { sha256: crypto.sha256, sign: crypto.sign })
       await retainForks(state, record)

@@ -73,7 +73,7 @@ export function* openLog<Ref extends BucketRecord, Changes>(
   const mark = { id, epoch, folded: 0, horizon: ports.horizonOf(from), quorum, members: voters }
   const fits =
     formatLogMark(mark).length + LATER_DIGITS <= METADATA_VALUE_BYTES_MAX &&
-    Object.keys(from.metadata).length + LATER_MARKS < METADATA_MAX
+    Object.keys(from.metadata).length + LATER_MARKS <= METADATA_MAX
   if (!online.includes(view.self) || online.length < quorum || !fits) return undefined
   const request = { type: 'open', name, id, namedBy: { epoch, sequence: from.sequence + 1 } } as const
   const members = yield* accepting(ports, voters, request, {
