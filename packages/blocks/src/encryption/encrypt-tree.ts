@@ -9,16 +9,7 @@ import { type Block, CODECS } from '../dag/cid.ts'
 import { decodeNode, type Link } from '../dag/dag-pb.ts'
 import { idOfCid } from '../dag/default-cid.ts'
 import { CHUNK_BYTES, type Root } from '../tree/file.ts'
-import {
-  HASH_BYTES,
-  inlineNode,
-  inlinesFile,
-  isPacked,
-  isVersion1,
-  storedBytesOf,
-  uint32,
-  withLength
-} from './access.ts'
+import { HASH_BYTES, inlineNode, isPacked, isVersion1, storedBytesOf, uint32, withLength } from './access.ts'
 import {
   ciphertextLength,
   encryptBlock,
@@ -31,7 +22,6 @@ import {
 import { bytesIn, hashIn, newBlockSet, setBlocks, splitSetBlocks } from './block-set.ts'
 import { compressedText } from './compressed-leaf.ts'
 import { compressedNodeText } from './compressed-node.ts'
-import { accessTo } from './decrypt-tree.ts'
 import { headBlock, versionOf } from './head.ts'
 import { keyFor } from './keys.ts'
 import { createPackedLinks } from './packed-links.ts'
@@ -53,8 +43,6 @@ export interface Sealer {
   seal(block: Block & { readonly beside?: boolean }): AsyncGenerator<Block, void>
   /** For a leaf that is already stored in a block of its own: yields only its padding block, if any. */
   keep(leaf: KeptLeaf): AsyncGenerator<Block, void>
-  /** For a stored file whose access contains its node. False for any other, and for a packed one. */
-  reuseInlined(cid: CID): boolean
   /** Encrypts a page. Its bytes are valid until the next block. */
   sealPage(text: Plaintext): Promise<{ block: Block; access: Uint8Array }>
   /** Supplies a packed file for the directory whose nodes come next. Its page must hold no other's files. */
@@ -178,13 +166,6 @@ export function createSealer(
       const { length, extraPadding } = leafLength(start, bytes)
       set.add(hash, ciphertextLength(length))
       if (extraPadding > 0) yield encryptPadding(paddedLength(extraPadding), cid.bytes)
-    },
-    reuseInlined(cid) {
-      const access = accessTo(cid)
-      if (access === undefined || isPacked(access) || !inlinesFile(access)) return false
-      record(cid, access)
-      set.add(access.subarray(0, HASH_BYTES), storedBytesOf(access))
-      return true
     },
     async sealPage(text) {
       const { block, access } = await encryptBlock(key, text, scratch)

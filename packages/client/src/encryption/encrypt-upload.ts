@@ -4,6 +4,7 @@ import {
   type Block,
   CODECS,
   createSealer,
+  isVersion1,
   type Sealer,
   type SealerOptions,
   sealLabel,
@@ -53,11 +54,9 @@ export async function* encrypted(
         if (isTaken) continue
       }
       if (stored !== undefined && cid.code !== CODECS.raw) yield* reuseStoredChildren(bytes, sealer, stored)
-      // Most leaves of the digest record are unchanged, and need not be compressed and encrypted again.
-      const previous = beside === true ? stored?.files.get(textOfCid(cid.bytes)) : undefined
-      const access = previous && accessTo(previous)
+      const access = beside === true ? await storedRecordLeaf(cid, { stored, compresses }) : undefined
       const output =
-        access === undefined || isPacked(access)
+        access === undefined
           ? sealer.seal(next.value)
           : sealer.keep({ cid, access, start: 0, bytes: bytes.length, beside: true })
       yield* withProgress(output, unreported, cid.code !== CODECS.raw)
@@ -71,6 +70,21 @@ export async function* encrypted(
   } finally {
     await blocks.return(undefined as never) // the source is closed even if the reader stops early
   }
+}
+
+/**
+ * Most leaves of the digest record are unchanged, and need not be compressed and encrypted again. Returns the
+ * access of such a leaf, if it has the version that this upload would write.
+ */
+async function storedRecordLeaf(
+  cid: CID,
+  { stored, compresses }: EncryptOptions
+): Promise<Uint8Array | undefined> {
+  const previous = stored?.files.get(textOfCid(cid.bytes))
+  const access = previous && accessTo(previous)
+  if (access === undefined || isPacked(access)) return undefined
+  const isCompressed = (await compresses?.(cid)) === true
+  return isVersion1(access) === isCompressed ? undefined : access
 }
 
 function storedPages({ files, reader, readLeaf, signal }: StoredFiles): PackerOptions['stored'] {
@@ -96,7 +110,6 @@ async function* reuseStoredFile(
 ): AsyncGenerator<UploadBlock, void> {
   const file = files.get(textOfCid(cid))
   if (file === undefined) throw new RangeError(`the linked block ${textOfCid(cid)} was not uploaded`)
-  if (sealer.reuseInlined(file)) return
   for await (const block of reuseSubtree({ sealer, ...options }, { cid: file, start: 0, bytes: size }))
     yield { ...block, fileBytes: 0 }
 }
