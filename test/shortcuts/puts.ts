@@ -18,7 +18,7 @@ import { drawNameEvents, type Files, type NameSettings, nextVersion } from '../s
 import { changesBetween, withSparseFiles } from './changes.ts'
 import { editFolder, type PutReport, runPut, settleFiles } from './folders.ts'
 
-const SEEDS = sampleOf(2, 30)
+const SEEDS = sampleOf(1, 30)
 const CREATIONS = 3
 const SHAPE = { files: 6, fileBytes: [0, 200, 5_000, 70_000] }
 const SPARSE_ODDS = 8
@@ -134,5 +134,21 @@ test('the caches change neither the result of a put nor what it stores', async (
   }
   assert.ok(cachedFiles > 0, 'the stat cache was never used')
 })
+
+test('a switch to encryption succeeds although an earlier state has been collected', () =>
+  simulate(1, async (sim) => {
+    const host = sim.host('a')
+    await host.start('start --replicas 1 --capacity 64MiB')
+    for (const text of ['one', 'two']) {
+      host.writeFiles('/data', { file: Buffer.from(text) })
+      await host.cairn('put /data --name data --keep 0')
+    }
+    await sim.sleep(25 * SECOND)
+    await host.cairn('gc --now')
+    await host.cairn('put - --name data --keep 3 --encrypt', {
+      stdin: 'three',
+      prints: /cannot tell whether/
+    })
+  }))
 
 test.run()

@@ -1,5 +1,6 @@
 /** Warning for a name that has just become encrypted: its earlier states stay readable until removed. */
 import { type Client, type Ref, rootsKept } from '@cairn/client'
+import { isUnreadable } from '@cairn/core'
 import { safe } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
 
@@ -22,7 +23,13 @@ export async function warnOfReadableStates(
   }
   const readable: string[] = []
   for (const [title, root] of states) {
-    if (!(await client.isEncrypted(root, { signal }))) readable.push(safe(title))
+    try {
+      if (!(await client.isEncrypted(root, { signal }))) readable.push(safe(title))
+    } catch (error) {
+      // The put has succeeded. A higher --keep may include a state that is already collected.
+      if (!isUnreadable(error)) throw error
+      out.warn(`cannot tell whether the earlier state ${safe(title)} is encrypted: no online node has it`)
+    }
   }
   if (readable.length === 0) return
   const more = readable.length > LISTED_MAX ? [`and ${readable.length - LISTED_MAX} more (cairn ls)`] : []
