@@ -212,7 +212,7 @@ property(
       const pace = random.pick(['defer', 'fold'] as const)
       await store.commit(await writeBucket(store.root, changesOf(before, after), store.get, { pace }))
       const rules = [{ id: 'old', enabled: true, prefix: random.pick(['', 'albums/']), expireDays: 1 }]
-      const nowMs = random.below(30) * DAY_MS
+      const nowMs = objectOf(random.pick(Object.values(after))).modifiedMs + 2 * DAY_MS
       const isDue = (key: string) =>
         (expiryOf(rules, { key, ...objectOf(after[key]!) })?.atMs ?? Infinity) <= nowMs
       const due = Object.keys(after).sort().filter(isDue)
