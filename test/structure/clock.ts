@@ -94,7 +94,8 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/home/shared-journal.ts',
     'node/home/upload-journal.ts',
     'node/names/lease-renewal.ts',
-    'node/names/public-read.ts',
+    'node/names/expiry.ts',
+    'client/names/ref-write.ts',
     'store/catalog/catalog.ts',
     'store/disk.ts',
     'store/open.ts'

@@ -38,7 +38,7 @@ export {
   NO_LOST_BLOCKS,
   withLostBlock
 } from './refs/rules/accepted-losses.ts'
-export { includesRoot, isDamageAccepted } from './refs/rules/claims.ts'
+export { droppedDigests, includesRoot, isDamageAccepted } from './refs/rules/claims.ts'
 export { hasMajorities } from './refs/rules/directory.ts'
 export {
   type Availability,
@@ -64,6 +64,7 @@ export {
 export { resolvesOtherForks } from './refs/rules/forks.ts'
 export { claimsToRestore } from './refs/rules/lost-claims.ts'
 export { hasPinMark } from './refs/rules/record.ts'
+export { mayCreateName, recreatedBody } from './refs/rules/recreation.ts'
 export { SET_BACK_MARK, setBackMarkOf } from './refs/rules/set-back.ts'
 export { dropRef, onlineLearners, REFS_MAX } from './refs/table.ts'
 export { unfinishedPin } from './refs/unfinished-pins.ts'

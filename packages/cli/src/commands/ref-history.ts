@@ -149,7 +149,12 @@ async function rollback(
       }
     )
   }
-  const set = await refs.set(name, to.root, { ifSequence: now.sequence, ...digestsFor(now, to.root), signal })
+  // A name that has ended passes nothing on by itself, and a rollback is meant to bring it back as it was.
+  const { replicas, lifetimeMs, keep, metadata } = now
+  const hide = now.hiddenAs !== undefined
+  const settings = (now.root === undefined || now.expired) && { replicas, lifetimeMs, keep, metadata, hide }
+  const update = { ...settings, ...digestsFor(now, to.root), ifSequence: now.sequence, signal }
+  const set = await refs.set(name, to.root, update)
   out.result(set, () => refLine(set))
   out.info(`restored state ${to.sequence}; ${acknowledgedBy(set.receipts)}`)
 }

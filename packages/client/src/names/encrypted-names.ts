@@ -7,6 +7,7 @@ import { CairnError, fromRefName, refNameArgument, toRefName } from '@cairn/core
 import type { CID } from 'multiformats/cid'
 import { listOfAll } from '../nodes/list.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
+import { removedIfExpired } from './read-before-update.ts'
 import type { InliningRefs, RefOptions, RefSetOptions, Refs } from './ref-types.ts'
 import { readsFrom } from './refs.ts'
 
@@ -48,15 +49,21 @@ export function withHiddenNames(all: InliningRefs, secrets: readonly Uint8Array[
   const [first] = secrets
   if (first === undefined) return all
   const decryptName = nameDecryptor(secrets)
-  /** Returns the encrypted name, and its ref if that exists and was not removed. */
+  /** Returns the encrypted name, and its ref unless that is absent, removed or expired. */
   const find = async (typed: string, options: RefOptions & { latest?: boolean } = {}) => {
     const name = await hideName(first, toRefName(typed))
     if (name === undefined) return undefined
     const owner = options.owner ?? (await creator?.(options.signal))
-    const ref = await undefinedIfNotFound(
+    const ref = await removedIfExpired(
       refs.get(name, { ...options, ...(owner === undefined ? {} : { owner }) })
     ).catch(rethrowAs(typed, name))
-    return { name, ref: ref?.root === undefined ? undefined : ref, hasForks: (ref?.forks.length ?? 0) > 0 }
+    const hasForks = (ref?.forks.length ?? 0) > 0
+    return {
+      name,
+      ref: ref?.root === undefined ? undefined : ref,
+      hasForks,
+      isExpired: ref?.expired === true
+    }
   }
   const get: Refs['get'] = async (name, options) => {
     const hidden = await find(name, options).catch(async (error: unknown) => {
@@ -64,17 +71,24 @@ export function withHiddenNames(all: InliningRefs, secrets: readonly Uint8Array[
       if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || options?.latest === true) throw error
       const ref = await undefinedIfNotFound(refs.get(name, options))
       if (ref?.root === undefined) throw error
-      return { name, ref, hasForks: false }
+      return { name, ref, hasForks: false, isExpired: false }
     })
     if (hidden?.ref !== undefined) return await decryptName(hidden.ref)
-    // A removed name can still have forks to resolve.
-    const isForked = hidden?.hasForks === true && !(await isReadable(refs, name, options ?? {}))
-    return await decryptName(await refs.get(isForked ? hidden.name : name, options))
+    // A removed name can still have forks to resolve, and an expired one is reported as such.
+    const prefersHidden =
+      (hidden?.hasForks || hidden?.isExpired) && !(await isReadable(refs, name, options ?? {}))
+    return await decryptName(await refs.get(prefersHidden ? hidden.name : name, options))
   }
-  /** The form of a name that an update uses. */
-  const nameToSet = async (name: string, { hide = false, signal }: RefSetOptions): Promise<string> => {
+  /** The form of a name that an update uses. A renewal or removal also applies to an expired name. */
+  const nameToSet = async (
+    name: string,
+    { hide = false, signal }: RefSetOptions,
+    { mayCreate = true } = {}
+  ): Promise<string> => {
     const hidden = await find(name, { signal })
-    const isHidden = hidden?.ref !== undefined || (hide && !(await isReadable(refs, name, { signal })))
+    const prefersHidden = hide || (!mayCreate && hidden?.isExpired === true)
+    const isHidden =
+      hidden?.ref !== undefined || (prefersHidden && !(await isReadable(refs, name, { signal })))
     if (isHidden && hidden === undefined) throw tooLong(name)
     return isHidden && hidden !== undefined ? hidden.name : name
   }
@@ -83,13 +97,12 @@ export function withHiddenNames(all: InliningRefs, secrets: readonly Uint8Array[
     ...readsFrom(get),
     get,
     async set(name, root, options = {}) {
-      const stored = await nameToSet(name, options)
+      const stored = await nameToSet(name, options, { mayCreate: root !== 'same' })
       return await decryptName(await refs.set(stored, root, options).catch(rethrowAs(name, stored)))
     },
     sharedName: async (name, options) => await refs.sharedName(await nameToSet(name, options), options),
     async rm(name, options = {}) {
-      const hidden = await find(name, { signal: options.signal })
-      const stored = hidden?.ref === undefined ? name : hidden.name
+      const stored = await nameToSet(name, { signal: options.signal }, { mayCreate: false })
       return await decryptName(await refs.rm(stored, options).catch(rethrowAs(name, stored)))
     },
     list: ({ name, ...options } = {}) =>
@@ -115,7 +128,7 @@ function rethrowAs(typed: string, stored: string): (error: unknown) => never {
 
 /** Whether this client already has a plain name with this spelling. */
 async function isReadable(refs: Refs, name: string, options: RefOptions): Promise<boolean> {
-  const found = await undefinedIfNotFound(refs.get(name, { signal: options.signal }))
+  const found = await removedIfExpired(refs.get(name, { signal: options.signal }))
   return found?.root !== undefined && (await refs.owners(options.signal)).includes(found.owner)
 }
 

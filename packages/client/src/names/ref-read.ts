@@ -53,6 +53,8 @@ export interface RefContext {
 export interface NetworkInfo {
   id: string
   open: boolean
+  /** The default replication factor. */
+  replicas: number
   personal?: boolean
   /** The shared key, whose names every node can update. Only a private network has one. */
   owner?: PeerId

@@ -10,6 +10,7 @@ import {
   draftProblem,
   fromHex,
   hasExpectedVoters,
+  type KnownRef,
   newRefWriter,
   onRefWriter,
   type PeerId,
@@ -25,6 +26,7 @@ import {
   toHex,
   type UpdateOutcome
 } from '@cairn/core'
+import { mayCreateName, recreatedBody } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import { toPeers } from '../nodes/json.ts'
 import { allFailed, jsonPost, type NodeAt, shouldFailOver } from '../nodes/nodes.ts'
@@ -34,9 +36,11 @@ import { wait } from '../nodes/wait.ts'
 import type { NetworkName, RefKey } from './keys.ts'
 import {
   type Json,
+  networkInfo,
   networkOf,
   parseSigned,
   type RefContext,
+  read,
   receiptInfo,
   receiptsOf,
   recordOf,
@@ -128,7 +132,10 @@ async function runStep(
       const body = { ...requestOf(text, changes), settle: step.want.settle === true }
       const json = (await post(`${path}/draft`, body)) as Json
       const draft = await verifyReply(node, () => toDraft(json, ref))
-      if (draft.type === 'draft') await checkDraft(write, node, draft, step.want)
+      if (draft.type === 'draft') {
+        await checkDraft(write, node, draft, step.want)
+        draft.body = await bodyToSign(write, draft, step.want)
+      }
       if (draft.type === 'finish') await checkPending(context, node, draft.record)
       return onRefWriter(writer, { type: 'drafted', draft })
     }
@@ -153,6 +160,30 @@ async function runStep(
     // A failed draft proposed nothing, so nothing was committed and the same request is repeated.
     return step.type === 'draft' ? step : onRefWriter(writer, { type: 'lost' })
   }
+}
+
+/** The draft, without what it has inherited from a name that was removed or has expired. */
+async function bodyToSign(
+  write: WriteContext,
+  { body, chain }: Draft & { type: 'draft' },
+  want: RefWant
+): Promise<RefBody> {
+  const last = chain.at(-1)
+  if (last === undefined || !mayCreateName(want) || !(await isRemovedOrExpired(write, last))) return body
+  const { replicas } = await networkInfo(write.context, write.signal)
+  return recreatedBody(body, { want, former: last.record, replicas })
+}
+
+/** An expiry releases the earlier states, so this client's clock must agree with the node. */
+async function isRemovedOrExpired(
+  { context, signal }: WriteContext,
+  { record, receipts }: KnownRef
+): Promise<boolean> {
+  const { owner, name, root, lifetimeMs } = record
+  if (root === undefined) return true
+  const isOld =
+    lifetimeMs > 0 && [...receipts.values()].some(({ timeMs }) => Date.now() >= timeMs + lifetimeMs)
+  return isOld && (await read(context, { owner, name }, { signal })).expired === true
 }
 
 export async function signBody(key: RefKey, body: RefBody): Promise<RefRecord> {

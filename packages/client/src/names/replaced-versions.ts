@@ -4,8 +4,8 @@
  */
 import { declinesRetention, replacedVersionName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Pins } from './pins.ts'
+import { removedIfExpired } from './read-before-update.ts'
 import type { InliningRefs, Ref, Refs, Replaced } from './ref-types.ts'
 import type { ReplacedCounts, Replacement, RetentionDependencies } from './replaced-pin.ts'
 
@@ -93,6 +93,6 @@ export async function retainCurrent(
   name: string,
   options: { now: CID; signal: AbortSignal | undefined }
 ): Promise<Replaced | undefined> {
-  const before = await undefinedIfNotFound(deps.refs.get(name, { signal: options.signal }))
+  const before = await removedIfExpired(deps.refs.get(name, { signal: options.signal }))
   return before && retainReplaced(deps, before, options)
 }

@@ -2,8 +2,8 @@
 import { bucketOver, type GetBlock, readNode, type StoredObject } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
+import { removedIfExpired } from '../names/read-before-update.ts'
 import type { InliningRefs } from '../names/refs.ts'
-import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Signalled } from '../nodes/types.ts'
 
 export interface TreeDeps {
@@ -28,7 +28,7 @@ export async function openTree(
   name: string,
   { latest, signal }: { latest: boolean } & Signalled
 ): Promise<BucketTree | undefined> {
-  const root = (await undefinedIfNotFound(refs.get(name, { latest, signal })))?.root
+  const root = (await removedIfExpired(refs.get(name, { latest, signal })))?.root
   if (root === undefined) return undefined
   const get = (cid: CID) => reader.fetchBlock(cid, { signal })
   const first = await get(root)

@@ -8,6 +8,7 @@ import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { getFile } from '../download/get.ts'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { type Encryption, secretFor } from '../encryption/encryption.ts'
+import { removedIfExpired } from '../names/read-before-update.ts'
 import type { InliningRefs } from '../names/refs.ts'
 import { listOf } from '../nodes/list.ts'
 import { jsonPost, type Nodes } from '../nodes/nodes.ts'
@@ -44,7 +45,7 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
   }
   const { secrets } = encryption
   // Writes must not fall back to a stale root: it may be of an earlier, unencrypted bucket.
-  const latest = () => undefinedIfNotFound(deps.refs.get(typed, { latest: true }))
+  const latest = () => removedIfExpired(deps.refs.get(typed, { latest: true }))
   let opened: Promise<EncryptedBucket> | undefined
   const encryptedBucket = (): Promise<EncryptedBucket> => {
     opened ??= import('./encrypted-bucket.ts').then(({ createEncryptedBucket }) =>

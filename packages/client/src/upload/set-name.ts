@@ -1,5 +1,6 @@
 /** Final step of a put under a name: points the ref to the new root, with size and digest metadata. */
 import { declinesRetention } from '@cairn/core'
+import { digestsAfter, plainDigests } from '../names/digest-list.ts'
 import { putMetadataOf, writerOf } from '../names/put-metadata.ts'
 import { currentRef } from '../names/read-before-update.ts'
 import type { InliningRefs, Replaced } from '../names/ref-types.ts'
@@ -8,9 +9,6 @@ import type { RetentionDependencies } from '../names/replaced-pin.ts'
 import { retainReplaced } from '../names/replaced-versions.ts'
 import type { Ack, Outcome } from '../nodes/types.ts'
 import type { UploadRoot } from '../nodes/upload-blocks.ts'
-
-/** Length limit of a value in a ref's metadata. */
-const VALUE_CHARS_MAX = 512
 
 export type RefToPoint = RefSetOptions & {
   name: string
@@ -50,11 +48,17 @@ export async function pointRef(
   { name, signal, amend, backup, ...options }: RefToPoint,
   { root, state, sentBytes }: { root: UploadRoot; state: StateCheck; sentBytes: number }
 ): Promise<RefSetResult> {
-  const before = await currentRef(refs, name, signal)
+  const found = await currentRef(refs, name, signal)
+  // A name that was removed or has expired passes nothing on.
+  const before = found?.root === undefined ? undefined : found
+  const earlierDigests =
+    before && root.encrypted
+      ? await plainDigests(deps.reader, before, { ...options, root: root.cid, signal })
+      : before?.metadata.digests
   const [writer] = await refs.owners(signal)
   const metadata = await metadataOf(
     before,
-    { ...options, amend, writer, sentBytes, proof: state.proof(before) },
+    { ...options, amend, writer, sentBytes, earlierDigests, proof: state.proof(before) },
     root
   )
   const ref = await refs.set(name, root.cid, {
@@ -104,14 +108,22 @@ interface MetadataSources extends Pick<RefSetOptions, 'metadata'> {
   writer: string | undefined
   proof?: string | undefined
   sentBytes?: number
+  /** The digest records that the name goes on listing. */
+  earlierDigests?: string | undefined
 }
 
 async function metadataOf(
   before: Ref | undefined,
-  { metadata, amend, writer, proof, sentBytes }: MetadataSources,
+  { metadata, amend, writer, proof, sentBytes, earlierDigests }: MetadataSources,
   root: UploadRoot
 ): Promise<Record<string, string>> {
-  const inherited = { ...before?.metadata, ...metadata, ...digestsAfter(before, root) }
+  const { digests: _, ...others } = before?.metadata ?? {}
+  const inherited = {
+    ...others,
+    ...(earlierDigests && { digests: earlierDigests }),
+    ...metadata,
+    ...(root.digests && { digests: digestsAfter(earlierDigests, root.digests) })
+  }
   const merged = { ...inherited, ...putMetadataOf(root, Object.keys(inherited), { writer, proof }) }
   return (
     (await amend?.(merged, { before, root: root.cid, encrypted: root.encrypted !== undefined, sentBytes })) ??
@@ -131,15 +143,4 @@ export async function pointNew(
   const [writer] = await refs.owners(options.signal)
   const metadata = await metadataOf(undefined, { ...options, amend, writer }, root)
   return await refs.createInline?.(name, { root: root.cid, car, ack }, { ...options, metadata })
-}
-
-/** The `digests` metadata value: the ref's digest records, newest first. */
-function digestsAfter(before: Ref | undefined, { digests }: UploadRoot): Record<string, string> {
-  if (digests === undefined) return {}
-  const known = (before?.metadata.digests ?? '')
-    .split(' ')
-    .filter((cid) => cid !== '' && cid !== `${digests}`)
-  const all = [`${digests}`, ...known]
-  while (all.join(' ').length > VALUE_CHARS_MAX) all.pop()
-  return { digests: all.join(' ') }
 }

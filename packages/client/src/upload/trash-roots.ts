@@ -18,10 +18,10 @@ import { getFile } from '../download/get.ts'
 import { nameDecryptor } from '../names/encrypted-names.ts'
 import type { OpenedPin } from '../names/pins.ts'
 import { putFacts } from '../names/put-metadata.ts'
+import { removedIfExpired } from '../names/read-before-update.ts'
 import type { InliningRefs, Ref, RefSetOptions } from '../names/ref-types.ts'
 import { retainedRecords } from '../names/retained-blocks.ts'
 import { jsonPost } from '../nodes/nodes.ts'
-import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Signalled } from '../nodes/types.ts'
 import type { PutDependencies } from './importer.ts'
 import { startPut } from './put.ts'
@@ -180,7 +180,7 @@ async function setIfFree(
   options: RefSetOptions
 ): Promise<CID | undefined> {
   for (let swaps = 1; ; swaps++) {
-    const now = await undefinedIfNotFound(refs.get(name, { latest: true, signal: options.signal }))
+    const now = await removedIfExpired(refs.get(name, { latest: true, signal: options.signal }))
     if (now?.root !== undefined) return now.root
     try {
       await refs.set(name, root, { ...options, ifSequence: now?.sequence ?? 0 })

@@ -25,9 +25,9 @@ import {
   toRefName
 } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
+import { removedIfExpired } from '../names/read-before-update.ts'
 import { withOwner } from '../nodes/missing-owners.ts'
 import { jsonPost } from '../nodes/nodes.ts'
-import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { Signalled } from '../nodes/types.ts'
 import { type BucketDependencies, createBucket } from './bucket.ts'
 import type { Bucket } from './bucket-types.ts'
@@ -171,7 +171,7 @@ export function createTrash(deps: TrashDependencies): Trash {
 /** The bucket's ref and key, and its adapter for edits on this client. @throws WRONG_SECRET */
 async function openBucket(deps: BucketDependencies, name: string, { signal, onProgress }: TrashWork) {
   const { secrets } = deps.encryption
-  const latest = () => undefinedIfNotFound(deps.refs.get(name, { latest: true, signal }))
+  const latest = () => removedIfExpired(deps.refs.get(name, { latest: true, signal }))
   const encrypted = createEncryptedBucket({ ...deps, secrets, latest }, toRefName(name))
   const ref = await latest()
   const bucket = (secret: Uint8Array): EditedBucket => ({

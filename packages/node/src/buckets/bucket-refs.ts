@@ -9,6 +9,7 @@ import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { coalesce } from '../base/batcher.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { blocksBelow } from '../claims/trees.ts'
+import { removedIfExpired } from '../names/expiry.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Pending, RefUpdateOptions, WriteMode } from '../shell/subsystems.ts'
 import type { BucketRef } from './trees.ts'
@@ -46,7 +47,7 @@ export interface Update extends Omit<NewRoot, 'before' | 'reserve' | 'foldsLog'>
 export interface BucketRefs {
   /** Quorum read of the ref, which may name an open log. @throws TOO_FEW_REPLICAS */
   readRecord(name: string): Promise<RefRecordView | undefined>
-  /** Like `readRecord`, but the root has all entries of the log. A deleted bucket has no root. */
+  /** Like `readRecord`, but the root has all entries of the log. A deleted or expired bucket has none. */
   readLatest(name: string): Promise<RefRecordView | undefined>
   /** Quorum read of a bucket that must exist. @throws NOT_FOUND, TOO_FEW_REPLICAS */
   latest(name: string): Promise<BucketRef>
@@ -59,9 +60,9 @@ export interface BucketRefs {
 }
 
 export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs {
-  const latest = coalesce((name: string) =>
-    refs.get({ owner: claimer.id, name }, { latest: true, leavesLog: true })
-  )
+  const read = async (name: string, { latest }: { latest: boolean }) =>
+    await removedIfExpired({ refs }, await refs.get({ owner: claimer.id, name }, { latest, leavesLog: true }))
+  const latest = coalesce((name: string) => read(name, { latest: true }))
 
   const bucketRefs: BucketRefs = {
     async readLatest(name) {
@@ -81,8 +82,7 @@ export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs 
       }
     },
     latest: async (name) => requireBucket(name, await bucketRefs.readLatest(name)),
-    known: async (name) =>
-      requireBucket(name, await refs.get({ owner: claimer.id, name }, { leavesLog: true })),
+    known: async (name) => requireBucket(name, await read(name, { latest: false })),
     local(name) {
       const found = refs.local({ owner: claimer.id, name })
       return found?.root && { ...found, root: found.root }

@@ -13,7 +13,7 @@ import {
   type LoggedRoot,
   type RefRecord
 } from '@cairn/core'
-import { hasPinMark, includesRoot } from '@cairn/core/internal'
+import { droppedDigests, hasPinMark, includesRoot } from '@cairn/core/internal'
 import type { Added, FinalRecords } from '../shell/subsystems.ts'
 import type { RootLog } from './claimed-roots.ts'
 import type { State } from './state.ts'
@@ -40,13 +40,15 @@ export interface PossibleLosses {
 
 /** The log stays locked, so that no release takes a root from it before its blocks are claimed. */
 export function claimProposal(state: CommitState, offered: Proposal, losses: PossibleLosses): Promise<void> {
-  const { record, added } = offered
+  const { record, last, added } = offered
   // When another writer's proposal is finished first, the added blocks are not its own: their claims would
   // never end.
   const isOwn = record.root !== undefined && added !== undefined && equalBytes(added.root.bytes, record.root)
   const proposal = isOwn ? offered : { ...offered, added: undefined }
   return state.claimedRoots.locked(record.id, async (log) => {
     if (!(await claimListedBlocks(state, log, proposal))) await claimByWalk(state, log, proposal, losses)
+    const dropped = last === undefined ? [] : droppedDigests(nameClaimer(state.shell()), record, last)
+    if (dropped.length > 0) await log.append(dropped)
   })
 }
 

@@ -9,6 +9,7 @@ import type { Pin } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import { MORE, pinOf, short } from '../claims/pin-record.ts'
 import type { Shell } from '../shell/shell.ts'
+import { removedIfExpired } from './expiry.ts'
 
 const LABEL_HASH_BYTES = 16
 const NO_BYTES = new Uint8Array()
@@ -31,7 +32,7 @@ export interface PinLocations {
   namesOf(root: CID, label: string | undefined): string[]
   /**
    * The pin with this label, or the name for it. `first` must be marked as having siblings before it is
-   * created.
+   * created. An expired pin counts as removed.
    */
   at(root: CID, label: string | undefined): Promise<PinLocation & { first?: RefRecordView }>
   /** All pins of a root. Looks for more only if the first pin is marked as having siblings. */
@@ -50,6 +51,7 @@ export function pinLocations({
 }: Pick<Shell, 'claimer' | 'refs' | 'crypto'>): PinLocations {
   const { id: owner } = claimer
   const get = (name: string) => refs.get({ owner, name })
+  const getUnexpired = async (name: string) => await removedIfExpired({ refs }, await get(name))
   const nameOf = (root: CID, label: string | undefined): string => {
     const hash = label === undefined ? NO_BYTES : crypto.sha256(toUtf8(label)).subarray(0, LABEL_HASH_BYTES)
     return `${root.toV1()}~${toHex(hash)}`
@@ -61,12 +63,12 @@ export function pinLocations({
     namesOf: (root, label) => [`${root.toV1()}`, nameOf(root, label)],
     async at(root, label) {
       const name = `${root.toV1()}`
-      const first = await get(name)
+      const first = await getUnexpired(name)
       const pin = first && pinOf(first)
       if (first === undefined || (pin !== undefined && pin.name === short(label))) return { name, now: first }
       const other = nameOf(root, label)
       const hasMore = first.metadata[MORE] === '1'
-      const now = pin !== undefined || hasMore ? await get(other) : undefined
+      const now = pin !== undefined || hasMore ? await getUnexpired(other) : undefined
       if (pin === undefined && now?.root === undefined) return { name, now: first }
       return { name: other, now, ...(hasMore ? {} : { first }) }
     },

@@ -24,16 +24,3 @@ export async function readConfirmingAbsence(
   const isAnyOffline = roster.some((id) => core.holders.standing.get(id)?.online !== true)
   return isAnyOffline && !isPin ? await refs.get(ref, { latest: true }) : undefined
 }
-
-/**
- * Marks a name whose lifetime is over. The listing decides, so that reads agree with it and one wrong clock
- * hides nothing. The local clock only saves that listing while the name is young.
- */
-export async function withExpiry(
-  { refs }: Pick<Shell, 'refs'>,
-  ref: RefView | undefined
-): Promise<RefView | undefined> {
-  if (ref?.root === undefined || ref.lifetimeMs === 0) return ref
-  if (ref.receipts.every(({ timeMs }) => Date.now() < timeMs + ref.lifetimeMs)) return ref
-  return (await refs.list(ref.owner)).some(({ name }) => name === ref.name) ? ref : { ...ref, expired: true }
-}

@@ -7,12 +7,14 @@ import {
   checkInternalForksRetained,
   checkRefName,
   DIRECTORY_NAME,
+  type Draft,
   fromRefName,
   isClaimGroupName,
   leavesLogIntact,
   newRefWriter,
   onRefWriter,
   type PeerId,
+  type RefBody,
   type RefRecord,
   type RefResult,
   type RefStep,
@@ -23,6 +25,7 @@ import {
   refId,
   signRef
 } from '@cairn/core'
+import { mayCreateName, recreatedBody } from '@cairn/core/internal'
 import type { RefOutcome, RefRequest, RefUpdate } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { Claimer } from '../home/claim-signer.ts'
@@ -31,6 +34,7 @@ import type { ReplicaChange } from '../shell/claims.ts'
 import type { RefName, RefUpdateOptions } from '../shell/subsystems.ts'
 import { guardDraft } from './bucket-guard.ts'
 import { type NetworkPause, pauseFor } from './commit-pauses.ts'
+import { hasExpired } from './expiry.ts'
 import { retainForks } from './fork-pins.ts'
 import { endLog, hasOpenLog, withoutLogMark } from './log-marks.ts'
 import { type ActionOf, ask, type State, votersOnline } from './ref-state.ts'
@@ -186,10 +190,11 @@ async function runWriter(
   return next.result
 }
 
+/** @param updateOptions `isForClient`: a client verifies and signs the draft, and re-creates a name itself */
 export async function draftOf(
   state: State,
   want: RefWant,
-  updateOptions: RefUpdateOptions = {}
+  updateOptions: RefUpdateOptions & { isForClient?: boolean }
 ): Promise<ActionOf<'ref-drafted'>['draft']> {
   const { draft } = await ask<'ref-drafted'>(state, { type: 'ref-draft', want })
   if (draft.type !== 'draft') return draft
@@ -199,9 +204,24 @@ export async function draftOf(
   const retainsMark = updateOptions.foldsLog === true || (isOpen && leavesLogIntact(want))
   if (isOpen && !retainsMark && !(await endLog(state, before)))
     return await draftOf(state, want, updateOptions)
-  const next = retainsMark ? draft.body : withoutLogMark(draft.body)
+  const body = updateOptions.isForClient ? draft.body : await bodyToSign(state, want, draft)
+  const next = retainsMark ? body : withoutLogMark(body)
   const update = { before, next, want }
   return { ...draft, body: await guardDraft(state.shell(), update, updateOptions) }
+}
+
+/** The draft, without what it has inherited from a name that was removed or has expired. */
+async function bodyToSign(
+  { shell }: State,
+  want: RefWant,
+  { body, chain }: Draft & { type: 'draft' }
+): Promise<RefBody> {
+  const last = chain.at(-1)
+  if (last === undefined || !mayCreateName(want)) return body
+  const { record: former, receipts } = last
+  const isRemovedOrExpired =
+    former.root === undefined || (await hasExpired(shell(), { ...former, receipts: [...receipts.values()] }))
+  return isRemovedOrExpired ? recreatedBody(body, { want, former, replicas: shell().network.replicas }) : body
 }
 
 /** Claims what a record retains, proposes it, and releases what it no longer retains. */

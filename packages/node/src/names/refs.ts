@@ -62,7 +62,7 @@ export function createNodeRefs(shell: () => RefStateDeps, files: RefFiles): Node
       shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
       return await setRef(state, name, { request, by, updateOptions })
     },
-    draft: async (want) => draftView(await draftOf(state, want)),
+    draft: async (want) => draftView(await draftOf(state, want, { isForClient: true })),
     propose: (bytes, name, updateOptions = {}) => proposeRef(state, bytes, { name, updateOptions }),
     async list(owner, { latest = false, checkpoints = false } = {}) {
       const list = () => ask<'refs-listed'>(state, { type: 'ref-list', owner })

@@ -43,7 +43,7 @@ function cluster() {
   const empty = emptyBucket()
   const blocks = new Map([[`${empty.cid}`, empty.bytes]])
   const get = async (cid: CID) => blocks.get(`${cid}`) as Uint8Array
-  let ref = { name: 'b', root: empty.cid, epoch: 0, sequence: 1, metadata: {}, electorate: [] }
+  let ref = { name: 'b', root: empty.cid, epoch: 0, sequence: 1, lifetimeMs: 0, metadata: {}, electorate: [] }
   const rpcHandlers = ids.map((): Shell['rpcHandlers'] => new Map())
   const world = {
     committers: new Set<number>(),

@@ -84,6 +84,8 @@ export interface Holding extends TreeClaims {
 
 type RetentionFields = Pick<RefRecord, 'root' | 'history' | 'keep' | 'metadata'>
 
+const NOTHING_RETAINED: RetentionFields = { root: undefined, history: [], keep: 0, metadata: [] }
+
 /** The digest records listed in a ref's metadata, newest first. Each is retained as long as its root. */
 export function digestRoots(
   { root, keep, metadata }: Omit<RetentionFields, 'history'>,
@@ -99,6 +101,23 @@ export function digestRoots(
 /** All roots that a record retains: the current root, earlier roots, and their digest records. */
 export function retainedTrees(record: RetentionFields, claimer: Pick<NameClaimer, 'parseCid'>): Uint8Array[] {
   return [...keptRoots(record), ...digestRoots(record, claimer).retained]
+}
+
+/** The current root and its digest record. */
+function currentTrees(record: RetentionFields, claimer: NameClaimer): Uint8Array[] {
+  return retainedTrees({ ...record, keep: 0 }, claimer)
+}
+
+/**
+ * The digest records of `last` that its successor does not list. No history has them, so they need the log.
+ */
+export function droppedDigests(claimer: NameClaimer, record: RefRecord, last: RefRecord): LoggedRoot[] {
+  if (!adoptedUploads(last, claimer.id).hasOwnClaims) return []
+  const listedBy = (one: RefRecord) => Object.values(digestRoots(one, claimer)).flat()
+  const listed = listedBy(record)
+  return listedBy(last)
+    .filter((root) => !includesRoot(listed, root))
+    .map((root) => ({ root, sequence: claimSequence(record), replicas: last.replicas }))
 }
 
 /**
@@ -117,51 +136,54 @@ export function claimsToMake(
   if (adoptedUploads(record, claimer.id).uploads.length > 0) return undefined
   // Claims that an upload made for the previous record may end with this update.
   const before = last && adoptedUploads(last, claimer.id).uploads.length === 0 ? last : undefined
-  const claimed = before === undefined ? [] : claimedTrees(claimer, record, before)
-  const roots = retainedTrees(record, claimer)
+  const base = (before && claimedBase(claimer, record, before)) ?? NOTHING_RETAINED
+  // Only the base's current trees are sure to be claimed in full. An earlier one may have been collected and
+  // then retained again, so it vouches for no block of the new current trees.
+  const [claimed, inherited] = [currentTrees(base, claimer), retainedTrees(base, claimer)]
+  const [latest, roots] = [currentTrees(record, claimer), retainedTrees(record, claimer)]
   const incomplete = [
     ...(mayBeLost && last ? retainedTrees(last, claimer) : incompleteTrees(claimer, record, last)),
     // The index of a claim group may be rebuilt from its pins, of which some have lost blocks.
     ...(isClaimGroupName(record.name) && isDamaged(record) ? roots : [])
   ]
-  if (roots.every((root) => includesRoot(claimed, root) && !includesRoot(incomplete, root))) return undefined
+  const needsClaims = (root: Uint8Array): boolean =>
+    includesRoot(incomplete, root) || !includesRoot(includesRoot(latest, root) ? claimed : inherited, root)
+  if (!roots.some(needsClaims)) return undefined
   // These claims replace those of `before` even if the record loses (`replica-change.ts`).
   const replicas = Math.max(record.replicas, before?.root === undefined ? 0 : before.replicas)
   const sequence = claimSequence(record)
   const current = roots.map((root) => ({ root, sequence, replicas }))
   const others = logged.filter(({ root }) => !includesRoot(roots, root))
   // A node with its own claim key cannot rely on the claims of others.
-  const except = claimed.filter(
-    (root) => claimer.shared || logged.some((one) => includesRoot([one.root], root))
-  )
+  const isReliable = (root: Uint8Array) => claimer.shared || logged.some((one) => equalBytes(one.root, root))
   return {
     kind: 'ref',
     id: record.id,
     sequence,
     live: true,
     replicas,
-    roots,
-    except,
+    roots: roots.filter((root) => includesRoot(claimed, root) || needsClaims(root) || !isReliable(root)),
+    except: claimed.filter(isReliable),
     logged: [...others, ...current],
     alone: soleVoterOf(record) === claimer.self,
     incomplete
   }
 }
 
-/** The trees that the record need not claim again, so that a conflict costs no more than its change. */
-function claimedTrees(claimer: NameClaimer, record: RefRecord, last: RefRecord): Uint8Array[] {
-  if (toClaim(record, last).claimed.length > 0) return retainedTrees(last, claimer)
-  if (!hasReusableClaims(record, last)) return []
+/** The state whose claims the record inherits, so that a conflict costs no more than its change. */
+function claimedBase(claimer: NameClaimer, record: RefRecord, last: RefRecord): RetentionFields | undefined {
+  if (toClaim(record, last).claimed.length > 0) return last
+  if (!hasReusableClaims(record, last)) return undefined
   if (record.sequence <= last.sequence) {
     // It is committed and was claimed before its vote, or it has lost.
     const [predecessor, ...history] = record.history
-    return keptRoots({ root: predecessor?.root, history, keep: record.keep })
+    return { root: predecessor?.root, history, keep: record.keep, metadata: [] }
   }
   // A settlement commits only if none of its rivals is final, and only a final record releases blocks.
   const isSettlementOfLast =
     record.predecessors.length > 1 &&
     (record.predecessors.includes(last.hash) || record.sequence === last.sequence + 2)
-  return isSettlementOfLast && claimer.shared ? retainedTrees(last, claimer) : []
+  return isSettlementOfLast && claimer.shared ? last : undefined
 }
 
 /** A recovery follows a loss of nodes, which may have taken any block of the state that it continues. */

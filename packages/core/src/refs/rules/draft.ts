@@ -19,7 +19,10 @@ import {
 } from './record.ts'
 import { withRecovery } from './recoveries.ts'
 
-/** A requested update. Omitted fields keep their values. */
+/** Earlier states that a new name retains. */
+export const DEFAULT_EARLIER_STATES = 1
+
+/** A requested update. Omitted fields keep their values, unless it re-creates the name (`recreation.ts`). */
 export interface RefWant {
   owner: PeerId
   name: string
@@ -163,7 +166,7 @@ function bodyOf(
     lifetimeMs: want.lifetimeMs ?? before?.lifetimeMs ?? 0,
     electorate: soleVoter === undefined ? context.electorate(replicas) : [soleVoter],
     voters: [],
-    keep: want.keep ?? before?.keep ?? 1,
+    keep: want.keep ?? before?.keep ?? DEFAULT_EARLIER_STATES,
     history: historyOf(before, predecessors),
     metadata
   }

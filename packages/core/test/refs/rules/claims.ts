@@ -55,6 +55,13 @@ claims('an update claims what it retains, except what its predecessor claimed', 
   assert.is(hex(claimsToMake(alone, second, first, logged)?.except ?? []), '01')
 })
 
+claims('an earlier root is claimed again when it returns, because it may have been collected', () => {
+  const third = after(after(first, 2), 3)
+  const raised = after(third, 3, { keep: 5 })
+  assert.equal(options([claimsToMake(by, after(raised, 1, { keep: 5 }), raised, [])!]), ['ref 01 03 but 03'])
+  assert.equal(options([claimsToMake(by, after(raised, 4, { keep: 5 }), raised, [])!]), ['ref 04 03 but 03'])
+})
+
 claims('a proposal that was overtaken claims only what it adds to its predecessor', () => {
   const [second, rival] = [after(first, 2, { keep: 0 }), after(first, 3, { keep: 0 })]
   for (const last of [second, rival, after(rival, 4)])

@@ -1,0 +1,106 @@
+// limit: 300 s
+// own process
+// beside others
+/**
+ * What a name leaves behind when it is removed, expires or becomes encrypted. `everyday-use.ts` draws more.
+ */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { takeCensus } from './oracle/census.ts'
+import type { Host } from './scenario/host.ts'
+import { formNetwork, randomFiles } from './scenario/network.ts'
+import { DAY, MINUTE, type Simulation, simulate } from './scenario/simulate.ts'
+
+const SEED = Number(process.env.CAIRN_SEED ?? 1)
+
+/** Two nodes with the same encryption key. Each has other files in `/docs`. */
+function onTwoNodes(scenario: (sim: Simulation, a: Host, b: Host) => Promise<void>): () => Promise<void> {
+  return () =>
+    simulate(SEED, async (sim) => {
+      const [a, b] = [sim.host('a'), sim.host('b')]
+      await formNetwork(sim, [
+        [a, '--capacity 64MiB --replicas 2'],
+        [b, '--capacity 64MiB']
+      ])
+      await b.cairn('key recover', { stdin: (await json(a, 'key phrase')).phrase })
+      for (const host of sim.hosts) host.writeFiles('/docs', randomFiles(sim, 'letter', 3, 20_000))
+      await scenario(sim, a, b)
+    })
+}
+
+const json = async (host: Host, line: string) => JSON.parse((await host.cairn(`${line} --json`)).stdout)
+
+async function collect(sim: Simulation, afterMs = 0): Promise<void> {
+  sim.jump(afterMs)
+  await sim.sleep(MINUTE)
+  for (const host of sim.hosts) await host.cairn('gc --now')
+}
+
+const copiesOf = (sim: Simulation, root: string) => takeCensus(sim.hosts).copiesOf({ root, files: {} })
+
+test(
+  'a rollback undoes a removal with its settings, and `ref set` begins without them',
+  onTwoNodes(async (_, a) => {
+    const settings = async () => {
+      const { replicas, lifetimeMs, keep, metadata } = await json(a, 'ref get docs')
+      return { replicas, lifetimeMs, keep, digests: metadata.digests }
+    }
+    const { cid } = await json(a, 'put /docs --name docs --replicas 1 --lifetime 1d --keep 4')
+    const before = await settings()
+    await a.cairn('ref rm docs')
+    await a.cairn('ref rollback docs')
+    assert.equal(await settings(), before)
+    await a.cairn('ref rm docs')
+    await a.cairn(`ref set docs ${cid}`)
+    assert.equal(await settings(), { replicas: 2, lifetimeMs: 0, keep: 1, digests: undefined })
+  })
+)
+
+test(
+  'the content of an expired name or pin stays when it is stored again',
+  onTwoNodes(async (sim, a, b) => {
+    const { cid } = await json(a, 'put /docs --name docs --lifetime 1d --keep 3')
+    await a.cairn(`pin add ${cid} --lifetime 1d`)
+    await collect(sim, 3 * DAY)
+    assert.is(copiesOf(sim, cid), 0)
+    await b.cairn('put /docs --name docs')
+    await a.cairn('put /docs --name docs')
+    await collect(sim, 3 * DAY)
+    assert.is(copiesOf(sim, cid), 2)
+    await a.cairn(`pin add ${cid}`)
+    await a.cairn('ref rm docs')
+    await collect(sim, 3 * DAY)
+    assert.is(copiesOf(sim, cid), 2)
+  })
+)
+
+test(
+  'an expired name does not decide whether its successor is encrypted',
+  onTwoNodes(async (sim, a) => {
+    await a.cairn('put /docs --name plain --lifetime 1d')
+    await a.cairn('put /docs --name hidden --lifetime 1d --encrypt')
+    await collect(sim, 3 * DAY)
+    await a.cairn('ls hidden', { exit: 4, prints: /has expired/ })
+    await a.cairn('put /docs --name plain --encrypt')
+    await a.cairn('put /docs --name hidden')
+    assert.type((await json(a, 'ref get plain')).hiddenAs, 'string')
+    assert.is((await json(a, 'ref get hidden')).hiddenAs, undefined)
+  })
+)
+
+test(
+  'the list of files goes with the last unencrypted state, whichever node has put it',
+  onTwoNodes(async (sim, a, b) => {
+    await a.cairn('put /docs --name docs')
+    const { digests } = (await json(a, 'ref get docs')).metadata
+    await a.cairn('put /docs --name docs --encrypt')
+    await collect(sim)
+    assert.is(copiesOf(sim, digests), 2, 'the name still retains its unencrypted state')
+    await b.cairn('put /docs --name docs')
+    await collect(sim)
+    assert.is((await json(a, 'ref get docs')).metadata.digests, undefined)
+    assert.is(copiesOf(sim, digests), 0)
+  })
+)
+
+test.run()
