@@ -1,5 +1,6 @@
 /** Folders in a random run: names, backups and pins. */
 import { EARLIEST_TIME_MS } from '@cairn/core/internal'
+import { nextVersion } from '../../support/edits.ts'
 import { wallClockMs } from '../machine/machine.ts'
 import { createRandom } from '../machine/random.ts'
 import type { Content } from '../oracle/census.ts'
@@ -8,7 +9,7 @@ import { Violation } from '../oracle/oracle.ts'
 import type { Files, Host } from '../scenario/host.ts'
 import { EXIT } from './exit-codes.ts'
 import type { Run } from './run.ts'
-import { BACKUP, type FolderWork, SCRATCH } from './steps.ts'
+import { BACKUP, type Change, type FolderWork, SCRATCH } from './steps.ts'
 import { remove, type Writer, write } from './write.ts'
 
 const FILES_PER_FOLDER = 4
@@ -27,18 +28,22 @@ export async function playFolderWork(writer: Writer, work: FolderWork): Promise<
       return await pinFolder(writer, work.name)
     default: {
       const name = work.type === 'put' ? work.name : BACKUP
-      const previous = writer.run.folders.get(name)?.files
-      return await storeFolder(writer, name, changedFolder(previous, work.change, writer.label))
+      const versions = writer.run.versions.get(name) ?? []
+      const files = changedFolder(versions, work.change, `${writer.run.sim.world.seed} ${writer.label}`)
+      writer.run.versions.set(name, [...versions, files])
+      return await storeFolder(writer, name, files)
     }
   }
 }
 
-function changedFolder(previous: Files | undefined, change: string, label: string): Files {
+function changedFolder(versions: readonly Files[], change: Change | 'large', label: string): Files {
+  const previous = versions.at(-1)
   const random = createRandom(label)
   const draw = (count: number, bytes: number): Files =>
     Object.fromEntries(Array.from({ length: count }, (_, i) => [`part${i % 2}/f${i}`, random.bytes(bytes)]))
   if (change === 'large') return draw(LARGE_FILES, LARGE_FILE_BYTES)
-  if (previous === undefined) return draw(FILES_PER_FOLDER, FILE_BYTES)
+  if (previous === undefined || change === 'edits')
+    return nextVersion(versions, random, { files: FILES_PER_FOLDER, fileBytes: [FILE_BYTES] })
   if (change === 'none') return previous
   const unchanged = Object.entries(previous).slice(0, FILES_PER_FOLDER)
   return { ...Object.fromEntries(unchanged), ...draw(1, FILE_BYTES) }

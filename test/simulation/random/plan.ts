@@ -36,12 +36,12 @@ const object = (random: Random) => ({ key: random.pick(KEYS), bytes: random.pick
 
 /** Every seed has these. */
 const BASIC_WORK: Weighted<DrawWork> = [
-  [5, ({ pick }) => ({ type: 'put', name: pick(FOLDERS), change: pick(['none', 'one-file', 'one-file']) })],
+  [5, ({ pick }) => ({ type: 'put', name: pick(FOLDERS), change: pick(['none', 'one-file', 'edits']) })],
   [1, () => ({ type: 'status' })]
 ]
 
 const ANY_NETWORK_WORK: Weighted<DrawWork> = [
-  [5, ({ pick }) => ({ type: 'backup', change: pick(['none', 'one-file', 'one-file']) })],
+  [5, ({ pick }) => ({ type: 'backup', change: pick(['none', 'one-file', 'edits']) })],
   [2, ({ pick }) => ({ type: 'remove', name: pick(FOLDERS) })],
   [2, ({ pick }) => ({ type: 'pin', name: pick(FOLDERS) })],
   [0.2, ({ pick }) => ({ type: 'put', name: pick(FOLDERS), change: 'large' })],

@@ -3,7 +3,7 @@ import type { Disk } from '../machine/disk.ts'
 import { wallClockMs } from '../machine/machine.ts'
 import type { Content } from '../oracle/census.ts'
 import { Oracle } from '../oracle/oracle.ts'
-import type { Host } from '../scenario/host.ts'
+import type { Files, Host } from '../scenario/host.ts'
 import { formFriendsNetwork, formNetwork, formPublicNetwork } from '../scenario/network.ts'
 import { HOUR, type Simulation } from '../scenario/simulate.ts'
 import { BUCKET, type NetworkPlan, type NodePlan } from './steps.ts'
@@ -32,6 +32,8 @@ export interface Run {
   readonly phrase: string | undefined
   /** The user's own copy of each folder, as it was last put. */
   readonly folders: Map<string, Content>
+  /** The versions of each folder, oldest first. */
+  readonly versions: Map<string, Files[]>
   /** By title. */
   readonly pins: Map<string, Pin>
   /** A token of a private network that expires an hour after the start. */
@@ -75,6 +77,7 @@ export async function startRun(sim: Simulation, network: NetworkPlan): Promise<R
     oracle: new Oracle(sim.hosts, network.replicas),
     phrase: network.encrypts ? JSON.parse((await user.cairn('key phrase --json')).stdout).phrase : undefined,
     folders: new Map(),
+    versions: new Map(),
     pins: new Map(),
     token: isPrivate ? await expiringToken(user) : undefined,
     isCalm: false,

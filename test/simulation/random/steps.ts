@@ -31,9 +31,12 @@ export interface NetworkPlan {
 
 export type Crash = 'kill' | 'power-cut' | 'blackout'
 
+/** `one-file` always adds a block. `edits` copies, moves, deletes and reverts (`support/edits.ts`). */
+export type Change = 'none' | 'one-file' | 'edits'
+
 export type FolderWork =
-  | { type: 'put'; name: string; change: 'none' | 'one-file' | 'large' }
-  | { type: 'backup'; change: 'none' | 'one-file' }
+  | { type: 'put'; name: string; change: Change | 'large' }
+  | { type: 'backup'; change: Change }
   | { type: 'get' | 'remove' | 'pin'; name: string }
 
 export type ObjectWork =

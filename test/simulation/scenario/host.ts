@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { posix } from 'node:path'
 import type { Client } from '@cairn/client'
+import type { Files } from '../../support/edits.ts'
 import type { Library } from '../machine/bundle.ts'
 import { contentOf, Disk } from '../machine/disk.ts'
 import { fileCallsOf } from '../machine/file-calls.ts'
@@ -28,8 +29,7 @@ const LONG_WORD = /(\S{40})\S+/g
 /** A node logs these and carries on. They are bugs, in the node or in what the simulation offers to it. */
 const PROGRAMMING_ERROR = /is not (?:a function|iterable|defined)|Cannot (?:read|set) properties/
 
-/** Contents by relative path. */
-export type Files = Readonly<Record<string, Buffer>>
+export type { Files }
 
 export interface CommandOptions {
   /** The expected exit codes. 0 by default. */
