@@ -1,6 +1,6 @@
 /** Minimal .tar.gz extractor for fixtures. Supports only directories and regular files. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { dirname, join, sep } from 'node:path'
 import { promisify } from 'node:util'
 import { gunzip } from 'node:zlib'
 
@@ -16,8 +16,9 @@ export async function unpack(archive: string, folder: string): Promise<void> {
         .subarray(at + from, at + from + length)
         .toString()
         .replace(/\0.*$/s, '')
-    const [name, size, type] = [text(0, 100), Number.parseInt(text(124, 12), 8), text(156, 1)]
-    if (name.split('/').includes('..')) throw new Error(`${archive}: ${name} leads out of it`)
+    const name = join(text(345, 155), text(0, 100)) // a long path has a prefix
+    const [size, type] = [Number.parseInt(text(124, 12), 8), text(156, 1)]
+    if (name.split(sep).includes('..')) throw new Error(`${archive}: ${name} leads out of it`)
     const path = join(folder, name)
     const start = at + BLOCK_BYTES
     if (type === '5') await mkdir(path, { recursive: true, mode: 0o700 })

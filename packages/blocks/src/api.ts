@@ -282,6 +282,8 @@ export interface NodeStatus extends Safety {
   leaseMs?: number | undefined
   /** Present while the node's clock is provably behind. */
   clockProblem?: ClockProblem | undefined
+  /** Why the node deletes no block at present, as after an upgrade. */
+  collectionPause?: string | undefined
   /** Absent unless nodes join by invite, and up to release 0.3.0. */
   protocol?: ProtocolStatus | undefined
   /** In a public network: whether the copies on this node count. */
@@ -375,6 +377,8 @@ export interface GcResult {
   failedNodes?: string[]
   /** Bytes of collected blocks that are still on disk, because the run reached a limit on rewriting. */
   uncompactedBytes?: number
+  /** Why the node deletes no block at present, as after an upgrade. */
+  collectionPause?: string | undefined
 }
 
 /** Storage used by a name or pin. Each block counts once, regardless of its replicas. */

@@ -376,6 +376,7 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
         usage: store.usage(),
         scrub: disk.scrubStatus(),
         walkedMs: shell.losses.walkedMs,
+        collectionPause: shell.losses.collectionPause,
         damage: shell.damage.status(),
         connection: connectivityOf(shell),
         forecast: safety.forecast(),

@@ -1,12 +1,17 @@
-/** Wiring of the search for lost blocks: the walk, its schedule, the marker and the lease. */
+/**
+ * Wiring of the search for lost blocks: the walk, its schedule, the check of claims, the marker and the
+ * lease.
+ */
 import type { PeerId } from '@cairn/core'
+import { type ClaimCheckDeps, startClaimCheck } from './fsck/claim-check.ts'
 import { walkNames } from './fsck/name-walk.ts'
 import { type LossDetection, withLeaseWatch } from './health/lease-watch.ts'
 import { createLossCheck } from './health/loss-check.ts'
 import { createLossMarker } from './health/loss-marker.ts'
-import { createWalker } from './health/walker.ts'
+import { createWalker, type WalkOptions } from './health/walker.ts'
 
-type LossDetectionDeps = Parameters<typeof walkNames>[0] &
+type LossDetectionDeps = ClaimCheckDeps &
+  Parameters<typeof walkNames>[0] &
   Parameters<typeof createLossCheck>[0] &
   Parameters<typeof withLeaseWatch>[0]
 
@@ -16,7 +21,11 @@ interface Lifetime {
 }
 
 export function startLossDetection(shell: LossDetectionDeps, lifetime: Lifetime): LossDetection {
-  const walker = createWalker(shell, (options) => walkNames(shell, lifetime.siblings.signers(), options))
+  const walk = (options: WalkOptions) => walkNames(shell, lifetime.siblings.signers(), options)
+  const claimCheck = startClaimCheck(shell, walk)
+  shell.claims.onMiscount(claimCheck.request)
+  void lifetime.closed.then(claimCheck.stop)
+  const walker = createWalker(shell, walk)
   void lifetime.closed.then(walker.stop)
   const marker = createLossMarker(shell)
   const watched = withLeaseWatch(shell, { marker, check: createLossCheck(shell, walker, marker) }, lifetime)

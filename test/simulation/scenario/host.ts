@@ -28,6 +28,8 @@ const MANIFEST = readFileSync(new URL('../../../package.json', import.meta.url))
 const LONG_WORD = /(\S{40})\S+/g
 /** A node logs these and carries on. They are bugs, in the node or in what the simulation offers to it. */
 const PROGRAMMING_ERROR = /is not (?:a function|iterable|defined)|Cannot (?:read|set) properties/
+/** The collector has miscounted. Damage to its index is detected earlier, by checksums. */
+const MISCOUNT = /impossible reference count/
 
 export type { Files }
 
@@ -84,7 +86,8 @@ export class Host {
         const entry = `${this.#sim.timestamp()} ${this.name}| ${`${bytes}`.trimEnd()}`
         this.log.push(entry)
         if (process.env.CAIRN_TRACE === 'all') console.error(entry)
-        if (PROGRAMMING_ERROR.test(entry)) this.#sim.world.scheduler.fail(new Error(entry))
+        if (PROGRAMMING_ERROR.test(entry) || MISCOUNT.test(entry))
+          this.#sim.world.scheduler.fail(new Error(entry))
         if (bytes.includes(' is up ')) up.resolve()
       }
     })

@@ -26,6 +26,9 @@ async function gc(session: Session, command: Command): Promise<void> {
   const { now } = command.opts<{ now?: boolean; dryRun?: boolean }>()
   const client = await session.client()
   const result = await client.gc({ signal, now: now === true })
+  const { collectionPause } = result
+  if (collectionPause !== undefined)
+    return out.report(result, () => `Nothing is collected at present, because ${safe(collectionPause)}.`)
   const caveats = now ? remainder(result) : ['Recent deletes may not be counted yet.']
   out.report(result, () => [text(result, now === true), ...caveats].join('\n'))
 }
@@ -52,6 +55,8 @@ function text({ blocks, bytes, collected, inProgress, failedNodes }: GcResult, n
   if (!now) return `${found}: will be collected after the grace period, or by cairn gc --now`
   const left = blocks - collected
   if (left === 0) return `${found}: collected. ${OTHER_NODES}`
-  const rest = `${count(left)} must wait for an unfinished upload or download, or for offline holders`
+  const rest =
+    `${count(left)} must wait for an unfinished upload or download, for offline holders, ` +
+    'or for a node that checks its claims'
   return `${found}: ${count(collected)} collected; ${rest}`
 }

@@ -11,6 +11,7 @@ import { peopleLines } from '../output/people.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { settledStatus } from '../session/settled-status.ts'
 import { resolveState } from '../trees/backup-states.ts'
+import { type LostFiles, lostFilesAmong, lostFilesOf } from '../trees/lost-files.ts'
 import { backupProblems } from './backup-problems.ts'
 import { scrubText } from './scrub.ts'
 import { reportReadiness } from './status-ready.ts'
@@ -22,6 +23,9 @@ export const EXITS = {
   'at-risk': EXIT.underReplicated,
   lost: EXIT.integrity
 } as const
+
+/** Per damaged name or pin. */
+const LOST_FILES_SHOWN = 10
 
 const COLOURS = { healthy: 'green', 'under-replicated': 'yellow', 'at-risk': 'red', lost: 'red' } as const
 
@@ -47,12 +51,33 @@ async function status(session: Session, text: string | undefined, command: Comma
       backupProblems(session)
     ])
     const lines = backups.map(({ message }) => `\n  ! ${message}`).join('')
-    out.report({ ...seen, backupProblems: backups }, () => networkText(out, seen) + lines)
+    const lostFiles = await lostFilesAmong(client, seen.lostRoots ?? [], signal)
+    const report = { ...seen, backupProblems: backups, ...(lostFiles.length > 0 && { lostFiles }) }
+    out.report(report, () => networkText(out, seen, lostFiles) + lines)
     return EXITS[seen.verdict]
   }
   const dag = await client.status(await resolveState(text, client, signal), { signal })
-  out.report(dag, () => dagText(out, dag))
+  if (dag.verdict === 'lost' && dag.holders.length > 0) {
+    const files = await lostFilesOf(client, text, dag, signal)
+    out.report({ ...dag, lostFiles: [files] }, () => [dagText(out, dag), ...lostFileLines(files)].join('\n'))
+  } else out.report(dag, () => dagText(out, dag))
   return EXITS[dag.verdict]
+}
+
+function lostFileLines({ title, paths, incomplete }: LostFiles): string[] {
+  const lines = paths.map((path) =>
+    path === '.' ? `all of ${title}` : `${title.replace(/\/$/, '')}/${path}`
+  )
+  if (incomplete !== undefined) lines.push(`the list for ${title} is incomplete: ${incomplete}`)
+  return lines.map((line) => `  lost     ${safe(line)}`)
+}
+
+/** The first lost files of a tree, for the status of the network. */
+function lostFileSummary(files: LostFiles): string[] {
+  const { paths, root, incomplete } = files
+  const lines = lostFileLines({ ...files, paths: paths.slice(0, LOST_FILES_SHOWN) })
+  const isComplete = paths.length <= LOST_FILES_SHOWN && incomplete === undefined
+  return isComplete ? lines : [...lines, `           for more, run: cairn status ${root}`]
 }
 
 /** `UNDER-REPLICATED  2 of 3 copies (1,204 blocks; 18 have 1)  repairing, ETA 40 s`, and why. */
@@ -94,7 +119,7 @@ export function belowText({ byCopies, bytesByCopies, wanted }: Safety): string {
   return below.join(', ')
 }
 
-function networkText(out: Output, seen: NodeStatus): string {
+function networkText(out: Output, seen: NodeStatus, lostFiles: readonly LostFiles[]): string {
   const { usage } = seen
   const used =
     usage.capacity === 0 && !usage.readOnly
@@ -102,6 +127,7 @@ function networkText(out: Output, seen: NodeStatus): string {
       : `${size(usage.diskBytes)} of ${size(usage.capacity)}${stateText(usage)}`
   return [
     safetyText(out, seen),
+    ...lostFiles.flatMap(lostFileSummary),
     `  nodes    ${seen.alive} alive${seen.members > seen.alive ? ` of ${seen.members}` : ''}`,
     ...protocolLines(seen),
     `  here     ${safe(seen.name)}, ${plural(usage.blocks, 'block')}, ${used}`,
@@ -110,6 +136,7 @@ function networkText(out: Output, seen: NodeStatus): string {
     ...diskLines(seen.disks ?? []),
     `  scrub    ${scrubText(seen.scrub, Date.now())}`,
     `  walk     ${walkText(seen, Date.now())}`,
+    ...(seen.collectionPause === undefined ? [] : [`  gc       paused: ${safe(seen.collectionPause)}`]),
     ...(seen.seat === undefined ? [] : [`  seat     ${seatText(seen.seat, duration)}`]),
     ...(seen.quota === undefined ? [] : [`  quota    ${quotaText(seen.quota)}`]),
     ...peopleLines(seen.people).map((line) => `  person   ${line}`),

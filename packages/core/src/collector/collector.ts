@@ -9,6 +9,7 @@ import {
   COLLECTOR_LIMITS,
   type CollectorLimits,
   DamagedIndexError,
+  ImpossibleCountError,
   type ReferenceIndex,
   slices
 } from './ports.ts'
@@ -40,6 +41,8 @@ export interface CollectorPorts extends Pick<Sweeping, 'onProgress'> {
   /** For this collection alone while it runs. It is not touched if nothing is retained. */
   readonly index: ReferenceIndex
   readonly limits?: CollectorLimits
+  /** The index is rebuilt, but the caller must check what earlier collections have released. */
+  onImpossibleCount?(reason: string): void
 }
 
 /** @throws CairnError while blocks or their holders are offline. Any node can then repeat the collection. */
@@ -48,6 +51,7 @@ export function* collectTrees(collection: TreeCollection, ports: CollectorPorts)
     yield* countAndSweep(collection, ports)
   } catch (error) {
     if (!(error instanceof DamagedIndexError)) throw error
+    if (error instanceof ImpossibleCountError) ports.onImpossibleCount?.(error.message)
     yield* ports.index.reset(error.message)
     yield* countAndSweep(collection, ports)
   }

@@ -38,6 +38,9 @@ export interface ReferenceIndex {
 
 export class DamagedIndexError extends Error {}
 
+/** The storage is intact, so the collector has miscounted, and may have released retained blocks. */
+export class ImpossibleCountError extends DamagedIndexError {}
+
 /** The limits that bound the collector's memory. */
 export interface CollectorLimits {
   /** Inner nodes that are read at once. */

@@ -3,7 +3,7 @@
  * children that a node shares with the node that it replaces.
  */
 import type { Task } from '../base/task.ts'
-import { DamagedIndexError, type IndexRow, type ReferenceIndex } from './ports.ts'
+import { ImpossibleCountError, type IndexRow, type ReferenceIndex } from './ports.ts'
 
 export interface WriteBuffer {
   /** Makes these rows available to `count`, `list` and `set` until the next flush. */
@@ -83,7 +83,7 @@ export function createWriteBuffer(index: ReferenceIndex): WriteBuffer {
 
 /** A count of 0 has no row. */
 export function countRow(count: number): number | undefined {
-  if (count < 0) throw new DamagedIndexError('a reference count is negative')
+  if (count < 0) throw new ImpossibleCountError('a reference count is negative')
   return count === 0 ? undefined : count
 }
 

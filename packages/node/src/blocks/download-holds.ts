@@ -1,7 +1,8 @@
 /**
  * Holds that protect running downloads from garbage collection. A hold is a root in the memory of the serving
  * node, so reading costs no message and no write. Before a node deletes blocks it asks the online nodes which
- * of them they hold, and skips those until its next full sweep. Direct uploads hold their blocks too.
+ * of them they hold, and skips those until its next full sweep. Direct uploads hold their blocks too, and a
+ * node whose collection is paused holds all blocks.
  */
 import { cidOfKey, dagBlocks, folderOf, keptAs } from '@cairn/blocks'
 import { type BlockKey, blockKeyCodec, list } from '@cairn/core'
@@ -13,7 +14,7 @@ import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { isLeaf, NOTHING } from './dag.ts'
 
-type DownloadHoldsDeps = QueryDeps & Pick<Shell, 'network' | 'store' | 'reads'>
+type DownloadHoldsDeps = QueryDeps & Pick<Shell, 'network' | 'store' | 'reads' | 'losses'>
 
 /** Limits per node: held roots, their blocks in total (about 40 MB), and the lifetime of a hold in ms. */
 const ROOTS_MAX = 4_096
@@ -118,6 +119,7 @@ export async function heldByDownloads(
 }
 
 async function heldLocally(shell: DownloadHoldsDeps, keys: readonly BlockKey[]): Promise<BlockKey[]> {
+  if (shell.losses.collectionPause !== undefined) return [...keys]
   const holds = holdsOf(shell.store)
   for (const [id, { untilMs }] of holds) if (performance.now() >= untilMs) holds.delete(id)
   const all = [...holds.values()]

@@ -26,7 +26,7 @@ import { heldByDownloads } from './download-holds.ts'
 import { checkedClaims } from './known-claims.ts'
 import { knownOf, registersOf } from './surplus-replicas.ts'
 
-type GcDeps = QueryDeps & ReadDeps & Pick<Shell, 'store' | 'reads' | 'changed'>
+type GcDeps = QueryDeps & ReadDeps & Pick<Shell, 'store' | 'reads' | 'changed' | 'losses'>
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 type Outcomes = Map<BlockKey, { outcome: TakeOutcome; replicas: number; merged?: string }>

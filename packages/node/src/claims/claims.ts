@@ -1,6 +1,7 @@
 /** Entry point of the claims subsystem: creates its parts, and routes each call to its stage. */
 import { bestRef, refId, toReplace } from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
+import { titleOf } from '../health/name-status.ts'
 import { background } from '../shell/background.ts'
 import type { NodeClaims } from '../shell/claims.ts'
 import type { ClaimsAction, RefName } from '../shell/subsystems.ts'
@@ -26,7 +27,16 @@ import { createTombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
 export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeClaims {
-  const state = createState(shell, home)
+  let checkClaims: (() => void) | undefined
+  const state = createState(shell, home, (id) => {
+    const name = bestRef(shell().core.refs, id)?.name
+    shell().log(
+      'error',
+      `impossible reference count in ${name === undefined ? id : titleOf(name)}: nothing is deleted ` +
+        'until all names are checked. Run cairn status, and report this as a bug'
+    )
+    checkClaims?.()
+  })
   const { claimedRoots, fallbacks, indexes, missedClaims, replicaChanges } = state
   const uploads = createDirectUploads(state)
   const losses: PossibleLosses = { latest: async () => undefined, reclaimed: new Map() }
@@ -40,6 +50,9 @@ export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeCla
     beginReplicaChange: replicaChanges.begin,
     watchLosses(latestLoss) {
       losses.latest = latestLoss
+    },
+    onMiscount(check) {
+      checkClaims = check
     },
     releaseRecord: (record, onProgress) => releaseRecord(state, record, { onProgress }),
     releaseLoggedRoots: (records) => releaseLoggedRoots(state, records),
@@ -82,9 +95,9 @@ export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeCla
   }
 }
 
-function createState(shell: () => ClaimsDeps, home: string): State {
+function createState(shell: () => ClaimsDeps, home: string, onMiscount: (id: string) => void): State {
   const indexes = openReferenceIndexes(shell, home)
-  const tombstones = createTombstoneWriter(shell, indexes)
+  const tombstones = createTombstoneWriter(shell, indexes, onMiscount)
   const claimedRoots = openClaimedRoots(shell, home)
   return {
     shell,

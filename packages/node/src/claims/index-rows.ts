@@ -4,8 +4,11 @@
  */
 import type { IndexRow } from '@cairn/core'
 
-/** Raise it when this encoding, the rows of the collector or the links of some block change. */
-export const INDEX_VERSION = 1
+/**
+ * Raise it when this encoding, the rows of the collector or the links of some block change. An index of
+ * another version is discarded. Version 1 has this encoding, but its counts may be too low.
+ */
+export const INDEX_VERSION = 2
 
 const [COUNT, LIST] = [0, 1]
 

@@ -168,7 +168,7 @@ function spillingIndex(state: Indexes, id: string, initial: MemoryIndex | undefi
       memory = undefined
     },
     *reset(reason) {
-      state.shell().log('warn', `rebuilding the damaged index ${join(state.directory, id)}: ${reason}`)
+      state.shell().log('warn', `rebuilding the reference counts in ${join(state.directory, id)}: ${reason}`)
       if (memory !== undefined) yield* memory.reset(reason)
       yield* promiseTask(removeIndex(state, id))
     }

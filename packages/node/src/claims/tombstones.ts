@@ -36,9 +36,11 @@ export interface TombstoneWriter {
   end(claims: TreeClaims, onProgress?: OnWork): Promise<void>
 }
 
+/** @param onMiscount is called if the counts of a claimant turn out to have been wrong */
 export function createTombstoneWriter(
   shell: () => TombstonesDeps,
-  indexes: ReferenceIndexes
+  indexes: ReferenceIndexes,
+  onMiscount: (id: string) => void
 ): TombstoneWriter {
   return {
     async end(claims, onProgress) {
@@ -53,7 +55,9 @@ export function createTombstoneWriter(
           next: next && rootLinks([next])[0],
           isDamaged: best !== undefined && isDamaged(best)
         }
-        await runTask(collectTrees(collection, { blocks: claimedBlocks(shell(), claims), index, onProgress }))
+        const blocks = claimedBlocks(shell(), claims)
+        const onImpossibleCount = () => onMiscount(id)
+        await runTask(collectTrees(collection, { blocks, index, onProgress, onImpossibleCount }))
       }
       if (except.length > 0) return await indexes.use(id, collect)
       // The removal may wait for another collection, which must not delay this one.

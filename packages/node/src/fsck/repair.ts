@@ -1,5 +1,5 @@
 /** Repairs of the check: claims for reachable blocks, and tombstones for leaked claims. */
-import { cidOfKey } from '@cairn/blocks'
+import { canName, cidOfKey, keyOf } from '@cairn/blocks'
 import {
   adoptedUploads,
   type BlockKey,
@@ -10,6 +10,7 @@ import {
   type Register,
   UPLOAD_TOMBSTONE_SEQUENCE
 } from '@cairn/core'
+import { rootsOf } from '../claims/trees.ts'
 import { recordView } from '../names/ref-views.ts'
 import { ownKey } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -52,8 +53,12 @@ export async function restoreClaims(
   const { id, replicas } = record
   const sequence = Math.max(claimSequence(record), ...blocks.map((one) => (one.tombstone?.sequence ?? 0) + 1))
   const claim = { kind: 'ref', id, sequence, live: true, by: claimer } as const
-  const options = { replicas, ack: 'quorum', claim } as const
-  const cids = blocks.map(({ key }) => ({ cid: cidOfKey(key, 'raw') }))
+  // A full node may have paused its collection for these claims, so they may use its reserve.
+  const options = { replicas, ack: 'quorum', claim, reserve: true } as const
+  // An expiry ends claims above its record only if it finds one on the root (`fenceRenewal`).
+  const root = record.lifetimeMs > 0 ? rootsOf(record).slice(0, 1).filter(canName).map(keyOf) : []
+  const keys = new Set([...blocks.map(({ key }) => key), ...root])
+  const cids = [...keys].map((key) => ({ cid: cidOfKey(key, 'raw') }))
   const { absent } = await uploads.put(id.slice(0, 32), cids, options)
   for (const cid of absent)
     await uploads.put(id.slice(0, 32), [{ cid, bytes: await reads.get(cid) }], options)

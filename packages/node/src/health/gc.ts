@@ -10,7 +10,7 @@ import type { Shell } from '../shell/shell.ts'
 
 type GcStatusDeps = Pick<
   Shell,
-  'store' | 'dispatch' | 'summariesDelivered' | 'usable' | 'claims' | 'nameOf' | 'id' | 'core'
+  'store' | 'dispatch' | 'summariesDelivered' | 'usable' | 'claims' | 'nameOf' | 'id' | 'core' | 'losses'
 > & {
   /** Has the nodes write the tombstones that they have deferred. */
   release(waitMs: number): Promise<ClusterProgress>
@@ -42,6 +42,9 @@ export async function collectGarbage(
 ): Promise<GcResult> {
   signal?.throwIfAborted()
   shell.usable()
+  const collectionPause = await pauseAfterWaiting(shell, now ? STALL_MS : 0, signal)
+  if (collectionPause !== undefined)
+    return { ...shell.store.endedTotal(), collected: 0, inProgress: true, collectionPause }
   const released = now ? await releaseDeleted(shell, stepMs, signal) : undefined
   await shell.summariesDelivered() // otherwise claims that ended a moment ago would not be counted
   const found = shell.store.endedTotal()
@@ -82,6 +85,20 @@ export async function collectGarbage(
   const uncompactedBytes = await within(stepMs, shell.purge())
   if (isUnfinished || uncompactedBytes === undefined) return { ...total, inProgress: true }
   return uncompactedBytes > 0 ? { ...total, uncompactedBytes } : total
+}
+
+/** The reason for a pause of collection that outlasts `waitMs`. */
+async function pauseAfterWaiting(
+  { losses }: GcStatusDeps,
+  waitMs: number,
+  signal: AbortSignal | undefined
+): Promise<string | undefined> {
+  const untilMs = performance.now() + waitMs
+  while (losses.collectionPause !== undefined && performance.now() < untilMs) {
+    await wait(POLL_MS)
+    signal?.throwIfAborted()
+  }
+  return losses.collectionPause
 }
 
 /** Has all nodes write the tombstones of deleted data, and waits for that up to `waitMs`. */

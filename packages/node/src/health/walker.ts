@@ -21,6 +21,8 @@ const RETRY_MS = 6 * 3_600_000
 export interface WalkOptions {
   signal: AbortSignal
   isBackground: boolean
+  /** Whether to claim again the blocks that their names retain and do not claim. */
+  checksClaims: boolean
 }
 
 export interface WalkResult {
@@ -98,10 +100,12 @@ export function createWalker(
   }
   const start = (token: string, isBackground: boolean): Running => {
     const abort = new AbortController()
-    const finished = run(token, { signal: abort.signal, isBackground }).then(() => {
-      running = undefined
-      return true as const
-    })
+    const finished = run(token, { signal: abort.signal, isBackground, checksClaims: isBackground }).then(
+      () => {
+        running = undefined
+        return true as const
+      }
+    )
     return { abort, isBackground, finished, startedMs: performance.now() }
   }
   const isDue = (): boolean =>

@@ -29,7 +29,13 @@ export interface Losses {
   verifiedTokens: string[]
   /** The end of the last background walk that this node knows of, in milliseconds since 1970. */
   walkedMs: number | undefined
-  /** Time since then. Undefined also if the clock has been set back before it. */
+  /** False from `doubtClaims` until the check of all claims (`fsck/claim-check.ts`) has ended. */
+  areClaimsChecked: boolean
+  /** Why no block may be deleted, if so. */
+  collectionPause: string | undefined
+  /** Call when retained blocks may have been released. Pauses collection. */
+  doubtClaims(): void
+  /** Time since `walkedMs`. Undefined also if the clock has been set back before it. */
   walkAgeMs(): number | undefined
   /** Records a background walk of any node, unless a later one is known. */
   recordWalk(ageMs: number): void
@@ -54,6 +60,8 @@ interface Saved extends Pick<Losses, 'verifiedTokens' | 'walkedMs'> {
   latestLoss: string | undefined
   visits: [PeerId, number][]
   visitCount: number
+  /** Up to 0.5.0 the collector could miscount. Those releases omit this field, also after a downgrade. */
+  areClaimsChecked?: boolean
 }
 
 export async function openLosses(
@@ -71,9 +79,17 @@ export async function openLosses(
   let events = 0
   let isClosed = false
   const write = (expectedStores?: string): Promise<void> => {
-    const { verifiedTokens, walkedMs } = losses
+    const { verifiedTokens, walkedMs, areClaimsChecked } = losses
     const visits = [...history.visits]
-    const state: Saved = { v: VERSION, expectedStores, ...history, visits, verifiedTokens, walkedMs }
+    const state: Saved = {
+      v: VERSION,
+      expectedStores,
+      ...history,
+      visits,
+      verifiedTokens,
+      walkedMs,
+      areClaimsChecked
+    }
     return serial(() => writeAtomically(path, `${JSON.stringify(state)}\n`)).catch((error: unknown) =>
       warn(`could not save ${path}: ${asCairnError(error).message}`)
     )
@@ -82,6 +98,13 @@ export async function openLosses(
     history,
     verifiedTokens: saved?.verifiedTokens ?? [],
     walkedMs: saved?.walkedMs,
+    areClaimsChecked: true,
+    collectionPause: undefined,
+    doubtClaims() {
+      losses.areClaimsChecked = false
+      losses.collectionPause = 'the claims of all names are being checked'
+      losses.record()
+    },
     walkAgeMs() {
       const ageMs = Date.now() - (losses.walkedMs ?? Number.POSITIVE_INFINITY)
       return ageMs >= 0 ? ageMs : undefined
@@ -113,6 +136,9 @@ export async function openLosses(
       return write(describe(state, 1))
     }
   }
+  // Saved at once, so that a new node that crashes is not taken for an upgraded one.
+  if (home.identity.isNew) await losses.save()
+  else if (saved?.areClaimsChecked !== true) losses.doubtClaims()
   return losses
 }
 

@@ -100,7 +100,7 @@ async function update(
   })
   const request = {
     root: index?.root,
-    replicas: joiners[0]?.replicas,
+    replicas: joiners[0]?.replicas ?? ref?.replicas,
     keep: 0,
     lifetimeMs: 0,
     ifSequence: ref?.sequence ?? 0,

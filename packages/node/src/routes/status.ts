@@ -108,6 +108,7 @@ const status = shapeOf<NodeStatus>()(
       .optional(),
     leaseMs: number.optional(),
     clockProblem: clockProblem.optional(),
+    collectionPause: text.optional(),
     seat: z.object({ state: z.enum(SEAT_STATES), inMs: number.optional() }).optional(),
     quota: z.object({ bytes: number, usedBytes: number.optional(), eventualBytes: number }).optional(),
     people
@@ -130,7 +131,8 @@ const garbage = shapeOf<GcResult>()(
     collected: number,
     inProgress: z.boolean().optional(),
     failedNodes: z.array(z.string()).optional(),
-    uncompactedBytes: number.optional()
+    uncompactedBytes: number.optional(),
+    collectionPause: text.optional()
   })
 )
 const report = shapeOf<UsageReport>()(

@@ -44,6 +44,8 @@ interface Claiming {
    * claim all blocks again, until one finds its name complete.
    */
   watchLosses(latestLoss: () => Promise<number | undefined>): void
+  /** Registers the check that must follow an impossible reference count. */
+  onMiscount(check: () => void): void
 }
 
 /** Ends the claims of names. Every record that is passed must be final. */

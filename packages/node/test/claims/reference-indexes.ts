@@ -110,7 +110,7 @@ indexes(
     await home.restart()
     await writeFile(join(home.table, 'CURRENT'), 'damaged')
     assert.equal([await home.collect(20, 2), await home.collect(20, 3), home.warnings.length], [22, 2, 1])
-    assert.match(home.warnings[0] as string, 'rebuilding the damaged index')
+    assert.match(home.warnings[0] as string, 'rebuilding the reference counts')
   })
 )
 

@@ -69,7 +69,8 @@ function shellOf(
 function writerOf(shell: Shell, home: string) {
   return createTombstoneWriter(
     () => shell,
-    openReferenceIndexes(() => shell, home)
+    openReferenceIndexes(() => shell, home),
+    () => assert.unreachable('the collector has miscounted')
   )
 }
 

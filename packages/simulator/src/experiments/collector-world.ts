@@ -173,7 +173,7 @@ export function startCollection(
   startTask(
     collectTrees(
       { retained, isDamaged, released: released.map(({ root }) => root) },
-      { blocks, index, limits }
+      { blocks, index, limits, onImpossibleCount }
     ),
     () => {
       for (const one of released) name.released.delete(one)
@@ -202,4 +202,9 @@ export function findUnclaimed({ graph, lost }: CollectorWorld, name: CollectedNa
 export function findLeaked({ graph }: CollectorWorld, name: CollectedName): BlockKey | undefined {
   const needed = markBlocks(graph, name.retained)
   return [...name.claims].find(([key, { live }]) => live && !needed.has(key))?.[0]
+}
+
+/** Fails the run. No simulated fault changes a count unnoticed, so the collector has miscounted. */
+export function onImpossibleCount(reason: string): never {
+  throw new RangeError(reason)
 }

@@ -37,6 +37,7 @@ import { later } from '../cluster/state.ts'
 import { hash256 } from '../engine/hash.ts'
 import { feed, peerOf, runTo } from '../engine/simulation.ts'
 import { addNode, type BlockGraph, leafOf, linksIn, markBlocks } from './block-graph.ts'
+import { onImpossibleCount } from './collector-world.ts'
 import { OF_WRITERS, type RefChaos } from './ref-chaos.ts'
 
 /** Maximum duration of a tree walk, and of one batch of claims, ms. */
@@ -224,7 +225,10 @@ function collect({ cluster, random }: RefChaos, ledger: RefLedger, node: number,
     job.done(failed)
   }
   startTask(
-    collectTrees({ released, retained, isDamaged: false }, { blocks, index: own.index, limits: LIMITS }),
+    collectTrees(
+      { released, retained, isDamaged: false },
+      { blocks, index: own.index, limits: LIMITS, onImpossibleCount }
+    ),
     () => finish(false),
     (error) => {
       if (!CairnError.is(error)) throw error

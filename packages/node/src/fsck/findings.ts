@@ -1,0 +1,59 @@
+/** The blocks of a name that are missing or lack its claim, according to this node and their holders. */
+import {
+  actingHolders,
+  type BlockFinding,
+  type BlockKey,
+  checkBlock,
+  mergeClaims,
+  type Reach,
+  type Register,
+  slotOf
+} from '@cairn/core'
+import { checkedClaims, type KnownClaimsDeps } from '../blocks/known-claims.ts'
+import { PROOFS_MAX } from '../channels/frame.ts'
+import type { BlockScanDeps, ScannedBlock } from './block-scan.ts'
+import type { CheckedName } from './names.ts'
+
+export type FindingsDeps = BlockScanDeps & KnownClaimsDeps
+export type Finding = Extract<BlockFinding<CheckedName>, { tombstone: unknown }> & ScannedBlock
+
+/** Asks the holders for the claims on these blocks, until one shows that a block is in order. */
+export async function findingsAmong(
+  shell: FindingsDeps,
+  name: CheckedName,
+  reach: Reach,
+  blocks: readonly ScannedBlock[]
+): Promise<Finding[]> {
+  const reachedBy = new Map([[name, reach]])
+  const claims = new Map<BlockKey, readonly Register[]>()
+  const add = (key: BlockKey, more: readonly Register[]) =>
+    claims.set(key, mergeClaims(claims.get(key) ?? [], more))
+  /** Blocks whose claims are known only in part. */
+  const uncertain = new Set<BlockKey>()
+  const judge = (some: readonly ScannedBlock[]): Finding[] =>
+    some.flatMap(({ key, held }) =>
+      checkBlock({ held, claims: claims.get(key) ?? [], reachedBy }, () => []).flatMap((finding) =>
+        'tombstone' in finding && !(held && uncertain.has(key)) ? [{ ...finding, key, held }] : []
+      )
+    )
+  const heads = await shell.store.knownHeads(blocks.map(({ key }) => key))
+  for (const [i, { key }] of blocks.entries()) add(key, heads[i]?.claims ?? [])
+  let findings = judge(blocks)
+  const { replicas } = name.record
+  for (let rank = 0; rank < replicas; rank++) {
+    const holderOf = (key: BlockKey) => actingHolders(shell.core.holders, slotOf(key), replicas)[rank]
+    const suspects = findings.map(({ key }) => key)
+    for (const [holder, keys] of Map.groupBy(suspects, holderOf)) {
+      if (holder === undefined || holder === shell.id) continue
+      await shell.transport.fetchBlocks(holder, keys, {
+        claimsOnly: true,
+        onBlock(fetched) {
+          add(fetched.key, checkedClaims(shell, fetched, holder))
+          if (fetched.proofs.length >= PROOFS_MAX) uncertain.add(fetched.key)
+        }
+      })
+    }
+    findings = judge(findings)
+  }
+  return findings
+}

@@ -1,0 +1,209 @@
+/**
+ * One name's part in the walk of all names: its lost blocks, and the repair of its claims. The name may
+ * release blocks meanwhile. So a finding counts only if the name has not changed, or if it recurs for a later
+ * record.
+ */
+import { canName, keyOf } from '@cairn/blocks'
+import {
+  type BlockKey,
+  CairnError,
+  claimantsOfName,
+  claimSequence,
+  isClaimGroupName,
+  type Reach,
+  type RefRecord,
+  toHex,
+  toUtf8
+} from '@cairn/core'
+import {
+  areLossesAccepted,
+  hasPinMark,
+  isDamageAccepted,
+  NO_LOST_BLOCKS,
+  withLostBlock
+} from '@cairn/core/internal'
+import type { ScratchSet } from '@cairn/store'
+import { addNew, hex } from '../blocks/tree-walk.ts'
+import { lostNameOf } from '../health/loss-text.ts'
+import { titleOf } from '../health/name-status.ts'
+import type { WalkOptions, WalkResult } from '../health/walker.ts'
+import { hasExpired } from '../names/expiry.ts'
+import { recordView } from '../names/ref-views.ts'
+import type { BlockScan } from './block-scan.ts'
+import { type Finding, type FindingsDeps, findingsAmong } from './findings.ts'
+import { type CheckedName, claimantsOf, readName, refreshName, treesOf } from './names.ts'
+import { type RepairDeps, restoreClaims } from './repair.ts'
+
+export type NameCheckDeps = FindingsDeps & RepairDeps
+
+/** Walks of a name that keeps releasing blocks while it is walked. */
+const ATTEMPTS_MAX = 3
+/** Prefixes of the lost blocks and of unconfirmed findings in the scratch set. The scan uses lower ones. */
+const [LOST, SUSPECTED] = ['10', '11']
+
+export interface Walk extends WalkOptions {
+  readonly shell: NameCheckDeps
+  readonly set: ScratchSet
+  readonly scan: BlockScan
+  readonly result: WalkResult
+  /** Raised after a tree that lacks blocks, so that the next name does not skip shared subtrees. */
+  generation: number
+}
+
+interface Outcome {
+  /** The first tree that has lost blocks. */
+  lostIn?: Reach | undefined
+  /** The findings that a later record may explain. */
+  readonly unconfirmed: Set<Finding['type']>
+}
+
+/** Names with the same claimants, such as the states of a backup, share a scope. */
+export function scopeOf({ crypto }: NameCheckDeps, generation: number, claimants: readonly string[]): string {
+  return hex(generation, 8) + toHex(crypto.sha256(toUtf8(claimants.join())).subarray(0, 12))
+}
+
+export async function checkName(walk: Walk, listed: RefRecord): Promise<void> {
+  const { shell, result } = walk
+  let record = listed
+  for (let attempt = 1; record.root !== undefined; attempt++) {
+    // For this node's own names the claims of a sibling do not count, because they may end with its lease.
+    const claimants = isClaimedHere(shell, record)
+      ? claimantsOfName(record, shell.claimer.id, shell.crypto.sha256)
+      : claimantsOf(shell, record)
+    const name: CheckedName = { ...claimants, record, forks: [], state: 'stable', isUnreadable: false }
+    const { lostIn, unconfirmed } = await checkTrees(walk, name, attempt)
+    if (name.state === 'changed') record = (await readName(shell, record)).record
+    // A busy name releases blocks during every attempt. The second has confirmed those that it still retains.
+    const isRepeated =
+      (unconfirmed.has('unclaimed') && attempt === 1) || (unconfirmed.has('missing') && lostIn === undefined)
+    if (!isRepeated) {
+      if (lostIn !== undefined && record.root !== undefined)
+        result.lost.push(lostNameOf(recordView(shell, record), lostIn))
+      return
+    }
+    if (attempt === ATTEMPTS_MAX) {
+      result.gap ??= `${titleOf(record.name)} kept changing`
+      return
+    }
+    walk.generation++
+  }
+}
+
+/** Whether all claims of the name have this node's key. Others may have been stored through any node. */
+function isClaimedHere({ claimer, id }: NameCheckDeps, { owner }: RefRecord): boolean {
+  return claimer.shared || owner === id
+}
+
+async function checkTrees(walk: Walk, name: CheckedName, attempt: number): Promise<Outcome> {
+  const { shell, scan, set, result } = walk
+  const { record } = name
+  const checksClaims = walk.checksClaims && (isClaimedHere(shell, record) || !hasPinMark(record.metadata))
+  const scope = scopeOf(shell, walk.generation, checksClaims ? name.protecting : [])
+  const outcome: Outcome = { unconfirmed: new Set() }
+  let isRepinned = false
+  /** Only of a name with accepted losses. A block may be in several of its trees. */
+  const lost = new Set<BlockKey>()
+  let newlyLost = 0
+  for (const [reach, roots] of treesOf(name)) {
+    for await (const blocks of scan.blocksBelow(roots, scope)) {
+      if (blocks.some(({ held }) => !held)) walk.generation++
+      const suspects = blocks.filter(({ held }) => !held || (checksClaims && !isRepinned))
+      const findings = (await findingsAmong(shell, name, reach, suspects)).filter(
+        ({ held, tombstone }) => !held || tombstone !== undefined || isClaimedHere(shell, record)
+      )
+      if (findings.length === 0) continue
+      if (await isExplainedByExpiry(shell, record, findings)) {
+        walk.generation++ // its trees are not walked to their end
+        return { unconfirmed: new Set() }
+      }
+      const unconfirmed = await unconfirmedAmong(walk, name, findings, attempt)
+      for (const { type } of unconfirmed) outcome.unconfirmed.add(type)
+      const confirmed = findings.filter((one) => !unconfirmed.has(one))
+      const { missing = [], unclaimed = [] } = Object.groupBy(confirmed, ({ type }) => type)
+      if (unclaimed.length > 0) isRepinned = await claimAgain(walk, name, unclaimed)
+      if (isClaimGroupName(record.name)) {
+        await passTombstones(shell, name, missing)
+        continue // its states report the loss
+      }
+      if (missing.length > 0) outcome.lostIn ??= reach
+      // A recovery does not search forks, so it cannot accept their losses one by one.
+      if (reach !== 'fork' && isDamageAccepted(record)) for (const { key } of missing) lost.add(key)
+      newlyLost += (await addNew(set, missing, ({ key }) => LOST + key)).length
+    }
+  }
+  const summary = [...lost].reduce(withLostBlock, NO_LOST_BLOCKS)
+  if (outcome.lostIn !== undefined && areLossesAccepted(record, summary))
+    return { ...outcome, lostIn: undefined }
+  result.lostBlocks += newlyLost
+  return outcome
+}
+
+/**
+ * A name with a lifetime loses its claims without a new record. Its root's tombstone shows that on any clock.
+ */
+async function isExplainedByExpiry(
+  shell: NameCheckDeps,
+  record: RefRecord,
+  findings: readonly Finding[]
+): Promise<boolean> {
+  if (record.lifetimeMs === 0) return false
+  const ref = await shell.refs.get(record)
+  if (ref?.root === undefined || (await hasExpired(shell, ref))) return true
+  const root = canName(ref.root) && keyOf(ref.root)
+  return findings.some(({ key, tombstone }) => key === root && tombstone !== undefined)
+}
+
+/**
+ * A tombstone that the previous attempt has seen is older than this record, so no later record explains it.
+ */
+async function unconfirmedAmong(
+  { shell, set }: Walk,
+  name: CheckedName,
+  findings: readonly Finding[],
+  attempt: number
+): Promise<Set<Finding>> {
+  await refreshName(shell, name)
+  if (name.state !== 'changed') return new Set()
+  const suspects = findings.filter(({ held, tombstone }) => held || tombstone !== undefined)
+  const entriesOf = (number: number) =>
+    suspects.map(
+      ({ key, tombstone }) =>
+        SUSPECTED + name.record.id + hex(number, 2) + hex(tombstone?.sequence ?? 0, 14) + key
+    )
+  const wereSeen = await set.has(entriesOf(attempt - 1))
+  await set.add(entriesOf(attempt))
+  return new Set(suspects.filter((_, i) => !wereSeen[i]))
+}
+
+/** Returns true if that has claimed all blocks of the name. A failure does not end the walk. */
+async function claimAgain({ shell, result }: Walk, name: CheckedName, blocks: readonly Finding[]) {
+  const what = `${blocks.length} of the blocks of ${titleOf(name.record.name)} had no claim`
+  if (name.state === 'no-quorum') {
+    result.gap ??= `${what}, and the name has no quorum. Start the offline nodes`
+    return false
+  }
+  try {
+    const isComplete = await restoreClaims(shell, name, blocks)
+    shell.log('warn', `${what}, and could have been collected; they are protected again`)
+    return isComplete
+  } catch (error) {
+    if (!CairnError.is(error)) throw error
+    const failure = `${what}, and could not be claimed: ${error.message}`
+    result.gap ??= failure
+    shell.log('error', `${failure}; run cairn fsck --repair`)
+    return false
+  }
+}
+
+/**
+ * A backup that stores lost blocks again claims them at its group's sequence, and a tombstone wins a tie. So
+ * an empty commit takes the group past the tombstones under which they were collected.
+ */
+async function passTombstones(
+  { claimer, refs }: NameCheckDeps,
+  { record, state }: CheckedName,
+  missing: readonly Finding[]
+): Promise<void> {
+  const isTied = missing.some(({ tombstone }) => tombstone?.sequence === claimSequence(record))
+  if (isTied && state === 'stable' && record.owner === claimer.id) await refs.raiseHorizon(record)
+}
