@@ -2,6 +2,7 @@
 /** The oracle and the shrinker, on histories and disks that are made by hand. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { EVERYDAY_MUTANTS } from './everyday/mutants.ts'
 import { editedSource } from './machine/bundle.ts'
 import type { Version } from './oracle/history.ts'
 import { Oracle } from './oracle/oracle.ts'
@@ -59,7 +60,8 @@ checks('a plan depends only on its seed', () => {
 })
 
 checks('each mutant fits the sources', () => {
-  for (const { edit } of Object.values(MUTANTS)) assert.not.throws(() => editedSource(edit), edit.find)
+  const edits = [...Object.values(MUTANTS).map(({ edit }) => edit), ...Object.values(EVERYDAY_MUTANTS)]
+  for (const edit of edits) assert.not.throws(() => editedSource(edit), edit.find)
 })
 
 checks('shrinking leaves the steps that a failure needs, and stops at its limit', async () => {

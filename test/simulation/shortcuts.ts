@@ -27,6 +27,17 @@ function tree({ random }: Simulation): Files {
   return Object.fromEntries(Array.from({ length: 400 }, (_, i) => [`d${i % 100}/f${i}`, random.bytes(200)]))
 }
 
+async function updateOfOneFile(sim: Simulation, [host]: readonly Host[]) {
+  const files = tree(sim)
+  const update = async (): Promise<void> => {
+    host!.writeFiles('/tree', { ...files, changed: sim.random.bytes(200) })
+    await host!.cairn('put /tree --name tree')
+    await sim.sleep(30 * SECOND)
+  }
+  for (let i = 0; i < 3; i++) await update()
+  return update
+}
+
 const SHORTCUTS: Record<string, Shortcut> = {
   'a commit relies on the claims of its upload': {
     removal: { file: 'node/src/claims/client-uploads.ts', find: '? upload.blocks : []', put: '? [] : []' },
@@ -60,16 +71,17 @@ const SHORTCUTS: Record<string, Shortcut> = {
       put: 'collect(createMemoryIndex())'
     },
     metric: 'cairn_blocks_read_total',
-    async prepare(sim, [host]) {
-      const files = tree(sim)
-      const update = async (): Promise<void> => {
-        host!.writeFiles('/tree', { ...files, changed: sim.random.bytes(200) })
-        await host!.cairn('put /tree --name tree')
-        await sim.sleep(30 * SECOND)
-      }
-      for (let i = 0; i < 3; i++) await update()
-      return update
-    }
+    prepare: updateOfOneFile
+  },
+  'the collector reads no counts of shared links': {
+    removal: { file: 'core/src/collector/reference-counts.ts', find: '1, new Set(linked))', put: '1)' },
+    metric: 'cairn_index_rows_total',
+    prepare: updateOfOneFile
+  },
+  'a commit claims only what its predecessor lacks': {
+    removal: { file: 'node/src/claims/tree-claims.ts', find: 'inBases.has(cid) || ', put: '' },
+    metric: 'cairn_index_rows_total',
+    prepare: updateOfOneFile
   }
 }
 

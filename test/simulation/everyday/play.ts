@@ -42,6 +42,9 @@ const USES = [
   { tool: 'backup', network: 'friends' }
 ] as const
 
+/** The seeds that CI plays. */
+export const SAMPLE_SEEDS = [1, 2, 3, 4, 5]
+
 export const useOf = (seed: number) => USES[(seed - 1) % USES.length]!
 
 interface Run {
