@@ -103,4 +103,23 @@ test(
   })
 )
 
+test(
+  'an expired bucket is readable until it is collected, but takes no writes',
+  onTwoNodes(async (sim, a) => {
+    const body = sim.random.bytes(100)
+    await a.cairn('put /docs --name docs --lifetime 1d')
+    await a.s3('PUT', '/docs/key', { body })
+    sim.jump(2 * DAY)
+    await sim.sleep(MINUTE)
+    assert.equal((await a.s3('GET', '/docs/key')).body, body)
+    await a.s3('HEAD', '/docs/key')
+    await a.s3('HEAD', '/docs', { status: 404 })
+    for (const host of sim.hosts) await host.s3('PUT', '/docs/late', { body, status: 404 })
+    await collect(sim)
+    await a.s3('GET', '/docs/key', { status: 404 })
+    await a.s3('PUT', '/docs')
+    await a.s3('GET', '/docs/letter0', { status: 404 })
+  })
+)
+
 test.run()

@@ -81,8 +81,9 @@ export function createBatchCommitter<Ref extends BucketRecord, Request, Update>(
     *commit(name, batches, maySucceed) {
       const round: Round<Ref, Request> = { name, batches, proposed: new Set(), committed: undefined }
       const known = lastCommitted.get(name)
-      // A record that names a log lacks its entries.
-      const cached = known && !(LOG_MARK in known.metadata) && maySucceed(known) ? known : undefined
+      // A record that names a log lacks its entries, and one with a lifetime may have expired.
+      const isUsable = known && !(LOG_MARK in known.metadata) && !known.lifetimeMs
+      const cached = isUsable && maySucceed(known) ? known : undefined
       lastCommitted.delete(name)
       try {
         const replies = yield* compareAndSwap(runtime, {

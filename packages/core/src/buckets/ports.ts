@@ -11,6 +11,8 @@ export type BucketMetadata = Readonly<Record<string, string>>
 export interface BucketRecord extends RefVersion {
   /** Undefined for a deleted bucket. */
   readonly root?: unknown
+  /** Absent or 0 if the bucket never expires. */
+  readonly lifetimeMs?: number
   readonly metadata: BucketMetadata
 }
 

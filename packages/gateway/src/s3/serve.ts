@@ -185,7 +185,10 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   const { path, bucket, key, query, hostBucket } = address
   const request = { path, bucket, key, query, hostBucket, method, url: req.url, headers, lines: linesOf(req) }
   annotateRequest(res, { operation: operationNameOf(request), bucket, key })
-  const { buckets, snapshot } = shareSnapshot(s3.buckets, bucket, !isWrite(method))
+  const { buckets, snapshot } = shareSnapshot(s3.buckets, bucket, {
+    isRead: !isWrite(method),
+    isHeadBucket: method === 'HEAD' && key === ''
+  })
   const unsigned = { bucket, req, res, signal, snapshot }
   if (method === 'OPTIONS') return await answerPreflight(unsigned)
   if (method === 'POST' && bucket === '') return refuseSts(res)

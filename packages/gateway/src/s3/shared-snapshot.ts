@@ -17,14 +17,16 @@ const unsignedLookups = createSemaphore(UNSIGNED_MAX, { waitingMax: WAITING_MAX 
 
 export type UnsignedRequest = Pick<S3Request, 'bucket' | 'req' | 'res' | 'signal' | 'snapshot'>
 
-/** @param isRead whether `get` and `page` use the snapshot too. A write must see its own effects. */
+/** In a read, `get` and `page` use the snapshot too. A write must see its own effects. */
 export function shareSnapshot(
   buckets: Buckets,
   bucket: string,
-  isRead: boolean
+  { isRead, isHeadBucket }: { isRead: boolean; isHeadBucket: boolean }
 ): { buckets: Buckets; snapshot(): Promise<OpenBucket> } {
+  // Tools ask with HeadBucket whether they must create the bucket before they write.
+  const orExpired = isRead && !isHeadBucket
   let cached: Promise<OpenBucket> | undefined
-  const snapshot = (): Promise<OpenBucket> => (cached ??= buckets.snapshot(bucket))
+  const snapshot = (): Promise<OpenBucket> => (cached ??= buckets.snapshot(bucket, { orExpired }))
   const encrypted: Buckets['encrypted'] = async (name) => {
     if (name !== bucket) return await buckets.encrypted(name)
     try {

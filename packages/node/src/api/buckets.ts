@@ -48,6 +48,8 @@ export interface PageOptions extends PageAsked {
 export interface GetOptions {
   /** Reads this node's last known state without a quorum, so a recent write may be missing. */
   known?: boolean
+  /** Also reads a bucket whose lifetime is over, until its blocks are collected. */
+  orExpired?: boolean
 }
 
 export interface CreateOptions {

@@ -3,7 +3,7 @@
  * acknowledged only once they and its record are durable on a quorum.
  */
 import { type Block, isInlined, linksOf, type Transaction } from '@cairn/blocks'
-import { CairnError, type Edit, LOG_MARK, noSuchBucket, RULES_MARK } from '@cairn/core'
+import { CairnError, type Edit, isUnreadable, LOG_MARK, noSuchBucket, RULES_MARK } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { coalesce } from '../base/batcher.ts'
@@ -53,13 +53,15 @@ export interface BucketRefs {
   latest(name: string): Promise<BucketRef>
   /** The last known version, from this node or else from a learner of the ref. @throws NOT_FOUND */
   known(name: string): Promise<BucketRef>
+  /** The last version of a bucket whose lifetime is over. @throws NOT_FOUND once its root is collected */
+  expired(name: string): Promise<BucketRef>
   /** The version in this node's memory, if the bucket exists there. It may be arbitrarily old. */
   local(name: string): BucketRef | undefined
   /** Stores and claims the new blocks, then updates the ref to the new root. */
   point(name: string, to: NewRoot, request: Omit<RefRequest, 'root'>): Promise<RefRecordView>
 }
 
-export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs {
+export function createBucketRefs({ refs, reads, claimer }: BucketRefsDeps): BucketRefs {
   const read = async (name: string, { latest }: { latest: boolean }) =>
     await removedIfExpired({ refs }, await refs.get({ owner: claimer.id, name }, { latest, leavesLog: true }))
   const latest = coalesce((name: string) => read(name, { latest: true }))
@@ -83,6 +85,13 @@ export function createBucketRefs({ refs, claimer }: BucketRefsDeps): BucketRefs 
     },
     latest: async (name) => requireBucket(name, await bucketRefs.readLatest(name)),
     known: async (name) => requireBucket(name, await read(name, { latest: false })),
+    async expired(name) {
+      const ref = requireBucket(name, await refs.get({ owner: claimer.id, name }))
+      await reads.get(ref.root).catch((error: unknown) => {
+        throw isUnreadable(error) ? noSuchBucket(name) : error
+      })
+      return ref
+    },
     local(name) {
       const found = refs.local({ owner: claimer.id, name })
       return found?.root && { ...found, root: found.root }

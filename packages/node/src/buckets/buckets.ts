@@ -21,7 +21,7 @@ import {
 } from '@cairn/blocks'
 import { CairnError, createLru, distancesOf, fromRefName, isClaimGroupName, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { Bucket, BucketSettings, NodeBuckets } from '../api/buckets.ts'
+import type { Bucket, BucketSettings, GetOptions, NodeBuckets } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import { coalesce } from '../base/batcher.ts'
 import { serveClaimedNodes } from '../blocks/claimed-nodes.ts'
@@ -84,9 +84,12 @@ export function createBuckets(
   const { isDistant } = distancesOf(shell.core)
   // Sharing a read means waiting for the one in flight, which between sites costs a round trip.
   const readLogged = (name: string) => (isDistant() ? readNow(name) : readShared(name))
-  const versionOf = async (typed: string, isKnownEnough = false): Promise<BucketRef> => {
+  const versionOf = async (typed: string, { known, orExpired }: GetOptions = {}): Promise<BucketRef> => {
     const name = toRefName(typed)
-    return isKnownEnough ? await bucketRefs.known(name) : requireBucket(name, await readLogged(name))
+    if (known) return await bucketRefs.known(name)
+    const ref = await readLogged(name)
+    const mayHaveExpired = ref !== undefined && ref.root === undefined && ref.lifetimeMs > 0
+    return orExpired && mayHaveExpired ? await bucketRefs.expired(name) : requireBucket(name, ref)
   }
   const searchExpiry = createExpirySearch()
   const settingsByRoot = createLru<string, BucketSettings>({ max: SETTINGS_ROOTS_MAX })
@@ -150,16 +153,16 @@ export function createBuckets(
       if (secret === undefined) throw new CairnError('BAD_REQUEST', `the bucket ${typed} is not encrypted`)
       await write(name, [await openRequest(secret, name, request, Date.now())])
     },
-    async get(name, key, { known = false } = {}) {
-      const ref = await versionOf(name, known)
+    async get(name, key, options) {
+      const ref = await versionOf(name, options)
       return await (await read(ref)).get(key)
     },
     async page(name, { signal, ...options }) {
       const tree = await read(await versionOf(name), signal)
       return await tree.page(options)
     },
-    async snapshot(name, { known = false } = {}) {
-      const ref = await versionOf(name, known)
+    async snapshot(name, version) {
+      const ref = await versionOf(name, version)
       const tree = await trees.open(ref)
       /** The search for expired objects reads only blocks, so it needs a root with the log's entries. */
       let folding: Promise<{ root: CID }> | undefined
@@ -170,7 +173,7 @@ export function createBuckets(
       return {
         encrypted: tree.secret && createFiles(shell, tree.secret),
         replicas: ref.replicas,
-        uploadTarget: () => (known ? undefined : knownBuckets.confirmedTarget(ref)),
+        uploadTarget: () => (version?.known ? undefined : knownBuckets.confirmedTarget(ref)),
         sinceMs: sinceOf(ref.metadata) ?? (await tree.get(SETTINGS_KEY))?.modifiedMs,
         replacedMs: replacedMsOf(ref.metadata),
         isDirectory: tree.isOverBase && !tree.root.equals(ref.root),
