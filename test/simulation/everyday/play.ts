@@ -28,7 +28,7 @@ const LAST_UPDATES = 5
 /** The small files are packed if encrypted, and travel with the commit of a bucket. */
 const SHAPE = { files: 5, fileBytes: [2_000, 2_000, 140_000] }
 /** Longer than the lifetimes of the names and of the pins of replaced versions. */
-const EXPIRY_MS = 9 * DAY
+const EXPIRY_MS = 32 * DAY
 /** Lets every node scan its names. */
 const SCAN_MS = 25 * SECOND
 
@@ -42,8 +42,8 @@ const USES = [
   { tool: 'backup', network: 'friends' }
 ] as const
 
-/** The seeds that CI plays. */
-export const SAMPLE_SEEDS = [1, 2, 3, 4, 5]
+/** The seeds that CI plays. The last copies a folder in a way that few seeds do (`mutants.ts`). */
+export const SAMPLE_SEEDS = [1, 2, 3, 4, 23]
 
 export const useOf = (seed: number) => USES[(seed - 1) % USES.length]!
 
@@ -103,10 +103,12 @@ async function recordState({ sim, tool, user, written, ...run }: Run, files: Fil
     tool.termsOf(name.settings),
     'the name has other settings than it was given'
   )
+  const digests: string[] = metadata.digests?.split(' ') ?? []
+  if (name.states.length === 0) assert.ok(digests.length <= 1, 'the name has inherited digest records')
   const earlier = name.states.filter((state) => state.root !== root)
   name.states = [...earlier, { root, files }].slice(-tool.statesOf(name.settings))
   const census = takeCensus(sim.hosts)
-  for (const tree of [root, ...(metadata.digests?.split(' ') ?? [])])
+  for (const tree of [root, ...digests])
     for (const key of census.blocksOf({ root: tree, files })) written.add(key)
 }
 

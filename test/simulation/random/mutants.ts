@@ -117,6 +117,14 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       put: 'if (false) await'
     }
   },
+  'a-small-body-is-read-once': {
+    needs: ['private', 's3-multipart'],
+    edit: {
+      file: 'gateway/src/http/request-body.ts',
+      find: 'const declared = ',
+      put: 'if (req.complete && req.readableLength > 0) return yield req.read()\nconst declared = '
+    }
+  },
   'votes-are-not-synced': {
     needs: ['blackout'],
     edit: { file: 'node/src/home/ref-journal.ts', find: 'await handle.datasync()', put: '' }
