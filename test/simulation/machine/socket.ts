@@ -3,8 +3,8 @@
  * down, a segment is retransmitted with exponential backoff, until the connection times out.
  */
 import { Duplex } from 'node:stream'
-import { splitAtRandom } from '../../../packages/gateway/test/support/pieces.ts'
 import { errnoError, later, type Machine, type Process } from './machine.ts'
+import type { Random } from './random.ts'
 import { isLoopback, latencyMs, publicAddressOf } from './routes.ts'
 import type { ScheduledEvent } from './scheduler.ts'
 
@@ -20,6 +20,7 @@ const GIVE_UP_MS = 925_000
  * trip between nodes, so that a piece arrives before, while or after a handler begins to read.
  */
 const PAUSES_MS = [0, 0, 0.01, 0.1, 1, 30]
+const HEADER_END = '\r\n\r\n'
 
 type Segment = Buffer | 'FIN' | 'RST'
 type Done = (error?: Error | null) => void
@@ -92,7 +93,7 @@ export class Socket extends Duplex {
     const { random } = this.#machine.world
     const isSplit = this.#splitsWrites || this.#peer.#splitsWrites
     let delayMs = 0
-    for (const piece of isSplit ? splitAtRandom(bytes, random.below) : [bytes]) {
+    for (const piece of isSplit ? piecesOf(bytes, random) : [bytes]) {
       for (let at = 0; at < piece.length; at += SEGMENT_BYTES_MAX)
         this.#send(piece.subarray(at, at + SEGMENT_BYTES_MAX), delayMs)
       if (isSplit) delayMs += random.pick(PAUSES_MS)
@@ -250,4 +251,13 @@ export class Socket extends Duplex {
       this.#readBuffer = nextBuffer()
     }
   }
+}
+
+/** Cuts a write at seeded positions, into two pieces on average. Some cuts end an HTTP header. */
+function piecesOf(bytes: Buffer, random: Random): Buffer[] {
+  if (bytes.length < 2 || random.below(2) === 0) return [bytes]
+  const bodyAt = bytes.indexOf(HEADER_END) + HEADER_END.length
+  const hasBody = bodyAt >= HEADER_END.length && bodyAt < bytes.length
+  const cut = hasBody && random.below(2) === 0 ? bodyAt : 1 + random.below(bytes.length - 1)
+  return [bytes.subarray(0, cut), ...piecesOf(bytes.subarray(cut), random)]
 }
