@@ -9,6 +9,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { finished } from '../support/installed.ts'
 
 const WORKSPACE = fileURLToPath(new URL('blockstore', import.meta.url))
 const MOCHA = join(WORKSPACE, 'node_modules/mocha/bin/mocha.js')
@@ -28,12 +29,14 @@ function install(): boolean {
   }
 }
 
-blockstore('passes on disk and in memory', () => {
+blockstore('passes on disk and in memory', async () => {
   if (!install()) return
-  const args = [...process.execArgv, MOCHA, '--reporter', 'dot', 'run.mjs']
-  const output = execFileSync(process.execPath, args, { cwd: WORKSPACE, encoding: 'utf8' })
-  assert.match(output, /36 passing/)
-  assert.not.match(output, /failing/)
+  // The limit of this file ends a hang. Mocha's own, 2 s for each test, would fail on a busy machine.
+  const args = [...process.execArgv, MOCHA, '--reporter', 'dot', '--timeout', '0', 'run.mjs']
+  const { code, stdout, stderr } = await finished(process.execPath, args, { cwd: WORKSPACE })
+  assert.is(code, 0, stdout + stderr)
+  assert.match(stdout, /36 passing/)
+  assert.not.match(stdout, /failing/)
 })
 
 blockstore.run()
