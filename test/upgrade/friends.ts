@@ -104,9 +104,9 @@ upgrade(
     const friends = await startFriends(world, earlier)
     for (const machine of MACHINES) {
       const node = nodeOf(world, machine)
-      const { main: _main, ...current } = node.options
       await (machine === 'b' ? kill : stop)([node])
-      await world.restart(node, current)
+      // Without `--listen`, it keeps the port that its peers know.
+      await world.restart(node, { flags: ['--repair-delay', '1s'] })
       await met(world.nodes())
       for (const owner of ['a', 'b']) await update(friends, owner, 'backup', 'documents')
       await readAll(friends)
