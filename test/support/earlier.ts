@@ -1,13 +1,30 @@
 /** Checkout of an earlier Cairn version from git history, with its own locked dependencies. */
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from '../structure/tree.ts'
 
 const ARCHIVE_BYTES_MAX = 256 * 1024 * 1024
 
-/** Checks out and installs a commit. Returns its CLI entry point, or the reason why it is unavailable. */
-export function checkOut(commit: string, folder: string): { main: string } | { missing: string } {
+/** The CLI entry point, or the reason why it is unavailable. */
+type Checkout = { main: string } | { missing: string }
+
+/** By commit. Each costs seven CPU seconds, and its commands start faster once they have run. */
+const checkouts = new Map<string, Checkout>()
+
+/**
+ * Checks out and installs a commit, once for all test files of this process.
+ * @param fallback the folder to use if the file runs without the test runner
+ */
+export function checkOut(commit: string, fallback: string): Checkout {
+  const shared = process.env.TEST_RUN_FOLDER
+  if (shared === undefined) return install(commit, fallback)
+  const checkout = checkouts.get(commit) ?? install(commit, mkdtempSync(join(shared, `${commit}-`)))
+  checkouts.set(commit, checkout)
+  return checkout
+}
+
+function install(commit: string, folder: string): Checkout {
   const archive = attempt('git', ['-C', ROOT, 'archive', '--format=tar', commit])
   if (archive === undefined)
     return { missing: `git has no ${commit} here: this needs a clone with its history` }

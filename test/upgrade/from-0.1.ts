@@ -6,7 +6,7 @@
 // release only
 // beside others
 import { readFile, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { isDeltaBlock } from '@cairn/blocks'
 import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
@@ -150,7 +150,7 @@ upgrade(
     await refusedAtStart(world, earlier)
     const current = await refusedByHandshake(world, earlier)
 
-    const main = join(world.folder, 'earlier/packages/client/src/program.ts')
+    const main = join(dirname(earlier.main), '../../client/src/program.ts')
     await writeFile(main, OLD_PROGRAM)
     const oldLibrary = async (...root: string[]): Promise<string[] | string> => {
       const { stdout, stderr, exit } = await cairn([current.url, current.token, ...root], { main })

@@ -9,7 +9,7 @@
 // beside others
 import { randomBytes } from 'node:crypto'
 import { readFile, rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import {
   CreateBucketCommand,
   DeleteObjectCommand,
@@ -193,7 +193,7 @@ for (const { version, commit } of sampleOf([LAST], [LAST, OLDEST]))
       }
 
       const oldCli = (...args: string[]) => run(earlier.main, '--home', first.home, ...args)
-      const program = join(world.folder, 'earlier/packages/client/src/program.ts')
+      const program = join(dirname(earlier.main), '../../client/src/program.ts')
       await writeFile(program, OLD_PROGRAM)
       // The load keeps the bucket from being folded for being idle.
       await underLoad(nodes.slice(1), key, acknowledged, async () => {
@@ -295,7 +295,7 @@ for (const { version, commit } of sampleOf([], REFUSED))
       await kill([one])
       const nodes = [upgraded, await world.restart(one, {})]
       await met(nodes)
-      const program = join(world.folder, 'earlier/packages/client/src/program.ts')
+      const program = join(dirname(earlier.main), '../../client/src/program.ts')
       await writeFile(program, OLD_PROGRAM)
       const seen = JSON.parse(await run(program, upgraded.url, upgraded.token, 'early'))
       assert.equal(seen, { keys: ['early', 'kept'], texts: ['early', 'kept'] })
