@@ -1,6 +1,7 @@
 /**
- * Release check of the installed package on Linux ARM64, emulated by QEMU. It needs Debian's qemu-user-static
- * and libstdc++6-arm64-cross. Emulation shows neither the speed nor the memory ordering of a real CPU.
+ * Release check of the installed package on Linux ARM64, emulated by QEMU. It needs Debian's
+ * qemu-user-static, libstdc++6-arm64-cross and libatomic1-arm64-cross. Emulation shows neither the speed nor
+ * the memory ordering of a real CPU.
  */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
@@ -13,7 +14,7 @@ import { finished, installWithNpm } from '../test/support/installed.ts'
 import { clientOf, healed, kill, stop, type World, withNodes } from '../test/support/nodes.ts'
 import { contentOf, FIXTURES, unpackRelease } from '../test/support/released.ts'
 import { nodeBinary } from './pack/node-binary.ts'
-import { pinnedVersion } from './runtimes.mjs'
+import { PREFERRED, pinnedVersion } from './runtimes.mjs'
 
 const QEMU = '/usr/bin/qemu-aarch64-static'
 const LIBRARIES = '/usr/aarch64-linux-gnu'
@@ -68,14 +69,15 @@ async function opensRelease(world: World, program: string[], commit: string): Pr
 }
 
 assert.ok(
-  existsSync(QEMU) && existsSync(join(LIBRARIES, 'lib', 'libstdc++.so.6')),
-  'cannot emulate ARM64: run apt-get install qemu-user-static libstdc++6-arm64-cross'
+  existsSync(QEMU) &&
+    ['libstdc++.so.6', 'libatomic.so.1'].every((name) => existsSync(join(LIBRARIES, 'lib', name))),
+  'cannot emulate ARM64: run apt-get install qemu-user-static libstdc++6-arm64-cross libatomic1-arm64-cross'
 )
 const folder = await mkdtemp(join(tmpdir(), 'cairn-arm64-'))
 try {
   const pack = [...process.execArgv, join(ROOT, 'scripts', 'pack.ts'), '--out', folder]
   const command = await installWithNpm(folder, await outputOf(process.execPath, pack, ROOT), '--cpu=arm64')
-  const node = [...EMULATOR, nodeBinary(pinnedVersion(22), 'linux-arm64', join(folder, 'node'))]
+  const node = [...EMULATOR, nodeBinary(pinnedVersion(PREFERRED[0]), 'linux-arm64', join(folder, 'node'))]
   assert.equal(await outputOf(QEMU, [...node, '-e', USE_ADDONS], folder), 'arm64 af1349b9f5f9a1a6 true')
   console.log('ok  the optional addons work')
 
