@@ -69,6 +69,8 @@ export class FreeSpace {
   /** Size of the last rejected put. Reset to 0 when a put of that size fits. */
   #refused = 0
   #retryAtMs = 0
+  /** The deletion of the ballast, while it is in progress. */
+  #releasing: Promise<void> | undefined
   /** Bytes of the released ballast that tombstones may use. The rest is for operations that free space. */
   #tombstoneBudget = 0
   /** Deletes are borrowing from the compaction reserve, so their tombstones may too. */
@@ -167,7 +169,8 @@ export class FreeSpace {
   /** Creates the ballast if it is missing, at most once a second. Returns false if there is no space. */
   async ballast(nowMs: number): Promise<boolean> {
     if (this.#ballast > 0) return true
-    if (nowMs < this.#retryAtMs) return false
+    // Files that are being deleted would pass for an intact ballast, and new data would take their space.
+    if (nowMs < this.#retryAtMs || this.#releasing !== undefined) return false
     this.#retryAtMs = nowMs + BALLAST_RETRY_MS
     if (!(await this.#hasBallast()) && !(await this.#writeBallast())) return false
     this.#ballast = this.#ballastBytes
@@ -202,14 +205,21 @@ export class FreeSpace {
     }
   }
 
-  /** Deletes the ballast to free its space. Returns false if there is none. */
+  /** Deletes the ballast to free its space, or waits for that deletion. Returns false if there is none. */
   async release(directory: string): Promise<boolean> {
-    if (this.#ballast === 0) return false
+    if (this.#ballast === 0 && this.#releasing === undefined) return false
+    this.#releasing ??= this.#deleteBallast(directory).finally(() => {
+      this.#releasing = undefined
+    })
+    await this.#releasing
+    return true
+  }
+
+  async #deleteBallast(directory: string): Promise<void> {
     this.#ballast = 0
     this.#tombstoneBudget = this.#ballastBytes / 2
     await rm(this.#ballastPath, { recursive: true })
     await syncDirectory(directory)
-    return true
   }
 }
 

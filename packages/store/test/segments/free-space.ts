@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { deflateRawSync } from 'node:zlib'
 import { suite } from 'uvu'
@@ -104,6 +104,24 @@ groups('the ballast exists until it is released, and is then recreated', () =>
     assert.is(await capacity.ballast(500), false, 'not at once again')
     assert.is(await capacity.ballast(5000), true)
     assert.is(capacity.used, before)
+  })
+)
+
+groups('a ballast that is being released does not count as present', () =>
+  withFreeSpace(CAPACITY_MIN, async (capacity, directory) => {
+    const [, isPresent] = await Promise.all([capacity.release(directory), capacity.ballast(5000)])
+    assert.not.ok(existsSync(join(directory, 'ballast')))
+    assert.is(isPresent, false)
+    assert.is(capacity.admits(1000, 'store'), false)
+  })
+)
+
+groups('all writers that find the disk full wait for the same release', () =>
+  withFreeSpace(CAPACITY_MIN, async (capacity, directory) => {
+    const first = capacity.release(directory)
+    assert.is(await capacity.release(directory), true)
+    assert.not.ok(existsSync(join(directory, 'ballast')))
+    assert.is(await first, true)
   })
 )
 
