@@ -5,7 +5,7 @@
 import { CairnError } from '../base/errors.ts'
 import { fromRefName } from '../refs/rules/name.ts'
 import type { BatchStamp, RefVersion } from './dedup.ts'
-import type { BatchOutcome, RequestTraits } from './ports.ts'
+import type { BatchOutcome, BucketRecord, RequestTraits } from './ports.ts'
 
 export interface WriteBatch<Request> extends BatchStamp {
   /** Another copy may be in flight, so the batch is recorded even if it changes nothing. */
@@ -135,8 +135,10 @@ export function outcomeUnknown(name: string, cause?: CairnError): CairnError {
   return new CairnError('TOO_FEW_REPLICAS', message, { hint, cause })
 }
 
-export function noSuchBucket(name: string): CairnError {
-  return new CairnError('NOT_FOUND', `there is no bucket ${JSON.stringify(fromRefName(name))}`, {
-    hint: 'list the names: cairn ref ls'
-  })
+/** @param last the last version of a bucket that has existed */
+export function noSuchBucket(name: string, last?: Pick<BucketRecord, 'expired'>): CairnError {
+  const quoted = JSON.stringify(fromRefName(name))
+  if (last?.expired === true)
+    return new CairnError('NOT_FOUND', `the bucket ${quoted} has expired`, { hint: 'create it again' })
+  return new CairnError('NOT_FOUND', `there is no bucket ${quoted}`, { hint: 'list the names: cairn ref ls' })
 }

@@ -73,7 +73,7 @@ export function createBatchCommitter<Ref extends BucketRecord, Request, Update>(
   const lastCommitted = createLru<string, LiveBucket<Ref>>({ max: CACHED_MAX })
   function* read(name: string): Task<LiveBucket<Ref>> {
     const ref = yield* register.read(name)
-    if (ref?.root === undefined) throw noSuchBucket(name)
+    if (ref?.root === undefined) throw noSuchBucket(name, ref)
     return ref as LiveBucket<Ref>
   }
   return {

@@ -13,6 +13,8 @@ export interface BucketRecord extends RefVersion {
   readonly root?: unknown
   /** Absent or 0 if the bucket never expires. */
   readonly lifetimeMs?: number
+  /** True if it has no root because its lifetime is over. */
+  readonly expired?: boolean | undefined
   readonly metadata: BucketMetadata
 }
 

@@ -102,7 +102,7 @@ export function* commitRemoval<Ref extends BucketRecord, Update>(
     id: ports.runtime.newId(),
     freesSpace: true,
     *plan(ref) {
-      if (ref?.root === undefined) return noSuchBucket(name)
+      if (ref?.root === undefined) return noSuchBucket(name, ref)
       return (yield* refusal(ref as LiveBucket<Ref>)) ?? { to: 'removed', metadata: ref.metadata }
     }
   })

@@ -5,7 +5,7 @@
 import { type Block, isInlined, linksOf, type Transaction } from '@cairn/blocks'
 import { CairnError, type Edit, isUnreadable, LOG_MARK, noSuchBucket, RULES_MARK } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { RefRecordView, RefRequest } from '../api/refs.ts'
+import type { RefRecordView, RefRequest, RefView } from '../api/refs.ts'
 import { coalesce } from '../base/batcher.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { blocksBelow } from '../claims/trees.ts'
@@ -44,11 +44,14 @@ export interface Update extends Omit<NewRoot, 'before' | 'reserve' | 'foldsLog'>
   readonly marks?: Transaction['marks']
 }
 
+/** The result of a read. An expired bucket has no root, like a deleted one. */
+type BucketRead = RefRecordView & Pick<RefView, 'expired'>
+
 export interface BucketRefs {
   /** Quorum read of the ref, which may name an open log. @throws TOO_FEW_REPLICAS */
-  readRecord(name: string): Promise<RefRecordView | undefined>
-  /** Like `readRecord`, but the root has all entries of the log. A deleted or expired bucket has none. */
-  readLatest(name: string): Promise<RefRecordView | undefined>
+  readRecord(name: string): Promise<BucketRead | undefined>
+  /** Like `readRecord`, but the root has all entries of the log. */
+  readLatest(name: string): Promise<BucketRead | undefined>
   /** Quorum read of a bucket that must exist. @throws NOT_FOUND, TOO_FEW_REPLICAS */
   latest(name: string): Promise<BucketRef>
   /** The last known version, from this node or else from a learner of the ref. @throws NOT_FOUND */
@@ -113,9 +116,9 @@ export function createBucketRefs({ refs, reads, claimer }: BucketRefsDeps): Buck
   return bucketRefs
 }
 
-export function requireBucket<T extends RefRecordView>(name: string, found: T | undefined): T & BucketRef {
+export function requireBucket<T extends BucketRead>(name: string, found: T | undefined): T & BucketRef {
   if (found?.root !== undefined) return { ...found, root: found.root }
-  throw noSuchBucket(name)
+  throw noSuchBucket(name, found)
 }
 
 /** All blocks of these files, except those of the files `claimed`. Inlined bytes must be verified. */

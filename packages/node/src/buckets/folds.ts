@@ -56,11 +56,14 @@ export interface Folds extends Pick<NodeBuckets, 'folded'> {
 /** Starts folding the idle buckets that this node leads, until the node stops. */
 export function startFolds(
   shell: FoldsDeps,
-  { latest }: Pick<BucketRefs, 'latest'>,
+  { latest, readRecord }: Pick<BucketRefs, 'latest' | 'readRecord'>,
   { change, log }: Pick<Committer, 'change' | 'log'>
 ): Folds {
   const isDelta = async (cid: CID, signal?: AbortSignal) =>
     isDeltaBlock({ cid, bytes: await shell.reads.get(cid, signal) })
+  /** An expired bucket keeps its last record, but takes no fold, and its root may be collected. */
+  const hasExpired = async ({ name, lifetimeMs }: RefRecord) =>
+    lifetimeMs > 0 && (await readRecord(name))?.expired === true
   const step = (name: string) => change(name, [{ key: FOLD_KEY }])
   const warn = (name: string, error: unknown): void =>
     shell.log('warn', `could not fold bucket ${fromRefName(name)} yet: ${asCairnError(error).message}`)
@@ -103,7 +106,7 @@ export function startFolds(
       seen.set(id, state)
       if (performance.now() < state.dueMs) continue
       try {
-        await foldIdle(record)
+        if (!(await hasExpired(record))) await foldIdle(record)
         folded.add(record)
       } catch (error) {
         if (hasStopped(shell)) return
@@ -120,8 +123,10 @@ export function startFolds(
 
   const foldLed = async (): Promise<FoldState> => {
     let state: FoldState = 'done'
-    for (const { name, root, metadata } of ledBuckets(shell)) {
+    for (const record of ledBuckets(shell)) {
+      const { name, root, metadata } = record
       try {
+        if (await hasExpired(record)) continue
         const cid = CID.decode(root as Uint8Array)
         if (!logMarkOf(metadata) && !(await isDelta(cid, AbortSignal.timeout(PROBE_MS)))) continue
         if ((await foldNow(name)) === undefined) state = 'running'

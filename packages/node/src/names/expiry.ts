@@ -23,12 +23,12 @@ export async function withExpiry(shell: ExpiryDeps, ref: RefView | undefined): P
   return ref && (await hasExpired(shell, ref)) ? { ...ref, expired: true } : ref
 }
 
-/** Makes an expired name look like a removed one. */
+/** Takes the root from an expired name, so that it looks like a removed one. */
 export async function removedIfExpired(
   shell: ExpiryDeps,
   ref: RefView | undefined
 ): Promise<RefView | undefined> {
   if (ref === undefined || !(await hasExpired(shell, ref))) return ref
   const { root: _, ...removed } = ref
-  return removed
+  return { ...removed, expired: true }
 }

@@ -94,7 +94,7 @@ export function createBucketLog<Ref extends BucketRecord, Request, Update, Chang
       commit: createLogCommit(state, ports),
       *version(name) {
         const ref = yield* read(name)
-        if (ref?.root === undefined) throw noSuchBucket(name)
+        if (ref?.root === undefined) throw noSuchBucket(name, ref)
         return ref
       }
     }
