@@ -1,10 +1,11 @@
 /** `cairn get`: resumable, verified download of a file or directory. */
 import { lstat, realpath, stat as statOf } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
-import { describeKeys, folderOf, stat, type UnreadablePart } from '@cairn/blocks'
+import { folderOf, stat, type UnreadablePart } from '@cairn/blocks'
 import { type WriteProgress, writeTree } from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
+import { describePart } from '../output/damage.ts'
 import { duration, operand, plural, quoted, rate, safe, size } from '../output/format.ts'
 import { getLine, meter } from '../output/progress.ts'
 import { type ByteRange, parseRange } from '../session/parse.ts'
@@ -127,10 +128,9 @@ function unreadableParts({ out }: Session) {
   let failure: CairnError | undefined
   let count = 0
   return {
-    add({ path, partly, keys }: UnreadablePart, error: CairnError): void {
-      const what = keys ? `${describeKeys(keys)} of ` : partly ? 'some entries of ' : ''
+    add(part: UnreadablePart, error: CairnError): void {
       out.warn(
-        `not restored: ${safe(what + (path || '.'))} (${error.code === 'DATA_LOST' ? 'lost' : 'unavailable'})`
+        `not restored: ${safe(describePart(part))} (${error.code === 'DATA_LOST' ? 'lost' : 'unavailable'})`
       )
       count++
       // An offline node may bring a part back, so that error decides the exit code.

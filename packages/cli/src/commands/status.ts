@@ -3,6 +3,7 @@
 import type { DiskStatus, Forecast, NodeStatus, Safety, Usage } from '@cairn/client'
 import { quotaText, seatText } from '@cairn/core'
 import type { Command } from 'commander'
+import { describePart } from '../output/damage.ts'
 import { forecastText } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
 import { count, duration, plural, safe, size, table } from '../output/format.ts'
@@ -64,20 +65,21 @@ async function status(session: Session, text: string | undefined, command: Comma
   return EXITS[dag.verdict]
 }
 
-function lostFileLines({ title, paths, incomplete }: LostFiles): string[] {
-  const lines = paths.map((path) =>
-    path === '.' ? `all of ${title}` : `${title.replace(/\/$/, '')}/${path}`
-  )
+function lostFileLines({ title, paths, unlisted = [], incomplete }: LostFiles): string[] {
+  const fullPath = (path: string) => (path === '' ? title : `${title.replace(/\/$/, '')}/${path}`)
+  const lines = [
+    ...paths.map((path) => (path === '.' ? `all of ${title}` : fullPath(path))),
+    ...unlisted.map((part) => describePart({ ...part, path: fullPath(part.path) }))
+  ]
   if (incomplete !== undefined) lines.push(`the list for ${title} is incomplete: ${incomplete}`)
   return lines.map((line) => `  lost     ${safe(line)}`)
 }
 
 /** The first lost files of a tree, for the status of the network. */
 function lostFileSummary(files: LostFiles): string[] {
-  const { paths, root, incomplete } = files
-  const lines = lostFileLines({ ...files, paths: paths.slice(0, LOST_FILES_SHOWN) })
-  const isComplete = paths.length <= LOST_FILES_SHOWN && incomplete === undefined
-  return isComplete ? lines : [...lines, `           for more, run: cairn status ${root}`]
+  const lines = lostFileLines(files)
+  if (lines.length <= LOST_FILES_SHOWN && files.incomplete === undefined) return lines
+  return [...lines.slice(0, LOST_FILES_SHOWN), `           for more, run: cairn status ${files.root}`]
 }
 
 /** `UNDER-REPLICATED  2 of 3 copies (1,204 blocks; 18 have 1)  repairing, ETA 40 s`, and why. */

@@ -1,5 +1,6 @@
 /** The paths of the files that have lost blocks. A client finds them, because only it can decrypt paths. */
-import { keptAs, walk } from '@cairn/blocks'
+import { posix } from 'node:path'
+import { keptAs, type UnreadablePart, walk } from '@cairn/blocks'
 import { isDamagedFile } from '@cairn/blocks/internal'
 import type { Client, DagStatus } from '@cairn/client'
 import { CairnError, isUnreadable } from '@cairn/core'
@@ -17,6 +18,8 @@ export interface LostFiles {
   readonly root: string
   /** Files, and folders that cannot be listed. A dot is the whole tree. */
   readonly paths: string[]
+  /** Folders and buckets of which some entries cannot be listed, so that their paths are unknown. */
+  unlisted?: UnreadablePart[]
   /** Why other files may be lost too. */
   incomplete?: string
 }
@@ -88,9 +91,13 @@ async function addPaths(
   const lost = new Set(status.lost.map(String))
   const [lostBlocks = 0] = status.byCopies
   if (lostBlocks > lost.size) files.incomplete = `only ${lost.size} of the lost blocks were traced`
-  const add = (path: string): void => {
-    if (files.paths.length >= PATHS_MAX) files.incomplete = `only the first ${PATHS_MAX} are listed`
-    else if (files.paths.at(-1) !== path) files.paths.push(path || '.')
+  const add = (part: UnreadablePart): void => {
+    const { paths, unlisted = [] } = files
+    const path = singleEntryOf(part)
+    if (paths.length + unlisted.length >= PATHS_MAX)
+      files.incomplete = `only the first ${PATHS_MAX} are listed`
+    else if (path === undefined) files.unlisted = [...unlisted, part]
+    else if (!paths.includes(path)) paths.push(path)
   }
   const read = blocksOf(client, signal)
   const isLost = (cid: DagStatus['root']): boolean => lost.has(`${keptAs(cid)}`)
@@ -99,14 +106,24 @@ async function addPaths(
     isLost(cid) ? Promise.reject(new CairnError('NO_PROVIDER', `no node has ${keptAs(cid)}`)) : read(cid)
   try {
     const { cid: top } = await find(files.root, client, signal)
-    const entries = walk(top, getBlock, { onLeftOut() {}, onUnreadable: ({ path }) => add(path) })
+    const entries = walk(top, getBlock, { onLeftOut() {}, onUnreadable: add })
     for await (const { type, cid, path } of entries)
       if (type === 'file' && (await isDamagedFile({ getBlock, isLost }, cid).catch(trueIfUnreadable)))
-        add(path.join('/'))
+        add({ path: path.join('/') })
   } catch (error) {
     if (!isUnreadable(error)) throw error
-    add('')
+    add({ path: '' })
   }
+}
+
+/** The path of the part, if it is exactly one file or folder. A bucket reports even those as key ranges. */
+function singleEntryOf({ path, partly, keys }: UnreadablePart): string | undefined {
+  if (partly !== true) return path || '.'
+  if (keys === undefined) return undefined
+  const { from, to } = keys
+  const key = from.replace(/\/$/, '')
+  const isOneEntry = to === (key === from ? `${key}\0` : `${key}0`) // 0 is the character after the slash
+  return isOneEntry ? posix.join(path, key) : undefined
 }
 
 function trueIfUnreadable(error: unknown): true {
