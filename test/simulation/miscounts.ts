@@ -13,6 +13,7 @@ import { DAY, HOUR, SECOND, type Simulation, simulate } from './scenario/simulat
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const PUT = 'put /docs --name docs'
+const PLAIN_PUT = `${PUT} --no-encrypt`
 const BACKUP = 'backup /docs --name docs --no-preserve'
 
 /** The usual message would end the simulation. */
@@ -120,7 +121,7 @@ test('an impossible count has the released blocks claimed again', async () => {
 test(
   'upgraded friends collect nothing until the owner has claimed its blocks again',
   amongFriends(async (sim, [a, b, c], upgrade) => {
-    const files = await releaseSharedFile(sim, a, `${PUT} --no-encrypt --lifetime 30d`)
+    const files = await releaseSharedFile(sim, a, `${PLAIN_PUT} --lifetime 30d`)
     await upgrade()
     for (const host of [b, c]) await host.start('start')
     await b.cairn('gc --now', { prints: /waits up to an hour for a / })
@@ -166,5 +167,54 @@ test(
     assert.equal(a.readFiles('/restored').video, files.video)
   })
 )
+
+/** The name `docs` has lost its video before the upgrade. */
+function afterLossOfVideo(scenario: (sim: Simulation, owner: Host, files: Files) => Promise<void>) {
+  return amongFriends(async (sim, [a], upgrade) => {
+    const files = await releaseSharedFile(sim, a, PLAIN_PUT)
+    await collect(sim)
+    await upgrade()
+    for (const host of sim.hosts) await host.start('start')
+    await untilConnected(sim, sim.hosts)
+    await collect(sim)
+    await a.cairn('status', { exit: 7, prints: /lost +docs\/video$/m })
+    await scenario(sim, a, files)
+  })
+}
+
+test(
+  'a lost file that returns through another name stays when that name is removed',
+  afterLossOfVideo(async (sim, a, files) => {
+    await save(sim, a, 'put /docs --name rescue --no-encrypt', files)
+    await untilHealthy(sim, a)
+    await a.cairn('ref rm rescue')
+    await sim.sleep(30 * SECOND)
+    assert.is(await copiesAfterCollection(sim, files), 3)
+  })
+)
+
+test(
+  'a loss stays reported while an earlier state lacks the file',
+  afterLossOfVideo(async (sim, a) => {
+    await save(sim, a, PLAIN_PUT, { other: sim.random.bytes(100_000) })
+    await a.cairn('status', { exit: 7, prints: /an earlier state of docs.*cairn status NAME@SEQUENCE/ })
+    await a.cairn('status docs@3', { exit: 7, prints: /lost +docs@3\/video$/m })
+    await a.cairn('fsck', { exit: 7, prints: /missing/ })
+    await a.cairn('ref set docs docs --keep 0')
+    await untilHealthy(sim, a)
+  })
+)
+
+test('status names a lost folder of a name that has become a bucket', async () => {
+  const scenario = async (sim: Simulation): Promise<void> => {
+    const [a] = await formThree(sim)
+    await copyAndDelete(sim, a, PUT)
+    await collect(sim)
+    await a.s3('PUT', '/docs/extra', { body: sim.random.bytes(100) })
+    const { stdout } = await a.cairn('status docs', { exit: 7 })
+    assert.equal(stdout.match(/(?<=^ {2}lost +)\S.*/gm), ['docs/videos/trip'])
+  }
+  await simulate(SEED, scenario, await compile([MISCOUNTING, OTHER_MESSAGE]))
+})
 
 test.run()

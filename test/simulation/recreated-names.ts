@@ -33,7 +33,7 @@ const json = async (host: Host, line: string) => JSON.parse((await host.cairn(`$
 async function collect(sim: Simulation, afterMs = 0): Promise<void> {
   sim.jump(afterMs)
   await sim.sleep(MINUTE)
-  for (const host of sim.hosts) await host.cairn('gc --now')
+  for (const host of sim.hosts) assert.is((await json(host, 'gc --now')).failedNodes, undefined)
 }
 
 const copiesOf = (sim: Simulation, root: string) => takeCensus(sim.hosts).copiesOf({ root, files: {} })
@@ -114,11 +114,29 @@ test(
     assert.equal((await a.s3('GET', '/docs/key')).body, body)
     await a.s3('HEAD', '/docs/key')
     await a.s3('HEAD', '/docs', { status: 404 })
-    for (const host of sim.hosts) await host.s3('PUT', '/docs/late', { body, status: 404 })
+    for (const host of sim.hosts) {
+      const refusal = await host.s3('PUT', '/docs/late', { body, status: 404 })
+      assert.match(`${refusal.body}`, /has expired/)
+    }
     await collect(sim)
     await a.s3('GET', '/docs/key', { status: 404 })
+    await collect(sim)
+    assert.not.match(sim.hosts.flatMap(({ log }) => log).join('\n'), /could not fold/)
     await a.s3('PUT', '/docs')
     await a.s3('GET', '/docs/letter0', { status: 404 })
+  })
+)
+
+test(
+  'a collected state that a higher --keep includes again is no loss',
+  onTwoNodes(async (sim, a) => {
+    await a.cairn('put /docs --name docs --keep 0')
+    a.writeFiles('/docs', randomFiles(sim, 'letter', 3, 20_000))
+    await a.cairn('put /docs --name docs')
+    await collect(sim, 32 * DAY)
+    await a.cairn('ref set docs docs --keep 3')
+    await a.cairn('status docs@1', { exit: 7 })
+    assert.is(JSON.parse((await a.cairn('fsck --json', { exit: 'any' })).stdout).missing, 0)
   })
 )
 

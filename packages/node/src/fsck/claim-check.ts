@@ -97,7 +97,7 @@ async function attemptCheck({ shell, signal, walk }: Checking): Promise<string |
   const outage = outageOf(shell)
   // In a private network the offline nodes may have names of which this one knows nothing.
   if (outage !== undefined && shell.claimer.shared) return outage
-  const { lost, gap } = await walk({ signal, isBackground: false, checksClaims: true })
+  const { lost, gap } = await walk({ signal, isBackground: false, checksClaims: true, needsAllNames: true })
   if (lost.length === 0) return gap
   shell.losses.record() // so that status finds them too
   // A folder that is only offline hides the blocks below it.

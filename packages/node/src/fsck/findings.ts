@@ -21,21 +21,21 @@ export type Finding = Extract<BlockFinding<CheckedName>, { tombstone: unknown }>
 export async function findingsAmong(
   shell: FindingsDeps,
   name: CheckedName,
-  reach: Reach,
+  reachOf: (key: BlockKey) => Reach,
   blocks: readonly ScannedBlock[]
 ): Promise<Finding[]> {
-  const reachedBy = new Map([[name, reach]])
   const claims = new Map<BlockKey, readonly Register[]>()
   const add = (key: BlockKey, more: readonly Register[]) =>
     claims.set(key, mergeClaims(claims.get(key) ?? [], more))
   /** Blocks whose claims are known only in part. */
   const uncertain = new Set<BlockKey>()
   const judge = (some: readonly ScannedBlock[]): Finding[] =>
-    some.flatMap(({ key, held }) =>
-      checkBlock({ held, claims: claims.get(key) ?? [], reachedBy }, () => []).flatMap((finding) =>
+    some.flatMap(({ key, held }) => {
+      const reachedBy = new Map([[name, reachOf(key)]])
+      return checkBlock({ held, claims: claims.get(key) ?? [], reachedBy }, () => []).flatMap((finding) =>
         'tombstone' in finding && !(held && uncertain.has(key)) ? [{ ...finding, key, held }] : []
       )
-    )
+    })
   const heads = await shell.store.knownHeads(blocks.map(({ key }) => key))
   for (const [i, { key }] of blocks.entries()) add(key, heads[i]?.claims ?? [])
   let findings = judge(blocks)

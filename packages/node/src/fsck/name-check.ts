@@ -31,7 +31,7 @@ import { hasExpired } from '../names/expiry.ts'
 import { recordView } from '../names/ref-views.ts'
 import type { BlockScan } from './block-scan.ts'
 import { type Finding, type FindingsDeps, findingsAmong } from './findings.ts'
-import { type CheckedName, claimantsOf, readName, refreshName, treesOf } from './names.ts'
+import { type CheckedName, claimantsOf, reachesBelow, readName, refreshName, treesOf } from './names.ts'
 import { type RepairDeps, restoreClaims } from './repair.ts'
 
 export type NameCheckDeps = FindingsDeps & RepairDeps
@@ -105,10 +105,11 @@ async function checkTrees(walk: Walk, name: CheckedName, attempt: number): Promi
   const lost = new Set<BlockKey>()
   let newlyLost = 0
   for (const [reach, roots] of treesOf(name)) {
+    const reachOf = reachesBelow(reach, roots)
     for await (const blocks of scan.blocksBelow(roots, scope)) {
       if (blocks.some(({ held }) => !held)) walk.generation++
       const suspects = blocks.filter(({ held }) => !held || (checksClaims && !isRepinned))
-      const findings = (await findingsAmong(shell, name, reach, suspects)).filter(
+      const findings = (await findingsAmong(shell, name, reachOf, suspects)).filter(
         ({ held, tombstone }) => !held || tombstone !== undefined || isClaimedHere(shell, record)
       )
       if (findings.length === 0) continue

@@ -5,6 +5,9 @@
  *
  * Unless claims are checked, all trees are first walked together. Only if that misses a block is each name
  * walked by itself.
+ *
+ * After a loss, every walk checks claims. A lost block may be stored again through any name, and then lacks
+ * the claims of the others. Without them it would be collected again, after `status` had found it.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { CairnError, isClaimGroupName, type PeerId, type RefRecord } from '@cairn/core'
@@ -24,7 +27,7 @@ import { createBlockScan } from './block-scan.ts'
 import { checkName, type NameCheckDeps, scopeOf, type Walk } from './name-check.ts'
 import { readName } from './names.ts'
 
-type NameWalkDeps = NameCheckDeps & Pick<Shell, 'home'>
+type NameWalkDeps = NameCheckDeps & Pick<Shell, 'home' | 'losses'>
 type Signers = readonly { id: PeerId }[]
 
 /** Buckets whose logs are folded at a time. */
@@ -32,9 +35,26 @@ const LOGS_AT_ONCE = 16
 /** The background walk pauses after this much work, ms. */
 const WORK_MS = 100
 
-export function walkNames(shell: NameWalkDeps, siblings: Signers, options: WalkOptions): Promise<WalkResult> {
+export async function walkNames(
+  shell: NameWalkDeps,
+  siblings: Signers,
+  options: WalkOptions
+): Promise<WalkResult> {
+  const { losses } = shell
+  const checksClaims = options.checksClaims || losses.hasLostBlocks
+  const result = await walkTreesOfNames(shell, siblings, { ...options, checksClaims })
+  const isAllClaimed = checksClaims && result.gap === undefined
+  const hasLostBlocks = result.lost.length > 0 || (losses.hasLostBlocks && !isAllClaimed)
+  if (hasLostBlocks !== losses.hasLostBlocks) {
+    losses.hasLostBlocks = hasLostBlocks
+    await losses.save()
+  }
+  return result
+}
+
+function walkTreesOfNames(shell: NameWalkDeps, siblings: Signers, options: WalkOptions): Promise<WalkResult> {
   return withScratchSet(shell.home.path, async (set) => {
-    const { signal, isBackground, checksClaims } = options
+    const { signal, isBackground, checksClaims, needsAllNames = false } = options
     const result: WalkResult = { lost: [], lostBlocks: 0, gap: undefined }
     const onGap = (reason: string): void => {
       result.gap ??= reason
@@ -45,9 +65,9 @@ export function walkNames(shell: NameWalkDeps, siblings: Signers, options: WalkO
       await listRetaining(shell, siblings, onGap),
       ({ name }) => (isClaimGroupName(name) ? 'groups' : 'records')
     )
+    if (needsAllNames && result.gap !== undefined) return result
     const walk: Walk = { ...options, shell, set, scan, result, generation: 1 }
     if (checksClaims) {
-      if (!isBackground && result.gap !== undefined) return result // the walk would have to be repeated
       // A claim group only repeats the trees of its pins, but it has their claims, so it comes first.
       for (const record of [...groups, ...records]) await checkName(walk, record)
       return result

@@ -1,5 +1,7 @@
 /** The names under check, each fixed at one final record, and the walk of their trees. */
+import { canName, keyOf } from '@cairn/blocks'
 import {
+  type BlockKey,
   claimantsOfName,
   collectionHorizon,
   isUnreadable,
@@ -78,9 +80,11 @@ export async function walkName(shell: NamesDeps, name: CheckedName, number: numb
       return NOTHING
     })
   for (const [reach, roots] of [...treesOf(name), await fallbacksOf(shell, name)]) {
+    const reachOf = reachesBelow(reach, roots)
     for await (const found of walkTrees(roots, { ...ledger.visitedBy(number), read, onUndecodable })) {
       const cids = found.map(({ cid }) => cid)
-      await ledger.addReached(number, reach, cids)
+      for (const [required, some] of Map.groupBy(cids, (cid) => reachOf(keyOf(cid))))
+        await ledger.addReached(number, required, some)
       onBlocks(cids.length)
     }
   }
@@ -105,4 +109,14 @@ export function treesOf({ record, forks }: CheckedName): [Reach, CID[]][] {
     ['earlier', rootsOf(record)],
     ['fork', forks.flatMap(rootsOf)]
   ]
+}
+
+/**
+ * The rule by which each block of these trees is judged. An earlier state may have been collected before
+ * `keep` was raised, so its root may be gone. While it has its root, it must be as complete as a current one.
+ */
+export function reachesBelow(reach: Reach, roots: readonly CID[]): (key: BlockKey) => Reach {
+  if (reach !== 'earlier') return () => reach
+  const rootKeys = new Set(roots.filter(canName).map(keyOf))
+  return (key) => (rootKeys.has(key) ? 'earlier' : 'current')
 }

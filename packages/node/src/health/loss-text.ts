@@ -80,10 +80,12 @@ export function lostText(lost: readonly LostName[], owners: readonly PeerId[]): 
   const remedy = lost.some(({ owner }) => owners.includes(owner))
     ? 'run cairn recover --yes, and then store the data again or remove it'
     : 'store the data again or remove it, with the key that owns the name'
+  const details = lost.some(({ isEarlier }) => isEarlier)
+    ? 'cairn ref log NAME lists the earlier states, and cairn status NAME@SEQUENCE shows what one lacks'
+    : 'cairn status NAME shows how much is missing'
   return (
     `no node has some blocks of ${shown}${more > 0 ? ` and ${counted(more, 'other')}` : ''}. ` +
-    `Start any offline nodes. If they are lost for good, ${remedy}; ` +
-    'cairn status NAME shows how much is missing'
+    `Start any offline nodes. If they are lost for good, ${remedy}; ${details}`
   )
 }
 

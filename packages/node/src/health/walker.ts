@@ -23,6 +23,8 @@ export interface WalkOptions {
   isBackground: boolean
   /** Whether to claim again the blocks that their names retain and do not claim. */
   checksClaims: boolean
+  /** Ends the walk at once unless every name can be listed, because it would have to be repeated. */
+  needsAllNames?: boolean
 }
 
 export interface WalkResult {

@@ -29,6 +29,8 @@ export interface Losses {
   verifiedTokens: string[]
   /** The end of the last background walk that this node knows of, in milliseconds since 1970. */
   walkedMs: number | undefined
+  /** True from a walk that has found lost blocks, until one has found them all stored and claimed. */
+  hasLostBlocks: boolean
   /** False from `doubtClaims` until the check of all claims (`fsck/claim-check.ts`) has ended. */
   areClaimsChecked: boolean
   /** Why no block may be deleted, if so. */
@@ -62,6 +64,7 @@ interface Saved extends Pick<Losses, 'verifiedTokens' | 'walkedMs'> {
   visitCount: number
   /** Up to 0.5.0 the collector could miscount. Those releases omit this field, also after a downgrade. */
   areClaimsChecked?: boolean
+  hasLostBlocks?: boolean
 }
 
 export async function openLosses(
@@ -79,7 +82,7 @@ export async function openLosses(
   let events = 0
   let isClosed = false
   const write = (expectedStores?: string): Promise<void> => {
-    const { verifiedTokens, walkedMs, areClaimsChecked } = losses
+    const { verifiedTokens, walkedMs, hasLostBlocks, areClaimsChecked } = losses
     const visits = [...history.visits]
     const state: Saved = {
       v: VERSION,
@@ -88,6 +91,7 @@ export async function openLosses(
       visits,
       verifiedTokens,
       walkedMs,
+      hasLostBlocks,
       areClaimsChecked
     }
     return serial(() => writeAtomically(path, `${JSON.stringify(state)}\n`)).catch((error: unknown) =>
@@ -98,6 +102,7 @@ export async function openLosses(
     history,
     verifiedTokens: saved?.verifiedTokens ?? [],
     walkedMs: saved?.walkedMs,
+    hasLostBlocks: saved?.hasLostBlocks === true,
     areClaimsChecked: true,
     collectionPause: undefined,
     doubtClaims() {
