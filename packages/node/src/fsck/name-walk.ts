@@ -10,14 +10,12 @@
  * the claims of the others. Without them it would be collected again, after `status` had found it.
  */
 import { setTimeout as wait } from 'node:timers/promises'
-import { CairnError, isClaimGroupName, type PeerId, type RefRecord } from '@cairn/core'
+import { isClaimGroupName, type PeerId } from '@cairn/core'
 import { isDamageAccepted } from '@cairn/core/internal'
 import { pauseAfter } from '../base/duty-cycle.ts'
 import { rootsOf } from '../claims/trees.ts'
-import { titleOf } from '../health/name-status.ts'
 import type { WalkOptions, WalkResult } from '../health/walker.ts'
 import { withScratchSet } from '../home/scratch.ts'
-import { hasOpenLog } from '../names/log-marks.ts'
 import { chargedTest } from '../names/own-refs.ts'
 import { recordView } from '../names/ref-views.ts'
 import { namesOf } from '../shell/peer-names.ts'
@@ -25,13 +23,11 @@ import { privatePeers } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { createBlockScan } from './block-scan.ts'
 import { checkName, type NameCheckDeps, scopeOf, type Walk } from './name-check.ts'
-import { readName } from './names.ts'
+import { listRetaining } from './retaining.ts'
 
 type NameWalkDeps = NameCheckDeps & Pick<Shell, 'home' | 'losses'>
 type Signers = readonly { id: PeerId }[]
 
-/** Buckets whose logs are folded at a time. */
-const LOGS_AT_ONCE = 16
 /** The background walk pauses after this much work, ms. */
 const WORK_MS = 100
 
@@ -61,9 +57,8 @@ function walkTreesOfNames(shell: NameWalkDeps, siblings: Signers, options: WalkO
     }
     const pause = isBackground ? dutyCycle(signal) : async () => undefined
     const scan = createBlockScan(shell, set, { signal, pause, onGap })
-    const { groups = [], records = [] } = Object.groupBy(
-      await listRetaining(shell, siblings, onGap),
-      ({ name }) => (isClaimGroupName(name) ? 'groups' : 'records')
+    const { groups = [], records = [] } = Object.groupBy(await listOwn(shell, siblings, onGap), ({ name }) =>
+      isClaimGroupName(name) ? 'groups' : 'records'
     )
     if (needsAllNames && result.gap !== undefined) return result
     const walk: Walk = { ...options, shell, set, scan, result, generation: 1 }
@@ -94,29 +89,14 @@ function dutyCycle(signal: AbortSignal): () => Promise<void> {
 }
 
 /** The user's records that retain blocks. */
-async function listRetaining(shell: NameWalkDeps, siblings: Signers, onGap: (reason: string) => void) {
+async function listOwn(shell: NameWalkDeps, siblings: Signers, onGap: (reason: string) => void) {
   const peers = privatePeers(shell)
-  const { records, responders } = await shell.refs.records()
+  const isCharged = await chargedTest(shell, siblings)
+  const { records, responders, unfolded } = await listRetaining(shell, (one) =>
+    isCharged(recordView(shell, one))
+  )
   const unlisted = (shell.claimer.shared ? [shell.id, ...peers] : []).filter((id) => !responders.includes(id))
   if (unlisted.length > 0) onGap(`the names on ${namesOf(shell, unlisted)} could not be listed`)
-  const isCharged = await chargedTest(shell, siblings)
-  const retaining = records.filter(
-    (record) => record.root !== undefined && isCharged(recordView(shell, record))
-  )
-  // The latest objects of a bucket are only in its log, until a read folds them into its root.
-  const fold = async (record: RefRecord): Promise<RefRecord> => {
-    try {
-      await shell.refs.get(record, { latest: true })
-      return (await readName(shell, record)).record
-    } catch (error) {
-      if (!CairnError.is(error)) throw error
-      onGap(`the latest writes to ${titleOf(record.name)} could not be read: ${error.message}`)
-      return record
-    }
-  }
-  const byLog = Map.groupBy(retaining, (record) => hasOpenLog({ shell: () => shell }, record))
-  const all = byLog.get(false) ?? []
-  for (const logged = byLog.get(true) ?? []; logged.length > 0; )
-    all.push(...(await Promise.all(logged.splice(0, LOGS_AT_ONCE).map(fold))))
-  return all
+  for (const reason of unfolded) onGap(reason)
+  return records
 }

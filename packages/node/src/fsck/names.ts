@@ -20,9 +20,13 @@ import type { Ledger } from './ledger.ts'
 
 export type NamesDeps = OwnKeysDeps & Pick<Shell, 'crypto' | 'refs' | 'reads' | 'claims'>
 
-export interface CheckedName extends NameClaimants {
+/** Together, these say what a name retains. */
+export interface Retention {
   readonly record: RefRecord
   readonly forks: readonly RefRecord[]
+}
+
+export interface CheckedName extends Retention, NameClaimants {
   /** `changed`: it was updated during the check. `no-quorum`: its record may not be final. */
   state: 'stable' | 'changed' | 'no-quorum'
   /** Whether the links of some block could not be read. */
@@ -50,14 +54,18 @@ export async function readName(shell: NamesDeps, listed: RefRecord): Promise<Che
 export async function refreshName(shell: NamesDeps, name: CheckedName): Promise<void> {
   if (name.state !== 'stable') return
   const entry = await shell.refs.finalEntry(name.record.id)
-  const hashes = (best: RefRecord | undefined, forks: readonly RefRecord[]) =>
-    [best?.hash, ...forks.map(({ hash }) => hash).sort()].join()
-  if (entry === undefined) name.state = 'no-quorum'
-  else if (hashes(entry.best?.record, forksOf(entry)) !== hashes(name.record, name.forks))
+  if (entry?.best === undefined) name.state = 'no-quorum'
+  else if (!isSameRetention(name, { record: entry.best.record, forks: forksOf(entry) }))
     name.state = 'changed'
 }
 
-function forksOf(entry: RefEntry | undefined): RefRecord[] {
+export function isSameRetention(one: Retention, other: Retention): boolean {
+  const hashesOf = ({ record, forks }: Retention) =>
+    [record.hash, ...forks.map(({ hash }) => hash).sort()].join()
+  return hashesOf(one) === hashesOf(other)
+}
+
+export function forksOf(entry: RefEntry | undefined): RefRecord[] {
   return entry?.forks.map(({ record }) => record) ?? []
 }
 
@@ -103,7 +111,7 @@ async function fallbacksOf(
 }
 
 /** Strictest first, because a subtree is visited only once. */
-export function treesOf({ record, forks }: CheckedName): [Reach, CID[]][] {
+export function treesOf({ record, forks }: Retention): [Reach, CID[]][] {
   return [
     ['current', rootsOf({ ...record, keep: 0 })],
     ['earlier', rootsOf(record)],
