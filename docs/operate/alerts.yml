@@ -32,6 +32,11 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A name has two histories. cairn status shows the command that resolves it.
+      - alert: CairnBlocksRescued
+        expr: sum by (job) (increase(cairn_gc_rescued_blocks_total[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Garbage collection found retained blocks without a claim, and kept them. The log names them.
       - alert: CairnBucketQuotaNearlyFull
         expr: >
           max by (job, bucket) (

@@ -9,6 +9,7 @@ import { compile, type Edit, type Program, shippedProgram } from './machine/bund
 import { takeCensus } from './oracle/census.ts'
 import type { Files, Host } from './scenario/host.ts'
 import { formFriendsNetwork, formThree, untilConnected, untilHealthy } from './scenario/network.ts'
+import { WITHOUT_MARK } from './scenario/sabotage.ts'
 import { DAY, HOUR, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
@@ -26,6 +27,7 @@ const OTHER_MESSAGE: Edit = {
  * It releases every leaf of a replaced folder. A miscount would strike a claim group only with some timings.
  */
 const EARLIER_RELEASE: readonly Edit[] = [
+  WITHOUT_MARK,
   {
     file: 'core/src/collector/sweep.ts',
     find: 'RAW_CODEC && !retained.has(blockIdOf(key))',
@@ -115,7 +117,7 @@ test('an impossible count has the released blocks claimed again', async () => {
     assert.is(await copiesAfterCollection(sim, files), 3)
     await a.cairn('fsck')
   }
-  await simulate(SEED, scenario, await compile([MISCOUNTING, OTHER_MESSAGE]))
+  await simulate(SEED, scenario, await compile([MISCOUNTING, OTHER_MESSAGE, WITHOUT_MARK]))
 })
 
 test(
@@ -214,7 +216,7 @@ test('status names a lost folder of a name that has become a bucket', async () =
     const { stdout } = await a.cairn('status docs', { exit: 7 })
     assert.equal(stdout.match(/(?<=^ {2}lost +)\S.*/gm), ['docs/videos/trip'])
   }
-  await simulate(SEED, scenario, await compile([MISCOUNTING, OTHER_MESSAGE]))
+  await simulate(SEED, scenario, await compile([MISCOUNTING, OTHER_MESSAGE, WITHOUT_MARK]))
 })
 
 test.run()

@@ -377,6 +377,8 @@ export interface GcResult {
   failedNodes?: string[]
   /** Bytes of collected blocks that are still on disk, because the run reached a limit on rewriting. */
   uncompactedBytes?: number
+  /** Why the check of the names has withheld some of the blocks. */
+  withheldBecause?: string | undefined
   /** Why the node deletes no block at present, as after an upgrade. */
   collectionPause?: string | undefined
 }

@@ -14,6 +14,18 @@ export { hasOneOwner, isPersonal, type NetworkKind, networkKind } from './base/n
 export { bypassedEntries } from './buckets/log/bypassed.ts'
 export { isStaleClaim } from './gc/fsck.ts'
 export {
+  applyGaps,
+  type Candidate,
+  type Candidates,
+  isShortOfSpace,
+  MARK_CANDIDATES_MAX,
+  type MarkGap,
+  markSchedule,
+  type Verdict,
+  verdictOf,
+  withhold
+} from './gc/mark.ts'
+export {
   chooseLinkServer,
   type LinkServer,
   type LinkServerChoice,

@@ -9,6 +9,7 @@ import { createReads } from './blocks/reads.ts'
 import { FRIENDS_SURPLUS_SHARE, startSummaries } from './blocks/slot-summaries.ts'
 import { createUploads } from './blocks/uploads.ts'
 import { createNodeClaims } from './claims/claims.ts'
+import { createMarks } from './fsck/mark-schedule.ts'
 import { createClockSkewMonitor, measureClocks } from './health/clock-skew.ts'
 import { createExternalAddresses } from './health/reachability.ts'
 import { createNetworkScrubs } from './health/scrub-network.ts'
@@ -84,6 +85,7 @@ export function runningShell({
   const reads = createReads(getShell)
   const refs = explainingExclusion(createNodeRefs(getShell, refFiles), getShell)
   const claims = createNodeClaims(getShell, home.path)
+  const marks = createMarks(getShell, parts)
   const mirrors = createNodeMirrors(getShell, mirrorFiles)
   const coreRequests: Shell['coreRequests'] = new Map()
   const tasks = new Set<Promise<unknown>>()
@@ -108,6 +110,7 @@ export function runningShell({
     uploads.close(stopped())
     reads.close(stopped())
     claims.close()
+    marks.close()
     refs.close(stopped())
     mirrors.close(stopped())
     for (const { reject } of coreRequests.values()) reject(stopped())
@@ -136,6 +139,7 @@ export function runningShell({
     }),
     refs,
     claims,
+    marks,
     mirrors,
     coreRequests,
     drained: settled,

@@ -130,7 +130,6 @@ async function checkRetained({ sim, user, name }: Run): Promise<void> {
       `${content.root} has other files`
     )
   }
-  await user.cairn('fsck')
 }
 
 async function checkAllFreed(run: Run): Promise<void> {
@@ -144,18 +143,32 @@ async function checkAllFreed(run: Run): Promise<void> {
   await run.sim.until('all blocks of the name are freed', isFreed, MINUTE)
 }
 
+async function playEvents(run: Run, afterEach: () => Promise<unknown>): Promise<void> {
+  const updates = Array<NameEvent>(LAST_UPDATES).fill({ type: 'update' })
+  for (const event of [...drawNameEvents(CREATIONS, run.random), ...updates]) {
+    await playEvent(run, event)
+    await collect(run)
+    await checkRetained(run)
+    await afterEach()
+  }
+  await untilHealthy(run.sim, run.user)
+}
+
 /** @param program by default the shipped one @throws SimulationFailure */
 export function playEverydayUse(seed: number, program?: Program): Promise<void> {
   const scenario = async (sim: Simulation): Promise<void> => {
     const run = await startRun(sim, seed)
-    const updates = Array<NameEvent>(LAST_UPDATES).fill({ type: 'update' })
-    for (const event of [...drawNameEvents(CREATIONS, run.random), ...updates]) {
-      await playEvent(run, event)
-      await collect(run)
-      await checkRetained(run)
-    }
-    await untilHealthy(sim, run.user)
+    await playEvents(run, () => run.user.cairn('fsck'))
     await checkAllFreed(run)
+  }
+  return simulate(seed, scenario, program)
+}
+
+/** The same for a program whose claims are wrong, so only the retained states are checked. */
+export function playSabotagedUse(seed: number, program: Program): Promise<void> {
+  const scenario = async (sim: Simulation): Promise<void> => {
+    sim.mayLackClaims = true
+    await playEvents(await startRun(sim, seed), async () => undefined)
   }
   return simulate(seed, scenario, program)
 }

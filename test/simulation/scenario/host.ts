@@ -30,6 +30,8 @@ const LONG_WORD = /(\S{40})\S+/g
 const PROGRAMMING_ERROR = /is not (?:a function|iterable|defined)|Cannot (?:read|set) properties/
 /** The collector has miscounted. Damage to its index is detected earlier, by checksums. */
 const MISCOUNT = /impossible reference count/
+/** A mark has reached unclaimed blocks. It must not hide the fault that has left them so. */
+const RESCUE = /rescued .* from garbage collection/
 
 export type { Files }
 
@@ -86,7 +88,8 @@ export class Host {
         const entry = `${this.#sim.timestamp()} ${this.name}| ${`${bytes}`.trimEnd()}`
         this.log.push(entry)
         if (process.env.CAIRN_TRACE === 'all') console.error(entry)
-        if (PROGRAMMING_ERROR.test(entry) || MISCOUNT.test(entry))
+        const isUnexplainedRescue = RESCUE.test(entry) && !this.#sim.mayLackClaims
+        if (PROGRAMMING_ERROR.test(entry) || MISCOUNT.test(entry) || isUnexplainedRescue)
           this.#sim.world.scheduler.fail(new Error(entry))
         if (bytes.includes(' is up ')) up.resolve()
       }
@@ -210,6 +213,7 @@ export class Host {
   replaceDisk(disk?: Disk): void {
     this.#record(disk === undefined ? 'lose the disk' : 'restore a snapshot of the disk')
     cutPower(this.machine)
+    this.#sim.mayLackClaims = true
     this.machine.disk = disk ?? new Disk()
     this.#install()
   }

@@ -30,6 +30,8 @@ export class Simulation {
   readonly hosts: Host[] = []
   /** What the scenario did, with the virtual times. */
   readonly steps: string[] = []
+  /** Set by a lost or restored disk, and by sabotage. Until then, a rescue by a mark fails the run. */
+  mayLackClaims = false
   #lastAddress = 0
 
   constructor(seed: number, program: Program) {

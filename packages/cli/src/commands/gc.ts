@@ -30,7 +30,12 @@ async function gc(session: Session, command: Command): Promise<void> {
   if (collectionPause !== undefined)
     return out.report(result, () => `Nothing is collected at present, because ${safe(collectionPause)}.`)
   const caveats = now ? remainder(result) : ['Recent deletes may not be counted yet.']
-  out.report(result, () => [text(result, now === true), ...caveats].join('\n'))
+  const { withheldBecause } = result
+  const withheld =
+    withheldBecause === undefined
+      ? []
+      : [`The last check of the names kept some blocks: ${safe(withheldBecause)}.`]
+  out.report(result, () => [text(result, now === true), ...withheld, ...caveats].join('\n'))
 }
 
 function remainder({ failedNodes, inProgress, uncompactedBytes }: GcResult): string[] {
@@ -48,13 +53,16 @@ function remainder({ failedNodes, inProgress, uncompactedBytes }: GcResult): str
   ]
 }
 
-function text({ blocks, bytes, collected, inProgress, failedNodes }: GcResult, now: boolean): string {
+function text(result: GcResult, now: boolean): string {
+  const { blocks, bytes, collected, inProgress, failedNodes, withheldBecause } = result
   if (blocks === 0 && (inProgress || failedNodes)) return 'nothing to collect yet'
   if (blocks === 0) return 'nothing to collect: every block on this node is in use'
   const found = `${plural(blocks, 'unreferenced block')} (${size(bytes)}) on this node`
   if (!now) return `${found}: will be collected after the grace period, or by cairn gc --now`
   const left = blocks - collected
   if (left === 0) return `${found}: collected. ${OTHER_NODES}`
+  if (withheldBecause !== undefined)
+    return `${found}: ${count(collected)} collected; ${count(left)} must wait`
   const rest =
     `${count(left)} must wait for an unfinished upload or download, for offline holders, ` +
     'or for a node that checks its claims'

@@ -261,6 +261,8 @@ function workMetrics(counters: Counters): Metric[] {
   })
   return [
     counter('cairn_hole_punches_total', 'Attempts to replace a relayed path by a punched one.', punches),
+    counter('cairn_gc_marks_total', 'Walks of all retained trees before a deletion.', counters.marks),
+    counter('cairn_gc_rescued_blocks_total', 'Retained blocks that had no claim.', counters.blocksRescued),
     counter('cairn_blocks_read_total', 'Blocks read from disk, except by the scrub.', counters.blocksRead),
     counter('cairn_index_rows_total', 'Index rows read and written.', rows),
     counter('cairn_appended_bytes_total', 'Bytes appended to segments and logs.', counters.bytesAppended),

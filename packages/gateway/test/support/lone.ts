@@ -299,7 +299,9 @@ export function loneNode({
       signaturesVerified: 9,
       punchesSucceeded: 12,
       punchesFailed: 13,
-      punchesImpossible: 14
+      punchesImpossible: 14,
+      marks: 15,
+      blocksRescued: 16
     }),
     events: (signal) => listen(listeners, signal),
     async proofOf(root) {

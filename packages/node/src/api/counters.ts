@@ -22,6 +22,10 @@ export interface Counters {
   punchesSucceeded: number
   punchesFailed: number
   punchesImpossible: number
+  /** Walks of all retained trees that preceded a deletion. */
+  marks: number
+  /** Unclaimed blocks that such a walk has reached, and so saved from deletion. */
+  blocksRescued: number
   signaturesMade: number
   /** Includes those whose result was cached. */
   signaturesVerified: number

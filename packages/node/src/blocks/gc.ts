@@ -1,6 +1,6 @@
 /**
  * Disk and network I/O for garbage collection: fetches claims without their blocks, lists unclaimed blocks,
- * and deletes those that core selects. The store retains their tombstones.
+ * and deletes those that core selects and a mark confirms. The store retains their tombstones.
  */
 
 import {
@@ -15,7 +15,7 @@ import {
   type TakeOutcome,
   type TombstonedCopy
 } from '@cairn/core'
-import type { ClaimHead, Entry } from '@cairn/store'
+import type { ClaimHead, Entry, KnownCopy } from '@cairn/store'
 import { asCairnError, attempt } from '../base/errors.ts'
 import { PROOFS_MAX } from '../channels/frame.ts'
 import type { FetchedBlock } from '../net/bulk.ts'
@@ -26,7 +26,7 @@ import { heldByDownloads } from './download-holds.ts'
 import { checkedClaims } from './known-claims.ts'
 import { knownOf, registersOf } from './surplus-replicas.ts'
 
-type GcDeps = QueryDeps & ReadDeps & Pick<Shell, 'store' | 'reads' | 'changed' | 'losses'>
+type GcDeps = QueryDeps & ReadDeps & Pick<Shell, 'store' | 'reads' | 'changed' | 'losses' | 'marks'>
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 type Outcomes = Map<BlockKey, { outcome: TakeOutcome; replicas: number; merged?: string }>
@@ -134,12 +134,24 @@ export async function listTombstoned(shell: GcDeps, action: ActionOf<'list-uncla
   shell.dispatch({ type: 'unclaimed-listed', token, copies, spent: spent.map(copyWith), ...rest })
 }
 
+/** How long the holders' agreement on a block's claims is trusted, ms. */
+const AGREEMENT_MS = 60_000
+
+/** Blocks that have waited longer for their mark return with the next full scan, and a new agreement. */
+async function confirmedAmong({ losses, marks }: GcDeps, due: readonly KnownCopy[]): Promise<KnownCopy[]> {
+  if (losses.collectionPause !== undefined) return []
+  const agreedMs = performance.now()
+  const garbage = await marks.confirmGarbage(due)
+  return performance.now() - agreedMs > AGREEMENT_MS ? [] : garbage
+}
+
 export async function collect(shell: GcDeps, { copies }: ActionOf<'collect'>): Promise<void> {
+  const garbage = await confirmedAmong(shell, copies)
   const held = await heldByDownloads(
     shell,
-    copies.map(({ key }) => key)
+    garbage.map(({ key }) => key)
   )
-  const unused = copies.filter(({ key }) => !held.has(key))
+  const unused = garbage.filter(({ key }) => !held.has(key))
   await attempt(shell, 'cannot delete unclaimed blocks', () => shell.store.collect(unused))
   shell.dispatch({ type: 'collected', keys: copies.map(({ key }) => key) })
   shell.changed()

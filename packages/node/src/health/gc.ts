@@ -10,7 +10,16 @@ import type { Shell } from '../shell/shell.ts'
 
 type GcStatusDeps = Pick<
   Shell,
-  'store' | 'dispatch' | 'summariesDelivered' | 'usable' | 'claims' | 'nameOf' | 'id' | 'core' | 'losses'
+  | 'store'
+  | 'dispatch'
+  | 'summariesDelivered'
+  | 'usable'
+  | 'claims'
+  | 'nameOf'
+  | 'id'
+  | 'core'
+  | 'losses'
+  | 'marks'
 > & {
   /** Has the nodes write the tombstones that they have deferred. */
   release(waitMs: number): Promise<ClusterProgress>
@@ -49,21 +58,24 @@ export async function collectGarbage(
   await shell.summariesDelivered() // otherwise claims that ended a moment ago would not be counted
   const found = shell.store.endedTotal()
   const total: GcResult = { ...found, collected: 0 }
-  if (released === undefined) return total
+  if (released === undefined) return { ...total, ...withheldBlocks(shell, found.blocks) }
   let left = found
   let movedMs = performance.now()
+  shell.marks.expedite()
   shell.dispatch({ type: 'collect-now' })
   let hurriedMs = movedMs
   const untilMs = movedMs + stepMs
   /** Other deletes may keep adding garbage, and must not prolong the call without limit. */
   const isOvertaken = () => left.blocks > 0 && performance.now() > untilMs && total.blocks > 2 * found.blocks
+  /** A short mark is no progress, because one follows each attempt. */
+  const isMarking = () => shell.marks.status().runningMs > HURRY_MS
   while (left.blocks > 0 && !isOvertaken() && performance.now() - movedMs < STALL_MS) {
     await wait(POLL_MS)
     signal?.throwIfAborted()
     shell.usable()
     const next = shell.store.endedTotal()
     const fewer = left.blocks - next.blocks
-    if (fewer !== 0) movedMs = performance.now()
+    if (fewer !== 0 || (isMarking() && performance.now() < untilMs)) movedMs = performance.now()
     if (fewer > 0) total.collected += fewer
     else {
       total.blocks -= fewer // more claims may have ended meanwhile
@@ -73,11 +85,13 @@ export async function collectGarbage(
     const nowMs = performance.now()
     if (nowMs - Math.max(movedMs, hurriedMs) >= HURRY_MS) {
       hurriedMs = nowMs
+      shell.marks.expedite()
       shell.dispatch({ type: 'collect-now', isStuck: true })
     }
     onProgress?.({ blocks: total.collected, of: total.blocks })
   }
-  const isUnfinished = !released.isComplete || isOvertaken()
+  const isUnfinished = !released.isComplete || isOvertaken() || isMarking()
+  Object.assign(total, withheldBlocks(shell, left.blocks))
   const isDone = released.isComplete && released.failed.length === 0 && left.blocks === 0
   const failed = new Set(isDone ? [] : [...released.failed, ...otherNodes(shell).offline])
   if (failed.size > 0) total.failedNodes = [...failed].map((id) => shell.nameOf(id))
@@ -85,6 +99,11 @@ export async function collectGarbage(
   const uncompactedBytes = await within(stepMs, shell.purge())
   if (isUnfinished || uncompactedBytes === undefined) return { ...total, inProgress: true }
   return uncompactedBytes > 0 ? { ...total, uncompactedBytes } : total
+}
+
+function withheldBlocks({ marks }: GcStatusDeps, blocks: number): Pick<GcResult, 'withheldBecause'> {
+  const { doubt } = marks.status()
+  return blocks === 0 || doubt === undefined ? {} : { withheldBecause: doubt }
 }
 
 /** The reason for a pause of collection that outlasts `waitMs`. */

@@ -1,6 +1,7 @@
 /** Entry point of quotas, which apply where each person owns their data: accounts, a policy and a gate. */
 
 import { chargeOf, freeQuota, quotaExceeded, seatHere, sized } from '@cairn/core'
+import { nodesOfPerson } from '@cairn/core/internal'
 import type { CairnNode } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Quotas } from '../shell/subsystems.ts'
@@ -31,6 +32,7 @@ export function withQuotas(
   const quotas: Quotas = {
     admit,
     exchangeSiblings: known.exchangeSiblings,
+    nodesOfPerson: (node) => nodesOfPerson(persons, node),
     limits: policy.limits,
     report: policy.report,
     measure: async () => (await policy.report()).quota,

@@ -132,6 +132,7 @@ const garbage = shapeOf<GcResult>()(
     inProgress: z.boolean().optional(),
     failedNodes: z.array(z.string()).optional(),
     uncompactedBytes: number.optional(),
+    withheldBecause: text.optional(),
     collectionPause: text.optional()
   })
 )

@@ -21,7 +21,8 @@ const REQUESTS: ReadonlySet<Message['type']> = new Set(['ref-query', 'ref-check'
 export function createCounters(): Counters {
   const messages = { messagesSent: 0, requestsSent: 0, messageBytesSent: 0, periodicMessagesSent: 0 }
   const punches = { punchesSucceeded: 0, punchesFailed: 0, punchesImpossible: 0 }
-  return { ...createStoreCounters(), ...messages, ...punches, signaturesMade: 0, signaturesVerified: 0 }
+  const others = { marks: 0, blocksRescued: 0, signaturesMade: 0, signaturesVerified: 0 }
+  return { ...createStoreCounters(), ...messages, ...punches, ...others }
 }
 
 /** A copy of the counters, with the bytes of block transfers, which the transport counts. */

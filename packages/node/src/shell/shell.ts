@@ -24,6 +24,7 @@ import type {
   Clocks,
   Damage,
   ExternalAddresses,
+  Marks,
   NetworkScrubs,
   NodeMirrors,
   NodeRefs,
@@ -60,7 +61,7 @@ export interface Shell {
   readonly send: Send
   readonly rpcHandlers: Map<string, RpcResponder>
   readonly uploads: Uploads
-  /** Only a public network has quotas. */
+  /** Only where each person owns their data: among friends, and in a public network. */
   readonly quotas: Quotas | undefined
   readonly reads: Reads
   readonly damage: Damage
@@ -71,6 +72,7 @@ export interface Shell {
   readonly scrubs: NetworkScrubs
   readonly refs: NodeRefs
   readonly claims: NodeClaims
+  readonly marks: Marks
   readonly mirrors: NodeMirrors
   readonly events: Broadcast<NodeEvent>
   /** Headers of claims whose signature was verified. */

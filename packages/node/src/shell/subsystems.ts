@@ -18,7 +18,7 @@ import type {
   ScrubMessage
 } from '@cairn/core'
 import type { PersonUsage } from '@cairn/core/internal'
-import type { Entry, StoredBytes } from '@cairn/store'
+import type { Entry, KnownCopy, StoredBytes } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import type { DirectUpload, UploadTarget } from '../api/files.ts'
 import type { MirrorRequest, PromoteRequest, Promotion } from '../api/mirrors.ts'
@@ -135,6 +135,8 @@ export interface SiblingName extends RefName {
 export interface Quotas {
   /** Proves this node's siblings to these peers, and learns theirs. Never rejects. */
   exchangeSiblings(peers: readonly PeerId[]): Promise<void>
+  /** A node and the siblings that it has proven. */
+  nodesOfPerson(node: PeerId): readonly PeerId[]
   /** Reasons for refusing pushed blocks. The others count against their owners until `release`. */
   admit(entries: readonly Entry[]): Promise<{ refused: Map<BlockKey, string>; release(): void }>
   /** This node's own quota, without and with its usage. */
@@ -367,6 +369,20 @@ export interface Damage {
   isSurplus(key: BlockKey): boolean
   status(): DamageStatus
   close(): Promise<void>
+}
+
+/** The check of the records before a deletion (`core/src/gc/mark.ts`). */
+export interface Marks {
+  /**
+   * Those of these unclaimed blocks that no record retains. It may wait for hours, until the next mark has
+   * ended. It never rejects: after a failure, no block is confirmed.
+   */
+  confirmGarbage(due: readonly KnownCopy[]): Promise<KnownCopy[]>
+  /** For `gc --now`: the next mark begins without a pause. */
+  expedite(): void
+  /** For how long a mark has been running, and why the last one withheld some blocks. */
+  status(): { runningMs: number; doubt: string | undefined }
+  close(): void
 }
 
 export interface NetworkScrubs {

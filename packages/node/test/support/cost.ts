@@ -6,8 +6,9 @@ import type { CairnNode } from '../../src/api/node.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 import { eventually, shellOf } from './nodes.ts'
 
-/** The other counters depend on timing, or repeat these. */
-export type Cost = Omit<Counters, 'periodicMessagesSent' | 'syncs' | 'requestsSent'>
+/** These counters depend on timing, or repeat others. */
+const NOT_COST = ['periodicMessagesSent', 'syncs', 'requestsSent', 'marks', 'blocksRescued'] as const
+export type Cost = Omit<Counters, (typeof NOT_COST)[number]>
 
 const QUIET_MS_MAX = 120_000
 const STUCK_MS = 15_000
@@ -61,8 +62,9 @@ export async function quiet(nodes: readonly CairnNode[]): Promise<void> {
 function workOf(nodes: readonly CairnNode[], before?: ReadonlyMap<CairnNode, Counters>): Cost {
   const total: Partial<Cost> = {}
   for (const node of nodes) {
-    const { periodicMessagesSent: _, syncs: __, requestsSent: ___, ...now } = node.counters()
-    for (const name of Object.keys(now) as (keyof Cost)[]) {
+    const now = node.counters()
+    const names = Object.keys(now).filter((name) => !NOT_COST.some((other) => other === name))
+    for (const name of names as (keyof Cost)[]) {
       total[name] = (total[name] ?? 0) + now[name] - (before?.get(node)?.[name] ?? 0)
     }
   }
@@ -76,6 +78,11 @@ const STEPS: Record<string, (shell: Shell, node: CairnNode, all: readonly Shell[
     const { broadcast } = core.gc.collecting
     Object.assign(broadcast, { nextMs: Number.POSITIVE_INFINITY, broadcastMs: Number.POSITIVE_INFINITY })
     return broadcast.listing === undefined
+  },
+  /** A mark reads all trees, for the garbage of all operations. Its pacing bounds that cost instead. */
+  async 'suspension of marks'({ marks }) {
+    marks.confirmGarbage = async (due) => [...due]
+    return marks.status().runningMs === 0
   },
   async transfers({ uploads, drained, transport }) {
     await uploads.sweep()

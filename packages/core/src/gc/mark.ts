@@ -1,0 +1,90 @@
+/**
+ * Rules of the mark: a walk of all retained trees, which confirms that unclaimed blocks are garbage. Records
+ * say what is retained, and claims only nominate blocks for deletion.
+ *
+ * Invariant: a block is deleted only if it was unclaimed before a mark listed the records, that mark has not
+ * reached it, and its claims have not changed since. A later commit claims its blocks, which changes them.
+ */
+import type { BlockKey } from '../base/block.ts'
+import { isUnchanged, type Register } from '../claims/claim.ts'
+
+/** Unclaimed blocks that one mark judges, at about 150 bytes each. The others wait for the next mark. */
+export const MARK_CANDIDATES_MAX = 131_072
+/** A pause of 49 times a mark's duration leaves 2 % of the time to marks. */
+const PAUSE_FACTOR = 49
+/** So that even the largest store frees space every day, ms. */
+const PAUSE_MS_MAX = 20 * 3_600_000
+/** How long a mark is used, at least, ms. A steady stream of garbage then causes one listing per minute. */
+const LIFETIME_MS_MIN = 60_000
+/** The fraction of the capacity from which a node is short of space. */
+const SHORTAGE_SHARE = 0.95
+
+/**
+ * `garbage` may be deleted. `retained`: a final record reaches the block, so its claims are wrong.
+ * `doubtful`: a record that may be outdated reaches it, or it may be in a tree that could not be read.
+ */
+export type Verdict = 'garbage' | 'doubtful' | 'retained'
+
+export interface Candidate {
+  /** Its tombstones before the mark began. */
+  readonly claims: readonly Register[]
+  verdict: Verdict
+}
+
+export type Candidates = Map<BlockKey, Candidate>
+
+/** Retained blocks that a mark could not visit. */
+export interface MarkGap {
+  /** The cause and the remedy, for the user. */
+  readonly reason: string
+  /** The claimants of the name concerned. Empty if it is not known. */
+  readonly claimants: readonly string[]
+  /** Whether the gap concerns only blocks of these claimants, even on a node that has space. */
+  readonly isLimited: boolean
+}
+
+/** Undefined if the mark says nothing about the block with these claims. */
+export function verdictOf(
+  candidates: Candidates,
+  { key, claims }: { key: BlockKey; claims: readonly Register[] }
+): Verdict | undefined {
+  const candidate = candidates.get(key)
+  return candidate !== undefined && isUnchanged(candidate.claims, claims) ? candidate.verdict : undefined
+}
+
+/** Raises a verdict, and never lowers one. */
+export function withhold(candidate: Candidate, verdict: Exclude<Verdict, 'garbage'>): void {
+  if (candidate.verdict !== 'retained') candidate.verdict = verdict
+}
+
+/**
+ * Any block may be hidden in a gap, so all of them wait. A node that is short of space must still free what
+ * its users delete: there, only the blocks that the names concerned have once claimed wait.
+ * @returns the reason of a gap for which some block waits
+ */
+export function applyGaps(
+  candidates: Iterable<Candidate>,
+  gaps: readonly MarkGap[],
+  isShort: boolean
+): string | undefined {
+  const general = isShort ? undefined : gaps.find(({ isLimited }) => !isLimited)
+  const byClaimant = new Map(gaps.flatMap((gap) => gap.claimants.map((one) => [one, gap] as const)))
+  let reason: string | undefined
+  for (const candidate of candidates) {
+    const gap = general ?? candidate.claims.map(({ claimant }) => byClaimant.get(claimant)).find(Boolean)
+    if (gap === undefined) continue
+    withhold(candidate, 'doubtful')
+    reason ??= gap.reason
+  }
+  return reason
+}
+
+/** When the next mark may begin, and until when this one is used. */
+export function markSchedule(startedMs: number, finishedMs: number): { nextMs: number; expiresMs: number } {
+  const pauseMs = Math.min(PAUSE_FACTOR * (finishedMs - startedMs), PAUSE_MS_MAX)
+  return { nextMs: finishedMs + pauseMs, expiresMs: finishedMs + Math.max(pauseMs, LIFETIME_MS_MIN) }
+}
+
+export function isShortOfSpace(usage: { full: boolean; diskBytes: number; capacity: number }): boolean {
+  return usage.full || usage.diskBytes >= SHORTAGE_SHARE * usage.capacity
+}

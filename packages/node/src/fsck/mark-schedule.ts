@@ -1,0 +1,141 @@
+/**
+ * The schedule of this node's marks. One runs only when the collector is about to delete a block that the
+ * last mark has not judged. The collector waits meanwhile, also for the pause that follows each mark.
+ */
+import { counted } from '@cairn/core'
+import { isShortOfSpace, markSchedule, type Verdict, verdictOf } from '@cairn/core/internal'
+import type { KnownCopy } from '@cairn/store'
+import { asCairnError } from '../base/errors.ts'
+import { serialQueue } from '../base/serial-queue.ts'
+import { within } from '../base/within.ts'
+import { knowsAllPeers } from '../health/all-peers.ts'
+import { titleOf } from '../health/name-status.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { Marks } from '../shell/subsystems.ts'
+import { type Mark, type MarkDeps, runMark } from './mark.ts'
+import { createRescues, type RescueDeps } from './rescue.ts'
+
+type MarksDeps = MarkDeps & RescueDeps & Pick<Shell, 'counters'>
+
+/** Interval at which a pause looks whether the node has become short of space, ms. */
+const SPACE_CHECK_MS = 5_000
+/** Names in the message about a rescue. */
+const NAMES_SHOWN = 5
+
+interface LastMark extends Mark {
+  /** `gc --now` has been run since, so the blocks that this mark has withheld are judged again. */
+  isChallenged: boolean
+  isReported: boolean
+}
+
+export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandlers'>): Marks {
+  const abort = new AbortController()
+  const { signal } = abort
+  const rescues = createRescues(shell, parts, signal)
+  const serially = serialQueue()
+  let last: LastMark | undefined
+  let expiry: NodeJS.Timeout | undefined
+  let nextMs = Number.NEGATIVE_INFINITY
+  let startedMs: number | undefined
+  let doubt: string | undefined
+  let isExpedited = false
+  let endPause: (() => void) | undefined
+
+  const pause = async (): Promise<void> => {
+    while (!isExpedited && performance.now() < nextMs && !isShortOfSpace(shell().store.usage())) {
+      signal.throwIfAborted()
+      const woken = new Promise<void>((resolve) => {
+        endPause = resolve
+      })
+      await within(Math.min(SPACE_CHECK_MS, nextMs - performance.now()), woken)
+    }
+    signal.throwIfAborted()
+    isExpedited = false
+  }
+  const mark = async (due: readonly KnownCopy[]): Promise<LastMark> => {
+    last = undefined
+    clearTimeout(expiry)
+    await pause()
+    startedMs = performance.now()
+    try {
+      last = { ...(await runMark(shell(), due, signal)), isChallenged: false, isReported: false }
+      shell().counters.marks++
+      if (last.doubt === undefined) setDoubt(undefined)
+      return last
+    } finally {
+      const finishedMs = performance.now()
+      const schedule = markSchedule(startedMs, finishedMs)
+      nextMs = schedule.nextMs
+      startedMs = undefined
+      expiry = setTimeout(() => {
+        last = undefined
+      }, schedule.expiresMs - finishedMs).unref()
+    }
+  }
+  const setDoubt = (reason: string | undefined): void => {
+    if (reason !== undefined && reason !== doubt) shell().log('warn', `garbage is not deleted yet: ${reason}`)
+    doubt = reason
+  }
+  const confirm = async (due: readonly KnownCopy[]): Promise<KnownCopy[]> => {
+    const used = last !== undefined && hasJudged(last, due) ? last : await mark(due)
+    const byVerdict = Map.groupBy(due, (copy): Verdict | undefined => verdictOf(used.candidates, copy))
+    await raiseAlarm(shell(), used, byVerdict.get('retained') ?? [])
+    const isAnyWithheld = byVerdict.has('retained') || byVerdict.has('doubtful')
+    if (isAnyWithheld) setDoubt(used.doubt)
+    if (isAnyWithheld && !used.isReported) {
+      used.isReported = true
+      rescues.request(used.underclaimed.flatMap(({ signers }) => signers))
+    }
+    return byVerdict.get('garbage') ?? []
+  }
+
+  return {
+    async confirmGarbage(due) {
+      if (due.length === 0 || !knowsAllPeers(shell())) return [...due]
+      try {
+        return await serially(() => confirm(due))
+      } catch (error) {
+        if (!signal.aborted) setDoubt(`the names could not be checked: ${asCairnError(error).message}`)
+        return []
+      }
+    },
+    expedite() {
+      isExpedited = true
+      if (last !== undefined) last.isChallenged = true
+      endPause?.()
+    },
+    status: () => ({ runningMs: startedMs === undefined ? 0 : performance.now() - startedMs, doubt }),
+    close() {
+      abort.abort()
+      clearTimeout(expiry)
+      endPause?.()
+    }
+  }
+}
+
+function hasJudged({ candidates, isChallenged }: LastMark, due: readonly KnownCopy[]): boolean {
+  return due.every((copy) => {
+    const verdict = verdictOf(candidates, copy)
+    return verdict === 'garbage' || (verdict !== undefined && !isChallenged)
+  })
+}
+
+/** Logs and counts the retained blocks, once per mark. A commit during the mark may have claimed them. */
+async function raiseAlarm(shell: MarksDeps, mark: Mark, retained: readonly KnownCopy[]): Promise<void> {
+  if (retained.length === 0) return
+  const heads = await shell.store.knownHeads(retained.map(({ key }) => key))
+  const unclaimed = heads.filter(
+    (head) => head !== undefined && verdictOf(mark.candidates, head) === 'retained'
+  )
+  for (const { key, claims } of retained) mark.candidates.set(key, { claims, verdict: 'doubtful' })
+  if (unclaimed.length === 0) return
+  shell.counters.blocksRescued += unclaimed.length
+  const titles = new Set(mark.underclaimed.map(({ record }) => titleOf(record.name)))
+  const names = [...titles].slice(0, NAMES_SHOWN).join(', ')
+  mark.doubt ??= `they had no claim, but were needed by ${names}`
+  shell.log(
+    'error',
+    `rescued ${counted(unclaimed.length, 'block')} from garbage collection: still needed by ${names}, ` +
+      'but unclaimed. Nothing was deleted. Unless a disk was lost or restored, please report this as a bug'
+  )
+}

@@ -1,0 +1,172 @@
+/**
+ * The walk of one scope of a mark. It follows the links of retained trees and reads no claim, reference count
+ * or upload journal, so it shares no fault with the code that nominates garbage. It needs no key, because
+ * encrypted trees show their links.
+ */
+import { keyOf } from '@cairn/blocks'
+import {
+  CairnError,
+  claimantsOfName,
+  isClaimGroupName,
+  isUnreadable,
+  type Reach,
+  type RefRecord
+} from '@cairn/core'
+import { type Candidate, isDamageAccepted, type MarkGap, withhold } from '@cairn/core/internal'
+import type { ScratchSet } from '@cairn/store'
+import type { CID } from 'multiformats/cid'
+import { NOTHING } from '../blocks/dag.ts'
+import { type LostBlocksDeps, lostAmong } from '../blocks/lost-blocks.ts'
+import { hex, walkTrees } from '../blocks/tree-walk.ts'
+import { type AllPeersDeps, allPeers } from '../health/all-peers.ts'
+import { titleOf } from '../health/name-status.ts'
+import type { MarkScope } from './mark-scopes.ts'
+import {
+  forksOf,
+  isSameRetention,
+  type NamesDeps,
+  type Retention,
+  reachesBelow,
+  readName,
+  treesOf
+} from './names.ts'
+
+export type MarkWalkDeps = NamesDeps & LostBlocksDeps & AllPeersDeps
+
+/** Unreadable folders of one name after which its walk ends. Each costs a request to every node. */
+const UNREADABLE_MAX = 4_096
+
+export interface MarkWalk {
+  readonly shell: MarkWalkDeps
+  readonly signal: AbortSignal
+  /** The visited nodes, which the names of a scope share. */
+  readonly visited: ScratchSet
+  /**
+   * Raised when those must be visited again: for the next scope, and after the walk of an outdated record.
+   */
+  generation: number
+}
+
+export interface ScopeResult {
+  readonly gaps: MarkGap[]
+  /** The names that reach unclaimed blocks. */
+  readonly underclaimed: RefRecord[]
+  /** Why a block that was reached is only `doubtful`. */
+  doubt: string | undefined
+}
+
+/** What the trees of one name contain. */
+interface Findings {
+  readonly reached: Map<Candidate, Reach>
+  readonly unreadable: { cid: CID; reach: Reach }[]
+}
+
+/** Withholds the candidates that the records of the scope reach. */
+export async function markScope(walk: MarkWalk, scope: MarkScope): Promise<ScopeResult> {
+  const result: ScopeResult = { gaps: [], underclaimed: [], doubt: undefined }
+  walk.generation++
+  // A claim group only repeats the trees of its pins, so it comes last, when little is left to read.
+  const { groups = [], names = [] } = Object.groupBy(scope.records, ({ name }) =>
+    isClaimGroupName(name) ? 'groups' : 'names'
+  )
+  for (const record of [...names, ...groups]) {
+    try {
+      await markName(walk, scope, record, result)
+    } catch (error) {
+      if (walk.signal.aborted || !CairnError.is(error)) throw error
+      result.gaps.push(gapOf(walk, scope, record, `could not be read: ${error.message}`))
+      walk.generation++ // some visited nodes have not been read
+    }
+  }
+  return result
+}
+
+async function markName(walk: MarkWalk, scope: MarkScope, listed: RefRecord, result: ScopeResult) {
+  const { shell } = walk
+  const forks = forksOf(shell.core.refs.table.stored.get(listed.id)?.entry)
+  let findings = await walkName(walk, scope, { record: listed, forks })
+  if (findings.reached.size === 0 && findings.unreadable.length === 0) return
+
+  // A former voter may keep an old record for ever, and the blocks of such a record are rightly unclaimed.
+  const latest = await readName(shell, listed)
+  const { record } = latest
+  if (latest.state === 'stable' && !isSameRetention(latest, { record: listed, forks })) {
+    walk.generation++
+    findings = await walkName(walk, scope, latest)
+  }
+
+  const doubt = doubtOf(record, latest.state === 'stable')
+  for (const [candidate, reach] of findings.reached) {
+    // The blocks of a fork are claimed late.
+    withhold(candidate, doubt === undefined && reach !== 'fork' ? 'retained' : 'doubtful')
+    result.doubt ??= doubt
+  }
+  if (findings.reached.size > 0) result.underclaimed.push(record)
+  const gap = await gapBelow(walk, scope, record, findings)
+  if (gap !== undefined) result.gaps.push(gap)
+}
+
+/** Why a record that is listed may rightly have unclaimed blocks. */
+function doubtOf({ name, lifetimeMs }: RefRecord, isFinal: boolean): string | undefined {
+  if (!isFinal) return `${titleOf(name)} may still need them, and has no quorum. Start the offline nodes`
+  // A majority of its holders ends a lifetime without a new record.
+  return lifetimeMs > 0 ? `${titleOf(name)} needs them until it has expired on every node` : undefined
+}
+
+async function walkName(walk: MarkWalk, { candidates }: MarkScope, name: Retention): Promise<Findings> {
+  const { shell, signal, visited } = walk
+  const findings: Findings = { reached: new Map(), unreadable: [] }
+  for (const [reach, roots] of treesOf(name)) {
+    const reachOf = reachesBelow(reach, roots)
+    const read = (cid: CID): Promise<Uint8Array> =>
+      shell.reads.get(cid, signal).catch((error: unknown) => {
+        if (!isUnreadable(error) || findings.unreadable.length >= UNREADABLE_MAX) throw error
+        findings.unreadable.push({ cid, reach: reachOf(keyOf(cid)) })
+        return NOTHING
+      })
+    // A fork may lack blocks, so other names must not rely on its walk.
+    const prefix = hex(walk.generation, 8) + hex(reach === 'fork' ? 1 : 0)
+    // A block that cannot be decoded has no links that a reader could follow.
+    for await (const blocks of walkTrees(roots, { visited, prefix, read, onUndecodable: () => undefined })) {
+      signal.throwIfAborted()
+      for (const { cid } of blocks) {
+        const candidate = candidates.get(keyOf(cid))
+        if (candidate !== undefined && !findings.reached.has(candidate))
+          findings.reached.set(candidate, reach)
+      }
+    }
+  }
+  return findings
+}
+
+/** An unreadable folder hides the blocks below it, unless it is lost for good. Nobody can reach them then. */
+async function gapBelow(
+  walk: MarkWalk,
+  scope: MarkScope,
+  record: RefRecord,
+  { unreadable }: Findings
+): Promise<MarkGap | undefined> {
+  const { shell } = walk
+  const needed = unreadable.filter(({ reach }) => reach !== 'fork')
+  if (needed.length === 0 || isDamageAccepted(record) || isClaimGroupName(record.name)) return undefined
+  // The root of an earlier state may have been collected before `keep` was raised.
+  const isLimited = needed.every(({ reach }) => reach === 'earlier')
+  const cids = needed.map(({ cid }) => cid)
+  try {
+    const lost = await lostAmong(shell, cids, [], allPeers(shell))
+    if (lost.length === new Set(cids.map(keyOf)).size) return undefined
+    return { ...gapOf(walk, scope, record, 'has a folder that no node has delivered'), isLimited }
+  } catch (error) {
+    if (!CairnError.is(error)) throw error
+    const advice = error.hint === undefined ? '' : ` (${error.hint})`
+    return { ...gapOf(walk, scope, record, `could not be read: ${error.message}${advice}`), isLimited }
+  }
+}
+
+function gapOf({ shell }: MarkWalk, { signers }: MarkScope, record: RefRecord, problem: string): MarkGap {
+  const claimants = signers.flatMap((signer) => {
+    const { all, protecting } = claimantsOfName(record, signer, shell.crypto.sha256)
+    return [...all, ...protecting]
+  })
+  return { reason: `${titleOf(record.name)} ${problem}`, claimants, isLimited: false }
+}

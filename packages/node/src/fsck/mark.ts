@@ -1,0 +1,98 @@
+/**
+ * One mark, by the rules in `core/src/gc/mark.ts`. It first notes the unclaimed blocks on this disk, then
+ * lists the records, and then walks their trees. Memory depends on that garbage, and not on the size of the
+ * trees.
+ */
+import { ELECTORATE_MIN, isUnchanged, type PeerId, type RefRecord, type Register, slotOf } from '@cairn/core'
+import {
+  applyGaps,
+  type Candidates,
+  isShortOfSpace,
+  MARK_CANDIDATES_MAX,
+  type MarkGap
+} from '@cairn/core/internal'
+import type { KnownCopy } from '@cairn/store'
+import { registersOf } from '../blocks/surplus-replicas.ts'
+import { allPeers } from '../health/all-peers.ts'
+import { withScratchSet } from '../home/scratch.ts'
+import { namesOf } from '../shell/peer-names.ts'
+import { type MarkScopesDeps, scopesOf } from './mark-scopes.ts'
+import { type MarkWalk, type MarkWalkDeps, markScope } from './mark-walk.ts'
+import { listRetaining, type Retaining, type RetainingDeps } from './retaining.ts'
+
+export type MarkDeps = MarkWalkDeps & MarkScopesDeps & RetainingDeps
+
+/** Unclaimed blocks per read of the store. */
+const PAGE_BLOCKS = 1_024
+/** Visited nodes that stay in memory if the disk may have no space for them, at about 300 bytes each. */
+const VISITED_IN_MEMORY_MAX = 500_000
+
+export interface Mark {
+  readonly candidates: Candidates
+  /** The names that reach unclaimed blocks, with the keys that can claim them again. */
+  readonly underclaimed: { record: RefRecord; signers: readonly PeerId[] }[]
+  /** Why some candidates are `doubtful`. */
+  doubt: string | undefined
+}
+
+/** @param due the blocks that wait for this mark. It judges as many others as it can. */
+export async function runMark(
+  shell: MarkDeps,
+  due: readonly KnownCopy[],
+  signal: AbortSignal
+): Promise<Mark> {
+  const candidates = await listCandidates(shell, due)
+  const listing = await listRetaining(shell)
+  const mark: Mark = { candidates, underclaimed: [], doubt: undefined }
+  const isShort = isShortOfSpace(shell.store.usage())
+  const walkScopes = async (visited: MarkWalk['visited']): Promise<void> => {
+    const walk: MarkWalk = { shell, signal, visited, generation: 0 }
+    for (const scope of await scopesOf(shell, candidates, listing.records)) {
+      const { gaps, underclaimed, doubt } = await markScope(walk, scope)
+      const reason = applyGaps(scope.candidates.values(), [...gapsOf(shell, listing), ...gaps], isShort)
+      mark.doubt ??= reason ?? doubt
+      for (const record of underclaimed) mark.underclaimed.push({ record, signers: scope.signers })
+    }
+  }
+  await withScratchSet(shell.home.path, walkScopes, isShort ? VISITED_IN_MEMORY_MAX : undefined)
+  return mark
+}
+
+/** The collector goes through the slots in order, so the blocks that follow `due` are needed next. */
+async function listCandidates({ store }: MarkDeps, due: readonly KnownCopy[]): Promise<Candidates> {
+  const candidates: Candidates = new Map()
+  let shared: readonly Register[] = []
+  const add = ({ key, claims }: KnownCopy): void => {
+    // Blocks that were removed together have equal claims.
+    if (!isUnchanged(shared, claims)) shared = registersOf(claims)
+    if (!candidates.has(key)) candidates.set(key, { claims: shared, verdict: 'garbage' })
+  }
+  const addSlots = async (first: number, end: number): Promise<void> => {
+    let fromSlot: number | undefined = first
+    while (fromSlot !== undefined && fromSlot < end && candidates.size < MARK_CANDIDATES_MAX) {
+      const { blocks, next } = await store.ended({ collected: false, fromSlot, limit: PAGE_BLOCKS })
+      for (const block of blocks) add(block)
+      fromSlot = next
+    }
+  }
+  for (const block of due) add(block)
+  const firstSlot = Math.min(...due.map(({ key }) => slotOf(key)))
+  await addSlots(firstSlot, Number.POSITIVE_INFINITY)
+  await addSlots(0, firstSlot)
+  return candidates
+}
+
+/**
+ * A record is on at least `ELECTORATE_MIN` nodes, so fewer absent nodes hide none. Among friends a holder
+ * marks from the records that it can list, because other people's absence must not stop a deletion.
+ */
+function gapsOf(shell: MarkDeps, { responders, unfolded }: Retaining): MarkGap[] {
+  const { online, offline } = allPeers(shell)
+  const absent = [...offline, ...online.filter((id) => !responders.includes(id))]
+  const reasons = [...unfolded]
+  if (shell.claimer.shared && absent.length >= ELECTORATE_MIN) {
+    const advice = 'Start them, or run cairn forget NODE for a lost one'
+    reasons.unshift(`the names on ${namesOf(shell, absent)} could not be listed. ${advice}`)
+  }
+  return reasons.map((reason) => ({ reason, claimants: [], isLimited: false }))
+}

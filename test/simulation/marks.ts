@@ -1,0 +1,182 @@
+// limit: 400 s
+// own process
+// beside others
+/**
+ * The mark: it saves what wrong claims would delete, waits where it cannot see, and runs only for garbage.
+ */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { compile, type Program } from './machine/bundle.ts'
+import { takeCensus } from './oracle/census.ts'
+import { DATA_DIRECTORY, type Host } from './scenario/host.ts'
+import {
+  formFriendsNetwork,
+  formNetwork,
+  formThree,
+  randomFiles,
+  switchOff,
+  untilConnected
+} from './scenario/network.ts'
+import { droppedClaims, wrongTombstones } from './scenario/sabotage.ts'
+import { MINUTE, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
+
+const SEED = Number(process.env.CAIRN_SEED ?? 1)
+const GRACE_MS = 10 * MINUTE
+const CAPACITY = '--capacity 256MiB'
+
+let sabotaged: Promise<Program> | undefined
+
+/** Every release ends too many claims, and no commit claims a block that is stored already. */
+async function withWrongClaims(scenario: (sim: Simulation) => Promise<void>): Promise<void> {
+  sabotaged ??= compile([wrongTombstones(1), droppedClaims(1)])
+  const play = (sim: Simulation): Promise<void> => {
+    sim.mayLackClaims = true
+    return scenario(sim)
+  }
+  await simulate(SEED, play, await sabotaged)
+}
+
+async function collect(hosts: readonly Host[]): Promise<void> {
+  for (const host of hosts) await host.cairn('gc --now')
+}
+
+async function sumOf(hosts: readonly Host[], metric: string): Promise<number> {
+  return (await Promise.all(hosts.map((host) => host.metric(metric)))).reduce((sum, one) => sum + one)
+}
+
+test('among friends, a holder saves wrongly released blocks, and their owner claims them again', () =>
+  withWrongClaims(async (sim) => {
+    const [owner, ...holders] = ['owner', 'a', 'b', 'c'].map((name) => sim.host(name)) as [Host, ...Host[]]
+    await formFriendsNetwork(
+      sim,
+      sim.hosts.map((host) => [host, CAPACITY])
+    )
+    await owner.cairn('key phrase')
+    const files = randomFiles(sim, 'video', 3, 150_000)
+    const roots: string[] = []
+    for (let i = 0; i < 3; i++) {
+      owner.writeFiles('/docs', { ...files, diary: sim.random.bytes(100) })
+      roots.push((await owner.cairn('put /docs --name docs --only-cid')).stdout)
+      await sim.sleep(5 * SECOND)
+    }
+    await owner.cairn('fsck', { exit: 'any', prints: /unclaimed/ })
+
+    await collect(holders)
+    const copiesOf = (root: string | undefined) => takeCensus(sim.hosts).copiesOf({ files, root })
+    assert.is(copiesOf(roots.at(-1)), 3)
+    assert.ok((await sumOf(holders, 'cairn_gc_rescued_blocks_total')) > 0)
+    await owner.cairn('fsck')
+    await collect([owner])
+    assert.is(copiesOf(roots[0]), 0, 'the state that the name has dropped is freed')
+  }))
+
+test('a pin without claims cannot keep the blocks that another person deletes', () =>
+  withWrongClaims(async (sim) => {
+    const [owner, other] = ['owner', 'other', 'c'].map((name) => sim.host(name)) as [Host, Host]
+    await formFriendsNetwork(
+      sim,
+      sim.hosts.map((host) => [host, CAPACITY])
+    )
+    const files = randomFiles(sim, 'photo', 2, 20_000)
+    owner.writeFiles('/photos', files)
+    const { stdout: root } = await owner.cairn('put /photos --name photos --no-encrypt --only-cid')
+    await other.cairn(`pin add ${root}`)
+    await owner.cairn('rm photos --permanent --yes')
+    await collect(sim.hosts)
+    assert.is(takeCensus(sim.hosts).copiesOf({ files }), 0)
+  }))
+
+test('a pin from the night survives the loss of its node, and a restart of the others', () =>
+  simulate(SEED, async (sim) => {
+    const [relay, a, b, c] = [sim.host('relay'), sim.host('a'), sim.host('b'), sim.host('c')]
+    await formNetwork(sim, [[relay, '--capacity 0'], ...[a, b, c].map((host) => [host, CAPACITY] as const)])
+    const files = randomFiles(sim, 'photo', 2, 20_000)
+    a.writeFiles('/photos', files)
+    const { stdout: root } = await a.cairn('put /photos --name photos --only-cid')
+    sim.jump(11 * MINUTE) // to the first background walk, which would otherwise restore the claims
+    await sim.sleep(25 * SECOND)
+    for (const host of [b, c]) await switchOff(sim, host)
+    await a.cairn(`pin add ${root} --title trip`)
+    await relay.cairn('pin ls', { prints: /trip/ })
+    a.replaceDisk()
+
+    const startBoth = async (): Promise<void> => {
+      await Promise.all([b.start('start'), c.start('start')])
+      await untilConnected(sim, [relay, b, c])
+    }
+    const hasPin = (host: Host): boolean =>
+      Object.values(host.readFiles(`${DATA_DIRECTORY}/refs`)).some((file) =>
+        Buffer.from(file).includes('trip')
+      )
+    await startBoth()
+    await sim.until('both have the record of the pin', () => [b, c].every(hasPin))
+    for (const host of [b, c]) await host.shutDown()
+    await startBoth()
+    await b.cairn('rm photos')
+    await collect([b, c])
+    assert.is(takeCensus(sim.hosts).copiesOf({ files, root }), 2)
+  }))
+
+/**
+ * The host `d` is off, and has the only copy of a folder. Returns the files of a name that was then removed.
+ */
+async function hideFolder(sim: Simulation, capacity: string) {
+  const [a, b, c, d] = [sim.host('a'), sim.host('b'), sim.host('c'), sim.host('d')]
+  await formNetwork(sim, [...[a, b, c].map((host) => [host, capacity] as const), [d, CAPACITY]])
+  const isOnlyOnD = (root: string): boolean => {
+    const census = takeCensus(sim.hosts)
+    return census.storesWith(census.blocksOf({ root, files: {} })[0]!).join() === 'd'
+  }
+  for (let root = ''; root === '' || !isOnlyOnD(root); ) {
+    a.writeFiles('/scratch', randomFiles(sim, 'draft', 2, 20_000))
+    if (root !== '') await a.cairn('rm scratch')
+    root = (await a.cairn('put /scratch --name scratch --replicas 1 --only-cid')).stdout
+  }
+  await switchOff(sim, d)
+  const files = randomFiles(sim, 'photo', 2, 20_000)
+  a.writeFiles('/photos', files)
+  await a.cairn('put /photos --name photos')
+  await a.cairn('rm photos')
+  return { a, d, files }
+}
+
+test('deletion waits for a folder that is only on an offline node, and gc says so', () =>
+  simulate(SEED, async (sim) => {
+    const { a, d, files } = await hideFolder(sim, CAPACITY)
+    await a.cairn('gc --now', { prints: /kept some blocks: scratch could not be read: .* may be on d / })
+    assert.is(takeCensus(sim.hosts).copiesOf({ files }), 3)
+    await d.start('start')
+    await untilConnected(sim, sim.hosts)
+    await collect(sim.hosts)
+    assert.is(takeCensus(sim.hosts).copiesOf({ files }), 0)
+  }))
+
+test('a node that is full frees deleted blocks in spite of that folder', () =>
+  simulate(SEED, async (sim) => {
+    const { a, files } = await hideFolder(sim, '--capacity 32MiB')
+    const isFull = async () => (await a.api<{ usage: { full: boolean } }>('/v1/status')).usage.full
+    for (let i = 0; !(await isFull()); i++) {
+      a.writeFiles('/filler', randomFiles(sim, 'video', 8, 1_000_000))
+      await a.cairn(`put /filler --name filler${i}`, { exit: 'any' })
+    }
+    await sim.until('a has freed the photos', () => takeCensus([a]).copiesOf({ files }) === 0, MINUTE)
+  }))
+
+test('a small store frees garbage after the grace period, with one mark on each node and none before', () =>
+  simulate(SEED, async (sim) => {
+    const hosts = await formThree(sim)
+    const [a] = hosts
+    const files = randomFiles(sim, 'photo', 2, 20_000)
+    a.writeFiles('/photos', files)
+    await a.cairn('put /photos --name photos')
+    await collect(hosts)
+    const before = await sumOf(hosts, 'cairn_gc_marks_total')
+    await a.cairn('rm photos')
+    await sim.sleep(GRACE_MS - 30 * SECOND)
+    assert.is(await sumOf(hosts, 'cairn_gc_marks_total'), before)
+    await sim.sleep(MINUTE)
+    assert.is(takeCensus(hosts).copiesOf({ files }), 0)
+    assert.is(await sumOf(hosts, 'cairn_gc_marks_total'), before + hosts.length)
+  }))
+
+test.run()

@@ -1,0 +1,32 @@
+/**
+ * Edits of the sources that make claims wrong at random, and the edit that removes the defence against them.
+ */
+import type { Edit } from '../machine/bundle.ts'
+
+/** Every unclaimed block counts as garbage, as up to 0.5.1. */
+export const WITHOUT_MARK: Edit = {
+  file: 'node/src/fsck/mark-schedule.ts',
+  find: '!knowsAllPeers(shell())',
+  put: 'true'
+}
+
+/** A release also ends the claims on the blocks that the name still retains. */
+export function wrongTombstones(probability: number): Edit {
+  return {
+    file: 'node/src/claims/tombstones.ts',
+    find: 'const { kind, id, roots, unfinished = [], except, next } = claims',
+    put: `const { kind, id, roots, unfinished = [], next } = claims
+      const except = Math.random() < ${probability} ? [] : claims.except`
+  }
+}
+
+/** A commit does not claim the blocks that are stored already, as those of a pinned name are. */
+export function droppedClaims(probability: number): Edit {
+  return {
+    file: 'node/src/claims/commit-claims.ts',
+    find: 'const missing = await claimTrees(shell(), plan)',
+    put: `const missing = Math.random() < ${probability} ? 0 : await claimTrees(shell(), plan)`
+  }
+}
+
+export const SABOTAGE: readonly Edit[] = [wrongTombstones(0.5), droppedClaims(0.5)]
