@@ -10,8 +10,10 @@ import { isUnchanged, type Register } from '../claims/claim.ts'
 
 /** Unclaimed blocks that one mark judges, at about 150 bytes each. The others wait for the next mark. */
 export const MARK_CANDIDATES_MAX = 131_072
-/** A pause of 49 times a mark's duration leaves 2 % of the time to marks. */
-const PAUSE_FACTOR = 49
+/** Leaves 2 % of the time to marks. */
+const COST_FACTOR = 50
+/** Idle time that counts towards later marks, ms: one grace period, which pays for 12 s of them. */
+const CREDIT_MS = 600_000
 /** So that even the largest store frees space every day, ms. */
 const PAUSE_MS_MAX = 20 * 3_600_000
 /** How long a mark is used, at least, ms. A steady stream of garbage then causes one listing per minute. */
@@ -79,10 +81,19 @@ export function applyGaps(
   return reason
 }
 
-/** When the next mark may begin, and until when this one is used. */
-export function markSchedule(startedMs: number, finishedMs: number): { nextMs: number; expiresMs: number } {
-  const pauseMs = Math.min(PAUSE_FACTOR * (finishedMs - startedMs), PAUSE_MS_MAX)
-  return { nextMs: finishedMs + pauseMs, expiresMs: finishedMs + Math.max(pauseMs, LIFETIME_MS_MIN) }
+/**
+ * When the next mark may begin, and until when this one is used. Each mark costs 50 times its duration, and
+ * idle time pays for that in advance, up to `CREDIT_MS`. So marks of a few seconds never wait.
+ * @param lastNextMs the `nextMs` of the previous mark
+ */
+export function markSchedule(
+  lastNextMs: number,
+  { startedMs, finishedMs }: { startedMs: number; finishedMs: number }
+): { nextMs: number; expiresMs: number } {
+  // A mark that has cut its pause short does not add the rest to the next one.
+  const paidUntilMs = Math.min(startedMs, Math.max(lastNextMs, startedMs - CREDIT_MS))
+  const nextMs = Math.min(paidUntilMs + COST_FACTOR * (finishedMs - startedMs), finishedMs + PAUSE_MS_MAX)
+  return { nextMs, expiresMs: Math.max(nextMs, finishedMs + LIFETIME_MS_MIN) }
 }
 
 export function isShortOfSpace(usage: { full: boolean; diskBytes: number; capacity: number }): boolean {

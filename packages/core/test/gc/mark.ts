@@ -52,10 +52,34 @@ test('all blocks wait for a gap, but on a node that is short of space only those
   })
 })
 
-test('marks take 2 % of the time, and follow each other within a day', () => {
-  assert.equal(markSchedule(0, 10), { nextMs: 500, expiresMs: 60_010 })
-  assert.equal(markSchedule(0, 60_000), { nextMs: 3_000_000, expiresMs: 3_000_000 })
-  assert.is(markSchedule(0, 2 * HOUR_MS).nextMs, 22 * HOUR_MS)
+/** The start times of marks of one duration, if garbage always waits. */
+function startsWithin(periodMs: number, durationMs: number): number[] {
+  const starts: number[] = []
+  let nextMs = Number.NEGATIVE_INFINITY
+  for (let startedMs = 0; startedMs < periodMs; startedMs = Math.max(nextMs, startedMs + durationMs)) {
+    starts.push(startedMs)
+    nextMs = markSchedule(nextMs, { startedMs, finishedMs: startedMs + durationMs }).nextMs
+  }
+  return starts
+}
+
+test('marks take 2 % of the time, whatever their duration', () => {
+  const periodMs = 240 * HOUR_MS
+  for (const durationMs of [500, 10_000, 300_000]) {
+    const share = (startsWithin(periodMs, durationMs).length * durationMs) / periodMs
+    assert.ok(share > 0.0195 && share < 0.0205, `${share} for ${durationMs} ms`)
+  }
+})
+
+test('short marks follow each other at once, and the longest within a day', () => {
+  assert.equal(startsWithin(10_000, 2_000), [0, 2_000, 4_000, 6_000, 8_000])
+  assert.equal(startsWithin(24 * HOUR_MS, 2 * HOUR_MS), [0, 22 * HOUR_MS])
+})
+
+test('a mark is used until the next may begin, and for a minute at least', () => {
+  assert.equal(markSchedule(0, { startedMs: 0, finishedMs: 10 }), { nextMs: 500, expiresMs: 60_010 })
+  const early = markSchedule(HOUR_MS, { startedMs: 0, finishedMs: 60_000 })
+  assert.equal(early, { nextMs: 3_000_000, expiresMs: 3_000_000 })
 })
 
 test('a node is short of space from 95 % of its capacity, or once it has refused a block', () => {

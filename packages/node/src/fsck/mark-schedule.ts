@@ -1,6 +1,6 @@
 /**
  * The schedule of this node's marks. One runs only when the collector is about to delete a block that the
- * last mark has not judged. The collector waits meanwhile, also for the pause that follows each mark.
+ * last mark has not judged. The collector waits meanwhile, also for the pause that follows a long mark.
  */
 import { counted } from '@cairn/core'
 import { isShortOfSpace, markSchedule, type Verdict, verdictOf } from '@cairn/core/internal'
@@ -64,7 +64,7 @@ export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandl
       return last
     } finally {
       const finishedMs = performance.now()
-      const schedule = markSchedule(startedMs, finishedMs)
+      const schedule = markSchedule(nextMs, { startedMs, finishedMs })
       nextMs = schedule.nextMs
       startedMs = undefined
       expiry = setTimeout(() => {

@@ -27,7 +27,7 @@ export function createRescues(
 ): Rescues {
   let isRequested = false
   let isRunning = false
-  let nextMs = 0
+  let nextMs = Number.NEGATIVE_INFINITY
   const logFailure = (error: unknown): void => {
     if (!signal.aborted) shell().log('warn', `cannot claim rescued blocks: ${asCairnError(error).message}`)
   }
@@ -39,7 +39,7 @@ export function createRescues(
       const startedMs = performance.now()
       const options = { signal, isBackground: false, checksClaims: true }
       await walkNames(shell(), shell().siblings.signers(), options).catch(logFailure)
-      nextMs = markSchedule(startedMs, performance.now()).nextMs
+      nextMs = markSchedule(nextMs, { startedMs, finishedMs: performance.now() }).nextMs
     }
   }
   const claimAgain = (): void => {
