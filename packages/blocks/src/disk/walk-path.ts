@@ -29,6 +29,15 @@ export interface WalkPathOptions {
   hidden?: boolean
   /** Called for each directory, with its tree path and disk path. Returns its ignore rule. */
   ignores?: (path: readonly string[], onDisk: string) => Promise<Ignores>
+  /** Called for each directory once it is listed, also for the argument. False leaves the directory out. */
+  enters?: (directory: {
+    readonly path: readonly string[]
+    readonly onDisk: string
+    /** All its entries, before any is ignored. */
+    readonly names: readonly string[]
+    readonly stats: BigIntStats
+    readonly ignores: Ignores | undefined
+  }) => Promise<boolean>
   /** Keep the mode and the time of each entry. */
   preserve?: boolean
   /**
@@ -76,7 +85,8 @@ export async function* walkPath(
     const file = fileAt(root, [], 0, walk)
     yield { size, ...(needsStats(options) ? await withStats(file, root, options) : file) }
   } else if (stats.isDirectory()) {
-    yield* walkDirectory(root, [], await onDisk(path, () => list(root, [], walk)), walk)
+    const listed = await onDisk(path, () => list(root, [], walk))
+    if (listed !== undefined) yield* walkDirectory(root, [], listed, walk)
     await checkStillMounted(root, stats, options)
   } else {
     throw new CairnError('BAD_NAME', `${path} is neither a file nor a directory`, {
@@ -101,30 +111,35 @@ async function checkStillMounted(
 
 interface Listed {
   readonly entries: readonly Dirent<Buffer>[]
+  readonly names: readonly string[]
   readonly ignores: Ignores | undefined
   readonly attributes?: Attributes
 }
 
-/** A directory's entries, sorted by the bytes of their names. */
-async function list(directory: string, path: readonly string[], options: Walk): Promise<Listed> {
+/** A directory's entries, sorted by the bytes of their names. Undefined if it is not entered. */
+async function list(directory: string, path: readonly string[], options: Walk): Promise<Listed | undefined> {
   const fsPath = diskPath(directory)
   const entries = await options.calls.readdir(fsPath, { encoding: 'buffer', withFileTypes: true })
   entries.sort((a, b) => compareBytes(a.name, b.name))
   const ignores = await options.ignores?.(path, directory)
-  if (options.preserve !== true) return { entries, ignores }
-  return { entries, ignores, attributes: attributesOf(await options.calls.stat(fsPath, { bigint: true })) }
+  const names = entries.map(({ name }) => textOfName(name))
+  const { enters, preserve = false } = options
+  if (!preserve && enters === undefined) return { entries, names, ignores }
+  const stats = await options.calls.stat(fsPath, { bigint: true })
+  if ((await enters?.({ path, onDisk: directory, names, stats, ignores })) === false) return undefined
+  return { entries, names, ignores, ...(preserve && { attributes: attributesOf(stats) }) }
 }
 
 async function* walkDirectory(
   root: string,
   path: readonly string[],
-  { entries, ignores, ...attributes }: Listed,
+  { entries, names, ignores, ...attributes }: Listed,
   options: Walk
 ): AsyncGenerator<TreeEntry, void> {
   yield { type: 'directory', path, ...attributes }
   const prefix = join(root, ...path, '_').slice(0, -1) // joined once, because it normalizes the whole path
-  for (const entry of entries) {
-    const name = textOfName(entry.name)
+  for (const [i, entry] of entries.entries()) {
+    const name = names[i] as string
     const [below, fullPath] = [[...path, name], prefix + name]
     if (ignores?.(name, entry.isDirectory()) === true) continue
     if (entry.name[0] === DOT && options.hidden !== true)

@@ -29,7 +29,7 @@ export async function dryRun(session: Session, plan: Plan): Promise<number> {
   if (sources.root === '-') {
     throw new CairnError('BAD_REQUEST', '--dry-run cannot read stdin', { hint: 'give a file or folder' })
   }
-  await checkHasFiles(plan)
+  await checkHasFiles(session, plan)
   const client = await session.client()
   const getBlock = blocksOf(client, signal)
   const states = await statesOf(client, name, signal)
@@ -43,7 +43,7 @@ export async function dryRun(session: Session, plan: Plan): Promise<number> {
     counts[change.what]++
     printChange(out, change)
   }
-  const selection = selectFiles(plan.put, sources.root)
+  const selection = selectFiles(plan.put, { home: session.home, root: sources.root })
   let [files, bytes, addedBytes] = [0, 0, 0]
   for await (const entry of walkSources(sources, selection.how)) {
     signal.throwIfAborted()

@@ -1,4 +1,5 @@
 /** `cairn backup ls|versions|diff|rm`: list backups, states, file versions or changes; remove a backup. */
+import { dirname } from 'node:path'
 import { stat } from '@cairn/blocks'
 import { putFacts, type Ref, splitOwner } from '@cairn/client'
 import { backupReportOf, CairnError } from '@cairn/core'
@@ -25,9 +26,11 @@ import {
 } from '../trees/backup-states.ts'
 import { blocksOf, find } from '../trees/dag.ts'
 import { leaseStatus, lostRootTest } from '../trees/losses.ts'
+import { commonParent } from '../trees/sources.ts'
 import { timeSpellingError } from '../trees/time-suffix.ts'
 import { diffTrees, printChanges } from '../trees/tree-diff.ts'
 import { gapText, misdatedText } from './backup-prune.ts'
+import { warnOfExposedKeys } from './exposed-keys.ts'
 import { trashedText } from './rm-locked.ts'
 
 const ago = (ms: number): string => `${duration(Math.max(0, Date.now() - ms))} ago`
@@ -153,6 +156,11 @@ export async function listStates(session: Session, name: string): Promise<number
   const details = await detailsOf(home, name, states, ref)
   if (rows.some(({ lost }) => lost)) details.warnings.push(lostText(name))
   printDetails(session, name, details)
+  const { sources = [] } = await readBackupRecord(ref?.metadata, await readSecret(home))
+  // Old releases recorded no single path, and then the likely one is the folder above the data directory.
+  await warnOfExposedKeys(session, states, {
+    root: sources.length > 0 ? commonParent(sources) : dirname(home)
+  })
   if (settingsText(details.settings) !== '') out.info(`Settings: ${settingsText(details.settings)}`)
   const intact = rows.filter(({ lost }) => !lost)
   const example = latestState(intact, Date.now()) ?? latest

@@ -18,6 +18,7 @@ import type { GlobalOptions, Session } from '../session/session.ts'
 import { backupRef, readBackupRecord } from '../trees/backup-record.ts'
 import { statesOf } from '../trees/backup-states.ts'
 import { selectFiles } from '../trees/file-selection.ts'
+import { checkNotOwn } from '../trees/own-directories.ts'
 import { includesPath, type Sources, sourcesOf } from '../trees/sources.ts'
 import type { PutFlags } from './put.ts'
 
@@ -60,6 +61,7 @@ export async function planRun(session: Session, paths: readonly string[], flags:
   const { home, out, signal } = session
   const { name, encrypt, cache } = flags
   const sources = sourcesOf(paths)
+  await checkNotOwn(sources, home)
   const ref = await backupRef(await session.client(), name, signal)
   const replicas = flags.replicas ?? session.settings.replicas ?? (await replicasOf(session, ref))
   const record = await readBackupRecord(ref?.metadata, await readSecret(home))
@@ -109,18 +111,18 @@ export async function defaultRetention(session: Session, plan: Plan): Promise<Ba
 }
 
 /** A path without files is usually an unmounted drive. @throws CairnError NOT_FOUND */
-export async function checkHasFiles({ sources, put, flags }: Plan): Promise<void> {
+export async function checkHasFiles({ home }: Session, { sources, put, flags }: Plan): Promise<void> {
   if (flags.allowShrink === true || sources.root === '-') return
   for (const { onDisk } of sources.paths) {
-    if (await hasFiles(onDisk, put)) continue
+    if (await hasFiles(onDisk, put, home)) continue
     throw new CairnError('NOT_FOUND', `${safe(onDisk)} contains no files`, {
       hint: 'check the exclusions and that the drive is mounted; for an empty folder, add --allow-shrink'
     })
   }
 }
 
-async function hasFiles(path: string, put: PutFlags): Promise<boolean> {
-  for await (const { type } of walkPath(path, selectFiles(put).how)) {
+async function hasFiles(path: string, put: PutFlags, home: string): Promise<boolean> {
+  for await (const { type } of walkPath(path, selectFiles(put, { home }).how)) {
     if (type !== 'directory') return true
   }
   return false

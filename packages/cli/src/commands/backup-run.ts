@@ -22,6 +22,7 @@ import { checkClock } from './backup-clock.ts'
 import { confirmPhrase, remindOfPhrase } from './backup-phrase.ts'
 import { type BackupFlags, checkHasFiles, defaultRetention, type Plan, planRun } from './backup-plan.ts'
 import { type Pruning, prune } from './backup-prune.ts'
+import { warnOfExposedKeys } from './exposed-keys.ts'
 import { type PutFlags, type PutOutcome, putSources } from './put.ts'
 import { restoreHint } from './put-report.ts'
 
@@ -35,7 +36,7 @@ export async function backUp(
   try {
     await checkClock(session)
     const plan = await planRun(session, paths, flags)
-    await checkHasFiles(plan)
+    await checkHasFiles(session, plan)
     await remindOfPhrase(session)
     const put = { ...plan.put, onEncrypt: () => confirmPhrase(session) }
     const { exit, pruning } = await save(session, { ...plan, put })
@@ -99,6 +100,7 @@ async function save(session: Session, plan: Plan): Promise<{ exit: number; pruni
     if (out.json) out.result({ latest: title, skipped, summary }, () => '')
     out.info(`nothing has changed since ${safe(title)}: ${summaryText(summary)} added`)
   } else out.result({ title, root, skipped, summary }, () => `${safe(title)}  ${summaryText(summary)} added`)
+  await warnOfExposedKeys(session, states, { root: sources.root, found: selection.dataDirectories() })
   const { retention, timeZone, gapMs } = { ...settings, ...plan.changes }
   const added = isUnchanged ? undefined : { name: title, atMs, bytes: result.size }
   const receipts = ref?.receipts ?? []

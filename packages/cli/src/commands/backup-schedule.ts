@@ -19,6 +19,7 @@ import { keyOf } from '../session/settings.ts'
 import { backupRef, readBackupRecord, withBackupRecord } from '../trees/backup-record.ts'
 import { latestState, statesOf } from '../trees/backup-states.ts'
 import { selectFiles } from '../trees/file-selection.ts'
+import { checkNotOwn } from '../trees/own-directories.ts'
 import { type Sources, sourcesOf, walkSources } from '../trees/sources.ts'
 import { confirmPhrase } from './backup-phrase.ts'
 import { type BackupFlags, flagsOf } from './backup-plan.ts'
@@ -39,6 +40,7 @@ export async function schedule(session: Session, inputs: string[], command: Comm
   const paths = inputs.map((input) => resolve(input))
   const sources = sourcesOf(paths)
   for (const path of paths) await stat(path)
+  await checkNotOwn(sources, home)
   // Create the key now, while the user can see the warning about its recovery phrase.
   const isRunning = (await readRunning(home)) !== undefined
   const encrypt = flags.encrypt ?? session.settings.encrypt
@@ -48,7 +50,7 @@ export async function schedule(session: Session, inputs: string[], command: Comm
   const ref = isRunning ? await backupRef(await session.client(), name, session.signal) : undefined
   const remembered = (await readBackupRecord(ref?.metadata, await readSecret(home))).settings
   const settings = { ...remembered, ...settingsOf(flags) }
-  const hidden = await previewHidden(sources, settings).catch((error: unknown) => {
+  const hidden = await previewHidden(sources, settings, home).catch((error: unknown) => {
     if (!CairnError.is(error)) throw error
     out.warn(`${safe(error.message)}; the node must be able to read it`) // it may run as another user
     return []
@@ -86,8 +88,8 @@ function intervalOf(everyMs: number | undefined, hasTimeOfDay: boolean): number 
 }
 
 /** The first hidden entries that a backup with these settings leaves out. */
-async function previewHidden(sources: Sources, settings: BackupSettings): Promise<string[]> {
-  const selection = selectFiles({ ...settings, preserve: false }, sources.root)
+async function previewHidden(sources: Sources, settings: BackupSettings, home: string): Promise<string[]> {
+  const selection = selectFiles({ ...settings, preserve: false }, { home, root: sources.root })
   let entries = 0
   for await (const _ of walkSources(sources, selection.how)) if (++entries >= PREVIEW_ENTRIES_MAX) break
   return selection.skipped().hidden.paths

@@ -7,6 +7,8 @@ import { plural, size } from '../output/format.ts'
 import { type parseChunker, parseHash } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { type SelectionFlags, selectFiles } from '../trees/file-selection.ts'
+import { checkNotOwn } from '../trees/own-directories.ts'
+import { sourcesOf } from '../trees/sources.ts'
 import { chunkerOption, treeFlags } from './options.ts'
 
 interface CidFlags extends SelectionFlags {
@@ -24,9 +26,10 @@ export function addCid(root: Command, program: Program): void {
   treeFlags(command).action(act(program, cid))
 }
 
-async function cid({ out, signal }: Session, path: string, command: Command): Promise<void> {
+async function cid({ home, out, signal }: Session, path: string, command: Command): Promise<void> {
   const { hash, chunker, ...flags } = command.opts<CidFlags>()
-  const selection = selectFiles({ ...flags, strict: true })
+  await checkNotOwn(sourcesOf([path]), home)
+  const selection = selectFiles({ ...flags, strict: true }, { home })
   const options = omitUndefined({ hash, chunker: chunker === 'cdc' ? createCdc().chunker() : undefined })
   const blocks =
     path === '-'

@@ -25,8 +25,10 @@ import { parseAck, type parseChunker, parseHash, parseName } from '../session/pa
 import { act, type Program, type Session } from '../session/session.ts'
 import { type FileSelection, type SelectionFlags, selectFiles } from '../trees/file-selection.ts'
 import { ignoring } from '../trees/ignore-rules.ts'
+import { checkNotOwn } from '../trees/own-directories.ts'
 import { wantsMetadata, withMetadata } from '../trees/posix-metadata.ts'
 import { type Sources, sourcesOf, walkSources } from '../trees/sources.ts'
+import { retainedStates, warnOfExposedKeys } from './exposed-keys.ts'
 import { warnOfNameCollisions } from './name-collisions.ts'
 import { chunkerOption, keepOption, lifetimeOption, replicasOption, treeFlags } from './options.ts'
 import { type ReportFlags, report } from './put-report.ts'
@@ -100,7 +102,12 @@ export function addPut(root: Command, program: Program): void {
 }
 
 async function put(session: Session, path: string, command: Command): Promise<number> {
-  return (await putSources(session, sourcesOf([path]), command.opts<PutFlags>())).exit
+  const sources = sourcesOf([path])
+  await checkNotOwn(sources, session.home)
+  const { exit, result, selection } = await putSources(session, sources, command.opts<PutFlags>())
+  const states = result.ref === undefined ? [] : retainedStates(result.ref)
+  await warnOfExposedKeys(session, states, { root: path, found: selection.dataDirectories() })
+  return exit
 }
 
 export interface PutOutcome {
@@ -118,13 +125,13 @@ export async function putSources(
   putFlags: PutFlags,
   limits = trackLimits()
 ): Promise<PutOutcome> {
-  const { out } = session
+  const { home, out } = session
   const flags = { ...omitUndefined({ replicas: session.settings.replicas }), ...putFlags }
   const { encrypt, isNewlyEncrypted } = await encryptionFor(session, flags)
   if (encrypt) await flags.onEncrypt?.()
   const client = await session.client()
   const startedMs = performance.now()
-  const selection = selectFiles(flags, sources.root)
+  const selection = selectFiles(flags, { home, root: sources.root })
   const receipts = flags.receipts === undefined ? undefined : await writeReceipts(flags.receipts)
   const fail = async (error: unknown): Promise<never> => {
     await receipts?.close() // receipts that came before the failure stay valid
@@ -249,7 +256,7 @@ async function begin({
     : Promise.resolve(undefined)
   const preview = () =>
     walkSources(sources, {
-      ...selectFiles(flags).how,
+      ...selectFiles(flags, { home: session.home }).how,
       atOnce: true,
       known: (...file) => cache && known && retainedFile(cache, known, ...file)
     })

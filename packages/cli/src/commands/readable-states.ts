@@ -1,8 +1,9 @@
 /** Warning for a name that has just become encrypted: its earlier states stay readable until removed. */
-import { type Client, type Ref, rootsKept } from '@cairn/client'
+import type { Client, Ref } from '@cairn/client'
 import { isUnreadable } from '@cairn/core'
 import { safe } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
+import { retainedStates } from './exposed-keys.ts'
 
 /** The most states that the warning lists. */
 const LISTED_MAX = 10
@@ -12,12 +13,7 @@ export async function warnOfReadableStates(
   client: Client,
   ref: Ref
 ): Promise<void> {
-  const retained = new Set(rootsKept(ref).map(String))
-  const states = new Map<string, NonNullable<Ref['root']>>(
-    ref.history.flatMap(({ root, sequence }) =>
-      root !== undefined && retained.has(`${root}`) ? [[`${ref.name}@${sequence}`, root] as const] : []
-    )
-  )
+  const states = new Map(retainedStates(ref).map(({ name, root }) => [name, root]))
   for await (const { name = '', root } of client.pins.list({ signal })) {
     if (name.startsWith(`${ref.name}@`)) states.set(name, root)
   }

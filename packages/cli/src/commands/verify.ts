@@ -43,7 +43,7 @@ async function verify(session: Session, args: string[], command: Command): Promi
 }
 
 async function verifyPath(
-  { out, signal, ...session }: Session,
+  { home, out, signal, ...session }: Session,
   command: Command,
   [path = '', what = '']: readonly string[]
 ): Promise<number> {
@@ -52,7 +52,7 @@ async function verifyPath(
   const getBlock = blocksOf(client, signal)
   const { cid } = await find(what, client, signal)
   const onFile = (files: number): void => out.live.show(() => `verifying: ${plural(files, 'file')}`)
-  const differences = compare(path, cid, { getBlock, signal, hidden, onFile })
+  const differences = compare(path, cid, { getBlock, signal, home, hidden, onFile })
   let differ = 0
   let next = await differences.next()
   for (; next.done !== true; next = await differences.next()) {

@@ -2,8 +2,9 @@
 import { lstat, readlink, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileBlocks, type GetBlock, hashOf, type TreeEntry, type WalkEntry, walk } from '@cairn/blocks'
-import { diskPath, sameContent, walkPath } from '@cairn/blocks/fs'
+import { diskPath, sameContent, type WalkPathOptions, walkPath } from '@cairn/blocks/fs'
 import { ignoring } from './ignore-rules.ts'
+import { ownDirectories } from './own-directories.ts'
 
 type Cid = WalkEntry['cid']
 
@@ -15,6 +16,8 @@ export interface Difference {
 export interface CompareOptions {
   getBlock: GetBlock
   signal: AbortSignal
+  /** The data directory in use. */
+  home: string
   /** Hidden files that are only on disk count too. */
   hidden: boolean
   onFile: (files: number) => void
@@ -26,7 +29,7 @@ export interface CompareOptions {
 export async function* compare(
   path: string,
   cid: Cid,
-  { getBlock, signal, hidden, onFile }: CompareOptions
+  { getBlock, signal, home, hidden, onFile }: CompareOptions
 ): AsyncGenerator<Difference, number> {
   const remote = new Map<string, WalkEntry>()
   for await (const entry of walk(cid, getBlock)) remote.set(entry.path.join('/'), entry)
@@ -34,13 +37,17 @@ export async function* compare(
   let same = 0
   let files = 0
   const ignored = ignoring([])
+  const { kindOf, isKey } = ownDirectories(home)
+  const enters: WalkPathOptions['enters'] = async ({ path, onDisk, names, stats }) =>
+    remote.has(path.join('/')) || (await kindOf(onDisk, names, stats)) === undefined
   const ignores = async (path: readonly string[], onDisk: string) => {
     const isIgnored = await ignored(path, onDisk)
     // An ignored file is still compared if the stored tree contains it.
     return (name: string, isDirectory: boolean) =>
-      !remote.has([...path, name].join('/')) && isIgnored(name, isDirectory)
+      !remote.has([...path, name].join('/')) &&
+      (isIgnored(name, isDirectory) || isKey?.(join(onDisk, name)) === true)
   }
-  for await (const entry of walkPath(real, { hidden: true, ignores })) {
+  for await (const entry of walkPath(real, { hidden: true, ignores, enters })) {
     signal.throwIfAborted()
     const name = entry.path.join('/')
     const other = remote.get(name)

@@ -1,4 +1,4 @@
-/** File selection for a put (hidden, excluded and unreadable entries), and the report of what was skipped. */
+/** File selection for a put (hidden, excluded, unreadable and Cairn's own entries), and its report. */
 
 import type { BigIntStats } from 'node:fs'
 import { basename, join, relative } from 'node:path'
@@ -8,6 +8,7 @@ import type { Skipped } from '../local/backup-settings.ts'
 import { plural, quoted, safe } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { IGNORE_FILE, ignoring } from './ignore-rules.ts'
+import { type OwnKind, ownDirectories } from './own-directories.ts'
 import { METADATA_FILE, type MetadataFlags } from './posix-metadata.ts'
 import { losesXattrs } from './xattrs.ts'
 
@@ -27,6 +28,8 @@ export interface FileSelection {
   readonly how: WalkPathOptions
   /** Entries that vanished or could not be read, up to a limit. */
   readonly unread: readonly Unread[]
+  /** The data directories that were left out, as paths on disk. */
+  dataDirectories(): string[]
   /** The unreadable and the hidden entries so far, with paths relative to the root. */
   skipped(): Skipped
   /** Passes a walk through. `files` is then the number of its files and symlinks that could be read. */
@@ -41,17 +44,24 @@ export interface FileSelection {
 /** The most entries listed by name. The rest are counted. */
 const LEFT_OUT_NAMED_MAX = 5
 const UNREAD_NAMED_MAX = 20
+const OWN_NAMED_MAX = 20
 /** The most unreadable entries recorded for `--json`, at about 200 bytes each. */
 const UNREAD_MAX = 100_000
 
-/** @param root the walked path, to notice extended attributes that are not stored */
+/**
+ * @param home the data directory in use
+ * @param root the walked path, to notice extended attributes that are not stored
+ */
 export function selectFiles(
   { hidden = false, exclude = [], preserve = false, strict = false, ...recorded }: SelectionFlags,
-  root?: string
+  { home, root }: { home: string; root?: string }
 ): FileSelection {
   const leftOut: LeftOut[] = []
   const unread: Unread[] = []
   const unmatched = new Set<string>()
+  const own: { path: string; why: OwnKind }[] = []
+  const { kindOf, isKey } = ownDirectories(home)
+  const rulesOf = ignoring(exclude, unmatched)
   let files = 0
   let modes = 0
   let specialBits = 0
@@ -68,7 +78,21 @@ export function selectFiles(
     how: {
       hidden,
       preserve,
-      ignores: ignoring(exclude, unmatched),
+      async ignores(path, onDisk) {
+        const isIgnored = await rulesOf(path, onDisk)
+        if (isKey === undefined) return isIgnored
+        return (name, isDirectory) => {
+          if (isIgnored(name, isDirectory)) return true
+          if (isDirectory || !isKey(join(onDisk, name))) return false
+          own.push({ path: join(onDisk, name), why: 'keys' })
+          return true
+        }
+      },
+      async enters({ onDisk, names, stats }) {
+        const why = await kindOf(onDisk, names, stats)
+        if (why !== undefined) own.push({ path: onDisk, why })
+        return why === undefined
+      },
       onLeftOut(item) {
         if (basename(item.path) !== IGNORE_FILE) leftOut.push(item)
       },
@@ -82,6 +106,7 @@ export function selectFiles(
       ...(strict ? {} : { onUnread })
     },
     unread,
+    dataDirectories: () => own.filter(({ why }) => why === 'data directory').map(({ path }) => path),
     skipped() {
       const summary = (entries: readonly { path: string }[]) => ({
         count: entries.length,
@@ -98,9 +123,10 @@ export function selectFiles(
       }
     },
     files: () => files,
-    skippedCount: () => leftOut.length + unread.length,
+    skippedCount: () => leftOut.length + own.length + unread.length,
     report(out) {
       reportExcluded(out, leftOut)
+      if (own.length > 0) out.info(listText("left out Cairn's own keys and blocks:", own, OWN_NAMED_MAX))
       reportUnmatched(out, [...unmatched])
       if (modes > 0 && !preserve) {
         out.info(
@@ -151,16 +177,19 @@ function reportUnmatched(out: Output, patterns: readonly string[]): void {
 function reportExcluded(out: Output, leftOut: readonly LeftOut[]): void {
   if (leftOut.length === 0) return
   const hidden = leftOut.some(({ why }) => why === 'hidden')
-  const named = leftOut.slice(0, LEFT_OUT_NAMED_MAX).map(({ path, why }) => `  ${safe(path)} (${why})`)
-  const more = leftOut.length - named.length
   const advice = hidden ? '; --hidden includes hidden files' : ''
-  out.info(
-    [
-      `left out ${plural(leftOut.length, 'entry', 'entries')}${advice}:`,
-      ...named,
-      ...(more > 0 ? [`  and ${more} more`] : [])
-    ].join('\n')
-  )
+  const title = `left out ${plural(leftOut.length, 'entry', 'entries')}${advice}:`
+  out.info(listText(title, leftOut, LEFT_OUT_NAMED_MAX))
+}
+
+function listText(
+  title: string,
+  entries: readonly { path: string; why: string }[],
+  namedMax: number
+): string {
+  const named = entries.slice(0, namedMax).map(({ path, why }) => `  ${safe(path)} (${why})`)
+  const more = entries.length - named.length
+  return [title, ...named, ...(more > 0 ? [`  and ${more} more`] : [])].join('\n')
 }
 
 function unreadText(unread: readonly Unread[]): string {

@@ -36,6 +36,21 @@ export function includesPath({ paths }: Sources, path: string): boolean {
   return paths.some(({ onDisk }) => join(path, sep).startsWith(join(resolve(onDisk), sep)))
 }
 
+/** The root of the tree of recorded paths. Unlike `sourcesOf`, it accepts those of another system. */
+export function commonParent([first = '.', ...others]: readonly string[]): string {
+  let root = resolve(first)
+  for (const path of others)
+    while (pathBelow(root, path) === undefined && root !== resolve(root, '..')) root = resolve(root, '..')
+  return root
+}
+
+/** The names that lead from `root` to `path`. Undefined if the path lies outside. */
+export function pathBelow(root: string, path: string): string[] | undefined {
+  const below = relative(root, path)
+  const names = below === '' ? [] : below.split(sep)
+  return names[0] === '..' || isAbsolute(below) ? undefined : names
+}
+
 const refusal = (message: string) =>
   new CairnError('BAD_REQUEST', message, { hint: 'leave it out, or back it up under another name' })
 
@@ -49,11 +64,12 @@ export function walkSources({ paths }: Sources, options: WalkPathOptions): Async
 }
 
 async function* walkSeveral(paths: Sources['paths'], options: WalkPathOptions): AsyncGenerator<TreeEntry> {
-  const { known, onRead } = options
+  const { known, enters, onRead } = options
   for (const { onDisk, inTree } of paths) {
     const entries = walkPath(onDisk, {
       ...options,
       ...(known && { known: (path, stats) => known([...inTree, ...path], stats) }),
+      ...(enters && { enters: (one) => enters({ ...one, path: [...inTree, ...one.path] }) }),
       onRead: (path, ...read) => onRead?.([...inTree, ...path], ...read)
     })
     for await (const entry of entries) yield { ...entry, path: [...inTree, ...entry.path] }
