@@ -85,7 +85,7 @@ export type TreeEntry =
       readonly size?: number
       /** The content's root, if it is already stored. The content is then not needed. */
       readonly known?: Root
-      /** Called when reading the content fails. Return true to continue without this file. */
+      /** Called when reading the content fails. Return true to skip the file, which frees its name. */
       readonly skip?: (cause: unknown) => boolean
     })
   | (InTree & { readonly type: 'symlink'; readonly target: string | Uint8Array })
@@ -149,7 +149,10 @@ export async function* treeBlocks(
       const small = smallFile(entry, options)
       for (const block of small?.blocks ?? []) yield block
       const root = small === undefined ? yield* unlessSkipped(entry, options) : small.root
-      if (root === undefined) continue
+      if (root === undefined) {
+        parent.names.delete(name) // the next entry may replace the skipped file
+        continue
+      }
       if (entry.type === 'file') {
         const isPacked = layout?.addFile(name, root, entry.known && entry.content) === true
         options.onFile?.(path, root, isPacked)

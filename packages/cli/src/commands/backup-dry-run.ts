@@ -17,9 +17,8 @@ import { summaryOf, summaryText } from '../trees/backup-summary.ts'
 import { hasSameContent } from '../trees/compare.ts'
 import { blocksOf } from '../trees/dag.ts'
 import { isUserFile, selectFiles } from '../trees/file-selection.ts'
-import { walkSources } from '../trees/sources.ts'
 import { type Change, printChange } from '../trees/tree-diff.ts'
-import { checkHasFiles, defaultRetention, type Plan } from './backup-plan.ts'
+import { checkHasFiles, defaultRetention, lastVersionsFor, type Plan } from './backup-plan.ts'
 import { expiredStates } from './backup-prune.ts'
 
 export async function dryRun(session: Session, plan: Plan): Promise<number> {
@@ -45,15 +44,18 @@ export async function dryRun(session: Session, plan: Plan): Promise<number> {
   }
   const selection = selectFiles(plan.put, { home: session.home, root: sources.root })
   let [files, bytes, addedBytes] = [0, 0, 0]
-  for await (const entry of walkSources(sources, selection.how)) {
+  const lastVersions = await lastVersionsFor(session, plan)
+  for await (const entry of lastVersions.walk(selection.how)) {
     signal.throwIfAborted()
     if (!isUserFile(entry)) continue
     const [path, onDisk] = [entry.path.join('/'), join(sources.root, ...entry.path)]
-    const size = entry.type === 'file' ? ((await ifExists(stat(diskPath(onDisk))))?.size ?? 0) : 0
+    const size =
+      entry.type === 'file' ? (entry.size ?? (await ifExists(stat(diskPath(onDisk))))?.size ?? 0) : 0
     const other = stored.get(path)
     stored.delete(path)
     files++
     bytes += size
+    if (entry.earlierPath !== undefined) continue
     const isSame =
       other?.type === entry.type &&
       attributesText(other) === attributesText(entry) &&
@@ -66,13 +68,14 @@ export async function dryRun(session: Session, plan: Plan): Promise<number> {
   }
   for (const path of stored.keys()) report({ path, what: 'removed' })
   selection.report(out)
+  lastVersions.report(out)
 
   const atMs = nextStateMs(states, Date.now())
   const isChanged = Object.values(counts).some((count) => count > 0)
   const added = isChanged ? { name: titleAt(name, atMs), atMs, bytes } : undefined
   const { timeZone, gapMs, retention = await defaultRetention(session, plan) } = plan.settings
   const pruning = { name, states, added, receipts: [], retention, timeZone, gapMs, allowShrink }
-  for (const { name: title } of await expiredStates(session, pruning)) {
+  for (const { name: title } of lastVersions.hasAll() ? await expiredStates(session, pruning) : []) {
     const rules = settingsText({ ...(retention && { retention }) })
     out.result(
       { expires: title, retention },

@@ -15,11 +15,13 @@ import { implausibleGapMs } from '../local/retention.ts'
 import { safe } from '../output/format.ts'
 import { readSecret } from '../session/secret.ts'
 import type { GlobalOptions, Session } from '../session/session.ts'
-import { backupRef, readBackupRecord } from '../trees/backup-record.ts'
-import { statesOf } from '../trees/backup-states.ts'
+import { type BackupRecord, backupRef, isIncomplete, readBackupRecord } from '../trees/backup-record.ts'
+import { type BackupState, latestState, statesOf } from '../trees/backup-states.ts'
+import { blocksOf } from '../trees/dag.ts'
 import { selectFiles } from '../trees/file-selection.ts'
+import { type LastVersions, lastVersions } from '../trees/last-versions.ts'
 import { checkNotOwn } from '../trees/own-directories.ts'
-import { includesPath, type Sources, sourcesOf } from '../trees/sources.ts'
+import { commonParent, includesPath, type Sources, sourcesOf } from '../trees/sources.ts'
 import type { PutFlags } from './put.ts'
 
 /** States kept when no retention option was ever given: a month of daily backups. */
@@ -43,6 +45,7 @@ export interface Plan {
   flags: BackupFlags
   /** The name as it was at the start. */
   ref: Ref | undefined
+  record: BackupRecord
   /** The settings in effect, and those of them that this run changes. */
   settings: BackupSettings
   changes: BackupSettings
@@ -94,7 +97,30 @@ export async function planRun(session: Session, paths: readonly string[], flags:
     ack: 'all',
     isBackup: true
   } as const
-  return { sources, flags, ref, settings, changes, put }
+  return { sources, flags, ref, record, settings, changes, put }
+}
+
+/** For one walk. The latest state has every last version, unless its run could not or did not store them. */
+export async function lastVersionsFor(session: Session, plan: Plan): Promise<LastVersions> {
+  const { sources, flags, ref } = plan
+  const client = await session.client()
+  const pending = await readRecord(session.home, 'pending', flags.name, () => {})
+  const publishedMs = (ref && backupReportOf(ref))?.atMs ?? 0
+  const unpublished = pending !== undefined && pending.savedMs > publishedMs ? pending : undefined
+  const { sources: paths = [], mounts = [], hasLastVersions = false } = unpublished?.run ?? plan.record
+  const mayLackEntries = ({ name, root }: BackupState): boolean =>
+    !hasLastVersions && (name === unpublished?.title || isIncomplete(root, ref?.metadata))
+  const roots = async () => {
+    const all = await statesOf(client, flags.name, session.signal)
+    const latest = latestState(all, Date.now())
+    const states = latest === undefined ? all : all.slice(all.indexOf(latest))
+    const last = states.findIndex((state) => !mayLackEntries(state))
+    return (last === -1 ? states : states.slice(0, last + 1)).map(({ root }) => root)
+  }
+  // If no path is as before, the folder itself has moved, as a snapshot does.
+  const folder = paths.some((path) => includesPath(sources, path)) ? commonParent(paths) : sources.root
+  const earlier = { roots, folder, mounts: flags.allowShrink === true ? [] : mounts }
+  return lastVersions(sources, earlier, blocksOf(client, session.signal))
 }
 
 /** A backup has the network's replication factor, or a higher one that it was given. */
@@ -119,6 +145,19 @@ export async function checkHasFiles({ home }: Session, { sources, put, flags }: 
       hint: 'check the exclusions and that the drive is mounted; for an empty folder, add --allow-shrink'
     })
   }
+}
+
+/** Empty input usually comes from a program that has failed. @throws CairnError NOT_FOUND at its end */
+export async function* nonEmpty(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+  let isEmpty = true
+  for await (const piece of input) {
+    isEmpty &&= piece.length === 0
+    yield piece
+  }
+  if (!isEmpty) return
+  throw new CairnError('NOT_FOUND', 'the input is empty', {
+    hint: 'check the program that writes it; to store empty input, add --allow-shrink'
+  })
 }
 
 async function hasFiles(path: string, put: PutFlags, home: string): Promise<boolean> {

@@ -18,9 +18,18 @@ import { type BackupState, latestState, nextStateMs, statesOf, titleAt } from '.
 import { countChanges, summaryOf, summaryText } from '../trees/backup-summary.ts'
 import { blocksOf } from '../trees/dag.ts'
 import type { FileSelection } from '../trees/file-selection.ts'
+import type { LastVersions } from '../trees/last-versions.ts'
 import { checkClock } from './backup-clock.ts'
 import { confirmPhrase, remindOfPhrase } from './backup-phrase.ts'
-import { type BackupFlags, checkHasFiles, defaultRetention, type Plan, planRun } from './backup-plan.ts'
+import {
+  type BackupFlags,
+  checkHasFiles,
+  defaultRetention,
+  lastVersionsFor,
+  nonEmpty,
+  type Plan,
+  planRun
+} from './backup-plan.ts'
 import { type Pruning, prune } from './backup-prune.ts'
 import { warnOfExposedKeys } from './exposed-keys.ts'
 import { type PutFlags, type PutOutcome, putSources } from './put.ts'
@@ -38,7 +47,9 @@ export async function backUp(
     const plan = await planRun(session, paths, flags)
     await checkHasFiles(session, plan)
     await remindOfPhrase(session)
-    const put = { ...plan.put, onEncrypt: () => confirmPhrase(session) }
+    const put: PutFlags = { ...plan.put, onEncrypt: () => confirmPhrase(session) }
+    if (plan.sources.root === '-' && flags.allowShrink !== true)
+      put.input = nonEmpty(session.out.streams.stdin)
     const { exit, pruning } = await save(session, { ...plan, put })
     outcome = 'backup saved, but old states were not removed'
     if (pruning !== undefined) await prune(session, pruning)
@@ -52,10 +63,23 @@ export async function backUp(
   }
 }
 
-function runOf({ changes, flags, sources: { root, paths } }: Plan, selection: FileSelection): BackupRun {
+function runOf(
+  { changes, flags, sources: { root, paths } }: Plan,
+  selection: FileSelection,
+  lastVersions: LastVersions
+): BackupRun {
   const sources = root === '-' ? undefined : paths.map(({ onDisk }) => resolve(onDisk))
   const allowShrink = flags.allowShrink === true
-  return { changes, skipped: selection.skipped(), sources, allowShrink, atMs: Date.now() }
+  const [mounts, hasLastVersions] = [lastVersions.mounts(), lastVersions.hasAll()]
+  return {
+    changes,
+    skipped: selection.skipped(),
+    sources,
+    mounts,
+    hasLastVersions,
+    allowShrink,
+    atMs: Date.now()
+  }
 }
 
 /** What a put has done before the update of its name, which may then fail. */
@@ -69,7 +93,8 @@ async function save(session: Session, plan: Plan): Promise<{ exit: number; pruni
   const { sources, flags } = plan
   const { name, allowShrink = false } = flags
   const attempt: Attempt = { sentBytes: 0, hadMissingBlocks: false }
-  const put = await putWithRecord(session, plan, attempt).catch((error: unknown) => {
+  const lastVersions = await lastVersionsFor(session, plan)
+  const put = await putWithRecord(session, plan, attempt, lastVersions).catch((error: unknown) => {
     // Stdin cannot be read twice, and only a local node can update the name later.
     if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || sources.root === '-') throw error
     return error
@@ -84,7 +109,7 @@ async function save(session: Session, plan: Plan): Promise<{ exit: number; pruni
   const states = await statesOf(client, name, signal)
   const latest = latestState(states, Date.now())
   const skipped = selection.skipped()
-  const { settings } = await readBackupRecord(ref?.metadata, await readSecret(home))
+  const { settings, mounts } = await readBackupRecord(ref?.metadata, await readSecret(home))
   const isUnchanged = latest?.root.equals(root) === true
   const atMs = nextStateMs(states, Date.now())
   const title = isUnchanged ? latest.name : titleAt(name, atMs)
@@ -94,6 +119,12 @@ async function save(session: Session, plan: Plan): Promise<{ exit: number; pruni
     await client.pins.add(root, { name: title, hide, replicas: result.wanted, signal })
   }
   reportSettings(session, plan, settings)
+  if (mounts === undefined && lastVersions.mounts().length > 0) {
+    out.warn(
+      'this backup has too many mount points to remember, so an absent disk will count as deleted.\n' +
+        '  Exclude those that you do not need, or give each disk a backup of its own.'
+    )
+  }
   out.info(restoreHint({ name, root }, sources, plan.put))
   const summary = await summarize(session, put, latest)
   if (isUnchanged) {
@@ -101,6 +132,7 @@ async function save(session: Session, plan: Plan): Promise<{ exit: number; pruni
     out.info(`nothing has changed since ${safe(title)}: ${summaryText(summary)} added`)
   } else out.result({ title, root, skipped, summary }, () => `${safe(title)}  ${summaryText(summary)} added`)
   await warnOfExposedKeys(session, states, { root: sources.root, found: selection.dataDirectories() })
+  if (!lastVersions.hasAll()) return { exit }
   const { retention, timeZone, gapMs } = { ...settings, ...plan.changes }
   const added = isUnchanged ? undefined : { name: title, atMs, bytes: result.size }
   const receipts = ref?.receipts ?? []
@@ -125,7 +157,12 @@ async function summarize(session: Session, put: PutOutcome, previous: BackupStat
 }
 
 /** Stores the folder, and commits the backup's record together with the root. */
-function putWithRecord(session: Session, plan: Plan, attempt: Attempt): Promise<PutOutcome> {
+function putWithRecord(
+  session: Session,
+  plan: Plan,
+  attempt: Attempt,
+  lastVersions: LastVersions
+): Promise<PutOutcome> {
   const { name } = plan.flags
   const amend: PutFlags['amend'] = async (metadata, update, selection) => {
     const { before, root, encrypted: encrypt, sentBytes = 0 } = update
@@ -133,7 +170,10 @@ function putWithRecord(session: Session, plan: Plan, attempt: Attempt): Promise<
     // Another run may have changed the settings meanwhile. A name that was removed starts without any.
     const isNewer = before?.root !== undefined && before.sequence >= (plan.ref?.sequence ?? 0)
     const previous = (isNewer ? before : plan.ref)?.metadata
-    const run = { ...runOf(plan, selection), defaultRetention: await defaultRetention(session, plan) }
+    const run = {
+      ...runOf(plan, selection, lastVersions),
+      defaultRetention: await defaultRetention(session, plan)
+    }
     return await withBackupRecord(metadata, {
       previous,
       root,
@@ -146,7 +186,14 @@ function putWithRecord(session: Session, plan: Plan, attempt: Attempt): Promise<
     attempt.hadMissingBlocks = true
   }
   // Each state has its own pin, so the name need not retain earlier roots.
-  return putSources(session, plan.sources, { ...plan.put, name, keep: 0, amend, onMissingBlocks })
+  return putSources(session, plan.sources, {
+    ...plan.put,
+    name,
+    keep: 0,
+    amend,
+    onMissingBlocks,
+    lastVersions
+  })
 }
 
 function reportSettings({ out }: Session, plan: Plan, stored: BackupSettings): void {
@@ -171,8 +218,10 @@ async function saveWithoutName(session: Session, plan: Plan, attempt: Attempt): 
     encrypt: requestedEncryption
   })
   const newTitle = titleAt(name, nextStateMs(states, Date.now()))
+  const lastVersions = await lastVersionsFor(session, plan)
   const put = await putSources(session, plan.sources, {
     ...plan.put,
+    lastVersions,
     encrypt,
     title: newTitle,
     parent: latest?.root
@@ -182,7 +231,7 @@ async function saveWithoutName(session: Session, plan: Plan, attempt: Attempt): 
   const isUnchanged = latest?.root.equals(result.cid) === true && !attempt.hadMissingBlocks
   if (isUnchanged && latest.name !== newTitle) await client.pins.rm(result.cid, { name: newTitle })
   const title = isUnchanged ? latest.name : newTitle
-  const run = runOf(plan, selection)
+  const run = runOf(plan, selection, lastVersions)
   await writeRecord(home, 'pending', { name, title, savedMs: run.atMs, key, run })
   // Small blocks are sent by both puts, and the others only by the first.
   const sentBytes = Math.max(attempt.sentBytes, result.sentBytes)

@@ -131,7 +131,10 @@ function backupFlags(command: Command): Command {
       'zone of those periods, e.g. Europe/Berlin or local (default: UTC)',
       parseTimeZone
     )
-    .option('--allow-shrink', 'accept an empty or much smaller folder, and let larger states expire')
+    .option(
+      '--allow-shrink',
+      'accept empty input, a much smaller folder or an absent disk, and let larger states expire'
+    )
     .option('--no-cache', 'also read files that look unchanged')
     .option('--encrypt', 'encrypt on this machine; later backups stay encrypted')
     .option('--no-encrypt', 'store unencrypted, even if the last backup was encrypted')

@@ -1,4 +1,4 @@
-/** Warning for earlier states that contain the keys of a data directory, which releases up to 0.5.1 stored. */
+/** Warning for earlier states with the keys of a data directory, which releases up to 0.5.1 stored. */
 import { realpath } from 'node:fs/promises'
 import { resolvePath } from '@cairn/blocks'
 import { type Ref, rootsKept } from '@cairn/client'
@@ -63,9 +63,7 @@ export async function warnOfExposedKeys(
     await Promise.all(states.slice(at, at + READS_AT_ONCE).map(search))
   if (readable.size > 0) out.warn(exposedText([...readable].sort()))
   if (encrypted.size > 0) {
-    out.info(
-      `Cairn's own keys are in ${plural(encrypted.size, 'earlier state')}, encrypted. Do not share those states.`
-    )
+    out.info(`Cairn's own keys are in ${plural(encrypted.size, 'encrypted state')}. Do not share those.`)
   }
   if (unknown.size > 0)
     out.info(`Could not search ${plural(unknown.size, 'earlier state')} for Cairn's own keys.`)
@@ -78,7 +76,8 @@ function exposedText(paths: readonly string[]): string {
     ...paths.slice(0, LISTED_MAX),
     ...(more > 0 ? [`and ${more} more`] : []),
     'Whoever can read those states can decrypt your encrypted data, and act as that node.',
-    'After a new backup, remove each with cairn rm STATE --permanent; those of a put expire with later updates.',
+    'After a new backup, remove each with: cairn rm STATE --permanent',
+    'The earlier states of a put expire with later updates.',
     'If anybody else could read them, replace the keys: see "Keys in earlier states" in the manual.'
   ].join('\n  ')
 }

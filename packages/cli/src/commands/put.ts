@@ -3,6 +3,7 @@
 import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { type DigestName, parseDigestNames, textOfCid } from '@cairn/blocks'
+import type { WalkPathOptions } from '@cairn/blocks/fs'
 import type { Client, Kept, Put, PutResult, Ref, RefUpdate, TreeCache } from '@cairn/client'
 import { omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
@@ -23,8 +24,10 @@ import { encryptionFor } from '../session/encryption-choice.ts'
 import { expectedOf } from '../session/expected-digests.ts'
 import { parseAck, type parseChunker, parseHash, parseName } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import type { Reuse } from '../trees/earlier-tree.ts'
 import { type FileSelection, type SelectionFlags, selectFiles } from '../trees/file-selection.ts'
 import { ignoring } from '../trees/ignore-rules.ts'
+import type { LastVersions } from '../trees/last-versions.ts'
 import { checkNotOwn } from '../trees/own-directories.ts'
 import { wantsMetadata, withMetadata } from '../trees/posix-metadata.ts'
 import { type Sources, sourcesOf, walkSources } from '../trees/sources.ts'
@@ -48,6 +51,10 @@ export interface PutFlags extends SelectionFlags, ReportFlags {
   replicas?: number
   /** Without a name: the pin's label, instead of the file name. */
   title?: string
+  /** Replaces the entries that cannot be read. */
+  lastVersions?: LastVersions
+  /** Replaces stdin. */
+  input?: AsyncIterable<Uint8Array>
   /** Called before anything is sent, if the content will be encrypted. */
   onEncrypt?(): Promise<void>
   /** With a name: called if its previous state lacks blocks, which this put then sends again. */
@@ -155,6 +162,7 @@ export async function putSources(
   await trees?.save()
   out.live.clear()
   selection.report(out)
+  flags.lastVersions?.report(out)
   for (const warning of limitWarnings(limits)) out.warn(warning)
   if (result.ref !== undefined) await warnOfNameCollisions(client, result.ref, out)
   const elapsedMs = performance.now() - startedMs
@@ -225,7 +233,11 @@ async function begin({
   }
   if (path === '-') {
     const named = refName === undefined ? options : { ...options, name: refName }
-    return { name: refName, upload: client.put(out.streams.stdin, named), total: Promise.resolve(undefined) }
+    return {
+      name: refName,
+      upload: client.put(flags.input ?? out.streams.stdin, named),
+      total: Promise.resolve(undefined)
+    }
   }
   const isDirectory = (await stat(path)).isDirectory()
   const name = refName ?? flags.title ?? basename(resolve(path)) + (isDirectory ? '/' : '')
@@ -236,7 +248,7 @@ async function begin({
   const known = options.encrypt
     ? files && { has: (cid: PutResult['cid']) => files.has(textOfCid(cid.bytes)) }
     : retained
-  const walk = walkSources(sources, {
+  const how: WalkPathOptions = {
     ...selection.how,
     reuse: true,
     atOnce: true,
@@ -245,9 +257,17 @@ async function begin({
       cache?.onRead(...read)
     },
     ...(cache === undefined || known === undefined ? {} : { known: knownIn(cache, known) })
-  })
+  }
+  const { lastVersions } = flags
+  const reuse: Reuse = (file, cid) => {
+    const cached = cache?.inherited(file, cid)
+    return cached !== undefined && known?.has(cid) === true ? cached : undefined
+  }
+  const walk = lastVersions?.walk(how, reuse) ?? walkSources(sources, how)
   const counted = selection.counting(walk)
-  const tree = wantsMetadata(flags) ? withMetadata(counted, path, flags, session.out.warn) : counted
+  const tree = wantsMetadata(flags)
+    ? withMetadata(counted, path, flags, out.warn, lastVersions?.metadata)
+    : counted
   const update = omitUndefined({ onFile: cache?.onFile, kept: retained, cache: trees })
   const { hidden = false, exclude = [] } = flags
   // Runs concurrently: measuring a large tree is slow, and only the progress bar needs it.

@@ -48,6 +48,10 @@ export interface BackupRun {
   skipped: Skipped
   /** The absolute paths. Undefined for stdin. */
   sources?: string[] | undefined
+  /** The mount points in the tree. If this or the next field is absent, the record's value stays. */
+  mounts?: string[] | undefined
+  /** True if no earlier state has a version of an unreadable entry that this state lacks. */
+  hasLastVersions?: boolean | undefined
   allowShrink: boolean
   atMs: number
 }

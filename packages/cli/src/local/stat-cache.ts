@@ -16,6 +16,8 @@ const NS_PER_MS = 1_000_000n
 const VERSION = 2
 /** New lines move from the heap to a buffer in batches of about 500 kB. */
 const BATCH_LINES = 1_024
+/** The stats of a file that was not read from the disk. They match no file. */
+const NO_STATS = ''
 const NEWLINE = 0x0a
 /** Every line starts with its path. The text after it cannot occur within a JSON string. */
 const BEFORE_PATH = '{"path":'
@@ -32,6 +34,8 @@ interface Line {
 
 export interface StatCache {
   known(path: readonly string[], stats: BigIntStats): KnownFile | undefined
+  /** For a file that is taken from an earlier state, not from the disk. A miss caches it for the next run. */
+  inherited(path: readonly string[], cid: Root['cid']): KnownFile | undefined
   onRead(path: readonly string[], stats: BigIntStats, openedMs: number): void
   onFile(path: readonly string[], file: Root, digests: KnownFile['digests']): void
   /** The files that were skipped as unchanged. */
@@ -69,15 +73,21 @@ export async function openStatCache(
   }
   const readFiles = new Map<string, string>()
   const unchanged = { files: 0, bytes: 0 }
+  const lineOf = (parts: readonly string[]): Line | undefined => {
+    const start = offsets.get(JSON.stringify(parts.join('/')))
+    return start === undefined ? undefined : JSON.parse(body.toString('utf8', start, lineEnd(body, start)))
+  }
   return {
     unchanged,
     known(parts, stats) {
-      const start = offsets.get(JSON.stringify(parts.join('/')))
-      if (start === undefined) return undefined
-      const known: Line = JSON.parse(body.toString('utf8', start, lineEnd(body, start)))
-      if (known.stats !== statsOf(stats)) return undefined
-      const { cid, size, dagSize, digests } = known
-      return { cid: parseCid(cid), size, dagSize, ...(digests === undefined ? {} : { digests }) }
+      const line = lineOf(parts)
+      return line !== undefined && line.stats === statsOf(stats) ? fileOf(line) : undefined
+    },
+    inherited(parts, cid) {
+      const line = lineOf(parts)
+      if (line?.cid === textOfCid(cid.bytes)) return fileOf(line)
+      readFiles.set(parts.join('/'), NO_STATS)
+      return undefined
     },
     onRead(parts, stats, openedMs) {
       const settled = BigInt(Math.floor(openedMs) - settlingMs) * NS_PER_MS
@@ -122,6 +132,10 @@ export function knownIn(cache: StatCache, retained: Pick<Kept, 'has'>) {
     cache.unchanged.bytes += known.size
     return known
   }
+}
+
+function fileOf({ cid, size, dagSize, digests }: Line): KnownFile {
+  return { cid: parseCid(cid), size, dagSize, ...(digests === undefined ? {} : { digests }) }
 }
 
 function statsOf({ size, mtimeNs, ctimeNs, ino, dev }: BigIntStats): string {

@@ -24,7 +24,7 @@ const INCOMPLETE_MAX = 64
 /** The ciphertext is bound to no root, because other updates of the name copy it. */
 const NO_ROOT = cidOf(new Uint8Array(0))
 
-export interface BackupRecord {
+export interface BackupRecord extends Pick<BackupRun, 'mounts' | 'hasLastVersions'> {
   settings: BackupSettings
   /** The first paths that the last run left out. */
   paths?: Record<keyof Skipped, string[]>
@@ -50,8 +50,8 @@ export async function readBackupRecord(
   if (text === '') return { settings: {} }
   if (secret !== undefined && text.startsWith(HIDDEN_PREFIX)) text = await openLabel(secret, NO_ROOT, text)
   try {
-    const { v, settings, paths, sources } = JSON.parse(text)
-    if (v === VERSION) return { settings: { ...settings }, paths, sources }
+    const { v, settings, paths, sources, mounts, hasLastVersions } = JSON.parse(text)
+    if (v === VERSION) return { settings: { ...settings }, paths, sources, mounts, hasLastVersions }
   } catch {
     // Still encrypted, or overwritten by hand. The caller reports it.
   }
@@ -84,7 +84,10 @@ export interface RecordUpdate {
   run: BackupRun
 }
 
-/** Replaces the record in `metadata`. If space is short, the paths are left out, and then the exclusions. */
+/**
+ * Replaces the record in `metadata`. If space is short, the skipped paths are left out first, then the mount
+ * points, the sources and the exclusions.
+ */
 export async function withBackupRecord(
   metadata: Metadata,
   { previous, root, encrypt, secret, run }: RecordUpdate
@@ -106,7 +109,14 @@ export async function withBackupRecord(
   // Without its exclusions, a schedule does not count as applied, so each run takes them from it again.
   const { exclude: _, scheduleMs: __, ...shortest } = settings
   const paths = { unread: unread.paths, hidden: hidden.paths }
-  const records = [{ settings, sources, paths }, { settings, sources }, { settings }, { settings: shortest }]
+  const { mounts = before.mounts, hasLastVersions = before.hasLastVersions } = run
+  const records = [
+    { settings, sources, hasLastVersions, mounts, paths },
+    { settings, sources, hasLastVersions, mounts },
+    { settings, sources },
+    { settings },
+    { settings: shortest }
+  ]
   for (const record of records) {
     const parts = await encodeParts(record, encrypt ? secret : undefined)
     if (parts.length <= partsMax)

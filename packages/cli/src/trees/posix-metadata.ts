@@ -59,21 +59,28 @@ interface Metadata {
   xattrs?: Record<string, Xattrs>
 }
 
+/** `earlierPath` is set if the entry comes from an earlier state, and is its path there. */
+export type InheritedEntry = TreeEntry & { readonly earlierPath?: string | undefined }
+
 /**
  * Passes a walk of `root` through, and appends the metadata file if the root is a directory.
  * @param warn reports, once, the entries whose extended attributes could not be read
+ * @param earlier returns the metadata file that describes the inherited entries
  */
 export async function* withMetadata(
-  walk: AsyncIterable<TreeEntry>,
+  walk: AsyncIterable<InheritedEntry>,
   root: string,
   flags: MetadataFlags,
-  warn: (text: string) => void
+  warn: (text: string) => void,
+  earlier?: () => Promise<string | undefined>
 ): AsyncGenerator<TreeEntry, void> {
   const [inodes, owners] = [new Map<string, string[]>(), new Map<string, string[]>()]
   const add = (groups: Map<string, string[]>, key: string, path: string) =>
     groups.get(key)?.push(path) ?? groups.set(key, [path])
   const xattrs = new Map<string, Xattrs>()
   let [entries, xattrBytes, unread] = [0, 0, 0]
+  const inherited = new Map<string, string>()
+  let lastPath: string | undefined
   for await (const entry of walk) {
     const path = entry.path.join('/')
     if (path === '' && entry.type !== 'directory') {
@@ -82,6 +89,13 @@ export async function* withMetadata(
     if (path === METADATA_FILE) continue // left by an earlier restore
     if (++entries > ENTRIES_MAX) {
       throw new CairnError('BAD_REQUEST', `${FLAGS} support at most ${ENTRIES_MAX} entries`)
+    }
+    const isReplacement = path === lastPath // the file on disk was recorded before its read failed
+    lastPath = path
+    if (entry.earlierPath !== undefined) {
+      if (!isReplacement) inherited.set(entry.earlierPath, path)
+      yield entry
+      continue
     }
     // The trailing slash follows a root that is a symlink, as the walk does.
     const stats = await ifExists(lstat(diskPath(`${root}/${path}`), { bigint: true }))
@@ -109,6 +123,17 @@ export async function* withMetadata(
     yield entry
   }
   if (unread > 0) warn(`could not read the extended attributes of ${plural(unread, 'entry', 'entries')}`)
+  const text = inherited.size === 0 ? undefined : await earlier?.()
+  const before = text === undefined ? undefined : parseMetadata(text)
+  if (text !== undefined && before === undefined)
+    warn(`the earlier ${METADATA_FILE} is damaged, and is not used`)
+  const pathsOf = (group: string[]) => group.flatMap((path) => inherited.get(path) ?? [])
+  for (const [i, group] of (flags.hardLinks === true ? (before?.links ?? []) : []).entries())
+    inodes.set(`earlier ${i}`, pathsOf(group))
+  for (const [owner, group] of Object.entries(flags.owners === true ? (before?.owners ?? {}) : {}))
+    for (const path of pathsOf(group)) add(owners, owner, path)
+  for (const [earlierPath, values] of Object.entries(before?.xattrs ?? {}))
+    for (const path of pathsOf([earlierPath])) xattrs.set(path, values)
   const links = [...inodes.values()].filter((group) => group.length > 1)
   const metadata: Metadata = { v: VERSION, links, owners: Object.fromEntries(owners) }
   if (flags.xattrs === true) metadata.xattrs = Object.fromEntries(xattrs)
@@ -198,7 +223,13 @@ export async function applyMetadata(
 
 async function readMetadata(target: string): Promise<Metadata> {
   const path = join(target, METADATA_FILE)
-  const text = await readFile(diskPath(path), 'utf8')
+  const metadata = parseMetadata(await readFile(diskPath(path), 'utf8'))
+  if (metadata === undefined) throw new CairnError('BAD_DAG', `${path} is damaged or from a newer version`)
+  return metadata
+}
+
+/** Undefined for invalid text, or another version. */
+function parseMetadata(text: string): Metadata | undefined {
   try {
     const metadata = JSON.parse(text) as Metadata
     const groups = [
@@ -208,10 +239,9 @@ async function readMetadata(target: string): Promise<Metadata> {
     ]
     const hasPaths = groups.every((group) => group.every((one) => typeof one === 'string'))
     const hasIds = Object.keys(metadata.owners).every((owner) => /^\d{1,10}:\d{1,10}$/.test(owner))
-    if (metadata.v !== VERSION || !hasPaths || !hasIds) throw new TypeError('unexpected structure')
-    return metadata
-  } catch (cause) {
-    throw new CairnError('BAD_DAG', `${path} is damaged or from a newer version`, { cause })
+    return metadata.v === VERSION && hasPaths && hasIds ? metadata : undefined
+  } catch {
+    return undefined
   }
 }
 
