@@ -50,6 +50,7 @@ export {
   NO_LOST_BLOCKS,
   withLostBlock
 } from './refs/rules/accepted-losses.ts'
+export { isAutomaticPin } from './refs/rules/automatic-pins.ts'
 export { droppedDigests, includesRoot, isDamageAccepted } from './refs/rules/claims.ts'
 export { hasMajorities } from './refs/rules/directory.ts'
 export {

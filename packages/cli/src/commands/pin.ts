@@ -1,5 +1,6 @@
 /** `cairn pin`: retain content by CID, optionally for a limited time. */
 import { CairnError, isRefName, omitUndefined } from '@cairn/core'
+import { isAutomaticPin } from '@cairn/core/internal'
 import type { Command } from 'commander'
 import { count, duration, operand, plural, safe, size } from '../output/format.ts'
 import { GC_DELAY_NOTICE } from '../output/refs.ts'
@@ -48,6 +49,13 @@ async function addOne(session: Session, what: string, command: Command): Promise
     signal: session.signal,
     ...omitUndefined({ replicas, lifetimeMs: lifetime, name: title })
   })
+  // A node of release 0.5.0, or one that cannot decrypt the title, may have selected a backup state.
+  if (title === undefined && isAutomaticPin(pin)) {
+    const outcome = `no pin was created: the node applied the request to ${safe(pin.name ?? '')}`
+    throw new CairnError('BAD_REQUEST', `${outcome}, which Cairn removes automatically`, {
+      hint: `give the pin a title: cairn pin add ${pin.root} --title TITLE`
+    })
+  }
   session.out.result(pin, () => {
     const until = pin.lifetimeMs === 0 ? '' : `  for ${duration(pin.lifetimeMs)}`
     return `${pin.root}  ${plural(pin.replicas, 'replica')}${until}`

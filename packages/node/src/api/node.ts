@@ -125,7 +125,7 @@ export interface PinSelector {
 export interface PinRequest {
   /**
    * The pin's label; each label is a separate pin. If omitted, selects the unlabelled pin, or else the only
-   * pin.
+   * pin. It never selects a backup state, a replaced version or the pin of a fork.
    */
   name?: string
   replicas?: number

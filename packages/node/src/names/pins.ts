@@ -13,13 +13,11 @@ import {
   claimsWith,
   DAMAGED_MARK,
   groupOfPin,
-  isReplacedVersion,
   isUnreadable,
   type PeerId,
   refId,
   sameClaims
 } from '@cairn/core'
-import { parseForkLabel } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import type { OnWork, Pin, PinRequest, PinSelector } from '../api/node.ts'
 import { cidSet } from '../base/cid-set.ts'
@@ -43,7 +41,7 @@ import {
   requestOf,
   setPinRef
 } from './pin-updates.ts'
-import { createStateSweeper, joinGroup } from './state-pins.ts'
+import { createStateSweeper, isAutomatic, joinGroup } from './state-pins.ts'
 
 type PinsDeps = PinUpdatesDeps
 
@@ -165,11 +163,10 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
   return done
 }
 
-/** The label of the default pin when none is given. Automatic temporary pins are never the default. */
-async function labelOf({ locations }: PinsState, root: CID): Promise<string | undefined> {
-  const pins = (await locations.of(root)).filter(
-    ({ pin }) => !isReplacedVersion(pin) && parseForkLabel(pin.name) === undefined
-  )
+/** The label of the default pin when none is given. An automatic pin is never the default. */
+async function labelOf({ shell, locations }: PinsState, root: CID): Promise<string | undefined> {
+  const pins: LocatedPin[] = []
+  for (const one of await locations.of(root)) if (!(await isAutomatic(shell, one))) pins.push(one)
   return defaultPinOf(pins)?.pin.name
 }
 

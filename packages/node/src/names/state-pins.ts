@@ -16,6 +16,7 @@ import {
   isClaimGroupName,
   toRefName
 } from '@cairn/core'
+import { isAutomaticPin } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import type { Pin, PinRequest } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -25,6 +26,7 @@ import { pinOf } from '../claims/pin-record.ts'
 import { rootsOfView } from '../claims/trees.ts'
 import { background } from '../shell/background.ts'
 import type { Shell } from '../shell/shell.ts'
+import type { LocatedPin } from './pin-lookup.ts'
 import { change, type PinsState } from './pin-updates.ts'
 
 type StatePinsDeps = Pick<Shell, 'claimer' | 'secrets' | 'core' | 'refs' | 'claims'>
@@ -67,6 +69,17 @@ async function backupOf(
   }
   const names = (await list()).filter(({ name }) => name.startsWith(HIDDEN_PREFIX))
   return names.find((ref) => [ref, ...ref.history].some((one) => root.equals(one.root)))?.name
+}
+
+/** Whether Cairn ends this pin by itself. If its label cannot be decrypted, a matching name counts as yes. */
+export async function isAutomatic(shell: StatePinsDeps, { pin, group }: LocatedPin): Promise<boolean> {
+  if (group !== undefined || isAutomaticPin(pin)) return true
+  if (!pin.name?.startsWith(HIDDEN_PREFIX)) return false
+  for (const secret of await shell.secrets()) {
+    const name = await openLabel(secret, pin.root, pin.name)
+    if (name !== pin.name) return isAutomaticPin({ ...pin, name })
+  }
+  return (await backupOf(shell, pin, () => listRefs(shell))) !== undefined
 }
 
 interface Joining extends PinRequest {
