@@ -19,7 +19,13 @@ import { confirm } from '../session/confirm.ts'
 import { readSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 import { backupRef, readBackupRecord, skippedOf, withBackupRecord } from '../trees/backup-record.ts'
-import { type BackupState, statesOf, titleAt, withFileBytes } from '../trees/backup-states.ts'
+import {
+  type BackupState,
+  statesOf,
+  statesUnderRetention,
+  titleAt,
+  withFileBytes
+} from '../trees/backup-states.ts'
 
 const DAY_MS = 86_400_000
 /** A clock this far ahead of the nodes' is wrong. A wrong time zone stays below it. */
@@ -101,7 +107,9 @@ export async function expiredStates(session: Session, pruning: Pruning): Promise
     out.warn(`no old states were removed: ${dateProblem}`)
     return []
   }
-  const earlier = await withFileBytes(session, pruning.states)
+  const own = await statesUnderRetention(session, name, pruning.states)
+  if (own.length < pruning.states.length) out.info(plainStatesText(name, pruning.states.length - own.length))
+  const earlier = await withFileBytes(session, own)
   const states = added === undefined ? earlier : [added, ...earlier]
   const larger = allowShrink ? undefined : shrunkFrom(states)
   if (larger !== undefined) out.warn(shrunkText(states[0]?.bytes ?? 0, larger))
@@ -116,6 +124,10 @@ export async function expiredStates(session: Session, pruning: Pruning): Promise
   if (held.length > 0) out.info(`Keeping ${plural(held.length, 'extra state')} until then.`)
   return earlier.filter((state) => expired.includes(state))
 }
+
+export const plainStatesText = (name: string, count: number): string =>
+  `Keeping ${plural(count, 'state')} with an unencrypted title: another person may have a backup named ` +
+  `${safe(name)}.\n  To remove a state: cairn rm TITLE`
 
 function implausibleDate({ name, states, gapMs, receipts }: Pruning, nowMs: number): string | undefined {
   const clocks = receipts.map(({ timeMs }) => timeMs).sort((a, b) => a - b)

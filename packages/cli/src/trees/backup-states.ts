@@ -1,11 +1,17 @@
-/** Backup states: pins titled `NAME@2026-01-31T120000`. Times are UTC, so titles sort chronologically. */
-import { createOpener } from '@cairn/blocks'
-import { type Client, type Pin, splitOwner } from '@cairn/client'
-import { BACKUP_STATE_LABEL, CairnError, isUnreadable, omitUndefined } from '@cairn/core'
+/**
+ * Backup states: pins titled `NAME@2026-01-31T120000`. Times are UTC, so titles sort chronologically.
+ *
+ * In a private network, a person who cannot see an encrypted name may use the same name in plain text. A
+ * title that this machine has decrypted is its user's, but a plain one beside it may be that person's.
+ */
+import { createOpener, HIDDEN_PREFIX } from '@cairn/blocks'
+import { type Client, type Pin, type Ref, splitOwner } from '@cairn/client'
+import { BACKUP_SETTINGS, BACKUP_STATE_LABEL, CairnError, isUnreadable, omitUndefined } from '@cairn/core'
 import { isInFuture } from '../local/retention.ts'
 import { operand } from '../output/format.ts'
 import { readSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
+import { readBackupRecord } from './backup-record.ts'
 import { type NameAtTime, parseNameAtRelativeTime, parseNameAtTime } from './time-suffix.ts'
 
 /** Concurrent reads of the sizes of encrypted states. An estimate: one client batch. */
@@ -48,8 +54,60 @@ export async function allBackups(
     backups.set(title.name, states)
     states.push({ ...pin, atMs: title.atMs } as BackupState)
   }
-  for (const states of backups.values()) states.sort((a, b) => (a.name < b.name ? 1 : -1))
+  for (const [name, states] of backups) {
+    states.sort((a, b) => (a.name < b.name ? 1 : -1))
+    // An encrypted name hides the plain one, as in all other commands.
+    if (isMixed(states) && isMixed(await sharedNames(client, name, signal)))
+      backups.set(name, states.filter(isDecrypted))
+  }
   return backups
+}
+
+type Named = Pick<Ref, 'hiddenAs'>
+
+const isDecrypted = ({ hiddenAs }: Named): boolean => hiddenAs !== undefined
+
+const isMixed = (all: readonly Named[]): boolean => all.some(isDecrypted) && !all.every(isDecrypted)
+
+/** The encrypted and the plain name with this spelling, if they exist and several people can own them. */
+async function sharedNames(client: Client, name: string, signal: AbortSignal): Promise<Ref[]> {
+  return (await isShared(client)) ? await liveNames(client, name, signal) : []
+}
+
+const isShared = async (client: Client): Promise<boolean> => (await client.node()).network.owner !== undefined
+
+async function liveNames(client: Client, name: string, signal: AbortSignal): Promise<Ref[]> {
+  return (await client.refs.list({ name, signal })).filter(({ root }) => root !== undefined)
+}
+
+/** The states to which a backup's retention applies. An encrypted name never removes a plain title. */
+export async function statesUnderRetention(
+  { home, signal, ...session }: Session,
+  name: string,
+  states: readonly BackupState[]
+): Promise<readonly BackupState[]> {
+  if (states.every(isDecrypted) || (await readSecret(home)) === undefined) return states
+  const names = await sharedNames(await session.client(), name, signal)
+  return names.some(isDecrypted) ? states.filter(isDecrypted) : states
+}
+
+/** What the removal of a backup removes, and the number of states that it leaves. */
+export async function backupToRemove(
+  { home, signal, ...session }: Session,
+  name: string
+): Promise<{ names: Ref[]; states: BackupState[]; left: number }> {
+  const client = await session.client()
+  const [states, names] = [await statesOf(client, name, signal), await liveNames(client, name, signal)]
+  const whole = { names: names.slice(0, 1), states, left: 0 }
+  if (![...names, ...states].some(isDecrypted) || !(await isShared(client))) return whole
+  // A plain name is the user's too if its record is encrypted with the user's key.
+  const { metadata } = names[0] ?? {}
+  if (!names.some(isDecrypted) && metadata?.[`${BACKUP_SETTINGS}0`]?.startsWith(HIDDEN_PREFIX)) {
+    const record = await readBackupRecord(metadata, await readSecret(home))
+    if (record.isUnreadable !== true) return whole
+  }
+  const own = states.filter(isDecrypted)
+  return { names: names.filter(isDecrypted).slice(0, 1), states: own, left: states.length - own.length }
 }
 
 /** The states of one of the user's own backups, newest first. */

@@ -1,0 +1,45 @@
+// limit: 300 s
+// own process
+// beside others
+/** Two machines that use one name for their backups. */
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { Host } from './scenario/host.ts'
+import { formThree, randomFiles } from './scenario/network.ts'
+import { type Simulation, simulate } from './scenario/simulate.ts'
+
+const SEED = Number(process.env.CAIRN_SEED ?? 1)
+
+const rowsOf = (stdout: string): { title?: string; root: string }[] =>
+  stdout.split('\n').flatMap((line) => (line === '' ? [] : JSON.parse(line)))
+
+/** Backs up new files as `docs`. */
+async function backUp(sim: Simulation, host: Host, flags = '') {
+  const files = randomFiles(sim, 'letter', 2, 2_000)
+  host.writeFiles('/docs', files)
+  const { stdout } = await host.cairn(`backup /docs --name docs --json ${flags}`.trim())
+  const { title, root } = rowsOf(stdout).find((row) => 'title' in row)!
+  return { title, root, files }
+}
+
+async function listedRoots(host: Host): Promise<string[]> {
+  const { stdout } = await host.cairn('backup ls docs --json', { exit: 'any' })
+  return rowsOf(stdout).flatMap(({ root }) => root ?? [])
+}
+
+const shared = suite('backups of one name')
+
+shared('an encrypted backup removes no state of a plain one', () =>
+  simulate(SEED, async (sim) => {
+    const [ann, bob] = await formThree(sim)
+    await backUp(sim, ann, '--encrypt --keep-last 1')
+    const his = [(await backUp(sim, bob, '--keep-last 100')).root]
+    const hers = [(await backUp(sim, ann)).root]
+    assert.equal(await listedRoots(bob), his, 'after her retention')
+
+    his.unshift((await backUp(sim, bob)).root)
+    assert.equal(await listedRoots(ann), hers)
+  })
+)
+
+shared.run()
