@@ -17,10 +17,10 @@ import { backupRef, isIncomplete, readBackupRecord, skippedOf } from '../trees/b
 import {
   allBackups,
   type BackupState,
+  backupToRemove,
   latestState,
   parseNameAtState,
   readableAs,
-  statesOf,
   statesToRead,
   withFileBytes
 } from '../trees/backup-states.ts'
@@ -29,7 +29,7 @@ import { leaseStatus, lostRootTest } from '../trees/losses.ts'
 import { commonParent } from '../trees/sources.ts'
 import { timeSpellingError } from '../trees/time-suffix.ts'
 import { diffTrees, printChanges } from '../trees/tree-diff.ts'
-import { gapText, misdatedText } from './backup-prune.ts'
+import { gapText, misdatedText, plainStatesText } from './backup-prune.ts'
 import { warnOfExposedKeys } from './exposed-keys.ts'
 import { trashedText } from './rm-locked.ts'
 
@@ -224,21 +224,15 @@ async function lastTwoStates({ signal, ...session }: Session, name: string): Pro
   )
 }
 
-export async function removeBackup(
-  { out, signal, ...session }: Session,
-  name: string,
-  command: Command
-): Promise<void> {
+export async function removeBackup(session: Session, name: string, command: Command): Promise<void> {
+  const { out, signal } = session
   const client = await session.client()
-  const states = await statesOf(client, name, signal)
+  const { names, states, left } = await backupToRemove(session, name)
   if (states.length === 0) {
     throw new CairnError('NOT_FOUND', `there is no backup of ${name}`, {
       hint: 'list backups with cairn backup ls; remove other data with cairn rm NAME'
     })
   }
-  const names = (await client.refs.list({ signal }))
-    .filter((ref) => ref.name === name && ref.root !== undefined)
-    .slice(0, 1)
   const { owner } = (await client.node()).network
   const isTrashed =
     command.opts().permanent !== true && owner !== undefined && names.every((ref) => ref.owner === owner)
@@ -255,5 +249,6 @@ export async function removeBackup(
   out.result({ name, states: states.length }, () => {
     return `no longer kept: ${safe(name)}, and ${plural(states.length, 'state')} of it`
   })
+  if (left > 0) out.info(plainStatesText(name, left))
   out.info(entry === undefined ? GC_DELAY_NOTICE : trashedText(entry))
 }
