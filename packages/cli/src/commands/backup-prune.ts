@@ -21,6 +21,8 @@ import type { Session } from '../session/session.ts'
 import { backupRef, readBackupRecord, skippedOf, withBackupRecord } from '../trees/backup-record.ts'
 import {
   type BackupState,
+  latestState,
+  originalOf,
   statesOf,
   statesUnderRetention,
   titleAt,
@@ -62,6 +64,18 @@ export async function prune(session: Session, pruning: Pruning): Promise<void> {
     const rules = settingsText({ retention })
     session.out.result({ pruned: title, root, retention }, () => prunedText(title, rules))
   }
+}
+
+/**
+ * Removes the latest state if it repeats an earlier one, so that unchanged runs do not accumulate states.
+ * @param states those before a run that has saved the same content again, newest first
+ */
+export async function pruneRepetition(session: Session, states: readonly BackupState[]): Promise<void> {
+  const latest = latestState(states, Date.now())
+  if (latest === undefined || originalOf(latest, states) === latest) return
+  const { root, name: title } = latest
+  await (await session.client()).pins.rm(root, { name: title })
+  if (session.out.json) session.out.result({ pruned: title, root }, () => '')
 }
 
 /** Leaves out the newest of the states with the most copies, or all states if it cannot be found. */
@@ -110,7 +124,9 @@ export async function expiredStates(session: Session, pruning: Pruning): Promise
   const own = await statesUnderRetention(session, name, pruning.states)
   if (own.length < pruning.states.length) out.info(plainStatesText(name, pruning.states.length - own.length))
   const earlier = await withFileBytes(session, own)
-  const states = added === undefined ? earlier : [added, ...earlier]
+  // A repeated state displaces no other, and expires with its original.
+  const originals = earlier.filter((state) => originalOf(state, earlier) === state)
+  const states = added === undefined ? originals : [added, ...originals]
   const larger = allowShrink ? undefined : shrunkFrom(states)
   if (larger !== undefined) out.warn(shrunkText(states[0]?.bytes ?? 0, larger))
   if (retention === undefined) {
@@ -122,7 +138,7 @@ export async function expiredStates(session: Session, pruning: Pruning): Promise
   }
   const { expired, held } = applyRetention(states, { ...retention, timeZone, allowShrink })
   if (held.length > 0) out.info(`Keeping ${plural(held.length, 'extra state')} until then.`)
-  return earlier.filter((state) => expired.includes(state))
+  return earlier.filter((state) => expired.includes(originalOf(state, earlier)))
 }
 
 export const plainStatesText = (name: string, count: number): string =>

@@ -40,6 +40,16 @@ export function nextStateMs(states: readonly { atMs: number }[], nowMs: number):
   return Math.max((latestState(states, nowMs)?.atMs ?? 0) + 1_000, nowMs - (nowMs % 1_000))
 }
 
+/**
+ * The earlier state that this one repeats. A run without a quorum saves a state even if nothing has changed,
+ * because the previous one may have been removed elsewhere. Only such runs make states by an upload.
+ * @param states newest first
+ */
+export function originalOf(state: BackupState, states: readonly BackupState[]): BackupState {
+  const previous = states[states.indexOf(state) + 1]
+  return state.upload !== '' && previous?.root.equals(state.root) ? originalOf(previous, states) : state
+}
+
 /** The states of each backup of one owner, by default the user, newest first. */
 export async function allBackups(
   client: Client,
