@@ -14,7 +14,14 @@ import { hasNode } from '../session/home.ts'
 import { readSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 import { readBackupRecord, withBackupRecord } from '../trees/backup-record.ts'
-import { type BackupState, latestState, nextStateMs, statesOf, titleAt } from '../trees/backup-states.ts'
+import {
+  type BackupState,
+  latestState,
+  nextStateMs,
+  originalOf,
+  statesOf,
+  titleAt
+} from '../trees/backup-states.ts'
 import { countChanges, summaryOf, summaryText } from '../trees/backup-summary.ts'
 import { blocksOf } from '../trees/dag.ts'
 import type { FileSelection } from '../trees/file-selection.ts'
@@ -30,7 +37,7 @@ import {
   type Plan,
   planRun
 } from './backup-plan.ts'
-import { type Pruning, prune } from './backup-prune.ts'
+import { type Pruning, prune, pruneRepetition } from './backup-prune.ts'
 import { warnOfExposedKeys } from './exposed-keys.ts'
 import { type PutFlags, type PutOutcome, putSources } from './put.ts'
 import { restoreHint } from './put-report.ts'
@@ -217,26 +224,25 @@ async function saveWithoutName(session: Session, plan: Plan, attempt: Attempt): 
     name: requestedEncryption === undefined ? name : undefined,
     encrypt: requestedEncryption
   })
-  const newTitle = titleAt(name, nextStateMs(states, Date.now()))
+  const title = titleAt(name, nextStateMs(states, Date.now()))
   const lastVersions = await lastVersionsFor(session, plan)
   const put = await putSources(session, plan.sources, {
     ...plan.put,
     lastVersions,
     encrypt,
-    title: newTitle,
+    title,
     parent: latest?.root
   })
   const { exit, result, selection } = put
-  // A duplicate would displace an earlier state. It stays only to claim blocks that were stored again.
+  // The new state stays even then, because the latest one may have been removed on the other nodes.
   const isUnchanged = latest?.root.equals(result.cid) === true && !attempt.hadMissingBlocks
-  if (isUnchanged && latest.name !== newTitle) await client.pins.rm(result.cid, { name: newTitle })
-  const title = isUnchanged ? latest.name : newTitle
   const run = runOf(plan, selection, lastVersions)
   await writeRecord(home, 'pending', { name, title, savedMs: run.atMs, key, run })
+  if (isUnchanged && latest.name !== title) await pruneRepetition(session, states)
   // Small blocks are sent by both puts, and the others only by the first.
   const sentBytes = Math.max(attempt.sentBytes, result.sentBytes)
   const summary = await summarize(session, { ...put, result: { ...result, sentBytes } }, latest)
-  if (isUnchanged) out.info(`nothing has changed since ${safe(title)}`)
+  if (isUnchanged) out.info(`nothing has changed since ${safe(originalOf(latest, states).name)}`)
   out.result(
     { title, root: result.cid, pending: true, skipped: run.skipped, summary },
     () => `${safe(title)}  ${summaryText(summary)} added`
