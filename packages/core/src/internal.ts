@@ -79,6 +79,13 @@ export { claimsToRestore } from './refs/rules/lost-claims.ts'
 export { hasPinMark } from './refs/rules/record.ts'
 export { mayCreateName, recreatedBody } from './refs/rules/recreation.ts'
 export { SET_BACK_MARK, setBackMarkOf } from './refs/rules/set-back.ts'
+export {
+  isRemovedByFork,
+  isRestated,
+  isUnseenPut,
+  RESTATED_MARK,
+  restating
+} from './refs/rules/stale-pins.ts'
 export { dropRef, onlineLearners, REFS_MAX } from './refs/table.ts'
 export { unfinishedPin } from './refs/unfinished-pins.ts'
 export {

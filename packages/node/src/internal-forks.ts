@@ -16,7 +16,7 @@ import { forkPinTerms, hasPinMark } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import { mergeCredentialFork } from './access/credential-forks.ts'
 import type { Buckets } from './api/buckets.ts'
-import type { RefRecordView, RefRequest } from './api/refs.ts'
+import type { RefRecordView, RefRequest, RefView } from './api/refs.ts'
 import { asCairnError } from './base/errors.ts'
 import { forEachDespiteFailures } from './base/for-each.ts'
 import { runPeriodically } from './base/periodic.ts'
@@ -26,7 +26,7 @@ import { isCollectorOf } from './claims/collector.ts'
 import { type ClaimGroupsDeps, createClaimGroups } from './names/claim-groups.ts'
 import { type ForkPinDeps, pinForkState } from './names/fork-pins.ts'
 import { withLossScan } from './names/loss-scan.ts'
-import { mergePinFork } from './names/pin-forks.ts'
+import { applyForkedRemoval, mergePinFork } from './names/pin-forks.ts'
 
 type InternalForksDeps = ClaimGroupsDeps & ForkPinDeps
 
@@ -42,7 +42,10 @@ export function startForkMerges(shell: InternalForksDeps, buckets: Buckets): () 
     credentials: (name) => merge(shell, name, ({ root }) => mergeCredentialFork(shell, buckets, root)),
     trash: (name) => merge(shell, name, (fork) => mergeTrashEntry(shell, fork)),
     'replication-factor': (name) => merge(shell, name, (fork) => mergeReplicationFactor(shell, fork)),
-    pin: (name) => merge(shell, name, (fork, current) => mergePinFork(shell, current, fork)),
+    async pin(name) {
+      await applyForkedRemoval(shell, await latest(shell, name))
+      await merge(shell, name, (fork, current) => mergePinFork(shell, current, fork))
+    },
     invite: (name) => merge(shell, name) // both sides say that it was used
   }
   const forked = createRefWorklist()
@@ -73,7 +76,7 @@ async function swap(
 async function merge(
   shell: InternalForksDeps,
   name: string,
-  add?: (fork: Fork, current: RefRecordView) => Promise<void>
+  add?: (fork: Fork, current: RefView) => Promise<void>
 ): Promise<void> {
   const before = await latest(shell, name)
   if (before === undefined || before.forks.length === 0) return

@@ -3,21 +3,26 @@
  * sides have the same root, and only their titles and terms can differ. An unresolved fork would retain that
  * root for ever, although nothing lists it.
  */
-import { claimsAnew, DAMAGED_MARK, omitUndefined } from '@cairn/core'
+import { claimsAnew, DAMAGED_MARK, groupOfPin, omitUndefined } from '@cairn/core'
+import { isRemovedByFork, isRestated, isUnseenPut } from '@cairn/core/internal'
 import type { Pin } from '../api/node.ts'
-import type { RefRecordView } from '../api/refs.ts'
+import type { RefRecordView, RefView } from '../api/refs.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import { type ForkPinDeps, pinForkState } from './fork-pins.ts'
 import { withLossScan } from './loss-scan.ts'
-import { change, createPinsState } from './pin-updates.ts'
+import { change, createPinsState, leaveGroup } from './pin-updates.ts'
 import { createPins } from './pins.ts'
 
+/** Removes a pin whose current record only repeats what the other side has removed. */
+export async function applyForkedRemoval(shell: ForkPinDeps, current: RefView | undefined): Promise<void> {
+  if (current === undefined || !isRemovedByFork(current, current.forks)) return
+  const { name, sequence } = current
+  await shell.refs.set(name, { root: undefined, ifSequence: sequence, settle: true }, shell.claimer)
+  await leaveGroup(createPinsState(shell), groupOfPin(current))
+}
+
 /** Adds to the current state of a pin whatever its fork has asked for. The fork can then be resolved. */
-export async function mergePinFork(
-  shell: ForkPinDeps,
-  current: RefRecordView,
-  fork: RefRecordView
-): Promise<void> {
+export async function mergePinFork(shell: ForkPinDeps, current: RefView, fork: RefRecordView): Promise<void> {
   const [ours, theirs] = [pinOf(current), pinOf(fork)]
   if (theirs === undefined) return
   const { root, name } = theirs
@@ -26,11 +31,14 @@ export async function mergePinFork(
     // A removal ends the pin that it has seen. One that the other side has made anew is retained for a while.
     if (current.metadata.created !== fork.metadata.created)
       await pinForkState(shell, { ...fork, root: root.bytes })
+    else if (isUnseenPut(fork, [current, ...current.forks])) await addSeparately(shell, theirs, fork)
     return
   }
   const replicas = Math.max(ours.replicas, theirs.replicas)
   const lifetimeMs = longerLifetime(ours.lifetimeMs, theirs.lifetimeMs)
-  if (replicas !== ours.replicas || lifetimeMs !== ours.lifetimeMs)
+  // The other side may have replaced the claims that a repeated record still lists.
+  const hasStaleClaims = isRestated(current) && fork.metadata.uploads !== current.metadata.uploads
+  if (replicas !== ours.replicas || lifetimeMs !== ours.lifetimeMs || hasStaleClaims)
     await createPins(shell).pinStored(root, omitUndefined({ name, replicas, lifetimeMs, mustExist: true }))
 }
 

@@ -9,7 +9,7 @@ import {
   omitUndefined,
   refId
 } from '@cairn/core'
-import { ACCEPTED_MARK, knownEntry, unfinishedPin } from '@cairn/core/internal'
+import { ACCEPTED_MARK, isRestated, knownEntry, restating, unfinishedPin } from '@cairn/core/internal'
 import type { OnWork, Pin } from '../api/node.ts'
 import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
@@ -145,12 +145,29 @@ export async function leaveGroup({ shell, groups }: PinsState, group: string | u
   })
 }
 
-/** Marks the first pin as having siblings, before one is created. */
+/** Whether a pin may have been removed since this record, as far as a quorum of its voters can tell. */
+export async function isPossiblyStale({ refs }: PinUpdatesDeps, pin: RefRecordView): Promise<boolean> {
+  if (isRestated(pin)) return true // its voters were appointed without a quorum
+  try {
+    const { owner, name, hash } = pin
+    return (await refs.get({ owner, name }, { latest: true }))?.hash !== hash
+  } catch (error) {
+    if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return true
+    throw error
+  }
+}
+
+/** Marks the first pin as having siblings, before one is created. That must not undo its removal. */
 async function markSiblings(shell: PinUpdatesDeps, first: RefRecordView): Promise<void> {
   const { name, root, replicas, lifetimeMs, sequence } = first
   const metadata = { ...first.metadata, [MORE]: '1' }
   const options = { root, replicas, lifetimeMs, keep: DIGESTS_MAX, anew: true }
-  await setPinRef(shell, name, { ...options, metadata, ifSequence: sequence })
+  await setPinRef(shell, name, {
+    ...options,
+    metadata,
+    ifSequence: sequence,
+    recoveryMetadata: restating(first, metadata)
+  })
 }
 
 export function requestOf({ pin, digests, claims }: Next, now: RefRecordView | undefined): RefRequest {
@@ -162,11 +179,16 @@ export function requestOf({ pin, digests, claims }: Next, now: RefRecordView | u
   return { root, replicas, lifetimeMs, keep: DIGESTS_MAX, metadata, ifSequence: now?.sequence ?? 0 }
 }
 
+interface PinRefRequest extends RefRequest {
+  /** Replaces the metadata if the update has no quorum. */
+  recoveryMetadata?: Record<string, string>
+}
+
 /** Updates a pin's ref. All its records point to the same root, so superseding one loses nothing. */
 export async function setPinRef(
   shell: Pick<Shell, 'refs' | 'claimer'>,
   name: string,
-  { ifSequence, ...options }: RefRequest,
+  { ifSequence, recoveryMetadata, ...options }: PinRefRequest,
   onProgress?: OnWork
 ): Promise<void> {
   const { refs, claimer } = shell
@@ -177,6 +199,7 @@ export async function setPinRef(
     })
   } catch (error) {
     if (!CairnError.is(error, 'TOO_FEW_REPLICAS') && !CairnError.is(error, 'REF_CONFLICT')) throw error
-    await refs.set(name, { ...details, recover: true }, claimer, { onProgress })
+    const recovery = { ...details, ...omitUndefined({ metadata: recoveryMetadata }), recover: true }
+    await refs.set(name, recovery, claimer, { onProgress })
   }
 }

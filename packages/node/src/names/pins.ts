@@ -22,6 +22,7 @@ import type { CID } from 'multiformats/cid'
 import type { OnWork, Pin, PinRequest, PinSelector } from '../api/node.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { NOTHING } from '../blocks/dag.ts'
+import { otherNodes } from '../blocks/lost-blocks.ts'
 import { protectionOf } from '../blocks/protection.ts'
 import { checkCopies } from '../claims/copy-check.ts'
 import { digestsOf, pinOf, short } from '../claims/pin-record.ts'
@@ -34,6 +35,7 @@ import {
   change,
   createPinsState,
   finishEarlierAttempt,
+  isPossiblyStale,
   leaveGroup,
   type Next,
   type PinsState,
@@ -142,7 +144,8 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
     const merged = { ...pin, replicas, createdMs } // a put never expires, even if the earlier pin did
     // The claims of lost blocks were lost with them.
     const isDamaged = before !== undefined && now?.metadata[DAMAGED_MARK] !== undefined
-    const change = isDamaged || isRecovered ? 'anew' : changeByPut(now, { replicas, digests })
+    const mayBeStale = now?.root !== undefined && (await isPossiblyStale(shell, now))
+    const change = isDamaged || isRecovered ? 'anew' : changeByPut(now, { replicas, digests, mayBeStale })
     // Unless it adopts the upload's claims, the pin relies on those that it made before.
     if (before !== undefined && now !== undefined && change !== 'adopt') {
       const roots = rootsOfView(now).filter((root) => root.equals(pin.root) || root.equals(pin.digests))
@@ -150,7 +153,8 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
     }
     if (adopted === undefined && change === 'same') {
       // Content that is already claimed does not need the upload's claims.
-      if (before?.name === short(pin.name)) return merged
+      // An offline node may have removed the pin without a quorum. The merge must then see this put.
+      if (before?.name === short(pin.name) && otherNodes(shell).offline.length === 0) return merged
       return { pin: merged, digests, claims: sameClaims(now) }
     }
     if (change === 'adopt') adopted ??= uploads.adopt(pin.upload)
@@ -188,7 +192,9 @@ async function pinStored(
     const isPermanent = known !== undefined && known.replicas === replicas && known.lifetimeMs === 0
     // A damaged pin must claim the blocks that were stored again, which a member of a group cannot do.
     const isDamagedMember = groupOfPin(now) !== undefined && now?.metadata[DAMAGED_MARK] !== undefined
-    const claims = isPermanent && !isDamagedMember ? sameClaims(now) : claimsAnew(now)
+    const hasClaims =
+      now !== undefined && isPermanent && !isDamagedMember && !(await isPossiblyStale(state.shell, now))
+    const claims = hasClaims ? sameClaims(now) : claimsAnew(now)
     return { pin, digests: known && now?.metadata.digests, claims }
   })
 }

@@ -45,14 +45,15 @@ export type PinNow =
 /**
  * The effect of a put on a pin: none (`same`), the pin adopts the upload's claims (`adopt`), or it makes its
  * own (`anew`).
+ * @param put `mayBeStale`: the pin may have been removed elsewhere, which has ended its claims
  */
 export function changeByPut(
   pin: PinNow,
-  put: { replicas: number; digests: string | undefined }
+  put: { replicas: number; digests: string | undefined; mayBeStale?: boolean }
 ): 'same' | 'adopt' | 'anew' {
   if (pin?.root === undefined) return 'adopt'
   if (pin.replicas !== put.replicas || pin.lifetimeMs > 0) return 'anew'
-  if (pin.metadata.digests === put.digests) return 'same'
+  if (pin.metadata.digests === put.digests && put.mayBeStale !== true) return 'same'
   return mayAdopt(pin) ? 'adopt' : 'anew'
 }
 
