@@ -23,6 +23,7 @@ import {
   type BackupState,
   latestState,
   originalOf,
+  removeState,
   statesOf,
   statesUnderRetention,
   titleAt,
@@ -60,7 +61,7 @@ export async function prune(session: Session, pruning: Pruning): Promise<void> {
   const client = await session.client()
   const expired = await expiredStates(session, pruning)
   for (const { root, name: title } of await withoutSafest(session, pruning, expired)) {
-    await client.pins.rm(root, { name: title })
+    if (!(await removeState(client, { root, name: title }))) continue
     const rules = settingsText({ retention })
     session.out.result({ pruned: title, root, retention }, () => prunedText(title, rules))
   }
@@ -74,8 +75,8 @@ export async function pruneRepetition(session: Session, states: readonly BackupS
   const latest = latestState(states, Date.now())
   if (latest === undefined || originalOf(latest, states) === latest) return
   const { root, name: title } = latest
-  await (await session.client()).pins.rm(root, { name: title })
-  if (session.out.json) session.out.result({ pruned: title, root }, () => '')
+  const isRemoved = await removeState(await session.client(), latest)
+  if (isRemoved && session.out.json) session.out.result({ pruned: title, root }, () => '')
 }
 
 /** Leaves out the newest of the states with the most copies, or all states if it cannot be found. */
@@ -203,7 +204,7 @@ export async function redate(session: Session, name: string, command: Command): 
     const title = titleAt(name, atMs)
     titles.add(title)
     await client.pins.add(root, { name: title, hide: hiddenAs !== undefined, replicas, signal })
-    await client.pins.rm(root, { name: previous })
+    await removeState(client, { root, name: previous })
     out.result({ title, previous, root }, () => `${safe(previous)} is now ${safe(title)}`)
   }
   await acceptGap(session, name)

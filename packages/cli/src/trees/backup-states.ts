@@ -16,6 +16,8 @@ import { type NameAtTime, parseNameAtRelativeTime, parseNameAtTime } from './tim
 
 /** Concurrent reads of the sizes of encrypted states. An estimate: one client batch. */
 const SIZES_AT_ONCE = 32
+/** Titles that a new state tries. Runs that collide choose different ones next, so two usually suffice. */
+const TITLES_MAX = 5
 
 export type BackupState = Pin & { name: string; atMs: number; hiddenAs?: string }
 
@@ -57,12 +59,16 @@ export async function allBackups(
   owner?: string
 ): Promise<Map<string, BackupState[]>> {
   const backups = new Map<string, BackupState[]>()
+  const seen = new Set<string>()
   for await (const pin of client.pins.list({ signal, ...omitUndefined({ owner }) })) {
     const title = parseTitle(pin.name)
     if (title === undefined) continue
     const states = backups.get(title.name) ?? []
     backups.set(title.name, states)
-    states.push({ ...pin, atMs: title.atMs } as BackupState)
+    // Two machines of one person can each have this pin. It is one state, and a removal ends both.
+    const id = `${pin.root} ${pin.hiddenAs ?? pin.name}`
+    if (!seen.has(id)) states.push({ ...pin, atMs: title.atMs } as BackupState)
+    seen.add(id)
   }
   for (const [name, states] of backups) {
     states.sort((a, b) => (a.name < b.name ? 1 : -1))
@@ -125,6 +131,47 @@ export async function statesOf(client: Client, name: string, signal: AbortSignal
   return (await allBackups(client, signal)).get(name) ?? []
 }
 
+interface NewState extends Pick<BackupState, 'root' | 'atMs' | 'replicas'> {
+  /** The backup's name. */
+  name: string
+  hide: boolean
+}
+
+/**
+ * Pins a new state, and returns its time. Simultaneous runs may choose the same title. Each lists the states
+ * after it has added its own, so at least one sees the other, and moves to a later second.
+ */
+export async function addState(client: Client, state: NewState, signal: AbortSignal): Promise<number> {
+  const { name, root, hide, replicas } = state
+  let { atMs } = state
+  await client.pins.add(root, { name: titleAt(name, atMs), hide, replicas, signal })
+  for (let titles = 1; titles < TITLES_MAX; titles++) {
+    const title = titleAt(name, atMs)
+    const states = await statesOf(client, name, signal)
+    const rivals = states.filter((other) => other.name === title && !other.root.equals(root))
+    if (rivals.length === 0) break
+    const rank = rivals.filter((other) => `${other.root}` < `${root}`).length
+    atMs = nextStateMs(states, atMs + 1_000) + rank * 1_000
+    await client.pins.add(root, { name: titleAt(name, atMs), hide, replicas, signal })
+    await removeState(client, { root, name: title })
+  }
+  return atMs
+}
+
+/** Returns false if a simultaneous command has removed the state first. */
+export async function removeState(
+  client: Client,
+  { root, name }: Pick<BackupState, 'root' | 'name'>
+): Promise<boolean> {
+  try {
+    await client.pins.rm(root, { name })
+    return true
+  } catch (error) {
+    if (CairnError.is(error, 'NOT_FOUND')) return false
+    throw error
+  }
+}
+
 /** Like `statesOf`, but also takes `OWNER/NAME`. Commands that remove states must not use it. */
 export async function statesToRead(
   client: Client,
@@ -176,7 +223,7 @@ export async function withFileBytes<T extends Sized>(
 /**
  * Finds the state with the title `NAME@2026-12-25T120000`, or for another spelling of a time the last one
  * made until then. It reads only pins, so it works while names have no quorum. Undefined for other text.
- * @throws CairnError NOT_FOUND if every state is later than the time
+ * @throws CairnError NOT_FOUND if every state is later than the time; BAD_REQUEST if several have the title
  */
 export async function findState(
   text: string,
@@ -189,6 +236,13 @@ export async function findState(
   const states = await statesToRead(client, name, signal)
   const state = states.find(({ atMs }) => atMs <= untilMs)
   if (isTitle && state?.name !== titleAt(name, untilMs)) return undefined
+  const roots = new Set(states.flatMap((one) => (isTitle && one.name === state?.name ? `${one.root}` : [])))
+  if (roots.size > 1) {
+    const message = `${roots.size} states were saved as ${state?.name}, by machines that could not reach each other`
+    throw new CairnError('BAD_REQUEST', message, {
+      hint: `use one of their CIDs instead: ${[...roots].join(', ')}`
+    })
+  }
   if (state !== undefined) return { state, path }
   if (states.length === 0) return undefined
   const time = text.slice(name.length + 1, text.length - path.length)
