@@ -6,7 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Host } from './scenario/host.ts'
 import { formThree, randomFiles } from './scenario/network.ts'
-import { type Simulation, simulate } from './scenario/simulate.ts'
+import { SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 
@@ -49,6 +49,28 @@ shared('an encrypted backup removes no state of a plain one', () =>
     await ann.cairn('rm docs')
     await ann.cairn('backup rm docs --permanent', { prints: /2 states with an unencrypted title/ })
     assert.equal(await listedRoots(bob), his, 'without his name')
+  })
+)
+
+shared('simultaneous runs both succeed, and their states get different titles', () =>
+  simulate(SEED, async (sim) => {
+    const [a, b] = await formThree(sim)
+    await backUp(sim, a, '--keep-last 2')
+    await backUp(sim, a)
+    // A clock that is behind makes a run take the second after the latest state.
+    for (const host of sim.hosts) host.setClock(-20 * SECOND)
+    for (let round = 0; round < 2; round++) {
+      const saved = await Promise.all([backUp(sim, a), backUp(sim, b)])
+      for (const { title, files } of saved) {
+        await a.cairn(`get ${title} --output /${title}`)
+        assert.equal(a.readFiles(`/${title}`), files)
+      }
+    }
+
+    // The two sides of a partition can still choose one title, which then selects neither state.
+    const [first, second] = [await backUp(sim, a), await backUp(sim, a)]
+    await a.cairn(`pin add ${second.root} --title ${first.title}`)
+    await a.cairn(`get ${first.title} --output /restored`, { exit: 2, prints: new RegExp(`${first.root}`) })
   })
 )
 

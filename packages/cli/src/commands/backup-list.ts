@@ -21,6 +21,7 @@ import {
   latestState,
   parseNameAtState,
   readableAs,
+  removeState,
   statesToRead,
   withFileBytes
 } from '../trees/backup-states.ts'
@@ -241,9 +242,9 @@ export async function removeBackup(session: Session, name: string, command: Comm
   if (entry === undefined) {
     // The states go last: as long as one is left, an interrupted removal can be repeated.
     if (names.length > 0) await client.refs.rm(name, { signal })
-    for (const [done, { root, name: title }] of states.entries()) {
+    for (const [done, state] of states.entries()) {
       out.live.show(() => `${done} of ${plural(states.length, 'state')} removed`)
-      await client.pins.rm(root, { name: title })
+      await removeState(client, state)
     }
   }
   out.result({ name, states: states.length }, () => {

@@ -15,6 +15,7 @@ import { readSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 import { readBackupRecord, withBackupRecord } from '../trees/backup-record.ts'
 import {
+  addState,
   type BackupState,
   latestState,
   nextStateMs,
@@ -118,13 +119,14 @@ async function save(session: Session, plan: Plan): Promise<{ exit: number; pruni
   const skipped = selection.skipped()
   const { settings, mounts } = await readBackupRecord(ref?.metadata, await readSecret(home))
   const isUnchanged = latest?.root.equals(root) === true
-  const atMs = nextStateMs(states, Date.now())
-  const title = isUnchanged ? latest.name : titleAt(name, atMs)
+  const terms = { hide: ref?.hiddenAs !== undefined, replicas: result.wanted }
+  const atMs = isUnchanged
+    ? latest.atMs
+    : await addState(client, { ...terms, name, root, atMs: nextStateMs(states, Date.now()) }, signal)
+  const title = titleAt(name, atMs)
   // An existing state must claim the lost blocks that this run has stored again.
-  if (!isUnchanged || ref?.metadata[DAMAGED_MARK] !== undefined) {
-    const hide = ref?.hiddenAs !== undefined
-    await client.pins.add(root, { name: title, hide, replicas: result.wanted, signal })
-  }
+  if (isUnchanged && ref?.metadata[DAMAGED_MARK] !== undefined)
+    await client.pins.add(root, { ...terms, name: title, signal })
   reportSettings(session, plan, settings)
   if (mounts === undefined && lastVersions.mounts().length > 0) {
     out.warn(

@@ -114,13 +114,13 @@ export async function backupToRemove(
 ): Promise<{ names: Ref[]; states: BackupState[]; left: number }> {
   const client = await session.client()
   const [states, names] = [await statesOf(client, name, signal), await liveNames(client, name, signal)]
-  const whole = { names: names.slice(0, 1), states, left: 0 }
-  if (![...names, ...states].some(isDecrypted) || !(await isShared(client))) return whole
+  const everything = { names: names.slice(0, 1), states, left: 0 }
+  if (![...names, ...states].some(isDecrypted) || !(await isShared(client))) return everything
   // A plain name is the user's too if its record is encrypted with the user's key.
   const { metadata } = names[0] ?? {}
   if (!names.some(isDecrypted) && metadata?.[`${BACKUP_SETTINGS}0`]?.startsWith(HIDDEN_PREFIX)) {
     const record = await readBackupRecord(metadata, await readSecret(home))
-    if (record.isUnreadable !== true) return whole
+    if (record.isUnreadable !== true) return everything
   }
   const own = states.filter(isDecrypted)
   return { names: names.filter(isDecrypted).slice(0, 1), states: own, left: states.length - own.length }
@@ -238,7 +238,7 @@ export async function findState(
   if (isTitle && state?.name !== titleAt(name, untilMs)) return undefined
   const roots = new Set(states.flatMap((one) => (isTitle && one.name === state?.name ? `${one.root}` : [])))
   if (roots.size > 1) {
-    const message = `${roots.size} states were saved as ${state?.name}, by machines that could not reach each other`
+    const message = `${roots.size} states were saved as ${state?.name} by different machines`
     throw new CairnError('BAD_REQUEST', message, {
       hint: `use one of their CIDs instead: ${[...roots].join(', ')}`
     })

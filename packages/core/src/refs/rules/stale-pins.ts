@@ -20,7 +20,7 @@ interface PinRecord {
   readonly metadata: Readonly<Record<string, string>>
 }
 
-/** Marks the metadata as a repetition of this record. If the mark does not fit, the pin outlives a removal. */
+/** Marks the metadata as a repetition of this record. If that does not fit, a removal loses. */
 export function restating(
   { epoch, sequence }: PinRecord,
   metadata: Readonly<Record<string, string>>
