@@ -49,12 +49,13 @@ async function addOne(session: Session, what: string, command: Command): Promise
     signal: session.signal,
     ...omitUndefined({ replicas, lifetimeMs: lifetime, name: title })
   })
-  // A node of release 0.5.0, or one that cannot decrypt the title, may have selected a backup state.
   if (title === undefined && isAutomaticPin(pin)) {
-    const outcome = `no pin was created: the node applied the request to ${safe(pin.name ?? '')}`
-    throw new CairnError('BAD_REQUEST', `${outcome}, which Cairn removes automatically`, {
-      hint: `give the pin a title: cairn pin add ${pin.root} --title TITLE`
-    })
+    const message = `no pin was created: this changed ${safe(pin.name ?? '')}, which Cairn removes later`
+    const hint = `to retain its content, run: cairn pin add ${pin.root} --title TITLE`
+    const isFactorChange = replicas !== undefined && lifetime === undefined
+    // Otherwise the node runs release 0.5.0, or cannot decrypt the title.
+    if (!isFactorChange) throw new CairnError('BAD_REQUEST', message, { hint })
+    session.out.warn(`${message}\n  ${hint}`)
   }
   session.out.result(pin, () => {
     const until = pin.lifetimeMs === 0 ? '' : `  for ${duration(pin.lifetimeMs)}`

@@ -125,7 +125,8 @@ export interface PinSelector {
 export interface PinRequest {
   /**
    * The pin's label; each label is a separate pin. If omitted, selects the unlabelled pin, or else the only
-   * pin. It never selects a backup state, a replaced version or the pin of a fork.
+   * pin. A replaced version or the pin of a fork does not count, and a backup state only if `replicas` alone
+   * is given.
    */
   name?: string
   replicas?: number

@@ -88,7 +88,7 @@ export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] =
     add: (pin) => state.serial(`${pin.root}`, () => add(state, pin)),
     pinStored: (root, options, onProgress) =>
       state.serial(`${root}`, async () => {
-        const holder = await stateWithPin(ofSiblings(), root, options.name)
+        const holder = await stateWithPin(ofSiblings(), root, options)
         return await pinStored(holder ?? state, root, { request: options, onProgress })
       }),
     remove: (root, selector = {}, onProgress) =>
@@ -167,11 +167,18 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
   return done
 }
 
-/** The label of the default pin when none is given. An automatic pin is never the default. */
-async function labelOf({ shell, locations }: PinsState, root: CID): Promise<string | undefined> {
+/**
+ * The label of the pin that a request selects. An automatic pin is not the default, except that a change of
+ * the replication factor alone applies to a backup state.
+ */
+async function labelOf(state: PinsState, root: CID, request: PinRequest): Promise<string | undefined> {
+  if (request.name !== undefined) return request.name
+  const all = await state.locations.of(root)
   const pins: LocatedPin[] = []
-  for (const one of await locations.of(root)) if (!(await isAutomatic(shell, one))) pins.push(one)
-  return defaultPinOf(pins)?.pin.name
+  for (const one of all) if (!(await isAutomatic(state.shell, one))) pins.push(one)
+  const isFactorChange = request.replicas !== undefined && request.lifetimeMs === undefined
+  const states = isFactorChange ? all.filter(({ pin }) => pin.lifetimeMs === 0) : []
+  return defaultPinOf(pins.length > 0 ? pins : states)?.pin.name
 }
 
 /** Pins content that is already stored, or changes its pin. */
@@ -180,7 +187,7 @@ async function pinStored(
   root: CID,
   { request, onProgress }: { request: PinRequest; onProgress: OnWork | undefined }
 ): Promise<Pin> {
-  const name = request.name ?? (await labelOf(state, root))
+  const name = await labelOf(state, root, request)
   const joined = name === undefined ? undefined : await joinGroup(state, root, { ...request, name })
   if (joined !== undefined) return joined
   return await change<Pin>(state, { root, name }, async (now) => {
@@ -199,14 +206,14 @@ async function pinStored(
   })
 }
 
-/** The first of these owners that has the pin with this label or, without one, a default pin. */
+/** The first of these owners that has the pin that the request selects. */
 async function stateWithPin(
   states: readonly PinsState[],
   root: CID,
-  label: string | undefined
+  request: PinRequest
 ): Promise<PinsState | undefined> {
   for (const state of states) {
-    const name = short(label ?? (await labelOf(state, root)))
+    const name = short(await labelOf(state, root, request))
     if ((await state.locations.of(root)).some(({ pin }) => pin.name === name)) return state
   }
   return undefined
