@@ -1,0 +1,64 @@
+// limit: 300 s
+// own process
+// beside others
+/**
+ * Sequences of commands and faults after which every retained block must still have its claim. Each is checked
+ * with `fsck` before garbage is collected, so that no later safeguard can hide a missing claim.
+ */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { Files, Host } from './scenario/host.ts'
+import { formFriendsNetwork, randomFiles } from './scenario/network.ts'
+import { SECOND, type Simulation, simulate } from './scenario/simulate.ts'
+
+const SEED = Number(process.env.CAIRN_SEED ?? 1)
+const FLAGS = '--capacity 64MiB'
+
+const json = async (host: Host, line: string) => JSON.parse((await host.cairn(`${line} --json`)).stdout)
+
+async function assertClaimed(host: Host): Promise<void> {
+  const report = JSON.parse((await host.cairn('fsck --json', { exit: 'any' })).stdout)
+  assert.is(report.unclaimed, 0, JSON.stringify(report))
+  assert.not.match(host.log.join('\n'), /had no claim/)
+}
+
+async function collect(sim: Simulation): Promise<void> {
+  await sim.sleep(25 * SECOND)
+  for (const host of sim.hosts) if (host.isRunning) await host.cairn('gc --now', { exit: 'any' })
+}
+
+let downloads = 0
+async function assertReads(host: Host, what: string, files: Files): Promise<void> {
+  const output = `/read${downloads++}`
+  await host.cairn(`get ${what} --output ${output}`)
+  assert.equal(host.readFiles(output), files)
+}
+
+test('a put claims a collected state that a higher --keep has included again', () =>
+  simulate(SEED, async (sim) => {
+    const [a, b] = [sim.host('a'), sim.host('b')]
+    await formFriendsNetwork(sim, [
+      [a, `${FLAGS} --replicas 2`],
+      [b, FLAGS]
+    ])
+    const shared = randomFiles(sim, 'photo', 2, 20_000)
+    const version = () => ({ ...shared, ...randomFiles(sim, 'page', 2, 20_000) })
+    const put = (files: Files, flags = '') => {
+      a.writeFiles('/site', files)
+      return json(a, `put /site --name site${flags}`)
+    }
+    const [first, second] = [version(), version()]
+    for (const files of [first, second, version()]) await put(files, ' --keep 0')
+    await collect(sim)
+    await a.cairn('ref set site site --keep 5')
+    // The whole of one collected state, and then a part of another.
+    for (const files of [first, { ...second, ...randomFiles(sim, 'page', 1, 20_000) }]) {
+      await put(files)
+      await sim.sleep(25 * SECOND)
+      await assertClaimed(a)
+      await collect(sim)
+      await assertReads(a, 'site', files)
+    }
+  }))
+
+test.run()
