@@ -7,8 +7,17 @@
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { takeCensus } from './oracle/census.ts'
 import type { Files, Host } from './scenario/host.ts'
-import { formFriendsNetwork, randomFiles } from './scenario/network.ts'
+import {
+  formFriendsNetwork,
+  formNetwork,
+  REPLACEMENT_MS,
+  randomFiles,
+  switchOff,
+  untilConnected,
+  untilOffline
+} from './scenario/network.ts'
 import { SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
@@ -59,6 +68,45 @@ test('a put claims a collected state that a higher --keep has included again', (
       await collect(sim)
       await assertReads(a, 'site', files)
     }
+  }))
+
+test('the earlier states of a backup stay claimed when its latest state is lost', () =>
+  simulate(SEED, async (sim) => {
+    const [relay, ann, bob, cat] = [sim.host('relay'), sim.host('ann'), sim.host('bob'), sim.host('cat')]
+    await formNetwork(sim, [
+      [relay, '--capacity 0'],
+      ...[ann, bob, cat].map((host) => [host, FLAGS] as const)
+    ])
+    const backUp = async () => {
+      const files = randomFiles(sim, 'letter', 2, 20_000)
+      ann.writeFiles('/docs', files)
+      const { stdout } = await ann.cairn('backup /docs --name docs --json', { exit: [0, 6] })
+      const rows = stdout.split('\n').flatMap((line) => JSON.parse(line))
+      return { files, root: rows.find((row) => 'title' in row).root }
+    }
+    const states = [await backUp(), await backUp(), await backUp()] as const
+    for (const host of [bob, cat]) await switchOff(sim, host)
+    await backUp()
+    await sim.sleep(15 * SECOND)
+    ann.replaceDisk()
+    for (const host of [bob, cat]) await host.start('start')
+    await untilConnected(sim, [relay, bob, cat])
+    await untilOffline(sim, bob, [ann])
+    await sim.sleep(REPLACEMENT_MS)
+    await bob.cairn('forget ann')
+    await bob.cairn('recover --yes', { exit: 7 })
+    await sim.sleep(25 * SECOND)
+    await assertClaimed(bob)
+    await collect(sim)
+    for (const { root, files } of states) await assertReads(bob, root, files)
+
+    // The rebuilt index releases a state as usual.
+    const [{ root, files }] = states
+    await bob.cairn(`pin rm ${root}`)
+    await collect(sim)
+    await collect(sim)
+    assert.is(takeCensus([bob, cat]).copiesOf({ files }), 0)
+    await assertClaimed(bob)
   }))
 
 test.run()

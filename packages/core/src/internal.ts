@@ -51,6 +51,7 @@ export {
   withLostBlock
 } from './refs/rules/accepted-losses.ts'
 export { isAutomaticPin } from './refs/rules/automatic-pins.ts'
+export { mayLackEntries } from './refs/rules/claim-groups.ts'
 export { droppedDigests, includesRoot, isDamageAccepted } from './refs/rules/claims.ts'
 export { hasMajorities } from './refs/rules/directory.ts'
 export {

@@ -31,6 +31,7 @@ import {
   DEDUP_KEY,
   fromRefName,
   groupOfPin,
+  isClaimGroupName,
   isSwapConflict,
   KEYS_BUCKET,
   omitUndefined,
@@ -46,12 +47,13 @@ import { claimedNodes } from '../blocks/claimed-nodes.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import { rootsOfView } from '../claims/trees.ts'
 import { createFiles } from '../files/files.ts'
+import { createClaimGroups, storedEntries } from '../names/claim-groups.ts'
 import { type LossScan, withLossScan } from '../names/loss-scan.ts'
 import { setPinRef } from '../names/pin-updates.ts'
 import { withReplacedMark } from '../names/replacement-time.ts'
 import { ownKey } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Pending } from '../shell/subsystems.ts'
+import type { Pending, RefName } from '../shell/subsystems.ts'
 import type { BucketRefs } from './bucket-refs.ts'
 import { type CredentialCopyDeps, restoreCredentials } from './credential-copy.ts'
 import { type EarlierState, earlierStatesOf, readableState } from './earlier-states.ts'
@@ -87,10 +89,14 @@ export function salvage(shell: SalvageDeps, refs: BucketRefs, name: string, opti
 async function salvageName(job: Job, name: string, options: SalvageOptions): Promise<Damage> {
   const { shell, refs, owner = shell.claimer.id } = job
   if (name === KEYS_BUCKET && owner === shell.claimer.id) await restoreCredentials(shell)
+  const claimer = ownKey(shell, owner)
+  // Before the mark: with it, the collector of 0.5.0 takes a lost index for an empty one.
+  if (claimer !== undefined && isClaimGroupName(name))
+    await createClaimGroups({ ...shell, claimer }).reconcile(name, { gone: job.gone, afterLoss: true })
   let group: string | undefined
   const attempt = async (ref: Awaited<ReturnType<typeof read>>): Promise<Salvaged> => {
     if (ref?.root === undefined) return noLosses()
-    group = ownKey(shell, owner) && pinOf(ref) ? groupOfPin(ref) : undefined
+    group = claimer && pinOf(ref) ? groupOfPin(ref) : undefined
     await job.scan.add(rootsOfView(ref))
     return await salvageRef(job, { ...ref, root: ref.root })
   }
@@ -105,13 +111,20 @@ async function salvageName(job: Job, name: string, options: SalvageOptions): Pro
     throw new CairnError('BUSY', message, { hint: 'pause its writers, and repeat the command', cause })
   })
   // The claims of a backup state are its group's, which no listing shows, so the group is marked with it.
-  if (group !== undefined) {
-    const isMarked = (await shell.refs.get({ owner, name: group }))?.metadata[DAMAGED_MARK] !== undefined
-    if (isMarked !== job.scan.count() > 0) await salvage(shell, refs, group, options)
-  }
+  if (group !== undefined && (await isGroupOutdated(job, { owner, name: group }, name)))
+    await salvage(shell, refs, group, options)
   // The scan does not count the files below a node that was lost and has been rebuilt.
   const blocks = Math.max(0, job.scan.count() - job.rebuilt) || losses.objectCount
   return { ...losses, blocks, isNew: job.isNew && blocks > 0 }
+}
+
+/** Whether a group's mark differs from that of the scanned pin, or the group has lost the pin's entry. */
+async function isGroupOutdated({ shell, scan, gone }: Job, group: RefName, pin: string): Promise<boolean> {
+  const ref = await shell.refs.get(group)
+  if (ref === undefined) return false // the sweep of backup states creates it again
+  const isMarked = DAMAGED_MARK in ref.metadata
+  if (isMarked !== scan.count() > 0) return true
+  return !(await storedEntries(shell, ref.root, gone)).some((entry) => entry.pin === pin)
 }
 
 async function salvageRef(job: Job, found: BucketRef): Promise<Salvaged> {

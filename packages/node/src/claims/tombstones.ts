@@ -11,6 +11,7 @@ import {
   claimantOf,
   collectTrees,
   createMemoryIndex,
+  isClaimGroupName,
   isDamaged,
   type ReferenceIndex,
   type TreeClaims
@@ -23,10 +24,11 @@ import { type AllPeersDeps, allPeers, knowsAllPeers } from '../health/all-peers.
 import type { Claimer } from '../home/claim-signer.ts'
 import { isAmongFriends } from '../home/network.ts'
 import type { Shell } from '../shell/shell.ts'
+import { checkGroupRelease } from './claim-group-members.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
 import { uploadFor } from './trees.ts'
 
-type TombstonesDeps = LostBlocksDeps & AllPeersDeps & Pick<Shell, 'uploads' | 'siblings'>
+type TombstonesDeps = LostBlocksDeps & AllPeersDeps & Pick<Shell, 'uploads' | 'siblings' | 'refs'>
 
 export interface TombstoneWriter {
   /**
@@ -45,6 +47,9 @@ export function createTombstoneWriter(
   return {
     async end(claims, onProgress) {
       const { kind, id, roots, unfinished = [], except, next } = claims
+      const record = kind === 'ref' ? bestRef(shell().core.refs, id) : undefined
+      if (record !== undefined && isClaimGroupName(record.name))
+        await checkGroupRelease(shell(), record, except)
       const collect = async (index: ReferenceIndex): Promise<void> => {
         const best = except.length === 0 ? undefined : bestRef(shell().core.refs, id)
         const collection = {

@@ -6,6 +6,7 @@ import {
   groupEntryStatus,
   groupOfPin,
   omitUndefined,
+  type PeerId,
   RESOLVED_FORKS,
   resolvingForks
 } from '@cairn/core'
@@ -13,10 +14,11 @@ import type { CID } from 'multiformats/cid'
 import type { RefRecordView, RefView } from '../api/refs.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { isLost, type LostBlocksDeps, otherNodes } from '../blocks/lost-blocks.ts'
+import { ENTRIES_MAX, encodeIndex, type GroupEntry, readIndex } from '../claims/claim-group-index.ts'
+import { latestPin, membersOf, withoutEntry } from '../claims/claim-group-members.ts'
 import { type TreeSize, treeSize } from '../claims/tree-diff.ts'
 import { rootsOfView } from '../claims/trees.ts'
 import type { Shell } from '../shell/shell.ts'
-import { ENTRIES_MAX, encodeIndex, type GroupEntry, readIndex } from './claim-group-index.ts'
 
 export type ClaimGroupsDeps = LostBlocksDeps & Pick<Shell, 'refs'>
 
@@ -35,6 +37,13 @@ export interface Joiner extends Pick<GroupEntry, 'pin' | 'after'> {
   readonly isDamaged?: boolean
 }
 
+export interface Reconciliation {
+  /** Offline nodes that are lost for good, besides those that were forgotten. */
+  readonly gone?: readonly PeerId[] | undefined
+  /** Any member may have lost blocks, so restoring an entry marks the group as damaged. */
+  readonly afterLoss?: boolean
+}
+
 export interface ClaimGroups {
   /**
    * Claims a pin's trees, and returns the size of its root. Undefined if they are no UnixFS trees.
@@ -42,7 +51,11 @@ export interface ClaimGroups {
    */
   add(group: string, joiner: Joiner): Promise<TreeSize | undefined>
   /** Drops the entries that no pin needs, restores those that a recovery has lost, and merges forks. */
-  reconcile(group: string): Promise<void>
+  reconcile(group: string, options?: Reconciliation): Promise<void>
+}
+
+interface Change extends Reconciliation {
+  readonly joiner?: Joiner
 }
 
 interface State {
@@ -54,16 +67,16 @@ interface State {
 export function createClaimGroups(shell: ClaimGroupsDeps): ClaimGroups {
   const state: State = { shell, joiningSinceMs: new Map() }
   const serial = serialQueueByKey()
-  const run = (group: string, joiner?: Joiner) =>
+  const run = (group: string, change: Change) =>
     serial(group, () =>
       retryConflicts(
         () => latest(shell, group),
-        (ref) => update(state, group, ref, joiner)
+        (ref) => update(state, group, ref, change)
       )
     )
   return {
-    add: async (group, joiner) => (await run(group, joiner)).size,
-    reconcile: async (group) => void (await run(group))
+    add: async (group, joiner) => (await run(group, { joiner })).size,
+    reconcile: async (group, options = {}) => void (await run(group, options))
   }
 }
 
@@ -75,16 +88,17 @@ async function update(
   state: State,
   group: string,
   ref: RefView | undefined,
-  joiner: Joiner | undefined
+  { joiner, ...options }: Change
 ): Promise<{ size?: TreeSize | undefined }> {
   const { shell } = state
-  const stored = await storedEntries(shell, ref?.root)
+  const stored = await storedEntries(shell, ref?.root, options.gone)
   // A new state does not wait for a fork, whose blocks may be offline.
   const forks = joiner === undefined ? (ref?.forks ?? []) : []
-  const forked = await forkedEntries(shell, forks, stored)
-  const members = (await shell.refs.list(shell.claimer.id)).filter((pin) => groupOfPin(pin) === group)
+  const forked = await forkedEntries(shell, forks, stored, options)
+  const members = await membersOf(shell, { owner: shell.claimer.id, name: group })
   const entries = await neededEntries(state, group, [...forked, ...stored], members)
-  const joiners = [...(await withoutEntry(shell, members, entries)), ...(joiner ? [joiner] : [])]
+  const restored = (await withoutEntry(shell, members, entries)).map((one) => joinerOf(one, options))
+  const joiners = [...restored, ...(joiner ? [joiner] : [])]
   for (const one of joiners) if (!(await append(shell, entries, one))) return {}
   if (entries.length > ENTRIES_MAX) {
     throw new CairnError('TOO_LARGE', `at most ${ENTRIES_MAX} states of a backup can share their claims`, {
@@ -118,18 +132,23 @@ async function update(
 async function forkedEntries(
   shell: ClaimGroupsDeps,
   forks: readonly RefRecordView[],
-  stored: readonly GroupEntry[]
+  stored: readonly GroupEntry[],
+  { gone }: Reconciliation
 ): Promise<GroupEntry[]> {
   const idOf = ({ pin, after, tree }: GroupEntry) => `${pin} ${after} ${tree}`
   const entries = new Map<string, GroupEntry>()
   for (const { root } of forks)
-    for (const entry of await storedEntries(shell, root)) entries.set(idOf(entry), entry)
+    for (const entry of await storedEntries(shell, root, gone)) entries.set(idOf(entry), entry)
   for (const entry of stored) entries.delete(idOf(entry))
   return [...entries.values()]
 }
 
 /** An index that is lost for good counts as empty, and is rebuilt from the pins. */
-async function storedEntries(shell: ClaimGroupsDeps, root: CID | undefined): Promise<GroupEntry[]> {
+export async function storedEntries(
+  shell: LostBlocksDeps,
+  root: CID | undefined,
+  gone?: readonly PeerId[]
+): Promise<GroupEntry[]> {
   let reading = root
   const get = (cid: CID) => {
     reading = cid
@@ -138,7 +157,7 @@ async function storedEntries(shell: ClaimGroupsDeps, root: CID | undefined): Pro
   try {
     return root === undefined ? [] : await readIndex(root, get)
   } catch (error) {
-    if (reading !== undefined && (await isLost(shell, reading, error))) return []
+    if (reading !== undefined && (await isLost(shell, reading, error, gone))) return []
     throw error
   }
 }
@@ -153,7 +172,7 @@ async function neededEntries(
   const limitMs = Math.min(JOINING_MS_MAX, shell.core.config.uploadIdleMs)
   const joining = new Map<string, number>()
   const isNeeded = async ({ pin: name, after }: GroupEntry): Promise<boolean> => {
-    const pin = await latestPin(shell, name)
+    const pin = await latestPin(shell, { owner: shell.claimer.id, name })
     if (pin === 'unknown') return true
     const status = groupEntryStatus({ group, after }, pin && { ...pin, group: groupOfPin(pin) })
     if (status !== 'joining') return status === 'member'
@@ -170,31 +189,10 @@ async function neededEntries(
   return needed
 }
 
-async function latestPin(shell: ClaimGroupsDeps, name: string): Promise<RefView | undefined | 'unknown'> {
-  try {
-    return await latest(shell, name)
-  } catch (error) {
-    if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return 'unknown'
-    throw error
-  }
-}
-
-/** The members that have no entry. A listing may be outdated, so each is read again. */
-async function withoutEntry(
-  shell: ClaimGroupsDeps,
-  members: readonly RefRecordView[],
-  entries: readonly GroupEntry[]
-): Promise<Joiner[]> {
-  const present = new Set(entries.map(({ pin }) => pin))
-  const joiners: Joiner[] = []
-  for (const member of members.filter(({ name }) => !present.has(name))) {
-    const { name, sequence, replicas } = member
-    const pin = await latestPin(shell, name)
-    if (typeof pin === 'object' && groupOfPin(pin) !== groupOfPin(member)) continue
-    const isDamaged = DAMAGED_MARK in member.metadata
-    joiners.push({ pin: name, after: sequence - 1, trees: rootsOfView(member), replicas, isDamaged })
-  }
-  return joiners
+function joinerOf(member: RefRecordView, { afterLoss = false }: Reconciliation): Joiner {
+  const { name, sequence, replicas, metadata } = member
+  const isDamaged = afterLoss || DAMAGED_MARK in metadata
+  return { pin: name, after: sequence - 1, trees: rootsOfView(member), replicas, isDamaged }
 }
 
 /** Adds the entries of a pin, that of its root last. Returns false if a tree is no UnixFS tree. */

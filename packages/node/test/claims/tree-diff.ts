@@ -3,8 +3,8 @@ import { cidOf, dagBlocks, emptyBucket, type TreeEntry, treeBlocks, writeBucket 
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { encodeIndex, readIndex } from '../../src/claims/claim-group-index.ts'
 import { sharedBlocks, treeSize } from '../../src/claims/tree-diff.ts'
-import { encodeIndex, readIndex } from '../../src/names/claim-group-index.ts'
 
 const test = suite('comparison of trees')
 const stored = new Map<string, Uint8Array>()

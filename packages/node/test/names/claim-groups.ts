@@ -1,12 +1,14 @@
 /** Backup states that share their claims: what stays, what is freed, and conversion under interruptions. */
 // limit: 300 s
 import { cidOf, dagBlocks, keyOf } from '@cairn/blocks'
-import { CairnError, groupOfPin, hasOnlyGroupClaims, isClaimGroupName } from '@cairn/core'
+import { CairnError, DAMAGED_MARK, groupOfPin, hasOnlyGroupClaims, isClaimGroupName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
+import type { RefRecordView, RefRequest } from '../../src/api/refs.ts'
 import { serialQueueByKey } from '../../src/base/serial-queue.ts'
+import { recordOfView } from '../../src/claims/trees.ts'
 import { createClaimGroups } from '../../src/names/claim-groups.ts'
 import { pinLocations } from '../../src/names/pin-lookup.ts'
 import { createPins } from '../../src/names/pins.ts'
@@ -193,6 +195,39 @@ test(
     await createClaimGroups({ ...shell, core: { ...shell.core, config } }).reconcile(name)
     await eventually(async () => (await claimsOn(net, 'day 5')) === 0, 'the entry is dropped')
     await mustRetain(net, [2, 3, 4])
+  })
+)
+
+test(
+  'a group releases nothing while its index is lost or lacks a member',
+  withNodes(1, async (net) => {
+    const node = net.at(0)
+    const shell = shellOf(node)
+    const groupNow = async () => (await refsOf(node)).groups[0] as RefRecordView
+    const setGroup = async (request: RefRequest) =>
+      shell.refs.set((await groupNow()).name, request, shell.claimer, { claimGroup: true })
+    const mustRefuse = async (group: RefRecordView) => {
+      const record = recordOfView(shell, group)
+      assert.is(await codeOf(shell.claims.releaseRecord(record)), 'NO_PROVIDER')
+      await mustClaim(net, [1, 2])
+    }
+    await backUp(node, 1)
+    const earlier = (await groupNow()).root as CID
+    await node.pin(earlier, { name: 'the earlier index' })
+    await backUp(node, 2)
+    await node.client.refs.rm('b')
+    const recovered = await setGroup({ root: earlier, recover: true })
+    await node.unpin(earlier)
+    await mustRefuse(recovered)
+    await sweep(shell)
+    await mustRetain(net, [1, 2])
+
+    // The recovery of an earlier release marks the group, and does not rebuild it.
+    await shell.store.delete([keyOf((await groupNow()).root as CID)])
+    await mustRefuse(await setGroup({ root: 'same', metadata: { [DAMAGED_MARK]: '1' } }))
+    await node.buckets.salvage((await refsOf(node)).pins[0]?.name ?? '', {})
+    assert.is((await groupNow()).metadata[DAMAGED_MARK], undefined)
+    await mustRetain(net, [1, 2])
   })
 )
 

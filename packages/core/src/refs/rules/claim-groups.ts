@@ -8,6 +8,7 @@
  */
 import { toHex, toUtf8 } from '../../base/bytes.ts'
 import type { Crypto } from '../../base/crypto.ts'
+import type { RefRecord } from './record.ts'
 import { CLAIM_GROUP_NAME_PREFIX } from './system-names.ts'
 
 /** The label of a backup state: the backup's name, the day, and the hour, minute and second in UTC. */
@@ -29,6 +30,11 @@ export function claimGroupId(name: string): string {
 /** The name of the group with this id. Undefined for the id of an upload. */
 export function claimGroupOf(id: string): string | undefined {
   return id.startsWith(ID_PREFIX) ? CLAIM_GROUP_NAME_PREFIX + id.slice(ID_PREFIX.length) : undefined
+}
+
+/** A forced recovery may continue a group from a record that is older than some of its members. */
+export function mayLackEntries({ epoch }: Pick<RefRecord, 'epoch'>): boolean {
+  return epoch > 0
 }
 
 /**

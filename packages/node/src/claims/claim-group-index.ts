@@ -2,7 +2,7 @@
 import { type Block, cidOf, cidOfLink, encodeDirectory, type Link, readNode } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { TreeSize } from '../claims/tree-diff.ts'
+import type { TreeSize } from './tree-diff.ts'
 
 /** The last digit is the version of the format. */
 const ENTRIES_NAME = 'entries-1'
