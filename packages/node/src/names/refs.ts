@@ -70,9 +70,9 @@ export function createNodeRefs(shell: () => RefStateDeps, files: RefFiles): Node
       if (!latest) return await (checkpoints ? listFolded(state, names, (all) => all) : names())
       return await latestNames({ ...shell(), refs: { get: (ref) => getRef(state, ref, true) } }, list)
     },
-    records() {
+    records(owner) {
       const list = async () => {
-        const listed = await ask<'refs-listed'>(state, { type: 'ref-list', owner: undefined })
+        const listed = await ask<'refs-listed'>(state, { type: 'ref-list', owner })
         return { records: recordsIn(shell(), listed), responders: listed.responders }
       }
       return listFolded(state, list, ({ records }) => records)

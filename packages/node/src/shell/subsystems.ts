@@ -305,7 +305,7 @@ export interface NodeRefs {
   /** With `checkpoints`, the roots of buckets include the entries of their logs, as for `get`. */
   list(owner?: PeerId, options?: { latest?: boolean; checkpoints?: boolean }): Promise<RefRecordView[]>
   /** The records of all names, removed ones included, and the nodes that listed theirs in full. */
-  records(): Promise<{ records: RefRecord[]; responders: PeerId[] }>
+  records(owner?: PeerId): Promise<{ records: RefRecord[]; responders: PeerId[] }>
   /** The latest committed record in this node's memory. */
   local(ref: RefName): RefRecordView | undefined
   /** Writes a record with the same value and the next configuration of voters. */
