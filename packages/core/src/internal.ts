@@ -76,6 +76,7 @@ export {
   parseForkLabel
 } from './refs/rules/fork-retention.ts'
 export { resolvesOtherForks } from './refs/rules/forks.ts'
+export { knowEveryPin, uploadsInUse } from './refs/rules/inherited-uploads.ts'
 export { claimsToRestore } from './refs/rules/lost-claims.ts'
 export { hasPinMark } from './refs/rules/record.ts'
 export { mayCreateName, recreatedBody } from './refs/rules/recreation.ts'

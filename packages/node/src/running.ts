@@ -8,6 +8,7 @@ import { sumSecret } from './blocks/fingerprint-scheme.ts'
 import { createReads } from './blocks/reads.ts'
 import { FRIENDS_SURPLUS_SHARE, startSummaries } from './blocks/slot-summaries.ts'
 import { createUploads } from './blocks/uploads.ts'
+import { listAdoptedUploads } from './claims/adopted-uploads.ts'
 import { createNodeClaims } from './claims/claims.ts'
 import { createMarks } from './fsck/mark-schedule.ts'
 import { createClockSkewMonitor, measureClocks } from './health/clock-skew.ts'
@@ -81,7 +82,7 @@ export function runningShell({
   ...parts
 }: ShellParts): Shell {
   const { core, home, store, transport, counters, log } = parts
-  const uploads = createUploads(getShell, home.path)
+  const uploads = createUploads(getShell, home.path, () => listAdoptedUploads(getShell()))
   const reads = createReads(getShell)
   const refs = explainingExclusion(createNodeRefs(getShell, refFiles), getShell)
   const claims = createNodeClaims(getShell, home.path)

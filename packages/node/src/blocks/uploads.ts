@@ -90,12 +90,27 @@ interface State {
   compress: UploadCompressor
 }
 
-export function createUploads(shell: () => UploadsDeps, home: string): Uploads {
+/** @param listAdopted returns the ids of the uploads that pins rely on, or undefined if it cannot tell yet */
+export function createUploads(
+  shell: () => UploadsDeps,
+  home: string,
+  listAdopted: () => Promise<ReadonlySet<string> | undefined>
+): Uploads {
   const shared = openSharedJournal(home, (text) => shell().log('warn', text))
-  const journal = openUploadJournal(home, shared, async (upload, keys, { startedAt, replicas }) => {
-    const id = idOf(shell(), upload, startedAt)
-    const claim = { ...claimOf(shell(), id), sequence: UPLOAD_TOMBSTONE_SEQUENCE, live: false }
-    await putBlocks(state, { upload, blocks: [], keys }, { replicas, ack: 'quorum', claim })
+  const journal = openUploadJournal(home, shared, {
+    async end(upload, keys, { startedAt, replicas }) {
+      const id = idOf(shell(), upload, startedAt)
+      const claim = { ...claimOf(shell(), id), sequence: UPLOAD_TOMBSTONE_SEQUENCE, live: false }
+      await putBlocks(state, { upload, blocks: [], keys }, { replicas, ack: 'quorum', claim })
+    },
+    async adoptedAmong(uploads) {
+      const ids = await listAdopted()
+      const adopted =
+        ids && uploads.filter(({ upload, startedAt }) => ids.has(idOf(shell(), upload, startedAt)))
+      for (const { upload } of adopted ?? [])
+        shell().log('info', `the blocks of upload ${upload} stay, because a pin relies on them`)
+      return adopted
+    }
   })
   const puts: State['puts'] = new Map()
   const state: State = { shell, journal, puts, nextPut: 1, compress: createUploadCompressor() }

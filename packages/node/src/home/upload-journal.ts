@@ -1,6 +1,7 @@
 /**
  * Uploads with claims of their own, each with a journal (`shared-journal.ts`). The claims end when a ref
- * takes over or the upload is abandoned.
+ * takes over or the upload is abandoned. An open journal of an earlier run may come from a snapshot, so its
+ * claims end only after the pins have been checked (`refs/rules/inherited-uploads.ts` in the core).
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import type { BlockKey } from '@cairn/core'
@@ -16,7 +17,7 @@ const PAUSE_MS_MAX = 250
 const HEAD_BYTES = 9
 export const OPEN_SUFFIX = '.open'
 const OPEN = /^([0-9a-f]{32})\.open$/
-const ENDING = /^([0-9a-f]{32})\.(\d+)\.ending$/
+const FINISHED = /^([0-9a-f]{32})\.(\d+)\.(ending|unchecked)$/
 
 export interface UploadJournal {
   /** Records blocks before they are claimed. Returns the upload's start time, which is unique. */
@@ -35,19 +36,41 @@ export interface UploadJournal {
   /** Ends the claims of finished uploads. Failures are retried by the next call. */
   sweep(): Promise<void>
   /** The uploads that are open, or finished and not swept yet. */
-  list(): Promise<{ upload: string; startedAt: number }[]>
+  list(): Promise<StartedUpload[]>
 }
 
-export type EndBatch = (
-  upload: string,
-  keys: readonly BlockKey[],
-  options: { startedAt: number; replicas: number }
-) => Promise<void>
+/** One run of an upload. A later put with the same id has another start time. */
+interface StartedUpload {
+  readonly upload: string
+  readonly startedAt: number
+}
 
-export function openUploadJournal(home: string, journal: SharedJournal, end: EndBatch): UploadJournal {
+export interface UploadJournalPorts {
+  /** Ends an upload's claims on a batch of blocks. */
+  end(
+    upload: string,
+    keys: readonly BlockKey[],
+    options: { startedAt: number; replicas: number }
+  ): Promise<void>
+  /** Those of the uploads that pins rely on, by their records. Undefined while that cannot be told. */
+  adoptedAmong(uploads: readonly StartedUpload[]): Promise<StartedUpload[] | undefined>
+}
+
+/** A finished upload is `unchecked` while a pin may have adopted it. */
+type Stage = 'ending' | 'unchecked'
+
+const fileOf = ({ upload, startedAt }: StartedUpload, stage: Stage) => `${upload}.${startedAt}.${stage}`
+
+export function openUploadJournal(
+  home: string,
+  journal: SharedJournal,
+  ports: UploadJournalPorts
+): UploadJournal {
   const abandoned = openAbandonedUploads(home)
   /** The start times of this run's open uploads. */
   const starts = new Map<string, number>()
+  /** The open uploads that this run has begun. No pin can have adopted them. */
+  const begun = new Set<string>()
   let last = 0
   /** Serializes the operations of each upload, so that an append never races with a rename. */
   const serial = serialQueueByKey()
@@ -61,7 +84,9 @@ export function openUploadJournal(home: string, journal: SharedJournal, end: End
   const finish = async (upload: string): Promise<void> => {
     const startedAt = await startOf(upload)
     if (startedAt === undefined) return // it is on another node, or already finished
-    await journal.rename(upload + OPEN_SUFFIX, `${upload}.${startedAt}.ending`)
+    const stage = begun.has(upload) ? 'ending' : 'unchecked'
+    await journal.rename(upload + OPEN_SUFFIX, fileOf({ upload, startedAt }, stage))
+    begun.delete(upload)
     starts.delete(upload)
   }
   const discard = async (upload: string): Promise<void> => {
@@ -69,16 +94,20 @@ export function openUploadJournal(home: string, journal: SharedJournal, end: End
     await finish(upload)
     await journal.remove(upload + OPEN_SUFFIX) // 0.4.0 may have left a file without a header
   }
-  const sharedSweep = coalesce(async () => {
+  const finishedUploads = async (stage: Stage): Promise<StartedUpload[]> =>
+    (await journal.files()).flatMap((name) => {
+      const [, upload = '', startedAt, found] = FINISHED.exec(name) ?? []
+      return found !== stage ? [] : { upload, startedAt: Number(startedAt) }
+    })
+  const endClaims = async (uploads: readonly StartedUpload[]): Promise<void> => {
     let sincePause = 0
     let resumedMs = performance.now()
-    for (const name of await journal.files()) {
-      const [, upload = ''] = ENDING.exec(name) ?? []
-      if (upload === '') continue
+    for (const one of uploads) {
+      const name = fileOf(one, 'ending')
       const head = await headOf(name)
       for (const keys of await journal.read(name, HEAD_BYTES)) {
         const { startedAt = 0, replicas = 1 } = head ?? {}
-        await end(upload, keys, { startedAt, replicas })
+        await ports.end(one.upload, keys, { startedAt, replicas })
         sincePause += keys.length
         if (sincePause < BATCH_KEYS) continue
         sincePause = 0
@@ -87,11 +116,23 @@ export function openUploadJournal(home: string, journal: SharedJournal, end: End
       }
       await journal.remove(name)
     }
+  }
+  const sharedSweep = coalesce(async () => {
+    await endClaims(await finishedUploads('ending'))
+    const unchecked = await finishedUploads('unchecked')
+    const adopted = unchecked.length === 0 ? undefined : await ports.adoptedAmong(unchecked)
+    if (adopted === undefined) return
+    for (const one of adopted) await journal.remove(fileOf(one, 'unchecked'))
+    const others = unchecked.filter((one) => !adopted.includes(one))
+    for (const one of others) await journal.rename(fileOf(one, 'unchecked'), fileOf(one, 'ending'))
+    await endClaims(others)
   })
   return {
     record: (upload, keys, replicas) =>
       serial(upload, async () => {
-        const startedAt = (await startOf(upload)) ?? Math.max(last + 1, Date.now())
+        const earlier = await startOf(upload)
+        const startedAt = earlier ?? Math.max(last + 1, Date.now())
+        if (earlier === undefined) begun.add(upload)
         last = Math.max(last, startedAt)
         const head = Buffer.alloc(HEAD_BYTES)
         head.writeDoubleBE(startedAt)
@@ -105,6 +146,7 @@ export function openUploadJournal(home: string, journal: SharedJournal, end: End
         if (await abandoned.has(upload)) return undefined
         const startedAt = await startOf(upload)
         starts.delete(upload)
+        begun.delete(upload)
         await journal.remove(upload + OPEN_SUFFIX)
         return startedAt
       }),
@@ -129,7 +171,7 @@ export function openUploadJournal(home: string, journal: SharedJournal, end: End
       const uploads = [...starts].map(([upload, startedAt]) => ({ upload, startedAt }))
       const listed = new Set(starts.keys())
       for (const name of await journal.files()) {
-        const [, upload, ending] = OPEN.exec(name) ?? ENDING.exec(name) ?? []
+        const [, upload, ending] = OPEN.exec(name) ?? FINISHED.exec(name) ?? []
         if (upload === undefined || (ending === undefined && listed.has(upload))) continue
         const startedAt = ending === undefined ? (await headOf(name))?.startedAt : Number(ending)
         if (startedAt !== undefined) uploads.push({ upload, startedAt })

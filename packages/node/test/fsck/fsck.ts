@@ -166,7 +166,7 @@ fsck(
       onProgress({ phase }) {
         if (phase !== 'scan') return
         update ??= b.refs.set('photos', { root: 'same', metadata: { a: 'b' } }, ownerOf(b))
-        refs.records = () => (update as Promise<unknown>).then(records)
+        refs.records = () => (update as Promise<unknown>).then(() => records())
       }
     })
     refs.records = records

@@ -82,7 +82,7 @@ test(
     for (const node of [a, b]) await reportsLoss(node, 'corrupt')
     const walks = net.nodes.map((node) => shellOf(node).refs).map((refs) => ({ refs, records: refs.records }))
     const { promise: resumed, resolve: resume } = Promise.withResolvers<void>()
-    for (const { refs, records } of walks) refs.records = () => resumed.then(records)
+    for (const { refs, records } of walks) refs.records = () => resumed.then(() => records())
     shellOf(a).losses.record()
     assert.is((await b.status()).verdict, 'lost', 'also while the next walk runs')
     resume()
