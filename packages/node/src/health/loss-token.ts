@@ -5,7 +5,8 @@
  *
  * The token survives clean restarts, and returns to its earlier value when absent nodes come back with their
  * stores. It changes with a crash, a wiped or restored node, a corrupt copy, a failed disk, an expired lease,
- * and while a node is offline, forgotten, expelled or has left.
+ * and while a node is offline, forgotten, expelled or has left. On this node it also changes with each new
+ * sibling, whose names no earlier walk has covered.
  */
 import {
   bool,
@@ -65,7 +66,8 @@ export async function lossToken(shell: LossTokenDeps): Promise<string | undefine
 export async function surveyLosses(shell: LossTokenDeps): Promise<LossSurvey> {
   const peers = onlineNodes(shell).filter((id) => id !== shell.id)
   const { answers, silent } = await queryNodes(shell, REPORT, {}, peers)
-  const own = localReport(shell)
+  const siblings = shell.siblings.signers().map(({ id }) => id)
+  const own = localReport(shell, siblings)
   const digests = new Map([[shell.id, own.digest]])
   for (const peer of peers) {
     // An older release has no history. Its incarnation at least shows a restart.
@@ -92,13 +94,15 @@ export function trackVisits(shell: LossTokenDeps, { id, state }: Member, was: Me
   else recordVisit(shell.losses.history, id)
 }
 
-function localReport(shell: LossTokenDeps): LossReport {
+/** @param siblings left out of the report to peers, whose walks do not depend on them */
+function localReport(shell: LossTokenDeps, siblings: readonly PeerId[] = []): LossReport {
   const { history, verifiedTokens, walkAgeMs } = shell.losses
-  const doubts = damagedNames(shell)
+  const damaged = damagedNames(shell)
+  const doubts = [...damaged, ...siblings]
   return {
     digest: lossDigest(history, { online: new Set(onlineNodes(shell)), doubts }, shell.crypto.sha256),
     verifiedTokens,
-    hasDamagedNames: doubts.length > 0,
+    hasDamagedNames: damaged.length > 0,
     walkAgeMs: walkAgeMs()
   }
 }
