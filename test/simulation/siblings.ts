@@ -14,10 +14,13 @@ import {
   untilOffline,
   verdictOf
 } from './scenario/network.ts'
-import { type Simulation, simulate } from './scenario/simulate.ts'
+import { HOUR, MINUTE, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const SPACE = '--capacity 64MiB'
+const WITH_S3 = `${SPACE} --s3`
+/** The wait between two rounds doubles this often from a second to an hour. */
+const DOUBLINGS = 12
 
 const phraseOf = async (host: Host): Promise<string> => (await host.cairn('key phrase')).stdout
 
@@ -27,6 +30,54 @@ async function formFriends(sim: Simulation, hosts: readonly Host[], flags = SPAC
     hosts.map((host) => [host, flags])
   )
 }
+
+/** The desk has run for so long that its rounds of renewal are an hour apart. */
+async function withIdleDesk(sim: Simulation) {
+  const [server, bob, desk] = [sim.host('server'), sim.host('bob'), sim.host('desk')]
+  await formFriends(sim, [server, bob, desk], WITH_S3)
+  const phrase = await phraseOf(desk)
+  await addS3Key(desk)
+  for (let round = 0; round < DOUBLINGS; round++) {
+    sim.jump(HOUR)
+    await sim.sleep(3 * SECOND)
+  }
+  await untilConnected(sim, [server, bob, desk])
+  /** Adds a machine with the desk's phrase, which creates a bucket. */
+  const addMachine = async (name: string): Promise<Host> => {
+    const host = sim.host(name)
+    await join(host, server, WITH_S3)
+    await untilConnected(sim, [server, bob, host])
+    await host.cairn('key recover', { stdin: phrase })
+    await addS3Key(host)
+    await host.s3('PUT', `/${name}`)
+    await host.s3('PUT', `/${name}/first`, { body: name })
+    return host
+  }
+  return { server, desk, addMachine }
+}
+
+async function addS3Key(host: Host): Promise<void> {
+  host.s3Key = JSON.parse((await host.cairn('s3 keys add --json')).stdout)
+}
+
+test('a running machine uses the bucket of a new sibling, also of one that it has never met', () =>
+  simulate(SEED, async (sim) => {
+    const { server, desk, addMachine } = await withIdleDesk(sim)
+    desk.setLine({ isCut: true })
+    await untilOffline(sim, server, [desk])
+    const office = await addMachine('office')
+    await office.shutDown()
+    desk.setLine({ isCut: false })
+    const isFound = async () => (await desk.s3('GET', '/office/first', { status: 'any' })).status === 200
+    await sim.until('the desk finds the bucket', isFound, MINUTE)
+
+    await office.start('start')
+    await untilConnected(sim, sim.hosts)
+    const travel = await addMachine('travel')
+    await desk.s3('GET', '/travel/first')
+    await desk.s3('PUT', '/travel/second', { body: 'desk' })
+    await travel.s3('GET', '/travel/second')
+  }))
 
 test('a replacement that was healthy reports the losses of the names that key recover brings', () =>
   simulate(SEED, async (sim) => {

@@ -67,7 +67,7 @@ import { openUploadRate } from './home/upload-rate.ts'
 import { awaitHandover } from './names/join-handover.ts'
 import { createLeaseRenewer } from './names/lease-renewal.ts'
 import { followCopies } from './names/replication-factor.ts'
-import { openSiblings } from './names/siblings.ts'
+import { openSiblings } from './names/sibling-keys.ts'
 import type { BulkServer } from './net/bulk-server.ts'
 import {
   announceAddressChanges,
@@ -246,6 +246,7 @@ async function start(
         if (shell === undefined) return
         shareForgotten(shell, peer)
         shareSettings(shell, peer)
+        shell.siblings.onPeerReached()
         if (shell.siblings.signers().length > 0) void shell.quotas?.exchangeSiblings([peer])
         void accessSync?.exchange([peer])
       }

@@ -59,6 +59,7 @@ const HANDLERS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction &
     if (peer === shell.id) logConnectivity(shell)
     if (state === was) return
     trackVisits(shell, member, was)
+    if (state === 'alive') shell.siblings.onPeerReached()
     if (state === 'dead') transport.disconnect(peer)
     if (state === 'left') recordDeparture(shell, member)
     if (state === 'alive') updateForgotten(shell, peer, member.incarnation)

@@ -1,58 +1,17 @@
 /**
- * Siblings: the other nodes that have this node's encryption key, whether they still run or were lost. Where
- * each person owns their data, this node finds their keys in the escrow, and then treats their names as its
- * own. Its own name takes precedence over a sibling's, and siblings rank by id.
+ * The names of siblings (`sibling-keys.ts`), which this node treats as its own. Its own name takes precedence
+ * over a sibling's, and siblings rank by id.
  */
 import { CairnError, fromRefName, KEYS_BUCKET, type PeerId, refId } from '@cairn/core'
 import { hasMajorities } from '@cairn/core/internal'
 import type { RefView } from '../api/refs.ts'
 import { offlineNodes } from '../health/forget.ts'
-import type { Claimer } from '../home/claim-signer.ts'
-import { cryptoOf, type Identity } from '../home/identity.ts'
+import { isAmongFriends } from '../home/network.ts'
 import { onlineNodes } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import { type NodeRefs, type RefName, SIBLINGS_MAX, type Siblings } from '../shell/subsystems.ts'
-import { escrowOf, readSiblings, saveSibling } from './key-escrow.ts'
+import type { NodeRefs, RefName, Siblings } from '../shell/subsystems.ts'
 
-type SiblingsDeps = Pick<
-  Shell,
-  'id' | 'home' | 'network' | 'refs' | 'secrets' | 'quotas' | 'transport' | 'nameOf' | 'log'
->
-
-export type SiblingNamesDeps = Pick<Shell, 'id' | 'refs' | 'claims' | 'core' | 'crypto' | 'home'>
-
-const signerOf = (key: Identity): Claimer => ({ id: key.id, crypto: cryptoOf(key), shared: false })
-const sorted = (signers: Claimer[]): Claimer[] => signers.sort((a, b) => (a.id < b.id ? -1 : 1))
-
-export async function openSiblings(
-  { home, network: { personal } }: Pick<Shell, 'home' | 'network'>,
-  getShell: () => SiblingsDeps
-): Promise<Siblings> {
-  let signers = personal ? sorted((await readSiblings(home.path)).map(signerOf)) : []
-  return {
-    signers: () => signers,
-    names: new Set(),
-    async exchangeKeys() {
-      const shell = getShell()
-      const [secret] = await shell.secrets()
-      if (!personal || secret === undefined) return
-      const escrow = escrowOf(shell, secret)
-      const keys = await escrow.keys()
-      const found = keys.filter(({ id }) => id !== shell.id && !signers.some((known) => known.id === id))
-      for (const key of found) {
-        if (signers.length >= SIBLINGS_MAX) {
-          shell.log('warn', `${key.id} is ignored: ${SIBLINGS_MAX} other nodes have the same encryption key`)
-          continue
-        }
-        await saveSibling(home.path, key)
-        signers = sorted([...signers.filter(({ id }) => id !== key.id), signerOf(key)])
-        shell.log('info', `${shell.nameOf(key.id)} has the same encryption key: its names can be used here`)
-      }
-      if (signers.length > 0) await shell.quotas?.exchangeSiblings(shell.transport.connectedPeers())
-      if (!keys.some(({ id }) => id === shell.id)) await escrow.deposit()
-    }
-  }
-}
+export type SiblingNamesDeps = Pick<Shell, 'id' | 'refs' | 'claims' | 'core' | 'crypto' | 'home' | 'network'>
 
 /**
  * The refs as buckets and callers use them: a name that this node lacks and a sibling has is the sibling's.
@@ -72,10 +31,18 @@ export function withSiblingNames(shell: SiblingNamesDeps, siblings: Siblings): N
     }
     return own
   }
+  /** A search asks every node, which a public network cannot afford for each new name. */
+  const searchBeforeCreating = async (name: string): Promise<void> => {
+    if (!isAmongFriends(shell.network) || name === KEYS_BUCKET) return
+    const owners = [shell, ...siblings.signers()]
+    if (owners.every((one) => refs.local({ owner: one.id, name })?.root === undefined))
+      await siblings.searchUnlessRecent()
+  }
   return {
     ...refs,
     get: (ref, options) => (isShared(ref.owner, ref.name) ? find(ref.name, options) : refs.get(ref, options)),
     async set(name, request, by, updateOptions) {
+      if ((by?.id ?? id) === id) await searchBeforeCreating(name)
       if (!isShared(by?.id ?? id, name)) return await refs.set(name, request, by, updateOptions)
       const isRecovery = request.recover === true && request.root === 'same'
       const blocked = isRecovery ? await ownerWithoutQuorum(shell, siblings, name) : undefined

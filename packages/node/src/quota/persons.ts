@@ -9,7 +9,9 @@ import { type Quotas, SIBLINGS_MAX } from '../shell/subsystems.ts'
 export type PersonsDeps = QueryDeps & Pick<Shell, 'network' | 'crypto' | 'siblings'>
 
 const proofsCodec = list(struct({ id: peerIdCodec, signature: fixed(SIGNATURE_BYTES) }), SIBLINGS_MAX)
-const SIBLINGS = { subject: 'siblings', request: proofsCodec, response: proofsCodec }
+/** The time that a sibling may take to find the sender's key, ms. A silent node delays a listing by 2 s. */
+const SEARCH_MS = 3_000
+const SIBLINGS = { subject: 'siblings', request: proofsCodec, response: proofsCodec, workMs: SEARCH_MS }
 type Proofs = Decoded<typeof proofsCodec>
 
 export interface KnownPersons extends Pick<Quotas, 'exchangeSiblings'> {
@@ -31,21 +33,22 @@ export function createPersons(shell: () => PersonsDeps, parts: Pick<Shell, 'rpcH
     }
     return signed
   }
-  const learn = (node: PeerId, proofs: Proofs): void => {
+  const learn = async (node: PeerId, proofs: Proofs): Promise<void> => {
     const { network, crypto } = shell()
     const statement = siblingStatement(network.id, node)
     if (!proofs.every(({ id, signature }) => crypto.verify(id, statement, signature))) return
     const siblings = proofs.map(({ id }) => id)
     if (linkSiblings(persons, node, siblings)) version++
+    await shell().siblings.onProofs([node, ...siblings])
   }
-  serveQuery(parts, SIBLINGS, (theirs, from) => {
-    learn(from, theirs)
+  serveQuery(parts, SIBLINGS, async (theirs, from) => {
+    await learn(from, theirs)
     return ownProofs()
   })
   const exchange = async (peers: readonly PeerId[]): Promise<void> => {
-    learn(shell().id, ownProofs())
+    await learn(shell().id, ownProofs())
     const { answers } = await queryNodes(shell(), SIBLINGS, ownProofs(), peers)
-    for (const [peer, theirs] of answers) learn(peer, theirs)
+    for (const [peer, theirs] of answers) await learn(peer, theirs)
   }
   return {
     persons,

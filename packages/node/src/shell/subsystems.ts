@@ -126,6 +126,12 @@ export interface Siblings {
    * key, or unless each person owns their data. @throws TOO_FEW_REPLICAS
    */
   exchangeKeys(): Promise<void>
+  /** Looks for new siblings, unless that was done a moment ago and no peer has been reached since. */
+  searchUnlessRecent(): Promise<void>
+  /** Call with nodes that are proven to be one person's. If that is this user, looks for the unknown ones. */
+  onProofs(person: readonly PeerId[]): Promise<void>
+  /** Call when a peer has connected or come online. It may have the key of a sibling. */
+  onPeerReached(): void
 }
 
 export interface SiblingName extends RefName {
