@@ -21,6 +21,8 @@ const SPACE = '--capacity 64MiB'
 const WITH_S3 = `${SPACE} --s3`
 /** The wait between two rounds doubles this often from a second to an hour. */
 const DOUBLINGS = 12
+/** Each name has three voters among four nodes, so a machine rarely votes on all that its sibling has. */
+const NAMES_EACH = 6
 
 const phraseOf = async (host: Host): Promise<string> => (await host.cairn('key phrase')).stdout
 
@@ -77,6 +79,37 @@ test('a running machine uses the bucket of a new sibling, also of one that it ha
     await desk.s3('GET', '/travel/first')
     await desk.s3('PUT', '/travel/second', { body: 'desk' })
     await travel.s3('GET', '/travel/second')
+  }))
+
+test('two machines have all names of each other while they reach no other node', () =>
+  simulate(SEED, async (sim) => {
+    const [desk, travel] = [sim.host('desk'), sim.host('travel')]
+    const hosts = [sim.host('server'), sim.host('bob'), desk, travel]
+    await formFriends(sim, hosts)
+    const phrase = await phraseOf(desk)
+    const names: string[] = []
+    const createNames = async (host: Host): Promise<void> => {
+      host.writeFiles('/note', randomFiles(sim, 'note', 1, 100))
+      for (let i = 0; i < NAMES_EACH; i++) {
+        names.push(`${host.name}${i}`)
+        await host.cairn(`put /note --name ${host.name}${i} --no-encrypt`)
+      }
+    }
+    await createNames(desk)
+    await travel.cairn('key recover', { stdin: phrase })
+    await createNames(travel)
+    await sim.sleep(SECOND)
+
+    for (const host of hosts) await host.shutDown()
+    for (const host of [desk, travel]) {
+      await host.start('start')
+      const { refs } = await host.api<{ refs: { name: string }[] }>('/v1/refs')
+      assert.equal(
+        names.filter((name) => !refs.some((ref) => ref.name === name)),
+        []
+      )
+      await host.shutDown()
+    }
   }))
 
 test('a replacement that was healthy reports the losses of the names that key recover brings', () =>

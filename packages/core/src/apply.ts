@@ -172,6 +172,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'ref-persisted':
     case 'ref-collected':
     case 'forks-claimed':
+    case 'ref-siblings':
     case 'ref-clock':
       return onRefEvent(core.refs, refContext(core, dataMs), event)
     case 'mirror':

@@ -31,7 +31,7 @@ import {
   type Refs,
   sendTo
 } from './state.ts'
-import { ensureRef, knownRef, onlineLearners } from './table.ts'
+import { ensureRef, knownRef, onlineLearners, ownerNodes } from './table.ts'
 import { releaseVote, voteAtOnce } from './voter.ts'
 
 export function propose(
@@ -153,7 +153,7 @@ function onLateVote(refs: Refs, context: LoopbackContext, receipt: RefReceipt): 
   return [...merged, ...pushToLearners(refs, context, local.entry.id, isOnlyLateVoter ? [voter] : [])]
 }
 
-/** Pushes the entry to its learners. Anti-entropy reaches those that miss it. */
+/** Pushes the entry to its learners and to its owner's siblings. Anti-entropy reaches those that miss it. */
 function pushToLearners(
   refs: Refs,
   { holders }: RefContext,
@@ -162,7 +162,10 @@ function pushToLearners(
 ): RefAction[] {
   const entry = knownRef(refs.table, id)?.entry
   if (entry === undefined) return []
-  const to = onlineLearners(refs.table, holders, id).filter((peer) => !except.includes(peer))
+  const { table } = refs
+  const isOnline = (peer: PeerId) => peer !== table.self && holders.standing.get(peer)?.online === true
+  const peers = new Set([...onlineLearners(table, holders, id), ...ownerNodes(table, id).filter(isOnline)])
+  const to = [...peers].filter((peer) => !except.includes(peer))
   if (to.length === 0) return []
   const message = { type: 'ref-push' as const, token: undefined, entry: writeEntry(entry) }
   return to.map((peer) => ({ type: 'send', to: peer, message }))

@@ -46,6 +46,7 @@ import type { KnownRef, RefEntry } from './rules/entry.ts'
 import { type RefRecord, refId } from './rules/record.ts'
 import { DIRECTORY_NAME } from './rules/system-names.ts'
 import { updateDeadline } from './rules/update.ts'
+import { storeSiblingRecords } from './sibling-records.ts'
 import {
   type LoopbackContext,
   mergePeerEntry,
@@ -58,7 +59,7 @@ import {
   sendTo
 } from './state.ts'
 import { isStrandedExpiringPin, isStrandedPin } from './stranded-pins.ts'
-import { createRefTable, knownRef, loadRef, type RefTable } from './table.ts'
+import { addSiblings, createRefTable, knownRef, loadRef, type RefTable } from './table.ts'
 import { finishingUpdate, unfinishedPin } from './unfinished-pins.ts'
 import { onPropose, onVoteFailed, onVotePersisted } from './voter.ts'
 import { createVoterState, witnessOf } from './voter-state.ts'
@@ -194,6 +195,9 @@ export function onRefEvent(refs: Refs, outer: RefContext, event: RefEvent): RefA
     case 'forks-claimed':
       onForksClaimed(refs.gc, event, context.nowMs)
       return []
+    case 'ref-siblings':
+      addSiblings(refs.table, event.node, event.siblings)
+      return []
     case 'ref-clock':
       setClock(refs.gc, event.atMs, context.nowMs)
       return []
@@ -278,6 +282,7 @@ function receive(refs: Refs, context: LoopbackContext, from: PeerId, message: Re
     case 'ref-page':
     case 'ref-next':
     case 'ref-want': {
+      const merged = message.type === 'ref-listed' ? storeSiblingRecords(refs, context, message) : []
       const actions = onAntiEntropyMessage(
         refs.antiEntropy,
         refs.table,
@@ -289,7 +294,7 @@ function receive(refs: Refs, context: LoopbackContext, from: PeerId, message: Re
         refs.committedHere.delete(id)
         refs.renewals.delete(id)
       }
-      return actions
+      return [...merged, ...actions]
     }
     default:
       return refs.directory === undefined

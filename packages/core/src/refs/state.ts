@@ -51,6 +51,8 @@ export type RefEvent =
   /** The work of a `collect-ref` is done, or failed. */
   | ({ type: 'ref-collected' } & RefCollected)
   | ({ type: 'forks-claimed' } & ForksClaimed)
+  /** A node has proven that it has the keys of these siblings. It may be this node. */
+  | { type: 'ref-siblings'; node: PeerId; siblings: readonly PeerId[] }
   /** Periodic reading of the wall clock. */
   | { type: 'ref-clock'; atMs: number }
 

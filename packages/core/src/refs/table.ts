@@ -12,6 +12,7 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { evictOldest } from '../base/lru.ts'
 import { actingHolders, type Holders, onlineMembers, onlyCounted } from '../placement/holders.ts'
 import { votersIn } from '../placement/seating.ts'
+import { linkSiblings, nodesOfPerson, type Persons } from '../seats/persons.ts'
 import { type Ballot, newBallot, REF_STATE_VERSION, refStateCodec } from './rules/ballot.ts'
 import { isListedEntry, isRegistrar } from './rules/directory.ts'
 import {
@@ -70,6 +71,8 @@ export interface RefTable {
   readonly replicas: number
   /** The id of the ref that names the directory's registrars. Undefined if there can be no directory. */
   readonly directoryId?: string | undefined
+  /** The nodes that are proven to be siblings. They store each other's refs. */
+  readonly persons: Persons
   readonly stored: Map<string, LocalRef>
   readonly read: Map<string, LocalRef>
   /** Ref ids by the hashes of recent records. */
@@ -85,7 +88,7 @@ export interface RefTable {
 export function createRefTable(
   options: Pick<RefTable, 'self' | 'network' | 'crypto' | 'replicas' | 'directoryId'>
 ): RefTable {
-  const none = { stored: new Map(), read: new Map(), recent: new Map() }
+  const none = { persons: new Map(), stored: new Map(), read: new Map(), recent: new Map() }
   return { ...options, ...none, version: 0, changes: [], order: undefined }
 }
 
@@ -313,12 +316,31 @@ export function directoryRecord({ stored, directoryId }: RefTable): RefRecord | 
   return directoryId === undefined ? undefined : stored.get(directoryId)?.entry.best?.record
 }
 
+/** Records a node's proven siblings. Their refs count as changed, because other nodes now store them. */
+export function addSiblings(table: RefTable, node: PeerId, siblings: readonly PeerId[]): void {
+  if (!linkSiblings(table.persons, node, siblings)) return
+  for (const id of table.stored.keys()) if (ownerNodes(table, id).includes(node)) recordChange(table, id)
+}
+
+/** The owner of a ref and its siblings. Empty if it has none, or if the ref is unknown. */
+export function ownerNodes(table: RefTable, id: string): readonly PeerId[] {
+  const entry = table.persons.size === 0 ? undefined : knownRef(table, id)?.entry
+  const owner = (entry?.best ?? entry?.rivals[0])?.record.owner
+  return (owner && table.persons.get(owner)) ?? []
+}
+
+export function isSiblingOf({ persons }: RefTable, node: PeerId, other: PeerId): boolean {
+  return other !== node && nodesOfPerson(persons, node).includes(other)
+}
+
 /**
- * Whether a node must store the ref: as a learner, or as a registrar, which gets updates only by
- * anti-entropy. Every node stores the directory's own record.
+ * Whether a node must store the ref: as a learner, as a sibling of its owner, or as a registrar. The last two
+ * may get updates only by anti-entropy, so they ask the learners when they read. Every node stores the
+ * directory's own record.
  */
 export function isStoredBy(table: RefTable, holders: Holders, id: string, peer: PeerId): boolean {
   if (id === table.directoryId || learnersOf(table, holders, id).includes(peer)) return true
+  if (ownerNodes(table, id).includes(peer)) return true
   const directory = directoryRecord(table)
   const entry = knownRef(table, id)?.entry
   return (

@@ -2,7 +2,7 @@
  * Persons: the nodes that have one recovery phrase, and through it each other's keys. A node proves that to a
  * holder with a signature by each sibling's key, so nobody can be made part of another person. The holder
  * then charges a block once per person, to the first of its nodes that claims it. A replacement machine comes
- * last, and so pays only for what it adds.
+ * last, and so pays only for what it adds. The nodes of a person also store each other's refs.
  */
 import type { PeerId } from '../base/block.ts'
 import { toUtf8 } from '../base/bytes.ts'

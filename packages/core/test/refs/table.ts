@@ -4,11 +4,14 @@ import * as assert from 'uvu/assert'
 import { removeExpiredMembers } from '../../src/placement/holders.ts'
 import type { Ballot } from '../../src/refs/rules/ballot.ts'
 import { emptyEntry, type KnownRef, writeEntry } from '../../src/refs/rules/entry.ts'
+import { sharedWith } from '../../src/refs/shared-refs.ts'
 import {
+  addSiblings,
   applyRecords,
   createRefTable,
   electorateOf,
   ensureRef,
+  isStoredBy,
   knownRef,
   learnersOf,
   loadRef,
@@ -138,6 +141,18 @@ tables('the number of carried refs is bounded', () => {
     () => ensureRef(one, 'more', true),
     (error: unknown) => CairnError.is(error, 'FULL')
   )
+})
+
+tables("the siblings of a ref's owner store it and compare it, but are no learners", () => {
+  const [one, holders, cache] = [table(), holdersOf(3), new Map()]
+  const [sibling, stranger] = [peer(7), peer(8)]
+  applyRecords(one, ensureRef(one, first.id, true), [voted(first, 'a', 'b')])
+  assert.is(sharedWith(cache, one, holders, sibling).size, 0)
+  addSiblings(one, stranger, [peer(9)])
+  addSiblings(one, sibling, [first.owner])
+  assert.is(sharedWith(cache, one, holders, sibling).size, 1)
+  assert.not(isStoredBy(one, holders, first.id, stranger))
+  assert.not(learnersOf(one, holders, first.id).includes(sibling))
 })
 
 tables.run()

@@ -1,7 +1,7 @@
 /**
  * Network-wide report of names and buckets that have no quorum or an unresolved fork. Each node stores only
  * some refs, so the report is the union of what all online nodes find. In a public network a node reports
- * its own names, all of which it stores, and those of its siblings.
+ * its own names and those of its siblings, all of which it stores.
  */
 
 import {
@@ -15,6 +15,7 @@ import {
   DATA_LIMITS,
   DIRECTORY_NAME,
   fromRefName,
+  hasOutlived,
   internalRefKind,
   isClaimGroupName,
   isConfirmedProblem,
@@ -27,6 +28,7 @@ import {
   oneOf,
   type PeerId,
   type RefProblem,
+  refId,
   refNameArgument,
   refProblems,
   stateAgeMs,
@@ -41,9 +43,8 @@ import { lockoutText } from '../shell/exclusion.ts'
 import { onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { lostRelayOf } from './connectivity.ts'
-import { type SiblingQuorumsDeps, siblingProblems } from './sibling-quorums.ts'
 
-export type NameStatusDeps = QueryDeps & SiblingQuorumsDeps & Pick<Shell, 'privateNetwork' | 'home'>
+export type NameStatusDeps = QueryDeps & Pick<Shell, 'privateNetwork' | 'home' | 'siblings' | 'crypto'>
 
 type ProblemSearch = (...args: [...Parameters<typeof abstentions>, (peer: PeerId) => boolean]) => RefProblem[]
 
@@ -94,7 +95,20 @@ function localProblems(
   const isGone = (peer: PeerId) => refs.roster?.nodes.has(peer) === false
   const all = find(current, (peer, id) => online.has(peer) && canVote(refs, peer, id), isGone)
   // Only its owner can update or recover a name that belongs to one node's key.
-  return all.filter(({ owner }) => (shell.claimer.shared ? !gone.has(owner) : owner === shell.id))
+  if (shell.claimer.shared) return all.filter(({ owner }) => !gone.has(owner))
+  return all.filter((one) => one.owner === shell.id || isBlockedSiblingName(shell, one))
+}
+
+/**
+ * A lost machine cannot report its names, and `cairn recover` finds hidden ones, such as the claim group of a
+ * backup, only through the status. Its S3 keys and its expired names are of no use to this node.
+ */
+function isBlockedSiblingName({ core, crypto, siblings }: NameStatusDeps, found: RefProblem): boolean {
+  const { owner, name, problem } = found
+  if (problem !== 'no-quorum' || name === KEYS_BUCKET) return false
+  if (!siblings.signers().some(({ id }) => id === owner)) return false
+  const best = core.refs.table.stored.get(refId(found, crypto.sha256))?.entry.best
+  return best !== undefined && !hasOutlived(best, core.refs.gc.clock?.atMs ?? 0)
 }
 
 /** `silent` are the nodes that did not answer in time. */
@@ -102,10 +116,9 @@ export async function nameProblems(
   shell: NameStatusDeps,
   without: readonly PeerId[] = []
 ): Promise<{ problems: NameProblem[]; silent: PeerId[] }> {
-  const [{ answers, silent: unreported }, abstaining, ofSiblings] = await Promise.all([
+  const [{ answers, silent: unreported }, abstaining] = await Promise.all([
     queryNodes(shell, PROBLEMS, [...without]),
-    queryNodes(shell, ABSTENTIONS, [...without]),
-    siblingProblems(shell, without)
+    queryNodes(shell, ABSTENTIONS, [...without])
   ])
   const silent = [...new Set([...unreported, ...abstaining.silent])]
   const hasAnswered = (peer: PeerId) => (peer === shell.id || answers.has(peer)) && !without.includes(peer)
@@ -119,7 +132,7 @@ export async function nameProblems(
   const blocked = blockedByAbstentions(
     [...abstaining.answers.values(), localAbstentions(shell, without)].flat()
   )
-  const found = [...reported, ...localProblems(shell, without), ...blocked, ...ofSiblings]
+  const found = [...reported, ...localProblems(shell, without), ...blocked]
   const distinct = new Map(found.map((one) => [`${one.problem} ${one.name} ${one.owner}`, one]))
   const sorted = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, PROBLEMS_MAX)
   return { problems: sorted.map(([, one]) => describe(shell, one, without)), silent }

@@ -1,7 +1,7 @@
 /**
  * Renewal of siblings' names (`core/src/refs/siblings.ts`): claims their blocks, replaces their
- * offline voters, and ends the claims of what has since been replaced, removed or has expired. This node does
- * not carry those names and hears of no update, so each round lists them.
+ * offline voters, and ends the claims of what has since been replaced, removed or has expired. Each round
+ * lists those names, which also stores the records that this node lacks (`core/src/refs/sibling-records.ts`).
  */
 
 import { setTimeout as delay } from 'node:timers/promises'
@@ -25,7 +25,7 @@ import { serialQueueByKey } from '../base/serial-queue.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import { recordOfView } from '../claims/trees.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { SiblingName, Siblings } from '../shell/subsystems.ts'
+import type { Siblings } from '../shell/subsystems.ts'
 import { setPinRef } from './pin-updates.ts'
 
 type LeaseRenewalDeps = Pick<
@@ -139,15 +139,12 @@ async function renewAll(state: State, { keys, offlineOnly }: Round) {
   const owners: RenewedOwner[] = []
   const failed: LeaseRenewal['failed'] = []
   const listed = new Map<string, string>()
-  const names = new Set<SiblingName>()
   for (const owner of new Set([...siblings, ...keys, ...(siblings.length > 0 ? [shell.id] : [])])) {
     const renewed = { id: owner, name: shell.nameOf(owner), names: 0, pins: 0 }
     for (const ref of await shell.refs.list(owner)) {
       if (ref.name === KEYS_BUCKET) continue
       const record = recordOfView(shell, ref)
       if (siblings.includes(owner) || owner === shell.id) listed.set(record.id, record.hash)
-      if (siblings.includes(owner) && !hasPinMark(record.metadata))
-        names.add({ owner, name: record.name, electorate: record.electorate })
       try {
         await renewOne(state, context, record, !offlineOnly || keys.includes(owner))
         if (!isClaimGroupName(ref.name)) renewed[pinOf(ref) === undefined ? 'names' : 'pins']++
@@ -159,7 +156,6 @@ async function renewAll(state: State, { keys, offlineOnly }: Round) {
     }
     if (owner !== shell.id) owners.push(renewed)
   }
-  state.siblings.names = names
   if (siblings.length > 0) await release(state, listed, siblings)
   return { owners, failed }
 }

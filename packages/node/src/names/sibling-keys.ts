@@ -83,7 +83,6 @@ export async function openSiblings(
   }
   return {
     signers: () => signers,
-    names: new Set(),
     async exchangeKeys() {
       const escrow = await openEscrow()
       if (escrow === undefined) return

@@ -38,7 +38,10 @@ export function createPersons(shell: () => PersonsDeps, parts: Pick<Shell, 'rpcH
     const statement = siblingStatement(network.id, node)
     if (!proofs.every(({ id, signature }) => crypto.verify(id, statement, signature))) return
     const siblings = proofs.map(({ id }) => id)
-    if (linkSiblings(persons, node, siblings)) version++
+    if (linkSiblings(persons, node, siblings)) {
+      version++
+      shell().dispatch({ type: 'ref-siblings', node, siblings })
+    }
     await shell().siblings.onProofs([node, ...siblings])
   }
   serveQuery(parts, SIBLINGS, async (theirs, from) => {

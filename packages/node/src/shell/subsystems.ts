@@ -119,8 +119,6 @@ export const SIBLINGS_MAX = 32
 export interface Siblings {
   /** Their keys, in order of precedence. */
   signers(): readonly Claimer[]
-  /** Their names, without pins, as of the last renewal of leases. This node does not store most of them. */
-  names: Set<SiblingName>
   /**
    * Looks for new siblings, and deposits this node's key if it is missing. Does nothing without an encryption
    * key, or unless each person owns their data. @throws TOO_FEW_REPLICAS
@@ -132,10 +130,6 @@ export interface Siblings {
   onProofs(person: readonly PeerId[]): Promise<void>
   /** Call when a peer has connected or come online. It may have the key of a sibling. */
   onPeerReached(): void
-}
-
-export interface SiblingName extends RefName {
-  electorate: readonly PeerId[]
 }
 
 export interface Quotas {
