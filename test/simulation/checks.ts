@@ -4,6 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { EVERYDAY_MUTANTS } from './everyday/mutants.ts'
 import { editedSource } from './machine/bundle.ts'
+import { BackupStates } from './oracle/backup-states.ts'
 import type { Version } from './oracle/history.ts'
 import { Oracle } from './oracle/oracle.ts'
 import { MUTANTS } from './random/mutants.ts'
@@ -12,6 +13,9 @@ import { shrink } from './random/shrink.ts'
 
 const filesOf = (text: string) => ({ body: Buffer.from(text) })
 const versionOf = (text: string): Version => ({ label: text, content: { files: filesOf(text) } })
+
+/** A folder that is on no disk. */
+const FOLDER = { files: {}, root: 'bafybeibsspiyal2ov2p7ddbeegpjirm6ehfvmoejxuls5unwzkenhkeufy' }
 
 /** An oracle without disks, for which `day` had all its copies and `night` was acknowledged after it. */
 function afterNight(): Oracle {
@@ -52,6 +56,48 @@ checks('content that is on no disk contradicts an acknowledgement, HEALTHY and i
   assert.throws(() => oracle.acknowledge('other', versionOf('new'), 1), /copies are counted/)
   assert.throws(() => oracle.checkHealthy({ name: 'a' }, 1), /HEALTHY is earned/)
   assert.throws(() => oracle.checkCopies(), /endangers only itself/)
+})
+
+checks('a lost disk explains neither blocks that it did not have, nor a replicated record', () => {
+  const oracle = new Oracle([])
+  oracle.ledger.add({ type: 'pin', label: 'day', content: FOLDER }, { isRecordReplicated: true })
+  oracle.loseDisk(() => {})
+  assert.throws(() => oracle.checkCopies(), /retained data stays/)
+  assert.throws(() => oracle.ledger.reconcile(() => false), /is not listed/)
+})
+
+checks('a pin whose record may be lost is owed again once it is listed', () => {
+  const oracle = new Oracle([])
+  oracle.ledger.add({ type: 'pin', label: 'night', content: FOLDER })
+  oracle.loseDisk(() => {})
+  oracle.checkCopies()
+  assert.throws(() => oracle.ledger.reconcile(() => true), /retained data stays/)
+})
+
+checks('a name owes as many earlier states as its limit says', () => {
+  const { ledger, nameStates } = new Oracle([])
+  const owedAfter = (...labels: string[]): string[] => {
+    for (const label of labels) {
+      nameStates.beginUpdate('site')
+      nameStates.acknowledge('site', label, FOLDER)
+    }
+    return ledger.owed.map(({ label }) => label)
+  }
+  assert.equal(owedAfter('a', 'b', 'c'), ['b', 'c'])
+  nameStates.setLimit('site', 2)
+  assert.equal(owedAfter('d', 'e'), ['c', 'd', 'e'])
+})
+
+checks('a backup may prune only the states that enough newer ones follow', () => {
+  const { ledger } = new Oracle([])
+  const states = new BackupStates(ledger, 2)
+  for (const title of ['docs@1', 'docs@2', 'docs@3']) {
+    states.beginRun().title = title
+    ledger.add({ type: 'backup state', label: title, title, content: FOLDER })
+  }
+  states.prune('docs@1', FOLDER.root)
+  assert.is(ledger.owed.length, 2)
+  assert.throws(() => states.prune('docs@2', FOLDER.root), /pruned before it had expired/)
 })
 
 checks('a plan depends only on its seed', () => {

@@ -42,6 +42,9 @@ export function takeCensus(hosts: readonly Host[]) {
     blockCountOf: (host: Host): number => stores[hosts.indexOf(host)]?.blocks.size ?? 0,
     /** The keys of a folder's blocks. */
     blocksOf: ({ root }: Content): string[] => (root === undefined ? [] : keysBelow(CID.parse(root))),
+    /** Whether each block of a folder is on some disk. */
+    isIntact: ({ root }: Content): boolean =>
+      root !== undefined && keysBelow(CID.parse(root)).every((key) => bytesOf(key) !== undefined),
     /** The copies of the content's rarest block. Infinite if its blocks are unknown. */
     copiesOf({ files, root, isEncrypted }: Content): number {
       if (root !== undefined) return Math.min(...keysBelow(CID.parse(root)).map(copiesOfKey))

@@ -6,21 +6,16 @@ import type { Files, Host } from '../scenario/host.ts'
 import { type Census, type Content, takeCensus } from './census.ts'
 import { FreedBlocks } from './freed-blocks.ts'
 import { History, isVersionOf, type Version } from './history.ts'
+import { Ledger } from './ledger.ts'
+import { NameStates } from './name-states.ts'
 import { keyOfBytes } from './stored-blocks.ts'
-
-export class Violation extends Error {
-  override readonly name = 'Violation'
-  readonly guarantee: string
-
-  constructor(guarantee: string, evidence: string) {
-    super(`${guarantee}: ${evidence}`)
-    this.guarantee = guarantee
-  }
-}
+import { Violation } from './violation.ts'
 
 export class Oracle {
   /** By name, or by bucket and key. */
   readonly histories = new Map<string, History>()
+  readonly ledger: Ledger
+  readonly nameStates: NameStates
   /** Disks that were lost or restored since everything last had all its copies. */
   losses = 0
   /** The copies that S3's 200 stands for. */
@@ -37,6 +32,8 @@ export class Oracle {
 
   constructor(hosts: readonly Host[], replicas = 3) {
     this.#hosts = hosts
+    this.ledger = new Ledger(hosts)
+    this.nameStates = new NameStates(this.ledger)
     this.#freed = new FreedBlocks(hosts)
     this.#replicas = replicas
     this.majority = Math.floor(replicas / 2) + 1
@@ -80,6 +77,17 @@ export class Oracle {
   /** From now on reads are not linearizable, and each side may release what it has replaced. */
   beginSplit(): void {
     this.#split = new Map()
+    for (const name of this.histories.keys()) this.nameStates.release(name)
+  }
+
+  /** @param destroy replaces a disk by an empty one, or by a snapshot */
+  loseDisk(destroy: () => void): void {
+    this.ledger.destroyDisk(destroy)
+    this.losses++
+    for (const [name, { isReplicated }] of this.histories) {
+      if (isReplicated) this.nameStates.mayRestart(name)
+      else this.nameStates.release(name)
+    }
   }
 
   /** The small side has announced that it gave up the current version, which the large side still has. */
@@ -101,6 +109,8 @@ export class Oracle {
   /** The owner's lease has ended, as if every holder were lost. Claims below a lost block may leak. */
   expireEverything(): void {
     this.losses = this.#replicas
+    this.ledger.destroyAll()
+    for (const name of this.histories.keys()) this.nameStates.release(name)
     for (const key of this.#written.keys()) this.#mayStay.add(key)
   }
 
@@ -117,11 +127,6 @@ export class Oracle {
     for (const history of this.histories.values()) history.settle()
     this.losses = 0
     this.#split = undefined
-  }
-
-  /** Whether the faults since everything last had all its copies may have destroyed some content. */
-  mayHaveLost({ wasReplicated }: { wasReplicated: boolean }, replicas = this.#replicas): boolean {
-    return this.losses >= (wasReplicated ? replicas : 1)
   }
 
   /** The versions that a name or key may have now. */
@@ -154,7 +159,7 @@ export class Oracle {
     const { isProtected, replicas } = this.historyOf(target)
     // The small side continues with a version that the large side has replaced, and may have collected.
     if (this.#split?.has(sideOf(target, false))) return
-    if (!this.mayHaveLost({ wasReplicated: isProtected }, replicas))
+    if (this.losses < (isProtected ? replicas : 1))
       throw new Violation('a write endangers only itself', `${target} cannot be read: ${reason}`)
   }
 
@@ -169,6 +174,7 @@ export class Oracle {
       const evidence = `${target} has ${mostCopies(census, recoverable)} copies after ${this.losses} losses`
       throw new Violation('a write endangers only itself', `${evidence} (${labelsOf(recoverable)})`)
     }
+    this.ledger.checkIntact(census)
   }
 
   /** A node that returns must not bring back a block that the others have collected meanwhile. */

@@ -1,7 +1,7 @@
 /** The commands of `test/administration` in a random run. None may change what a read returns. */
 import { wallClockMs } from '../machine/machine.ts'
 import { createRandom } from '../machine/random.ts'
-import { Violation } from '../oracle/oracle.ts'
+import { Violation } from '../oracle/violation.ts'
 import { verdictOf } from '../scenario/network.ts'
 import { putObject, readObject } from './objects.ts'
 import { membersOf, nextRunning, type Run } from './run.ts'

@@ -1,11 +1,12 @@
-/** The last check of a random run: everything is removed, and must then be freed. */
+/** The last checks of a random run: what is retained survives a collection, and what is removed is freed. */
 import type { FsckReport } from '@cairn/blocks'
-import { Violation } from '../oracle/oracle.ts'
+import { Violation } from '../oracle/violation.ts'
 import type { Host } from '../scenario/host.ts'
 import { outlastLeases } from '../scenario/network.ts'
 import { DAY } from '../scenario/simulate.ts'
 import { EXIT } from './exit-codes.ts'
-import { listedPins, removePin } from './folders.ts'
+import { isMadeByUser, listPins, removePin } from './pins.ts'
+import { checkRetained } from './retention.ts'
 import { membersOf, type Run } from './run.ts'
 import { CATCH_UP_MS, namesOf } from './settle.ts'
 import { BACKUP } from './steps.ts'
@@ -15,12 +16,16 @@ const SHORT_JUMP_DAYS = 9
 /** The days before each round of collection, as far as rounds are needed. The pins of forks last for 30. */
 const JUMP_DAYS = [0, SHORT_JUMP_DAYS, 31, SHORT_JUMP_DAYS, SHORT_JUMP_DAYS]
 
+/** The names go first, because a pin must not depend on them. */
 async function removeEverything(run: Run, host: Host): Promise<void> {
   for (const name of namesOf(run))
     await host.cairn(name === BACKUP ? `backup rm ${name} --permanent` : `rm ${name} --yes`, {
       exit: [0, EXIT.notFound]
     })
-  for (const title of await listedPins(run, host)) await removePin(run, host, title)
+  const { ledger } = run.oracle
+  ledger.release(({ type }) => type !== 'pin')
+  if (ledger.owed.length > 0) await checkRetained(run, host)
+  for (const pin of (await listPins(host)).filter(isMadeByUser)) await removePin(run, host, pin)
 }
 
 /**
@@ -44,6 +49,7 @@ export async function checkCollection(run: Run): Promise<void> {
   const host = run.roles[1]!.host
   const hasFsck = network.kind !== 'public'
   const isClean = async () => !hasFsck || (await host.cairn('fsck', { exit: 'any' })).exit === 0
+  await checkRetained(run, host)
   if (hasFsck && !mayLeakClaims) await checkClaims(host)
   await removeEverything(run, host)
   if (hasFsck && !mayLeakClaims) await checkClaims(host)

@@ -44,10 +44,9 @@ function mayLoseDisk(run: Run, role: Role): boolean {
 
 async function replaceDisk(run: Run, role: Role, disk: Role['snapshot']): Promise<void> {
   if (!mayLoseDisk(run, role)) return
-  role.host.replaceDisk(disk)
+  run.oracle.loseDisk(() => role.host.replaceDisk(disk))
   if (disk === undefined) role.state = 'lost'
   role.snapshot = undefined
-  run.oracle.losses++
   run.mayLeakClaims = true
   await run.sim.sleep(DETECTION_MS)
 }

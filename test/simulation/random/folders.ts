@@ -1,14 +1,15 @@
-/** Folders in a random run: names, backups and pins. */
+/** Folders in a random run: names and backups. */
 import { EARLIEST_TIME_MS } from '@cairn/core/internal'
 import { nextVersion } from '../../support/edits.ts'
 import { wallClockMs } from '../machine/machine.ts'
 import { createRandom } from '../machine/random.ts'
 import type { Content } from '../oracle/census.ts'
-import { isVersionOf } from '../oracle/history.ts'
-import { Violation } from '../oracle/oracle.ts'
+import { Violation } from '../oracle/violation.ts'
 import type { Files, Host } from '../scenario/host.ts'
 import { EXIT } from './exit-codes.ts'
-import type { Run } from './run.ts'
+import { rowsOf } from './json-rows.ts'
+import { pinFolder } from './pins.ts'
+import { isEverybodyOn, type Run } from './run.ts'
 import { BACKUP, type Change, type FolderWork, SCRATCH } from './steps.ts'
 import { remove, type Writer, write } from './write.ts'
 
@@ -23,6 +24,7 @@ export async function playFolderWork(writer: Writer, work: FolderWork): Promise<
     case 'get':
       return void (await readFolder(writer.run, writer.host, work.name))
     case 'remove':
+      writer.run.oracle.nameStates.release(work.name)
       return await remove(writer, work.name)
     case 'pin':
       return await pinFolder(writer, work.name)
@@ -57,40 +59,77 @@ export function storeFolder(writer: Writer, name: string, files: Files): Promise
   const history = run.oracle.historyOf(name)
   if (name === SCRATCH) history.replicas = 1
   return write(writer, name, content, async () => {
-    const command = name === BACKUP ? `backup /${name} --keep-last 2` : `put /${name}`
-    const words = [command, `--name ${name} --json`]
-    if (run.network.encrypts) words.push('--encrypt')
-    if (name === SCRATCH) words.push('--replicas 1')
-    const send = (...flags: string[]) => host.cairn([...words, ...flags].join(' '), { exit: 'any' })
-    const first = await send()
-    // The lost state of a name no longer shows whether it was encrypted.
-    const mustChoose = first.stdout.includes('add --encrypt or --no-encrypt')
-    const { exit, stdout } = mustChoose ? await send('--no-encrypt') : first
-    const results = stdout.split('\n').flatMap((line) => (line === '' ? [] : JSON.parse(line)))
-    const { cid, ref, replicas } = results.find((result) => 'cid' in result) ?? {}
-    content.root = cid
-    if (name === BACKUP && cid !== undefined && wallClockMs(host.machine) < EARLIEST_TIME_MS)
-      throw new Violation('any absence ends well', `${host.name} has saved a backup in 1970`)
+    const { exit, rows } = await (name === BACKUP ? backUp(writer, content) : put(writer, name, content))
+    const { ref, replicas = 0 } = rows.find((row) => 'cid' in row) ?? {}
     if (exit === 0) return history.replicas
     // Whatever is saved must be stored, even if the command reports no copy.
     return exit === EXIT.underReplicated && ref !== undefined ? Math.max(1, replicas) : undefined
   })
 }
 
-/** Pins the state that a name is known to have, under the step's label. */
-async function pinFolder({ run, host, label }: Writer, name: string): Promise<void> {
-  const history = run.oracle.histories.get(name)
-  const content = history?.current.content
-  if (content?.root === undefined) return
-  const title = label.replaceAll(' ', '-')
-  const wasReplicated = history!.isReplicated
-  const { exit } = await host.cairn(`pin add ${content.root} --title ${title}`, { exit: 'any' })
-  run.pins.set(title, { content, isAcknowledged: exit === 0, wasReplicated })
+/** The fields of the results of `put` and `backup`. */
+interface Row {
+  cid?: string
+  ref?: unknown
+  replicas?: number
+  title?: string
+  root?: string
+  pruned?: string
 }
 
-async function download({ sim }: Run, host: Host, root: string): Promise<{ files: Files } | string> {
+interface Outcome {
+  exit: number
+  rows: Row[]
+}
+
+const isSaved = (exit: number): boolean => exit === 0 || exit === EXIT.underReplicated
+
+/** Runs a put or backup, and fills in the root of its content. */
+async function send({ run, host }: Writer, command: string, content: Content): Promise<Outcome> {
+  const line = `${command} --json${run.network.encrypts ? ' --encrypt' : ''}`
+  const first = await host.cairn(line, { exit: 'any' })
+  // The lost state of a name no longer shows whether it was encrypted.
+  const mustChoose = first.stdout.includes('add --encrypt or --no-encrypt')
+  const { exit, stdout } = mustChoose ? await host.cairn(`${line} --no-encrypt`, { exit: 'any' }) : first
+  const rows = rowsOf<Row>(stdout)
+  content.root = rows.find((row) => 'cid' in row)?.cid
+  return { exit, rows }
+}
+
+async function put(writer: Writer, name: string, content: Content): Promise<Outcome> {
+  const { oracle, splitOff } = writer.run
+  oracle.nameStates.beginUpdate(name)
+  const command = `put /${name} --name ${name}${name === SCRATCH ? ' --replicas 1' : ''}`
+  const outcome = await send(writer, command, content)
+  // The states of a fork are checked when it is resolved.
+  if (isSaved(outcome.exit) && content.root !== undefined && splitOff === undefined)
+    oracle.nameStates.acknowledge(name, writer.label, content)
+  return outcome
+}
+
+async function backUp(writer: Writer, content: Content): Promise<Outcome> {
+  const { run, host, label } = writer
+  const { backupStates, oracle } = run
+  const backupRun = backupStates.beginRun()
+  const command = `backup /${BACKUP} --keep-last ${backupStates.keepLast} --name ${BACKUP}`
+  const { exit, rows } = await send(writer, command, content)
+  if (content.root !== undefined && wallClockMs(host.machine) < EARLIEST_TIME_MS)
+    throw new Violation('any absence ends well', `${host.name} has saved a backup in 1970`)
+  const title = rows.find((row) => 'title' in row)?.title
+  backupRun.title = title
+  // Each side of a split may collect blocks that a new state of the other relies on.
+  if (title !== undefined && run.splitOff === undefined) {
+    const record = { isInDoubt: !isSaved(exit), isRecordReplicated: isEverybodyOn(run) }
+    oracle.ledger.add({ type: 'backup state', label, name: BACKUP, title, content }, record)
+  }
+  for (const { pruned, root } of rows) if (pruned !== undefined) backupStates.prune(pruned, root!)
+  if (!isSaved(exit)) backupStates.mayHavePruned()
+  return { exit, rows }
+}
+
+export async function download({ sim }: Run, host: Host, source: string): Promise<{ files: Files } | string> {
   const output = `/tmp/${sim.steps.length}`
-  const { exit, stderr } = await host.cairn(`get ${root} --output ${output}`, { exit: 'any' })
+  const { exit, stderr } = await host.cairn(`get ${source} --output ${output}`, { exit: 'any' })
   return exit === 0 ? { files: host.readFiles(output) } : stderr
 }
 
@@ -104,34 +143,4 @@ export async function readFolder(run: Run, host: Host, name: string): Promise<st
   const { content } = run.oracle.checkRead(name, read.files)
   if (content !== undefined) content.root = root
   return undefined
-}
-
-/** The pins of the run that the network lists, by title. */
-export async function listedPins(run: Run, host: Host): Promise<Set<string>> {
-  if (run.pins.size === 0) return new Set()
-  const { stdout } = await host.cairn('pin ls --json')
-  return new Set([...run.pins.keys()].filter((title) => stdout.includes(`"${title}"`)))
-}
-
-export async function removePin(run: Run, host: Host, title: string): Promise<void> {
-  await host.cairn(`pin rm ${run.pins.get(title)!.content.root} --title ${title}`)
-  run.pins.delete(title)
-}
-
-/** A loss may take a new pin's record, or blocks that had too few copies. Such a pin is given up. */
-export async function readPins(run: Run, host: Host): Promise<void> {
-  const { oracle, pins } = run
-  const listed = await listedPins(run, host)
-  for (const [title, pin] of pins) {
-    if (!listed.has(title)) {
-      if (pin.isAcknowledged && oracle.losses === 0)
-        throw new Violation('durable', `the pin ${title} is gone`)
-      continue
-    }
-    const read = await download(run, host, pin.content.root!)
-    if (typeof read !== 'string' && isVersionOf({ label: title, content: pin.content }, read.files)) {
-      pin.wasReplicated = true
-    } else if (oracle.mayHaveLost(pin) && typeof read === 'string') await removePin(run, host, title)
-    else throw new Violation('a write endangers only itself', `the pin ${title} cannot be read: ${read}`)
-  }
 }

@@ -1,6 +1,6 @@
 /** Plays a plan, and has the oracle check the disks after every step. */
 import type { Program } from '../machine/bundle.ts'
-import { Violation } from '../oracle/oracle.ts'
+import { Violation } from '../oracle/violation.ts'
 import { type Simulation, SimulationFailure, simulate } from '../scenario/simulate.ts'
 import { checkCollection } from './collection.ts'
 import { crash, playFault } from './faults.ts'

@@ -1,6 +1,7 @@
 /** The state of a random run: its hosts, and what the faults have done to them. */
 import type { Disk } from '../machine/disk.ts'
 import { wallClockMs } from '../machine/machine.ts'
+import { BackupStates } from '../oracle/backup-states.ts'
 import type { Content } from '../oracle/census.ts'
 import { Oracle } from '../oracle/oracle.ts'
 import type { Files, Host } from '../scenario/host.ts'
@@ -16,13 +17,6 @@ export interface Role {
   snapshot?: Disk | undefined
 }
 
-export interface Pin {
-  readonly content: Content
-  readonly isAcknowledged: boolean
-  /** Whether its blocks had all their copies when it was made. */
-  wasReplicated: boolean
-}
-
 export interface Run {
   readonly sim: Simulation
   readonly network: NetworkPlan
@@ -34,8 +28,7 @@ export interface Run {
   readonly folders: Map<string, Content>
   /** The versions of each folder, oldest first. */
   readonly versions: Map<string, Files[]>
-  /** By title. */
-  readonly pins: Map<string, Pin>
+  readonly backupStates: BackupStates
   /** A token of a private network that expires an hour after the start. */
   readonly token: { text: string; expiresMs: number } | undefined
   /** Whether every write must succeed: since the network was last HEALTHY, at most one node has gone away. */
@@ -49,6 +42,9 @@ export interface Run {
   /** Whether something has happened after which the manual advises `fsck --repair`. */
   mayLeakClaims: boolean
 }
+
+/** The `--keep-last` of the backup. */
+const BACKUP_STATES = 2
 
 const FORMATIONS = { private: formNetwork, friends: formFriendsNetwork, public: formPublicNetwork }
 
@@ -70,15 +66,16 @@ export async function startRun(sim: Simulation, network: NetworkPlan): Promise<R
   await FORMATIONS[network.kind](sim, flagsByHost)
   const user = roles[1]!.host
   if (isPrivate) await user.s3('PUT', `/${BUCKET}`)
+  const oracle = new Oracle(sim.hosts, network.replicas)
   const run: Run = {
     sim,
     network,
     roles,
-    oracle: new Oracle(sim.hosts, network.replicas),
+    oracle,
     phrase: network.encrypts ? JSON.parse((await user.cairn('key phrase --json')).stdout).phrase : undefined,
     folders: new Map(),
     versions: new Map(),
-    pins: new Map(),
+    backupStates: new BackupStates(oracle.ledger, BACKUP_STATES),
     token: isPrivate ? await expiringToken(user) : undefined,
     isCalm: false,
     hasVersions: false,
@@ -111,6 +108,11 @@ export function workersOf({ network, roles }: Run): readonly Role[] {
 
 export function membersOf({ roles }: Run): Host[] {
   return roles.filter(({ state }) => state === 'member').map(({ host }) => host)
+}
+
+/** Whether a record that is written now reaches all its voters. */
+export function isEverybodyOn({ isCalm, roles }: Run): boolean {
+  return isCalm && roles.every(({ host }) => host.isRunning)
 }
 
 /** The first worker from this index on whose node runs. */

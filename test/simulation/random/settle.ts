@@ -3,15 +3,16 @@
  * be connected and HEALTHY, and everything must be readable and have all its copies.
  */
 import { createRandom } from '../machine/random.ts'
-import { Violation } from '../oracle/oracle.ts'
+import { Violation } from '../oracle/violation.ts'
 import type { Host } from '../scenario/host.ts'
 import { join, peersOf, untilConnected, untilHealthy, untilOffline, verdictOf } from '../scenario/network.ts'
 import { DAY, SECOND } from '../scenario/simulate.ts'
 import { setReplicas } from './administration.ts'
 import { EXIT } from './exit-codes.ts'
 import { repair } from './faults.ts'
-import { readFolder, readPins, storeFolder } from './folders.ts'
+import { readFolder, storeFolder } from './folders.ts'
 import { deleteObject, isVersion, putObject, readObject } from './objects.ts'
+import { checkListed } from './retention.ts'
 import { flagsOf, hostFor, membersOf, type Role, type Run, recoverKey } from './run.ts'
 import { BUCKET, VERSIONED_BUCKET } from './steps.ts'
 import type { Writer } from './write.ts'
@@ -99,7 +100,7 @@ async function readAll(writer: Writer): Promise<void> {
     const again = await read(writer, target)
     if (again !== undefined) throw new Violation('storing again heals', `${target} cannot be read: ${again}`)
   }
-  await readPins(run, host)
+  await checkListed(run, host)
 }
 
 /** Once a node says HEALTHY, everything must have all its copies. */

@@ -1,6 +1,6 @@
 /** A write in a random run. Any write may fail; the oracle checks the successful ones. */
 import type { Version } from '../oracle/history.ts'
-import { Violation } from '../oracle/oracle.ts'
+import { Violation } from '../oracle/violation.ts'
 import type { Host } from '../scenario/host.ts'
 import { SECOND } from '../scenario/simulate.ts'
 import type { Run } from './run.ts'
