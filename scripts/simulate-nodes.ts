@@ -5,6 +5,7 @@
  */
 import { parseArgs } from 'node:util'
 import { compile, type Program } from '../test/simulation/machine/bundle.ts'
+import { linesBySeverity, type Severity } from '../test/simulation/oracle/violation.ts'
 import { canShow, MUTANTS } from '../test/simulation/random/mutants.ts'
 import { drawPlan } from '../test/simulation/random/plan.ts'
 import { type Failure, play } from '../test/simulation/random/play.ts'
@@ -103,16 +104,18 @@ async function shrunkReport(
 /** Resolves to true if all seeds pass. */
 async function playSeeds(options: Options): Promise<boolean> {
   const program = await compile(options.mutant === undefined ? [] : [MUTANTS[options.mutant]!.edit])
-  let failed = 0
+  const failed = new Map<number, Severity>()
   for (const plan of plansOf(options)) {
     const failure = await play(plan, program)
-    console.log(`seed ${plan.seed}: ${failure === undefined ? 'passed' : `FAILED, ${failure.kind}`}`)
+    const outcome = failure === undefined ? 'passed' : `FAILED (${failure.severity}), ${failure.kind}`
+    console.log(`seed ${plan.seed}: ${outcome}`)
     if (failure === undefined) continue
-    failed++
+    failed.set(plan.seed, failure.severity)
     console.log(await shrunkReport(plan, failure, program, options))
   }
-  console.log(`${options.seeds - failed} passed, ${failed} failed`)
-  return failed === 0
+  console.log(`${options.seeds - failed.size} passed, ${failed.size} failed`)
+  for (const line of linesBySeverity(failed)) console.log(`  ${line}`)
+  return failed.size === 0
 }
 
 const passesBySeed = new Map<number, boolean>()

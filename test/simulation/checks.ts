@@ -7,6 +7,7 @@ import { editedSource } from './machine/bundle.ts'
 import { BackupStates } from './oracle/backup-states.ts'
 import type { Version } from './oracle/history.ts'
 import { Oracle } from './oracle/oracle.ts'
+import { linesBySeverity, Violation } from './oracle/violation.ts'
 import { MUTANTS } from './random/mutants.ts'
 import { drawPlan } from './random/plan.ts'
 import { shrink } from './random/shrink.ts'
@@ -98,6 +99,12 @@ checks('a backup may prune only the states that enough newer ones follow', () =>
   states.prune('docs@1', FOLDER.root)
   assert.is(ledger.owed.length, 2)
   assert.throws(() => states.prune('docs@2', FOLDER.root), /pruned before it had expired/)
+})
+
+checks('failing seeds are listed by severity, the worst first', () => {
+  const guarantees = ['deleted data is freed', 'durable', 'HEALTHY is earned', 'retained data stays'] as const
+  const failed = new Map(guarantees.map((guarantee, seed) => [seed, new Violation(guarantee, '').severity]))
+  assert.equal(linesBySeverity(failed), ['loss: 1, 3', 'untrue status: 2', 'leak: 0'])
 })
 
 checks('a plan depends only on its seed', () => {

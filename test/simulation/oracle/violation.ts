@@ -1,11 +1,45 @@
-/** A guarantee of docs/consistency.md that a run has broken. */
+/** A guarantee of docs/consistency.md that a run has broken, and the harm that this does to a user. */
+
+/** The worst first. A crash or hang is `other`, and so is a check that fails for several kinds of harm. */
+export const SEVERITIES = ['loss', 'untrue status', 'blocked name', 'leak', 'other'] as const
+
+export type Severity = (typeof SEVERITIES)[number]
+
+const SEVERITY_BY_GUARANTEE = {
+  'retained data stays': 'loss',
+  durable: 'loss',
+  'reads are linearizable': 'loss',
+  'a write endangers only itself': 'loss',
+  'no advice discards acknowledged writes': 'loss',
+  'storing again heals': 'loss',
+  'HEALTHY is earned': 'untrue status',
+  'copies are counted': 'untrue status',
+  'a sound network is available': 'blocked name',
+  'fail closed': 'blocked name',
+  'deleted data is freed': 'leak',
+  'a node can offer no space': 'leak',
+  'fsck is clean': 'other',
+  'any absence ends well': 'other'
+} as const satisfies Record<string, Severity>
+
+type Guarantee = keyof typeof SEVERITY_BY_GUARANTEE
 
 export class Violation extends Error {
   override readonly name = 'Violation'
-  readonly guarantee: string
+  readonly guarantee: Guarantee
+  readonly severity: Severity
 
-  constructor(guarantee: string, evidence: string) {
+  constructor(guarantee: Guarantee, evidence: string) {
     super(`${guarantee}: ${evidence}`)
     this.guarantee = guarantee
+    this.severity = SEVERITY_BY_GUARANTEE[guarantee]
   }
+}
+
+/** One line for each severity that has failing seeds, the worst first. */
+export function linesBySeverity(severityBySeed: ReadonlyMap<number, Severity>): string[] {
+  return SEVERITIES.flatMap((severity) => {
+    const seeds = [...severityBySeed.keys()].filter((seed) => severityBySeed.get(seed) === severity)
+    return seeds.length === 0 ? [] : `${severity}: ${seeds.join(', ')}`
+  })
 }

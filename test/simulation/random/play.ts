@@ -1,6 +1,6 @@
 /** Plays a plan, and has the oracle check the disks after every step. */
 import type { Program } from '../machine/bundle.ts'
-import { Violation } from '../oracle/violation.ts'
+import { type Severity, Violation } from '../oracle/violation.ts'
 import { type Simulation, SimulationFailure, simulate } from '../scenario/simulate.ts'
 import { checkCollection } from './collection.ts'
 import { crash, playFault } from './faults.ts'
@@ -22,6 +22,7 @@ const FIRST_OBJECTS: readonly Work[] = [
 export interface Failure {
   /** Equal for failures of the same kind: the violated guarantee, or else the message without its numbers. */
   readonly kind: string
+  readonly severity: Severity
   readonly report: string
 }
 
@@ -84,7 +85,8 @@ export async function play(plan: Plan, program?: Program): Promise<Failure | und
   } catch (error) {
     if (!(error instanceof SimulationFailure)) throw error
     const { cause, message } = error
-    const kind = cause instanceof Violation ? cause.guarantee : message.split('\n')[0]!.replace(/\d+/g, '')
-    return { kind, report: message }
+    if (cause instanceof Violation)
+      return { kind: cause.guarantee, severity: cause.severity, report: message }
+    return { kind: message.split('\n')[0]!.replace(/\d+/g, ''), severity: 'other', report: message }
   }
 }
