@@ -10,7 +10,7 @@ import { drawPlan } from './random/plan.ts'
 import { play } from './random/play.ts'
 
 const SEEDS = sampleOf(
-  [4, 14],
+  [58, 206],
   Array.from({ length: 30 }, (_, i) => i + 1)
 )
 

@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert'
 import { drawPlan } from './random/plan.ts'
 import { play } from './random/play.ts'
 
-const SEEDS = [55, 56]
+const SEEDS = [126, 72]
 
 const runs = suite('short random runs')
 

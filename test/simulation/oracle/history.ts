@@ -55,6 +55,11 @@ export class History {
     return this.#sinceReplicated[0] === this.#current
   }
 
+  /** Undefined if no command has printed that root. */
+  contentWith(root: string): Content | undefined {
+    return this.#all.find(({ content }) => content?.root === root)?.content
+  }
+
   /** A restore from the trash may bring back whatever has been deleted. */
   mayRevive(): void {
     for (const version of this.#deleted) if (version.content !== undefined) this.#unacknowledged.add(version)

@@ -47,6 +47,11 @@ export class Oracle {
   /** Call it before the write is sent. */
   beginWrite(target: string, version: Version): void {
     this.historyOf(target).begin(version)
+    this.beginUpload(version)
+  }
+
+  /** The same for content that has no name. */
+  beginUpload(version: Version): void {
     if (version.content !== undefined) this.#freed.reset() // it may store any of them again
     for (const bytes of Object.values(version.content?.files ?? {}))
       if (!this.#written.has(keyOfBytes(bytes))) this.#written.set(keyOfBytes(bytes), version.label)
@@ -57,9 +62,16 @@ export class Oracle {
    * @param side tells apart the two sides of a split
    */
   acknowledge(target: string, version: Version, promised: number, { side = false } = {}): void {
-    const { content, label } = version
     this.historyOf(target).confirm(version)
     this.#split?.set(sideOf(target, side), version)
+    this.checkUpload(target, version, promised)
+    // The census does not see the index of a bucket, so only a folder is known to be whole.
+    const isWhole = promised === this.historyOf(target).replicas && version.content?.root !== undefined
+    if (isWhole && this.#split === undefined) this.historyOf(target).markReplicated()
+  }
+
+  /** The disks must have the copies that an acknowledgement stands for. */
+  checkUpload(what: string, { content, label }: Version, promised: number): void {
     if (content === undefined) return
     const census = takeCensus(this.#hosts)
     for (const key of census.blocksOf(content)) if (!this.#written.has(key)) this.#written.set(key, label)
@@ -67,11 +79,8 @@ export class Oracle {
     if (copies < promised)
       throw new Violation(
         'copies are counted',
-        `${target} was acknowledged with ${promised}, but has ${copies}`
+        `${what} was acknowledged with ${promised}, but has ${copies}`
       )
-    // The census does not see the index of a bucket, so only a folder is known to be whole.
-    const isWhole = promised === this.historyOf(target).replicas && content.root !== undefined
-    if (isWhole && this.#split === undefined) this.historyOf(target).markReplicated()
   }
 
   /** From now on reads are not linearizable, and each side may release what it has replaced. */
@@ -132,7 +141,7 @@ export class Oracle {
   /** The versions that a name or key may have now. */
   #possible(history: History): Version[] {
     const isLinearizable = this.losses === 0 && this.#split === undefined
-    return isLinearizable ? history.latest : [history.current, ...history.recoverable]
+    return isLinearizable ? history.latest : [...history.latest, ...history.recoverable]
   }
 
   /** @param files undefined if the answer was "not found" */

@@ -70,7 +70,9 @@ async function besideWrites({ run, host, label }: Writer, command: () => Promise
 /** `friends.ts` tries every command. These are the ones whose effect could depend on who is offline. */
 async function meddle({ run, host: owner, label }: Writer): Promise<void> {
   const { pick } = createRandom(label)
-  const friends = membersOf(run).filter((host) => host !== owner && host.isRunning)
+  const friends = membersOf(run).filter(
+    (host) => host !== owner && host !== run.sibling?.host && host.isRunning
+  )
   if (friends.length === 0) return
   const friend = pick(friends)
   const roots = [...run.folders.values()].flatMap(({ root }) => root ?? [])

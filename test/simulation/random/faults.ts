@@ -54,7 +54,8 @@ async function replaceDisk(run: Run, role: Role, disk: Role['snapshot']): Promis
 async function leave(run: Run, role: Role): Promise<void> {
   const large = run.roles.filter(({ plan }) => plan.capacity !== '0' && plan.capacity !== '32MiB')
   const isNeeded = role === run.roles[0] || large.length <= run.network.replicas
-  const isOwner = run.network.kind !== 'private' && workersOf(run).includes(role)
+  const isOwner =
+    role.host === run.sibling?.host || (run.network.kind !== 'private' && workersOf(run).includes(role))
   if (isNeeded || isOwner || run.oracle.losses > 0 || !run.roles.every(isSound)) return
   await role.host.cairn('leave')
   role.state = 'left'
@@ -68,6 +69,12 @@ async function night(run: Run, awake: Host): Promise<void> {
     await other.shutDown()
     await run.sim.sleep(DETECTION_MS)
   }
+}
+
+/** A morning that does not wait for repair. */
+async function dawn(run: Run): Promise<void> {
+  await Promise.all(membersOf(run).map(repair))
+  await untilConnected(run.sim, membersOf(run))
 }
 
 /** Once its absence has been noticed, a node that is not needed as a relay must not be missed. */
@@ -125,9 +132,17 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
     case 'morning':
       await Promise.all(membersOf(run).map(repair))
       return await sim.sleep(WAKE_UP_MS)
-    case 'dawn': // a morning that does not wait for repair
-      await Promise.all(membersOf(run).map(repair))
-      return await untilConnected(sim, membersOf(run))
+    case 'dawn':
+      return await dawn(run)
+    case 'restart':
+      for (const one of membersOf(run).slice(1)) await one.shutDown()
+      return await dawn(run)
+    case 'start-offline':
+      await host.shutDown()
+      host.setWriteError(undefined)
+      host.setLine({ isCut: true })
+      await host.start('start')
+      return await sim.sleep(DETECTION_MS)
     case 'cut-line':
       return host.setLine({ isCut: true })
     case 'new-address':

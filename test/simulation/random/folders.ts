@@ -8,7 +8,6 @@ import { Violation } from '../oracle/violation.ts'
 import type { Files, Host } from '../scenario/host.ts'
 import { EXIT } from './exit-codes.ts'
 import { rowsOf } from './json-rows.ts'
-import { pinFolder } from './pins.ts'
 import { isEverybodyOn, type Run } from './run.ts'
 import { BACKUP, type Change, type FolderWork, SCRATCH } from './steps.ts'
 import { remove, type Writer, write } from './write.ts'
@@ -18,6 +17,8 @@ const FILE_BYTES = 8_000
 /** More than a node of 32 MiB can take. */
 const LARGE_FILES = 36
 const LARGE_FILE_BYTES = 1024 * 1024
+/** More states than most runs write to one name. */
+const RAISED_KEEP = 5
 
 export async function playFolderWork(writer: Writer, work: FolderWork): Promise<void> {
   switch (work.type) {
@@ -26,16 +27,28 @@ export async function playFolderWork(writer: Writer, work: FolderWork): Promise<
     case 'remove':
       writer.run.oracle.nameStates.release(work.name)
       return await remove(writer, work.name)
-    case 'pin':
-      return await pinFolder(writer, work.name)
+    case 'raise-keep':
+      return await raiseKeep(writer, work.name)
     default: {
       const name = work.type === 'put' ? work.name : BACKUP
-      const versions = writer.run.versions.get(name) ?? []
-      const files = changedFolder(versions, work.change, `${writer.run.sim.world.seed} ${writer.label}`)
-      writer.run.versions.set(name, [...versions, files])
-      return await storeFolder(writer, name, files)
+      return await storeFolder(writer, name, editFolder(writer, name, work.change))
     }
   }
+}
+
+async function raiseKeep({ run, host }: Writer, name: string): Promise<void> {
+  const { nameStates } = run.oracle
+  nameStates.beginUpdate(name)
+  const { exit } = await host.cairn(`ref set ${name} ${name} --keep ${RAISED_KEEP}`, { exit: 'any' })
+  if (exit === 0 && run.splitOff === undefined) nameStates.setLimit(name, RAISED_KEEP)
+}
+
+/** Returns the next version of the user's folder. */
+export function editFolder({ run, label }: Writer, name: string, change: Change | 'large'): Files {
+  const versions = run.versions.get(name) ?? []
+  const files = changedFolder(versions, change, `${run.sim.world.seed} ${label}`)
+  run.versions.set(name, [...versions, files])
+  return files
 }
 
 function changedFolder(versions: readonly Files[], change: Change | 'large', label: string): Files {
@@ -47,6 +60,7 @@ function changedFolder(versions: readonly Files[], change: Change | 'large', lab
   if (previous === undefined || change === 'edits')
     return nextVersion(versions, random, { files: FILES_PER_FOLDER, fileBytes: [FILE_BYTES] })
   if (change === 'none') return previous
+  if (change === 'revert') return versions[random.below(versions.length - 1)]!
   const unchanged = Object.entries(previous).slice(0, FILES_PER_FOLDER)
   return { ...Object.fromEntries(unchanged), ...draw(1, FILE_BYTES) }
 }
@@ -70,6 +84,7 @@ export function storeFolder(writer: Writer, name: string, files: Files): Promise
 /** The fields of the results of `put` and `backup`. */
 interface Row {
   cid?: string
+  name?: string
   ref?: unknown
   replicas?: number
   title?: string
@@ -82,10 +97,10 @@ interface Outcome {
   rows: Row[]
 }
 
-const isSaved = (exit: number): boolean => exit === 0 || exit === EXIT.underReplicated
+export const isSaved = (exit: number): boolean => exit === 0 || exit === EXIT.underReplicated
 
 /** Runs a put or backup, and fills in the root of its content. */
-async function send({ run, host }: Writer, command: string, content: Content): Promise<Outcome> {
+export async function send({ run, host }: Writer, command: string, content: Content): Promise<Outcome> {
   const line = `${command} --json${run.network.encrypts ? ' --encrypt' : ''}`
   const first = await host.cairn(line, { exit: 'any' })
   // The lost state of a name no longer shows whether it was encrypted.

@@ -4,6 +4,7 @@ import { type Severity, Violation } from '../oracle/violation.ts'
 import { type Simulation, SimulationFailure, simulate } from '../scenario/simulate.ts'
 import { checkCollection } from './collection.ts'
 import { crash, playFault } from './faults.ts'
+import { snapshotDuring } from './live-snapshot.ts'
 import { createVersionedBucket } from './objects.ts'
 import { type Run, runningFrom, startRun } from './run.ts'
 import { settle, untilReplicated } from './settle.ts'
@@ -12,7 +13,8 @@ import { playWork } from './work.ts'
 
 const FIRST_FOLDERS: readonly Work[] = [
   { type: 'put', name: FOLDERS[0]!, change: 'none' },
-  { type: 'backup', change: 'none' }
+  { type: 'backup', change: 'none' },
+  { type: 'backup', change: 'one-file' }
 ]
 const FIRST_OBJECTS: readonly Work[] = [
   { type: 's3-put', key: KEYS[0]!, bytes: 2_000 },
@@ -44,12 +46,15 @@ async function playStep(run: Run, step: Step): Promise<void> {
   if ('settle' in step) return await settle(run, step.settle, label)
   if ('fault' in step) return await playFault(run, step.node, step.fault)
   if (step.crash !== undefined) run.isCalm = false
-  const host = runningFrom(run, step.node)?.host
-  if (host === undefined) return
+  const role = runningFrom(run, step.node)
+  if (role === undefined) return
+  const { host } = role
   const { scheduler } = run.sim.world
-  const { crash: planned } = step
+  const { crash: planned, snapshotAfterMs } = step
   const crashed = planned && scheduler.sleep(planned.afterMs).then(() => crash(run, host, planned.type))
-  await Promise.all([playWork({ run, host, label }, step.work), crashed])
+  const work = playWork({ run, host, label }, step.work)
+  const copied = snapshotAfterMs !== undefined && snapshotDuring(run, role, work, snapshotAfterMs)
+  await Promise.all([work, crashed, copied])
 }
 
 async function playPlan(run: Run, plan: Plan): Promise<void> {
@@ -60,7 +65,8 @@ async function playPlan(run: Run, plan: Plan): Promise<void> {
     for (const { host, plan: node } of run.roles) if (node.capacity === '0') run.oracle.checkEmpty(host)
   }
   run.sim.record('-- the faults end')
-  if (!('settle' in (plan.steps.at(-1) ?? {}))) await settle(run, 'forget', 'the end')
+  if (!('settle' in (plan.steps.at(-1) ?? {})))
+    await settle(run, { removal: 'forget', user: 'orderly' }, 'the end')
   await checkCollection(run)
 }
 

@@ -16,6 +16,7 @@ export async function checkListed(run: Run, host: Host): Promise<void> {
   const { ledger } = run.oracle
   const listed = await listPins(host)
   ledger.reconcile((entry) => listed.some((pin) => isPinOf(entry, pin)))
+  run.failedUnpins.clear()
   for (const pin of listed.filter(isMadeByUser))
     if (ledger.entries.some((entry) => entry.isDestroyed && isPinOf(entry, pin)))
       await removePin(run, host, pin)

@@ -29,6 +29,10 @@ export interface Run {
   /** The versions of each folder, oldest first. */
   readonly versions: Map<string, Files[]>
   readonly backupStates: BackupStates
+  /** The pins whose removal has failed, and may still take effect. */
+  readonly failedUnpins: Set<string>
+  /** Among friends, the owner's second machine. It is ready once `key recover` has succeeded there. */
+  sibling: { host: Host; isReady: boolean } | undefined
   /** A token of a private network that expires an hour after the start. */
   readonly token: { text: string; expiresMs: number } | undefined
   /** Whether every write must succeed: since the network was last HEALTHY, at most one node has gone away. */
@@ -76,6 +80,8 @@ export async function startRun(sim: Simulation, network: NetworkPlan): Promise<R
     folders: new Map(),
     versions: new Map(),
     backupStates: new BackupStates(oracle.ledger, BACKUP_STATES),
+    failedUnpins: new Set(),
+    sibling: undefined,
     token: isPrivate ? await expiringToken(user) : undefined,
     isCalm: false,
     hasVersions: false,

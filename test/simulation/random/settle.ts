@@ -12,9 +12,9 @@ import { EXIT } from './exit-codes.ts'
 import { repair } from './faults.ts'
 import { readFolder, storeFolder } from './folders.ts'
 import { deleteObject, isVersion, putObject, readObject } from './objects.ts'
-import { checkListed } from './retention.ts'
-import { flagsOf, hostFor, membersOf, type Role, type Run, recoverKey } from './run.ts'
-import { BUCKET, VERSIONED_BUCKET } from './steps.ts'
+import { checkListed, collectEverywhere } from './retention.ts'
+import { flagsOf, hostFor, membersOf, type Role, type Run, recoverKey, workersOf } from './run.ts'
+import { BUCKET, type Remedy, VERSIONED_BUCKET } from './steps.ts'
 import type { Writer } from './write.ts'
 
 /** For the nodes to exchange what they missed, before anybody reads. */
@@ -23,9 +23,11 @@ export const CATCH_UP_MS = 15 * SECOND
 /** Nodes that can connect again do so within a minute. */
 const RECONNECTION_MS_MAX = 60 * SECOND
 
-type Removal = 'forget' | 'expel'
+async function checkVerdict({ oracle }: Run, host: Host): Promise<void> {
+  if ((await verdictOf(host)) === 'healthy') oracle.checkHealthy(host, 1)
+}
 
-async function replace(run: Run, role: Role, removal: Removal): Promise<void> {
+async function replace(run: Run, role: Role, { removal, user }: Remedy): Promise<void> {
   const { sim, roles, network } = run
   const first = roles[0]!.host
   if (role.state === 'lost') await untilOffline(sim, first, [role.host])
@@ -38,14 +40,18 @@ async function replace(run: Run, role: Role, removal: Removal): Promise<void> {
   role.state = 'member'
   role.snapshot = undefined
   await join(role.host, first, flagsOf(role.plan))
+  if (user !== 'anxious' || !workersOf(run).includes(role)) return await recoverKey(run, role)
+  await sim.sleep(CATCH_UP_MS)
+  await verdictOf(role.host)
   await recoverKey(run, role)
+  await checkVerdict(run, role.host)
 }
 
-async function reassemble(run: Run, removal: Removal): Promise<void> {
+async function reassemble(run: Run, remedy: Remedy): Promise<void> {
   const { sim, roles } = run
   await Promise.all(membersOf(run).map(repair))
   await untilConnected(sim, membersOf(run), RECONNECTION_MS_MAX)
-  for (const role of roles) if (role.state !== 'member') await replace(run, role, removal)
+  for (const role of roles) if (role.state !== 'member') await replace(run, role, remedy)
   await untilConnected(sim, membersOf(run))
   await sim.sleep(CATCH_UP_MS)
   if (run.network.kind === 'friends') await forgetOffline(roles[1]!.host)
@@ -114,17 +120,18 @@ export async function untilReplicated(run: Run, host: Host): Promise<void> {
   run.isCalm = true
 }
 
-export async function settle(run: Run, removal: Removal, label: string): Promise<void> {
+export async function settle(run: Run, remedy: Remedy, label: string): Promise<void> {
   const { oracle, network } = run
-  await reassemble(run, removal)
+  await reassemble(run, remedy)
   const host = run.roles[1]!.host
   if (run.splitOff !== undefined) await resolveForks(run, host)
   const needsRecovery = oracle.losses > 0 || run.splitOff !== undefined
   run.splitOff = undefined
   if (needsRecovery) {
     const observers = network.kind === 'private' ? membersOf(run) : [host]
-    for (const one of observers) if ((await verdictOf(one)) === 'healthy') oracle.checkHealthy(one, 1)
+    if (remedy.user !== 'hasty') for (const one of observers) await checkVerdict(run, one)
     await recover(host)
+    if (remedy.user === 'hasty') await collectEverywhere(run)
   }
   if (run.hasRaisedFactor) await host.cairn(setReplicas(network.replicas))
   run.hasRaisedFactor = false
