@@ -74,7 +74,8 @@ test('an owner at its quota can delete from a bucket', () =>
     await bucket.create()
     for (const key of ['a', 'b']) await bucket.put(key, key)
     await shellOf(node).uploads.put('cd'.repeat(16), blocksOf(6, 1e6), { reserve: true })
-    assert.ok((await used()) > 6e6)
+    // If the holder is slow, this node stands in for it, and the holder fetches those blocks later.
+    await eventually(async () => (await used()) > 6e6, 'the holder has charged the blocks')
     await refusalOf(bucket.put('large', randomBytes(7e6)))
     await bucket.rm('a')
     assert.equal(
