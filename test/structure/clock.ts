@@ -82,8 +82,8 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   ],
   'the plausibility of the wall clock itself': ['cli/commands/backup-clock.ts', 'node/health/wall-clock.ts'],
   'schedules and ages that span restarts or sleep': [
-    'node/fsck/expired-names.ts',
-    'node/fsck/stale-claims.ts',
+    'node/claims/checked-names.ts',
+    'node/fsck/sweep-schedule.ts',
     'cli/commands/backup-problems.ts',
     'cli/commands/backup.ts',
     'cli/local/alert-monitor.ts',

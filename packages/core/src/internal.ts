@@ -12,7 +12,18 @@ export {
 export { durationText } from './base/format.ts'
 export { hasOneOwner, isPersonal, type NetworkKind, networkKind } from './base/network-kind.ts'
 export { bypassedEntries } from './buckets/log/bypassed.ts'
-export { isStaleClaim } from './gc/fsck.ts'
+export { createKeyFilter, type KeyFilter } from './gc/key-filter.ts'
+export {
+  isReleasable,
+  isSweepDue,
+  LEAKS_MAX,
+  type Leak,
+  type LeakedClaim,
+  leakTombstones,
+  type SweepHistory,
+  sweepDelayMs,
+  wasSuspected
+} from './gc/leaks.ts'
 export {
   applyGaps,
   type Candidate,
@@ -25,6 +36,7 @@ export {
   verdictOf,
   withhold
 } from './gc/mark.ts'
+export { describeRetention, type Retention, treesOfRecord } from './gc/retention.ts'
 export {
   chooseLinkServer,
   type LinkServer,
@@ -77,7 +89,6 @@ export {
 } from './refs/rules/fork-retention.ts'
 export { resolvesOtherForks } from './refs/rules/forks.ts'
 export { knowEveryPin, uploadsInUse } from './refs/rules/inherited-uploads.ts'
-export { claimsToRestore } from './refs/rules/lost-claims.ts'
 export { hasPinMark } from './refs/rules/record.ts'
 export { mayCreateName, recreatedBody } from './refs/rules/recreation.ts'
 export { SET_BACK_MARK, setBackMarkOf } from './refs/rules/set-back.ts'
@@ -129,4 +140,4 @@ export {
   type RelayAllowance,
   recordLimit
 } from './uplink/relay-allowance.ts'
-export { haveAllAttended, possibleHolderCount, storingNodeCount } from './views.ts'
+export { possibleHolderCount, storingNodeCount } from './views.ts'

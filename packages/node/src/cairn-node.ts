@@ -34,7 +34,7 @@ import { createFiles } from './files/files.ts'
 import { clusterOf } from './fsck/cluster.ts'
 import { createFsck } from './fsck/fsck.ts'
 import { serveFsck } from './fsck/rpc.ts'
-import { startStaleClaimChecks } from './fsck/stale-claims.ts'
+import { startSweeps } from './fsck/sweep-schedule.ts'
 import { checkup } from './health/checkup.ts'
 import { connectivityOf } from './health/connectivity.ts'
 import { depart } from './health/decommission.ts'
@@ -66,7 +66,6 @@ import { nameInline } from './names/inline-create.ts'
 import { createInvite } from './names/invites.ts'
 import type { LeaseRenewer } from './names/lease-renewal.ts'
 import { adoptOrphans, findOrphans } from './names/orphans.ts'
-import { chargedRefs } from './names/own-refs.ts'
 import { createPins, type Pins } from './names/pins.ts'
 import { readConfirmingAbsence } from './names/public-read.ts'
 import { wantOf } from './names/ref-updates.ts'
@@ -101,7 +100,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   serveDownloadHolds(shell)
   serveFsck(shell)
   serveReplicaLookup(shell)
-  void closed.then(startStaleClaimChecks(shell))
+  void closed.then(startSweeps(shell))
   void closed.then(pins.stop)
   const [files, sealer] = [createFiles(shell), networkSealer(shell)]
   const { buckets, foldAll } = createBuckets({ ...shell, refs: ownNames }, shell.claims.uploads.clients)
@@ -146,7 +145,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
       (await shell.secrets()).map((key) =>
         sealerOf({ id: network.id, secret: Buffer.from(key).toString('base64url') }, home.identity)
       ),
-    ...pinsApi(shell, pins, siblings),
+    ...pinsApi(shell, pins),
     refs: refsApi(shell, ownNames, siblings),
     buckets,
     renewLeases: (request = {}) => renewLeases({ ...shell, refs: ownNames }, { ...lifecycle, pins }, request),
@@ -262,11 +261,7 @@ function networkSealer({ network: { id, secret }, claimer, privateNetwork, home 
 
 type ApiPart<K extends keyof CairnNode> = Pick<CairnNode, K>
 
-function pinsApi(
-  shell: Shell,
-  pins: Pins,
-  siblings: Siblings
-): ApiPart<'upload' | 'pins' | 'pin' | 'unpin' | 'usage'> {
+function pinsApi(shell: Shell, pins: Pins): ApiPart<'upload' | 'pins' | 'pin' | 'unpin' | 'usage'> {
   return {
     upload: (upload) => uploadOf(shell, pins, upload),
     pins: pins.list,
@@ -282,7 +277,7 @@ function pinsApi(
       shell.events.emit({ type: 'pin', root, removed: true, atMs: Date.now() })
     },
     async usage(options) {
-      const report = await usageOf(shell, await chargedRefs(shell, siblings.signers()), options)
+      const report = await usageOf(shell, options)
       const [stored, shares] = await Promise.all([storedTotals(shell), shell.quotas?.report()])
       return { ...report, stored, ...(shares?.people && { people: shares.people }) }
     }

@@ -4,14 +4,15 @@
  */
 import type { PeerId } from '@cairn/core'
 import { type ClaimCheckDeps, startClaimCheck } from './fsck/claim-check.ts'
-import { walkNames } from './fsck/name-walk.ts'
+import { type ClaimWalkDeps, restoreAllClaims } from './fsck/claim-walk.ts'
+import { findLosses } from './fsck/name-walk.ts'
 import { type LossDetection, withLeaseWatch } from './health/lease-watch.ts'
 import { createLossCheck } from './health/loss-check.ts'
 import { createLossMarker } from './health/loss-marker.ts'
-import { createWalker, type WalkOptions } from './health/walker.ts'
+import { createWalker, type WalkOptions, type WalkResult } from './health/walker.ts'
 
 type LossDetectionDeps = ClaimCheckDeps &
-  Parameters<typeof walkNames>[0] &
+  ClaimWalkDeps &
   Parameters<typeof createLossCheck>[0] &
   Parameters<typeof withLeaseWatch>[0]
 
@@ -21,7 +22,7 @@ interface Lifetime {
 }
 
 export function startLossDetection(shell: LossDetectionDeps, lifetime: Lifetime): LossDetection {
-  const walk = (options: WalkOptions) => walkNames(shell, lifetime.siblings.signers(), options)
+  const walk = (options: WalkOptions) => walkNames(shell, options)
   const claimCheck = startClaimCheck(shell, walk)
   shell.claims.onMiscount(claimCheck.request)
   void lifetime.closed.then(claimCheck.stop)
@@ -31,4 +32,21 @@ export function startLossDetection(shell: LossDetectionDeps, lifetime: Lifetime)
   const watched = withLeaseWatch(shell, { marker, check: createLossCheck(shell, walker, marker) }, lifetime)
   shell.claims.watchLosses(watched.marker.latestLoss)
   return watched
+}
+
+/**
+ * After a loss, every walk checks claims. A lost block may be stored again through any name, and then lacks
+ * the claims of the others.
+ */
+async function walkNames(shell: LossDetectionDeps, options: WalkOptions): Promise<WalkResult> {
+  const { losses } = shell
+  const checksClaims = options.checksClaims || losses.hasLostBlocks
+  const result = await (checksClaims ? restoreAllClaims : findLosses)(shell, options)
+  const isAllClaimed = checksClaims && result.gap === undefined
+  const hasLostBlocks = result.lost.length > 0 || (losses.hasLostBlocks && !isAllClaimed)
+  if (hasLostBlocks !== losses.hasLostBlocks) {
+    losses.hasLostBlocks = hasLostBlocks
+    await losses.save()
+  }
+  return result
 }

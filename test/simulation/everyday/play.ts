@@ -16,15 +16,19 @@ import { createRandom, type Random } from '../machine/random.ts'
 import { takeCensus } from '../oracle/census.ts'
 import { isVersionOf } from '../oracle/history.ts'
 import type { Host } from '../scenario/host.ts'
-import { formFriendsNetwork, formNetwork, untilHealthy } from '../scenario/network.ts'
+import { formFriendsNetwork, formNetwork, untilHealthy, untilNextSweep } from '../scenario/network.ts'
 import { DAY, MINUTE, SECOND, type Simulation, simulate } from '../scenario/simulate.ts'
 import { KEY, NAME, TOOLS, type Tool } from './tools.ts'
 
-const CREATIONS = 3
-/**
- * Further updates of the last name. A wrong count shows only once the states with the copies are released.
- */
-const LAST_UPDATES = 5
+interface Length {
+  readonly creations: number
+  /** Of the last name. A wrong count shows only once the states with the copies are released. */
+  readonly lastUpdates: number
+}
+
+const EVERYDAY_LENGTH: Length = { creations: 3, lastUpdates: 5 }
+/** Half of all claims and releases are wrong, so a shorter run meets every kind of fault. */
+const SABOTAGE_LENGTH: Length = { creations: 2, lastUpdates: 5 }
 /** The small files are packed if encrypted, and travel with the commit of a bucket. */
 const SHAPE = { files: 5, fileBytes: [2_000, 2_000, 140_000] }
 /** Longer than the lifetimes of the names and of the pins of replaced versions. */
@@ -132,20 +136,32 @@ async function checkRetained({ sim, user, name }: Run): Promise<void> {
   }
 }
 
+async function isAllFreed(run: Run): Promise<boolean> {
+  await collect(run)
+  const census = takeCensus(run.sim.hosts)
+  return [...run.written].every((key) => census.storesWith(key).length === 0)
+}
+
 async function checkAllFreed(run: Run): Promise<void> {
   await playEvent(run, { type: 'remove' })
   await outlastLifetimes(run)
-  const isFreed = async (): Promise<boolean> => {
-    await collect(run)
-    const census = takeCensus(run.sim.hosts)
-    return [...run.written].every((key) => census.storesWith(key).length === 0)
-  }
-  await run.sim.until('all blocks of the name are freed', isFreed, MINUTE)
+  await run.sim.until('all blocks of the name are freed', () => isAllFreed(run), MINUTE)
 }
 
-async function playEvents(run: Run, afterEach: () => Promise<unknown>): Promise<void> {
-  const updates = Array<NameEvent>(LAST_UPDATES).fill({ type: 'update' })
-  for (const event of [...drawNameEvents(CREATIONS, run.random), ...updates]) {
+/** The pins of replaced versions expire first. What their releases leak then takes two more sweeps. */
+async function checkAllSwept(run: Run): Promise<void> {
+  await playEvent(run, { type: 'remove' })
+  await outlastLifetimes(run)
+  for (let sweeps = 0; sweeps < 2; sweeps++) {
+    if (await isAllFreed(run)) return
+    await untilNextSweep(run.sim)
+  }
+  await run.sim.until('the sweep has freed all blocks of the name', () => isAllFreed(run), MINUTE)
+}
+
+async function playEvents(run: Run, length: Length, afterEach: () => Promise<unknown>): Promise<void> {
+  const updates = Array<NameEvent>(length.lastUpdates).fill({ type: 'update' })
+  for (const event of [...drawNameEvents(length.creations, run.random), ...updates]) {
     await playEvent(run, event)
     await collect(run)
     await checkRetained(run)
@@ -158,17 +174,19 @@ async function playEvents(run: Run, afterEach: () => Promise<unknown>): Promise<
 export function playEverydayUse(seed: number, program?: Program): Promise<void> {
   const scenario = async (sim: Simulation): Promise<void> => {
     const run = await startRun(sim, seed)
-    await playEvents(run, () => run.user.cairn('fsck'))
+    await playEvents(run, EVERYDAY_LENGTH, () => run.user.cairn('fsck'))
     await checkAllFreed(run)
   }
   return simulate(seed, scenario, program)
 }
 
-/** The same for a program whose claims are wrong, so only the retained states are checked. */
+/** The same for a program whose claims are wrong, so `fsck` is not asked. */
 export function playSabotagedUse(seed: number, program: Program): Promise<void> {
   const scenario = async (sim: Simulation): Promise<void> => {
     sim.mayLackClaims = true
-    await playEvents(await startRun(sim, seed), async () => undefined)
+    const run = await startRun(sim, seed)
+    await playEvents(run, SABOTAGE_LENGTH, async () => undefined)
+    await checkAllSwept(run)
   }
   return simulate(seed, scenario, program)
 }

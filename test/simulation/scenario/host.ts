@@ -31,7 +31,8 @@ const PROGRAMMING_ERROR = /is not (?:a function|iterable|defined)|Cannot (?:read
 /** The collector has miscounted. Damage to its index is detected earlier, by checksums. */
 const MISCOUNT = /impossible reference count/
 /** A mark has reached unclaimed blocks. It must not hide the fault that has left them so. */
-const RESCUE = /rescued .* from garbage collection/
+/** Not the warning about claims that only an offline node may have. */
+const RESCUE = /rescued .* from garbage collection.*, but unclaimed/
 
 export type { Files }
 

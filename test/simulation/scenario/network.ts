@@ -1,7 +1,7 @@
 /** The steps that most scenarios share: forming a network as the manual does, and waiting for it. */
 import type { NodeStatus, PeerInfo } from '@cairn/client'
 import type { Files, Host } from './host.ts'
-import { MINUTE, SECOND, type Simulation } from './simulate.ts'
+import { DAY, HOUR, MINUTE, SECOND, type Simulation } from './simulate.ts'
 
 const LISTEN = '--listen 0.0.0.0:4001'
 /** Longer than the absences of a random run. Holders count no time that they were suspended for. */
@@ -116,4 +116,10 @@ export function untilHealthy(sim: Simulation, host: Host): Promise<void> {
 /** Files of random bytes, named by a prefix and a number. */
 export function randomFiles({ random }: Simulation, prefix: string, count: number, bytes: number): Files {
   return Object.fromEntries(Array.from({ length: count }, (_, i) => [`${prefix}${i}`, random.bytes(bytes)]))
+}
+
+/** Lets a week pass, after which every node sweeps. Leaked claims end in the second sweep that finds them. */
+export async function untilNextSweep(sim: Simulation): Promise<void> {
+  sim.jump(7 * DAY + HOUR)
+  await sim.sleep(15 * SECOND)
 }

@@ -29,4 +29,17 @@ export function droppedClaims(probability: number): Edit {
   }
 }
 
-export const SABOTAGE: readonly Edit[] = [wrongTombstones(0.5), droppedClaims(0.5)]
+/** A release ends only the claims on the roots. The trees then count as released, so no node repeats it. */
+export function droppedReleases(probability: number): Edit {
+  return {
+    file: 'node/src/claims/tombstones.ts',
+    find: 'await runTask(collectTrees(',
+    put: `if (Math.random() < ${probability}) {
+        const rootKeys = collection.released.splice(0).map(({ key }) => key)
+        collection.abandoned = [...(collection.abandoned ?? []), ...rootKeys]
+      }
+      await runTask(collectTrees(`
+  }
+}
+
+export const SABOTAGE: readonly Edit[] = [wrongTombstones(0.5), droppedClaims(0.5), droppedReleases(0.5)]

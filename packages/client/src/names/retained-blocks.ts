@@ -1,6 +1,6 @@
 /** Blocks that a ref already retains. An update skips them if their copies are known. */
 import { type GetBlock, recordCids } from '@cairn/blocks'
-import { keptRoots } from '@cairn/core'
+import { treesOfRecord } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { Ref } from './ref-types.ts'
@@ -34,16 +34,29 @@ export interface KeptLimit {
   onTooLarge?: (() => void) | undefined
 }
 
+type RetentionFields = Pick<Ref, 'root' | 'history' | 'keep' | 'metadata'>
+
+/** The trees that a ref retains, by the description that the nodes use too. */
+export function treesOfRef({ root, history, keep, metadata }: RetentionFields) {
+  const record = {
+    root: root?.bytes,
+    history: history.map((one) => ({ sequence: one.sequence, root: one.root?.bytes })),
+    keep,
+    metadata: Object.entries(metadata).map(([key, value]) => ({ key, value }))
+  }
+  const trees = treesOfRecord(record, { parseCid: (text) => recordCids(text)[0]?.bytes })
+  return trees.map((tree) => ({ ...tree, root: CID.decode(tree.root) }))
+}
+
 /** A ref's current root and its retained earlier roots, newest first. */
-export function rootsKept({ root, history, keep }: Pick<Ref, 'root' | 'history' | 'keep'>): CID[] {
-  const past = history.map((one) => ({ sequence: one.sequence, root: one.root?.bytes }))
-  return keptRoots({ root: root?.bytes, history: past, keep }).map((bytes) => CID.decode(bytes))
+export function rootsKept({ root, history, keep }: Omit<RetentionFields, 'metadata'>): CID[] {
+  return treesOfRef({ root, history, keep, metadata: {} }).map((tree) => tree.root)
 }
 
 /** The digest records of a ref's retained roots, newest first. */
-export function retainedRecords({ root, keep, metadata }: Pick<Ref, 'root' | 'keep' | 'metadata'>): CID[] {
-  if (root === undefined) return []
-  return recordCids(metadata.digests).slice(0, keep + 1)
+export function retainedRecords({ root, keep, metadata }: Omit<RetentionFields, 'history'>): CID[] {
+  const trees = treesOfRef({ root, history: [], keep, metadata })
+  return trees.filter(({ content }) => content === 'digests').map((tree) => tree.root)
 }
 
 /**

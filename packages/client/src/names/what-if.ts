@@ -7,7 +7,7 @@ import { toDagStatus, toNodeStatus } from '../nodes/json.ts'
 import type { Nodes } from '../nodes/nodes.ts'
 import type { Affected, DagStatus, Pin, Safety, WhatIf } from '../nodes/types.ts'
 import type { Refs } from './refs.ts'
-import { retainedRecords, rootsKept } from './retained-blocks.ts'
+import { treesOfRef } from './retained-blocks.ts'
 
 export interface WhatIfOptions {
   /** Reports how many pins and refs have been checked. */
@@ -78,11 +78,11 @@ async function rootsOf(refs: Refs, pins: AsyncIterable<Pin>, signal?: AbortSigna
     if (digests !== undefined) register(digests, `digests of pin ${name}`, replicas)
   }
   for (const ref of await refs.list({ trusted: true, ...(signal ? { signal } : {}) })) {
-    const { name, replicas } = ref
-    const [root, ...past] = rootsKept(ref)
-    if (root !== undefined) register(root, `ref ${name}`, replicas)
-    for (const one of past) register(one, `earlier root of ref ${name}`, replicas, true)
-    for (const record of retainedRecords(ref)) register(record, `digests of ref ${name}`, replicas)
+    for (const { root, reach, content } of treesOfRef(ref)) {
+      const past = reach === 'earlier'
+      const part = content === 'digests' ? 'digests of ' : past ? 'earlier root of ' : ''
+      register(root, `${part}ref ${ref.name}`, ref.replicas, past)
+    }
   }
   return [...roots.values()]
 }

@@ -90,7 +90,7 @@ export const DATA_DEFAULTS = {
    * messages in flight.
    */
   keepEndedMs: 8 * 24 * 3_600_000,
-  /** Interval between checks of a private network for claims that have outlasted their tombstones. */
+  /** Interval between a node's sweeps for leaked claims (`gc/leaks.ts`). */
   checkClaimsMs: 7 * 24 * 3_600_000
 }
 

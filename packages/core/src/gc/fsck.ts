@@ -78,11 +78,3 @@ export function checkBlock<N extends NameClaimants>(
   }
   return findings
 }
-
-/**
- * Whether a leaked claim may be ended without an operator. That takes evidence: the record of its name. The
- * absence of any name proves nothing, because a forgotten node may return with one.
- */
-export function isStaleClaim<N>(finding: BlockFinding<N>): boolean {
-  return finding.type === 'leaked' && finding.name !== undefined
-}

@@ -11,7 +11,7 @@ import { isUnchanged, type Register } from '../claims/claim.ts'
 /** Unclaimed blocks that one mark judges, at about 150 bytes each. The others wait for the next mark. */
 export const MARK_CANDIDATES_MAX = 131_072
 /** Leaves 2 % of the time to marks. */
-const COST_FACTOR = 50
+export const MARK_COST_FACTOR = 50
 /** Idle time that counts towards later marks, ms: one grace period, which pays for 12 s of them. */
 const CREDIT_MS = 600_000
 /** So that even the largest store frees space every day, ms. */
@@ -92,7 +92,10 @@ export function markSchedule(
 ): { nextMs: number; expiresMs: number } {
   // A mark that has cut its pause short does not add the rest to the next one.
   const paidUntilMs = Math.min(startedMs, Math.max(lastNextMs, startedMs - CREDIT_MS))
-  const nextMs = Math.min(paidUntilMs + COST_FACTOR * (finishedMs - startedMs), finishedMs + PAUSE_MS_MAX)
+  const nextMs = Math.min(
+    paidUntilMs + MARK_COST_FACTOR * (finishedMs - startedMs),
+    finishedMs + PAUSE_MS_MAX
+  )
   return { nextMs, expiresMs: Math.max(nextMs, finishedMs + LIFETIME_MS_MIN) }
 }
 

@@ -23,6 +23,11 @@ import type { Eligibility } from './voter-state.ts'
 /** Concurrent listings, and the timeout per page, ms. */
 const LISTS_MAX = 64
 const LIST_MS = 2_000
+/**
+ * Time after which no further page is requested where peers are not trusted, ms. One that never stops would
+ * otherwise hold up every listing. An honest node sends its 100,000 names in less.
+ */
+const UNTRUSTED_LISTING_MS_MAX = 300_000
 /** Pages per second from a node that drops excess requests. Two such bursts may fall into one second. */
 const BURST_PAGES_MAX = DATA_LIMITS.questionsPerSecond / 4
 /** Maximum records per page of a listing. */
@@ -60,6 +65,7 @@ type Listed = Pick<RefRecord, 'id' | 'owner' | 'epoch' | 'sequence'>
 
 interface Listing {
   readonly request: number
+  readonly startedMs: number
   readonly self: PeerId
   readonly owner: PeerId | undefined
   readonly records: Map<string, ListedRef & { sequence: number; epoch: number }>
@@ -107,6 +113,7 @@ export function startListing(
   const silent = state.listings.size < LISTS_MAX ? [] : others
   const listing: Listing = {
     request,
+    startedMs: context.nowMs,
     owner,
     records,
     waiting: new Map(),
@@ -240,6 +247,9 @@ export function onListed(
     addListed(listing, { ...listed, bytes: record })
   }
   if (next !== undefined) {
+    // The node then counts as silent, once its last request has timed out.
+    if (context.limitsPages === true && context.nowMs - listing.startedMs > UNTRUSTED_LISTING_MS_MAX)
+      return []
     const pages = (listing.bursts.get(from)?.pages ?? 0) + 1
     const mustWait = pages >= BURST_PAGES_MAX && context.limitsPages === true
     listing.bursts.set(from, { pages, after: mustWait ? next : undefined })

@@ -306,6 +306,24 @@ spreading('a listing of many pages stays below the rate at which its peer drops 
     assert.ok(atMs > (requestedAtMs[i] as number) + 1_000)
 })
 
+spreading('a listing ends although an untrusted node never stops sending pages', () => {
+  const { spread, table } = member(0)
+  const context = { ...contextAt(0, holdersOf(2)), limitsPages: true }
+  const actions: AntiEntropyAction[] = startListing(spread, table, context, { request: 1, owner: undefined })
+  while (actions[0]?.type !== 'refs-listed') {
+    assert.ok(context.nowMs < 600_000)
+    const action = actions.shift()
+    if (action?.type === 'send' && action.message.type === 'ref-list') {
+      const page = { type: 'ref-listed', token: action.message.token, records: [], next: '0'.repeat(64) }
+      actions.push(...onAntiEntropyMessage(spread, table, context, peer(1), page as never))
+    } else {
+      context.nowMs += REF_COMPARE_MS
+      actions.push(...antiEntropyTick(spread, table, context))
+    }
+  }
+  assert.equal(actions[0].silent, [peer(1)])
+})
+
 spreading('a listing times out on silent nodes, and names them', () => {
   const asker = member(0)
   startListing(asker.spread, asker.table, contextAt(0), { request: 1, owner: undefined })

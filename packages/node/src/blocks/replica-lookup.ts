@@ -28,7 +28,7 @@ import type { Shell } from '../shell/shell.ts'
 
 export type ReplicaLookupDeps = QueryDeps & Pick<Shell, 'store'>
 
-/** A pin has the most, with seven uploads. */
+/** A pin has the most, with seven uploads. Its own claimant, which comes first, is then left out. */
 const CLAIMANTS_MAX = 7
 const CLAIMANT_CHARS = 66
 const REPLICA_STATES = ['absent', 'unclaimed', 'claimed'] as const
@@ -107,9 +107,10 @@ async function statesAtHolders(
       keysAt.get(id)?.push(key)
     }
   }
+  const lastClaimants = claimants.slice(-CLAIMANTS_MAX)
   const peers = [...keysAt.keys()].filter((id) => id !== shell.id)
   const { answers } = await callNodes(shell, REPLICA_QUERY, peers, async (peer) => {
-    const request = encode(REPLICA_QUERY.request, { keys: keysAt.get(peer) ?? [], claimants: [...claimants] })
+    const request = encode(REPLICA_QUERY.request, { keys: keysAt.get(peer) ?? [], claimants: lastClaimants })
     const answer = await shell.transport.ask(peer, REPLICA_QUERY.subject, request)
     return answer && decode(REPLICA_QUERY.response, answer).states
   })

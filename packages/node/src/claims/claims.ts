@@ -12,11 +12,12 @@ import {
   claimCommitted,
   claimForks,
   claimProposal,
+  logRetained,
   type PossibleLosses
 } from './commit-claims.ts'
 import { createDirectUploads } from './direct-uploads.ts'
 import { createNameFallbacks } from './fallbacks.ts'
-import { createMissedClaims } from './missed-claims.ts'
+import { endLeak, serveUploadQueries } from './leaked-claims.ts'
 import { type CollectorOf, openReferenceIndexes } from './reference-indexes.ts'
 import { releaseLoggedRoots, releaseRecord } from './release.ts'
 import { releaseNow } from './release-now.ts'
@@ -37,7 +38,7 @@ export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeCla
     )
     checkClaims?.()
   })
-  const { claimedRoots, fallbacks, indexes, missedClaims, replicaChanges } = state
+  const { claimedRoots, fallbacks, indexes, replicaChanges } = state
   const uploads = createDirectUploads(state)
   const losses: PossibleLosses = { latest: async () => undefined, reclaimed: new Map() }
   let releasing: Promise<void> | undefined
@@ -46,6 +47,7 @@ export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeCla
     claimProposal: (record, last, added) => claimProposal(state, { record, last, added }, losses),
     claimCommitted: (record) => claimCommitted(state, record),
     claimAgain: (holding) => claimAgain(state, holding),
+    logRetained: (record) => logRetained(state, record),
     claimForks: () => claimKnownForks(state),
     beginReplicaChange: replicaChanges.begin,
     watchLosses(latestLoss) {
@@ -57,6 +59,7 @@ export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeCla
     releaseRecord: (record, onProgress) => releaseRecord(state, record, { onProgress }),
     releaseLoggedRoots: (records) => releaseLoggedRoots(state, records),
     releaseReplaced: (pin) => releaseReplaced(state, pin),
+    endLeak: (leak) => endLeak(state, leak),
     releaseNow: coalesce((scope) => releaseNow(state, scope)),
     dropUnusedIndexes: () => indexes.dropUnused(collectorsOf(state)),
     claimedNames: claimedRoots.names,
@@ -64,7 +67,6 @@ export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeCla
     observe(record) {
       claimedRoots.standBy(record)
       fallbacks.observe(record)
-      missedClaims.observe(record)
       background(state.shell(), uploads.creations.observe(record))
     },
     perform(action) {
@@ -80,13 +82,13 @@ export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeCla
           releasing = undefined
         })
       background(state.shell(), releasing)
-      background(state.shell(), missedClaims.restore())
       background(state.shell(), replicaChanges.resume())
       background(state.shell(), indexes.prune(collectorsOf(state)))
     },
     start() {
       uploads.start()
       fallbacks.start()
+      serveUploadQueries(state)
     },
     close() {
       uploads.close()
@@ -105,7 +107,6 @@ function createState(shell: () => ClaimsDeps, home: string, onMiscount: (id: str
     tombstones,
     claimedRoots,
     fallbacks: createNameFallbacks({ shell, home, claimedRoots, tombstones }),
-    missedClaims: createMissedClaims(shell),
     replicaChanges: createReplicaChanges(shell, home)
   }
 }

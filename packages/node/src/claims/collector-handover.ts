@@ -79,9 +79,9 @@ export async function handOverRoots(state: State, claims: TreeClaims, best: RefR
 
 /** Undefined if this node is the collector, or the collector is still starting. */
 async function askCollector(state: State, handover: Handover): Promise<boolean | undefined> {
-  const { id, core, transport } = state.shell()
+  const { id, claimer, core, transport } = state.shell()
   const [collector = id] = onlineSlotLearners(core.refs.table, core.holders, handover.id)
-  if (collector === id) return undefined
+  if (collector === id || !claimer.shared) return undefined
   const answer = await transport.ask(collector, HANDOVER.subject, encode(HANDOVER.request, handover))
   return answer && decode(HANDOVER.response, answer)
 }

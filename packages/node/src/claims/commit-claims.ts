@@ -118,17 +118,25 @@ export function claimCommitted({ shell, claimedRoots }: CommitState, record: Ref
 }
 
 /** See `NodeClaims.claimAgain`. The walk runs without the lock, so that updates do not wait for it. */
-export async function claimAgain({ shell, claimedRoots }: CommitState, plan: Holding): Promise<number> {
-  const isOutranked = ({ root, sequence }: LoggedRoot): boolean =>
-    plan.logged.some((one) => one.sequence >= sequence && equalBytes(one.root, root))
-  const logRoots = () =>
-    claimedRoots.locked(plan.id, async (log) => {
-      const others = (await log.read()).filter((one) => !isOutranked(one))
-      await log.replace([...others, ...plan.logged])
-    })
-  await logRoots()
+export async function claimAgain(state: CommitState, plan: Holding): Promise<number> {
+  await logRoots(state, plan)
   // Logged again, because a release may have taken these roots before the walk had claimed their blocks.
-  return await claimTrees(shell(), plan).finally(logRoots)
+  return await claimTrees(state.shell(), plan).finally(() => logRoots(state, plan))
+}
+
+/** See `NodeClaims.logRetained`. */
+export async function logRetained(state: CommitState, record: RefRecord): Promise<void> {
+  const plan = claimsToMake(nameClaimer(state.shell()), record, undefined, [])
+  if (plan !== undefined) await logRoots(state, plan)
+}
+
+function logRoots({ claimedRoots }: CommitState, { id, logged }: Holding): Promise<void> {
+  const isOutranked = ({ root, sequence }: LoggedRoot): boolean =>
+    logged.some((one) => one.sequence >= sequence && equalBytes(one.root, root))
+  return claimedRoots.locked(id, async (log) => {
+    const others = (await log.read()).filter((one) => !isOutranked(one))
+    await log.replace([...others, ...logged])
+  })
 }
 
 /**

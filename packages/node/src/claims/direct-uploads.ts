@@ -64,6 +64,8 @@ export function createDirectUploads(state: State): DirectUploads {
       await sweep('')
     },
     pending: async () => (await journals.list()).map(({ id }) => id),
+    has: async ({ id, sequence }) =>
+      (await journals.list()).some((one) => one.id === id && one.sequence <= sequence),
     start: () => serveHandovers(state),
     close() {
       isClosed = true

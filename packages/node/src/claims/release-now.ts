@@ -16,7 +16,6 @@ export async function releaseNow(state: State, scope: 'collector' | 'all'): Prom
     shell().usable()
     shell().log('warn', `could not release old versions: ${asCairnError(error).message}`)
   }
-  await state.missedClaims.restore().catch(warn) // no grace period protects those blocks
   fallbacks.expedite()
   if (scope === 'all') await state.replicaChanges.resume().catch(warn)
   await uploads.sweep({ now: true }).catch(warn)

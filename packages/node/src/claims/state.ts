@@ -2,7 +2,6 @@
 import type { Shell } from '../shell/shell.ts'
 import type { ClaimedRoots } from './claimed-roots.ts'
 import type { NameFallbacks } from './fallbacks.ts'
-import type { MissedClaims } from './missed-claims.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
 import type { ReplicaChanges } from './replica-changes.ts'
 import type { TombstoneWriter } from './tombstones.ts'
@@ -41,6 +40,5 @@ export interface State {
   readonly fallbacks: NameFallbacks
   readonly tombstones: TombstoneWriter
   readonly indexes: ReferenceIndexes
-  readonly missedClaims: MissedClaims
   readonly replicaChanges: ReplicaChanges
 }

@@ -1,7 +1,16 @@
 /** Retained roots of names as CIDs, and traversal of the blocks below them. */
 import { setImmediate as othersFirst } from 'node:timers/promises'
-import { dagBlocks, recordCids } from '@cairn/blocks'
-import { type NameClaimer, type RefRecord, readRef, retainedTrees, type TreeClaims } from '@cairn/core'
+import { canName, dagBlocks, keyOf, recordCids } from '@cairn/blocks'
+import {
+  type BlockKey,
+  type NameClaimer,
+  REACHES,
+  type Reach,
+  type RefRecord,
+  readRef,
+  type TreeClaims
+} from '@cairn/core'
+import { describeRetention, type Retention, treesOfRecord } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import type { CidSet } from '../base/cid-set.ts'
@@ -30,7 +39,27 @@ export function parseCid(text: string): Uint8Array | undefined {
 
 /** All roots that a record retains, the current root first. */
 export function rootsOf(record: Pick<RefRecord, 'root' | 'history' | 'keep' | 'metadata'>): CID[] {
-  return retainedTrees(record, { parseCid }).map((root) => CID.decode(root))
+  return treesOfRecord(record, { parseCid }).map(({ root }) => CID.decode(root))
+}
+
+export function retentionOf(record: RefRecord, forks: readonly RefRecord[] = []): Retention {
+  return describeRetention({ record, forks }, { parseCid })
+}
+
+/** Strictest first, because a walk visits a subtree only once. */
+export function rootsByReach({ trees }: Retention): [Reach, CID[]][] {
+  const byReach = Map.groupBy(trees, ({ reach }) => reach)
+  return REACHES.map((reach) => [reach, (byReach.get(reach) ?? []).map(({ root }) => CID.decode(root))])
+}
+
+/**
+ * The rule by which each block of these trees is judged. An earlier state may have been collected before
+ * `keep` was raised, so its root may be gone. While it has its root, it must be as complete as a current one.
+ */
+export function reachesBelow(reach: Reach, roots: readonly CID[]): (key: BlockKey) => Reach {
+  if (reach !== 'earlier') return () => reach
+  const rootKeys = new Set(roots.filter(canName).map(keyOf))
+  return (key) => (rootKeys.has(key) ? 'earlier' : 'current')
 }
 
 /** Like `rootsOf`, for the API view of a record. */

@@ -11,7 +11,8 @@ import {
 } from '@cairn/core'
 import { changeOf, type ReadDeps, readPeerClaim } from '../blocks/claim-versions.ts'
 import { type AllPeersDeps, allPeers } from '../health/all-peers.ts'
-import { ownKeys } from '../shell/own-keys.ts'
+import { listRecords } from '../names/record-listing.ts'
+import { ownKeyIds } from '../shell/own-keys.ts'
 import { type ClusterProgress, callNodes, type QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { StoredBlock } from './ledger.ts'
@@ -77,7 +78,7 @@ export function clusterOf(shell: ClusterDeps): Cluster {
     }
     return own === undefined ? answers : answers.set(shell.id, own)
   }
-  const owners = ownKeys(shell).map(({ id }) => id)
+  const owners = ownKeyIds(shell)
   const nextPages = (cursors: Map<PeerId, Cursor>) =>
     shell.claimer.shared
       ? query(SCAN, cursors)
@@ -95,11 +96,11 @@ export function clusterOf(shell: ClusterDeps): Cluster {
     },
     async listNames() {
       for (let attempt = 1; ; attempt++) {
-        const { records, responders } = await shell.refs.records()
+        const { names, responders } = await listRecords(shell, ({ owner }) => sharesClaims(shell, owner))
         const silent = [...members].filter((peer) => !responders.includes(peer) && !gaps.has(peer))
         if (silent.length > 0 && attempt < LISTINGS_MAX) continue
         for (const peer of silent) addGap(peer, 'did not list its names')
-        return records.filter(({ owner }) => sharesClaims(shell, owner))
+        return names.map(({ record }) => record)
       }
     },
     async scan(onBlocks) {

@@ -6,47 +6,43 @@
 import type { FsckReport } from '@cairn/blocks'
 import { type BlockFinding, type BlockKey, CairnError, checkBlock, covers } from '@cairn/core'
 import type { FsckOptions } from '../api/node.ts'
+import { claimantsOf, refreshName } from '../claims/checked-names.ts'
+import { type RestoreClaimsDeps, restoreClaims } from '../claims/restore-claims.ts'
 import { withScratchSet } from '../home/scratch.ts'
+import { ownKeyIds } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type Cluster, type ClusterDeps, clusterOf } from './cluster.ts'
+import { type EndClaimsDeps, endClaims } from './end-claims.ts'
 import { expiredNameFinder, type FindExpiredName } from './expired-names.ts'
 import { createLedger, type JoinedBlock, type Ledger } from './ledger.ts'
-import { type CheckedName, claimantsOf, readName, refreshName, walkName } from './names.ts'
-import { endClaims, type RepairDeps, restoreClaims } from './repair.ts'
+import { enterNames, type LedgerWalkDeps, type WalkedName } from './ledger-walk.ts'
 import { createTally, nameGaps, type Tally } from './report.ts'
 import { hasFsck } from './rpc.ts'
 
-export type FsckDeps = ClusterDeps & RepairDeps & Pick<Shell, 'home'>
+export type FsckDeps = ClusterDeps & LedgerWalkDeps & RestoreClaimsDeps & EndClaimsDeps & Pick<Shell, 'home'>
 
-type Finding = BlockFinding<CheckedName> & { key: BlockKey }
+type Finding = BlockFinding<WalkedName> & { key: BlockKey }
 
-/** Names that are walked at a time. */
-const NAMES_AT_ONCE = 4
 /** Suspect blocks per lookup, and so per batch of repairs. */
 const SUSPECTS_MAX = 1_024
 /** How long the nodes may take to finish their releases, ms. Each of the two rounds must fit an RPC. */
 const RELEASE_MS = 90_000
 
-interface CheckOptions extends FsckOptions {
-  /** Selects the leaked claims that a repair ends. All by default. */
-  mayEnd?: (finding: Finding) => boolean
-}
-
 interface Check {
   readonly shell: FsckDeps
-  readonly options: CheckOptions
+  readonly options: FsckOptions
   readonly cluster: Cluster
-  readonly names: readonly CheckedName[]
-  namesOf(claimant: string): readonly CheckedName[]
+  readonly names: readonly WalkedName[]
+  namesOf(claimant: string): readonly WalkedName[]
   readonly findExpiredName: FindExpiredName
   readonly tally: Tally
   /** The claimants that a write or a collection was still using after the scan. */
   pending?: Set<string>
   /** Pins whose blocks the repair has all claimed again. */
-  readonly reclaimed: Set<CheckedName>
+  readonly reclaimed: Set<WalkedName>
 }
 
-export function createFsck(shell: FsckDeps): (options?: CheckOptions) => Promise<FsckReport> {
+export function createFsck(shell: FsckDeps): (options?: FsckOptions) => Promise<FsckReport> {
   let isRunning = false
   return async (options = {}) => {
     shell.usable()
@@ -70,7 +66,7 @@ export function createFsck(shell: FsckDeps): (options?: CheckOptions) => Promise
   }
 }
 
-async function run(shell: FsckDeps, ledger: Ledger, options: CheckOptions): Promise<FsckReport> {
+async function run(shell: FsckDeps, ledger: Ledger, options: FsckOptions): Promise<FsckReport> {
   const cluster = clusterOf(shell)
   const progress = (phase: 'walk' | 'scan' | 'compare') => {
     let blocks = 0
@@ -81,7 +77,8 @@ async function run(shell: FsckDeps, ledger: Ledger, options: CheckOptions): Prom
       options.onProgress?.({ phase, blocks })
     }
   }
-  const names = await walkAll(shell, cluster, { ledger, onBlocks: progress('walk'), signal: options.signal })
+  const walk = { ledger, onBlocks: progress('walk'), signal: options.signal }
+  const names = await enterNames(shell, await cluster.listNames(), walk)
   const onScanned = progress('scan')
   await cluster.scan(async (blocks) => {
     await ledger.addStored(blocks)
@@ -103,7 +100,7 @@ async function run(shell: FsckDeps, ledger: Ledger, options: CheckOptions): Prom
     reclaimed: new Set()
   }
   const onCompared = progress('compare')
-  const suspects: JoinedBlock<CheckedName>[] = []
+  const suspects: JoinedBlock<WalkedName>[] = []
   let joined = 0
   for await (const block of ledger.join(names)) {
     if (block.reachedBy.size > 0) check.tally.counts.blocks++
@@ -115,28 +112,12 @@ async function run(shell: FsckDeps, ledger: Ledger, options: CheckOptions): Prom
   return check.tally.report(names, gapsOf(check))
 }
 
-async function walkAll(shell: FsckDeps, cluster: Cluster, walk: Parameters<typeof walkName>[3]) {
-  const records = await cluster.listNames()
-  const names: CheckedName[] = []
-  const waiting = records.values()
-  const next = async (): Promise<void> => {
-    for (const record of waiting) {
-      const name = await readName(shell, record)
-      await walkName(shell, name, names.push(name) - 1, walk)
-    }
-  }
-  // All walks end before the ledger is closed.
-  const results = await Promise.allSettled(Array.from({ length: NAMES_AT_ONCE }, next))
-  for (const result of results) if (result.status === 'rejected') throw result.reason
-  return names
-}
-
 function gapsOf({ cluster, names }: Check): string[] {
   return [...cluster.gaps(), ...nameGaps(names)]
 }
 
 /** Confirms or dismisses suspects, counts them, and repairs the confirmed ones. */
-async function settle(check: Check, suspects: readonly JoinedBlock<CheckedName>[]): Promise<void> {
+async function settle(check: Check, suspects: readonly JoinedBlock<WalkedName>[]): Promise<void> {
   if (suspects.length === 0) return
   const { shell, cluster, namesOf, tally, options } = check
   check.pending ??= await pendingClaimants(check)
@@ -187,7 +168,7 @@ async function pendingClaimants({ shell, cluster, names }: Check): Promise<Set<s
   const records = await cluster.listNames()
   const checked = new Set(names.map(({ record }) => record.hash))
   for (const record of records.filter(({ hash }) => !checked.has(hash)))
-    for (const claimant of claimantsOf(shell, record).all) pending.add(claimant)
+    for (const claimant of claimantsOf(shell, record, ownKeyIds(shell)).all) pending.add(claimant)
   return pending
 }
 
@@ -229,9 +210,7 @@ async function repair(check: Check, findings: readonly Finding[]): Promise<void>
       if (!reclaimed.has(name) && (await restoreClaims(shell, name, some))) reclaimed.add(name)
     })
   }
-  const leaked = findings
-    .flatMap((one) => (one.type === 'leaked' && !unprotected.has(one.key) ? [one] : []))
-    .filter((one) => check.options.mayEnd?.(one) ?? true)
+  const leaked = findings.flatMap((one) => (one.type === 'leaked' && !unprotected.has(one.key) ? [one] : []))
   for (const [first, ...rest] of Map.groupBy(leaked, ({ claim }) => claim.claimant).values()) {
     if (first !== undefined)
       await attempt([first, ...rest], () => endClaims(shell, cluster, first.name, [first, ...rest]))

@@ -8,8 +8,9 @@ import type { KnownCopy } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 import { within } from '../base/within.ts'
-import { knowsAllPeers } from '../health/all-peers.ts'
+import { allPeers, knowsAllPeers } from '../health/all-peers.ts'
 import { titleOf } from '../health/name-status.ts'
+import { namesOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Marks } from '../shell/subsystems.ts'
 import { type Mark, type MarkDeps, runMark } from './mark.ts'
@@ -133,9 +134,16 @@ async function raiseAlarm(shell: MarksDeps, mark: Mark, retained: readonly Known
   const titles = new Set(mark.underclaimed.map(({ record }) => titleOf(record.name)))
   const names = [...titles].slice(0, NAMES_SHOWN).join(', ')
   mark.doubt ??= `they had no claim, but were needed by ${names}`
-  shell.log(
-    'error',
-    `rescued ${counted(unclaimed.length, 'block')} from garbage collection: still needed by ${names}, ` +
-      'but unclaimed. Nothing was deleted. Unless a disk was lost or restored, please report this as a bug'
+  const rescued = `rescued ${counted(unclaimed.length, 'block')} from garbage collection: still needed by ${names}`
+  // A pin or an update claims stored blocks only on the nodes that are online at the time.
+  const absent = allPeers(shell).offline.filter(
+    (id) => shell.core.holders.standing.get(id)?.isStoring !== false
   )
+  if (absent.length > 0) {
+    const cause = `The claims may be only on offline nodes (${namesOf(shell, absent)})`
+    shell.log('warn', `${rescued}. ${cause}, and are made again. Nothing was deleted`)
+    return
+  }
+  const advice = 'Unless a disk was lost or restored, please report this as a bug'
+  shell.log('error', `${rescued}, but unclaimed. Nothing was deleted. ${advice}`)
 }

@@ -4,7 +4,7 @@
  * can stop the deletion of another's data, by absence or by a record that points to it.
  */
 import { claimantOf, type PeerId, type RefRecord } from '@cairn/core'
-import type { Candidates } from '@cairn/core/internal'
+import type { Candidates, Retention } from '@cairn/core/internal'
 import { ownerOf } from '../blocks/owners.ts'
 import type { Shell } from '../shell/shell.ts'
 
@@ -14,19 +14,19 @@ export interface MarkScope {
   /** The keys that sign the claims of these records. Among friends, they are the nodes of one person. */
   readonly signers: readonly PeerId[]
   readonly candidates: Candidates
-  readonly records: readonly RefRecord[]
+  readonly names: readonly Retention[]
 }
 
 export async function scopesOf(
   shell: MarkScopesDeps,
   candidates: Candidates,
-  records: readonly RefRecord[]
+  names: readonly Retention[]
 ): Promise<MarkScope[]> {
   const { claimer, crypto, quotas } = shell
-  if (claimer.shared) return [{ signers: [claimer.id], candidates, records }]
+  if (claimer.shared) return [{ signers: [claimer.id], candidates, names }]
 
   const signerOf = new Map<string, PeerId>()
-  const persons = new Map<string, Omit<MarkScope, 'records'>>()
+  const persons = new Map<string, Omit<MarkScope, 'names'>>()
   for (const [key, candidate] of candidates) {
     for (const { claimant } of candidate.claims) {
       const signer = signerOf.get(claimant) ?? (await ownerOf(shell.store, claimant, key))
@@ -46,7 +46,7 @@ export async function scopesOf(
     .filter(({ signers }) => signers.some((signer) => !expelled.has(signer)))
     .map((person) => ({
       ...person,
-      records: records.filter((record) => person.signers.some((signer) => belongsTo(record, signer)))
+      names: names.filter(({ record }) => person.signers.some((signer) => belongsTo(record, signer)))
     }))
 }
 

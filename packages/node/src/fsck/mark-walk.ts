@@ -4,34 +4,19 @@
  * encrypted trees show their links.
  */
 import { keyOf } from '@cairn/blocks'
-import {
-  CairnError,
-  claimantsOfName,
-  isClaimGroupName,
-  isUnreadable,
-  type Reach,
-  type RefRecord
-} from '@cairn/core'
-import { type Candidate, isDamageAccepted, type MarkGap, withhold } from '@cairn/core/internal'
+import { CairnError, type Reach, type RefRecord } from '@cairn/core'
+import { type Candidate, type MarkGap, type Retention, withhold } from '@cairn/core/internal'
 import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
-import { NOTHING } from '../blocks/dag.ts'
 import { type LostBlocksDeps, lostAmong } from '../blocks/lost-blocks.ts'
 import { hex, walkTrees } from '../blocks/tree-walk.ts'
+import { claimantsOf, hasSameRecords, type NameReadDeps, readName } from '../claims/checked-names.ts'
+import { reachesBelow, rootsByReach } from '../claims/trees.ts'
 import { type AllPeersDeps, allPeers } from '../health/all-peers.ts'
 import { titleOf } from '../health/name-status.ts'
 import type { MarkScope } from './mark-scopes.ts'
-import {
-  forksOf,
-  isSameRetention,
-  type NamesDeps,
-  type Retention,
-  reachesBelow,
-  readName,
-  treesOf
-} from './names.ts'
 
-export type MarkWalkDeps = NamesDeps & LostBlocksDeps & AllPeersDeps
+export type MarkWalkDeps = NameReadDeps & LostBlocksDeps & AllPeersDeps
 
 /** Unreadable folders of one name after which its walk ends. Each costs a request to every node. */
 const UNREADABLE_MAX = 4_096
@@ -66,33 +51,31 @@ export async function markScope(walk: MarkWalk, scope: MarkScope): Promise<Scope
   const result: ScopeResult = { gaps: [], underclaimed: [], doubt: undefined }
   walk.generation++
   // A claim group only repeats the trees of its pins, so it comes last, when little is left to read.
-  const { groups = [], names = [] } = Object.groupBy(scope.records, ({ name }) =>
-    isClaimGroupName(name) ? 'groups' : 'names'
+  const { groups = [], names = [] } = Object.groupBy(scope.names, ({ kind }) =>
+    kind === 'claim-group' ? 'groups' : 'names'
   )
-  for (const record of [...names, ...groups]) {
+  for (const name of [...names, ...groups]) {
     try {
-      await markName(walk, scope, record, result)
+      await markName(walk, scope, name, result)
     } catch (error) {
       if (walk.signal.aborted || !CairnError.is(error)) throw error
-      result.gaps.push(gapOf(walk, scope, record, `could not be read: ${error.message}`))
+      result.gaps.push(gapOf(walk, scope, name.record, `could not be read: ${error.message}`))
       walk.generation++ // some visited nodes have not been read
     }
   }
   return result
 }
 
-async function markName(walk: MarkWalk, scope: MarkScope, listed: RefRecord, result: ScopeResult) {
-  const { shell } = walk
-  const forks = forksOf(shell.core.refs.table.stored.get(listed.id)?.entry)
-  let findings = await walkName(walk, scope, { record: listed, forks })
+async function markName(walk: MarkWalk, scope: MarkScope, listed: Retention, result: ScopeResult) {
+  let findings = await findCandidates(walk, scope, listed)
   if (findings.reached.size === 0 && findings.unreadable.length === 0) return
 
   // A former voter may keep an old record for ever, and the blocks of such a record are rightly unclaimed.
-  const latest = await readName(shell, listed)
+  const latest = await readName(walk.shell, listed.record)
   const { record } = latest
-  if (latest.state === 'stable' && !isSameRetention(latest, { record: listed, forks })) {
+  if (latest.state === 'stable' && !hasSameRecords(latest, listed)) {
     walk.generation++
-    findings = await walkName(walk, scope, latest)
+    findings = await findCandidates(walk, scope, latest)
   }
 
   const doubt = doubtOf(record, latest.state === 'stable')
@@ -102,7 +85,7 @@ async function markName(walk: MarkWalk, scope: MarkScope, listed: RefRecord, res
     result.doubt ??= doubt
   }
   if (findings.reached.size > 0) result.underclaimed.push(record)
-  const gap = await gapBelow(walk, scope, record, findings)
+  const gap = await gapBelow(walk, scope, latest, findings)
   if (gap !== undefined) result.gaps.push(gap)
 }
 
@@ -113,23 +96,19 @@ function doubtOf({ name, lifetimeMs }: RefRecord, isFinal: boolean): string | un
   return lifetimeMs > 0 ? `${titleOf(name)} needs them until it has expired on every node` : undefined
 }
 
-async function walkName(walk: MarkWalk, { candidates }: MarkScope, name: Retention): Promise<Findings> {
+async function findCandidates(walk: MarkWalk, { candidates }: MarkScope, name: Retention): Promise<Findings> {
   const { shell, signal, visited } = walk
   const findings: Findings = { reached: new Map(), unreadable: [] }
-  for (const [reach, roots] of treesOf(name)) {
+  for (const [reach, roots] of rootsByReach(name)) {
     const reachOf = reachesBelow(reach, roots)
-    const read = (cid: CID): Promise<Uint8Array> =>
-      shell.reads.get(cid, signal).catch((error: unknown) => {
-        if (!isUnreadable(error) || findings.unreadable.length >= UNREADABLE_MAX) throw error
-        findings.unreadable.push({ cid, reach: reachOf(keyOf(cid)) })
-        return NOTHING
-      })
     // A fork may lack blocks, so other names must not rely on its walk.
     const prefix = hex(walk.generation, 8) + hex(reach === 'fork' ? 1 : 0)
-    // A block that cannot be decoded has no links that a reader could follow.
-    for await (const blocks of walkTrees(roots, { visited, prefix, read, onUndecodable: () => undefined })) {
-      signal.throwIfAborted()
-      for (const { cid } of blocks) {
+    for await (const blocks of walkTrees(shell, roots, { visited, prefix, signal })) {
+      for (const { cid, readError } of blocks) {
+        if (readError !== undefined) {
+          if (findings.unreadable.length >= UNREADABLE_MAX) throw readError
+          findings.unreadable.push({ cid, reach: reachOf(keyOf(cid)) })
+        }
         const candidate = candidates.get(keyOf(cid))
         if (candidate !== undefined && !findings.reached.has(candidate))
           findings.reached.set(candidate, reach)
@@ -143,12 +122,12 @@ async function walkName(walk: MarkWalk, { candidates }: MarkScope, name: Retenti
 async function gapBelow(
   walk: MarkWalk,
   scope: MarkScope,
-  record: RefRecord,
+  { record, kind, damage }: Retention,
   { unreadable }: Findings
 ): Promise<MarkGap | undefined> {
   const { shell } = walk
   const needed = unreadable.filter(({ reach }) => reach !== 'fork')
-  if (needed.length === 0 || isDamageAccepted(record) || isClaimGroupName(record.name)) return undefined
+  if (needed.length === 0 || damage === 'accepted' || kind === 'claim-group') return undefined
   // The root of an earlier state may have been collected before `keep` was raised.
   const isLimited = needed.every(({ reach }) => reach === 'earlier')
   const cids = needed.map(({ cid }) => cid)
@@ -164,9 +143,7 @@ async function gapBelow(
 }
 
 function gapOf({ shell }: MarkWalk, { signers }: MarkScope, record: RefRecord, problem: string): MarkGap {
-  const claimants = signers.flatMap((signer) => {
-    const { all, protecting } = claimantsOfName(record, signer, shell.crypto.sha256)
-    return [...all, ...protecting]
-  })
+  const { all, protecting } = claimantsOf(shell, record, signers)
+  const claimants = [...all, ...protecting]
   return { reason: `${titleOf(record.name)} ${problem}`, claimants, isLimited: false }
 }

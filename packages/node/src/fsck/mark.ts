@@ -15,12 +15,12 @@ import type { KnownCopy } from '@cairn/store'
 import { registersOf } from '../blocks/surplus-replicas.ts'
 import { allPeers } from '../health/all-peers.ts'
 import { withScratchSet } from '../home/scratch.ts'
+import { listRecords, type RecordListing, type RecordListingDeps } from '../names/record-listing.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { type MarkScopesDeps, scopesOf } from './mark-scopes.ts'
 import { type MarkWalk, type MarkWalkDeps, markScope } from './mark-walk.ts'
-import { listRetaining, type Retaining, type RetainingDeps } from './retaining.ts'
 
-export type MarkDeps = MarkWalkDeps & MarkScopesDeps & RetainingDeps
+export type MarkDeps = MarkWalkDeps & MarkScopesDeps & RecordListingDeps
 
 /** Unclaimed blocks per read of the store. */
 const PAGE_BLOCKS = 1_024
@@ -42,12 +42,13 @@ export async function runMark(
   signal: AbortSignal
 ): Promise<Mark> {
   const candidates = await listCandidates(shell, due)
-  const listing = await listRetaining(shell)
+  const listing = await listRecords(shell)
+  const names = listing.names.filter(({ trees }) => trees.length > 0)
   const mark: Mark = { candidates, underclaimed: [], doubt: undefined }
   const isShort = isShortOfSpace(shell.store.usage())
   const walkScopes = async (visited: MarkWalk['visited']): Promise<void> => {
     const walk: MarkWalk = { shell, signal, visited, generation: 0 }
-    for (const scope of await scopesOf(shell, candidates, listing.records)) {
+    for (const scope of await scopesOf(shell, candidates, names)) {
       const { gaps, underclaimed, doubt } = await markScope(walk, scope)
       const reason = applyGaps(scope.candidates.values(), [...gapsOf(shell, listing), ...gaps], isShort)
       mark.doubt ??= reason ?? doubt
@@ -86,7 +87,7 @@ async function listCandidates({ store }: MarkDeps, due: readonly KnownCopy[]): P
  * A record is on at least `ELECTORATE_MIN` nodes, so fewer absent nodes hide none. Among friends a holder
  * marks from the records that it can list, because other people's absence must not stop a deletion.
  */
-function gapsOf(shell: MarkDeps, { responders, unfolded }: Retaining): MarkGap[] {
+function gapsOf(shell: MarkDeps, { responders, unfolded }: RecordListing): MarkGap[] {
   const { online, offline } = allPeers(shell)
   const absent = [...offline, ...online.filter((id) => !responders.includes(id))]
   const reasons = [...unfolded]

@@ -1,53 +1,45 @@
 /**
- * One name's part in the walk of all names: its lost blocks, and the repair of its claims. The name may
+ * One name's part in a walk of all names: its lost blocks and, on request, its unclaimed ones. The name may
  * release blocks meanwhile. So a finding counts only if the name has not changed, or if it recurs for a later
  * record.
  */
 import { canName, keyOf } from '@cairn/blocks'
-import {
-  type BlockKey,
-  CairnError,
-  claimantsOfName,
-  claimSequence,
-  isClaimGroupName,
-  type Reach,
-  type RefRecord,
-  toHex,
-  toUtf8
-} from '@cairn/core'
-import {
-  areLossesAccepted,
-  hasPinMark,
-  isDamageAccepted,
-  NO_LOST_BLOCKS,
-  withLostBlock
-} from '@cairn/core/internal'
+import { type BlockKey, type Reach, type RefRecord, toHex, toUtf8 } from '@cairn/core'
+import { areLossesAccepted, NO_LOST_BLOCKS, withLostBlock } from '@cairn/core/internal'
 import type { ScratchSet } from '@cairn/store'
+import type { BlockScan } from '../blocks/block-scan.ts'
 import { addNew, hex } from '../blocks/tree-walk.ts'
+import { type CheckedName, claimantsOf, readName, refreshName } from '../claims/checked-names.ts'
+import { type Finding, type FindingsDeps, findingsAmong } from '../claims/findings.ts'
+import { reachesBelow, retentionOf, rootsByReach } from '../claims/trees.ts'
 import { lostNameOf } from '../health/loss-text.ts'
 import { titleOf } from '../health/name-status.ts'
-import type { WalkOptions, WalkResult } from '../health/walker.ts'
+import type { WalkResult } from '../health/walker.ts'
 import { hasExpired } from '../names/expiry.ts'
 import { recordView } from '../names/ref-views.ts'
-import type { BlockScan } from './block-scan.ts'
-import { type Finding, type FindingsDeps, findingsAmong } from './findings.ts'
-import { type CheckedName, claimantsOf, reachesBelow, readName, refreshName, treesOf } from './names.ts'
-import { type RepairDeps, restoreClaims } from './repair.ts'
+import { type OwnKeysDeps, ownKeyIds } from '../shell/own-keys.ts'
+import type { Shell } from '../shell/shell.ts'
 
-export type NameCheckDeps = FindingsDeps & RepairDeps
+export type NameCheckDeps = FindingsDeps & OwnKeysDeps & Pick<Shell, 'refs'>
 
 /** Walks of a name that keeps releasing blocks while it is walked. */
 const ATTEMPTS_MAX = 3
 /** Prefixes of the lost blocks and of unconfirmed findings in the scratch set. The scan uses lower ones. */
 const [LOST, SUSPECTED] = ['10', '11']
 
-export interface Walk extends WalkOptions {
+export interface Walk {
   readonly shell: NameCheckDeps
   readonly set: ScratchSet
   readonly scan: BlockScan
   readonly result: WalkResult
   /** Raised after a tree that lacks blocks, so that the next name does not skip shared subtrees. */
   generation: number
+}
+
+export interface ClaimRepair {
+  /** Resolves to true if that has claimed all blocks of the name. */
+  claim(name: CheckedName, unclaimed: readonly Finding[]): Promise<boolean>
+  onMissingInGroup(group: CheckedName, missing: readonly Finding[]): Promise<void>
 }
 
 interface Outcome {
@@ -62,16 +54,19 @@ export function scopeOf({ crypto }: NameCheckDeps, generation: number, claimants
   return hex(generation, 8) + toHex(crypto.sha256(toUtf8(claimants.join())).subarray(0, 12))
 }
 
-export async function checkName(walk: Walk, listed: RefRecord): Promise<void> {
+/** @param repair without it, claims are not checked */
+export async function checkName(walk: Walk, listed: RefRecord, repair?: ClaimRepair): Promise<void> {
   const { shell, result } = walk
   let record = listed
   for (let attempt = 1; record.root !== undefined; attempt++) {
     // For this node's own names the claims of a sibling do not count, because they may end with its lease.
-    const claimants = isClaimedHere(shell, record)
-      ? claimantsOfName(record, shell.claimer.id, shell.crypto.sha256)
-      : claimantsOf(shell, record)
-    const name: CheckedName = { ...claimants, record, forks: [], state: 'stable', isUnreadable: false }
-    const { lostIn, unconfirmed } = await checkTrees(walk, name, attempt)
+    const signers = isClaimedHere(shell, record) ? [shell.claimer.id] : ownKeyIds(shell)
+    const name: CheckedName = {
+      ...retentionOf(record),
+      ...claimantsOf(shell, record, signers),
+      state: 'stable'
+    }
+    const { lostIn, unconfirmed } = await checkTrees(walk, name, attempt, repair)
     if (name.state === 'changed') record = (await readName(shell, record)).record
     // A busy name releases blocks during every attempt. The second has confirmed those that it still retains.
     const isRepeated =
@@ -94,17 +89,22 @@ function isClaimedHere({ claimer, id }: NameCheckDeps, { owner }: RefRecord): bo
   return claimer.shared || owner === id
 }
 
-async function checkTrees(walk: Walk, name: CheckedName, attempt: number): Promise<Outcome> {
+async function checkTrees(
+  walk: Walk,
+  name: CheckedName,
+  attempt: number,
+  repair: ClaimRepair | undefined
+): Promise<Outcome> {
   const { shell, scan, set, result } = walk
   const { record } = name
-  const checksClaims = walk.checksClaims && (isClaimedHere(shell, record) || !hasPinMark(record.metadata))
+  const checksClaims = repair !== undefined && (isClaimedHere(shell, record) || name.kind !== 'pin')
   const scope = scopeOf(shell, walk.generation, checksClaims ? name.protecting : [])
   const outcome: Outcome = { unconfirmed: new Set() }
   let isRepinned = false
   /** Only of a name with accepted losses. A block may be in several of its trees. */
   const lost = new Set<BlockKey>()
   let newlyLost = 0
-  for (const [reach, roots] of treesOf(name)) {
+  for (const [reach, roots] of rootsByReach(name)) {
     const reachOf = reachesBelow(reach, roots)
     for await (const blocks of scan.blocksBelow(roots, scope)) {
       if (blocks.some(({ held }) => !held)) walk.generation++
@@ -121,14 +121,13 @@ async function checkTrees(walk: Walk, name: CheckedName, attempt: number): Promi
       for (const { type } of unconfirmed) outcome.unconfirmed.add(type)
       const confirmed = findings.filter((one) => !unconfirmed.has(one))
       const { missing = [], unclaimed = [] } = Object.groupBy(confirmed, ({ type }) => type)
-      if (unclaimed.length > 0) isRepinned = await claimAgain(walk, name, unclaimed)
-      if (isClaimGroupName(record.name)) {
-        await passTombstones(shell, name, missing)
+      if (checksClaims && unclaimed.length > 0) isRepinned = await repair.claim(name, unclaimed)
+      if (name.kind === 'claim-group') {
+        await repair?.onMissingInGroup(name, missing)
         continue // its states report the loss
       }
       if (missing.length > 0) outcome.lostIn ??= reach
-      // A recovery does not search forks, so it cannot accept their losses one by one.
-      if (reach !== 'fork' && isDamageAccepted(record)) for (const { key } of missing) lost.add(key)
+      if (name.damage === 'accepted') for (const { key } of missing) lost.add(key)
       newlyLost += (await addNew(set, missing, ({ key }) => LOST + key)).length
     }
   }
@@ -174,37 +173,4 @@ async function unconfirmedAmong(
   const wereSeen = await set.has(entriesOf(attempt - 1))
   await set.add(entriesOf(attempt))
   return new Set(suspects.filter((_, i) => !wereSeen[i]))
-}
-
-/** Returns true if that has claimed all blocks of the name. A failure does not end the walk. */
-async function claimAgain({ shell, result }: Walk, name: CheckedName, blocks: readonly Finding[]) {
-  const what = `${blocks.length} of the blocks of ${titleOf(name.record.name)} had no claim`
-  if (name.state === 'no-quorum') {
-    result.gap ??= `${what}, and the name has no quorum. Start the offline nodes`
-    return false
-  }
-  try {
-    const isComplete = await restoreClaims(shell, name, blocks)
-    shell.log('warn', `${what}, and could have been collected; they are protected again`)
-    return isComplete
-  } catch (error) {
-    if (!CairnError.is(error)) throw error
-    const failure = `${what}, and could not be claimed: ${error.message}`
-    result.gap ??= failure
-    shell.log('error', `${failure}; run cairn fsck --repair`)
-    return false
-  }
-}
-
-/**
- * A backup that stores lost blocks again claims them at its group's sequence, and a tombstone wins a tie. So
- * an empty commit takes the group past the tombstones under which they were collected.
- */
-async function passTombstones(
-  { claimer, refs }: NameCheckDeps,
-  { record, state }: CheckedName,
-  missing: readonly Finding[]
-): Promise<void> {
-  const isTied = missing.some(({ tombstone }) => tombstone?.sequence === claimSequence(record))
-  if (isTied && state === 'stable' && record.owner === claimer.id) await refs.raiseHorizon(record)
 }

@@ -1,79 +1,64 @@
 /**
- * The walk of all names, pins and trash entries behind `status`. It reports blocks that no online node has,
- * and on request it also claims those that their name does not. Unlike the full check it scans no
- * store, works in any network, and needs no answer from an offline node.
+ * The walk of all names, pins and trash entries behind `status`. It reports blocks that no online node has.
+ * Unlike the full check it scans no store, works in any network, and needs no answer from an offline node.
  *
- * Unless claims are checked, all trees are first walked together. Only if that misses a block is each name
- * walked by itself.
- *
- * After a loss, every walk checks claims. A lost block may be stored again through any name, and then lacks
- * the claims of the others. Without them it would be collected again, after `status` had found it.
+ * All trees are first walked together. Only if that misses a block is each name walked by itself.
  */
 import { setTimeout as wait } from 'node:timers/promises'
-import { isClaimGroupName, type PeerId } from '@cairn/core'
-import { isDamageAccepted } from '@cairn/core/internal'
+import type { Retention } from '@cairn/core/internal'
 import { pauseAfter } from '../base/duty-cycle.ts'
+import { createBlockScan } from '../blocks/block-scan.ts'
 import { rootsOf } from '../claims/trees.ts'
 import type { WalkOptions, WalkResult } from '../health/walker.ts'
 import { withScratchSet } from '../home/scratch.ts'
-import { chargedTest } from '../names/own-refs.ts'
-import { recordView } from '../names/ref-views.ts'
+import { listOwnRecords, type OwnRecordsDeps } from '../names/own-refs.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { privatePeers } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import { createBlockScan } from './block-scan.ts'
 import { checkName, type NameCheckDeps, scopeOf, type Walk } from './name-check.ts'
-import { listRetaining } from './retaining.ts'
 
-type NameWalkDeps = NameCheckDeps & Pick<Shell, 'home' | 'losses'>
-type Signers = readonly { id: PeerId }[]
+export type NameWalkDeps = NameCheckDeps & OwnRecordsDeps & Pick<Shell, 'home'>
 
 /** The background walk pauses after this much work, ms. */
 const WORK_MS = 100
 
-export async function walkNames(
-  shell: NameWalkDeps,
-  siblings: Signers,
-  options: WalkOptions
-): Promise<WalkResult> {
-  const { losses } = shell
-  const checksClaims = options.checksClaims || losses.hasLostBlocks
-  const result = await walkTreesOfNames(shell, siblings, { ...options, checksClaims })
-  const isAllClaimed = checksClaims && result.gap === undefined
-  const hasLostBlocks = result.lost.length > 0 || (losses.hasLostBlocks && !isAllClaimed)
-  if (hasLostBlocks !== losses.hasLostBlocks) {
-    losses.hasLostBlocks = hasLostBlocks
-    await losses.save()
-  }
-  return result
+export function findLosses(shell: NameWalkDeps, options: WalkOptions): Promise<WalkResult> {
+  return walkOwnNames(shell, options, async (walk, listed) => {
+    const names = listed.filter(({ kind }) => kind !== 'claim-group')
+    // A name with accepted losses is known to lack blocks, which is no reason to walk each of the others.
+    const { damaged = [], sound = [] } = Object.groupBy(names, ({ damage }) =>
+      damage === 'accepted' ? 'damaged' : 'sound'
+    )
+    const roots = sound.flatMap(({ record }) => rootsOf(record))
+    let isAnyMissing = false
+    for await (const blocks of walk.scan.blocksBelow(roots, scopeOf(shell, 0, [])))
+      isAnyMissing ||= blocks.some(({ held }) => !held)
+    for (const { record } of isAnyMissing ? names : damaged) await checkName(walk, record)
+  })
 }
 
-function walkTreesOfNames(shell: NameWalkDeps, siblings: Signers, options: WalkOptions): Promise<WalkResult> {
+/** Lists the user's names, and has `visit` check them. */
+export function walkOwnNames(
+  shell: NameWalkDeps,
+  { signal, isBackground, needsAllNames = false }: WalkOptions,
+  visit: (walk: Walk, names: readonly Retention[]) => Promise<void>
+): Promise<WalkResult> {
   return withScratchSet(shell.home.path, async (set) => {
-    const { signal, isBackground, checksClaims, needsAllNames = false } = options
-    const result: WalkResult = { lost: [], lostBlocks: 0, gap: undefined }
+    const peers = privatePeers(shell)
+    const { names, responders, unfolded } = await listOwnRecords(shell)
+    const silent = (shell.claimer.shared ? [shell.id, ...peers] : []).filter((id) => !responders.includes(id))
+    const gap = silent.length > 0 ? `the names on ${namesOf(shell, silent)} could not be listed` : unfolded[0]
+    const result: WalkResult = { lost: [], lostBlocks: 0, gap }
+    if (needsAllNames && gap !== undefined) return result
     const onGap = (reason: string): void => {
       result.gap ??= reason
     }
-    const pause = isBackground ? dutyCycle(signal) : async () => undefined
-    const scan = createBlockScan(shell, set, { signal, pause, onGap })
-    const { groups = [], records = [] } = Object.groupBy(await listOwn(shell, siblings, onGap), ({ name }) =>
-      isClaimGroupName(name) ? 'groups' : 'records'
-    )
-    if (needsAllNames && result.gap !== undefined) return result
-    const walk: Walk = { ...options, shell, set, scan, result, generation: 1 }
-    if (checksClaims) {
-      // A claim group only repeats the trees of its pins, but it has their claims, so it comes first.
-      for (const record of [...groups, ...records]) await checkName(walk, record)
-      return result
-    }
-    // A name with accepted losses is known to lack blocks, which is no reason to walk each of the others.
-    const sound = records.filter((record) => !isDamageAccepted(record))
-    let isAnyMissing = false
-    for await (const blocks of scan.blocksBelow(sound.flatMap(rootsOf), scopeOf(shell, 0, [])))
-      isAnyMissing ||= blocks.some(({ held }) => !held)
-    const suspects = isAnyMissing ? records : records.filter(isDamageAccepted)
-    for (const record of suspects) await checkName(walk, record)
+    const scan = createBlockScan(shell, set, {
+      signal,
+      onGap,
+      ...(isBackground && { pause: dutyCycle(signal) })
+    })
+    await visit({ shell, set, scan, result, generation: 1 }, names)
     return result
   })
 }
@@ -86,17 +71,4 @@ function dutyCycle(signal: AbortSignal): () => Promise<void> {
     await wait(pauseAfter(workedMs), undefined, { signal })
     resumedMs = performance.now()
   }
-}
-
-/** The user's records that retain blocks. */
-async function listOwn(shell: NameWalkDeps, siblings: Signers, onGap: (reason: string) => void) {
-  const peers = privatePeers(shell)
-  const isCharged = await chargedTest(shell, siblings)
-  const { records, responders, unfolded } = await listRetaining(shell, (one) =>
-    isCharged(recordView(shell, one))
-  )
-  const unlisted = (shell.claimer.shared ? [shell.id, ...peers] : []).filter((id) => !responders.includes(id))
-  if (unlisted.length > 0) onGap(`the names on ${namesOf(shell, unlisted)} could not be listed`)
-  for (const reason of unfolded) onGap(reason)
-  return records
 }

@@ -1,7 +1,7 @@
 /** The result of a check, accumulated finding by finding in bounded memory. */
 import { cidOfKey, type FsckName, type FsckProblem, type FsckReport } from '@cairn/blocks'
 import { type BlockKey, counted, fromRefName, type RefRecord } from '@cairn/core'
-import type { CheckedName } from './names.ts'
+import type { WalkedName } from './ledger-walk.ts'
 
 /** Limits on the rows of a report, the example blocks per row, and the distinct failures of repairs. */
 const ROWS_MAX = 100
@@ -9,10 +9,10 @@ const EXAMPLES_MAX = 5
 const FAILURES_MAX = 10
 
 export interface Tally {
-  add(problem: FsckProblem, name: CheckedName | undefined, key: BlockKey): void
+  add(problem: FsckProblem, name: WalkedName | undefined, key: BlockKey): void
   addFailure(message: string): void
   readonly counts: Pick<FsckReport, 'blocks' | 'pending' | 'unverified' | 'repaired' | FsckProblem>
-  report(names: readonly CheckedName[], gaps: readonly string[]): FsckReport
+  report(names: readonly WalkedName[], gaps: readonly string[]): FsckReport
 }
 
 /** A pin's label, or else the name. */
@@ -21,8 +21,8 @@ function titleOf({ name, metadata }: RefRecord): string {
 }
 
 /** Why the retained blocks are not all known, so that no claim may be called leaked. */
-export function nameGaps(names: readonly CheckedName[]): string[] {
-  const describe = (what: string, some: readonly CheckedName[]): string[] => {
+export function nameGaps(names: readonly WalkedName[]): string[] {
+  const describe = (what: string, some: readonly WalkedName[]): string[] => {
     if (some[0] === undefined) return []
     const others = some.length > 1 ? ` and ${counted(some.length - 1, 'other name')}` : ''
     return [`${what} ${titleOf(some[0].record)}${others}`]
@@ -37,7 +37,7 @@ export function nameGaps(names: readonly CheckedName[]): string[] {
 
 export function createTally(): Tally {
   const counts = { blocks: 0, missing: 0, unclaimed: 0, leaked: 0, repaired: 0, pending: 0, unverified: 0 }
-  const rows = new Map<CheckedName | undefined, FsckName>()
+  const rows = new Map<WalkedName | undefined, FsckName>()
   const failures = new Set<string>()
   return {
     counts,

@@ -9,9 +9,9 @@ import { markSchedule } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import { NO_CONTENT, onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import { walkNames } from './name-walk.ts'
+import { type ClaimWalkDeps, restoreAllClaims } from './claim-walk.ts'
 
-export type RescueDeps = QueryDeps & Parameters<typeof walkNames>[0] & Pick<Shell, 'siblings'>
+export type RescueDeps = QueryDeps & ClaimWalkDeps
 
 const CLAIM_AGAIN = { subject: 'claim-again', request: NO_CONTENT, response: NO_CONTENT }
 
@@ -37,8 +37,7 @@ export function createRescues(
       await wait(Math.max(0, nextMs - performance.now()), undefined, { signal, ref: false })
       isRequested = false
       const startedMs = performance.now()
-      const options = { signal, isBackground: false, checksClaims: true }
-      await walkNames(shell(), shell().siblings.signers(), options).catch(logFailure)
+      await restoreAllClaims(shell(), { signal, isBackground: false }).catch(logFailure)
       nextMs = markSchedule(nextMs, { startedMs, finishedMs: performance.now() }).nextMs
     }
   }

@@ -20,12 +20,12 @@ import {
 import { CLAIMS_PER_BLOCK_MAX, type Store } from '@cairn/store'
 import { within } from '../base/within.ts'
 import { ownerOf } from '../blocks/owners.ts'
+import { claimantsOf } from '../claims/checked-names.ts'
 import { isAmongFriends } from '../home/network.ts'
-import { ownKey, ownKeys } from '../shell/own-keys.ts'
+import { ownKey, ownKeyIds } from '../shell/own-keys.ts'
 import { type RpcQuery, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { SIBLINGS_MAX } from '../shell/subsystems.ts'
-import { claimantsOf } from './names.ts'
 
 export type RpcDeps = Pick<
   Shell,
@@ -193,12 +193,13 @@ async function release(
     ...entry.rivals,
     ...(entry.best !== undefined && unreleased.has(id) ? [entry.best] : [])
   ])
+  const signers = ownKeyIds(shell)
   const of = (kind: 'ref' | 'upload', id: string) =>
-    ownKeys(shell).map((key) => claimantOf({ kind, owner: key.id, id }, crypto.sha256))
+    signers.map((owner) => claimantOf({ kind, owner, id }, crypto.sha256))
   const pending = [
     ...unswept.flatMap((id) => of('upload', id)),
     ...[...unreleased].flatMap((id) => of('ref', id)),
-    ...records.flatMap(({ record }) => claimantsOf(shell, record).all)
+    ...records.flatMap(({ record }) => claimantsOf(shell, record, signers).all)
   ]
   return { pending, hasFailed: names.hasFailed }
 }

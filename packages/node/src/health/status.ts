@@ -7,7 +7,8 @@ import { type DiskStatus, keyOf } from '@cairn/blocks'
 import { catchingUp, members, type PeerId, safeInMs, type Tally } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { DagStatus, Forecast, NameProblem, OnWork, Safety, Verdict } from '../api/node.ts'
-import { type Reached, reachable, reachableIn } from '../blocks/dag.ts'
+import { forEachSizedBlock, type SizedBlocksDeps } from '../blocks/sized-blocks.ts'
+import type { FoundBlock } from '../blocks/tree-walk.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { INQUIRY_KEYS, inquire, survey } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -23,7 +24,8 @@ import { countSurplusReplicas } from './surplus-replicas.ts'
 
 export type StatusDeps = NameStatusDeps &
   StatusTextDeps &
-  Pick<Shell, 'reads' | 'refs' | 'events' | 'expediteSummaries' | 'transport'>
+  SizedBlocksDeps &
+  Pick<Shell, 'refs' | 'events' | 'expediteSummaries' | 'transport'>
 
 export interface SafetyReporter {
   /** Treats the nodes in `without` as lost. With `recordsForecast`, a repair is timed against its ETA. */
@@ -192,7 +194,7 @@ export async function safetyOfDag(
   const { wanted, onProgress, signal, without, prefix } = request
   const lostNodes = new Set(without)
   const counted = newCount(wanted)
-  let batch: Reached[] = []
+  let batch: FoundBlock[] = []
   const count = async (): Promise<void> => {
     const pending = batch
     batch = []
@@ -213,14 +215,9 @@ export async function safetyOfDag(
     }
     onProgress?.({ blocks: counted.blocks })
   }
-  const all =
-    prefix === undefined
-      ? reachable(shell, root, signal)
-      : reachableIn(shell, { bucket: root, prefix }, signal)
-  for await (const reached of all) {
-    batch.push(reached)
-    if (batch.length === INQUIRY_KEYS) await count()
-  }
+  await forEachSizedBlock(shell, root, { prefix, signal }, async (block) => {
+    if (batch.push(block) === INQUIRY_KEYS) await count()
+  })
   await count()
   return dagStatus(shell, root, counted, request)
 }
@@ -238,7 +235,7 @@ function newCount(wanted: number): DagCount {
   return { ...none, ...lists, byHolder: new Map(), silent: new Set(), left: { ...none } }
 }
 
-function add(counted: DagCount, { cid, size = 0 }: Reached, holders: readonly PeerId[]): void {
+function add(counted: DagCount, { cid, size = 0 }: FoundBlock, holders: readonly PeerId[]): void {
   const { byCopies, bytesByCopies, byHolder, left, lost } = counted
   for (const peer of holders) byHolder.set(peer, (byHolder.get(peer) ?? 0) + 1)
   const wanted = byCopies.length - 1

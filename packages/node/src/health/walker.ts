@@ -8,6 +8,7 @@ import { WALK_INTERVAL_MS, walkAgeMs, walkerAmong, withVerified } from '@cairn/c
 import { pauseAfter } from '../base/duty-cycle.ts'
 import { asCairnError, attempt } from '../base/errors.ts'
 import { within } from '../base/within.ts'
+import { type AllPeersDeps, knowsAllPeers } from './all-peers.ts'
 import type { LostName } from './loss-text.ts'
 import { type LossSurvey, type LossTokenDeps, lossToken, surveyLosses } from './loss-token.ts'
 
@@ -22,7 +23,7 @@ export interface WalkOptions {
   signal: AbortSignal
   isBackground: boolean
   /** Whether to claim again the blocks that their names retain and do not claim. */
-  checksClaims: boolean
+  checksClaims?: boolean
   /** Ends the walk at once unless every name can be listed, because it would have to be repeated. */
   needsAllNames?: boolean
 }
@@ -56,13 +57,15 @@ export function walkerOf({ id: self, core }: Pick<LossTokenDeps, 'id' | 'core'>,
 }
 
 export function createWalker(
-  shell: LossTokenDeps,
+  shell: LossTokenDeps & AllPeersDeps,
   walk: (options: WalkOptions) => Promise<WalkResult>
 ): Walker {
   const { losses } = shell
   let running: Running | undefined
   let latest: { token: string; result: WalkResult; repeatAtMs: number } | undefined
   let retryAtMs = 0
+  /** Without a mark before each deletion, only the background walk restores missing claims in time. */
+  const guardsClaims = !knowsAllPeers(shell)
   /** Whether a walk for `status` has followed an event. Claims may have gone with the copies. */
   let areClaimsInDoubt = false
 
@@ -71,7 +74,7 @@ export function createWalker(
     const result = await walkAt(token, options)
     if (options.signal.aborted) return
     if (options.isBackground) return concludeBackground(result)
-    areClaimsInDoubt ||= token !== latest?.token
+    areClaimsInDoubt ||= guardsClaims && token !== latest?.token
     const isIntact = result.lost.length === 0 && result.gap === undefined
     if (isIntact) losses.verifiedTokens = withVerified(losses.verifiedTokens, token)
     const nowMs = performance.now()
@@ -102,12 +105,11 @@ export function createWalker(
   }
   const start = (token: string, isBackground: boolean): Running => {
     const abort = new AbortController()
-    const finished = run(token, { signal: abort.signal, isBackground, checksClaims: isBackground }).then(
-      () => {
-        running = undefined
-        return true as const
-      }
-    )
+    const options = { signal: abort.signal, isBackground, checksClaims: isBackground && guardsClaims }
+    const finished = run(token, options).then(() => {
+      running = undefined
+      return true as const
+    })
     return { abort, isBackground, finished, startedMs: performance.now() }
   }
   const isDue = (): boolean =>

@@ -4,6 +4,9 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createScratchSet, type ScratchSet } from '@cairn/store'
 
+/** Entries in memory for a command that users run when a disk is full: about 60 MB. */
+export const FULL_DISK_ENTRIES_MAX = 200_000
+
 export async function withScratchSet<T>(
   home: string,
   work: (set: ScratchSet) => Promise<T>,

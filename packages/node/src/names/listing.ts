@@ -65,7 +65,7 @@ export function recordsIn(
   return records.map(({ bytes, record }) => record ?? readRef(bytes, network.id, verified))
 }
 
-function sorted(views: readonly RefRecordView[]): RefRecordView[] {
+export function sorted(views: readonly RefRecordView[]): RefRecordView[] {
   return views
     .filter(({ root }) => root !== undefined)
     .sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : a.owner < b.owner ? -1 : 1))

@@ -1,25 +1,22 @@
 /**
- * Walk of a name's trees that finds their lost blocks. No block is checked twice, and no leaf is read. Only
- * the lost blocks are held in memory.
+ * The search of `recover` for the lost blocks of a name. It is the scan behind `status`, and in addition
+ * proves each loss. Only the lost blocks are held in memory.
  */
-import { keyOf } from '@cairn/blocks'
+import { cidOfKey, keyOf } from '@cairn/blocks'
 import type { PeerId } from '@cairn/core'
 import { type LostBlocks, NO_LOST_BLOCKS, withLostBlock } from '@cairn/core/internal'
 import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import { cidSet } from '../base/cid-set.ts'
-import { isLeaf, NOTHING } from '../blocks/dag.ts'
-import { isLost, type LostBlocksDeps, lostAmong } from '../blocks/lost-blocks.ts'
-import { addNew, walkTrees } from '../blocks/tree-walk.ts'
+import { type BlockScanDeps, createBlockScan } from '../blocks/block-scan.ts'
+import { type LostBlocksDeps, lostAmong } from '../blocks/lost-blocks.ts'
 import { withScratchSet } from '../home/scratch.ts'
 import type { Shell } from '../shell/shell.ts'
 
-export type LossScanDeps = LostBlocksDeps & Pick<Shell, 'home'>
+export type LossScanDeps = BlockScanDeps & LostBlocksDeps & Pick<Shell, 'home'>
 
-/** Leaves that the other nodes are asked about at a time. */
-const LEAVES_AT_ONCE = 2_048
-/** Prefixes of entries in the scratch set. */
-const [FOUND, VISITED] = ['01', '02']
+/** Prefix of the walked blocks in the scratch set. The scan uses lower ones. */
+const FOUND = '10'
 
 export interface LossScan {
   /** Walks trees that the name retains. @throws as `lostAmong` does */
@@ -55,24 +52,21 @@ function createLossScan(shell: LossScanDeps, set: ScratchSet, { gone, signal }: 
     if (lost.add(cid)) summary = withLostBlock(summary, keyOf(cid))
   }
   const entryOf = (cid: CID) => FOUND + keyOf(cid)
-  const read = (cid: CID) =>
-    shell.reads.get(cid, signal).catch(async (error: unknown) => {
-      if (!(await isLost(shell, cid, error, gone))) throw error
-      addLost(cid)
-      return NOTHING
-    })
+  const scan = createBlockScan(shell, set, {
+    signal,
+    async confirmMissing(keys) {
+      const cids = keys.map((key) => cidOfKey(key, 'raw'))
+      return (await lostAmong(shell, cids, gone)).map(keyOf)
+    },
+    onGap(_reason, readError) {
+      throw readError // with `confirmMissing`, a gap is a folder that exists and cannot be read now
+    }
+  })
   const walk = async (roots: readonly CID[]): Promise<void> => {
-    let leaves: CID[] = []
-    const check = async (): Promise<void> => {
-      signal?.throwIfAborted()
-      for (const cid of await lostAmong(shell, leaves.splice(0, LEAVES_AT_ONCE), gone)) addLost(cid)
+    for await (const blocks of scan.blocksBelow(roots, '')) {
+      await set.add(blocks.map(({ cid }) => entryOf(cid)))
+      for (const { cid, held } of blocks) if (!held) addLost(cid)
     }
-    for await (const found of walkTrees(roots, { visited: set, prefix: VISITED, read })) {
-      const cids = found.map(({ cid }) => cid)
-      leaves = leaves.concat((await addNew(set, cids, entryOf)).filter(isLeaf))
-      while (leaves.length >= LEAVES_AT_ONCE) await check()
-    }
-    await check()
   }
   return {
     async add(roots) {

@@ -2,13 +2,16 @@
  * The refs of this node's user. A private network has one user, who owns them all. In any other network a
  * stranger can create any name or label, so only the signer tells whose a ref is.
  */
-import { type PeerId, refId } from '@cairn/core'
+import type { PeerId, RefRecord } from '@cairn/core'
 import { hasOneOwner } from '@cairn/core/internal'
 import type { RefRecordView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
 import { isEscrow } from './key-escrow.ts'
+import { listRecords, type RecordListing, type RecordListingDeps } from './record-listing.ts'
+import { recordView } from './ref-views.ts'
 
-type OwnRefsDeps = Pick<Shell, 'id' | 'network' | 'refs' | 'claims' | 'crypto'>
+type OwnRefsDeps = Pick<Shell, 'id' | 'network' | 'refs'>
+export type OwnRecordsDeps = OwnRefsDeps & RecordListingDeps & Pick<Shell, 'claims' | 'siblings' | 'nameOf'>
 type Signers = readonly { id: PeerId }[]
 
 /** Unless the network has one owner, the refs of this node and its siblings. */
@@ -17,18 +20,17 @@ export async function ownRefs(shell: OwnRefsDeps, siblings: Signers): Promise<Re
   return (await Promise.all([shell, ...siblings].map(({ id }) => shell.refs.list(id)))).flat()
 }
 
-/** Adds the names of signing keys that were stored through this node, which use its quota and its lease. */
-export async function chargedRefs(shell: OwnRefsDeps, siblings: Signers): Promise<RefRecordView[]> {
-  const all = await shell.refs.list()
-  return all.filter(await chargedTest(shell, siblings))
-}
-
-export async function chargedTest(
-  shell: OwnRefsDeps,
-  siblings: Signers
-): Promise<(ref: RefRecordView) => boolean> {
-  if (hasOneOwner(shell.network)) return (ref) => !isEscrow(ref)
-  const owners = new Set([shell, ...siblings].map(({ id }) => id))
-  const claimed = new Set(await shell.claims.claimedNames())
-  return (ref) => !isEscrow(ref) && (owners.has(ref.owner) || claimed.has(refId(ref, shell.crypto.sha256)))
+/**
+ * The user's records that retain blocks. They include the names of signing keys that were stored through this
+ * node, which use its quota and its lease.
+ */
+export async function listOwnRecords(shell: OwnRecordsDeps): Promise<RecordListing> {
+  const owners = new Set([shell, ...shell.siblings.signers()].map(({ id }) => id))
+  const ownsAll = hasOneOwner(shell.network)
+  const claimed = new Set(ownsAll ? [] : await shell.claims.claimedNames())
+  const isOwn = ({ id, owner }: RefRecord): boolean => ownsAll || owners.has(owner) || claimed.has(id)
+  return await listRecords(
+    shell,
+    (record) => record.root !== undefined && isOwn(record) && !isEscrow(recordView(shell, record))
+  )
 }

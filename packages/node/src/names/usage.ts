@@ -3,34 +3,33 @@
  * towards each, and is exclusive to none. Leaves are not read: their parents have their sizes.
  */
 import { keyOf, trashEntryOf } from '@cairn/blocks'
-import { isClaimGroupName, isUnreadable } from '@cairn/core'
 import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import type { NameUsage, UsageReport, WorkOptions } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
-import { NOTHING } from '../blocks/dag.ts'
-import { hex, walkTrees } from '../blocks/tree-walk.ts'
+import { hex, walkTrees, withSize } from '../blocks/tree-walk.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import { rootsOfView } from '../claims/trees.ts'
-import { withScratchSet } from '../home/scratch.ts'
+import { FULL_DISK_ENTRIES_MAX, withScratchSet } from '../home/scratch.ts'
 import type { Shell } from '../shell/shell.ts'
+import { sorted } from './listing.ts'
 import { logicalSizeOf } from './logical-size.ts'
+import { listOwnRecords, type OwnRecordsDeps } from './own-refs.ts'
+import { recordView } from './ref-views.ts'
 
-type UsageDeps = Pick<Shell, 'home' | 'reads' | 'store' | 'summariesDelivered'>
+type UsageDeps = OwnRecordsDeps & Pick<Shell, 'home' | 'reads' | 'store' | 'summariesDelivered'>
 
 /** Prefixes of entries in the scratch set. That of a block continues with its key, a name and its size. */
 const [BLOCK, VISITED] = ['01', '02']
-/** About 60 MB. More than other walks take, because users ask for the usage when a disk is full. */
-const MEMORY_ENTRIES_MAX = 200_000
 /** Hexadecimal digits of a name's number, and of a size. */
 const [NAME_DIGITS, SIZE_DIGITS] = [8, 14]
 
 export async function usageOf(
   shell: UsageDeps,
-  listed: readonly RefRecordView[],
   { onProgress, signal }: WorkOptions = {}
 ): Promise<UsageReport> {
-  const refs = listed.filter((ref) => !isClaimGroupName(ref.name))
+  const listed = (await listOwnRecords(shell)).names.filter(({ kind }) => kind !== 'claim-group')
+  const refs = sorted(listed.map(({ record }) => recordView(shell, record)))
   const names = refs.map((ref) => newUsage(ref))
   const count = async (set: ScratchSet) => {
     for (const [number, ref] of refs.entries()) {
@@ -43,7 +42,7 @@ export async function usageOf(
     }
     return await sumUp(set, names, signal)
   }
-  const total = await withScratchSet(shell.home.path, count, MEMORY_ENTRIES_MAX)
+  const total = await withScratchSet(shell.home.path, count, FULL_DISK_ENTRIES_MAX)
   const logicalBytes = Math.max(total.bytes, await logicalSizeOf(shell, refs, signal))
   await shell.summariesDelivered()
   return { names, ...total, logicalBytes, garbage: shell.store.endedTotal() }
@@ -66,32 +65,19 @@ function newUsage(ref: RefRecordView): NameUsage {
 
 /** Enters the blocks below a root of a name. Returns false if some could not be read. */
 async function addTree(
-  { reads }: UsageDeps,
+  shell: UsageDeps,
   set: ScratchSet,
   { number, root, signal }: { number: number; root: CID; signal: AbortSignal | undefined }
 ): Promise<boolean> {
   const name = hex(number, NAME_DIGITS)
   let isComplete = true
-  const onUndecodable = (): void => {
-    isComplete = false
-  }
-  const read = (cid: CID) =>
-    reads.get(cid, signal).catch((error: unknown) => {
-      if (!isUnreadable(error)) throw error
-      isComplete = false
-      return NOTHING
-    })
-  for await (const found of walkTrees([root], {
-    visited: set,
-    prefix: VISITED + name,
-    read,
-    onUndecodable
-  })) {
-    signal?.throwIfAborted()
+  const walk = { visited: set, prefix: VISITED + name, signal }
+  for await (const found of walkTrees(shell, [root], walk)) {
     const entries: string[] = []
-    for (const { cid, size } of found) {
-      const bytes = size ?? (await read(cid)).length
-      entries.push(BLOCK + keyOf(cid) + name + hex(bytes, SIZE_DIGITS))
+    for (const block of found) {
+      const { cid, size = 0, readError, decodeError } = await withSize(shell, block, walk)
+      if ((readError ?? decodeError) !== undefined) isComplete = false
+      entries.push(BLOCK + keyOf(cid) + name + hex(size, SIZE_DIGITS))
     }
     await set.add(entries)
   }

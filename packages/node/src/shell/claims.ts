@@ -1,6 +1,6 @@
 /** The interface of the claims subsystem. `claims/README.md` follows a block through these calls. */
 import type { Holding, PeerId, RefRecord } from '@cairn/core'
-import type { NameState } from '@cairn/core/internal'
+import type { Leak, NameState } from '@cairn/core/internal'
 import type { OnWork } from '../api/node.ts'
 import type { Added, ClaimsAction, DirectUploads, FinalRecords } from './subsystems.ts'
 
@@ -36,6 +36,8 @@ interface Claiming {
   claimCommitted(record: RefRecord): Promise<void>
   /** Claims trees beside the name's updates. Returns the number of blocks that were not found. */
   claimAgain(holding: Holding): Promise<number>
+  /** Call before this node claims whatever the record's trees lack, so that it can end those claims. */
+  logRetained(record: RefRecord): Promise<void>
   /** Claims the blocks of all forks that this node knows, without waiting for the schedule. */
   claimForks(): Promise<void>
   beginReplicaChange(id: string): ReplicaChange
@@ -56,6 +58,11 @@ interface Releasing {
   releaseLoggedRoots(records: FinalRecords): Promise<unknown>
   /** Ends claims that a pin had taken over and no longer needs. */
   releaseReplaced(pin: { owner: PeerId; name: string }): Promise<void>
+  /**
+   * Ends claims of this user that a sweep has found, unless their name needs them after all. Resolves to false
+   * if it must be repeated later.
+   */
+  endLeak(leak: Leak): Promise<boolean>
   /**
    * Ends unneeded claims at once: those of the names that this node collects or, with `all`, also those that
    * it has made. The latter are cheap once the collectors are done. A failure is logged, and does not stop

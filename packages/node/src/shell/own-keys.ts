@@ -10,6 +10,10 @@ export function ownKeys({ claimer, siblings }: OwnKeysDeps): Claimer[] {
   return [claimer, ...siblings.signers()]
 }
 
+export function ownKeyIds(shell: OwnKeysDeps): PeerId[] {
+  return ownKeys(shell).map(({ id }) => id)
+}
+
 /** Undefined if that key is somebody else's. */
 export function ownKey(shell: OwnKeysDeps, id: PeerId): Claimer | undefined {
   return ownKeys(shell).find((key) => key.id === id)

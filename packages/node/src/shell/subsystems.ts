@@ -201,6 +201,8 @@ export interface DirectUploads {
   sweep(options?: { now?: boolean }): Promise<void>
   /** The ids of the refs with uploads that are open, or whose claims have yet to end. */
   pending(): Promise<string[]>
+  /** Whether one of those uploads has claimed for this ref, with at most this sequence. */
+  has(target: Pick<UploadTarget, 'id' | 'sequence'>): Promise<boolean>
   start(): void
   close(): void
 }

@@ -5,6 +5,7 @@ import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { walkTrees } from '../../src/blocks/tree-walk.ts'
+import type { Shell } from '../../src/shell/shell.ts'
 
 const trees = suite('tree traversal')
 
@@ -30,10 +31,11 @@ trees('a file with the same bytes as a directory does not hide the children of t
   const copy = await get(folder)
   const root = await build([file('a copy', copy), file('folder/letter', letter)], blocks)
 
-  const walk = { visited: createScratchSet('unused'), prefix: '01', read: get }
+  const walk = { visited: createScratchSet('unused'), prefix: '01' }
+  const shell = { reads: { get } } as unknown as Shell
   const below = async (top: CID): Promise<string[]> => {
     const cids: string[] = []
-    for await (const found of walkTrees([top], walk)) cids.push(...found.map(({ cid }) => `${cid}`))
+    for await (const found of walkTrees(shell, [top], walk)) cids.push(...found.map(({ cid }) => `${cid}`))
     return cids
   }
   const expected = [root, folder, cidOf(copy), cidOf(letter)].map(String)

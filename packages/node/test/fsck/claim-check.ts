@@ -9,7 +9,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
 import { heldByDownloads } from '../../src/blocks/download-holds.ts'
-import { walkNames } from '../../src/fsck/name-walk.ts'
+import { restoreAllClaims } from '../../src/fsck/claim-walk.ts'
 import { eventually, openNodes, shellOf } from '../support/nodes.ts'
 import { putObjects } from '../support/objects.ts'
 import { scoped } from '../support/scope.ts'
@@ -39,8 +39,8 @@ test(
       await shell.refs.get({ owner: shell.claimer.id, name: 'bucket' }, { latest: true })
       return await shell.refs.finalEntry(id)
     }
-    const options = { signal: new AbortController().signal, isBackground: false, checksClaims: true }
-    const result = await walkNames({ ...shell, refs: { ...shell.refs, finalEntry } }, [], options)
+    const options = { signal: new AbortController().signal, isBackground: false }
+    const result = await restoreAllClaims({ ...shell, refs: { ...shell.refs, finalEntry } }, options)
     assert.equal(result, { lost: [], lostBlocks: 0, gap: undefined })
     assert.is((await node.fsck()).unclaimed, 0)
   })

@@ -1,13 +1,11 @@
 // limit: 300 s
 /** The consistency check on real nodes: without damage, with damage of each kind, and its repair. */
 import { randomBytes } from 'node:crypto'
-import { join } from 'node:path'
 import { type Block, CHUNK_BYTES, type FsckReport, fileBlocks, keyOf } from '@cairn/blocks'
-import { claimSequence, DEFAULTS, type PeerId, refId } from '@cairn/core'
+import { claimSequence, type PeerId, refId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
-import { writeTime } from '../../src/home/time-file.ts'
 import { assertConsistent, completeFsck } from '../support/fsck.ts'
 import { blocksOf, eventually, type Nodes, openNodes, sameBytes, shellOf } from '../support/nodes.ts'
 import { putObjects } from '../support/objects.ts'
@@ -225,11 +223,9 @@ fsck(
 
     await net.restart(2, { config })
     await eventually(async () => (await countStored(net, deleted)) === 3 * deleted.length, 'they are back')
-    // A week passes on the responsible node.
-    const first = net.nodes.findIndex(({ id }) => net.nodes.every((other) => id <= other.id))
-    await net.at(first).stop()
-    await writeTime(join(net.home(first), 'claims-checked'), Date.now() - DEFAULTS.checkClaimsMs)
-    await net.restart(first, { config })
+    // On one node, a week now takes seven seconds.
+    await a.stop()
+    await net.restart(0, { config: { ...config, checkClaimsMs: 7_000 } })
     await eventually(async () => (await countStored(net, deleted)) === 0, 'they are gone again', 180_000)
     assert.is(await countHeld(net, [...live.blocks, ...nameless.blocks]), 18)
     assert.is(

@@ -4,11 +4,11 @@ import { randomBytes } from 'node:crypto'
 import { mkdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Block, cidOf, encodeDirectory, keyOf } from '@cairn/blocks'
-import { claimSequence, type PeerId, refId, TESTNET_RULES } from '@cairn/core'
+import { TESTNET_RULES } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
-import { walkNames } from '../../src/fsck/name-walk.ts'
+import { findLosses } from '../../src/fsck/name-walk.ts'
 import { createWalker } from '../../src/health/walker.ts'
 import { flipBlock } from '../support/flip.ts'
 import { blocksOf, eventually, type Nodes, openNodes, shellOf } from '../support/nodes.ts'
@@ -141,25 +141,10 @@ test(
 )
 
 test(
-  'the background walk runs on one node, claims what is unclaimed, and reports what is missing',
+  'the background walk runs on one node, and reports what is missing',
   scoped(async (use) => {
     const net = use(await openNodes(2, { create: { open: false, replicas: 2 } }))
     const a = net.at(0)
-    const { uploads, claimer, crypto } = shellOf(a)
-    const [block] = blocksOf(1) as [Block]
-    const upload = uploadOn(a)
-    await upload.put([block])
-    const ref = await a.refs.set('photos', { root: block.cid }, a.network.owner as PeerId)
-    await upload.end()
-    const claim = {
-      kind: 'ref',
-      id: refId(ref, crypto.sha256),
-      sequence: claimSequence(ref),
-      by: claimer
-    } as const
-    await uploads.claim(upload.id, [keyOf(block.cid)], { claim: { ...claim, live: false } })
-    assert.is((await a.fsck()).unclaimed, 1)
-
     await a.buckets.create('bucket')
     await putObjects(a, 'bucket', { deleted: randomBytes(200_000) })
     const key = keyOf((await a.buckets.get('bucket', 'deleted'))?.cid as Block['cid'])
@@ -175,7 +160,7 @@ test(
     let walks = 0
     const walkers = net.nodes
       .map(shellOf)
-      .map((shell) => createWalker(shell, (options) => walkNames(shell, [], options).finally(() => walks++)))
+      .map((shell) => createWalker(shell, (options) => findLosses(shell, options).finally(() => walks++)))
     try {
       for (const walker of [...walkers, ...walkers]) await walker.walkIfDue()
     } finally {
@@ -187,7 +172,6 @@ test(
       assert.ok(verdict !== 'healthy' && walkedMs > 0, reason)
     }
     await eventually(async () => (await a.status()).reason.includes('a trash entry'), 'the trash is reported')
-    assert.is((await a.fsck()).unclaimed, 0)
   })
 )
 

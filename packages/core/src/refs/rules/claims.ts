@@ -82,7 +82,7 @@ export interface Holding extends TreeClaims {
   readonly incomplete: readonly Uint8Array[]
 }
 
-type RetentionFields = Pick<RefRecord, 'root' | 'history' | 'keep' | 'metadata'>
+export type RetentionFields = Pick<RefRecord, 'root' | 'history' | 'keep' | 'metadata'>
 
 const NOTHING_RETAINED: RetentionFields = { root: undefined, history: [], keep: 0, metadata: [] }
 

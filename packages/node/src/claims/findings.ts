@@ -9,10 +9,10 @@ import {
   type Register,
   slotOf
 } from '@cairn/core'
+import type { BlockScanDeps, ScannedBlock } from '../blocks/block-scan.ts'
 import { checkedClaims, type KnownClaimsDeps } from '../blocks/known-claims.ts'
 import { PROOFS_MAX } from '../channels/frame.ts'
-import type { BlockScanDeps, ScannedBlock } from './block-scan.ts'
-import type { CheckedName } from './names.ts'
+import type { CheckedName } from './checked-names.ts'
 
 export type FindingsDeps = BlockScanDeps & KnownClaimsDeps
 export type Finding = Extract<BlockFinding<CheckedName>, { tombstone: unknown }> & ScannedBlock
@@ -30,10 +30,10 @@ export async function findingsAmong(
   /** Blocks whose claims are known only in part. */
   const uncertain = new Set<BlockKey>()
   const judge = (some: readonly ScannedBlock[]): Finding[] =>
-    some.flatMap(({ key, held }) => {
+    some.flatMap(({ cid, key, held }) => {
       const reachedBy = new Map([[name, reachOf(key)]])
       return checkBlock({ held, claims: claims.get(key) ?? [], reachedBy }, () => []).flatMap((finding) =>
-        'tombstone' in finding && !(held && uncertain.has(key)) ? [{ ...finding, key, held }] : []
+        'tombstone' in finding && !(held && uncertain.has(key)) ? [{ ...finding, cid, key, held }] : []
       )
     })
   const heads = await shell.store.knownHeads(blocks.map(({ key }) => key))

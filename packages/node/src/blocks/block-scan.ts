@@ -4,14 +4,13 @@
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { keyOf } from '@cairn/blocks'
-import { actingHolders, type BlockKey, isUnreadable, type PeerId, slotOf } from '@cairn/core'
+import { actingHolders, type BlockKey, type CairnError, type PeerId, slotOf } from '@cairn/core'
 import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
-import { NOTHING } from '../blocks/dag.ts'
-import { walkTrees } from '../blocks/tree-walk.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { askCore, INQUIRY_KEYS, inquire, type QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
+import { walkTrees } from './tree-walk.ts'
 
 export type BlockScanDeps = QueryDeps & Pick<Shell, 'store' | 'reads' | 'network'>
 
@@ -27,6 +26,7 @@ const FULL_INQUIRIES = 2
 const [HELD, MISSING, VISITED] = ['01', '02', '03']
 
 export interface ScannedBlock {
+  cid: CID
   key: BlockKey
   held: boolean
 }
@@ -37,30 +37,25 @@ export interface BlockScan {
 }
 
 export interface ScanOptions {
-  signal: AbortSignal
+  signal?: AbortSignal | undefined
   /** Called between steps. The scan waits for it. */
-  pause(): Promise<void>
-  /** Called when a block could be neither found nor ruled out. */
-  onGap(reason: string): void
+  pause?(): Promise<void>
+  /** Called when a block could be neither found nor ruled out. It then counts as held. */
+  onGap?(reason: string, readError?: CairnError): void
+  /** A stricter proof than the answers of the online nodes. Returns those blocks that are really missing. */
+  confirmMissing?(keys: readonly BlockKey[]): Promise<BlockKey[]>
 }
 
 export function createBlockScan(shell: BlockScanDeps, set: ScratchSet, options: ScanOptions): BlockScan {
   const { signal, pause, onGap } = options
   const findMissing = missingBlockFinder(shell, options)
-  const unreadable = new Set<BlockKey>()
-  const read = async (cid: CID): Promise<Uint8Array> => {
-    if (unreadable.has(keyOf(cid))) return NOTHING
-    return await shell.reads.get(cid, signal).catch((error: unknown) => {
-      if (!isUnreadable(error)) throw error
-      unreadable.add(keyOf(cid))
-      return NOTHING
-    })
-  }
+  const readErrors = new Map<BlockKey, CairnError>()
   const outside = async (prefix: string, keys: readonly BlockKey[]): Promise<BlockKey[]> => {
     const isKnown = await set.has(keys.map((key) => prefix + key))
     return keys.filter((_, i) => !isKnown[i])
   }
-  const lookUp = async (keys: readonly BlockKey[]): Promise<ScannedBlock[]> => {
+  const lookUp = async (blocks: ReadonlyMap<BlockKey, CID>): Promise<ScannedBlock[]> => {
+    const keys = [...blocks.keys()]
     const heads = await shell.store.heads(keys)
     const elsewhere = keys.filter((_, i) => heads[i] === undefined)
     const notHeld = await outside(HELD, elsewhere)
@@ -69,29 +64,28 @@ export function createBlockScan(shell: BlockScanDeps, set: ScratchSet, options: 
     await set.add(unknown.map((key) => (absent.has(key) ? MISSING : HELD) + key))
     const missing = new Set(notHeld)
     for (const key of unknown) if (!absent.has(key)) missing.delete(key)
-    if (keys.some((key) => unreadable.has(key) && !missing.has(key))) onGap('a folder could not be read')
-    return keys.map((key) => ({ key, held: !missing.has(key) }))
+    const unreadable = keys.find((key) => readErrors.has(key) && !missing.has(key))
+    if (unreadable !== undefined) onGap?.('a folder could not be read', readErrors.get(unreadable))
+    return [...blocks].map(([key, cid]) => ({ cid, key, held: !missing.has(key) }))
   }
   return {
     async *blocksBelow(roots, scope) {
-      // A block that cannot be decoded has no links that a reader could follow.
-      const walk = { visited: set, prefix: VISITED + scope, read, onUndecodable: () => undefined }
-      const pending = new Set<BlockKey>()
-      for await (const found of walkTrees(roots, walk)) {
+      const walk = { visited: set, prefix: VISITED + scope, signal, readErrors }
+      const pending = new Map<BlockKey, CID>()
+      for await (const found of walkTrees(shell, roots, walk)) {
         for (const { cid } of found) {
-          if (pending.add(keyOf(cid)).size < BATCH_BLOCKS) continue
-          yield await lookUp([...pending])
+          if (pending.set(keyOf(cid), cid).size < BATCH_BLOCKS) continue
+          yield await lookUp(pending)
           pending.clear()
         }
-        signal.throwIfAborted()
-        await pause()
+        await pause?.()
       }
-      yield await lookUp([...pending])
+      yield await lookUp(pending)
     }
   }
 }
 
-function missingBlockFinder(shell: BlockScanDeps, { signal, onGap }: ScanOptions) {
+function missingBlockFinder(shell: BlockScanDeps, { signal, onGap, confirmMissing }: ScanOptions) {
   let resumeMs = 0
   const throttle = async (): Promise<void> => {
     const leftMs = resumeMs - performance.now()
@@ -117,8 +111,9 @@ function missingBlockFinder(shell: BlockScanDeps, { signal, onGap }: ScanOptions
       rest = rest.filter((key) => !answer.holders.has(key))
       silent = answer.silent
     }
+    if (rest.length > 0 && confirmMissing !== undefined) return await confirmMissing(rest)
     if (rest.length === 0 || silent.length === 0) return rest
-    onGap(`no answer from ${namesOf(shell, silent)}`)
+    onGap?.(`no answer from ${namesOf(shell, silent)}`)
     return []
   }
   return async (keys: readonly BlockKey[]): Promise<Set<BlockKey>> => {

@@ -3,10 +3,11 @@ import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { isLeaf, reachable } from '../../src/blocks/dag.ts'
+import { isLeaf } from '../../src/blocks/dag.ts'
+import { forEachSizedBlock } from '../../src/blocks/sized-blocks.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 
-const dag = suite('DAG traversal')
+const dag = suite('sized blocks')
 
 /** A file of three leaves, the last of which is short; the root comes last. */
 async function aFile(): Promise<Block[]> {
@@ -27,10 +28,10 @@ dag('the size of each block is known, and no leaf is read for it', async () => {
     if (found === undefined) throw new CairnError('NO_PROVIDER', 'nobody has it')
     return found.bytes
   }
-  const shell = { reads: { get } } as unknown as Shell
+  const shell = { reads: { get }, home: { path: 'unused' } } as unknown as Shell
   const sizesBelow = async (cid: CID) => {
     const sizes: (number | undefined)[] = []
-    for await (const { size } of reachable(shell, cid)) sizes.push(size)
+    await forEachSizedBlock(shell, cid, {}, async ({ size }) => void sizes.push(size))
     return sizes
   }
   assert.equal(await sizesBelow(root.cid), [root.bytes.length, 100, 100, 50])

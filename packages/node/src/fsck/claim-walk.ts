@@ -1,0 +1,65 @@
+/**
+ * The walk that claims again whatever the user's names retain and do not claim. It follows a rescue by the
+ * mark, a miscount and a loss of blocks. In a network without marks it also runs periodically.
+ */
+import { CairnError, claimSequence } from '@cairn/core'
+import type { CheckedName } from '../claims/checked-names.ts'
+import type { Finding } from '../claims/findings.ts'
+import { type RestoreClaimsDeps, restoreClaims } from '../claims/restore-claims.ts'
+import { titleOf } from '../health/name-status.ts'
+import type { WalkOptions, WalkResult } from '../health/walker.ts'
+import { type ClaimRepair, checkName } from './name-check.ts'
+import { type NameWalkDeps, walkOwnNames } from './name-walk.ts'
+
+export type ClaimWalkDeps = NameWalkDeps & RestoreClaimsDeps
+
+/** It also finds the lost blocks. */
+export function restoreAllClaims(shell: ClaimWalkDeps, options: WalkOptions): Promise<WalkResult> {
+  return walkOwnNames(shell, options, async (walk, names) => {
+    const repair: ClaimRepair = {
+      claim: (name, blocks) => claimAgain(shell, walk.result, name, blocks),
+      onMissingInGroup: (group, blocks) => passTombstones(shell, group, blocks)
+    }
+    // A claim group only repeats the trees of its pins, but it has their claims, so it comes first.
+    const { groups = [], others = [] } = Object.groupBy(names, ({ kind }) =>
+      kind === 'claim-group' ? 'groups' : 'others'
+    )
+    for (const { record } of [...groups, ...others]) await checkName(walk, record, repair)
+  })
+}
+
+/** A failure does not end the walk. */
+async function claimAgain(
+  shell: ClaimWalkDeps,
+  result: WalkResult,
+  name: CheckedName,
+  blocks: readonly Finding[]
+): Promise<boolean> {
+  const what = `${blocks.length} of the blocks of ${titleOf(name.record.name)} had no claim`
+  try {
+    const isComplete = await restoreClaims(shell, name, blocks)
+    if (name.state === 'no-quorum')
+      result.gap ??= `${what}, and the name has no quorum. Start the offline nodes`
+    else shell.log('warn', `${what}, and could have been collected; they are protected again`)
+    return isComplete
+  } catch (error) {
+    if (!CairnError.is(error)) throw error
+    const failure = `${what}, and could not be claimed: ${error.message}`
+    result.gap ??= failure
+    shell.log('error', `${failure}; run cairn fsck --repair`)
+    return false
+  }
+}
+
+/**
+ * A backup that stores lost blocks again claims them at its group's sequence, and a tombstone wins a tie. So
+ * an empty commit takes the group past the tombstones under which they were collected.
+ */
+async function passTombstones(
+  { claimer, refs }: ClaimWalkDeps,
+  { record, state }: CheckedName,
+  missing: readonly Finding[]
+): Promise<void> {
+  const isTied = missing.some(({ tombstone }) => tombstone?.sequence === claimSequence(record))
+  if (isTied && state === 'stable' && record.owner === claimer.id) await refs.raiseHorizon(record)
+}
