@@ -93,7 +93,6 @@ test('a pin from the night survives the loss of its node, and a restart of the o
     const files = randomFiles(sim, 'photo', 2, 20_000)
     a.writeFiles('/photos', files)
     const { stdout: root } = await a.cairn('put /photos --name photos --only-cid')
-    sim.jump(11 * MINUTE) // to the first background walk, which would otherwise restore the claims
     await sim.sleep(25 * SECOND)
     for (const host of [b, c]) await switchOff(sim, host)
     await a.cairn(`pin add ${root} --title trip`)
@@ -178,5 +177,29 @@ test('a small store frees garbage after the grace period, with one mark on each 
     assert.is(takeCensus(hosts).copiesOf({ files }), 0)
     assert.is(await sumOf(hosts, 'cairn_gc_marks_total'), before + hosts.length)
   }))
+
+test('a mark that takes longer than the grace period frees garbage although more keeps coming', async () => {
+  const slowMark = {
+    file: 'node/src/fsck/mark.ts',
+    find: '  return mark\n',
+    put: `await new Promise((resolve) => setTimeout(resolve, ${1.5 * GRACE_MS})); return mark\n`
+  }
+  const scenario = async (sim: Simulation): Promise<void> => {
+    const host = sim.host('a')
+    await formNetwork(sim, [[host, `${CAPACITY} --replicas 1`]])
+    const putAndRemove = async () => {
+      const files = randomFiles(sim, 'photo', 2, 2_000)
+      host.writeFiles('/photos', files)
+      await host.cairn('put /photos --name photos')
+      await host.cairn('rm photos')
+      await sim.sleep(GRACE_MS / 3)
+      return files
+    }
+    const files = await putAndRemove()
+    for (let i = 0; i < 15; i++) await putAndRemove()
+    for (const body of Object.values(files)) assert.is(takeCensus([host]).copiesOf({ files: { body } }), 0)
+  }
+  await simulate(SEED, scenario, await compile([slowMark]))
+})
 
 test.run()

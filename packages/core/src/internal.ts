@@ -28,6 +28,7 @@ export {
   applyGaps,
   type Candidate,
   type Candidates,
+  hasBacklog,
   isShortOfSpace,
   MARK_CANDIDATES_MAX,
   type MarkGap,

@@ -73,7 +73,7 @@ export function isSweepDue({ dueMs }: SweepHistory, nowMs: number, intervalMs: n
 }
 
 /**
- * The time until the next sweep. Like marks, sweeps take at most 2 % of the time.
+ * The time until the next sweep. Like marks, sweeps take at most 2 % of a core.
  * @param isClean the sweep has seen everything, and suspects nothing
  */
 export function sweepDelayMs(intervalMs: number, last: { durationMs: number; isClean: boolean }): number {

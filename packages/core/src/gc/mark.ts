@@ -9,10 +9,10 @@ import type { BlockKey } from '../base/block.ts'
 import { isUnchanged, type Register } from '../claims/claim.ts'
 
 /** Unclaimed blocks that one mark judges, at about 150 bytes each. The others wait for the next mark. */
-export const MARK_CANDIDATES_MAX = 131_072
-/** Leaves 2 % of the time to marks. */
-export const MARK_COST_FACTOR = 50
-/** Idle time that counts towards later marks, ms: one grace period, which pays for 12 s of them. */
+export const MARK_CANDIDATES_MAX = 262_144
+/** Leaves 2 % of a core to marks, which use up to one and a half while they run. */
+export const MARK_COST_FACTOR = 75
+/** Idle time that counts towards later marks, ms: one grace period, which pays for 8 s of them. */
 const CREDIT_MS = 600_000
 /** So that even the largest store frees space every day, ms. */
 const PAUSE_MS_MAX = 20 * 3_600_000
@@ -81,22 +81,42 @@ export function applyGaps(
   return reason
 }
 
+export interface MarkSchedule {
+  /** When the next mark may begin. */
+  readonly nextMs: number
+  /** The same if this one could not judge all garbage. Up to a day's marks are then taken on credit. */
+  readonly backlogMs: number
+  /** Until when this one is used. */
+  readonly expiresMs: number
+}
+
 /**
- * When the next mark may begin, and until when this one is used. Each mark costs 50 times its duration, and
- * idle time pays for that in advance, up to `CREDIT_MS`. So marks of a few seconds never wait.
+ * Each mark costs `MARK_COST_FACTOR` times its duration, and idle time pays for that in advance, up to
+ * `CREDIT_MS`. So marks of a few seconds never wait.
  * @param lastNextMs the `nextMs` of the previous mark
+ * @param isOnCredit it has begun early because of a backlog
  */
 export function markSchedule(
   lastNextMs: number,
-  { startedMs, finishedMs }: { startedMs: number; finishedMs: number }
-): { nextMs: number; expiresMs: number } {
-  // A mark that has cut its pause short does not add the rest to the next one.
-  const paidUntilMs = Math.min(startedMs, Math.max(lastNextMs, startedMs - CREDIT_MS))
-  const nextMs = Math.min(
-    paidUntilMs + MARK_COST_FACTOR * (finishedMs - startedMs),
-    finishedMs + PAUSE_MS_MAX
-  )
-  return { nextMs, expiresMs: Math.max(nextMs, finishedMs + LIFETIME_MS_MIN) }
+  {
+    startedMs,
+    finishedMs,
+    isOnCredit = false
+  }: { startedMs: number; finishedMs: number; isOnCredit?: boolean }
+): MarkSchedule {
+  const owedFromMs = Math.max(lastNextMs, startedMs - CREDIT_MS)
+  // A mark that a user or a shortage of space has brought forward does not add the rest to the next pause.
+  const paidUntilMs = isOnCredit ? owedFromMs : Math.min(startedMs, owedFromMs)
+  const costMs = MARK_COST_FACTOR * (finishedMs - startedMs)
+  const nextMs = Math.min(paidUntilMs + costMs, finishedMs + PAUSE_MS_MAX)
+  const backlogMs = Math.min(nextMs, nextMs + costMs - PAUSE_MS_MAX)
+  return { nextMs, backlogMs, expiresMs: Math.max(nextMs, finishedMs + LIFETIME_MS_MIN) }
+}
+
+/** Whether more garbage probably waits. Blocks that a mark withholds would only fill the next one again. */
+export function hasBacklog(candidates: Candidates): boolean {
+  if (candidates.size < MARK_CANDIDATES_MAX) return false
+  return [...candidates.values()].filter(({ verdict }) => verdict === 'garbage').length > candidates.size / 2
 }
 
 export function isShortOfSpace(usage: { full: boolean; diskBytes: number; capacity: number }): boolean {

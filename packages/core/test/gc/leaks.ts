@@ -78,10 +78,10 @@ test('a claim is leaked only if the last sweep has suspected one that is as rece
   assert.is(wasSuspected(history, { claimant: 'music', sequence: 0 }), false)
 })
 
-test('sweeps are weekly, and daily while they find something, within 2 % of the time', () => {
+test('sweeps are weekly, and daily while they find something, within 2 % of a core', () => {
   assert.is(sweepDelayMs(WEEK_MS, { durationMs: 1_000, isClean: true }), WEEK_MS)
   assert.is(sweepDelayMs(WEEK_MS, { durationMs: 1_000, isClean: false }), DAY_MS)
-  assert.is(sweepDelayMs(WEEK_MS, { durationMs: DAY_MS / 25, isClean: false }), 2 * DAY_MS)
+  assert.is(sweepDelayMs(WEEK_MS, { durationMs: DAY_MS / 25, isClean: false }), 3 * DAY_MS)
   const history = { dueMs: 2 * WEEK_MS, suspects: new Map() }
   assert.equal(
     [0, WEEK_MS, 2 * WEEK_MS].map((nowMs) => isSweepDue(history, nowMs, WEEK_MS)),

@@ -63,23 +63,44 @@ function startsWithin(periodMs: number, durationMs: number): number[] {
   return starts
 }
 
-test('marks take 2 % of the time, whatever their duration', () => {
+test('marks take less than 1.4 % of the time, whatever their duration', () => {
   const periodMs = 240 * HOUR_MS
   for (const durationMs of [500, 10_000, 300_000]) {
     const share = (startsWithin(periodMs, durationMs).length * durationMs) / periodMs
-    assert.ok(share > 0.0195 && share < 0.0205, `${share} for ${durationMs} ms`)
+    assert.ok(share > 0.013 && share < 0.014, `${share} for ${durationMs} ms`)
   }
 })
 
 test('short marks follow each other at once, and the longest within a day', () => {
-  assert.equal(startsWithin(10_000, 2_000), [0, 2_000, 4_000, 6_000, 8_000])
+  assert.equal(startsWithin(8_000, 2_000), [0, 2_000, 4_000, 6_000])
   assert.equal(startsWithin(24 * HOUR_MS, 2 * HOUR_MS), [0, 22 * HOUR_MS])
 })
 
 test('a mark is used until the next may begin, and for a minute at least', () => {
-  assert.equal(markSchedule(0, { startedMs: 0, finishedMs: 10 }), { nextMs: 500, expiresMs: 60_010 })
+  const short = markSchedule(0, { startedMs: 0, finishedMs: 10 })
+  assert.equal([short.nextMs, short.expiresMs], [750, 60_010])
   const early = markSchedule(HOUR_MS, { startedMs: 0, finishedMs: 60_000 })
-  assert.equal(early, { nextMs: 3_000_000, expiresMs: 3_000_000 })
+  assert.equal([early.nextMs, early.expiresMs], [4_500_000, 4_500_000])
+})
+
+test('a backlog takes the marks of a day at once, and over time no more than its share', () => {
+  const [periodMs, durationMs] = [2_400 * HOUR_MS, 120_000]
+  const starts: number[] = []
+  let schedule = { nextMs: Number.NEGATIVE_INFINITY, backlogMs: 0 }
+  for (
+    let startedMs = 0;
+    startedMs < periodMs;
+    startedMs = Math.max(schedule.backlogMs, startedMs + durationMs)
+  ) {
+    starts.push(startedMs)
+    schedule = markSchedule(schedule.nextMs, {
+      startedMs,
+      finishedMs: startedMs + durationMs,
+      isOnCredit: true
+    })
+  }
+  assert.is(starts[7], 7 * durationMs)
+  assert.ok((starts.length * durationMs) / periodMs < 0.014)
 })
 
 test('a node is short of space from 95 % of its capacity, or once it has refused a block', () => {

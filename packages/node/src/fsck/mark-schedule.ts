@@ -1,9 +1,10 @@
 /**
  * The schedule of this node's marks. One runs only when the collector is about to delete a block that the
- * last mark has not judged. The collector waits meanwhile, also for the pause that follows a long mark.
+ * last mark has not judged. The collector waits meanwhile. After a long mark it first deletes what that has
+ * confirmed, and then waits for the pause.
  */
 import { counted } from '@cairn/core'
-import { isShortOfSpace, markSchedule, type Verdict, verdictOf } from '@cairn/core/internal'
+import { hasBacklog, isShortOfSpace, markSchedule, type Verdict, verdictOf } from '@cairn/core/internal'
 import type { KnownCopy } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueue } from '../base/serial-queue.ts'
@@ -20,6 +21,8 @@ type MarksDeps = MarkDeps & RescueDeps & Pick<Shell, 'counters'>
 
 /** Interval at which a pause looks whether the node has become short of space, ms. */
 const SPACE_CHECK_MS = 5_000
+/** Grace periods until every candidate has been due in a full scan of the collector. */
+const OFFER_PERIODS = 2
 /** Names in the message about a rescue. */
 const NAMES_SHOWN = 5
 
@@ -27,6 +30,8 @@ interface LastMark extends Mark {
   /** `gc --now` has been run since, so the blocks that this mark has withheld are judged again. */
   isChallenged: boolean
   isReported: boolean
+  /** By then the collector has offered all of its candidates, because their grace period has ended. */
+  readonly offeredByMs: number
 }
 
 export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandlers'>): Marks {
@@ -37,18 +42,22 @@ export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandl
   let last: LastMark | undefined
   let expiry: NodeJS.Timeout | undefined
   let nextMs = Number.NEGATIVE_INFINITY
+  /** Set while a backlog lets the next mark begin earlier. */
+  let backlogMs: number | undefined
   let startedMs: number | undefined
   let doubt: string | undefined
   let isExpedited = false
   let endPause: (() => void) | undefined
 
+  const pauseLeftMs = (): number =>
+    isExpedited || isShortOfSpace(shell().store.usage()) ? 0 : (backlogMs ?? nextMs) - performance.now()
   const pause = async (): Promise<void> => {
-    while (!isExpedited && performance.now() < nextMs && !isShortOfSpace(shell().store.usage())) {
+    while (pauseLeftMs() > 0) {
       signal.throwIfAborted()
       const woken = new Promise<void>((resolve) => {
         endPause = resolve
       })
-      await within(Math.min(SPACE_CHECK_MS, nextMs - performance.now()), woken)
+      await within(Math.min(SPACE_CHECK_MS, pauseLeftMs()), woken)
     }
     signal.throwIfAborted()
     isExpedited = false
@@ -59,14 +68,17 @@ export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandl
     await pause()
     startedMs = performance.now()
     try {
-      last = { ...(await runMark(shell(), due, signal)), isChallenged: false, isReported: false }
+      const result = await runMark(shell(), due, signal)
+      const offeredByMs = performance.now() + OFFER_PERIODS * shell().core.config.collectGraceMs
+      last = { ...result, isChallenged: false, isReported: false, offeredByMs }
       shell().counters.marks++
       if (last.doubt === undefined) setDoubt(undefined)
       return last
     } finally {
       const finishedMs = performance.now()
-      const schedule = markSchedule(nextMs, { startedMs, finishedMs })
+      const schedule = markSchedule(nextMs, { startedMs, finishedMs, isOnCredit: backlogMs !== undefined })
       nextMs = schedule.nextMs
+      backlogMs = last !== undefined && hasBacklog(last.candidates) ? schedule.backlogMs : undefined
       startedMs = undefined
       expiry = setTimeout(() => {
         last = undefined
@@ -77,8 +89,19 @@ export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandl
     if (reason !== undefined && reason !== doubt) shell().log('warn', `garbage is not deleted yet: ${reason}`)
     doubt = reason
   }
+  /**
+   * Newer garbage must not displace a costly mark before its result is used, or a busy store would free
+   * nothing. The blocks that it has not judged return with the collector's next full scan.
+   */
+  const serves = (earlier: LastMark, due: readonly KnownCopy[]): boolean => {
+    if (hasJudged(earlier, due)) return true
+    const nowMs = performance.now()
+    if (earlier.isChallenged || nowMs >= nextMs) return false
+    if (due.some((copy) => verdictOf(earlier.candidates, copy) === 'garbage')) return true
+    return nowMs < earlier.offeredByMs && pauseLeftMs() > 0
+  }
   const confirm = async (due: readonly KnownCopy[]): Promise<KnownCopy[]> => {
-    const used = last !== undefined && hasJudged(last, due) ? last : await mark(due)
+    const used = last !== undefined && serves(last, due) ? last : await mark(due)
     const byVerdict = Map.groupBy(due, (copy): Verdict | undefined => verdictOf(used.candidates, copy))
     await raiseAlarm(shell(), used, byVerdict.get('retained') ?? [])
     const isAnyWithheld = byVerdict.has('retained') || byVerdict.has('doubtful')
