@@ -28,14 +28,11 @@ async function removeEverything(run: Run, host: Host): Promise<void> {
   for (const pin of (await listPins(host)).filter(isMadeByUser)) await removePin(run, host, pin)
 }
 
-/**
- * Only `fsck --repair` ends the claims that no node has written down. In a private network it must be needed
- * only for those without a name, because the weekly check ends the others.
- */
-async function endUnlistedClaims({ network }: Run, host: Host): Promise<void> {
+/** The sweep ends every leaked claim of a name or pin. Only those that belong to none need `fsck --repair`. */
+async function endNamelessClaims(host: Host): Promise<void> {
   const report: Partial<FsckReport> = JSON.parse((await host.cairn('fsck --json', { exit: 'any' })).stdout)
   const { problems = [] } = report
-  if (problems.some(({ name }) => name === undefined || network.kind === 'friends'))
+  if (problems.some(({ name }) => name === undefined))
     await host.cairn('fsck --repair', { exit: 'any' }) // the pin of a replaced state may lack blocks
 }
 
@@ -54,7 +51,7 @@ export async function checkCollection(run: Run): Promise<void> {
   await removeEverything(run, host)
   if (hasFsck && !mayLeakClaims) await checkClaims(host)
   for (const days of JUMP_DAYS) {
-    if (hasFsck && mayLeakClaims) await endUnlistedClaims(run, host)
+    if (hasFsck && mayLeakClaims) await endNamelessClaims(host)
     if (oracle.remainingBlocks().length === 0 && (await isClean())) return
     // The claims of a lost owner end only with its lease.
     if (network.kind === 'public' && days > SHORT_JUMP_DAYS) await outlastLeases(sim)
