@@ -3,14 +3,15 @@
 // beside others
 // campaign
 /**
- * The runs of `everyday-use.ts`, on nodes that write wrong tombstones and drop claims at random. The mark
- * must keep every retained state, and the same seed must lose one without it. `CAIRN_SEEDS=7-9` plays other
- * seeds.
+ * Everyday use, on nodes that write wrong tombstones, drop claims and drop half of their releases. The mark
+ * must keep every retained state, and the sweep must free the rest. The same seed must lose a state without
+ * the mark. `CAIRN_SEEDS=1-200` plays other seeds.
  */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { sampleOf } from '../support/campaign.ts'
-import { playSabotagedUse, useOf } from './everyday/play.ts'
+import { useOf } from './everyday/play.ts'
+import { playSabotagedUse } from './everyday/sabotaged-use.ts'
 import { compile, type Program } from './machine/bundle.ts'
 import { SABOTAGE, WITHOUT_MARK } from './scenario/sabotage.ts'
 import { SimulationFailure } from './scenario/simulate.ts'
@@ -33,6 +34,7 @@ for (const seed of SEEDS) {
     withoutMark ??= compile([...SABOTAGE, WITHOUT_MARK])
     const failure = await playSabotagedUse(seed, await withoutMark).catch((error: unknown) => error)
     assert.instance(failure, SimulationFailure)
+    assert.match(`${failure}`, 'has lost a block')
   })
 }
 

@@ -16,19 +16,15 @@ import { createRandom, type Random } from '../machine/random.ts'
 import { takeCensus } from '../oracle/census.ts'
 import { isVersionOf } from '../oracle/history.ts'
 import type { Host } from '../scenario/host.ts'
-import { formFriendsNetwork, formNetwork, untilHealthy, untilNextSweep } from '../scenario/network.ts'
+import { formFriendsNetwork, formNetwork, untilHealthy } from '../scenario/network.ts'
 import { DAY, MINUTE, SECOND, type Simulation, simulate } from '../scenario/simulate.ts'
 import { KEY, NAME, TOOLS, type Tool } from './tools.ts'
 
-interface Length {
-  readonly creations: number
-  /** Of the last name. A wrong count shows only once the states with the copies are released. */
-  readonly lastUpdates: number
-}
-
-const EVERYDAY_LENGTH: Length = { creations: 3, lastUpdates: 5 }
-/** Half of all claims and releases are wrong, so a shorter run meets every kind of fault. */
-const SABOTAGE_LENGTH: Length = { creations: 2, lastUpdates: 5 }
+const CREATIONS = 3
+/**
+ * Further updates of the last name. A wrong count shows only once the states with the copies are released.
+ */
+const LAST_UPDATES = 5
 /** The small files are packed if encrypted, and travel with the commit of a bucket. */
 const SHAPE = { files: 5, fileBytes: [2_000, 2_000, 140_000] }
 /** Longer than the lifetimes of the names and of the pins of replaced versions. */
@@ -51,19 +47,21 @@ export const SAMPLE_SEEDS = [1, 2, 3, 4, 23]
 
 export const useOf = (seed: number) => USES[(seed - 1) % USES.length]!
 
-interface Run {
+export interface Run {
   readonly sim: Simulation
   readonly random: Random
   readonly tool: Tool
   readonly user: Host
   readonly versions: Files[]
+  /** Files that every version has, beside those that the edits change. */
+  constant: Files
   /** The keys of all blocks that the name has had. */
   readonly written: Set<string>
   /** Undefined while the name does not exist. Its states are distinct, and the newest is last. */
   name: { settings: NameSettings; states: { root: string; files: Files }[] } | undefined
 }
 
-async function startRun(sim: Simulation, seed: number): Promise<Run> {
+export async function startRun(sim: Simulation, seed: number): Promise<Run> {
   const { tool, network } = useOf(seed)
   const hosts = ['a', 'b', 'c'].map((name) => sim.host(name))
   const form = network === 'private' ? formNetwork : formFriendsNetwork
@@ -76,11 +74,20 @@ async function startRun(sim: Simulation, seed: number): Promise<Run> {
   if (tool === 'put with a key') await user.cairn(`key new ${KEY}`)
   if (tool === 'bucket') user.s3Key = JSON.parse((await user.cairn('s3 keys add --private --json')).stdout)
   const random = createRandom(`${seed} everyday`)
-  return { sim, random, tool: TOOLS[tool], user, versions: [], written: new Set(), name: undefined }
+  return {
+    sim,
+    random,
+    tool: TOOLS[tool],
+    user,
+    versions: [],
+    constant: {},
+    written: new Set(),
+    name: undefined
+  }
 }
 
-async function playEvent(run: Run, event: NameEvent): Promise<void> {
-  const { sim, tool, user, versions } = run
+export async function playEvent(run: Run, event: NameEvent): Promise<void> {
+  const { sim, tool, user, versions, constant } = run
   sim.record(`-- ${JSON.stringify(event)}`)
   if (event.type === 'remove' || event.type === 'expire') {
     if (event.type === 'expire' && tool.termsOf(run.name!.settings).lifetimeMs > 0)
@@ -89,12 +96,13 @@ async function playEvent(run: Run, event: NameEvent): Promise<void> {
     run.name = undefined
     return
   }
-  const files = nextVersion(versions, run.random, SHAPE)
+  const edited = nextVersion(versions, run.random, SHAPE)
+  const files = { ...edited, ...constant }
   if (event.type === 'create') {
     run.name = { settings: event.settings, states: [] }
     await tool.create(user, files, event.settings)
-  } else await tool.update(user, files, versions.at(-1)!)
-  versions.push(files)
+  } else await tool.update(user, files, { ...versions.at(-1), ...constant })
+  versions.push(edited)
   await recordState(run, files)
 }
 
@@ -116,16 +124,16 @@ async function recordState({ sim, tool, user, written, ...run }: Run, files: Fil
     for (const key of census.blocksOf({ root: tree, files })) written.add(key)
 }
 
-async function outlastLifetimes({ sim }: Run): Promise<void> {
+export async function outlastLifetimes({ sim }: Run): Promise<void> {
   sim.jump(EXPIRY_MS)
   await sim.sleep(2 * SCAN_MS)
 }
 
-async function collect({ sim }: Run): Promise<void> {
+export async function collect({ sim }: Run): Promise<void> {
   for (const host of sim.hosts) await host.withClient('gc', (client) => client.gc({ now: true }))
 }
 
-async function checkRetained({ sim, user, name }: Run): Promise<void> {
+export async function checkRetained({ sim, user, name }: Run): Promise<void> {
   for (const content of name?.states ?? []) {
     const output = `/tmp/${sim.steps.length}`
     await user.cairn(`get ${content.root} --output ${output}`)
@@ -136,57 +144,27 @@ async function checkRetained({ sim, user, name }: Run): Promise<void> {
   }
 }
 
-async function isAllFreed(run: Run): Promise<boolean> {
+export async function isAllFreed(run: Run): Promise<boolean> {
   await collect(run)
   const census = takeCensus(run.sim.hosts)
   return [...run.written].every((key) => census.storesWith(key).length === 0)
-}
-
-async function checkAllFreed(run: Run): Promise<void> {
-  await playEvent(run, { type: 'remove' })
-  await outlastLifetimes(run)
-  await run.sim.until('all blocks of the name are freed', () => isAllFreed(run), MINUTE)
-}
-
-/** The pins of replaced versions expire first. What their releases leak then takes two more sweeps. */
-async function checkAllSwept(run: Run): Promise<void> {
-  await playEvent(run, { type: 'remove' })
-  await outlastLifetimes(run)
-  for (let sweeps = 0; sweeps < 2; sweeps++) {
-    if (await isAllFreed(run)) return
-    await untilNextSweep(run.sim)
-  }
-  await run.sim.until('the sweep has freed all blocks of the name', () => isAllFreed(run), MINUTE)
-}
-
-async function playEvents(run: Run, length: Length, afterEach: () => Promise<unknown>): Promise<void> {
-  const updates = Array<NameEvent>(length.lastUpdates).fill({ type: 'update' })
-  for (const event of [...drawNameEvents(length.creations, run.random), ...updates]) {
-    await playEvent(run, event)
-    await collect(run)
-    await checkRetained(run)
-    await afterEach()
-  }
-  await untilHealthy(run.sim, run.user)
 }
 
 /** @param program by default the shipped one @throws SimulationFailure */
 export function playEverydayUse(seed: number, program?: Program): Promise<void> {
   const scenario = async (sim: Simulation): Promise<void> => {
     const run = await startRun(sim, seed)
-    await playEvents(run, EVERYDAY_LENGTH, () => run.user.cairn('fsck'))
-    await checkAllFreed(run)
-  }
-  return simulate(seed, scenario, program)
-}
-
-/** The same for a program whose claims are wrong, so `fsck` is not asked. */
-export function playSabotagedUse(seed: number, program: Program): Promise<void> {
-  const scenario = async (sim: Simulation): Promise<void> => {
-    sim.mayLackClaims = true
-    const run = await startRun(sim, seed)
-    await playEvents(run, SABOTAGE_LENGTH, async () => undefined)
-    await checkAllSwept(run)
+    const updates = Array<NameEvent>(LAST_UPDATES).fill({ type: 'update' })
+    for (const event of [...drawNameEvents(CREATIONS, run.random), ...updates]) {
+      await playEvent(run, event)
+      await collect(run)
+      await checkRetained(run)
+      await run.user.cairn('fsck')
+    }
+    await untilHealthy(sim, run.user)
+    await playEvent(run, { type: 'remove' })
+    await outlastLifetimes(run)
+    await sim.until('all blocks of the name are freed', () => isAllFreed(run), MINUTE)
   }
   return simulate(seed, scenario, program)
 }

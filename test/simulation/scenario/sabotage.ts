@@ -10,13 +10,19 @@ export const WITHOUT_MARK: Edit = {
   put: 'true'
 }
 
-/** A release also ends the claims on the blocks that the name still retains. */
+/**
+ * A release also ends the claims on the blocks that the name still retains. The first release of each name on
+ * each node always does, and is never dropped, so that no run is harmless by chance.
+ */
 export function wrongTombstones(probability: number): Edit {
   return {
     file: 'node/src/claims/tombstones.ts',
     find: 'const { kind, id, roots, unfinished = [], except, next } = claims',
     put: `const { kind, id, roots, unfinished = [], next } = claims
-      const except = Math.random() < ${probability} ? [] : claims.except`
+      const released = (globalThis.releasedNames ??= new Set())
+      const isFirst = roots.length > 0 && claims.except.length > 0 && !released.has(id) && released.add(id)
+      claims = { ...claims, isFirst }
+      const except = isFirst || Math.random() < ${probability} ? [] : claims.except`
   }
 }
 
@@ -34,7 +40,7 @@ export function droppedReleases(probability: number): Edit {
   return {
     file: 'node/src/claims/tombstones.ts',
     find: 'await runTask(collectTrees(',
-    put: `if (Math.random() < ${probability}) {
+    put: `if (Math.random() < ${probability} && !claims.isFirst) {
         const rootKeys = collection.released.splice(0).map(({ key }) => key)
         collection.abandoned = [...(collection.abandoned ?? []), ...rootKeys]
       }
