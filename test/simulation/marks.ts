@@ -116,38 +116,43 @@ test('a pin from the night survives the loss of its node, and a restart of the o
     assert.is(takeCensus(sim.hosts).copiesOf({ files, root }), 2)
   }))
 
-/**
- * The host `d` is off, and has the only copy of a folder. Returns the files of a name that was then removed.
- */
-async function hideFolder(sim: Simulation, capacity: string) {
+/** Puts a folder whose only copy is on this host. */
+async function putOnlyOn(sim: Simulation, writer: Host, holder: Host): Promise<void> {
+  const name = `only-${holder.name}`
+  const isOnlyThere = (root: string): boolean => {
+    const census = takeCensus(sim.hosts)
+    return census.storesWith(census.blocksOf({ root, files: {} })[0]!).join() === holder.name
+  }
+  for (let root = ''; root === '' || !isOnlyThere(root); ) {
+    writer.writeFiles('/scratch', randomFiles(sim, 'draft', 2, 20_000))
+    if (root !== '') await writer.cairn(`rm ${name}`)
+    root = (await writer.cairn(`put /scratch --name ${name} --replicas 1 --only-cid`)).stdout
+  }
+}
+
+/** Switches `d` off, which has the only copy of a folder. Returns the files of a name that is then removed. */
+async function hideFolder(sim: Simulation, capacity: string, { onC = false } = {}) {
   const [a, b, c, d] = [sim.host('a'), sim.host('b'), sim.host('c'), sim.host('d')]
   await formNetwork(sim, [...[a, b, c].map((host) => [host, capacity] as const), [d, CAPACITY]])
-  const isOnlyOnD = (root: string): boolean => {
-    const census = takeCensus(sim.hosts)
-    return census.storesWith(census.blocksOf({ root, files: {} })[0]!).join() === 'd'
-  }
-  for (let root = ''; root === '' || !isOnlyOnD(root); ) {
-    a.writeFiles('/scratch', randomFiles(sim, 'draft', 2, 20_000))
-    if (root !== '') await a.cairn('rm scratch')
-    root = (await a.cairn('put /scratch --name scratch --replicas 1 --only-cid')).stdout
-  }
+  for (const holder of onC ? [c, d] : [d]) await putOnlyOn(sim, a, holder)
   await switchOff(sim, d)
   const files = randomFiles(sim, 'photo', 2, 20_000)
   a.writeFiles('/photos', files)
   await a.cairn('put /photos --name photos')
   await a.cairn('rm photos')
-  return { a, d, files }
+  return { a, b, c, d, files }
 }
 
-test('deletion waits for a folder that is only on an offline node, and gc says so', () =>
+test('deletion waits for a folder on an offline node, but not for all such nodes to be online at once', () =>
   simulate(SEED, async (sim) => {
-    const { a, d, files } = await hideFolder(sim, CAPACITY)
-    await a.cairn('gc --now', { prints: /kept some blocks: scratch could not be read: .* may be on d / })
+    const { a, b, c, d, files } = await hideFolder(sim, CAPACITY, { onC: true })
+    await a.cairn('gc --now', { prints: /kept some blocks: only-d could not be read: .* may be on d / })
     assert.is(takeCensus(sim.hosts).copiesOf({ files }), 3)
+    await switchOff(sim, c)
     await d.start('start')
-    await untilConnected(sim, sim.hosts)
-    await collect(sim.hosts)
-    assert.is(takeCensus(sim.hosts).copiesOf({ files }), 0)
+    await untilConnected(sim, [a, b, d])
+    await a.cairn('gc --now')
+    for (const body of Object.values(files)) assert.is(takeCensus([a]).copiesOf({ files: { body } }), 0)
   }))
 
 test('a node that is full frees deleted blocks in spite of that folder', () =>

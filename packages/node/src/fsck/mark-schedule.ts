@@ -40,6 +40,7 @@ export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandl
   const rescues = createRescues(shell, parts, signal)
   const serially = serialQueue()
   let last: LastMark | undefined
+  let partial: Mark['partial'] = new Map()
   let expiry: NodeJS.Timeout | undefined
   let nextMs = Number.NEGATIVE_INFINITY
   /** Set while a backlog lets the next mark begin earlier. */
@@ -68,7 +69,8 @@ export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandl
     await pause()
     startedMs = performance.now()
     try {
-      const result = await runMark(shell(), due, signal)
+      const result = await runMark(shell(), due, { earlier: partial, signal })
+      partial = result.partial
       const offeredByMs = performance.now() + OFFER_PERIODS * shell().core.config.collectGraceMs
       last = { ...result, isChallenged: false, isReported: false, offeredByMs }
       shell().counters.marks++

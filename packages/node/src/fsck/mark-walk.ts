@@ -19,7 +19,7 @@ import type { MarkScope } from './mark-scopes.ts'
 export type MarkWalkDeps = NameReadDeps & LostBlocksDeps & AllPeersDeps
 
 /** Unreadable folders of one name after which its walk ends. Each costs a request to every node. */
-const UNREADABLE_MAX = 4_096
+export const UNREADABLE_MAX = 4_096
 
 export interface MarkWalk {
   readonly shell: MarkWalkDeps
@@ -34,6 +34,8 @@ export interface MarkWalk {
 
 export interface ScopeResult {
   readonly gaps: MarkGap[]
+  /** The unreadable folders behind those gaps. Undefined if the walk of some name has failed altogether. */
+  hidden: CID[] | undefined
   /** The names that reach unclaimed blocks. */
   readonly underclaimed: RefRecord[]
   /** Why a block that was reached is only `doubtful`. */
@@ -48,7 +50,7 @@ interface Findings {
 
 /** Withholds the candidates that the records of the scope reach. */
 export async function markScope(walk: MarkWalk, scope: MarkScope): Promise<ScopeResult> {
-  const result: ScopeResult = { gaps: [], underclaimed: [], doubt: undefined }
+  const result: ScopeResult = { gaps: [], hidden: [], underclaimed: [], doubt: undefined }
   walk.generation++
   // A claim group only repeats the trees of its pins, so it comes last, when little is left to read.
   const { groups = [], names = [] } = Object.groupBy(scope.names, ({ kind }) =>
@@ -60,6 +62,7 @@ export async function markScope(walk: MarkWalk, scope: MarkScope): Promise<Scope
     } catch (error) {
       if (walk.signal.aborted || !CairnError.is(error)) throw error
       result.gaps.push(gapOf(walk, scope, name.record, `could not be read: ${error.message}`))
+      result.hidden = undefined
       walk.generation++ // some visited nodes have not been read
     }
   }
@@ -86,7 +89,9 @@ async function markName(walk: MarkWalk, scope: MarkScope, listed: Retention, res
   }
   if (findings.reached.size > 0) result.underclaimed.push(record)
   const gap = await gapBelow(walk, scope, latest, findings)
-  if (gap !== undefined) result.gaps.push(gap)
+  if (gap === undefined) return
+  result.gaps.push(gap)
+  for (const { cid, reach } of findings.unreadable) if (reach !== 'fork') result.hidden?.push(cid)
 }
 
 /** Why a record that is listed may rightly have unclaimed blocks. */

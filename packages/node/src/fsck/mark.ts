@@ -17,7 +17,8 @@ import { allPeers } from '../health/all-peers.ts'
 import { withScratchSet } from '../home/scratch.ts'
 import { listRecords, type RecordListing, type RecordListingDeps } from '../names/record-listing.ts'
 import { namesOf } from '../shell/peer-names.ts'
-import { type MarkScopesDeps, scopesOf } from './mark-scopes.ts'
+import { isComplete, type PartialMark, resumeMark } from './mark-resume.ts'
+import { type MarkScope, type MarkScopesDeps, scopesOf } from './mark-scopes.ts'
 import { type MarkWalk, type MarkWalkDeps, markScope } from './mark-walk.ts'
 
 export type MarkDeps = MarkWalkDeps & MarkScopesDeps & RecordListingDeps
@@ -31,31 +32,54 @@ export interface Mark {
   readonly candidates: Candidates
   /** The names that reach unclaimed blocks, with the keys that can claim them again. */
   readonly underclaimed: { record: RefRecord; signers: readonly PeerId[] }[]
+  /** For each scope with gaps, by its signers: what the next mark can continue. */
+  readonly partial: Map<string, PartialMark>
   /** Why some candidates are `doubtful`. */
   doubt: string | undefined
 }
 
-/** @param due the blocks that wait for this mark. It judges as many others as it can. */
+/**
+ * @param due the blocks that wait for this mark. It judges as many others as it can.
+ * @param earlier the `partial` of the previous mark
+ */
 export async function runMark(
   shell: MarkDeps,
   due: readonly KnownCopy[],
-  signal: AbortSignal
+  { earlier, signal }: { earlier: Mark['partial']; signal: AbortSignal }
 ): Promise<Mark> {
   const candidates = await listCandidates(shell, due)
   const listing = await listRecords(shell)
   const names = listing.names.filter(({ trees }) => trees.length > 0)
-  const mark: Mark = { candidates, underclaimed: [], doubt: undefined }
+  const absent = absentNodes(shell, listing)
+  const listingGaps = gapsOfListing(shell, absent, listing)
+  const mark: Mark = { candidates, underclaimed: [], partial: new Map(), doubt: undefined }
   const isShort = isShortOfSpace(shell.store.usage())
-  const walkScopes = async (visited: MarkWalk['visited']): Promise<void> => {
-    const walk: MarkWalk = { shell, signal, visited, generation: 0 }
-    for (const scope of await scopesOf(shell, candidates, names)) {
-      const { gaps, underclaimed, doubt } = await markScope(walk, scope)
-      const reason = applyGaps(scope.candidates.values(), [...gapsOf(shell, listing), ...gaps], isShort)
-      mark.doubt ??= reason ?? doubt
-      for (const record of underclaimed) mark.underclaimed.push({ record, signers: scope.signers })
+
+  const judgeScope = async (walk: MarkWalk, scope: MarkScope): Promise<void> => {
+    const { signers } = scope
+    const { hidden, underclaimed, doubt, ...found } = await markScope(walk, scope)
+    const gaps = [...listingGaps, ...found.gaps]
+    let confirmed: Candidates = new Map()
+    if (gaps.length > 0 && hidden !== undefined && listing.unfolded.length === 0) {
+      const missed = { absent, hidden, candidates: scope.candidates }
+      const partial = await resumeMark(walk, earlier.get(signers.join()), missed)
+      mark.partial.set(signers.join(), partial)
+      if (isComplete(partial)) confirmed = partial.unreached
     }
+    const unconfirmed = scope.candidates.entries().filter(([key]) => !confirmed.has(key))
+    const reason = applyGaps(
+      unconfirmed.map(([, candidate]) => candidate),
+      gaps,
+      isShort
+    )
+    mark.doubt ??= reason ?? doubt
+    for (const record of underclaimed) mark.underclaimed.push({ record, signers })
   }
-  await withScratchSet(shell.home.path, walkScopes, isShort ? VISITED_IN_MEMORY_MAX : undefined)
+  const judgeScopes = async (visited: MarkWalk['visited']): Promise<void> => {
+    const walk: MarkWalk = { shell, signal, visited, generation: 0 }
+    for (const scope of await scopesOf(shell, candidates, names)) await judgeScope(walk, scope)
+  }
+  await withScratchSet(shell.home.path, judgeScopes, isShort ? VISITED_IN_MEMORY_MAX : undefined)
   return mark
 }
 
@@ -87,13 +111,15 @@ async function listCandidates({ store }: MarkDeps, due: readonly KnownCopy[]): P
  * A record is on at least `ELECTORATE_MIN` nodes, so fewer absent nodes hide none. Among friends a holder
  * marks from the records that it can list, because other people's absence must not stop a deletion.
  */
-function gapsOf(shell: MarkDeps, { responders, unfolded }: RecordListing): MarkGap[] {
+function absentNodes(shell: MarkDeps, { responders }: RecordListing): PeerId[] {
   const { online, offline } = allPeers(shell)
   const absent = [...offline, ...online.filter((id) => !responders.includes(id))]
-  const reasons = [...unfolded]
-  if (shell.claimer.shared && absent.length >= ELECTORATE_MIN) {
-    const advice = 'Start them, or run cairn forget NODE for a lost one'
-    reasons.unshift(`the names on ${namesOf(shell, absent)} could not be listed. ${advice}`)
-  }
+  return shell.claimer.shared && absent.length >= ELECTORATE_MIN ? absent : []
+}
+
+function gapsOfListing(shell: MarkDeps, absent: readonly PeerId[], { unfolded }: RecordListing): MarkGap[] {
+  const advice = 'Start them, or run cairn forget NODE for a lost one'
+  const unlisted = `the names on ${namesOf(shell, absent)} could not be listed. ${advice}`
+  const reasons = absent.length > 0 ? [unlisted, ...unfolded] : unfolded
   return reasons.map((reason) => ({ reason, claimants: [], isLimited: false }))
 }
