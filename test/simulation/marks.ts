@@ -130,7 +130,7 @@ async function putOnlyOn(sim: Simulation, writer: Host, holder: Host): Promise<v
   }
 }
 
-/** Switches `d` off, which has the only copy of a folder. Returns the files of a name that is then removed. */
+/** Switches `d` off, which has the only copy of a folder. Returns the files of a removed name. */
 async function hideFolder(sim: Simulation, capacity: string, { onC = false } = {}) {
   const [a, b, c, d] = [sim.host('a'), sim.host('b'), sim.host('c'), sim.host('d')]
   await formNetwork(sim, [...[a, b, c].map((host) => [host, capacity] as const), [d, CAPACITY]])

@@ -28,11 +28,12 @@ async function removeEverything(run: Run, host: Host): Promise<void> {
   for (const pin of (await listPins(host)).filter(isMadeByUser)) await removePin(run, host, pin)
 }
 
-/** The sweep ends every leaked claim of a name or pin. Only those that belong to none need `fsck --repair`. */
+/** The sweep ends the leaked claims of names and pins. Only those that belong to none need `fsck --repair`. */
 async function endNamelessClaims(host: Host): Promise<void> {
   const report: Partial<FsckReport> = JSON.parse((await host.cairn('fsck --json', { exit: 'any' })).stdout)
   const { problems = [] } = report
-  if (problems.some(({ name }) => name === undefined)) await host.cairn('fsck --repair', { exit: 'any' }) // the pin of a replaced state may lack blocks
+  if (problems.some(({ name }) => name === undefined))
+    await host.cairn('fsck --repair', { exit: 'any' }) // the pin of a replaced state may lack blocks
 }
 
 async function checkClaims(host: Host): Promise<void> {

@@ -159,7 +159,8 @@ async function raiseAlarm(shell: MarksDeps, mark: Mark, retained: readonly Known
   const titles = new Set(mark.underclaimed.map(({ record }) => titleOf(record.name)))
   const names = [...titles].slice(0, NAMES_SHOWN).join(', ')
   mark.doubt ??= `they had no claim, but were needed by ${names}`
-  const rescued = `rescued ${counted(unclaimed.length, 'block')} from garbage collection: still needed by ${names}`
+  const blocks = counted(unclaimed.length, 'block')
+  const rescued = `rescued ${blocks} from garbage collection: still needed by ${names}`
   // A pin or an update claims stored blocks only on the nodes that are online at the time.
   const absent = allPeers(shell).offline.filter(
     (id) => shell.core.holders.standing.get(id)?.isStoring !== false

@@ -66,12 +66,8 @@ export async function runMark(
       mark.partial.set(signers.join(), partial)
       if (isComplete(partial)) confirmed = partial.unreached
     }
-    const unconfirmed = scope.candidates.entries().filter(([key]) => !confirmed.has(key))
-    const reason = applyGaps(
-      unconfirmed.map(([, candidate]) => candidate),
-      gaps,
-      isShort
-    )
+    const unconfirmed = [...scope.candidates].flatMap(([key, one]) => (confirmed.has(key) ? [] : one))
+    const reason = applyGaps(unconfirmed, gaps, isShort)
     mark.doubt ??= reason ?? doubt
     for (const record of underclaimed) mark.underclaimed.push({ record, signers })
   }

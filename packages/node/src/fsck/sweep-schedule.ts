@@ -33,7 +33,7 @@ type SweepsDeps = SweepDeps &
   OwnKeysDeps &
   Pick<Shell, 'claims' | 'quotas' | 'during'>
 
-/** A sweep often becomes due while the machine sleeps, and its connections return only after the timer, ms. */
+/** A sweep often becomes due while the machine sleeps. Its connections need this long to return, ms. */
 const RECONNECT_MS = 10_000
 
 /** The response is false if it must be repeated. The owner may first have to count its name's references. */

@@ -13,7 +13,7 @@ export type RecordListingDeps = Pick<Shell, 'refs' | 'claimer' | 'core'>
 const LOGS_AT_ONCE = 16
 
 export interface RecordListing {
-  /** Each name, pin, trash entry and claim group that has not expired, with the forks that this node knows. */
+  /** Each name, pin, trash entry and claim group that has not expired, with the locally known forks. */
   readonly names: Retention[]
   /** The nodes that have listed all their records. */
   readonly responders: readonly PeerId[]

@@ -59,8 +59,8 @@ interface Releasing {
   /** Ends claims that a pin had taken over and no longer needs. */
   releaseReplaced(pin: { owner: PeerId; name: string }): Promise<void>
   /**
-   * Ends claims of this user that a sweep has found, unless their name needs them after all. Resolves to false
-   * if it must be repeated later.
+   * Ends claims of this user that a sweep has found, unless their name needs them after all. Resolves to
+   * false if it must be repeated later.
    */
   endLeak(leak: Leak): Promise<boolean>
   /**
