@@ -8,7 +8,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { takeCensus } from './oracle/census.ts'
-import { DATA_DIRECTORY } from './scenario/host.ts'
+import { DATA_DIRECTORY, type Host } from './scenario/host.ts'
 import { formNetwork, randomFiles, untilConnected, untilHealthy, untilOffline } from './scenario/network.ts'
 import { DAY, SECOND, simulate } from './scenario/simulate.ts'
 
@@ -117,6 +117,24 @@ pins('a pin whose node is killed between its claims and its vote keeps no space'
     assert.is(await copiesAfterCollection(), 3, 'the pin has claimed the blocks')
     sim.jump(2 * DAY)
     await sim.until('they are freed', async () => (await copiesAfterCollection()) === 0, 60 * SECOND)
+  })
+)
+
+pins('a pin is listed although the only node that knew of its commit has lost that knowledge', () =>
+  simulate(SEED, async (sim) => {
+    const [a, b] = ['a', 'b'].map((name) => sim.host(name, { line: { latencyMs: 25 } })) as [Host, Host]
+    await formNetwork(sim, [
+      [a, '--capacity 32MiB --replicas 2'],
+      [b, '--capacity 32MiB']
+    ])
+    a.writeFiles('/photos', randomFiles(sim, 'photo', 2, 2_000))
+    const { stdout: root } = await a.cairn('put /photos --name photos --only-cid')
+    const snapshot = a.machine.disk.snapshot()
+    await a.cairn(`pin add ${root} --title trip`)
+    a.replaceDisk(snapshot)
+    await a.start('start')
+    const isListed = async () => (await b.cairn('pin ls')).stdout.includes('trip')
+    await sim.until('the pin is listed', isListed, 60 * SECOND)
   })
 )
 

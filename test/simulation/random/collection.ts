@@ -32,8 +32,7 @@ async function removeEverything(run: Run, host: Host): Promise<void> {
 async function endNamelessClaims(host: Host): Promise<void> {
   const report: Partial<FsckReport> = JSON.parse((await host.cairn('fsck --json', { exit: 'any' })).stdout)
   const { problems = [] } = report
-  if (problems.some(({ name }) => name === undefined))
-    await host.cairn('fsck --repair', { exit: 'any' }) // the pin of a replaced state may lack blocks
+  if (problems.some(({ name }) => name === undefined)) await host.cairn('fsck --repair', { exit: 'any' }) // the pin of a replaced state may lack blocks
 }
 
 async function checkClaims(host: Host): Promise<void> {

@@ -1,26 +1,23 @@
 /**
- * Pins whose creation was proposed but not committed, for example because its voters had full disks. Such a
- * proposal has already adopted the claims of its upload, and only the pin's removal can end them. So the
- * nodes finish the creation. The pin is then listed, and its owner can remove it.
+ * Pins whose creation was proposed, and is not known to be committed. Their voters may have had full disks,
+ * and the proposal may have adopted the claims of an upload, which only the pin's removal can end. Or the pin
+ * was acknowledged by a node that was lost before it announced the commit. So the nodes finish the creation.
+ * The pin is then listed, and its owner can remove it.
  */
 import type { Holders } from '../placement/holders.ts'
 import type { NodeRoster } from './roster.ts'
-import { claimGroupOf } from './rules/claim-groups.ts'
 import { hasMajorities } from './rules/directory.ts'
 import type { RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
-import { adoptedUploads } from './rules/pin-claims.ts'
 import { hasPinMark, type RefRecord } from './rules/record.ts'
 
-/** The latest proposal that would create this pin from an upload, or create it again after a removal. */
+/** The latest proposal that would create this pin, or create it again after a removal. */
 export function unfinishedPin({ best, rivals }: RefEntry): RefRecord | undefined {
   const proposal = rivals.at(-1)?.record
   if (proposal?.root === undefined || best?.record.root !== undefined) return undefined
   if (!hasPinMark(proposal.metadata)) return undefined
   // A recovery outranks even a later removal, which has ended the claims that it relies on.
-  if (best !== undefined && !proposal.predecessors.includes(best.record.hash)) return undefined
-  const { uploads } = adoptedUploads(proposal, proposal.owner)
-  return uploads.some((id) => claimGroupOf(id) === undefined) ? proposal : undefined
+  return best === undefined || proposal.predecessors.includes(best.record.hash) ? proposal : undefined
 }
 
 interface NetworkView {
