@@ -21,6 +21,7 @@ import { blocksOf } from '../trees/dag.ts'
 import { selectFiles } from '../trees/file-selection.ts'
 import { type LastVersions, lastVersions } from '../trees/last-versions.ts'
 import { checkNotOwn } from '../trees/own-directories.ts'
+import { absolutePaths, hasEncryptedStates, isNameTaken, nameTakenError } from '../trees/plain-backup-name.ts'
 import { commonParent, includesPath, type Sources, sourcesOf } from '../trees/sources.ts'
 import type { PutFlags } from './put.ts'
 
@@ -62,10 +63,15 @@ export function flagsOf(command: Command): BackupFlags & { every?: number; at?: 
 /** Flags come first, then the options of a schedule that has not run yet, then the remembered settings. */
 export async function planRun(session: Session, paths: readonly string[], flags: BackupFlags): Promise<Plan> {
   const { home, out, signal } = session
-  const { name, encrypt, cache } = flags
+  const { name, cache } = flags
   const sources = sourcesOf(paths)
   await checkNotOwn(sources, home)
   const ref = await backupRef(await session.client(), name, signal)
+  // A backup stays encrypted after the removal of its name.
+  const isContinued = ref === undefined && flags.encrypt === undefined
+  const encrypt = isContinued && (await hasEncryptedStates(session, name)) ? true : flags.encrypt
+  const intended = { name, ref, paths: absolutePaths(sources), encrypt: encrypt ?? session.settings.encrypt }
+  if (await isNameTaken(session, intended)) throw nameTakenError(name)
   const replicas = flags.replicas ?? session.settings.replicas ?? (await replicasOf(session, ref))
   const record = await readBackupRecord(ref?.metadata, await readSecret(home))
   const { settings: remembered, isUnreadable } = record

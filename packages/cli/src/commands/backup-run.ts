@@ -3,7 +3,6 @@
  * Exit codes 0, 6 and 10 always mean that the state was saved; no state is removed before that.
  */
 
-import { resolve } from 'node:path'
 import { CairnError, DAMAGED_MARK } from '@cairn/core'
 import { writeRecord } from '../local/backup-schedule.ts'
 import { type BackupRun, type BackupSettings, settingsText } from '../local/backup-settings.ts'
@@ -27,6 +26,7 @@ import { countChanges, summaryOf, summaryText } from '../trees/backup-summary.ts
 import { blocksOf } from '../trees/dag.ts'
 import type { FileSelection } from '../trees/file-selection.ts'
 import type { LastVersions } from '../trees/last-versions.ts'
+import { absolutePaths, isForeignPlainName, nameTakenError } from '../trees/plain-backup-name.ts'
 import { checkClock } from './backup-clock.ts'
 import { confirmPhrase, remindOfPhrase } from './backup-phrase.ts'
 import {
@@ -72,17 +72,16 @@ export async function backUp(
 }
 
 function runOf(
-  { changes, flags, sources: { root, paths } }: Plan,
+  { changes, flags, sources }: Plan,
   selection: FileSelection,
   lastVersions: LastVersions
 ): BackupRun {
-  const sources = root === '-' ? undefined : paths.map(({ onDisk }) => resolve(onDisk))
   const allowShrink = flags.allowShrink === true
   const [mounts, hasLastVersions] = [lastVersions.mounts(), lastVersions.hasAll()]
   return {
     changes,
     skipped: selection.skipped(),
-    sources,
+    sources: absolutePaths(sources),
     mounts,
     hasLastVersions,
     allowShrink,
@@ -176,6 +175,10 @@ function putWithRecord(
   const amend: PutFlags['amend'] = async (metadata, update, selection) => {
     const { before, root, encrypted: encrypt, sentBytes = 0 } = update
     attempt.sentBytes = sentBytes
+    // Another person may have created the plain name during this run.
+    const isHidden = plan.ref === undefined ? encrypt : plan.ref.hiddenAs !== undefined
+    if (isHidden && (await isForeignPlainName(session, { ref: before, paths: absolutePaths(plan.sources) })))
+      throw nameTakenError(name)
     // Another run may have changed the settings meanwhile. A name that was removed starts without any.
     const isNewer = before?.root !== undefined && before.sequence >= (plan.ref?.sequence ?? 0)
     const previous = (isNewer ? before : plan.ref)?.metadata
@@ -221,7 +224,7 @@ async function saveWithoutName(session: Session, plan: Plan, attempt: Attempt): 
   const latest = latestState(states, Date.now()) ?? states[0]
   // The name may be unreadable without a quorum, so an encrypted latest state decides too.
   const wasEncrypted = latest !== undefined && (await client.isEncrypted(latest.root, { signal }))
-  const requestedEncryption = plan.flags.encrypt ?? (wasEncrypted || undefined)
+  const requestedEncryption = plan.put.encrypt ?? (wasEncrypted || undefined)
   const { encrypt } = await encryptionFor(session, {
     name: requestedEncryption === undefined ? name : undefined,
     encrypt: requestedEncryption

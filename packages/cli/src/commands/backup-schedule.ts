@@ -20,6 +20,7 @@ import { backupRef, readBackupRecord, withBackupRecord } from '../trees/backup-r
 import { latestState, statesOf } from '../trees/backup-states.ts'
 import { selectFiles } from '../trees/file-selection.ts'
 import { checkNotOwn } from '../trees/own-directories.ts'
+import { isForeignPlainName, nameTakenError } from '../trees/plain-backup-name.ts'
 import { type Sources, sourcesOf, walkSources } from '../trees/sources.ts'
 import { confirmPhrase } from './backup-phrase.ts'
 import { type BackupFlags, flagsOf } from './backup-plan.ts'
@@ -121,9 +122,14 @@ export async function publish(session: Session, name: string): Promise<void> {
   const latest = latestState(await statesOf(client, name, signal), Date.now())
   const ref = await client.refs.get(name, { latest: true, signal }).catch((error: unknown) => {
     if (!CairnError.is(error, 'NOT_FOUND')) throw error
+    return undefined
   })
   const putMs = (ref && putFacts(ref)?.putMs) ?? 0
-  if (latest?.name === pending.title && (putMs <= pending.savedMs || isInFuture(putMs, Date.now()))) {
+  const isDue = latest?.name === pending.title && (putMs <= pending.savedMs || isInFuture(putMs, Date.now()))
+  const isHidden = isDue && latest.hiddenAs !== undefined
+  if (isHidden && (await isForeignPlainName(session, { ref, paths: pending.run?.sources }))) {
+    session.out.warn(`the name was not updated to ${safe(pending.title)}: ${nameTakenError(name).message}`)
+  } else if (isDue) {
     const { root, replicas } = latest
     const { run } = pending
     const encrypt = await client.isEncrypted(root, { signal })

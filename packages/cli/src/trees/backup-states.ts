@@ -81,7 +81,7 @@ export async function allBackups(
 
 type Named = Pick<Ref, 'hiddenAs'>
 
-const isDecrypted = ({ hiddenAs }: Named): boolean => hiddenAs !== undefined
+export const isDecrypted = ({ hiddenAs }: Named): boolean => hiddenAs !== undefined
 
 const isMixed = (all: readonly Named[]): boolean => all.some(isDecrypted) && !all.every(isDecrypted)
 
@@ -90,7 +90,9 @@ async function sharedNames(client: Client, name: string, signal: AbortSignal): P
   return (await isShared(client)) ? await liveNames(client, name, signal) : []
 }
 
-const isShared = async (client: Client): Promise<boolean> => (await client.node()).network.owner !== undefined
+export async function isShared(client: Client): Promise<boolean> {
+  return (await client.node()).network.owner !== undefined
+}
 
 async function liveNames(client: Client, name: string, signal: AbortSignal): Promise<Ref[]> {
   return (await client.refs.list({ name, signal })).filter(({ root }) => root !== undefined)
