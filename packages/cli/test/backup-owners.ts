@@ -59,4 +59,26 @@ test('a user can replace an encrypted backup by a plain one, and encrypt that ag
     }
   }))
 
+test("backups of one name under two signing keys remove none of each other's states", () =>
+  inScope(async (scope) => {
+    const [one, two] = [await userIn(scope, 'one', '--key', 'k'), await userIn(scope, 'two', '--key', 'k')]
+    for (const user of [one, two]) await user.cairn('key', 'new', 'k')
+    for (let run = 0; run < 2; run++) await one.backUp()
+    const refused = await two.backUp('--keep-last', '1')
+    assert.is((await one.states()).length, 2)
+    assert.match(refused.stderr, /backup NOT saved: .* also has a backup named docs/)
+    assert.is((await two.cairn('backup', 'rm', 'docs')).exit, 2)
+
+    // Releases up to 0.5.1 did create the second name.
+    await two.cairn('put', join(scope.folder, 'two-docs'), '--name', 'docs')
+    const { exit, stderr } = await two.backUp('--keep-last', '1')
+    assert.is(exit, 0, stderr)
+    assert.match(stderr, 'no old states were removed')
+    assert.is((await two.cairn('backup', 'rm', 'docs')).exit, 0)
+    assert.is((await one.states()).length, 3)
+
+    await one.backUp('--keep-last', '1')
+    assert.is((await one.states()).length, 1, 'retention resumes')
+  }))
+
 test.run()

@@ -27,6 +27,7 @@ import {
 } from '../trees/backup-states.ts'
 import { blocksOf, find } from '../trees/dag.ts'
 import { leaseStatus, lostRootTest } from '../trees/losses.ts'
+import { rivalBackup, rivalError, rivalText } from '../trees/rival-backups.ts'
 import { commonParent } from '../trees/sources.ts'
 import { timeSpellingError } from '../trees/time-suffix.ts'
 import { diffTrees, printChanges } from '../trees/tree-diff.ts'
@@ -228,12 +229,16 @@ async function lastTwoStates({ signal, ...session }: Session, name: string): Pro
 export async function removeBackup(session: Session, name: string, command: Command): Promise<void> {
   const { out, signal } = session
   const client = await session.client()
-  const { names, states, left } = await backupToRemove(session, name)
-  if (states.length === 0) {
+  const { names, states: found, left } = await backupToRemove(session, name)
+  if (found.length === 0) {
     throw new CairnError('NOT_FOUND', `there is no backup of ${name}`, {
       hint: 'list backups with cairn backup ls; remove other data with cairn rm NAME'
     })
   }
+  const rival = await rivalBackup(session, name, found)
+  if (rival !== undefined && names.length === 0)
+    throw rivalError(rival, 'remove single states with cairn rm TITLE')
+  const states = rival === undefined ? found : []
   const { owner } = (await client.node()).network
   const isTrashed =
     command.opts().permanent !== true && owner !== undefined && names.every((ref) => ref.owner === owner)
@@ -250,6 +255,8 @@ export async function removeBackup(session: Session, name: string, command: Comm
   out.result({ name, states: states.length }, () => {
     return `no longer kept: ${safe(name)}, and ${plural(states.length, 'state')} of it`
   })
+  if (rival !== undefined)
+    out.warn(`no states were removed: ${rivalText(rival)}.\n  To remove a state: cairn rm TITLE`)
   if (left > 0) out.info(plainStatesText(name, left))
   out.info(entry === undefined ? GC_DELAY_NOTICE : trashedText(entry))
 }

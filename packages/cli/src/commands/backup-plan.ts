@@ -22,6 +22,7 @@ import { selectFiles } from '../trees/file-selection.ts'
 import { type LastVersions, lastVersions } from '../trees/last-versions.ts'
 import { checkNotOwn } from '../trees/own-directories.ts'
 import { absolutePaths, hasEncryptedStates, isNameTaken, nameTakenError } from '../trees/plain-backup-name.ts'
+import { rivalBackup, rivalError } from '../trees/rival-backups.ts'
 import { commonParent, includesPath, type Sources, sourcesOf } from '../trees/sources.ts'
 import type { PutFlags } from './put.ts'
 
@@ -72,6 +73,7 @@ export async function planRun(session: Session, paths: readonly string[], flags:
   const encrypt = isContinued && (await hasEncryptedStates(session, name)) ? true : flags.encrypt
   const intended = { name, ref, paths: absolutePaths(sources), encrypt: encrypt ?? session.settings.encrypt }
   if (await isNameTaken(session, intended)) throw nameTakenError(name)
+  if (ref === undefined) await checkNoRival(session, name)
   const replicas = flags.replicas ?? session.settings.replicas ?? (await replicasOf(session, ref))
   const record = await readBackupRecord(ref?.metadata, await readSecret(home))
   const { settings: remembered, isUnreadable } = record
@@ -104,6 +106,12 @@ export async function planRun(session: Session, paths: readonly string[], flags:
     isBackup: true
   } as const
   return { sources, flags, ref, record, settings, changes, put }
+}
+
+/** @throws CairnError BAD_REQUEST if a new backup would share its states with that of another key */
+async function checkNoRival(session: Session, name: string): Promise<void> {
+  const rival = await rivalBackup(session, name, await statesOf(await session.client(), name, session.signal))
+  if (rival !== undefined) throw rivalError(rival, 'choose another --name')
 }
 
 /** For one walk. The latest state has every last version, unless its run could not or did not store them. */

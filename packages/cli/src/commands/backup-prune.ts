@@ -29,6 +29,7 @@ import {
   titleAt,
   withFileBytes
 } from '../trees/backup-states.ts'
+import { rivalBackup, rivalPauseText } from '../trees/rival-backups.ts'
 
 const DAY_MS = 86_400_000
 /** A clock this far ahead of the nodes' is wrong. A wrong time zone stays below it. */
@@ -138,6 +139,11 @@ export async function expiredStates(session: Session, pruning: Pruning): Promise
     return []
   }
   const { expired, held } = applyRetention(states, { ...retention, timeZone, allowShrink })
+  const rival = expired.length === 0 ? undefined : await rivalBackup(session, name, own)
+  if (rival !== undefined) {
+    out.warn(rivalPauseText(rival))
+    return []
+  }
   if (held.length > 0) out.info(`Keeping ${plural(held.length, 'extra state')} until then.`)
   return earlier.filter((state) => expired.includes(originalOf(state, earlier)))
 }
