@@ -46,10 +46,14 @@ stale('a removal undoes no put, pin or backup of the other side, and is not undo
     const scans = fill(sim, laptop, '/scans')
     const notes = fill(sim, laptop, '/notes')
     const mail = fill(sim, laptop, '/mail')
+    const maps = fill(sim, laptop, '/maps')
+    const songs = fill(sim, a, '/songs')
     a.writeFiles('/mail', mail)
+    laptop.writeFiles('/songs', songs)
     const [removed] = /docs@\S+/.exec((await laptop.cairn('backup /docs --name docs')).stdout)!
     const roots = { scans: await put(laptop, '/scans'), notes: await put(laptop, '/notes') }
     const mailRoot = await put(laptop, '/mail')
+    const mapsRoot = await put(laptop, '/maps')
 
     await cutOff(sim, laptop, [a, b])
     await a.cairn('backup rm docs --permanent')
@@ -59,6 +63,11 @@ stale('a removal undoes no put, pin or backup of the other side, and is not undo
     await put(laptop, '/scans')
     await laptop.cairn(`pin add ${roots.notes}`)
     await put(a, '/mail')
+    await laptop.cairn(`pin rm ${mapsRoot}`)
+    await a.cairn(`pin add ${mapsRoot}`)
+    // Each side creates this pin, so the removal seems to follow the other side's record.
+    await laptop.cairn(`pin rm ${await put(laptop, '/songs')}`)
+    const songsRoot = await put(a, '/songs')
     await reconnect(sim, laptop)
 
     await expectFiles(b, roots.scans, scans)
@@ -66,7 +75,13 @@ stale('a removal undoes no put, pin or backup of the other side, and is not undo
     await expectFiles(b, mailRoot, mail)
     await expectFiles(b, 'docs@latest', docs)
     const { stdout: listed } = await b.cairn('pin ls')
-    for (const title of ['scans/', 'notes/', 'mail/']) assert.match(listed, title)
+    const titles = ['scans/', 'notes/', 'mail/', 'maps/', 'songs/']
+    assert.equal(
+      titles.filter((title) => !listed.includes(title)),
+      []
+    )
+    await expectFiles(b, mapsRoot, maps)
+    await expectFiles(b, songsRoot, songs)
     assert.not.match(listed, removed)
     await b.cairn('fsck')
   })

@@ -90,6 +90,8 @@ export {
 } from './refs/rules/fork-retention.ts'
 export { resolvesOtherForks } from './refs/rules/forks.ts'
 export { knowEveryPin, uploadsInUse } from './refs/rules/inherited-uploads.ts'
+export { claimsAfterFork } from './refs/rules/pin-claims.ts'
+export { mergePuts, PUTS_KEY } from './refs/rules/pin-puts.ts'
 export { hasPinMark } from './refs/rules/record.ts'
 export { mayCreateName, recreatedBody } from './refs/rules/recreation.ts'
 export { SET_BACK_MARK, setBackMarkOf } from './refs/rules/set-back.ts'

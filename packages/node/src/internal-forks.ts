@@ -8,6 +8,7 @@ import {
   createRefWorklist,
   type InternalRefKind,
   internalRefKind,
+  PIN_MARK,
   refsToVisit,
   resolvingForks,
   toRefName
@@ -26,7 +27,7 @@ import { isCollectorOf } from './claims/collector.ts'
 import { type ClaimGroupsDeps, createClaimGroups } from './names/claim-groups.ts'
 import { type ForkPinDeps, pinForkState } from './names/fork-pins.ts'
 import { withLossScan } from './names/loss-scan.ts'
-import { applyForkedRemoval, mergePinFork } from './names/pin-forks.ts'
+import { applyForkedRemoval, mergePinFork, withPutsOfForks } from './names/pin-forks.ts'
 
 type InternalForksDeps = ClaimGroupsDeps & ForkPinDeps
 
@@ -83,7 +84,11 @@ async function merge(
   const { forks } = before
   for (const { root, ...fork } of forks) if (root !== undefined) await add?.({ ...fork, root }, before)
   const ref = (await latest(shell, name)) ?? before
-  await swap(shell, ref, { root: ref.root && 'same', metadata: resolvingForks(ref.metadata, forks) })
+  const metadata = resolvingForks(
+    PIN_MARK in ref.metadata ? withPutsOfForks(ref, forks) : ref.metadata,
+    forks
+  )
+  await swap(shell, ref, { root: ref.root && 'same', metadata })
 }
 
 function isComplete(shell: InternalForksDeps, root: CID): Promise<boolean> {

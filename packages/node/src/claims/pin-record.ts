@@ -1,7 +1,7 @@
 /** Encoding of a pin in ref metadata: its upload, size, label and claims. */
 import { HIDDEN_PREFIX, parseCid } from '@cairn/blocks'
 import { fromRefName, PIN_CLAIM_KEYS, PIN_MARK, type RefMetadata } from '@cairn/core'
-import { hasPinMark, RESTATED_MARK } from '@cairn/core/internal'
+import { hasPinMark, PUTS_KEY, RESTATED_MARK } from '@cairn/core/internal'
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
 
@@ -12,7 +12,7 @@ const VALUE_BYTES_MAX = 512
 export const DIGESTS_MAX = 7
 const PIN_KEYS: readonly string[] = [
   ...PIN_CLAIM_KEYS,
-  ...[PIN_MARK, MORE, RESTATED_MARK, 'upload', 'blocks', 'bytes', 'created', 'title']
+  ...[PIN_MARK, MORE, PUTS_KEY, RESTATED_MARK, 'upload', 'blocks', 'bytes', 'created', 'title']
 ]
 
 /** A pin's metadata without the pin keys, for when its content gets a name with claims of its own. */

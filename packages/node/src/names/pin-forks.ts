@@ -4,7 +4,14 @@
  * root for ever, although nothing lists it.
  */
 import { claimsAnew, DAMAGED_MARK, groupOfPin, omitUndefined } from '@cairn/core'
-import { isRemovedByFork, isRestated, isUnseenPut } from '@cairn/core/internal'
+import {
+  claimsAfterFork,
+  isRemovedByFork,
+  isRestated,
+  isUnseenPut,
+  mergePuts,
+  PUTS_KEY
+} from '@cairn/core/internal'
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView, RefView } from '../api/refs.ts'
 import { pinOf } from '../claims/pin-record.ts'
@@ -28,8 +35,8 @@ export async function mergePinFork(shell: ForkPinDeps, current: RefView, fork: R
   const { root, name } = theirs
   if (name !== current.metadata.title) return await addSeparately(shell, theirs, fork)
   if (ours === undefined) {
-    // A removal ends the pin that it has seen. One that the other side has made anew is retained for a while.
-    if (current.metadata.created !== fork.metadata.created)
+    // Without a list of puts, a pin of another age may be older or newer, and is retained for a while.
+    if (!(PUTS_KEY in fork.metadata) && current.metadata.created !== fork.metadata.created)
       await pinForkState(shell, { ...fork, root: root.bytes })
     else if (isUnseenPut(fork, [current, ...current.forks])) await addSeparately(shell, theirs, fork)
     return
@@ -42,14 +49,21 @@ export async function mergePinFork(shell: ForkPinDeps, current: RefView, fork: R
     await createPins(shell).pinStored(root, omitUndefined({ name, replicas, lifetimeMs, mustExist: true }))
 }
 
+/** The metadata of a pin that has merged these forks. Its removal then ends their puts too. */
+export function withPutsOfForks({ metadata }: RefRecordView, forks: readonly RefRecordView[]) {
+  const lists = [metadata, ...forks.map((fork) => fork.metadata)].map((one) => one[PUTS_KEY])
+  return { ...metadata, ...omitUndefined({ [PUTS_KEY]: mergePuts(lists) }) }
+}
+
 /** Each title is a pin of its own, which neither the terms nor the removal of another may affect. */
 async function addSeparately(shell: ForkPinDeps, pin: Pin, fork: RefRecordView): Promise<void> {
   await withLossScan(shell, {}, async (scan) => {
-    await change(createPinsState(shell), pin, async (now) => {
+    await change(createPinsState(shell), pin, async (now, name) => {
       if (now?.root !== undefined) return undefined
       await scan.add([pin.root])
       const damage = scan.count() === 0 ? {} : { [DAMAGED_MARK]: '1' }
-      return { pin, digests: fork.metadata.digests, claims: { ...claimsAnew(now), ...damage } }
+      const claims = name === fork.name ? claimsAfterFork(now, fork) : claimsAnew(now)
+      return { pin, digests: fork.metadata.digests, claims: { ...claims, ...damage } }
     })
   })
 }

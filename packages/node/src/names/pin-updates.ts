@@ -1,5 +1,6 @@
 /** Updates of a pin's ref, by compare-and-swap. */
 
+import { randomBytes } from 'node:crypto'
 import {
   bestRef,
   CairnError,
@@ -9,7 +10,15 @@ import {
   omitUndefined,
   refId
 } from '@cairn/core'
-import { ACCEPTED_MARK, isRestated, knownEntry, restating, unfinishedPin } from '@cairn/core/internal'
+import {
+  ACCEPTED_MARK,
+  isRestated,
+  knownEntry,
+  mergePuts,
+  PUTS_KEY,
+  restating,
+  unfinishedPin
+} from '@cairn/core/internal'
 import type { OnWork, Pin } from '../api/node.ts'
 import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
@@ -44,6 +53,8 @@ export type PinUpdatesDeps = CopyCheckDeps &
 
 /** Attempts at a compare-and-swap. */
 const TRIES_MAX = 5
+/** The id of a put need only differ from those of the pin's other puts. */
+const PUT_ID_BYTES = 4
 
 export interface PinsState {
   shell: PinUpdatesDeps
@@ -69,6 +80,8 @@ export interface Next {
   claims: Record<string, string>
   /** The pin joins a claim group, which is safe only by compare-and-swap. Its caller ends replaced claims. */
   isJoining?: boolean
+  /** The user has requested the pin again, so no earlier or concurrent removal may end it. */
+  isPut?: boolean
 }
 
 /**
@@ -170,13 +183,18 @@ async function markSiblings(shell: PinUpdatesDeps, first: RefRecordView): Promis
   })
 }
 
-export function requestOf({ pin, digests, claims }: Next, now: RefRecordView | undefined): RefRequest {
+export function requestOf(next: Next, now: RefRecordView | undefined): RefRequest {
+  const { pin, digests, claims, isPut = false } = next
+  const sequence = now?.sequence ?? 0
   const { root, replicas, lifetimeMs } = pin
   const more = now?.metadata[MORE] === '1' ? { [MORE]: '1' } : {}
   const marks = now?.root === undefined ? {} : now.metadata
   const damage = omitUndefined({ [DAMAGED_MARK]: marks[DAMAGED_MARK], [ACCEPTED_MARK]: marks[ACCEPTED_MARK] })
-  const metadata = { ...metadataOf(pin, digests), ...claims, ...more, ...damage }
-  return { root, replicas, lifetimeMs, keep: DIGESTS_MAX, metadata, ifSequence: now?.sequence ?? 0 }
+  const put =
+    isPut || now?.root === undefined ? [`${sequence + 1}:${randomBytes(PUT_ID_BYTES).toString('hex')}`] : []
+  const puts = omitUndefined({ [PUTS_KEY]: mergePuts([...put, now?.metadata[PUTS_KEY]]) })
+  const metadata = { ...metadataOf(pin, digests), ...claims, ...more, ...damage, ...puts }
+  return { root, replicas, lifetimeMs, keep: DIGESTS_MAX, metadata, ifSequence: sequence }
 }
 
 interface PinRefRequest extends RefRequest {

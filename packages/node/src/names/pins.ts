@@ -22,7 +22,6 @@ import type { CID } from 'multiformats/cid'
 import type { OnWork, Pin, PinRequest, PinSelector } from '../api/node.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { NOTHING } from '../blocks/dag.ts'
-import { otherNodes } from '../blocks/lost-blocks.ts'
 import { protectionOf } from '../blocks/protection.ts'
 import { checkCopies } from '../claims/copy-check.ts'
 import { digestsOf, pinOf, short } from '../claims/pin-record.ts'
@@ -153,14 +152,13 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
     }
     if (adopted === undefined && change === 'same') {
       // Content that is already claimed does not need the upload's claims.
-      // An offline node may have removed the pin without a quorum. The merge must then see this put.
-      if (before?.name === short(pin.name) && otherNodes(shell).offline.length === 0) return merged
-      return { pin: merged, digests, claims: sameClaims(now) }
+      // The put is still recorded, because any node may have removed the pin without a quorum.
+      return { pin: merged, digests, claims: sameClaims(now), isPut: true }
     }
     if (change === 'adopt') adopted ??= uploads.adopt(pin.upload)
     const id = await adopted
     const claims = id === undefined ? claimsAnew(now) : claimsWith(now, id)
-    return { pin: merged, digests, claims }
+    return { pin: merged, digests, claims, isPut: true }
   })
   if ((await adopted) === undefined) await uploads.finish(pin.upload)
   background(state.shell, uploads.sweep())
@@ -202,7 +200,7 @@ async function pinStored(
     const hasClaims =
       now !== undefined && isPermanent && !isDamagedMember && !(await isPossiblyStale(state.shell, now))
     const claims = hasClaims ? sameClaims(now) : claimsAnew(now)
-    return { pin, digests: known && now?.metadata.digests, claims }
+    return { pin, digests: known && now?.metadata.digests, claims, isPut: true }
   })
 }
 

@@ -41,7 +41,8 @@ export async function joinGroup(
   if ((request.lifetimeMs ?? 0) > 0) return undefined
   try {
     const backup = await backupOf(shell, { root, name: request.name }, () => listRefs(shell))
-    const joined = backup === undefined ? undefined : await join(state, root, { ...request, backup })
+    const joined =
+      backup === undefined ? undefined : await join(state, root, { ...request, backup, isPut: true })
     if (joined !== undefined) background(shell, endReplacedClaims(shell, joined.name))
     return joined?.pin
   } catch (error) {
@@ -84,13 +85,15 @@ export async function isAutomatic(shell: StatePinsDeps, { pin, group }: LocatedP
 
 interface Joining extends PinRequest {
   backup: string
+  /** False for the conversion of an existing state. */
+  isPut?: boolean
 }
 
 /** Returns the pin and the name of its ref, unless it cannot be a member. */
 async function join(
   state: PinsState,
   root: CID,
-  { backup, mustExist = false, ...request }: Joining
+  { backup, isPut = false, mustExist = false, ...request }: Joining
 ): Promise<{ pin: Pin; name: string } | undefined> {
   const { shell, groups } = state
   let refName = ''
@@ -113,7 +116,7 @@ async function join(
     const { blocks, bytes } = size
     const created = { root, upload: '', name: request.name, blocks, bytes, createdMs: Date.now() }
     const pin = { ...(known ?? created), owner: shell.claimer.id, replicas, lifetimeMs }
-    return { pin, digests: live?.metadata.digests, claims, isJoining: true }
+    return { pin, digests: live?.metadata.digests, claims, isJoining: true, isPut }
   })
   return joined && { pin: joined, name: refName }
 }

@@ -8,8 +8,9 @@ import { equalBytes, toHex, toUtf8 } from '../../base/bytes.ts'
 import { bytes, type Decoded, list, struct } from '../../base/codec.ts'
 import type { Crypto } from '../../base/crypto.ts'
 import { isOtherPin, isResolvedFork, isSupersededFork, precedesResolvedFork } from './forks.ts'
+import { hasDivergedPut } from './pin-puts.ts'
 import { type RefReceipt, readVote, refReceiptBytes } from './receipt.ts'
-import { compareRefs, isAcknowledged, REF_BYTES_MAX, type RefRecord, readRef } from './record.ts'
+import { compareRefs, hasPinMark, isAcknowledged, REF_BYTES_MAX, type RefRecord, readRef } from './record.ts'
 import { hasDiverged } from './recoveries.ts'
 import { isAbandonedState } from './set-back.ts'
 
@@ -164,8 +165,9 @@ function latestForksFirst(forks: KnownRef[]): KnownRef[] {
 /**
  * Whether a committed record is an unresolved fork: it has the rank of `best`; or an older epoch committed it
  * after the recovery point; or it follows another recovery; or the history of `best` has another root at its
- * sequence; or a recovery took its state for lost; or it is another pin; or it was found to be one earlier.
- * A history with settled rivals, which share a sequence, is incomplete and proves nothing.
+ * sequence; or a recovery took its state for lost; or it is another pin, or has a put that `best` lacks; or
+ * it was found to be one earlier. A history with settled rivals, which share a sequence, is incomplete and
+ * proves nothing.
  */
 function isFork({ record, forked = false }: KnownRef, { record: best }: KnownRef): boolean {
   if (record.hash === best.hash || isResolvedFork(best, record) || precedesResolvedFork(best, record))
@@ -173,6 +175,7 @@ function isFork({ record, forked = false }: KnownRef, { record: best }: KnownRef
   if (isAbandonedState(record, best) || isOtherPin(record, best)) return true
   if (record.sequence >= (record.epoch === best.epoch ? best.sequence : best.since)) return true
   const sameSequence = best.history.filter(({ sequence }) => sequence === record.sequence)
+  if (sameSequence.length < 2 && hasPinMark(best.metadata) && hasDivergedPut(record, best)) return true
   const later = best.history.map(({ sequence }) => sequence).filter((one) => one > record.sequence)
   const isComplete = new Set(later).size === later.length
   if (sameSequence.some(({ root }) => root?.join() === record.root?.join())) return false

@@ -91,6 +91,13 @@ export function claimsWith(pin: PinNow, upload: string): Record<string, string> 
   }
 }
 
+/** Like `claimsAnew`, for a removed pin that takes the place of its fork. The fork's uploads end too. */
+export function claimsAfterFork(pin: PinNow, fork: NonNullable<PinNow>): Record<string, string> {
+  const ids = [fork, pin].flatMap((one) => idsIn(one?.metadata[UPLOADS_KEY]))
+  const metadata = { ...pin?.metadata, [UPLOADS_KEY]: [...new Set(ids)].join(' ') }
+  return claimsAnew({ ...fork, metadata })
+}
+
 /** Metadata that gives the pin its own claims, and marks the adopted ones to end. */
 export function claimsAnew(pin: PinNow): Record<string, string> {
   const { [UPLOADS_KEY]: uploads, [PAST_UPLOADS_KEY]: past } = pin?.metadata ?? {}

@@ -1,8 +1,10 @@
 /**
  * Pins across a partition. A pin is updated and removed without a quorum if need be, so a node's record of
  * it may be stale. When the sides meet, a removal ends the pin that it has seen, but not a put that it has
- * not seen. Each put therefore leaves the id of its upload in the record, unless no removal can be unknown.
+ * not seen. The records list their puts (`pin-puts.ts`). Those of releases up to 0.5.1 do not, and are
+ * compared by their title, time of creation and upload.
  */
+import { hasUnseenPut, PUTS_KEY } from './pin-puts.ts'
 import { METADATA_MAX } from './record.ts'
 
 /**
@@ -35,8 +37,9 @@ export function isRestated({ metadata }: Pick<PinRecord, 'metadata'>): boolean {
 
 /** A removal inherits the metadata of the pin that it removes. */
 function isRemovalOf(removal: PinRecord, pin: PinRecord): boolean {
-  const isSame = (key: string) => removal.metadata[key] === pin.metadata[key]
-  return removal.root === undefined && ['title', 'created', 'upload'].every(isSame)
+  if (removal.root !== undefined) return false
+  if (PUTS_KEY in pin.metadata) return !hasUnseenPut(pin.metadata[PUTS_KEY], removal.metadata[PUTS_KEY])
+  return ['title', 'created', 'upload'].every((key) => removal.metadata[key] === pin.metadata[key])
 }
 
 /** Whether the current record only repeats a pin that one of its forks has removed. */
@@ -50,5 +53,6 @@ export function isRemovedByFork(current: PinRecord, forks: readonly PinRecord[])
 
 /** Whether a fork has a put that no removal has seen. @param records the current record and all its forks */
 export function isUnseenPut(fork: PinRecord, records: readonly PinRecord[]): boolean {
-  return fork.root !== undefined && !isRestated(fork) && !records.some((one) => isRemovalOf(one, fork))
+  const mayHavePut = PUTS_KEY in fork.metadata || !isRestated(fork)
+  return fork.root !== undefined && mayHavePut && !records.some((one) => isRemovalOf(one, fork))
 }

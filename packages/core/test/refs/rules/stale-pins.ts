@@ -1,7 +1,8 @@
 /** The merge of a pin's removal with the updates of the other side of a partition. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { METADATA_MAX } from '../../../src/refs/rules/record.ts'
+import { hasDivergedPut, mergePuts } from '../../../src/refs/rules/pin-puts.ts'
+import { METADATA_MAX, type RefRecord } from '../../../src/refs/rules/record.ts'
 import { isRemovedByFork, isRestated, isUnseenPut, restating } from '../../../src/refs/rules/stale-pins.ts'
 
 const metadata = { title: 'scans/', created: '1', upload: 'first' }
@@ -28,6 +29,31 @@ stale('a put is unseen unless a removal has its upload', () => {
   assert.not(isUnseenPut(pin, [removal, pin]))
   assert.not(isUnseenPut(put, [removal, put, { ...removal, metadata: put.metadata }]))
   assert.not(isUnseenPut({ ...put, metadata: restating(put, put.metadata) }, [removal]))
+})
+
+stale('a removal ends exactly the puts that it lists', () => {
+  const withPuts = <T extends { metadata: Record<string, string> }>(record: T, puts: string) => ({
+    ...record,
+    metadata: { ...record.metadata, puts }
+  })
+  const removals = [withPuts(removal, '2:b 1:a')]
+  for (const puts of ['1:a', '2:b 1:a']) assert.not(isUnseenPut(withPuts(pin, puts), removals), puts)
+  for (const puts of ['1:c', '2:c 1:a', '3:c 2:b 1:a']) {
+    assert.ok(isUnseenPut(withPuts(pin, puts), removals), puts)
+    assert.ok(isUnseenPut(withPuts(restated, puts), removals), puts)
+    assert.not(isRemovedByFork(withPuts(restated, puts), removals), puts)
+  }
+  assert.ok(isUnseenPut(withPuts(pin, '3:c'), [removal]), 'the removal of a pin of an earlier release')
+  const puts = Array.from({ length: 40 }, (_, i) => `${i + 1}:a`)
+  const [earlier = '', later = ''] = [mergePuts(puts.slice(0, -1)), mergePuts(puts)]
+  assert.not(isUnseenPut(withPuts(pin, earlier), [withPuts(removal, later)]), 'a full list')
+})
+
+stale('a lower record is a fork if the list of the latest covers its put, but lacks it', () => {
+  const record = (value: string) => ({ root: [], metadata: [{ key: 'puts', value }] }) as unknown as RefRecord
+  assert.ok(hasDivergedPut(record('1:b'), record('1:a')))
+  assert.not(hasDivergedPut(record('1:a'), record('2:b 1:a')))
+  for (const puts of ['', '3:b']) assert.not(hasDivergedPut(record('1:a'), record(puts)), 'a dropped list')
 })
 
 stale('the mark never makes the metadata too long', () => {
