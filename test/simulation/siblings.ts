@@ -140,4 +140,25 @@ test('a replacement that was healthy reports the losses of the names that key re
     await laptop.cairn('recover', { exit: 7, prints: /data is lost/ })
   }))
 
+test('status reports a name that two machines have created', () =>
+  simulate(SEED, async (sim) => {
+    const [server, bob, ann] = [sim.host('server'), sim.host('bob'), sim.host('ann')]
+    const laptop = sim.host('laptop')
+    await formFriends(sim, [server, bob, ann, laptop])
+    for (const host of [ann, laptop]) {
+      host.writeFiles('/note', randomFiles(sim, 'note', 1, 100))
+      await host.cairn('put /note --name notes --no-encrypt')
+    }
+    await laptop.cairn('key recover', { stdin: await phraseOf(ann) })
+    await sim.until('the two names are reported', async () => (await verdictOf(laptop)) === 'at-risk')
+    await laptop.cairn('status', { exit: 'any', prints: /cairn rm NAME.*cairn ref set NEW_NAME notes/s })
+    await laptop.cairn('ref set laptop-notes notes')
+    await laptop.cairn('rm notes')
+    for (const host of [ann, laptop]) await untilHealthy(sim, host)
+    await laptop.cairn('get notes --output /theirs')
+    assert.equal(laptop.readFiles('/theirs'), ann.readFiles('/note'))
+    await ann.cairn('get laptop-notes --output /theirs')
+    assert.equal(ann.readFiles('/theirs'), laptop.readFiles('/note'))
+  }))
+
 test.run()

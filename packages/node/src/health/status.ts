@@ -13,6 +13,7 @@ import { namesOf } from '../shell/peer-names.ts'
 import { INQUIRY_KEYS, inquire, survey } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { relayBlockage } from './connectivity.ts'
+import { duplicateNames } from './duplicate-names.ts'
 import { listedNodes, offlineNodes } from './forget.ts'
 import { disksWithOnlyCopies, offlineDisks } from './local-faults.ts'
 import type { LossCheck } from './loss-check.ts'
@@ -66,6 +67,7 @@ export function createSafetyReporter(
       const blocks = without === undefined ? await withUncounted(surveyed) : surveyed
       const report = withNames(withCatchUp(shell, blocks), [
         ...names.problems,
+        ...duplicateNames(shell),
         ...(blocks.nameProblems ?? [])
       ])
       const blockage = report.repairing.blocks > 0 ? await relayBlockage(shell) : undefined
