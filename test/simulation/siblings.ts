@@ -140,7 +140,7 @@ test('a replacement that was healthy reports the losses of the names that key re
     await laptop.cairn('recover', { exit: 7, prints: /data is lost/ })
   }))
 
-test('status reports a name that two machines have created', () =>
+test("status reports a name that two machines have created, and the losses of a signing key's name", () =>
   simulate(SEED, async (sim) => {
     const [server, bob, ann] = [sim.host('server'), sim.host('bob'), sim.host('ann')]
     const laptop = sim.host('laptop')
@@ -159,6 +159,21 @@ test('status reports a name that two machines have created', () =>
     assert.equal(laptop.readFiles('/theirs'), ann.readFiles('/note'))
     await ann.cairn('get laptop-notes --output /theirs')
     assert.equal(ann.readFiles('/theirs'), laptop.readFiles('/note'))
+
+    await ann.cairn('key new mine')
+    ann.writeFiles('/docs', randomFiles(sim, 'letter', 40, 100))
+    await ann.cairn('--key mine put /docs --name docs --replicas 1 --no-encrypt')
+    ann.replaceDisk()
+    await untilOffline(sim, laptop, [ann])
+    await untilHealthy(sim, laptop)
+    await laptop.cairn('key new mine')
+    await sim.until('the loss is reported', async () => {
+      const verdict = await verdictOf(laptop)
+      assert.is.not(verdict, 'healthy')
+      return verdict === 'lost'
+    })
+    await laptop.cairn('--key mine rm docs')
+    await untilHealthy(sim, laptop)
   }))
 
 test.run()

@@ -16,6 +16,7 @@ import {
   needsVotersFromSibling,
   type PeerId,
   type RefRecord,
+  refId,
   type SiblingContext,
   siblingRoundMs
 } from '@cairn/core'
@@ -24,13 +25,16 @@ import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import { recordOfView } from '../claims/trees.ts'
+import { addKeyNames } from '../home/key-names.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Siblings } from '../shell/subsystems.ts'
+import type { RefName, Siblings } from '../shell/subsystems.ts'
 import { setPinRef } from './pin-updates.ts'
 
 type LeaseRenewalDeps = Pick<
   Shell,
   | 'id'
+  | 'home'
+  | 'losses'
   | 'network'
   | 'crypto'
   | 'secrets'
@@ -141,7 +145,9 @@ async function renewAll(state: State, { keys, offlineOnly }: Round) {
   const listed = new Map<string, string>()
   for (const owner of new Set([...siblings, ...keys, ...(siblings.length > 0 ? [shell.id] : [])])) {
     const renewed = { id: owner, name: shell.nameOf(owner), names: 0, pins: 0 }
-    for (const ref of await shell.refs.list(owner)) {
+    const refs = await shell.refs.list(owner)
+    if (owner !== shell.id && !siblings.includes(owner)) await watchForLosses(shell, refs)
+    for (const ref of refs) {
       if (ref.name === KEYS_BUCKET) continue
       const record = recordOfView(shell, ref)
       if (siblings.includes(owner) || owner === shell.id) listed.set(record.id, record.hash)
@@ -158,6 +164,13 @@ async function renewAll(state: State, { keys, offlineOnly }: Round) {
   }
   if (siblings.length > 0) await release(state, listed, siblings)
   return { owners, failed }
+}
+
+/** No earlier walk has covered the names of a signing key that are new here, so the loss token changes. */
+async function watchForLosses(shell: LeaseRenewalDeps, refs: readonly RefName[]): Promise<void> {
+  const claimed = new Set(await shell.claims.claimedNames())
+  const ids = refs.map((ref) => refId(ref, shell.crypto.sha256)).filter((id) => !claimed.has(id))
+  if (await addKeyNames(shell.home.path, ids)) shell.losses.record()
 }
 
 async function renewOne(

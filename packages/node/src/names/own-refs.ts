@@ -5,13 +5,16 @@
 import type { PeerId, RefRecord } from '@cairn/core'
 import { hasOneOwner } from '@cairn/core/internal'
 import type { RefRecordView } from '../api/refs.ts'
+import { readKeyNames } from '../home/key-names.ts'
 import type { Shell } from '../shell/shell.ts'
 import { isEscrow } from './key-escrow.ts'
 import { listRecords, type RecordListing, type RecordListingDeps } from './record-listing.ts'
 import { recordView } from './ref-views.ts'
 
 type OwnRefsDeps = Pick<Shell, 'id' | 'network' | 'refs'>
-export type OwnRecordsDeps = OwnRefsDeps & RecordListingDeps & Pick<Shell, 'claims' | 'siblings' | 'nameOf'>
+export type OwnRecordsDeps = OwnRefsDeps &
+  RecordListingDeps &
+  Pick<Shell, 'home' | 'claims' | 'siblings' | 'nameOf'>
 type Signers = readonly { id: PeerId }[]
 
 /** Unless the network has one owner, the refs of this node and its siblings. */
@@ -21,13 +24,14 @@ export async function ownRefs(shell: OwnRefsDeps, siblings: Signers): Promise<Re
 }
 
 /**
- * The user's records that retain blocks. They include the names of signing keys that were stored through this
- * node, which use its quota and its lease.
+ * The user's records that retain blocks. They include the names of signing keys that this node has stored or
+ * renewed, which use its quota and its lease.
  */
 export async function listOwnRecords(shell: OwnRecordsDeps): Promise<RecordListing> {
   const owners = new Set([shell, ...shell.siblings.signers()].map(({ id }) => id))
   const ownsAll = hasOneOwner(shell.network)
-  const claimed = new Set(ownsAll ? [] : await shell.claims.claimedNames())
+  const lists = ownsAll ? [] : await Promise.all([shell.claims.claimedNames(), readKeyNames(shell.home.path)])
+  const claimed = new Set(lists.flat())
   const isOwn = ({ id, owner }: RefRecord): boolean => ownsAll || owners.has(owner) || claimed.has(id)
   return await listRecords(
     shell,
