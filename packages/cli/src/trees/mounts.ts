@@ -9,7 +9,7 @@ export type ListedDirectory = Parameters<NonNullable<WalkPathOptions['enters']>>
 
 /** All paths are those of the tree, joined by slashes. */
 export interface MountTracker {
-  /** Call it for each directory, depth first. Returns the absent disk's mount point that it is or lies in. */
+  /** Call it for each directory, depth first. Returns an absent disk's mount point at or above it. */
   enter(directory: ListedDirectory): string | undefined
   /** The recorded mount points below a directory, sorted. */
   recordedBelow(path: string): readonly string[]

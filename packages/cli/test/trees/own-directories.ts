@@ -61,7 +61,7 @@ test('data directories, stores and indexes are left out and named, and similar f
     assert.is((await cairn('verify', folder, cid.trim(), '--hidden')).exit, 0)
   }))
 
-test('a path that is a data directory, or lies in its keys or its store, is refused', () =>
+test('a path that is a data directory, or is inside its keys or its store, is refused', () =>
   inScope(async ({ cairn, folder }) => {
     await ownSecret(join(folder, 'home'))
     await symlink(join(folder, 'home/keys'), join(folder, 'alias'))
