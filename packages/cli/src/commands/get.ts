@@ -16,6 +16,7 @@ import { blocksOf, find, withRoot } from '../trees/dag.ts'
 import { existingTarget } from '../trees/existing-target.ts'
 import { type MetadataFlags, metadataRestore } from '../trees/posix-metadata.ts'
 import { writeContent } from './cat.ts'
+import { warnOfState } from './state-warnings.ts'
 
 export interface GetFlags extends MetadataFlags {
   output?: string
@@ -63,7 +64,11 @@ export function writeFlags(command: Command): Command {
 
 async function get(session: Session, what: string, command: Command): Promise<void> {
   const flags = command.opts<GetFlags>()
-  if (!toStdout(flags)) return toDisk(session, what, flags)
+  await (toStdout(flags) ? printContent : toDisk)(session, what, flags)
+  await warnOfState(session, what)
+}
+
+async function printContent(session: Session, what: string, flags: GetFlags): Promise<void> {
   if (flags.check === true) {
     throw new CairnError('BAD_REQUEST', '--check cannot be used with output to stdout', {
       hint: `blocks are verified anyway; to see the digests: cairn stat ${operand(what)}`

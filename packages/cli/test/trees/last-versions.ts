@@ -115,6 +115,8 @@ for (const flag of ['--encrypt', '--no-encrypt']) {
         assert.match(await readFile(join(back, '.cairn-metadata.json'), 'utf8'), '"closed/deep/file"')
       }
       assert.is(jsonLines((await scope.cairn('--json', 'backup', 'ls', 'b')).stdout).length, 1)
+      for (const what of ['b/a.txt', 'b@latest/a.txt'])
+        assert.match((await scope.cairn('get', what, '-o', '-')).stderr, 'is incomplete: 3 entries')
       assert.not.match((await run(faults, '--dry-run')).stdout, 'removed  closed')
       await rm(`${closed}`, { recursive: true })
       assert.is((await run({})).exit, 0)
