@@ -20,6 +20,7 @@ import { type BackupState, latestState, statesOf } from '../trees/backup-states.
 import { blocksOf } from '../trees/dag.ts'
 import { selectFiles } from '../trees/file-selection.ts'
 import { type LastVersions, lastVersions } from '../trees/last-versions.ts'
+import { systemMounts } from '../trees/mount-tables.ts'
 import { checkNotOwn } from '../trees/own-directories.ts'
 import { absolutePaths, hasEncryptedStates, isNameTaken, nameTakenError } from '../trees/plain-backup-name.ts'
 import { rivalBackup, rivalError } from '../trees/rival-backups.ts'
@@ -121,7 +122,7 @@ export async function lastVersionsFor(session: Session, plan: Plan): Promise<Las
   const pending = await readRecord(session.home, 'pending', flags.name, () => {})
   const publishedMs = (ref && backupReportOf(ref))?.atMs ?? 0
   const unpublished = pending !== undefined && pending.savedMs > publishedMs ? pending : undefined
-  const { sources: paths = [], mounts = [], hasLastVersions = false } = unpublished?.run ?? plan.record
+  const { sources: paths = [], mounts, hasLastVersions = false } = unpublished?.run ?? plan.record
   const mayLackEntries = ({ name, root }: BackupState): boolean =>
     !hasLastVersions && (name === unpublished?.title || isIncomplete(root, ref?.metadata))
   const roots = async () => {
@@ -133,8 +134,10 @@ export async function lastVersionsFor(session: Session, plan: Plan): Promise<Las
   }
   // If no path is as before, the folder itself has moved, as a snapshot does.
   const folder = paths.some((path) => includesPath(sources, path)) ? commonParent(paths) : sources.root
-  const earlier = { roots, folder, mounts: flags.allowShrink === true ? [] : mounts }
-  return lastVersions(sources, earlier, blocksOf(client, session.signal))
+  const system = await systemMounts(sources, mounts !== undefined)
+  const [recorded, absent] = flags.allowShrink === true ? [[], []] : [mounts ?? [], system.absent]
+  const earlier = { roots, folder, mounts: recorded }
+  return lastVersions({ ...sources, ...system, absent }, earlier, blocksOf(client, session.signal))
 }
 
 /** A backup has the network's replication factor, or a higher one that it was given. */

@@ -10,6 +10,7 @@ import { CairnError } from '@cairn/core'
 import { count, safe } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { earlierTree, type Reuse, type Versions } from './earlier-tree.ts'
+import type { SystemMounts } from './mount-tables.ts'
 import { type ListedDirectory, trackMounts } from './mounts.ts'
 import { type InheritedEntry, METADATA_FILE } from './posix-metadata.ts'
 import { pathBelow, type Sources, walkSources } from './sources.ts'
@@ -40,7 +41,11 @@ export interface LastVersions {
   report(out: Output): void
 }
 
-export function lastVersions(sources: Sources, states: EarlierStates, getBlock: GetBlock): LastVersions {
+export function lastVersions(
+  sources: Sources & SystemMounts,
+  states: EarlierStates,
+  getBlock: GetBlock
+): LastVersions {
   const { root } = sources
   let failure: CairnError | undefined
   const onFailure = (error: CairnError): void => {
@@ -48,7 +53,8 @@ export function lastVersions(sources: Sources, states: EarlierStates, getBlock: 
   }
   const earlier = earlierTree(states.roots, getBlock, onFailure)
   const recorded = states.mounts.map((mount) => pathBelow(root, join(states.folder, mount))?.join('/') ?? '')
-  const tracker = trackMounts(recorded.filter((mount) => mount !== ''))
+  const expected = new Set([...recorded.filter((mount) => mount !== ''), ...sources.absent])
+  const tracker = trackMounts([...expected], sources.mounted)
   const earlierPathOf = (path: Path) => pathBelow(states.folder, join(root, ...path))
   const versionsAt = async (path: Path): Promise<Versions> => {
     const earlierPath = earlierPathOf(path)

@@ -1,6 +1,7 @@
 /**
- * Mount points in a backup's folder. A directory is one if its device differs from its parent's. A disk is
- * absent if an earlier run recorded its mount point, and that is now a plain directory or missing.
+ * Mount points in a backup's folder. A directory is one if its device differs from its parent's, or if the
+ * system lists it (`mount-tables.ts`). A disk is absent if its mount point was recorded by an earlier run or
+ * is in fstab, and is now a plain directory or missing.
  */
 import { statSync } from 'node:fs'
 import { diskPath, type WalkPathOptions } from '@cairn/blocks/fs'
@@ -19,7 +20,8 @@ export interface MountTracker {
   mounts(): string[]
 }
 
-export function trackMounts(recorded: readonly string[]): MountTracker {
+/** @param listed the mount points that the system lists */
+export function trackMounts(recorded: readonly string[], listed: readonly string[]): MountTracker {
   const below = new Map<string, string[]>()
   for (const mount of recorded.toSorted()) {
     const names = mount.split('/')
@@ -28,7 +30,7 @@ export function trackMounts(recorded: readonly string[]): MountTracker {
       below.set(above, [...(below.get(above) ?? []), mount])
     }
   }
-  const [earlier, mounts] = [new Set(recorded), new Set<string>()]
+  const [earlier, mounted, mounts] = [new Set(recorded), new Set(listed), new Set<string>()]
   const open: { path: string; device: bigint; absent: string | undefined }[] = []
   return {
     enter({ path: names, onDisk, stats: { dev: device } }) {
@@ -37,7 +39,7 @@ export function trackMounts(recorded: readonly string[]): MountTracker {
       // With several paths, the walk does not visit their parents.
       const parent = last?.path === names.slice(0, -1).join('/') ? last : undefined
       const parentDevice = () => parent?.device ?? statSync(diskPath(`${onDisk}/..`), { bigint: true }).dev
-      const isMount = names.length > 0 && device !== parentDevice()
+      const isMount = names.length > 0 && (mounted.has(path) || device !== parentDevice())
       if (isMount) mounts.add(path)
       const absent = isMount ? undefined : earlier.has(path) ? path : parent?.absent
       open[names.length] = { path, device, absent }

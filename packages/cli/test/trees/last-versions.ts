@@ -1,7 +1,18 @@
 /** What a backup cannot read keeps its last version, so retention never removes the only copy. */
 // limit: 300 s
 import fs from 'node:fs'
-import { mkdir, readdir, readFile, readlink, rename, rm, stat, symlink, writeFile } from 'node:fs/promises'
+import {
+  mkdir,
+  readdir,
+  readFile,
+  readlink,
+  realpath,
+  rename,
+  rm,
+  stat,
+  symlink,
+  writeFile
+} from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
 import { cidOf } from '@cairn/blocks'
@@ -20,12 +31,17 @@ interface Faults {
   /** Files that are rewritten after their first chunks were read. */
   busy?: string[]
   mounted?: string[]
+  /** The text of the system's mount tables, by their paths. */
+  tables?: Record<string, string>
 }
 
 /** Injects faults below the walk, because root can read everything and only root can mount. */
-async function withFaults<T>({ denied = [], busy = [], mounted = [] }: Faults, run: () => Promise<T>) {
+async function withFaults<T>(
+  { denied = [], busy = [], mounted = [], tables = {} }: Faults,
+  run: () => Promise<T>
+) {
   const { openSync, readdirSync, statSync } = fs
-  const { open } = fs.promises
+  const { open, readFile } = fs.promises
   const denying =
     (call: typeof openSync | typeof readdirSync) =>
     (path: string, ...args: unknown[]) => {
@@ -52,12 +68,15 @@ async function withFaults<T>({ denied = [], busy = [], mounted = [] }: Faults, r
       }
     })
   }
+  Object.assign(fs.promises, {
+    readFile: async (path: string, options?: object) => tables[path] ?? (await readFile(path, options))
+  })
   syncBuiltinESMExports()
   try {
     return await run()
   } finally {
     Object.assign(fs, { openSync, readdirSync, statSync })
-    fs.promises.open = open
+    Object.assign(fs.promises, { open, readFile })
     syncBuiltinESMExports()
   }
 }
@@ -156,6 +175,34 @@ test('the files of a disk that is not mounted stay until --allow-shrink, or unti
     assert.is((await run({})).exit, 0)
     await restore()
     assert.equal(await readdir(join(back, 'media')), [])
+  }))
+
+test('an absent bind mount is noticed, and so is a disk of fstab that no run has seen mounted', () =>
+  inScope(async (scope) => {
+    const { tree, back, run, restore } = await backupIn(scope, 'b')
+    const real = await realpath(tree)
+    const names = ['bound here', 'disk', 'self']
+    for (const name of names) {
+      await mkdir(join(tree, name))
+      await writeFile(join(tree, name, 'file'), name)
+    }
+    const mountinfo = [
+      '1 0 8:1 / / rw - ext4 /dev/sda1 rw',
+      `2 1 8:1 /srv ${real}/bound\\040here rw - ext4 /dev/sda1 rw`,
+      `3 1 8:1 ${real}/self ${real}/self ro - ext4 /dev/sda1 rw`
+    ]
+    const tablesWith = (mounts: number) => ({
+      '/proc/self/mountinfo': mountinfo.slice(0, mounts).join('\n'),
+      '/etc/fstab': `# comment\nLABEL=disk ${real}/disk/ ext4 nofail 0 2\n`
+    })
+    assert.is((await run({ tables: tablesWith(3) })).exit, 0)
+    for (const name of names) await rm(join(tree, name, 'file'))
+    const tables = tablesWith(1)
+    assert.is((await run({ tables })).exit, 10)
+    assert.match((await restore()).stderr, 'could not be read (bound here, disk)')
+    const restored = await Promise.all(names.map((name) => readdir(join(back, name))))
+    assert.equal(restored, [['file'], ['file'], []])
+    for (const flags of [['--allow-shrink'], []]) assert.is((await run({ tables }, ...flags)).exit, 0)
   }))
 
 test('a last version is found after another path has changed the root of the tree', () =>
