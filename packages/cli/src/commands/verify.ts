@@ -5,11 +5,12 @@
 import type { ProofResult } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
+import { describePart } from '../output/damage.ts'
 import { EXIT } from '../output/failure.ts'
 import { count, plural, safe, size, table } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { resolveState } from '../trees/backup-states.ts'
-import { compare } from '../trees/compare.ts'
+import { type CompareOptions, compare } from '../trees/compare.ts'
 import { blocksOf, find } from '../trees/dag.ts'
 
 export function addVerify(root: Command, program: Program): void {
@@ -52,7 +53,14 @@ async function verifyPath(
   const getBlock = blocksOf(client, signal)
   const { cid } = await find(what, client, signal)
   const onFile = (files: number): void => out.live.show(() => `verifying: ${plural(files, 'file')}`)
-  const differences = compare(path, cid, { getBlock, signal, home, hidden, onFile })
+  let failure: CairnError | undefined
+  let unreadable = 0
+  const onUnreadable: CompareOptions['onUnreadable'] = (part, error) => {
+    out.warn(`not compared: ${safe(describePart(part))}`)
+    failure ??= error
+    unreadable++
+  }
+  const differences = compare(path, cid, { getBlock, signal, home, hidden, onFile, onUnreadable })
   let differ = 0
   let next = await differences.next()
   for (; next.done !== true; next = await differences.next()) {
@@ -62,6 +70,13 @@ async function verifyPath(
     out.result({ path: shown, what }, () => `${safe(shown)}: ${what}`)
   }
   const same = next.value
+  if (failure !== undefined) {
+    const entries = plural(unreadable, 'stored entry', 'stored entries')
+    throw new CairnError(failure.code, `${entries} could not be read: ${failure.message}`, {
+      cause: failure,
+      hint: 'start any offline nodes and run the command again; if none is offline, store those entries again'
+    })
+  }
   if (differ === 0) {
     out.result(
       { cid, path, files: same, same: true },

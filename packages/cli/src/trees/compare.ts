@@ -1,8 +1,17 @@
 /** Comparison of a local path with a stored tree, entry by entry. It fetches tree nodes, never file data. */
 import { lstat, readlink, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileBlocks, type GetBlock, hashOf, type TreeEntry, type WalkEntry, walk } from '@cairn/blocks'
+import {
+  fileBlocks,
+  type GetBlock,
+  hashOf,
+  type TreeEntry,
+  type UnreadablePart,
+  type WalkEntry,
+  walk
+} from '@cairn/blocks'
 import { diskPath, sameContent, type WalkPathOptions, walkPath } from '@cairn/blocks/fs'
+import { type CairnError, isUnreadable } from '@cairn/core'
 import { ignoring } from './ignore-rules.ts'
 import { ownDirectories } from './own-directories.ts'
 
@@ -21,6 +30,8 @@ export interface CompareOptions {
   /** Hidden files that are only on disk count too. */
   hidden: boolean
   onFile: (files: number) => void
+  /** Called for each stored entry that cannot be read, and is therefore not compared. */
+  onUnreadable: (part: UnreadablePart, error: CairnError) => void
 }
 
 /**
@@ -29,10 +40,18 @@ export interface CompareOptions {
 export async function* compare(
   path: string,
   cid: Cid,
-  { getBlock, signal, home, hidden, onFile }: CompareOptions
+  { getBlock, signal, home, hidden, onFile, onUnreadable }: CompareOptions
 ): AsyncGenerator<Difference, number> {
   const remote = new Map<string, WalkEntry>()
-  for await (const entry of walk(cid, getBlock)) remote.set(entry.path.join('/'), entry)
+  const unreadable = new Set<string>()
+  const skip: CompareOptions['onUnreadable'] = (part, error) => {
+    unreadable.add(part.path)
+    onUnreadable(part, error)
+  }
+  const mayBeStored = (names: readonly string[]): boolean =>
+    unreadable.has('') || names.some((_, i) => unreadable.has(names.slice(0, i + 1).join('/')))
+  for await (const entry of walk(cid, getBlock, { onUnreadable: skip }))
+    remote.set(entry.path.join('/'), entry)
   const real = await realpath(path) // a symlink given as the argument is followed
   let same = 0
   let files = 0
@@ -53,11 +72,19 @@ export async function* compare(
     const other = remote.get(name)
     remote.delete(name)
     if (other === undefined) {
-      if (hidden || !entry.path.some((part) => part.startsWith('.'))) yield { path: name, what: 'only here' }
+      const isShown = hidden || !entry.path.some((part) => part.startsWith('.'))
+      if (isShown && !mayBeStored(entry.path)) yield { path: name, what: 'only here' }
     } else if (other.type !== entry.type) yield { path: name, what: 'of another type' }
-    else if (await hasSameContent(join(real, ...entry.path), entry, { other, getBlock }))
-      same += entry.type === 'file' ? 1 : 0
-    else yield { path: name, what: 'differs' }
+    else {
+      const isSame = await hasSameContent(join(real, ...entry.path), entry, { other, getBlock }).catch(
+        (error: unknown) => {
+          if (!isUnreadable(error)) throw error
+          onUnreadable({ path: name }, error)
+        }
+      )
+      if (isSame === false) yield { path: name, what: 'differs' }
+      if (isSame === true && entry.type === 'file') same++
+    }
     if (entry.type === 'file') onFile(++files)
   }
   for (const name of remote.keys()) yield { path: name, what: 'missing here' }

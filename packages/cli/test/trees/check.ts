@@ -5,6 +5,7 @@ import { appendFile, readFile, symlink, unlink, writeFile } from 'node:fs/promis
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { digestsOf, parseCid } from '@cairn/blocks'
+import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { jsonLines } from '../support/run.ts'
@@ -135,6 +136,26 @@ checks('verify reports a match, or the differences with exit code 7', async () =
       'more: only here',
       'sub/big: differs'
     ])
+  })
+})
+
+checks('verify lists every entry that cannot be read, and compares the others', async () => {
+  await inScope(async ({ folder, cairn, put, node }) => {
+    const tree = join(folder, 'tree')
+    const cid = await put(tree, '--preserve')
+    const lost = await Promise.all(['a.txt', 'sub'].map((path) => node.client.locate(`${cid}/${path}`)))
+    const failing =
+      <T>(read: (block: (typeof lost)[number], options?: object) => Promise<T>): typeof read =>
+      (block, options) =>
+        lost.some((one) => one.equals(block))
+          ? Promise.reject(new CairnError('NO_PROVIDER', 'no node has it'))
+          : read(block, options)
+    Object.assign(node, { get: failing(node.get), getStored: failing(node.getStored) })
+    await unlink(join(tree, 'empty'))
+    const { exit, stdout, stderr } = await cairn('verify', tree, cid)
+    assert.is.not(exit, 0)
+    assert.is(stdout, 'empty: missing here\n')
+    assert.match(stderr, /not compared: a.txt.*not compared: sub.*2 stored entries could not be read/s)
   })
 })
 
