@@ -22,6 +22,8 @@ import {
 const CONSTANT_BYTES = 140_000
 /** States that the last name releases, at least. */
 const RELEASES = 3
+/** Further updates of a run in which the sabotage has not yet endangered a block. */
+const FURTHER_UPDATES_MAX = 40
 
 async function play(run: Run, events: readonly NameEvent[]): Promise<void> {
   for (const event of events) {
@@ -30,6 +32,14 @@ async function play(run: Run, events: readonly NameEvent[]): Promise<void> {
     const census = takeCensus(run.sim.hosts)
     const lost = run.name?.states.find((state) => census.copiesOf(state) === 0)
     if (lost !== undefined) throw new Violation('retained data stays', `${lost.root} has lost a block`)
+  }
+}
+
+async function updateUntilRescue(run: Run): Promise<void> {
+  const hasRescued = () => run.sim.hosts.some(({ log }) => log.some((line) => line.includes('rescued ')))
+  for (let updates = 0; !hasRescued(); updates++) {
+    if (updates === FURTHER_UPDATES_MAX) throw new Error('the sabotage has endangered no block')
+    await play(run, [{ type: 'update' }])
   }
 }
 
@@ -54,6 +64,7 @@ export function playSabotagedUse(seed: number, program: Program): Promise<void> 
     const { settings, states } = run.name!
     const updates = run.tool.statesOf(settings) - states.length + RELEASES
     await play(run, Array<NameEvent>(updates).fill({ type: 'update' }))
+    await updateUntilRescue(run)
     await checkRetained(run)
     await untilHealthy(sim, run.user)
     await checkAllSwept(run)

@@ -12,7 +12,7 @@ export const WITHOUT_MARK: Edit = {
 
 /**
  * A release also ends the claims on the blocks that the name still retains. The first release of each name on
- * each node always does, and is never dropped, so that no run is harmless by chance.
+ * each node always does, and is never dropped, which keeps the runs short.
  */
 export function wrongTombstones(probability: number): Edit {
   return {
