@@ -291,7 +291,7 @@ async function contentBytes(shell: PinsDeps, root: CID): Promise<number> {
 }
 
 function noPin(root: CID, shared: boolean): CairnError {
-  const where = shared ? '' : '; in this network a pin must be removed on the node that created it'
+  const where = shared ? '' : '; in this network a pin must be removed on a machine of its owner'
   return new CairnError('NOT_FOUND', `there is no pin ${root}`, {
     hint: `cairn pin ls lists all pins${where}`
   })
