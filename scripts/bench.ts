@@ -15,6 +15,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   large: 'put rate, memory, restart and replacement with many tiny blocks [--blocks N] [--fast] [--window S]',
   'large-bucket':
     'disk, CPU and memory of small objects [--objects N] [--clients N] [--keep] [--now] [--bulk]',
+  mark: 'cost of the mark before a deletion [--only store,bucket,friends] [--blocks N] [--homes DIR]',
   backup: 'backups, beside restic [--seeds N] [--only INPUTS] [--scale X] [--restic PATH] [--docs]',
   chunker: 'speed of content-defined chunking in Node.js and Chromium',
   repair: 'time to full redundancy after one of five nodes is killed or paused [--mib N] [--how kill|stop]',
@@ -23,7 +24,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   churn: 'copies made when nodes come and go, beside the optimum, simulated [--nodes N] [--drawn]'
 }
 
-const ISOLATED = ['compare', 's3', 'sites', 'soak', 'backup']
+const ISOLATED = ['compare', 's3', 'sites', 'soak', 'backup', 'mark']
 
 const input = process.argv.slice(2)
 const overall = input[0] === undefined || (input[0].startsWith('-') && input[0] !== '--help')
