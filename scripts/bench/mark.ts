@@ -3,7 +3,7 @@
  * bucket, and in bytes between friends. The nodes are real processes with default settings. Linux only.
  *
  * Run: npm run bench -- mark [--only store,bucket,friends] [--homes DIR]
- *   store:   [--blocks 2000000] [--garbage 131072]
+ *   store:   [--blocks 2000000] [--garbage 262144]
  *   bucket:  [--objects 1000000] [--minutes 20] [--rate 10] [--now]
  *   friends: [--files 700,2800] [--change 0.001]
  * With `--homes`, the filled stores and the bucket stay in that directory, and a later run uses them again.

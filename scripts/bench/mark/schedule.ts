@@ -11,13 +11,17 @@ import { duration, figure, row } from './report.ts'
 const WARM_UP_MARKS = 1_000
 const GRACE_MS = DATA_DEFAULTS.collectGraceMs
 
-/** When the last of `count` marks ends, if the node was idle before and garbage is always waiting. */
-function endOfMarksMs(markMs: number, count: number): number {
-  let [nextMs, finishedMs] = [Number.NEGATIVE_INFINITY, 0]
+/**
+ * When the last of `count` marks ends, if the node was idle before and garbage is always waiting.
+ * @param isOnCredit each mark leaves a backlog
+ */
+function endOfMarksMs(markMs: number, count: number, isOnCredit = false): number {
+  let schedule = { nextMs: Number.NEGATIVE_INFINITY, backlogMs: Number.NEGATIVE_INFINITY }
+  let finishedMs = 0
   for (let i = 0; i < count; i++) {
-    const startedMs = Math.max(finishedMs, nextMs)
+    const startedMs = Math.max(finishedMs, isOnCredit ? schedule.backlogMs : schedule.nextMs)
     finishedMs = startedMs + markMs
-    nextMs = markSchedule(nextMs, { startedMs, finishedMs }).nextMs
+    schedule = markSchedule(schedule.nextMs, { startedMs, finishedMs, isOnCredit })
   }
   return finishedMs
 }
@@ -44,7 +48,7 @@ export function reportLargeDeletion(blocks: number, cost: Cost): void {
   derive(
     `${marks} marks for ${figure(blocks)} deleted blocks`,
     cost,
-    (ms) => GRACE_MS + endOfMarksMs(ms, marks)
+    (ms) => GRACE_MS + endOfMarksMs(ms, marks, true)
   )
   derive('the same when short of space', cost, (ms) => GRACE_MS + marks * ms)
 }
