@@ -10,6 +10,8 @@ import type { Table } from './table.ts'
 const SECTOR_BYTES = 512
 
 interface Change {
+  /** The bytes that a write has changed. */
+  readonly range?: readonly [from: number, to: number]
   undo(): void
   /** Undoes only the end of the change. */
   tear?(random: Random): void
@@ -91,6 +93,7 @@ export class Disk {
       resize(inode, from === offset ? size : Math.max(size, from))
     }
     this.record(inode, {
+      range: [offset, end],
       undo: () => undoFrom(offset),
       tear(random) {
         const at = offset + random.below(bytes.length)
@@ -120,6 +123,17 @@ export class Disk {
   sync(inode: Inode): void {
     this.#unsynced.delete(inode)
     this.#unsynced.delete(this.root)
+  }
+
+  /** Whether no unsynced write has touched these bytes. */
+  isSynced(inode: Inode, from: number, to: number): boolean {
+    return !this.#unsynced.get(inode)?.some(({ range }) => range && range[0] < to && from < range[1])
+  }
+
+  /** Bit rot: inverts one byte, and changes no time. */
+  corrupt(inode: Inode, offset: number): void {
+    inode.buffer[offset]! ^= 0xff
+    inode.version++
   }
 
   syncAll(): void {

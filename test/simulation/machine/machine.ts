@@ -11,7 +11,7 @@ export const MAIN_PATH = `${INSTALL_DIRECTORY}/dist/code/cairn.js`
 
 /** The wall clock at the start of every run. */
 const EPOCH_MS = Date.UTC(2030, 0, 1)
-const DEFAULT_LINE: Line = { latencyMs: 5, bitsPerSecond: 100e6, isCut: false }
+const DEFAULT_LINE: Line = { latencyMs: 5, bitsPerSecond: 100e6, isCut: false, side: 0 }
 /** Linux takes free ports from here on. */
 const EPHEMERAL_PORT_MIN = 32_768
 
@@ -40,6 +40,8 @@ export interface Line {
   latencyMs: number
   bitsPerSecond: number
   isCut: boolean
+  /** In a partition, a machine reaches only those on the same side. */
+  side: number
 }
 
 export interface Listener {

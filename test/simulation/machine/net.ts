@@ -2,7 +2,15 @@
 import { EventEmitter } from 'node:events'
 import { isIP, isIPv4, isIPv6 } from 'node:net'
 import { errnoError, later, type Process } from './machine.ts'
-import { isLoopback, LOOPBACK, latencyMs, publicAddressOf, publicPortOf, routeTo } from './routes.ts'
+import {
+  areApart,
+  isLoopback,
+  LOOPBACK,
+  latencyMs,
+  publicAddressOf,
+  publicPortOf,
+  routeTo
+} from './routes.ts'
 import { Socket, type SocketOptions } from './socket.ts'
 
 const ANY = '0.0.0.0'
@@ -59,7 +67,7 @@ function counterpartOf(socket: Socket): Socket | undefined {
   if (!machine.punching.has(socket) || !isDialling(socket)) return undefined
   const dials = (from: Socket, to: Socket) => `${from.remoteAddress}:${from.remotePort}` === sourceOf(to)
   return machine.world.machines
-    .filter((one) => publicAddressOf(one) !== publicAddressOf(machine))
+    .filter((one) => publicAddressOf(one) !== publicAddressOf(machine) && !areApart(one, machine))
     .flatMap(({ punching }) => [...punching])
     .find((other) => isDialling(other) && dials(socket, other) && dials(other, socket))
 }

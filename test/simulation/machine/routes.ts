@@ -26,6 +26,10 @@ function areNeighbours(a: Machine, b: Machine): boolean {
   return a.router !== undefined && a.router === b.router
 }
 
+export function areApart(a: Machine, b: Machine): boolean {
+  return a.line.side !== b.line.side
+}
+
 /** The machine that answers a dial, and the source address that it sees. Undefined if nothing answers. */
 export function routeTo(from: Machine, address: string): { to: Machine; source: string } | undefined {
   if (isLoopback(address)) return { to: from, source: LOOPBACK }
@@ -33,7 +37,7 @@ export function routeTo(from: Machine, address: string): { to: Machine; source: 
   const to = from.world.machines.find(
     (one) => one.address === address && (one.router === undefined || areNeighbours(from, one))
   )
-  if (to === undefined || !to.isOn || to.line.isCut || from.line.isCut) return undefined
+  if (to === undefined || !to.isOn || to.line.isCut || from.line.isCut || areApart(from, to)) return undefined
   return { to, source: areNeighbours(from, to) ? from.address : publicAddressOf(from) }
 }
 

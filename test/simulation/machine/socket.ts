@@ -5,7 +5,7 @@
 import { Duplex } from 'node:stream'
 import { errnoError, later, type Machine, type Process } from './machine.ts'
 import type { Random } from './random.ts'
-import { isLoopback, latencyMs, publicAddressOf } from './routes.ts'
+import { areApart, isLoopback, latencyMs, publicAddressOf } from './routes.ts'
 import type { ScheduledEvent } from './scheduler.ts'
 
 const SEGMENT_BYTES_MAX = 64 * 1024
@@ -191,8 +191,8 @@ export class Socket extends Duplex {
     this.#machine.world.scheduler.after(Math.max(0, delayMs), undefined, () => {
       const peer = this.#peer!
       if (this.#outbox.length === 0) return
-      if (peer.#machine === this.#machine || (this.#isReachable() && peer.#isReachable()))
-        return this.#deliver(peer)
+      const isUp = this.#isReachable() && peer.#isReachable() && !areApart(this.#machine, peer.#machine)
+      if (isUp || peer.#machine === this.#machine) return this.#deliver(peer)
       if (stalledMs > GIVE_UP_MS) return this.#abort('ETIMEDOUT')
       const retryMs = Math.min(RETRY_MS_MAX, RETRY_MS_MIN + stalledMs)
       this.#transmit(retryMs, stalledMs + retryMs)

@@ -1,7 +1,7 @@
 /** One machine as its owner sees it: commands, requests, files, and what can go wrong with it. */
 import { readFileSync } from 'node:fs'
 import { posix } from 'node:path'
-import type { Client } from '@cairn/client'
+import type { Client, ClientOptions } from '@cairn/client'
 import type { Files } from '../../support/edits.ts'
 import type { Library } from '../machine/bundle.ts'
 import { contentOf, Disk } from '../machine/disk.ts'
@@ -160,9 +160,13 @@ export class Host {
   }
 
   /** The same, with a client of its node. */
-  withClient<T>(what: string, program: (client: Client) => PromiseLike<T>): Promise<T> {
+  withClient<T>(
+    what: string,
+    program: (client: Client) => PromiseLike<T>,
+    options: ClientOptions = {}
+  ): Promise<T> {
     const { url, token } = this.#endpoints()
-    return this.withLibrary(what, ({ createClient }) => program(createClient({ url, token })))
+    return this.withLibrary(what, ({ createClient }) => program(createClient({ ...options, url, token })))
   }
 
   /** Replaces a directory, durably. That works even while the disk fails. */
