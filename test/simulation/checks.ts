@@ -4,6 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { EVERYDAY_MUTANTS } from './everyday/mutants.ts'
 import { editedSource } from './machine/bundle.ts'
+import { Disk } from './machine/disk.ts'
 import { BackupStates } from './oracle/backup-states.ts'
 import type { Version } from './oracle/history.ts'
 import { Oracle } from './oracle/oracle.ts'
@@ -87,6 +88,36 @@ checks('a name owes as many earlier states as its limit says', () => {
   assert.equal(owedAfter('a', 'b', 'c'), ['b', 'c'])
   nameStates.setLimit('site', 2)
   assert.equal(owedAfter('d', 'e'), ['c', 'd', 'e'])
+})
+
+checks('a lost disk displaces a state of a name only if the latest may be lost, and a split none', () => {
+  const oracle = new Oracle([])
+  const { ledger, nameStates } = oracle
+  const owed = () => ledger.owed.map(({ label }) => label)
+  for (const label of ['a', 'b']) {
+    nameStates.beginUpdate('site')
+    nameStates.acknowledge('site', label, FOLDER)
+  }
+  oracle.beginSplit()
+  oracle.loseDisk(() => {})
+  assert.equal(owed(), ['a', 'b'])
+  nameStates.setLimit('site', 2)
+  nameStates.beginUpdate('site')
+  nameStates.loseDisk(1)
+  assert.equal(owed(), ['b'])
+})
+
+checks('a bucket whose index is on no disk contradicts HEALTHY', () => {
+  assert.throws(() => new Oracle([]).checkBucket('photos', FOLDER.root), /HEALTHY is earned/)
+})
+
+checks('only the bytes of a write count as unsynced, until its file is synced', () => {
+  const disk = new Disk()
+  const file = disk.createInode('file', 0o644, 0)
+  disk.write(file, 10, Buffer.alloc(10))
+  assert.equal([disk.isSynced(file, 0, 10), disk.isSynced(file, 0, 11)], [true, false])
+  disk.sync(file)
+  assert.ok(disk.isSynced(file, 0, 20))
 })
 
 checks('a backup may prune only the states that enough newer ones follow', () => {

@@ -1,9 +1,9 @@
 /** The states of one backup. Retention may remove a state only once `--keep-last` newer ones may exist. */
-import type { Entry, Ledger } from './ledger.ts'
+import type { Entry, Ledger, Selector } from './ledger.ts'
 import { describe } from './ledger.ts'
 import { Violation } from './violation.ts'
 
-/** One run of `cairn backup`. Without a reported title, it may have saved a state of any date. */
+/** One run of `cairn backup`. Without a title, it may have saved a state of any date; with '', it saved none. */
 export interface BackupRun {
   title?: string | undefined
 }
@@ -11,9 +11,12 @@ export interface BackupRun {
 export class BackupStates {
   readonly keepLast: number
   readonly #ledger: Ledger
+  readonly #isOwn: Selector
   readonly #runs: BackupRun[] = []
 
-  constructor(ledger: Ledger, keepLast: number) {
+  /** @param isOwn tells its states from those of other backups */
+  constructor(ledger: Ledger, keepLast: number, isOwn: Selector = () => true) {
+    this.#isOwn = isOwn
     this.#ledger = ledger
     this.keepLast = keepLast
   }
@@ -24,9 +27,13 @@ export class BackupStates {
     return this.#runs.at(-1)!
   }
 
+  /** Its states in the ledger. */
+  readonly includes: Selector = (entry) => entry.type === 'backup state' && this.#isOwn(entry)
+
   /** A run has reported that it removed this state. */
   prune(title: string, root: string): void {
-    const isPruned = (entry: Entry): boolean => entry.title === title && entry.content.root === root
+    const isPruned = (entry: Entry): boolean =>
+      this.includes(entry) && entry.title === title && entry.content.root === root
     const early = this.#ledger.entries.find((entry) => isPruned(entry) && !this.#mayExpire(entry))
     if (early !== undefined)
       throw new Violation('retained data stays', `${describe(early)} was pruned before it had expired`)
@@ -39,8 +46,9 @@ export class BackupStates {
   }
 
   /** Titles sort by time. The run that saved the state is among those counted. */
-  #mayExpire({ type, title = '' }: Entry): boolean {
+  #mayExpire(entry: Entry): boolean {
+    const { title = '' } = entry
     const notOlder = this.#runs.filter((run) => run.title === undefined || run.title >= title)
-    return type === 'backup state' && notOlder.length > this.keepLast
+    return this.includes(entry) && notOlder.length > this.keepLast
   }
 }

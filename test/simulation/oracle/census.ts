@@ -5,8 +5,10 @@ import type { Files, Host } from '../scenario/host.ts'
 import { isInJournal, keyOfBytes, storedBlocks } from './stored-blocks.ts'
 
 export interface Content {
-  /** Each file must fit into one block. An S3 object is one file. */
+  /** An S3 object is one file. */
   readonly files: Files
+  /** The data blocks, unless each file is one block. */
+  readonly blocks?: readonly Buffer[] | undefined
   /** The folder's CID, if a command has printed it. */
   root?: string | undefined
   /** Its blocks can then be found only through the root. */
@@ -15,12 +17,21 @@ export interface Content {
 
 export type Census = ReturnType<typeof takeCensus>
 
-export function takeCensus(hosts: readonly Host[]) {
-  const stores = hosts.map(({ name, machine: { disk } }) => ({ name, disk, blocks: storedBlocks(disk) }))
+export function dataBlocksOf({ files, blocks }: Content): readonly Buffer[] {
+  return blocks ?? Object.values(files)
+}
+
+/** With `isSyncedOnly`, it leaves out the copies that a power cut could take. */
+export function takeCensus(hosts: readonly Host[], options: { isSyncedOnly?: boolean } = {}) {
+  const stores = hosts.map(({ name, machine: { disk } }) => ({
+    name,
+    disk,
+    blocks: storedBlocks(disk, options)
+  }))
   const holdersOf = (bytes: Buffer): string[] => {
     const key = keyOfBytes(bytes)
     return stores
-      .filter(({ blocks, disk }) => blocks.has(key) || isInJournal(disk, bytes))
+      .filter(({ blocks, disk }) => blocks.has(key) || isInJournal(disk, bytes, options))
       .map(({ name }) => name)
   }
   const bytesOf = (key: string) => stores.find(({ blocks }) => blocks.has(key))?.blocks.get(key)
@@ -46,10 +57,11 @@ export function takeCensus(hosts: readonly Host[]) {
     isIntact: ({ root }: Content): boolean =>
       root !== undefined && keysBelow(CID.parse(root)).every((key) => bytesOf(key) !== undefined),
     /** The copies of the content's rarest block. Infinite if its blocks are unknown. */
-    copiesOf({ files, root, isEncrypted }: Content): number {
+    copiesOf(content: Content): number {
+      const { root, isEncrypted } = content
       if (root !== undefined) return Math.min(...keysBelow(CID.parse(root)).map(copiesOfKey))
       if (isEncrypted) return Number.POSITIVE_INFINITY
-      return Math.min(...Object.values(files).map((bytes) => holdersOf(bytes).length))
+      return Math.min(...dataBlocksOf(content).map((bytes) => holdersOf(bytes).length))
     }
   }
 }

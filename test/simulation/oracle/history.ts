@@ -42,17 +42,12 @@ export class History {
 
   /** What a read may return after a disk was lost. */
   get recoverable(): Version[] {
-    return [...this.#sinceReplicated, ...this.#unacknowledged]
+    return [...this.#sinceReplicated, ...this.#rivals, ...this.#unacknowledged]
   }
 
   /** Whether some content must survive: it had all its copies, and nobody has tried to delete it since. */
   get isProtected(): boolean {
     return this.recoverable.every(({ content }) => content !== undefined)
-  }
-
-  /** Whether the current version has had all its copies. */
-  get isReplicated(): boolean {
-    return this.#sinceReplicated[0] === this.#current
   }
 
   /** Undefined if no command has printed that root. */

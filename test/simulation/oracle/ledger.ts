@@ -1,20 +1,29 @@
 /**
- * The oracle's own list of what was acknowledged and not removed: pins, backup states, and the states that a
- * name retains. An entry may lack blocks only if a destroyed disk had their last copy.
+ * The oracle's own list of what was acknowledged and has not been removed or expired: pins, share links, trash
+ * entries, backup states, and the states that a name retains. An entry may lack blocks only if a destroyed
+ * disk had their last copy.
  */
 import type { Host } from '../scenario/host.ts'
 import { type Content, takeCensus } from './census.ts'
+import { mayHavePassed } from './clocks.ts'
 import { Violation } from './violation.ts'
 
 export interface Retained {
-  readonly type: 'pin' | 'backup state' | 'name state'
+  readonly type: 'pin' | 'link' | 'trash entry' | 'backup state' | 'name state'
   /** The step that stored it, for messages. */
   readonly label: string
   /** The name of a state. */
   readonly name?: string
-  /** The title of a pin or backup state. */
+  /** The title of a pin, link or backup state, or the id of a trash entry. */
   readonly title?: string | undefined
+  /** Without a root, its blocks cannot be counted. */
   readonly content: Content
+  /** What a user gives to `cairn get`, if that is not the root. */
+  readonly source?: string | undefined
+  /** The machine of the other person, if it is theirs. */
+  readonly owner?: Host | undefined
+  /** The earliest time at which its lifetime may end, by the wall clock. */
+  expiresMs?: number | undefined
 }
 
 export interface Entry extends Retained {
@@ -26,7 +35,7 @@ export interface Entry extends Retained {
   isDestroyed: boolean
 }
 
-type Selector = (entry: Entry) => boolean
+export type Selector = (entry: Entry) => boolean
 
 export function describe({ type, title, name, label }: Retained): string {
   return `the ${type} ${title ?? name ?? 'without a title'} (${label})`
@@ -49,10 +58,13 @@ export class Ledger {
     return this.#entries.filter(({ isInDoubt, isDestroyed }) => !isInDoubt && !isDestroyed)
   }
 
-  add(retained: Retained, { isInDoubt = false, isRecordReplicated = false } = {}): Entry {
+  add(
+    retained: Retained,
+    { isInDoubt = false, isRecordReplicated = false, isDestroyed = false } = {}
+  ): Entry {
     // A read may change the root in a name's history, because equal files can have other times.
     const content = { ...retained.content }
-    const entry = { ...retained, content, isInDoubt, isRecordReplicated, isDestroyed: false }
+    const entry = { ...retained, content, isInDoubt, isRecordReplicated, isDestroyed }
     this.#entries.push(entry)
     return entry
   }
@@ -60,6 +72,10 @@ export class Ledger {
   /** The user has removed these, or a retention rule has ended them. */
   release(isSelected: Selector): void {
     this.#entries = this.#entries.filter((entry) => !isSelected(entry))
+  }
+
+  releaseExpired(): void {
+    this.release(({ expiresMs }) => expiresMs !== undefined && mayHavePassed(this.#hosts, expiresMs))
   }
 
   /** A command with an unknown outcome may have removed these. */
@@ -70,7 +86,9 @@ export class Ledger {
   /** Counts the copies before and after a disk is destroyed, to learn what went with it. */
   destroyDisk(destroy: () => void): void {
     const before = takeCensus(this.#hosts)
-    const intact = this.#entries.filter(({ content }) => before.isIntact(content))
+    const intact = this.#entries.filter(
+      ({ content }) => content.root === undefined || before.isIntact(content)
+    )
     destroy()
     const after = takeCensus(this.#hosts)
     for (const entry of intact) entry.isDestroyed ||= !after.isIntact(entry.content)
@@ -82,7 +100,7 @@ export class Ledger {
     for (const entry of this.#entries) entry.isDestroyed = true
   }
 
-  /** Call it while all nodes are connected. Their list of pins decides every doubt. */
+  /** Call it while all nodes are connected. Their lists of pins and of the trash decide every doubt. */
   reconcile(isListed: Selector): void {
     const isUnlisted: Selector = (entry) => entry.type !== 'name state' && !isListed(entry)
     const missing = this.owed.find(isUnlisted)
@@ -96,7 +114,7 @@ export class Ledger {
   }
 
   checkIntact(census = takeCensus(this.#hosts)): void {
-    const lost = this.owed.filter(({ content }) => !census.isIntact(content))
+    const lost = this.owed.filter(({ content }) => content.root !== undefined && !census.isIntact(content))
     if (lost.length === 0) return
     const evidence = `no disk has some blocks of ${lost.map(describe).join(', ')}`
     throw new Violation('retained data stays', evidence)

@@ -3,7 +3,8 @@
  * reports is only ever the claim under test, never the evidence.
  */
 import type { Files, Host } from '../scenario/host.ts'
-import { type Census, type Content, takeCensus } from './census.ts'
+import { type Census, type Content, dataBlocksOf, takeCensus } from './census.ts'
+import { endOfLifetime, mayHavePassed } from './clocks.ts'
 import { FreedBlocks } from './freed-blocks.ts'
 import { History, isVersionOf, type Version } from './history.ts'
 import { Ledger } from './ledger.ts'
@@ -26,6 +27,12 @@ export class Oracle {
   #split: Map<string, Version> | undefined
   /** The step that first wrote each block, by key. */
   readonly #written = new Map<string, string>()
+  /** The same for the blocks that Cairn builds, such as indexes. A deletion may build an earlier one again. */
+  readonly #derived = new Map<string, string>()
+  /** The time from which a lifecycle rule may delete an object, by target. */
+  readonly #expiries = new Map<string, number>()
+  /** Whether a bucket may link to lost objects, because a disk was lost or the network was split. */
+  #mayHaveDamage = false
   /** Blocks that a public network may fail to free (docs/known-issues.md). */
   readonly #mayStay = new Set<string>()
   readonly #freed: FreedBlocks
@@ -52,8 +59,9 @@ export class Oracle {
 
   /** The same for content that has no name. */
   beginUpload(version: Version): void {
-    if (version.content !== undefined) this.#freed.reset() // it may store any of them again
-    for (const bytes of Object.values(version.content?.files ?? {}))
+    if (version.content === undefined) return
+    this.#freed.reset() // it may store any of them again
+    for (const bytes of dataBlocksOf(version.content))
       if (!this.#written.has(keyOfBytes(bytes))) this.#written.set(keyOfBytes(bytes), version.label)
   }
 
@@ -65,15 +73,15 @@ export class Oracle {
     this.historyOf(target).confirm(version)
     this.#split?.set(sideOf(target, side), version)
     this.checkUpload(target, version, promised)
-    // The census does not see the index of a bucket, so only a folder is known to be whole.
+    // The root of a bucket is not known here, so only a folder is known to be whole.
     const isWhole = promised === this.historyOf(target).replicas && version.content?.root !== undefined
     if (isWhole && this.#split === undefined) this.historyOf(target).markReplicated()
   }
 
-  /** The disks must have the copies that an acknowledgement stands for. */
+  /** The disks must have synced the copies that an acknowledgement stands for. */
   checkUpload(what: string, { content, label }: Version, promised: number): void {
     if (content === undefined) return
-    const census = takeCensus(this.#hosts)
+    const census = takeCensus(this.#hosts, { isSyncedOnly: true })
     for (const key of census.blocksOf(content)) if (!this.#written.has(key)) this.#written.set(key, label)
     const copies = census.copiesOf(content)
     if (copies < promised)
@@ -83,20 +91,49 @@ export class Oracle {
       )
   }
 
+  /** Cairn has built this tree. Its blocks must be freed with everything else. */
+  track(label: string, root: string): void {
+    for (const key of takeCensus(this.#hosts).blocksOf({ files: {}, root })) this.#derived.set(key, label)
+  }
+
+  /** A node says HEALTHY, so each block of the bucket, with its index, must have all its copies. */
+  checkBucket(name: string, root: string): void {
+    const census = takeCensus(this.#hosts)
+    const counts = census.blocksOf({ files: {}, root }).map((key) => census.storesWith(key).length)
+    const copies = Math.min(...counts.filter((count) => count > 0 || !this.#mayHaveDamage))
+    if (copies < this.#replicas)
+      throw new Violation('HEALTHY is earned', `a block of the bucket ${name} has ${copies} copies`)
+  }
+
+  /** Call it before the lifetime begins. */
+  endOfLifetime(lifetimeMs: number): number {
+    return endOfLifetime(this.#hosts, lifetimeMs)
+  }
+
+  /** The object is checked until this lifetime may have ended. */
+  limitLifetime(target: string, lifetimeMs: number): void {
+    this.#expiries.set(target, this.endOfLifetime(lifetimeMs))
+  }
+
+  /** Call it after the clocks have advanced. */
+  releaseExpired(): void {
+    this.ledger.releaseExpired()
+    for (const [target, expiresMs] of this.#expiries)
+      if (mayHavePassed(this.#hosts, expiresMs)) this.histories.delete(target)
+  }
+
   /** From now on reads are not linearizable, and each side may release what it has replaced. */
   beginSplit(): void {
     this.#split = new Map()
-    for (const name of this.histories.keys()) this.nameStates.release(name)
+    this.#mayHaveDamage = true
   }
 
   /** @param destroy replaces a disk by an empty one, or by a snapshot */
   loseDisk(destroy: () => void): void {
     this.ledger.destroyDisk(destroy)
     this.losses++
-    for (const [name, { isReplicated }] of this.histories) {
-      if (isReplicated) this.nameStates.mayRestart(name)
-      else this.nameStates.release(name)
-    }
+    this.#mayHaveDamage = true
+    this.nameStates.loseDisk(this.losses)
   }
 
   /** The small side has announced that it gave up the current version, which the large side still has. */
@@ -104,6 +141,7 @@ export class Oracle {
     const history = this.historyOf(target)
     this.#split?.set(sideOf(target, false), history.current)
     history.mayRevert()
+    this.nameStates.setBack(target)
   }
 
   /** The forks have been resolved and garbage has been collected. */
@@ -120,7 +158,7 @@ export class Oracle {
     this.losses = this.#replicas
     this.ledger.destroyAll()
     for (const name of this.histories.keys()) this.nameStates.release(name)
-    for (const key of this.#written.keys()) this.#mayStay.add(key)
+    for (const [key] of [...this.#written, ...this.#derived]) this.#mayStay.add(key)
   }
 
   /** In a public network, no tombstone reaches a block whose only copy is on a node without a seat. */
@@ -142,6 +180,10 @@ export class Oracle {
   #possible(history: History): Version[] {
     const isLinearizable = this.losses === 0 && this.#split === undefined
     return isLinearizable ? history.latest : [...history.latest, ...history.recoverable]
+  }
+
+  possibleContents(target: string): Content[] {
+    return this.#possible(this.historyOf(target)).flatMap(({ content }) => content ?? [])
   }
 
   /** @param files undefined if the answer was "not found" */
@@ -174,6 +216,7 @@ export class Oracle {
 
   /** Always true: a version that had all its copies, or a later one, lacks only those of lost disks. */
   checkCopies(): void {
+    this.releaseExpired()
     const census = takeCensus(this.#hosts)
     this.#checkStaysFreed(census)
     for (const [target, { isProtected, recoverable, replicas }] of this.histories) {
@@ -217,7 +260,7 @@ export class Oracle {
   /** Written blocks that are still in a store, described for a message. */
   remainingBlocks(): string[] {
     const census = takeCensus(this.#hosts)
-    const remaining = [...this.#written].filter(
+    const remaining = [...this.#written, ...this.#derived].filter(
       ([key]) => !this.#mayStay.has(key) && census.storesWith(key).length > 0
     )
     return [...new Set(remaining.map(([key, label]) => `${label} on ${census.storesWith(key).join(', ')}`))]

@@ -19,10 +19,20 @@ const REPEATS_PRECEDING = 255
 
 /** A position is one number: the segment, then the offset. */
 const positionOf = (segment: number, offset: number): number => segment * 2 ** 32 + offset
+const offsetOf = (position: number): number => position % 2 ** 32
+
+interface Copy {
+  readonly key: string
+  /** The position of its record. */
+  readonly position: number
+  /** The offset in the segment at which its bytes end. */
+  readonly end: number
+  readonly bytes: Buffer
+}
 
 interface Segment {
   /** Only those that match their key. */
-  readonly copies: { key: string; position: number; bytes: Buffer }[]
+  readonly copies: Copy[]
   readonly deletions: { key: string; before: number }[]
 }
 
@@ -34,21 +44,28 @@ export function keyOfBytes(bytes: Uint8Array): string {
 }
 
 /** The intact blocks that no later record deletes, by key. */
-export function storedBlocks(disk: Disk): Map<string, Buffer> {
+export function storedBlocks(disk: Disk, { isSyncedOnly = false } = {}): Map<string, Buffer> {
+  const counted = storedCopies(disk).filter(
+    ({ inode, position, end }) => !isSyncedOnly || disk.isSynced(inode, offsetOf(position), end)
+  )
+  return new Map(counted.map(({ key, bytes }) => [key, bytes]))
+}
+
+/** The copies of those blocks, each with the file of its segment. */
+export function storedCopies(disk: Disk): (Copy & { inode: Inode })[] {
   const segments = filesIn(disk, 'store', '.car').map(([name, inode]) => {
     if (parsed.get(inode)?.version !== inode.version)
       parsed.set(inode, {
         ...readSegment(Number.parseInt(name, 10), contentOf(inode)),
         version: inode.version
       })
-    return parsed.get(inode)!
+    return { ...parsed.get(inode)!, inode }
   })
   const deletedBefore = new Map<string, number>()
   for (const { key, before } of segments.flatMap(({ deletions }) => deletions))
     deletedBefore.set(key, Math.max(before, deletedBefore.get(key) ?? 0))
-  const copies = segments.flatMap((segment) => segment.copies)
-  const held = copies.filter(({ key, position }) => position >= (deletedBefore.get(key) ?? 0))
-  return new Map(held.map(({ key, bytes }) => [key, bytes]))
+  const copies = segments.flatMap(({ copies, inode }) => copies.map((copy) => ({ ...copy, inode })))
+  return copies.filter(({ key, position }) => position >= (deletedBefore.get(key) ?? 0))
 }
 
 /** The content of all segments, which also changes when only a claim is stored. */
@@ -57,8 +74,11 @@ export function segmentBytes(disk: Disk): Buffer {
 }
 
 /** A small write to a bucket is durable in the write-ahead log before the store has it. */
-export function isInJournal(disk: Disk, bytes: Buffer): boolean {
-  return filesIn(disk, 'refs', '.journal').some(([, inode]) => contentOf(inode).includes(bytes))
+export function isInJournal(disk: Disk, bytes: Buffer, { isSyncedOnly = false } = {}): boolean {
+  return filesIn(disk, 'refs', '.journal').some(([, inode]) => {
+    const at = contentOf(inode).indexOf(bytes)
+    return at >= 0 && (!isSyncedOnly || disk.isSynced(inode, at, at + bytes.length))
+  })
 }
 
 function filesIn(disk: Disk, folder: string, ending: string): [string, Inode][] {
@@ -112,6 +132,7 @@ function readRecord(record: Buffer, group: Buffer, position: number, into: Segme
     const stored = group.subarray(offset, offset + size)
     const isCompressed = (record[MAGIC.length]! & COMPRESSED) !== 0 && uint(4) > 0
     const bytes = isCompressed && stored.length === size ? zstdDecompressSync(stored) : stored
-    if (keyOfBytes(bytes) === key) into.copies.push({ key, position, bytes })
+    if (keyOfBytes(bytes) === key)
+      into.copies.push({ key, position, end: offsetOf(position) + offset + size, bytes })
   }
 }

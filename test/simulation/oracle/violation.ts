@@ -8,6 +8,7 @@ export type Severity = (typeof SEVERITIES)[number]
 const SEVERITY_BY_GUARANTEE = {
   'retained data stays': 'loss',
   durable: 'loss',
+  'listings are complete': 'loss',
   'reads are linearizable': 'loss',
   'a write endangers only itself': 'loss',
   'no advice discards acknowledged writes': 'loss',

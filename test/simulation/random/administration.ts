@@ -3,6 +3,7 @@ import { wallClockMs } from '../machine/machine.ts'
 import { createRandom } from '../machine/random.ts'
 import { Violation } from '../oracle/violation.ts'
 import { verdictOf } from '../scenario/network.ts'
+import { tryCommand } from './commands.ts'
 import { putObject, readObject } from './objects.ts'
 import { membersOf, nextRunning, type Run } from './run.ts'
 import { type Administration, BUCKET, KEYS } from './steps.ts'
@@ -13,17 +14,17 @@ const WRITES_MAX = 8
 
 export async function playAdministration(writer: Writer, { type }: Administration): Promise<void> {
   const { run, host } = writer
-  const tryCommand = async (line: string): Promise<void> => void (await host.cairn(line, { exit: 'any' }))
+  const command = async (line: string): Promise<void> => void (await tryCommand(host, line))
   switch (type) {
     case 'gc':
-      return await tryCommand('gc --now')
+      return await command('gc --now')
     case 'gc-everywhere':
       for (const one of membersOf(run)) if (one.isRunning) await one.cairn('gc --now', { exit: 'any' })
       return
     case 'scrub':
-      return await tryCommand('scrub --now')
+      return await command('scrub --now')
     case 'fsck':
-      return await tryCommand('fsck --repair')
+      return await command('fsck --repair')
     case 'status':
       if ((await attempt(run, verdictOf(host))) === 'healthy') run.oracle.checkHealthy(host, 1)
       return
@@ -31,19 +32,15 @@ export async function playAdministration(writer: Writer, { type }: Administratio
       return await meddle(writer)
     case 'use-token':
       return await useToken(writer)
-    case 'untrash':
-      // It brings back whatever was last moved there, at any time, since the command may fail late.
-      for (const key of KEYS) run.oracle.histories.get(`${BUCKET}/${key}`)?.mayRevive()
-      return await tryCommand(`trash restore ${BUCKET}`)
     case 'set-keep':
-      return await besideWrites(writer, () => tryCommand(`ref set ${BUCKET} ${BUCKET} --keep 0`))
+      return await besideWrites(writer, () => command(`ref set ${BUCKET} ${BUCKET} --keep 0`))
     case 'set-compression':
-      return await besideWrites(writer, () => tryCommand('network set compression off'))
+      return await besideWrites(writer, () => command('network set compression off'))
     case 'set-replicas':
       run.hasRaisedFactor = true
       return await besideWrites(writer, async () => {
-        await tryCommand(setReplicas(run.network.replicas + 1))
-        if (host.isRunning) await tryCommand(setReplicas(run.network.replicas))
+        await command(setReplicas(run.network.replicas + 1))
+        await command(setReplicas(run.network.replicas))
       })
   }
 }
@@ -59,7 +56,7 @@ async function besideWrites({ run, host, label }: Writer, command: () => Promise
   const writing = async (): Promise<void> => {
     for (let i = 0; isRunning && i < WRITES_MAX; i++) {
       const writer = { run, host: other, label: `${label}.${i}` }
-      await putObject(writer, KEYS[i % KEYS.length]!, createRandom(writer.label).bytes(2_000))
+      await putObject(writer, `${BUCKET}/${KEYS[i % KEYS.length]}`, createRandom(writer.label).bytes(2_000))
     }
   }
   const stop = () => (isRunning = false)

@@ -4,35 +4,22 @@ import { Violation } from '../oracle/violation.ts'
 import type { Host } from '../scenario/host.ts'
 import { outlastLeases } from '../scenario/network.ts'
 import { DAY } from '../scenario/simulate.ts'
-import { EXIT } from './exit-codes.ts'
-import { isMadeByUser, listPins, removePin } from './pins.ts'
+import { removeEverything } from './removal.ts'
 import { checkRetained } from './retention.ts'
 import { membersOf, type Run } from './run.ts'
-import { CATCH_UP_MS, namesOf } from './settle.ts'
-import { BACKUP } from './steps.ts'
+import { CATCH_UP_MS } from './settle.ts'
 
 /** Longer than the trash and abandoned uploads last. */
 const SHORT_JUMP_DAYS = 9
 /** The days before each round of collection, as far as rounds are needed. The pins of forks last for 30. */
 const JUMP_DAYS = [0, SHORT_JUMP_DAYS, 31, SHORT_JUMP_DAYS, SHORT_JUMP_DAYS]
 
-/** The names go first, because a pin must not depend on them. */
-async function removeEverything(run: Run, host: Host): Promise<void> {
-  for (const name of namesOf(run))
-    await host.cairn(name === BACKUP ? `backup rm ${name} --permanent` : `rm ${name} --yes`, {
-      exit: [0, EXIT.notFound]
-    })
-  const { ledger } = run.oracle
-  ledger.release(({ type }) => type !== 'pin')
-  if (ledger.owed.length > 0) await checkRetained(run, host)
-  for (const pin of (await listPins(host)).filter(isMadeByUser)) await removePin(run, host, pin)
-}
-
-/** The sweep ends the leaked claims of names and pins. Only those that belong to none need `fsck --repair`. */
+/** The sweep ends the leaked claims of names and pins. Only claims without either need `fsck --repair`. */
 async function endNamelessClaims(host: Host): Promise<void> {
   const report: Partial<FsckReport> = JSON.parse((await host.cairn('fsck --json', { exit: 'any' })).stdout)
   const { problems = [] } = report
-  if (problems.some(({ name }) => name === undefined)) await host.cairn('fsck --repair', { exit: 'any' }) // the pin of a replaced state may lack blocks
+  // The repair may fail, because the pin of a replaced state may lack blocks.
+  if (problems.some(({ name }) => name === undefined)) await host.cairn('fsck --repair', { exit: 'any' })
 }
 
 async function checkClaims(host: Host): Promise<void> {

@@ -6,8 +6,10 @@ import { wallClockMs } from '../machine/machine.ts'
 import type { Host } from '../scenario/host.ts'
 import { outlastLeases, untilConnected } from '../scenario/network.ts'
 import { SECOND } from '../scenario/simulate.ts'
-import { membersOf, type Role, type Run, workersOf } from './run.ts'
-import type { Crash, Fault } from './steps.ts'
+import { corruptBlock } from './corruption.ts'
+import { isEverybodyOn, membersOf, type Role, type Run, workersOf } from './run.ts'
+import { type Fault, SMALL_CAPACITY, type TimedCrash } from './steps.ts'
+import { crashDuring, repair, restartAll, strike } from './strikes.ts'
 
 /** Long enough for the others to miss a node, and to replace it as a voter. */
 const DETECTION_MS = 25 * SECOND
@@ -16,24 +18,8 @@ const WAKE_UP_MS = 15 * SECOND
 /** With fewer nodes, names survive only the loss of a minority. */
 const NODES_FOR_TWO_LOSSES = 5
 
-export function crash(run: Run, host: Host, type: Crash): void {
-  if (type === 'kill') host.kill()
-  else for (const one of type === 'blackout' ? membersOf(run) : [host]) one.cutPower()
-}
-
-/** Ends the faults of one machine, and starts its node if that is not running. */
-export async function repair(host: Host): Promise<void> {
-  const { line, disk, clockOffsetMs } = host.machine
-  if (line.isCut) host.setLine({ isCut: false })
-  if (clockOffsetMs !== 0) host.setClock(0)
-  // A node stops using a disk that has failed, until it is restarted.
-  if (disk.writeError === 'EIO') host.kill()
-  if (disk.writeError !== undefined) host.setWriteError(undefined)
-  if (!host.isRunning) await host.start('start')
-}
-
 function isSound({ host: { isRunning, machine } }: Role): boolean {
-  return isRunning && !machine.line.isCut && machine.disk.writeError === undefined
+  return isRunning && !machine.line.isCut && machine.line.side === 0 && machine.disk.writeError === undefined
 }
 
 function mayLoseDisk(run: Run, role: Role): boolean {
@@ -46,20 +32,38 @@ async function replaceDisk(run: Run, role: Role, disk: Role['snapshot']): Promis
   if (!mayLoseDisk(run, role)) return
   run.oracle.loseDisk(() => role.host.replaceDisk(disk))
   if (disk === undefined) role.state = 'lost'
+  if (run.network.kind !== 'private') run.oracle.nameStates.mayRestart()
+  if (role.host === run.sibling?.host) run.sibling.isReady = false
   role.snapshot = undefined
   run.mayLeakClaims = true
   await run.sim.sleep(DETECTION_MS)
 }
 
-async function leave(run: Run, role: Role): Promise<void> {
-  const large = run.roles.filter(({ plan }) => plan.capacity !== '0' && plan.capacity !== '32MiB')
+async function leave(run: Run, role: Role, planned: TimedCrash | undefined): Promise<void> {
+  const large = run.roles.filter(({ plan }) => plan.capacity !== '0' && plan.capacity !== SMALL_CAPACITY)
   const isNeeded = role === run.roles[0] || large.length <= run.network.replicas
   const isOwner =
     role.host === run.sibling?.host || (run.network.kind !== 'private' && workersOf(run).includes(role))
   if (isNeeded || isOwner || run.oracle.losses > 0 || !run.roles.every(isSound)) return
-  await role.host.cairn('leave')
+  const hasLeft = planned !== undefined && (await crashDuring(run, role.host, planned, 'leave')) === 0
+  if (planned !== undefined && !hasLeft) await restartAll(run)
+  if (!hasLeft) await role.host.cairn('leave')
   role.state = 'left'
   role.host.replaceDisk()
+}
+
+/** This node and the next reach only each other. */
+async function partition({ sim, roles }: Run, index: number): Promise<void> {
+  for (const one of [index, (index + 1) % roles.length]) roles[one]!.host.setLine({ side: 1 })
+  await sim.sleep(DETECTION_MS)
+}
+
+async function rebuildIndex(host: Host): Promise<void> {
+  await host.shutDown()
+  host.setWriteError(undefined)
+  host.machine.isOn = true
+  await host.cairn('store rebuild')
+  await repair(host)
 }
 
 /** Only this node and the first stay on. They go off one by one, so that the voters can be replaced. */
@@ -122,7 +126,10 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
     case 'kill':
     case 'power-cut':
     case 'blackout':
-      return crash(run, host, fault.type)
+    case 'cut-line':
+    case 'disk-full':
+    case 'disk-error':
+      return strike(run, host, fault.type)
     case 'shut-down':
       return await host.shutDown()
     case 'go-away':
@@ -143,15 +150,8 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
       host.setLine({ isCut: true })
       await host.start('start')
       return await sim.sleep(DETECTION_MS)
-    case 'cut-line':
-      return host.setLine({ isCut: true })
     case 'new-address':
       return role.plan.router && host.changeAddress()
-    case 'disk-full':
-    case 'disk-error':
-      // A failed disk stays failed, so that `repair` restarts its node.
-      if (host.machine.disk.writeError === 'EIO') return
-      return host.setWriteError(fault.type === 'disk-full' ? 'ENOSPC' : 'EIO')
     case 'wrong-clock':
       return host.setClock(fault.ms)
     case 'boot-in-1970':
@@ -172,10 +172,20 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
       return await repair(host)
     case 'lose-disk':
       return await replaceDisk(run, role, undefined)
-    case 'restore-snapshot':
-      return role.snapshot && (await replaceDisk(run, role, role.snapshot))
+    case 'restore-snapshot': {
+      // A live snapshot is of the node that did the work, which may be another.
+      const restored = [role, ...run.roles].find(({ snapshot, state }) => snapshot && state === 'member')
+      return restored && (await replaceDisk(run, restored, restored.snapshot))
+    }
     case 'leave':
-      return await leave(run, role)
+      return await leave(run, role, fault.crash)
+    case 'partition':
+      return await partition(run, index)
+    case 'corrupt-block':
+      run.isCalm = isCalm
+      return isEverybodyOn(run) ? await corruptBlock(run, host) : undefined
+    case 'rebuild-index':
+      return await rebuildIndex(host)
     case 'split':
       return await split(run, role)
     case 'outstay-lease':

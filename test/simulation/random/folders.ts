@@ -6,10 +6,12 @@ import { createRandom } from '../machine/random.ts'
 import type { Content } from '../oracle/census.ts'
 import { Violation } from '../oracle/violation.ts'
 import type { Files, Host } from '../scenario/host.ts'
+import { tryCommand } from './commands.ts'
 import { EXIT } from './exit-codes.ts'
 import { rowsOf } from './json-rows.ts'
 import { isEverybodyOn, type Run } from './run.ts'
 import { BACKUP, type Change, type FolderWork, SCRATCH } from './steps.ts'
+import { updateFolder } from './update-folder.ts'
 import { remove, type Writer, write } from './write.ts'
 
 const FILES_PER_FOLDER = 4
@@ -26,7 +28,7 @@ export async function playFolderWork(writer: Writer, work: FolderWork): Promise<
       return void (await readFolder(writer.run, writer.host, work.name))
     case 'remove':
       writer.run.oracle.nameStates.release(work.name)
-      return await remove(writer, work.name)
+      return void (await remove(writer, work.name, `rm ${work.name}`))
     case 'raise-keep':
       return await raiseKeep(writer, work.name)
     default: {
@@ -69,16 +71,21 @@ export function storeFolder(writer: Writer, name: string, files: Files): Promise
   const { run, host } = writer
   const content: Content = { files, isEncrypted: run.network.encrypts }
   run.folders.set(name, content)
-  host.writeFiles(`/${name}`, files)
+  updateFolder(host, `/${name}`, files)
   const history = run.oracle.historyOf(name)
   if (name === SCRATCH) history.replicas = 1
   return write(writer, name, content, async () => {
-    const { exit, rows } = await (name === BACKUP ? backUp(writer, content) : put(writer, name, content))
-    const { ref, replicas = 0 } = rows.find((row) => 'cid' in row) ?? {}
-    if (exit === 0) return history.replicas
-    // Whatever is saved must be stored, even if the command reports no copy.
-    return exit === EXIT.underReplicated && ref !== undefined ? Math.max(1, replicas) : undefined
+    const outcome = await (name === BACKUP ? backUp(writer, content) : put(writer, name, content))
+    return promisedBy(outcome, history.replicas)
   })
+}
+
+/** The copies that a put or backup to a name has acknowledged. Undefined if the name was not updated. */
+export function promisedBy({ exit, rows }: Outcome, wanted: number): number | undefined {
+  const { ref, replicas = 0 } = rows.find((row) => 'cid' in row) ?? {}
+  if (exit === 0) return wanted
+  // Whatever is saved must be stored, even if the command reports no copy.
+  return exit === EXIT.underReplicated && ref !== undefined ? Math.max(1, replicas) : undefined
 }
 
 /** The fields of the results of `put` and `backup`. */
@@ -88,6 +95,7 @@ interface Row {
   ref?: unknown
   replicas?: number
   title?: string
+  latest?: string
   root?: string
   pruned?: string
 }
@@ -100,42 +108,47 @@ interface Outcome {
 export const isSaved = (exit: number): boolean => exit === 0 || exit === EXIT.underReplicated
 
 /** Runs a put or backup, and fills in the root of its content. */
-export async function send({ run, host }: Writer, command: string, content: Content): Promise<Outcome> {
-  const line = `${command} --json${run.network.encrypts ? ' --encrypt' : ''}`
-  const first = await host.cairn(line, { exit: 'any' })
+export async function send({ host }: Writer, command: string, content: Content): Promise<Outcome> {
+  const line = `${command} --json${content.isEncrypted ? ' --encrypt' : ''}`
+  const first = await tryCommand(host, line)
   // The lost state of a name no longer shows whether it was encrypted.
   const mustChoose = first.stdout.includes('add --encrypt or --no-encrypt')
-  const { exit, stdout } = mustChoose ? await host.cairn(`${line} --no-encrypt`, { exit: 'any' }) : first
+  const { exit, stdout } = mustChoose ? await tryCommand(host, `${line} --no-encrypt`) : first
   const rows = rowsOf<Row>(stdout)
   content.root = rows.find((row) => 'cid' in row)?.cid
   return { exit, rows }
 }
 
 async function put(writer: Writer, name: string, content: Content): Promise<Outcome> {
-  const { oracle, splitOff } = writer.run
+  const { run, label } = writer
+  const { oracle } = run
   oracle.nameStates.beginUpdate(name)
   const command = `put /${name} --name ${name}${name === SCRATCH ? ' --replicas 1' : ''}`
   const outcome = await send(writer, command, content)
-  // The states of a fork are checked when it is resolved.
-  if (isSaved(outcome.exit) && content.root !== undefined && splitOff === undefined)
-    oracle.nameStates.acknowledge(name, writer.label, content)
+  if (isSaved(outcome.exit) && content.root !== undefined)
+    oracle.nameStates.acknowledge(name, label, content, { isRecordReplicated: isEverybodyOn(run) })
   return outcome
 }
 
-async function backUp(writer: Writer, content: Content): Promise<Outcome> {
+/** @param owner the machine of the other person, if the backup is theirs */
+export async function backUp(writer: Writer, content: Content, owner?: Host): Promise<Outcome> {
   const { run, host, label } = writer
-  const { backupStates, oracle } = run
+  const { backupStates } = owner === undefined ? run : run.otherPerson!
   const backupRun = backupStates.beginRun()
   const command = `backup /${BACKUP} --keep-last ${backupStates.keepLast} --name ${BACKUP}`
   const { exit, rows } = await send(writer, command, content)
   if (content.root !== undefined && wallClockMs(host.machine) < EARLIEST_TIME_MS)
     throw new Violation('any absence ends well', `${host.name} has saved a backup in 1970`)
-  const title = rows.find((row) => 'title' in row)?.title
-  backupRun.title = title
-  // Each side of a split may collect blocks that a new state of the other relies on.
-  if (title !== undefined && run.splitOff === undefined) {
+  // A run that finds no change saves no state, but acknowledges the latest once more.
+  const latest = rows.find((row) => 'latest' in row)?.latest
+  const title = latest ?? rows.find((row) => 'title' in row)?.title
+  backupRun.title = latest === undefined ? title : ''
+  if (title !== undefined) {
     const record = { isInDoubt: !isSaved(exit), isRecordReplicated: isEverybodyOn(run) }
-    oracle.ledger.add({ type: 'backup state', label, name: BACKUP, title, content }, record)
+    run.oracle.ledger.add(
+      { type: 'backup state', label, name: BACKUP, title, source: title, owner, content },
+      record
+    )
   }
   for (const { pruned, root } of rows) if (pruned !== undefined) backupStates.prune(pruned, root!)
   if (!isSaved(exit)) backupStates.mayHavePruned()
@@ -144,13 +157,13 @@ async function backUp(writer: Writer, content: Content): Promise<Outcome> {
 
 export async function download({ sim }: Run, host: Host, source: string): Promise<{ files: Files } | string> {
   const output = `/tmp/${sim.steps.length}`
-  const { exit, stderr } = await host.cairn(`get ${source} --output ${output}`, { exit: 'any' })
+  const { exit, stderr } = await tryCommand(host, `get ${source} --output ${output}`)
   return exit === 0 ? { files: host.readFiles(output) } : stderr
 }
 
 /** Resolves to the reason if the read fails. */
 export async function readFolder(run: Run, host: Host, name: string): Promise<string | undefined> {
-  const ref = await host.cairn(`ref get ${name} --latest --json`, { exit: 'any' })
+  const ref = await tryCommand(host, `ref get ${name} --latest --json`)
   if (ref.exit !== 0 && ref.exit !== EXIT.notFound) return ref.stdout
   const { root } = JSON.parse(ref.stdout)
   const read = root === undefined ? { files: undefined } : await download(run, host, root)

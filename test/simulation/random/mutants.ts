@@ -3,13 +3,8 @@
  * random runs must find it. `npm run simulate:nodes -- --teeth` reports how many seeds that takes.
  */
 import type { Edit } from '../machine/bundle.ts'
-import { type Fault, type NetworkPlan, type Plan, SCRATCH, type Work } from './steps.ts'
-
-/**
- * Something that a plan has: its kind of network, a type of step, a large put, one with a single copy, or a
- * node without capacity.
- */
-type Trait = NetworkPlan['kind'] | Fault['type'] | Work['type'] | 'large' | 'single-copy' | 'relay-only'
+import type { Plan } from './steps.ts'
+import { type Trait, traitsOf } from './traits.ts'
 
 export interface Mutant {
   /** A plan without these cannot show the fault. Its seed counts as tried, but is not played. */
@@ -131,16 +126,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   }
 }
 
-export function canShow({ network, steps }: Plan, { needs }: Mutant): boolean {
-  const traits = new Set<Trait>([network.kind])
-  if (network.nodes.some(({ capacity }) => capacity === '0')) traits.add('relay-only')
-  for (const step of steps) {
-    if ('fault' in step) traits.add(step.fault.type)
-    if (!('work' in step)) continue
-    traits.add(step.work.type)
-    if (step.crash !== undefined) traits.add(step.crash.type)
-    if ('change' in step.work && step.work.change === 'large') traits.add('large')
-    if ('name' in step.work && step.work.name === SCRATCH) traits.add('single-copy')
-  }
+export function canShow(plan: Plan, { needs }: Mutant): boolean {
+  const traits = traitsOf(plan)
   return needs.every((trait) => traits.has(trait))
 }

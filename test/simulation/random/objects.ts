@@ -1,42 +1,55 @@
 /** Objects in a random run, written through S3 and the library. A target is the object's path. */
+import { hash } from 'node:crypto'
 import { createRandom } from '../machine/random.ts'
-import type { Host } from '../scenario/host.ts'
-import { nextRunning, type Run } from './run.ts'
-import { BUCKET, type ObjectWork, VERSIONED_BUCKET } from './steps.ts'
-import { attempt, remove, type Writer, write } from './write.ts'
+import type { Content } from '../oracle/census.ts'
+import { DATA_DIRECTORY, type Host } from '../scenario/host.ts'
+import { abortUpload, uploadInParts } from './multipart.ts'
+import type { Run } from './run.ts'
+import { BUCKET, KEYS, type ObjectWork, VERSIONED_BUCKET } from './steps.ts'
+import { attempt, type Writer, write } from './write.ts'
 
-const VERSIONING = '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>'
-
-/** Resolves to the copies that the acknowledgement stands for. Rejects if there is none. */
-type Send = (writer: Writer, key: string, body: Buffer) => Promise<number>
+const BLOCK_BYTES = 1024 * 1024
+/** Every part but the last must have 5 MiB. */
+const BLOCKS_PER_PART = 5
+/** Only a version with a retention needs it. */
+const BYPASS = { 'x-amz-bypass-governance-retention': 'true' }
 
 export async function playObjectWork(writer: Writer, work: ObjectWork): Promise<void> {
   const { run, host, label } = writer
   const target = `${BUCKET}/${work.key}`
-  const body = createRandom(label).bytes('bytes' in work ? work.bytes : 0)
+  const random = createRandom(label)
+  const body = random.bytes('bytes' in work ? work.bytes : 0)
   switch (work.type) {
     case 's3-put':
-      return await putObject(writer, work.key, body)
+      return await putObject(writer, target, body)
     case 's3-multipart':
-      return await putObject(writer, work.key, body, sendInParts)
+      return await writeByS3(writer, target, objectOf(run, body), () =>
+        uploadInParts(host, target, [{ body }])
+      )
+    case 's3-parts': {
+      // The first part repeats one block, which saves CPU time.
+      const block = random.bytes(BLOCK_BYTES)
+      const parts = [Buffer.concat(Array(BLOCKS_PER_PART).fill(block)), body]
+      const content = { ...objectOf(run, Buffer.concat(parts)), blocks: [block, body] }
+      const requests = parts.map((part) => ({ body: part }))
+      return await writeByS3(writer, target, content, () => uploadInParts(host, target, requests))
+    }
+    case 's3-abort':
+      run.oracle.beginUpload({ label, content: objectOf(run, body) })
+      return await attempt(run, abortUpload(host, target, body))
     case 'library-put':
-      return await putObject(writer, work.key, body, sendByLibrary)
-    case 's3-race':
-      return await race(writer, work.key, body)
-    case 's3-version':
-      return await addVersion(writer, work.key, body)
+      return await write(writer, target, objectOf(run, body), () =>
+        attempt(run, putByLibrary(writer, work.key, body))
+      )
+    case 's3-copy':
+    case 's3-copy-part':
+      return await copy(writer, work)
     case 's3-get':
       return void (await readObject(run, host, target))
     case 's3-delete':
       return await deleteObject(writer, target)
-    case 's3-delete-version': {
-      const oldest = [...run.oracle.histories].find(
-        ([path, { current }]) => isVersion(path) && current.content
-      )
-      return oldest && (await deleteObject(writer, oldest[0]))
-    }
-    case 'trash':
-      return await remove(writer, target)
+    case 's3-delete-many':
+      return await write(writer, target, undefined, () => attempt(run, deleteInBatch(host, work.key)))
   }
 }
 
@@ -44,73 +57,86 @@ export function isVersion(target: string): boolean {
   return target.startsWith(`${VERSIONED_BUCKET}/`)
 }
 
-export function putObject(writer: Writer, key: string, body: Buffer, send: Send = sendByS3): Promise<void> {
-  return write(writer, `${BUCKET}/${key}`, { files: { body } }, () =>
-    attempt(writer.run, send(writer, key, body))
+export function objectOf({ network }: Run, body: Buffer): Content {
+  return { files: { body }, isEncrypted: network.buckets === 'encrypted' }
+}
+
+/** The body of a request, with the digest that some operations require. */
+export function withMd5(body: string | Buffer, headers: Record<string, string> = {}) {
+  return { body, headers: { ...headers, 'content-md5': hash('md5', body, 'base64') } }
+}
+
+/** @param send rejects unless the write is acknowledged */
+export function writeByS3(
+  writer: Writer,
+  target: string,
+  content: Content,
+  send: () => Promise<unknown>
+): Promise<void> {
+  const { run, host } = writer
+  // A node that has recovered alone has forgotten the others, so one copy is all that its network can have.
+  const promised = host === run.splitOff ? 1 : run.oracle.majority
+  return write(writer, target, content, () =>
+    attempt(
+      run,
+      send().then(() => promised)
+    )
+  )
+}
+
+export function putObject(writer: Writer, target: string, body: Buffer): Promise<void> {
+  return writeByS3(writer, target, objectOf(writer.run, body), () =>
+    writer.host.s3('PUT', `/${target}`, { body })
   )
 }
 
 export function deleteObject(writer: Writer, target: string): Promise<void> {
+  const { run, host } = writer
   return write(writer, target, undefined, async () => {
-    const response = await attempt(writer.run, writer.host.s3('DELETE', `/${target}`, { status: 204 }))
+    const response = await attempt(run, host.s3('DELETE', `/${target}`, deletionOf(run, target)))
     return response && 0
   })
 }
 
-/** A node that has recovered alone has forgotten the others, so one copy is all that its network can have. */
-function promisedByS3({ run, host }: Writer): number {
-  return host === run.splitOff ? 1 : run.oracle.majority
+export function deletionOf({ hasObjectLock }: Run, target: string) {
+  return { status: 204, headers: hasObjectLock && isVersion(target) ? BYPASS : {} }
 }
 
-const sendByS3: Send = async (writer, key, body) => {
-  await writer.host.s3('PUT', `/${BUCKET}/${key}`, { body })
-  return promisedByS3(writer)
+async function deleteInBatch(host: Host, key: string): Promise<number> {
+  const request = withMd5(`<Delete><Object><Key>${key}</Key></Object></Delete>`)
+  const { body } = await host.s3('POST', `/${BUCKET}?delete`, request)
+  if (!body.includes('<Deleted>')) throw new Error(`${body}`)
+  return 0
 }
 
-/** With a single part, because all others must have 5 MiB. */
-const sendInParts: Send = async (writer, key, body) => {
-  const { host } = writer
-  const path = `/${BUCKET}/${key}`
-  const [, id] = /<UploadId>(.*)<\/UploadId>/.exec(`${(await host.s3('POST', `${path}?uploads`)).body}`) ?? []
-  const { headers } = await host.s3('PUT', `${path}?partNumber=1&uploadId=${id}`, { body })
-  const part = `<Part><PartNumber>1</PartNumber><ETag>${headers.get('etag')}</ETag></Part>`
-  const list = `<CompleteMultipartUpload>${part}</CompleteMultipartUpload>`
-  const completed = await host.s3('POST', `${path}?uploadId=${id}`, { body: list })
-  if (completed.body.includes('<Error>')) throw new Error(`${completed.body}`)
-  return promisedByS3(writer)
-}
-
-const sendByLibrary: Send = async ({ host }, key, body) => {
-  const put = await host.withClient(`put ${BUCKET}/${key}`, (client) => client.bucket(BUCKET).put(key, body))
+async function putByLibrary({ run, host }: Writer, key: string, body: Buffer): Promise<number> {
+  const secretOf = () => Buffer.from(`${host.readFiles(`${DATA_DIRECTORY}/keys`).secret}`.trim(), 'hex')
+  const options = run.network.buckets === 'encrypted' ? { secrets: [secretOf()] } : {}
+  const put = await host.withClient(
+    `put ${BUCKET}/${key}`,
+    (client) => client.bucket(BUCKET).put(key, body),
+    options
+  )
   return put.replicas
 }
 
-/** Two nodes write one key at once. Either may win, but from then on all nodes must agree on the winner. */
-async function race(writer: Writer, key: string, body: Buffer): Promise<void> {
-  const { run, host, label } = writer
-  const target = `${BUCKET}/${key}`
-  const rival = { run, host: nextRunning(run, host), label: `${label}, second writer` }
-  const rivalBody = createRandom(rival.label).bytes(body.length)
-  await run.oracle
-    .historyOf(target)
-    .concurrently(() => Promise.all([putObject(writer, key, body), putObject(rival, key, rivalBody)]))
-  for (const reader of [rival.host, host]) if (reader.isRunning) await readObject(run, reader, target)
-}
-
-/** Each version is a target of its own, which is written once. Without an answer it has no known id. */
-async function addVersion(writer: Writer, key: string, body: Buffer): Promise<void> {
+/** Copies the preceding key. The condition makes the copy fail if a late write changes its source. */
+async function copy(writer: Writer, { type, key }: ObjectWork): Promise<void> {
   const { run, host } = writer
-  const path = `${VERSIONED_BUCKET}/${key}`
-  const response = run.hasVersions && (await attempt(run, host.s3('PUT', `/${path}`, { body })))
-  if (!response) return
-  const target = `${path}?versionId=${response.headers.get('x-amz-version-id')}`
-  await write(writer, target, { files: { body } }, async () => promisedByS3(writer))
-}
-
-export async function createVersionedBucket(run: Run, host: Host): Promise<void> {
-  await host.s3('PUT', `/${VERSIONED_BUCKET}`)
-  await host.s3('PUT', `/${VERSIONED_BUCKET}?versioning`, { body: VERSIONING })
-  run.hasVersions = true
+  const source = `${BUCKET}/${KEYS.at(KEYS.indexOf(key) - 1)}`
+  const target = `${BUCKET}/${key}`
+  const read = await attempt(run, host.s3('GET', `/${source}`))
+  if (read === undefined) return
+  const { content } = run.oracle.checkRead(source, { body: read.body })
+  const headers = {
+    'x-amz-copy-source': `/${source}`,
+    'x-amz-copy-source-if-match': read.headers.get('etag')!
+  }
+  await writeByS3(writer, target, content!, async () => {
+    if (type === 's3-copy-part') return await uploadInParts(host, target, [{ headers }])
+    const { body } = await host.s3('PUT', `/${target}`, { headers })
+    if (body.includes('<Error>')) throw new Error(`${body}`)
+  })
 }
 
 /** Resolves to the reason if the read fails. */

@@ -3,8 +3,18 @@
  * others meet more often (swarm testing, Groce et al. 2012).
  */
 import { createRandom, type Random } from '../machine/random.ts'
-import { BACKUP_GAPS_MS, type Draws, doWork, EPISODES_BY_KIND } from './episodes.ts'
-import { BACKUP, FOLDERS, KEYS, type NetworkPlan, type NodePlan, type Plan, type Work } from './steps.ts'
+import { type Draws, doWork, OVERLAP_GAPS_MS } from './episode-parts.ts'
+import { episodesOf } from './episodes.ts'
+import {
+  BACKUP,
+  FOLDERS,
+  KEYS,
+  type NetworkPlan,
+  type NodePlan,
+  type Plan,
+  SMALL_CAPACITY,
+  type Work
+} from './steps.ts'
 import { drawFrom, type Weighted } from './weighted.ts'
 
 const EPISODES = 3
@@ -34,26 +44,37 @@ const ANY_NETWORK_WORK: Weighted<DrawWork> = [
   [2, ({ pick }) => ({ type: 'pin-untitled', name: pick([...FOLDERS, BACKUP]) })],
   [3, ({ pick }) => pick<Work>([{ type: 'put-unnamed', change: pick(CHANGES) }, { type: 'unpin' }])],
   [1, ({ pick }) => ({ type: 'raise-keep', name: pick(FOLDERS) })],
+  [2, ({ pick }) => ({ type: pick(['rollback', 'rollback', 'ref-set']), name: pick(FOLDERS) })],
+  [2, () => ({ type: 'share', name: FOLDERS[0]! })],
+  [2, ({ pick }) => pick<Work>([{ type: 'put-expiring' }, { type: 'pin-expiring', name: FOLDERS[0]! }])],
+  [1, () => ({ type: 'schedule' })],
+  [1, () => ({ type: 'remove-backup' })],
   [0.2, ({ pick }) => ({ type: 'put', name: pick(FOLDERS), change: 'large' })],
   [2, ({ pick }) => ({ type: pick(['gc', 'gc', 'scrub']) })]
 ]
 
-const PRIVATE_NETWORK_WORK: Weighted<DrawWork> = [
+const BUCKET_WORK: Weighted<DrawWork> = [
   [6, (random) => ({ type: 's3-put', ...object(random) })],
-  [2, (random) => ({ type: 's3-multipart', ...object(random) })],
-  [2, (random) => ({ type: 's3-race', ...object(random) })],
-  [3, (random) => ({ type: 's3-version', ...object(random) })],
-  [5, (random) => ({ type: 'library-put', ...object(random) })],
-  [2, ({ pick }) => ({ type: 's3-get', key: pick(KEYS) })],
-  [2, ({ pick }) => ({ type: pick(['s3-delete', 's3-delete-version']), key: pick(KEYS) })],
-  [3, ({ pick }) => pick<Work>([{ type: 'trash', key: pick(KEYS) }, { type: 'untrash' }])],
+  [3, (random) => ({ type: random.pick(['s3-multipart', 's3-parts', 's3-abort']), ...object(random) })],
+  [3, (random) => ({ type: random.pick(['s3-race', 's3-race', 's3-elsewhere']), ...object(random) })],
+  [3, (random) => ({ type: random.pick(['s3-version', 's3-version', 's3-lock']), ...object(random) })],
+  [4, (random) => ({ type: 'library-put', ...object(random) })],
+  [2, ({ pick }) => ({ type: pick(['s3-copy', 's3-copy', 's3-copy-part']), key: pick(KEYS) })],
+  [1, ({ pick }) => ({ type: 's3-get', key: pick(KEYS) })],
+  [2, ({ pick }) => ({ type: pick(['s3-delete', 's3-delete-many', 'skip-trash']), key: pick(KEYS) })],
+  [2, ({ pick }) => pick<Work>([{ type: 'trash', key: pick(KEYS) }, { type: 'untrash' }])],
+  [1, () => ({ type: 's3-expiring' })]
+]
+
+const PRIVATE_NETWORK_WORK: Weighted<DrawWork> = [
   [3, ({ pick }) => ({ type: pick(['set-keep', 'set-keep', 'set-replicas', 'set-compression']) })],
+  [1, () => ({ type: 'trash-backup' })],
   [1, () => ({ type: 'fsck' })]
 ]
 
 const SECOND_MACHINE_WORK: Weighted<DrawWork> = [
   [1, () => ({ type: 'backup-elsewhere' })],
-  [1, ({ pick }) => ({ type: 'backup-race', afterMs: pick(BACKUP_GAPS_MS) })]
+  [1, ({ pick }) => ({ type: 'backup-race', afterMs: pick(OVERLAP_GAPS_MS) })]
 ]
 
 const WORK_BY_KIND: Record<NetworkPlan['kind'], Weighted<DrawWork>> = {
@@ -62,9 +83,15 @@ const WORK_BY_KIND: Record<NetworkPlan['kind'], Weighted<DrawWork>> = {
   public: ANY_NETWORK_WORK
 }
 
+function kindsOfWorkIn({ kind, buckets, hasOtherPerson }: NetworkPlan, random: Random): Weighted<DrawWork> {
+  const optional = [...WORK_BY_KIND[kind], ...(buckets === 'none' ? [] : BUCKET_WORK)]
+  const others: Weighted<DrawWork> = hasOtherPerson ? [[5, () => ({ type: 'other-person' })]] : []
+  return [...BASIC_WORK, ...others, ...optional.filter(() => random.fraction() < WORK_SHARE)]
+}
+
 const KINDS: Weighted<NetworkPlan['kind']> = [
   [6, 'private'],
-  [1, 'friends'],
+  [2, 'friends'],
   [1, 'public']
 ]
 
@@ -77,21 +104,29 @@ function drawNetwork(random: Random): NetworkPlan {
   const kind = drawFrom(KINDS, random)
   const storing = random.pick(kind === 'private' ? STORING_NODES : [3, 3, 4])
   const hasRelayOnly = kind !== 'public' && storing > 2 && random.below(2) === 0
+  const hasSmallQuota = kind === 'friends' && random.below(3) === 0
   const routerShare = random.pick([0, 0, 0.5, 1])
   const nodes = Array.from({ length: storing + Number(hasRelayOnly) }, (_, index): NodePlan => {
     // Three copies must fit without the small node, which a large put fills.
-    const isSmall = kind === 'private' && storing > 3 && index === 1
+    const isSmall = index === 1 && (hasSmallQuota || (kind === 'private' && storing > 3))
     return {
-      capacity: hasRelayOnly && index === 0 ? '0' : isSmall ? '32MiB' : random.pick(['256MiB', '512MiB']),
+      capacity:
+        hasRelayOnly && index === 0 ? '0' : isSmall ? SMALL_CAPACITY : random.pick(['256MiB', '512MiB']),
       router: index > 0 ? routerOf(random.fraction() / routerShare) : undefined,
       bitsPerSecond: index === 0 ? 100e6 : random.pick([10e6, 100e6]),
       latencyMs: random.pick([1, 5, 20])
     }
   })
+  const encrypts = kind !== 'private' || random.below(3) === 0
+  const encryptsBuckets = kind !== 'public' && encrypts && random.below(2) === 0
+  // Among friends, a person who offers no space has no quota.
+  const mayHaveOtherPerson = kind === 'private' ? encrypts : kind === 'friends' && !hasRelayOnly
   return {
     kind,
     replicas: Math.min(3, storing),
-    encrypts: kind !== 'private' || random.below(4) === 0,
+    encrypts,
+    buckets: encryptsBuckets ? 'encrypted' : kind === 'private' ? 'plain' : 'none',
+    hasOtherPerson: mayHaveOtherPerson && random.below(2) === 0,
     nodes
   }
 }
@@ -99,8 +134,7 @@ function drawNetwork(random: Random): NetworkPlan {
 export function drawPlan(seed: number, episodes = EPISODES): Plan {
   const random = createRandom(`${seed} plan`)
   const network = drawNetwork(random)
-  const optional = WORK_BY_KIND[network.kind].filter(() => random.fraction() < WORK_SHARE)
-  const kindsOfWork = [...BASIC_WORK, ...optional]
+  const kindsOfWork = kindsOfWorkIn(network, random)
   const work: Draws['work'] = (on, least, most) =>
     Array.from({ length: least + random.below(most - least + 1) }, () =>
       doWork(drawFrom(kindsOfWork, random)(random), on)
@@ -109,7 +143,7 @@ export function drawPlan(seed: number, episodes = EPISODES): Plan {
   const steps = Array.from({ length: episodes }, () => {
     // The first node stays on at night, so another must be the one that writes.
     const node = anyNode() || 1
-    const episode = drawFrom(EPISODES_BY_KIND[network.kind], random)({ random, work })
+    const episode = drawFrom(episodesOf(network), random)({ random, network, work })
     return episode.map(({ on, ...action }) => ({
       ...action,
       node: on === 'any' ? anyNode() : on === 'this' ? node : 0

@@ -3,12 +3,15 @@ import type { Program } from '../machine/bundle.ts'
 import { type Severity, Violation } from '../oracle/violation.ts'
 import { type Simulation, SimulationFailure, simulate } from '../scenario/simulate.ts'
 import { checkCollection } from './collection.ts'
-import { crash, playFault } from './faults.ts'
+import { playFault } from './faults.ts'
 import { snapshotDuring } from './live-snapshot.ts'
-import { createVersionedBucket } from './objects.ts'
+import { playOverlapping } from './overlap.ts'
 import { type Run, runningFrom, startRun } from './run.ts'
 import { settle, untilReplicated } from './settle.ts'
 import { FOLDERS, KEYS, type Plan, type Step, type Work } from './steps.ts'
+import { strikeLater } from './strikes.ts'
+import { traitsOf } from './traits.ts'
+import { createVersionedBucket } from './versions.ts'
 import { playWork } from './work.ts'
 
 const FIRST_FOLDERS: readonly Work[] = [
@@ -29,11 +32,16 @@ export interface Failure {
 }
 
 /** Every run begins with data that has all its copies. */
-async function storeFirstData(run: Run, { steps }: Plan): Promise<void> {
+async function storeFirstData(run: Run, plan: Plan): Promise<void> {
   const { host } = run.roles[1]!
-  const works = [...FIRST_FOLDERS, ...(run.network.kind === 'private' ? FIRST_OBJECTS : [])]
-  if (steps.some((step) => 'work' in step && step.work.type === 's3-version'))
-    await createVersionedBucket(run, host)
+  const works: Work[] = [
+    ...FIRST_FOLDERS,
+    ...(run.network.buckets === 'none' ? [] : FIRST_OBJECTS),
+    { type: 'other-person' }
+  ]
+  const traits = traitsOf(plan)
+  if (traits.has('s3-version') || traits.has('s3-lock'))
+    await createVersionedBucket(run, host, { hasObjectLock: traits.has('s3-lock') })
   for (const [i, work] of works.entries()) await playWork({ run, host, label: `first write ${i}` }, work)
   await untilReplicated(run, host)
 }
@@ -45,16 +53,15 @@ async function playStep(run: Run, step: Step): Promise<void> {
   )
   if ('settle' in step) return await settle(run, step.settle, label)
   if ('fault' in step) return await playFault(run, step.node, step.fault)
-  if (step.crash !== undefined) run.isCalm = false
+  if (step.strike !== undefined) run.isCalm = false
   const role = runningFrom(run, step.node)
   if (role === undefined) return
-  const { host } = role
-  const { scheduler } = run.sim.world
-  const { crash: planned, snapshotAfterMs } = step
-  const crashed = planned && scheduler.sleep(planned.afterMs).then(() => crash(run, host, planned.type))
-  const work = playWork({ run, host, label }, step.work)
-  const copied = snapshotAfterMs !== undefined && snapshotDuring(run, role, work, snapshotAfterMs)
-  await Promise.all([work, crashed, copied])
+  const writer = { run, host: role.host, label }
+  if (step.beside !== undefined) return await playOverlapping(writer, step.work, step.beside)
+  const struck = step.strike && strikeLater(run, role, step.strike)
+  const work = playWork(writer, step.work)
+  const copied = step.snapshotAfterMs !== undefined && snapshotDuring(run, role, work, step.snapshotAfterMs)
+  await Promise.all([work, struck, copied])
 }
 
 async function playPlan(run: Run, plan: Plan): Promise<void> {

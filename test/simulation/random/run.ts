@@ -3,11 +3,13 @@ import type { Disk } from '../machine/disk.ts'
 import { wallClockMs } from '../machine/machine.ts'
 import { BackupStates } from '../oracle/backup-states.ts'
 import type { Content } from '../oracle/census.ts'
+import type { Entry } from '../oracle/ledger.ts'
 import { Oracle } from '../oracle/oracle.ts'
 import type { Files, Host } from '../scenario/host.ts'
 import { formFriendsNetwork, formNetwork, formPublicNetwork } from '../scenario/network.ts'
 import { HOUR, type Simulation } from '../scenario/simulate.ts'
-import { BUCKET, type NetworkPlan, type NodePlan } from './steps.ts'
+import { tryCommand } from './commands.ts'
+import { BACKUP, BUCKET, type NetworkPlan, type NodePlan } from './steps.ts'
 
 /** One node of the plan. A new host takes its role when it is lost or has left. */
 export interface Role {
@@ -17,18 +19,33 @@ export interface Role {
   snapshot?: Disk | undefined
 }
 
+/** What a trash entry must bring back: one of these contents under a key, or the states of a backup. */
+export type Trashed = { key: string; candidates: readonly Content[] } | { states: readonly Entry[] }
+
 export interface Run {
   readonly sim: Simulation
   readonly network: NetworkPlan
   readonly roles: readonly Role[]
   readonly oracle: Oracle
-  /** The recovery phrase that every node has, if the run encrypts. */
+  /** The recovery phrase that every worker has, if the run encrypts. */
   readonly phrase: string | undefined
   /** The user's own copy of each folder, as it was last put. */
   readonly folders: Map<string, Content>
   /** The versions of each folder, oldest first. */
   readonly versions: Map<string, Files[]>
   readonly backupStates: BackupStates
+  readonly otherPerson: { host: Host; backupStates: BackupStates } | undefined
+  readonly buckets: Set<string>
+  /** The names with a lifetime. */
+  readonly expiringNames: Set<string>
+  /** The machine on which each backup was scheduled, by name. */
+  readonly schedules: Map<string, Host>
+  /** By the id of the entry. */
+  readonly trash: Map<string, Trashed>
+  /** The versions with a retention. */
+  readonly lockedVersions: Set<string>
+  /** The pins that use up the quota. While there are any, a write may be refused. */
+  readonly fillers: Entry[]
   /** The pins whose removal has failed, and may still take effect. */
   readonly failedUnpins: Set<string>
   /** Among friends, the owner's second machine. It is ready once `key recover` has succeeded there. */
@@ -37,8 +54,8 @@ export interface Run {
   readonly token: { text: string; expiresMs: number } | undefined
   /** Whether every write must succeed: since the network was last HEALTHY, at most one node has gone away. */
   isCalm: boolean
-  /** Whether the versioned bucket has been set up. */
-  hasVersions: boolean
+  /** Whether the versioned bucket has object lock. */
+  hasObjectLock: boolean
   /** Whether the replication factor of the bucket may be above that of the network. */
   hasRaisedFactor: boolean
   /** The node that has forced a recovery while the others were running. */
@@ -57,20 +74,24 @@ export function hostFor(sim: Simulation, { router: kind, bitsPerSecond, latencyM
   return sim.host(`n${sim.hosts.length}`, { router, line: { bitsPerSecond, latencyMs } })
 }
 
-export function flagsOf({ capacity }: NodePlan): string {
-  return `--capacity ${capacity}`
+/** Every node of a private network serves S3 anyway. */
+export function flagsOf({ kind, buckets }: NetworkPlan, { capacity }: NodePlan): string {
+  return `--capacity ${capacity}${kind !== 'private' && buckets !== 'none' ? ' --s3' : ''}`
 }
 
 export async function startRun(sim: Simulation, network: NetworkPlan): Promise<Run> {
   const roles = network.nodes.map((plan): Role => ({ plan, host: hostFor(sim, plan), state: 'member' }))
   const isPrivate = network.kind === 'private'
   const flagsByHost = roles.map(({ host, plan }, index): [Host, string] => {
-    return [host, index === 0 ? `${flagsOf(plan)} --replicas ${network.replicas}` : flagsOf(plan)]
+    const flags = flagsOf(network, plan)
+    return [host, index === 0 ? `${flags} --replicas ${network.replicas} --links` : flags]
   })
   await FORMATIONS[network.kind](sim, flagsByHost)
   const user = roles[1]!.host
-  if (isPrivate) await user.s3('PUT', `/${BUCKET}`)
   const oracle = new Oracle(sim.hosts, network.replicas)
+  const statesOf = (owner: Host | undefined): BackupStates =>
+    new BackupStates(oracle.ledger, BACKUP_STATES, (entry) => entry.name === BACKUP && entry.owner === owner)
+  const first = roles[0]!.host
   const run: Run = {
     sim,
     network,
@@ -79,18 +100,41 @@ export async function startRun(sim: Simulation, network: NetworkPlan): Promise<R
     phrase: network.encrypts ? JSON.parse((await user.cairn('key phrase --json')).stdout).phrase : undefined,
     folders: new Map(),
     versions: new Map(),
-    backupStates: new BackupStates(oracle.ledger, BACKUP_STATES),
+    backupStates: statesOf(undefined),
+    otherPerson: network.hasOtherPerson ? { host: first, backupStates: statesOf(first) } : undefined,
+    buckets: new Set(),
+    expiringNames: new Set(),
+    schedules: new Map(),
+    trash: new Map(),
+    lockedVersions: new Set(),
+    fillers: [],
     failedUnpins: new Set(),
     sibling: undefined,
     token: isPrivate ? await expiringToken(user) : undefined,
     isCalm: false,
-    hasVersions: false,
+    hasObjectLock: false,
     hasRaisedFactor: false,
     splitOff: undefined,
     mayLeakClaims: false
   }
   for (const role of roles) if (role.host !== user) await recoverKey(run, role)
+  if (network.buckets === 'encrypted' && !(await addS3Key(run, user))) throw new Error('there is no S3 key')
+  if (network.buckets !== 'none') await createBucket(run, user, BUCKET)
   return run
+}
+
+/** The key opens encrypted buckets. Among friends, each machine has its own. Resolves to false on a failure. */
+export async function addS3Key({ sim, network }: Run, host: Host): Promise<boolean> {
+  const isShared = network.kind === 'private'
+  const { exit, stdout } = await tryCommand(host, `s3 keys add --json${isShared ? ' --private' : ''}`)
+  if (exit === 0) for (const one of isShared ? sim.hosts : [host]) one.s3Key = JSON.parse(stdout)
+  return exit === 0
+}
+
+export async function createBucket(run: Run, host: Host, name: string): Promise<void> {
+  if (run.network.buckets === 'encrypted') await host.cairn(`s3 bucket ${name} --encrypt`)
+  else await host.s3('PUT', `/${name}`)
+  run.buckets.add(name)
 }
 
 async function expiringToken(host: Host): Promise<Run['token']> {
@@ -107,9 +151,9 @@ export async function recoverKey(run: Run, role: Role): Promise<void> {
     throw new Error(`cairn key recover failed: ${stderr}`)
 }
 
-/** The roles through which users work. */
+/** The roles through which the user works. */
 export function workersOf({ network, roles }: Run): readonly Role[] {
-  return network.kind === 'private' ? roles : roles.slice(1, 2)
+  return network.kind === 'private' ? roles.slice(Number(network.hasOtherPerson)) : roles.slice(1, 2)
 }
 
 export function membersOf({ roles }: Run): Host[] {
@@ -131,4 +175,9 @@ export function runningFrom(run: Run, index: number): Role | undefined {
 export function nextRunning(run: Run, host: Host): Host {
   const next = run.roles.findIndex((role) => role.host === host) + 1
   return runningFrom(run, next)?.host ?? host
+}
+
+/** The hosts that this one could still reach if the network were only split, and nothing else had failed. */
+export function sideOf({ sim, splitOff }: Run, host: Host): Host[] {
+  return sim.hosts.filter((one) => (one === splitOff) === (host === splitOff))
 }

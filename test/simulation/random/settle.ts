@@ -9,16 +9,21 @@ import { join, peersOf, untilConnected, untilHealthy, untilOffline, verdictOf } 
 import { DAY, SECOND } from '../scenario/simulate.ts'
 import { setReplicas } from './administration.ts'
 import { EXIT } from './exit-codes.ts'
-import { repair } from './faults.ts'
 import { readFolder, storeFolder } from './folders.ts'
+import { checkListings } from './listings.ts'
 import { deleteObject, isVersion, putObject, readObject } from './objects.ts'
+import { freeQuota } from './quota.ts'
 import { checkListed, collectEverywhere } from './retention.ts'
-import { flagsOf, hostFor, membersOf, type Role, type Run, recoverKey, workersOf } from './run.ts'
-import { BUCKET, type Remedy, VERSIONED_BUCKET } from './steps.ts'
+import { addS3Key, flagsOf, hostFor, membersOf, type Role, type Run, recoverKey, workersOf } from './run.ts'
+import { BACKUP, type Remedy } from './steps.ts'
+import { crashDuring, repair, restartAll } from './strikes.ts'
 import type { Writer } from './write.ts'
 
 /** For the nodes to exchange what they missed, before anybody reads. */
 export const CATCH_UP_MS = 15 * SECOND
+
+/** The lifetime of the pins that retain the losing side of a fork. */
+const FORK_PIN_MS = 30 * DAY
 
 /** Nodes that can connect again do so within a minute. */
 const RECONNECTION_MS_MAX = 60 * SECOND
@@ -27,19 +32,38 @@ async function checkVerdict({ oracle }: Run, host: Host): Promise<void> {
   if ((await verdictOf(host)) === 'healthy') oracle.checkHealthy(host, 1)
 }
 
-async function replace(run: Run, role: Role, { removal, user }: Remedy): Promise<void> {
+/** Resolves to true if a first attempt of the command was made, and cut short. */
+async function crashIfPlanned(
+  run: Run,
+  host: Host,
+  { crash }: Remedy,
+  command: NonNullable<Remedy['crash']>['during'],
+  line: string,
+  stdin?: string
+): Promise<boolean> {
+  if (crash?.during !== command) return false
+  await crashDuring(run, host, crash, line, stdin)
+  await restartAll(run)
+  return true
+}
+
+async function replace(run: Run, role: Role, remedy: Remedy): Promise<void> {
+  const { removal, user } = remedy
   const { sim, roles, network } = run
   const first = roles[0]!.host
   if (role.state === 'lost') await untilOffline(sim, first, [role.host])
   if (role.state === 'lost' && network.kind !== 'public') {
     // After a long jump the node has already been dropped from the list.
     const line = removal === 'expel' ? `expel ${role.host.name} --yes` : `forget ${role.host.name}`
+    if (await crashIfPlanned(run, first, remedy, 'forget', line)) await untilOffline(sim, first, [role.host])
     await first.cairn(line, { exit: [0, EXIT.notFound] })
   }
   role.host = hostFor(sim, role.plan)
   role.state = 'member'
   role.snapshot = undefined
-  await join(role.host, first, flagsOf(role.plan))
+  await join(role.host, first, flagsOf(network, role.plan))
+  if (run.phrase !== undefined && workersOf(run).includes(role))
+    await crashIfPlanned(run, role.host, remedy, 'key recover', 'key recover', run.phrase)
   if (user !== 'anxious' || !workersOf(run).includes(role)) return await recoverKey(run, role)
   await sim.sleep(CATCH_UP_MS)
   await verdictOf(role.host)
@@ -63,24 +87,28 @@ async function forgetOffline(host: Host): Promise<void> {
 }
 
 /** The user's names: folders, backups and buckets. */
-export function namesOf({ network, folders, hasVersions }: Run): string[] {
-  const buckets = network.kind === 'private' ? [BUCKET] : []
-  return [...folders.keys(), ...buckets, ...(hasVersions ? [VERSIONED_BUCKET] : [])]
+export function namesOf({ folders, expiringNames, schedules, buckets }: Run): string[] {
+  return [...folders.keys(), ...expiringNames, ...schedules.keys(), ...buckets]
 }
 
 /** A name without a fork refuses the command, and one that the other side has created may be missing. */
 async function resolveForks(run: Run, host: Host): Promise<void> {
-  const { sim, oracle } = run
+  const { sim, oracle, otherPerson } = run
+  oracle.nameStates.mayExpire(oracle.endOfLifetime(FORK_PIN_MS))
+  await otherPerson?.host.cairn(`ref resolve ${BACKUP}`, { exit: [0, EXIT.usage] })
   for (const name of namesOf(run))
     await host.cairn(`ref resolve ${name}`, { exit: [0, EXIT.usage, EXIT.notFound] })
   sim.jump(DAY)
+  oracle.releaseExpired()
   await sim.sleep(CATCH_UP_MS)
   for (const one of membersOf(run)) await one.cairn('gc --now')
   oracle.checkBothSidesRetained()
 }
 
-async function recover(host: Host, flags = ''): Promise<void> {
-  await host.cairn(`recover --yes ${flags}`.trim(), { exit: [0, EXIT.integrity] })
+/** Among friends, each person recovers their own names. */
+async function recover({ network, otherPerson }: Run, host: Host, flags = ''): Promise<void> {
+  for (const one of network.kind === 'friends' && otherPerson ? [host, otherPerson.host] : [host])
+    await one.cairn(`recover --yes ${flags}`.trim(), { exit: [0, EXIT.integrity] })
 }
 
 function read({ run, host }: Writer, target: string): Promise<string | undefined> {
@@ -89,10 +117,9 @@ function read({ run, host }: Writer, target: string): Promise<string | undefined
 
 /** A version cannot be written a second time, so it is deleted. */
 function storeAgain(writer: Writer, target: string): Promise<void> {
-  const [, key] = target.split('/')
-  if (key === undefined) return storeFolder(writer, target, writer.run.folders.get(target)!.files)
+  if (!target.includes('/')) return storeFolder(writer, target, writer.run.folders.get(target)!.files)
   if (isVersion(target)) return deleteObject(writer, target)
-  return putObject(writer, key, createRandom(`${writer.label} ${key}`).bytes(2_000))
+  return putObject(writer, target, createRandom(`${writer.label} ${target}`).bytes(2_000))
 }
 
 /** Reads everything, and stores again what was allowed to be lost. */
@@ -116,6 +143,7 @@ export async function untilReplicated(run: Run, host: Host): Promise<void> {
   // A write in flight is no shortage, so HEALTHY may come a moment before the last copy.
   await sim.sleep(CATCH_UP_MS)
   oracle.checkHealthy(host, network.replicas)
+  await checkListings(run, host)
   oracle.markAllReplicated()
   run.isCalm = true
 }
@@ -130,12 +158,15 @@ export async function settle(run: Run, remedy: Remedy, label: string): Promise<v
   if (needsRecovery) {
     const observers = network.kind === 'private' ? membersOf(run) : [host]
     if (remedy.user !== 'hasty') for (const one of observers) await checkVerdict(run, one)
-    await recover(host)
+    await crashIfPlanned(run, host, remedy, 'recover', 'recover --yes')
+    await recover(run, host)
     if (remedy.user === 'hasty') await collectEverywhere(run)
   }
   if (run.hasRaisedFactor) await host.cairn(setReplicas(network.replicas))
   run.hasRaisedFactor = false
+  if (network.buckets !== 'none' && host.s3Key === undefined) await addS3Key(run, host)
+  await freeQuota({ run, host, label })
   await readAll({ run, host, label })
-  if (needsRecovery) await recover(host, '--discard-lost-ranges --accept-losses')
+  if (needsRecovery) await recover(run, host, '--discard-lost-ranges --accept-losses')
   await untilReplicated(run, host)
 }

@@ -12,6 +12,12 @@ export const UNNAMED = 'scans'
 export const BACKUP = 'letters'
 export const BUCKET = 'bkt'
 export const VERSIONED_BUCKET = 'versions'
+/** A lifecycle rule expires the objects below it. */
+export const EXPIRING_PREFIX = 'tmp/'
+/** The capacity of a node that a large put fills, and that buys a small quota among friends. */
+export const SMALL_CAPACITY = '32MiB'
+/** The short jumps of a run stay within this lifetime, and the long ones pass it. */
+export const LIFETIME_DAYS = 5
 export const KEYS = ['k0', 'k1', 'k2', 'k3']
 
 export interface NodePlan {
@@ -22,16 +28,32 @@ export interface NodePlan {
 }
 
 export interface NetworkPlan {
-  /** Except in a private network, the second node owns all data. Only its sibling shares the work. */
+  /** Except in a private network, the second node owns the user's data. Only its sibling shares the work. */
   readonly kind: 'private' | 'friends' | 'public'
   readonly replicas: number
-  /** Whether folders and backups are encrypted. Objects never are. */
+  /** Whether folders and backups are encrypted. */
   readonly encrypts: boolean
+  readonly buckets: 'none' | 'plain' | 'encrypted'
+  /** Whether the first node belongs to somebody without the user's key, whose backup has the same name. */
+  readonly hasOtherPerson: boolean
   /** The first can always be dialled, and keeps its disk and address. */
   readonly nodes: readonly NodePlan[]
 }
 
 export type Crash = 'kill' | 'power-cut' | 'blackout'
+
+/** A crash some time after a command has started. */
+export interface TimedCrash {
+  readonly type: Crash
+  readonly afterMs: number
+}
+
+/** A fault during a step of work. It strikes the working node, or the next one. */
+export interface Strike {
+  readonly type: Crash | 'cut-line' | 'disk-full' | 'disk-error'
+  readonly afterMs: number
+  readonly victim: 'this' | 'next'
+}
 
 /**
  * `one-file` always adds a block. `edits` copies, moves, deletes and reverts (`support/edits.ts`). `revert`
@@ -44,32 +66,64 @@ export type FolderWork =
   | { type: 'backup'; change: Change }
   | { type: 'get' | 'remove' | 'raise-keep'; name: string }
 
+/** `ref-set` points a name to the content of the other folder. */
+export type RefWork = { type: 'rollback' | 'ref-set'; name: string }
+
 export type PinWork =
-  | { type: 'pin' | 'pin-untitled'; name: string }
+  | { type: 'pin' | 'pin-untitled' | 'pin-expiring' | 'share'; name: string }
   | { type: 'put-unnamed'; change: Change }
-  /** Removes the newest pin. */
+  /** Removes the newest pin, or revokes the newest link. */
   | { type: 'unpin' }
 
-/** Another machine of the same person saves the backup: alone, or some time after this one has begun to. */
-export type SecondMachineWork = { type: 'backup-elsewhere' } | { type: 'backup-race'; afterMs: number }
+/** Another machine of the same person works: alone, or some time after this one has begun to. */
+export type SecondMachineWork =
+  | { type: 'backup-elsewhere' | 'bucket-elsewhere' }
+  | { type: 'backup-race'; afterMs: number }
+  | { type: 's3-elsewhere' | 's3-race'; key: string; bytes: number }
 
 export type ObjectWork =
-  | { type: 's3-put' | 's3-multipart' | 's3-version' | 's3-race' | 'library-put'; key: string; bytes: number }
-  | { type: 's3-get' | 's3-delete' | 's3-delete-version' | 'trash'; key: string }
+  | { type: 's3-put' | 's3-multipart' | 's3-parts' | 's3-abort' | 'library-put'; key: string; bytes: number }
+  | { type: 's3-get' | 's3-copy' | 's3-copy-part' | 's3-delete' | 's3-delete-many'; key: string }
+
+export type VersionWork =
+  | { type: 's3-version' | 's3-lock'; key: string; bytes: number }
+  | { type: 's3-delete-marker'; key: string }
+  | { type: 's3-delete-version' | 's3-delete-locked' }
+
+export type TrashWork =
+  | { type: 'trash' | 'trash-for-long' | 'skip-trash'; key: string }
+  | { type: 'trash-backup' | 'remove-backup' }
+  /** Each takes the newest entry. */
+  | { type: 'untrash' | 'untrash-into' | 'purge' }
+
+/** Each stores new data under a name or key of its own. */
+export type OneOffWork = { type: 'put-expiring' | 's3-expiring' | 'schedule' }
 
 export type Administration =
-  | { type: 'gc' | 'gc-everywhere' | 'status' | 'use-token' | 'untrash' | 'scrub' | 'fsck' }
+  | { type: 'gc' | 'gc-everywhere' | 'status' | 'use-token' | 'scrub' | 'fsck' }
   /** A friend tries to destroy the owner's data. */
   | { type: 'meddle' }
   /** Each runs beside a writer of the bucket. */
   | { type: 'set-keep' | 'set-replicas' | 'set-compression' }
 
-export type Work = FolderWork | PinWork | SecondMachineWork | ObjectWork | Administration
+export type Work =
+  | FolderWork
+  | RefWork
+  | PinWork
+  | SecondMachineWork
+  | ObjectWork
+  | VersionWork
+  | TrashWork
+  | OneOffWork
+  | Administration
+  | { type: 'other-person' | 'fill-quota' | 'free-quota' }
 
 export type Fault =
   | { type: Crash | 'shut-down' | 'go-away' | 'night' | 'dawn' | 'morning' | 'cut-line' | 'new-address' }
   | { type: 'disk-full' | 'disk-error' | 'lose-disk' | 'snapshot' | 'restore-snapshot' }
-  | { type: 'leave' | 'split' | 'boot-in-1970' | 'outstay-lease' | 'restart' | 'start-offline' }
+  | { type: 'leave'; crash?: TimedCrash | undefined }
+  | { type: 'corrupt-block' | 'rebuild-index' | 'partition' }
+  | { type: 'split' | 'boot-in-1970' | 'outstay-lease' | 'restart' | 'start-offline' }
   | { type: 'wrong-clock' | 'sleep' | 'jump'; ms: number }
 
 /** How the user ends the faults. */
@@ -80,13 +134,16 @@ export interface Remedy {
    * machine before it has the key. A `hasty` one makes none until `recover` and `gc --now` have run.
    */
   readonly user: 'orderly' | 'anxious' | 'hasty'
+  /** The first attempt of this command is cut short. `forget` stands for `expel` too. */
+  readonly crash?: (TimedCrash & { during: 'forget' | 'key recover' | 'recover' }) | undefined
 }
 
 export type Action =
   | {
       work: Work
-      /** Strikes the node while the work is in progress. */
-      crash?: { type: Crash; afterMs: number }
+      strike?: Strike
+      /** Other work that begins meanwhile, on a second machine if there is one. */
+      beside?: { work: Work; afterMs: number }
       /** A snapshot of the running node is taken this long after the work has stored its first block. */
       snapshotAfterMs?: number
     }

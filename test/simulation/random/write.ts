@@ -3,6 +3,7 @@ import type { Version } from '../oracle/history.ts'
 import { Violation } from '../oracle/violation.ts'
 import type { Host } from '../scenario/host.ts'
 import { SECOND } from '../scenario/simulate.ts'
+import { tryCommand } from './commands.ts'
 import type { Run } from './run.ts'
 
 /** A write that cannot succeed fails once the missing nodes are detected. */
@@ -13,6 +14,15 @@ export interface Writer {
   readonly run: Run
   readonly host: Host
   readonly label: string
+}
+
+export function mustSucceed({ isCalm, fillers }: Run): boolean {
+  return isCalm && fillers.length === 0
+}
+
+/** The step's label as one word, for a name or title. */
+export function wordOf({ label }: Writer): string {
+  return label.replace(/\W+/g, '-')
 }
 
 /** @param send resolves to the copies that its acknowledgement stands for, or to undefined without one */
@@ -32,18 +42,21 @@ export async function write(
       'fail closed',
       `a write to ${target} failed only after ${(scheduler.nowMs - startedMs) / SECOND} s`
     )
-  if (promised === undefined && content !== undefined && run.isCalm)
+  if (promised === undefined && content !== undefined && mustSucceed(run))
     throw new Violation('a sound network is available', `${target} could not be written`)
   if (promised !== undefined)
     run.oracle.acknowledge(target, version, promised, { side: host === run.splitOff })
 }
 
-/** Removes a name, or moves an object to the trash. */
-export function remove(writer: Writer, target: string): Promise<void> {
-  return write(writer, target, undefined, async () => {
-    const { exit } = await writer.host.cairn(`rm ${target}`, { exit: 'any' })
+/** Runs a command that removes a name or an object. Resolves to its output if it succeeds. */
+export async function remove(writer: Writer, target: string, line: string): Promise<string | undefined> {
+  let output: string | undefined
+  await write(writer, target, undefined, async () => {
+    const { exit, stdout } = await tryCommand(writer.host, line)
+    if (exit === 0) output = stdout
     return exit === 0 ? 0 : undefined
   })
+  return output
 }
 
 /** A failed connection or library call leaves the outcome unknown. A failed check is not caught here. */

@@ -1,0 +1,52 @@
+/** What a plan contains, so that it can be selected without being played. */
+import {
+  type Fault,
+  type NetworkPlan,
+  type Plan,
+  type Remedy,
+  SCRATCH,
+  type Step,
+  type Work
+} from './steps.ts'
+
+type Interrupted = NonNullable<Remedy['crash']>['during'] | 'leave'
+
+/** A property of the network, a type of step, or a variant of one. */
+export type Trait =
+  | NetworkPlan['kind']
+  | 'relay-only'
+  | 'encrypts'
+  | `${NetworkPlan['buckets']} buckets`
+  | Fault['type']
+  | Work['type']
+  | Remedy['removal']
+  | 'large'
+  | 'single-copy'
+  | 'overlap'
+  | `crash in ${Interrupted}`
+
+function traitsOfWork(work: Work): Trait[] {
+  const traits: Trait[] = [work.type]
+  if ('change' in work && work.change === 'large') traits.push('large')
+  if ('name' in work && work.name === SCRATCH) traits.push('single-copy')
+  return traits
+}
+
+function traitsOfStep(step: Step): Trait[] {
+  if ('settle' in step) {
+    const { removal, crash } = step.settle
+    return crash === undefined ? [removal] : [removal, `crash in ${crash.during}`]
+  }
+  if ('fault' in step)
+    return step.fault.type === 'leave' && step.fault.crash ? ['leave', 'crash in leave'] : [step.fault.type]
+  const { work, strike, beside } = step
+  const overlap: Trait[] = beside === undefined ? [] : ['overlap', ...traitsOfWork(beside.work)]
+  return [...traitsOfWork(work), ...(strike === undefined ? [] : [strike.type]), ...overlap]
+}
+
+export function traitsOf({ network, steps }: Plan): Set<Trait> {
+  const traits = new Set<Trait>([network.kind, `${network.buckets} buckets`, ...steps.flatMap(traitsOfStep)])
+  if (network.nodes.some(({ capacity }) => capacity === '0')) traits.add('relay-only')
+  if (network.encrypts) traits.add('encrypts')
+  return traits
+}
