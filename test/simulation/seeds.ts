@@ -2,7 +2,7 @@
 // own process
 // beside others
 // campaign
-/** Whole random runs. The sample has a forced recovery and a public network; `night.ts` has a lost writer. */
+/** Whole random runs. The sample has a forced recovery and a public network that loses its owner. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { sampleOf } from '../support/campaign.ts'
@@ -10,7 +10,7 @@ import { drawPlan } from './random/plan.ts'
 import { play } from './random/play.ts'
 
 const SEEDS = sampleOf(
-  [58, 206],
+  [16, 27],
   Array.from({ length: 30 }, (_, i) => i + 1)
 )
 
