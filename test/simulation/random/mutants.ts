@@ -120,6 +120,14 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       put: 'if (req.complete && req.readableLength > 0) return yield req.read()\nconst declared = '
     }
   },
+  'blocks-are-not-synced': {
+    needs: [],
+    edit: {
+      file: 'store/src/segments/files.ts',
+      find: 'promisify(fs.fdatasync)',
+      put: 'async () => {}'
+    }
+  },
   'votes-are-not-synced': {
     needs: ['blackout'],
     edit: { file: 'node/src/home/ref-journal.ts', find: 'await handle.datasync()', put: '' }
