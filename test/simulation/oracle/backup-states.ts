@@ -3,7 +3,7 @@ import type { Entry, Ledger, Selector } from './ledger.ts'
 import { describe } from './ledger.ts'
 import { Violation } from './violation.ts'
 
-/** One run of `cairn backup`. Without a title, it may have saved a state of any date; with '', it saved none. */
+/** One run of `cairn backup`. Its title is empty if it saved no state, and undefined if that is unknown. */
 export interface BackupRun {
   title?: string | undefined
 }

@@ -1,7 +1,7 @@
 /**
- * The oracle's own list of what was acknowledged and has not been removed or expired: pins, share links, trash
- * entries, backup states, and the states that a name retains. An entry may lack blocks only if a destroyed
- * disk had their last copy.
+ * The oracle's own list of what was acknowledged and has not been removed or expired: pins, share links,
+ * trash entries, backup states, and the states that a name retains. An entry may lack blocks only if a
+ * destroyed disk had their last copy.
  */
 import type { Host } from '../scenario/host.ts'
 import { type Content, takeCensus } from './census.ts'

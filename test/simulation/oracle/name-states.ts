@@ -59,8 +59,8 @@ export class NameStates {
   }
 
   /**
-   * A disk was destroyed. If the latest state of a name may have gone with it, a recovery sets that name back,
-   * which is one more update.
+   * A disk was destroyed. If the latest state of a name may have gone with it, a recovery sets that name
+   * back, which is one more update.
    * @param losses with two, a record that was written while nodes were away may be gone too
    */
   loseDisk(losses: number): void {

@@ -27,7 +27,7 @@ export class Oracle {
   #split: Map<string, Version> | undefined
   /** The step that first wrote each block, by key. */
   readonly #written = new Map<string, string>()
-  /** The same for the blocks that Cairn builds, such as indexes. A deletion may build an earlier one again. */
+  /** The same for the blocks that Cairn builds, such as indexes. A deletion may build one again. */
   readonly #derived = new Map<string, string>()
   /** The time from which a lifecycle rule may delete an object, by target. */
   readonly #expiries = new Map<string, number>()

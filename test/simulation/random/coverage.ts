@@ -82,8 +82,8 @@ export const DRAWN: Readonly<Record<string, Trait>> = {
 }
 
 const RETENTION_RULES = 'keep-daily keep-weekly keep-monthly keep-yearly time-zone allow-shrink'
-const FILE_SELECTION = `hidden no-hidden exclude no-exclude preserve no-preserve hard-links no-hard-links owners
-  no-owners xattrs no-xattrs`
+const FILE_SELECTION = `hidden no-hidden exclude no-exclude preserve no-preserve hard-links no-hard-links
+  owners no-owners xattrs no-xattrs`
 
 /** These change what is retained, and are not drawn. */
 export const NOT_DRAWN: Readonly<Record<string, readonly string[]>> = {
@@ -127,14 +127,14 @@ export const NOT_DRAWN: Readonly<Record<string, readonly string[]>> = {
 
 /** These neither store nor release anything. Some choose the files of a put, or start and stop nodes. */
 export const NEUTRAL: readonly string[] = [
-  ...list(`backup ls, backup versions, backup diff, backup restore, restore, get, cat, ls, trash ls, pin ls, cid,
-    car export, ref get, ref ls, ref watch, ref log, ref diff, mirror ls, key new, key ls, key export,
-    key import, key phrase, s3, s3 keys add, s3 keys import, s3 keys make-private, s3 keys ls, s3 keys label,
-    s3 keys rm, stat, find, sums, verify, receipts check, start, open, join, invite, network show,
-    network peers, peers, doctor, status, whatif, stop, cluster start, cluster stop, cluster kill, cluster add,
-    cluster status, testnet, testnet part, disk ls, lent, refuse, config init, config show, service install,
-    service remove, service status, token add, token ls, token rm, origin add, origin ls, origin rm, usage,
-    store export, version`),
+  ...list(`backup ls, backup versions, backup diff, backup restore, restore, get, cat, ls, trash ls,
+    pin ls, cid, car export, ref get, ref ls, ref watch, ref log, ref diff, mirror ls, key new, key ls,
+    key export, key import, key phrase, s3, s3 keys add, s3 keys import, s3 keys make-private, s3 keys ls,
+    s3 keys label, s3 keys rm, stat, find, sums, verify, receipts check, start, open, join, invite,
+    network show, network peers, peers, doctor, status, whatif, stop, cluster start, cluster stop,
+    cluster kill, cluster add, cluster status, testnet, testnet part, disk ls, lent, refuse, config init,
+    config show, service install, service remove, service status, token add, token ls, token rm,
+    origin add, origin ls, origin rm, usage, store export, version`),
   ...list(`--home, --node, --trust, --json, --quiet, --timeout, --no-direct, --no-color, --version, rm --yes,
     trash purge --yes, expel --yes, share --at, gc --dry-run, leave --dry-run`),
   ...flags('put', 'digests expect receipts no-cache verbose only-cid strict hidden exclude preserve'),

@@ -10,7 +10,7 @@ import { EXPIRING_PREFIX, VERSIONED_BUCKET } from './steps.ts'
 
 const fieldOf = (xml: string, name: string) => new RegExp(`<${name}>(.*?)</${name}>`).exec(xml)?.[1]
 
-/** The targets of a bucket's objects, or of its versions and delete markers. No bucket needs a second page. */
+/** The targets of a bucket's objects, or of its versions and delete markers. One page has them all. */
 export async function listTargets(host: Host, bucket: string): Promise<string[]> {
   const isVersioned = bucket === VERSIONED_BUCKET
   const { body } = await host.s3('GET', `/${bucket}?${isVersioned ? 'versions' : 'list-type=2'}`)

@@ -14,7 +14,8 @@ import { attempt, mustSucceed, type Writer, wordOf } from './write.ts'
 
 const OBJECT_BYTES = 2_000
 const LIFECYCLE =
-  `<LifecycleConfiguration><Rule><Status>Enabled</Status><Filter><Prefix>${EXPIRING_PREFIX}</Prefix></Filter>` +
+  '<LifecycleConfiguration><Rule><Status>Enabled</Status>' +
+  `<Filter><Prefix>${EXPIRING_PREFIX}</Prefix></Filter>` +
   `<Expiration><Days>${LIFETIME_DAYS}</Days></Expiration></Rule></LifecycleConfiguration>`
 /** The node notices a new schedule and runs it within this time. */
 const FIRST_RUN_MS = 20 * SECOND

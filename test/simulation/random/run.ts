@@ -123,7 +123,7 @@ export async function startRun(sim: Simulation, network: NetworkPlan): Promise<R
   return run
 }
 
-/** The key opens encrypted buckets. Among friends, each machine has its own. Resolves to false on a failure. */
+/** The key opens encrypted buckets. Among friends, each machine has its own. False means a failure. */
 export async function addS3Key({ sim, network }: Run, host: Host): Promise<boolean> {
   const isShared = network.kind === 'private'
   const { exit, stdout } = await tryCommand(host, `s3 keys add --json${isShared ? ' --private' : ''}`)

@@ -62,8 +62,8 @@ async function race(writers: readonly [Writer, Writer], target: string, bytes: n
 }
 
 /**
- * Each creates the bucket and puts an object, and must then find the other's. A machine that is cut off gets a
- * bucket of its own (docs/known-issues.md), so this needs all nodes.
+ * Each creates the bucket and puts an object, and must then find the other's. A machine that is cut off
+ * gets a bucket of its own (docs/known-issues.md), so this needs all nodes.
  */
 async function createTwice(writers: readonly [Writer, Writer]): Promise<void> {
   const { run } = writers[0]

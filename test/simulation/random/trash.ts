@@ -47,8 +47,8 @@ export async function listTrash(host: Host): Promise<ListedEntry[]> {
 }
 
 /**
- * Call it before the removal. An entry is not owed if what it takes had lost blocks before, or has some only on
- * the other side of a split. Its root stays unknown if the node fails right after the command.
+ * Call it before the removal. An entry is not owed if what it takes had lost blocks before, or has some
+ * only on the other side of a split. Its root stays unknown if the node fails after the command.
  */
 function expectEntry({ run, host, label }: Writer, contents: readonly Content[], days = DEFAULT_DAYS) {
   const { oracle } = run

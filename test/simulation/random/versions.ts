@@ -62,7 +62,7 @@ async function addVersion(
   await writeByS3(writer, target, content, () => Promise.resolve())
 }
 
-/** The oracle is not told of it, so later reads must still find the version. A missing one is "deleted" too. */
+/** Later reads must still find the version. After a fault it may be lost, and 204 then proves nothing. */
 async function tryDeletion({ run, host }: Writer, target: string): Promise<void> {
   const response = await attempt(run, host.s3('DELETE', `/${target}`, { status: 'any' }))
   if (response?.status === 204 && run.isCalm)
