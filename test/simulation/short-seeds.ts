@@ -1,12 +1,12 @@
 // own process
 // beside others
-/** The first episode of two random runs on two nodes: faults inside commands, and the trash. */
+/** The first episode of two random runs on two nodes: crashes, and the trash beside a second person. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { drawPlan } from './random/plan.ts'
 import { play } from './random/play.ts'
 
-const SEEDS = [209, 356]
+const SEEDS = [282, 356]
 
 const runs = suite('short random runs')
 
