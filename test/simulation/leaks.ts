@@ -178,4 +178,17 @@ leaks("among friends, fsck frees a lost machine's pin that has expired since", (
   })
 )
 
+leaks("a machine ends its claims on a sibling's backup states as soon as they are removed", () =>
+  simulate(SEED, async (sim) => {
+    const { ann, bob, phrase } = await formFriends(sim)
+    ann.writeFiles('/letters', randomFiles(sim, 'letter', 2, 2_000))
+    await ann.cairn('backup /letters --name letters')
+    await bob.cairn('key recover', { stdin: phrase })
+    await bob.cairn('gc --now')
+    await sim.sleep(25 * SECOND)
+    await ann.cairn('backup rm letters --permanent')
+    await ann.cairn('fsck', { prints: /no problems found$/ })
+  })
+)
+
 leaks.run()

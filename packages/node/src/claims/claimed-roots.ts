@@ -1,7 +1,8 @@
 /**
  * This node's list of the roots that it has claimed for each name, and may have to release. A root is logged
  * before its first claim is made, and leaves the log after its last claim has ended. A name is *due* from any
- * write to its log until a release finds that all its logged roots are retained.
+ * write to its log, or its removal by a sibling, until a release finds that all its logged roots are
+ * retained.
  */
 import { collectionHorizon, type LoggedRoot, type RefRecord } from '@cairn/core'
 import { serialQueueByKey } from '../base/serial-queue.ts'
@@ -32,6 +33,7 @@ export interface ClaimedRoots {
   names(): Promise<string[]>
   /** The ids of the due names. After a start, that is every name with a log. */
   due(): Promise<string[]>
+  markDue(id: string): void
   /** Call while the log is locked. */
   markFinished(id: string): void
   /** The collection horizon of each name whose remaining roots wait for a higher one. */
@@ -85,6 +87,7 @@ export function openClaimedRoots(shell: () => ClaimedRootsDeps, home: string): C
       hasListedEarlierRun = true
       return [...due]
     },
+    markDue: (id) => void due.add(id),
     markFinished: (id) => void due.delete(id)
   }
 }

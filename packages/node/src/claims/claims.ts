@@ -1,5 +1,5 @@
 /** Entry point of the claims subsystem: creates its parts, and routes each call to its stage. */
-import { bestRef, refId, toReplace } from '@cairn/core'
+import { bestRef, type RefRecord, refId, toReplace } from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
 import { titleOf } from '../health/name-status.ts'
 import { background } from '../shell/background.ts'
@@ -66,6 +66,7 @@ export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeCla
     claimedStates: fallbacks.claimedStates,
     observe(record) {
       claimedRoots.standBy(record)
+      if (isRemovalOfSibling(shell(), record)) claimedRoots.markDue(record.id)
       fallbacks.observe(record)
       background(state.shell(), uploads.creations.observe(record))
     },
@@ -109,6 +110,11 @@ function createState(shell: () => ClaimsDeps, home: string, onMiscount: (id: str
     fallbacks: createNameFallbacks({ shell, home, claimedRoots, tombstones }),
     replicaChanges: createReplicaChanges(shell, home)
   }
+}
+
+/** This node may have claimed a sibling's pin, whose own removal ends only the claims that it has adopted. */
+function isRemovalOfSibling({ siblings }: ClaimsDeps, { owner, root }: RefRecord): boolean {
+  return root === undefined && siblings.signers().some(({ id }) => id === owner)
 }
 
 async function protectForks(state: State, action: ClaimsAction & { type: 'claim-forks' }): Promise<void> {
