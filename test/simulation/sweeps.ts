@@ -28,7 +28,7 @@ test('the second sweep frees a deleted object, although the bucket is busy and a
   withoutReleases(async (sim) => {
     const [a, b, c] = await formThree(sim)
     const [deleted, retained] = [sim.random.bytes(200_000), sim.random.bytes(200_000)]
-    const copiesOf = (body: Uint8Array) => takeCensus([a, b]).copiesOf({ files: { body } })
+    const copiesOf = (body: Buffer) => takeCensus([a, b]).copiesOf({ files: { body } })
     await a.s3('PUT', '/bkt')
     await a.s3('PUT', '/bkt/deleted', { body: deleted })
     await a.s3('PUT', '/bkt/retained', { body: retained })
