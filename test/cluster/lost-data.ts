@@ -51,7 +51,7 @@ for (const flags of [[], ['--encrypt']]) {
       assert.match(found.stdout, `docs: the top folder or file is lost, so it was set back to ${first?.name}`)
       assert.match(
         found.stdout,
-        `${second?.name}: the top folder or file is lost, so nothing can be restored`
+        `${second?.name}: the top folder or file is lost, so none of its files can be restored`
       )
       assert.not.match(found.stdout, 'OFFLINE VOTERS')
       assert.is(`${await rootOf(scope, 'docs')}`, first?.root)

@@ -44,7 +44,7 @@ function revertedText(keys: string, toMs: number): string {
 /** @param fallback the newest earlier state whose top folder can be read */
 export function lostTopText(name: string, fallback?: { state: string; isSet: boolean }): string {
   const text = `${safe(name)}: the top folder or file is lost`
-  if (fallback === undefined) return `${text}, so nothing can be restored`
+  if (fallback === undefined) return `${text}, so none of its files can be restored`
   const state = safe(operand(fallback.state))
   return fallback.isSet
     ? `${text}, so it was set back to ${state}\n  missing: all later updates; store them again`

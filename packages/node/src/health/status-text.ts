@@ -1,23 +1,11 @@
 /** The one-line reason in `status`: the state of replication, and what repair is doing or waiting for. */
-import { keyOf } from '@cairn/blocks'
-import {
-  counted,
-  isOnline,
-  isUnclaimed,
-  type Member,
-  members,
-  type PeerId,
-  repairPausedFor,
-  takersIn
-} from '@cairn/core'
-import type { CID } from 'multiformats/cid'
+import { counted, isOnline, type Member, members, type PeerId, repairPausedFor, takersIn } from '@cairn/core'
 import type { Verdict } from '../api/node.ts'
-import { type KnownClaimsDeps, knownClaims } from '../blocks/known-claims.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 import { offlineNodes } from './forget.ts'
 
-export type StatusTextDeps = KnownClaimsDeps & Pick<Shell, 'home'>
+export type StatusTextDeps = Pick<Shell, 'core' | 'home' | 'id' | 'nameOf' | 'network' | 'transport'>
 
 export interface ReasonInput {
   verdict: Verdict
@@ -85,18 +73,14 @@ function copiesText(wanted: number, fewer = 0): string {
     : `${copies}, except ${fewer} that ${fewer === 1 ? 'was' : 'were'} stored with fewer`
 }
 
-interface DagCounts extends Pick<ReasonInput, 'wanted' | 'silent'> {
+interface DagCounts extends Pick<ReasonInput, 'silent'> {
   blocks: number
-  byCopies: readonly number[]
+  /** Blocks without a copy. */
+  lost: number
 }
 
-/** The reason for a DAG that has blocks without a copy, or that nobody claims. Undefined for others. */
-export async function unpinnedReason(
-  shell: StatusTextDeps,
-  root: CID,
-  { blocks, byCopies, wanted, silent }: DagCounts
-): Promise<string | undefined> {
-  const lost = byCopies[0] ?? 0
+/** The reason for a DAG that has blocks without a copy. */
+export function missingBlocksReason(shell: StatusTextDeps, { blocks, lost, silent }: DagCounts): string {
   const caveat = silentText(shell, silent)
   const offline = offlineNodes(shell)
   const offlineSuffix = offline.length === 0 ? '' : `; offline, and may have it: ${namesOf(shell, offline)}`
@@ -104,13 +88,12 @@ export async function unpinnedReason(
     const why = offline.length === 0 ? ': it was never stored here, or was collected, or is lost' : ' now'
     return `no node has it${why}${offlineSuffix}${caveat}`
   }
-  if (lost > 0) return `no node has a copy of ${lost} of ${counted(blocks, 'block')}${offlineSuffix}${caveat}`
-  for await (const claims of knownClaims(shell, keyOf(root), wanted)) {
-    if (claims.length === 0) continue
-    if (!isUnclaimed(claims)) return undefined
-    return `no name or pin retains it: it was removed, and will be garbage-collected${caveat}`
-  }
-  return undefined
+  return `no node has a copy of ${lost} of ${counted(blocks, 'block')}${offlineSuffix}${caveat}`
+}
+
+/** The reason for a DAG that nobody claims. */
+export function removedReason(shell: StatusTextDeps, silent: readonly PeerId[]): string {
+  return `no name or pin retains it: it was removed, and will be garbage-collected${silentText(shell, silent)}`
 }
 
 /**

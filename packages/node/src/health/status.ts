@@ -1,16 +1,12 @@
 /**
- * Health status of the network, from a survey of all online nodes, and of one DAG, block by block. The
- * verdict is never `healthy` while a node is silent, a name needs attention, or a block may have lost its
- * last copy (`loss-check.ts`).
+ * Health status of the network, from a survey of all online nodes. The verdict is never `healthy` while a
+ * node is silent, a name needs attention, or a block may have lost its last copy (`loss-check.ts`).
  */
-import { type DiskStatus, keyOf } from '@cairn/blocks'
-import { catchingUp, members, type PeerId, safeInMs, type Tally } from '@cairn/core'
-import type { CID } from 'multiformats/cid'
-import type { DagStatus, Forecast, NameProblem, OnWork, Safety, Verdict } from '../api/node.ts'
-import { forEachSizedBlock, type SizedBlocksDeps } from '../blocks/sized-blocks.ts'
-import type { FoundBlock } from '../blocks/tree-walk.ts'
+import type { DiskStatus } from '@cairn/blocks'
+import { catchingUp, type PeerId, safeInMs, type Tally } from '@cairn/core'
+import type { Forecast, NameProblem, Safety } from '../api/node.ts'
 import { namesOf } from '../shell/peer-names.ts'
-import { INQUIRY_KEYS, inquire, survey } from '../shell/queries.ts'
+import { survey } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { relayBlockage } from './connectivity.ts'
 import { duplicateNames } from './duplicate-names.ts'
@@ -20,13 +16,13 @@ import type { LossCheck } from './loss-check.ts'
 import { type NameStatusDeps, nameProblems, summaryOf } from './name-status.ts'
 import { createForecasts } from './repair-forecasts.ts'
 import { createSettledSurvey, type Surveyed } from './settled-survey.ts'
-import { reasonOf, type StatusTextDeps, unpinnedReason, whatIfReason } from './status-text.ts'
+import { reasonOf, type StatusTextDeps, whatIfReason } from './status-text.ts'
 import { countSurplusReplicas } from './surplus-replicas.ts'
+import { verdictOf } from './verdict.ts'
 
 export type StatusDeps = NameStatusDeps &
   StatusTextDeps &
-  SizedBlocksDeps &
-  Pick<Shell, 'refs' | 'events' | 'expediteSummaries' | 'transport'>
+  Pick<Shell, 'refs' | 'events' | 'expediteSummaries' | 'store' | 'transport'>
 
 export interface SafetyReporter {
   /** Treats the nodes in `without` as lost. With `recordsForecast`, a repair is timed against its ETA. */
@@ -166,123 +162,4 @@ function shortBy({ short }: Tally): number[] {
   const by: number[] = []
   for (const { copies, blocks } of short) by[copies] = blocks
   return Array.from(by, (blocks = 0) => blocks)
-}
-
-function verdictOf(short: readonly number[], wanted: number): Verdict {
-  if ((short[0] ?? 0) > 0) return 'lost'
-  if (wanted > 1 && (short[1] ?? 0) > 0) return 'at-risk'
-  return short.some((blocks) => blocks > 0) ? 'under-replicated' : 'healthy'
-}
-
-/** Limit on lost blocks that are listed. */
-const LOST_NAMED_MAX = 100
-
-export interface DagStatusOptions {
-  wanted: number
-  onProgress?: OnWork | undefined
-  signal?: AbortSignal | undefined
-  /** Nodes to treat as lost. */
-  without?: readonly PeerId[] | undefined
-  /** For a bucket: counts only the objects with this key prefix. */
-  prefix?: string | undefined
-}
-
-/** Asks every online node which blocks of a DAG it holds. */
-export async function safetyOfDag(
-  shell: StatusDeps,
-  root: CID,
-  request: DagStatusOptions
-): Promise<DagStatus> {
-  const { wanted, onProgress, signal, without, prefix } = request
-  const lostNodes = new Set(without)
-  const counted = newCount(wanted)
-  let batch: FoundBlock[] = []
-  const count = async (): Promise<void> => {
-    const pending = batch
-    batch = []
-    if (pending.length === 0) return
-    signal?.throwIfAborted()
-    const answer = await inquire(
-      shell,
-      pending.map(({ cid }) => keyOf(cid))
-    )
-    for (const peer of answer.silent) counted.silent.add(peer)
-    for (const reached of pending) {
-      const holders = answer.holders.get(keyOf(reached.cid)) ?? []
-      add(
-        counted,
-        reached,
-        holders.filter((peer) => !lostNodes.has(peer))
-      )
-    }
-    onProgress?.({ blocks: counted.blocks })
-  }
-  await forEachSizedBlock(shell, root, { prefix, signal }, async (block) => {
-    if (batch.push(block) === INQUIRY_KEYS) await count()
-  })
-  await count()
-  return dagStatus(shell, root, counted, request)
-}
-
-interface DagCount extends Pick<DagStatus, 'byCopies' | 'bytesByCopies' | 'lost' | 'blocks' | 'bytes'> {
-  readonly byHolder: Map<PeerId, number>
-  readonly silent: Set<PeerId>
-  readonly left: { blocks: number; bytes: number }
-}
-
-function newCount(wanted: number): DagCount {
-  const byCopies = new Array<number>(wanted + 1).fill(0)
-  const none = { blocks: 0, bytes: 0 }
-  const lists = { byCopies, bytesByCopies: [...byCopies], lost: [] }
-  return { ...none, ...lists, byHolder: new Map(), silent: new Set(), left: { ...none } }
-}
-
-function add(counted: DagCount, { cid, size = 0 }: FoundBlock, holders: readonly PeerId[]): void {
-  const { byCopies, bytesByCopies, byHolder, left, lost } = counted
-  for (const peer of holders) byHolder.set(peer, (byHolder.get(peer) ?? 0) + 1)
-  const wanted = byCopies.length - 1
-  const at = Math.min(holders.length, wanted)
-  byCopies[at] = (byCopies[at] ?? 0) + 1
-  bytesByCopies[at] = (bytesByCopies[at] ?? 0) + size
-  counted.blocks++
-  counted.bytes += size
-  if (at === 0 && lost.length < LOST_NAMED_MAX) lost.push(cid)
-  if (at === wanted || at === 0) return // a block without any replica cannot be repaired
-  left.blocks++
-  left.bytes += size
-}
-
-async function dagStatus(
-  shell: StatusDeps,
-  root: CID,
-  counted: DagCount,
-  { wanted, without }: DagStatusOptions
-): Promise<DagStatus> {
-  const { byHolder, silent, left, ...total } = counted
-  const belowN = total.byCopies.slice(0, wanted)
-  const verdict = verdictOf(belowN, wanted)
-  const states = new Map(members(shell.core.membership).map(({ id, state }) => [id, state]))
-  const isWhatIf = without !== undefined
-  const reason = isWhatIf
-    ? whatIfReason(shell, without, { short: belowN, wanted, silent: [...silent] })
-    : ((await unpinnedReason(shell, root, { ...total, wanted, silent: [...silent] })) ??
-      reasonOf(shell, { verdict, wanted, short: left.blocks, silent: [...silent] }))
-  // The network's ETA is an upper bound, because blocks with the fewest copies are repaired first.
-  const etaMs = left.blocks === 0 ? 0 : isWhatIf ? undefined : await networkEtaMs(shell)
-  return {
-    root,
-    verdict,
-    reason,
-    wanted,
-    ...total,
-    repairing: left,
-    etaSeconds: etaMs === undefined ? undefined : Math.ceil(etaMs / 1_000),
-    holders: [...byHolder].map(([peer, blocks]) => {
-      return { peer, name: shell.nameOf(peer), state: states.get(peer) ?? 'dead', blocks }
-    })
-  }
-}
-
-async function networkEtaMs(shell: StatusDeps): Promise<number | undefined> {
-  return etaMsOf(shell, (await survey(shell)).tally)
 }

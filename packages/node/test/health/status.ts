@@ -161,6 +161,8 @@ safety(
     const isRemoved = async () =>
       (await net.at(1).statusOf(kept.cid)).reason.includes('it was removed, and will be garbage-collected')
     await eventually(isRemoved, 'status reports the removal')
+    const { byCopies, repairing } = await net.at(1).statusOf(kept.cid, { replicas: 4 })
+    assert.equal([byCopies[3], repairing.blocks], [1, 0])
 
     await net.at(2).stop()
     const mayHave = async () =>

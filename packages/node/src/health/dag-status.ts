@@ -1,0 +1,147 @@
+/** Health status of one DAG. Every online node is asked for each of its blocks. */
+import { keyOf } from '@cairn/blocks'
+import { isUnclaimed, members, type PeerId, safeInMs } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { DagStatus, OnWork } from '../api/node.ts'
+import { type KnownClaimsDeps, knownClaims } from '../blocks/known-claims.ts'
+import { forEachSizedBlock, type SizedBlocksDeps } from '../blocks/sized-blocks.ts'
+import type { FoundBlock } from '../blocks/tree-walk.ts'
+import { INQUIRY_KEYS, inquire, survey } from '../shell/queries.ts'
+import {
+  missingBlocksReason,
+  reasonOf,
+  removedReason,
+  type StatusTextDeps,
+  whatIfReason
+} from './status-text.ts'
+import { verdictOf } from './verdict.ts'
+
+export type DagStatusDeps = StatusTextDeps & SizedBlocksDeps & KnownClaimsDeps & Parameters<typeof survey>[0]
+
+/** Limit on lost blocks that are listed. */
+const LOST_NAMED_MAX = 100
+
+export interface DagStatusOptions {
+  wanted: number
+  onProgress?: OnWork | undefined
+  signal?: AbortSignal | undefined
+  /** Nodes to treat as lost. */
+  without?: readonly PeerId[] | undefined
+  /** For a bucket: counts only the objects with this key prefix. */
+  prefix?: string | undefined
+}
+
+/** Asks every online node which blocks of a DAG it holds. */
+export async function safetyOfDag(
+  shell: DagStatusDeps,
+  root: CID,
+  request: DagStatusOptions
+): Promise<DagStatus> {
+  const { wanted, onProgress, signal, without, prefix } = request
+  const lostNodes = new Set(without)
+  const counted = newCount(wanted)
+  let batch: FoundBlock[] = []
+  const count = async (): Promise<void> => {
+    const pending = batch
+    batch = []
+    if (pending.length === 0) return
+    signal?.throwIfAborted()
+    const answer = await inquire(
+      shell,
+      pending.map(({ cid }) => keyOf(cid))
+    )
+    for (const peer of answer.silent) counted.silent.add(peer)
+    for (const reached of pending) {
+      const holders = answer.holders.get(keyOf(reached.cid)) ?? []
+      add(
+        counted,
+        reached,
+        holders.filter((peer) => !lostNodes.has(peer))
+      )
+    }
+    onProgress?.({ blocks: counted.blocks })
+  }
+  await forEachSizedBlock(shell, root, { prefix, signal }, async (block) => {
+    if (batch.push(block) === INQUIRY_KEYS) await count()
+  })
+  await count()
+  return dagStatus(shell, root, counted, request)
+}
+
+interface DagCount extends Pick<DagStatus, 'byCopies' | 'bytesByCopies' | 'lost' | 'blocks' | 'bytes'> {
+  readonly byHolder: Map<PeerId, number>
+  readonly silent: Set<PeerId>
+  readonly left: { blocks: number; bytes: number }
+}
+
+function newCount(wanted: number): DagCount {
+  const byCopies = new Array<number>(wanted + 1).fill(0)
+  const none = { blocks: 0, bytes: 0 }
+  const lists = { byCopies, bytesByCopies: [...byCopies], lost: [] }
+  return { ...none, ...lists, byHolder: new Map(), silent: new Set(), left: { ...none } }
+}
+
+function add(counted: DagCount, { cid, size = 0 }: FoundBlock, holders: readonly PeerId[]): void {
+  const { byCopies, bytesByCopies, byHolder, left, lost } = counted
+  for (const peer of holders) byHolder.set(peer, (byHolder.get(peer) ?? 0) + 1)
+  const wanted = byCopies.length - 1
+  const at = Math.min(holders.length, wanted)
+  byCopies[at] = (byCopies[at] ?? 0) + 1
+  bytesByCopies[at] = (bytesByCopies[at] ?? 0) + size
+  counted.blocks++
+  counted.bytes += size
+  if (at === 0 && lost.length < LOST_NAMED_MAX) lost.push(cid)
+  if (at === wanted || at === 0) return // a block without any replica cannot be repaired
+  left.blocks++
+  left.bytes += size
+}
+
+async function dagStatus(
+  shell: DagStatusDeps,
+  root: CID,
+  counted: DagCount,
+  request: DagStatusOptions
+): Promise<DagStatus> {
+  const { byHolder, silent: _, left, ...total } = counted
+  const { wanted } = request
+  const verdict = verdictOf(total.byCopies.slice(0, wanted), wanted)
+  const states = new Map(members(shell.core.membership).map(({ id, state }) => [id, state]))
+  const isWhatIf = request.without !== undefined
+  const isRemoved = !isWhatIf && verdict !== 'lost' && (await hasOnlyEndedClaims(shell, root, wanted))
+  const repairing = isRemoved ? { blocks: 0, bytes: 0 } : left
+  // The network's ETA is an upper bound, because blocks with the fewest copies are repaired first.
+  const etaMs = repairing.blocks === 0 ? 0 : isWhatIf ? undefined : await networkEtaMs(shell)
+  return {
+    root,
+    verdict,
+    reason: isRemoved ? removedReason(shell, [...counted.silent]) : dagReason(shell, counted, request),
+    wanted,
+    ...total,
+    repairing,
+    etaSeconds: etaMs === undefined ? undefined : Math.ceil(etaMs / 1_000),
+    holders: [...byHolder].map(([peer, blocks]) => {
+      return { peer, name: shell.nameOf(peer), state: states.get(peer) ?? 'dead', blocks }
+    })
+  }
+}
+
+function dagReason(shell: DagStatusDeps, counted: DagCount, { wanted, without }: DagStatusOptions): string {
+  const { blocks, byCopies, left } = counted
+  const silent = [...counted.silent]
+  const short = byCopies.slice(0, wanted)
+  if (without !== undefined) return whatIfReason(shell, without, { short, wanted, silent })
+  const [lost = 0] = byCopies
+  if (lost > 0) return missingBlocksReason(shell, { blocks, lost, silent })
+  return reasonOf(shell, { verdict: verdictOf(short, wanted), wanted, short: left.blocks, silent })
+}
+
+async function hasOnlyEndedClaims(shell: DagStatusDeps, root: CID, replicas: number): Promise<boolean> {
+  for await (const claims of knownClaims(shell, keyOf(root), replicas)) {
+    if (claims.length > 0) return isUnclaimed(claims)
+  }
+  return false
+}
+
+async function networkEtaMs(shell: DagStatusDeps): Promise<number | undefined> {
+  return safeInMs(shell.core.holders, shell.core.config, (await survey(shell)).tally)
+}
