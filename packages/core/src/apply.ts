@@ -25,7 +25,7 @@ import { onMirrorEvent, recheckMirrors } from './mirrors/mirrors.ts'
 import { partitionOf } from './placement/partition.ts'
 import { receive } from './receive.ts'
 import { onRefEvent } from './refs/refs.ts'
-import { repairLost } from './repair.ts'
+import { limitRepair, repairLost } from './repair.ts'
 import { onRpcSettled } from './safety/fan-out.ts'
 import { onRecountListed } from './safety/recount.ts'
 import { startSurvey } from './safety/survey.ts'
@@ -55,7 +55,8 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     if (event.type === 'gone' && core.rounds !== undefined) onDropped(core.rounds.leaseExpiry, event.keys)
     if (event.type === 'unclaimed-listed')
       core.gc.collecting.lifetimeMs = currentTombstoneLifetimeMs(core, nowMs)
-    return onGcEvent(core.gc, core, event, dataMs)
+    const cancelled = event.type === 'free-space' ? limitRepair(core, event.isNearlyFull === true) : []
+    return [...cancelled, ...onGcEvent(core.gc, core, event, dataMs)]
   }
   switch (event.type) {
     case 'message':

@@ -1,6 +1,7 @@
 /** Exports for Cairn's own packages, scripts and tests. They may change in any release. */
 
 export { isBanned } from './admission/ledger.ts'
+export { hasReachedHeadroom, isDeferringRepair } from './anti-entropy/headroom.ts'
 export {
   CLOCK_TOLERANCE_MS,
   type ClockFault,

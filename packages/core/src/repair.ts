@@ -8,11 +8,19 @@
  * cannot lose a repair.
  */
 
+import { setNearlyFull } from './anti-entropy/headroom.ts'
 import type { Listed } from './anti-entropy/messages.ts'
+import type { Reconciler } from './anti-entropy/state.ts'
 import { type BlockKey, type PeerId, slotOf } from './base/block.ts'
 import { DATA_LIMITS as LIMITS } from './base/limits.ts'
 import { type Holders, mayFetch } from './placement/holders.ts'
-import { type Fetches, hasRepairCapacity, want } from './transfer/fetch.ts'
+import {
+  cancelQueuedRepairs,
+  type FetchAction,
+  type Fetches,
+  hasRepairCapacity,
+  want
+} from './transfer/fetch.ts'
 import { isLineBound } from './transfer/fetch-progress.ts'
 import { isBusy } from './transfer/repair-throttle.ts'
 
@@ -61,6 +69,19 @@ export function repairLost(
   const { key, replicas } = lost
   if (!mayFetch(holders, fetches.self, slotOf(key), replicas)) return
   want(fetches, { key, purpose: 'repair', replicas, notBeforeMs: nowMs }, nowMs)
+}
+
+/**
+ * Applies a change of free space. A member that has become nearly full drops the repairs that it has not
+ * begun. Anti-entropy reports again those that its headroom allows.
+ */
+export function limitRepair(
+  { reconciler, fetches }: { reconciler: Reconciler; fetches: Fetches },
+  isNearlyFull: boolean
+): FetchAction[] {
+  if (reconciler.isNearlyFull === isNearlyFull) return []
+  setNearlyFull(reconciler, isNearlyFull)
+  return isNearlyFull ? cancelQueuedRepairs(fetches) : []
 }
 
 function isBacklog({ wants, throttle }: Fetches, { entries }: Missing, nowMs: number): boolean {

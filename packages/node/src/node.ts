@@ -32,6 +32,7 @@ import { coreOf } from './core-setup.ts'
 import { openDisk } from './disk.ts'
 import { transportEvents } from './events.ts'
 import { measureClocks } from './health/clock-skew.ts'
+import { serveDeferredRepair } from './health/deferred-repair.ts'
 import { serveRoster } from './health/expel.ts'
 import { serveForget, shareForgotten } from './health/forget.ts'
 import { recordFirstContact } from './health/lease-watch.ts'
@@ -334,6 +335,7 @@ async function start(
   serveNameStatus(shell)
   serveLossReports(shell)
   serveNodeUsage(shell)
+  serveDeferredRepair(shell)
   serveTraffic(shell)
   serveForget(shell)
   serveRoster(shell)

@@ -401,6 +401,10 @@ export class DiskStore implements Volume {
     }
   }
 
+  freeBytes(): number {
+    return this.#freeSpace.free
+  }
+
   scrubStatus(): ScrubStatus {
     return this.#background.scrubStatus()
   }

@@ -7,6 +7,7 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
 import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
+import { headroomAllows } from './headroom.ts'
 import { queueList, requestListings, wasListed } from './listing.ts'
 import type { CompareAction } from './messages.ts'
 import { areActingHolders, wantsList } from './round.ts'
@@ -47,13 +48,14 @@ const REFRESH_INTERVALS = 4
 export function offerTo(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): SlotSummary[] {
   const { compareIntervalMs, compareChangedMs, compareIdleMs } = state.config
   const offer: SlotSummary[] = []
-  // A leaving member needs confirmations from full members too.
   const isLeaving = !holders.standing.has(state.self)
-  const takes = isLeaving || holders.standing.get(peer.id)?.full === false
-  for (const [partition, { settled }] of takes ? state.surplusPartitions : []) {
+  const isFull = holders.standing.get(peer.id)?.full === true
+  for (const [partition, { settled }] of state.surplusPartitions) {
     if (nowMs < (settled.get(peer.id) ?? -Infinity) + SETTLED_MS || peer.offered.has(partition)) continue
     const value = state.mine.get(partition)
     if (value === undefined || !actingHolders(holders, value.slot, value.replicas).includes(peer.id)) continue
+    // A full member fetches nothing, so it is asked only while its confirmation is needed.
+    if (isFull && !isLeaving && !settled.has(peer.id) && settled.size >= value.replicas) continue
     if (offer.length === LIMITS.slotsPerMessage) {
       peer.offerDueMs = nowMs + compareIntervalMs
       return offer
@@ -99,7 +101,8 @@ export function onOffer(
     const has = state.mine.get(partition)?.fingerprint === value.fingerprint
     if (has || peer.covered.get(partition) === value.fingerprint) alike.push(value)
     else if (!wantsList(state, holders, peer, value)) continue
-    else if (!wasListed(peer, partition, value.fingerprint, nowMs))
+    else if (wasListed(peer, partition, value.fingerprint, nowMs)) continue
+    else if (headroomAllows({ state, holders, peer, nowMs }, value))
       queueList(peer, { partition, blocks: value.blocks }, true)
   }
   const actions = requestListings(state, peer, { canRepair, nowMs })

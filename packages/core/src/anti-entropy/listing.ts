@@ -277,7 +277,12 @@ function hasUnmergedClaims({ claims }: Peer, theirs: Claimed): boolean {
 }
 
 /** Gives repair time before the slot is listed again with this fingerprint. */
-function postponeListing({ listed }: Peer, partition: Partition, fingerprint: string, untilMs: number): void {
+export function postponeListing(
+  { listed }: Peer,
+  partition: Partition,
+  fingerprint: string,
+  untilMs: number
+): void {
   if (listed.size >= LIMITS.placesPerMember) listed.clear()
   listed.set(partition, { fingerprint, untilMs })
 }

@@ -62,6 +62,7 @@ export function createReconciler(
     ...lately,
     ...counters,
     ...schedule,
+    isNearlyFull: false,
     refreshUntilMs: Number.NEGATIVE_INFINITY
   }
 }

@@ -23,7 +23,8 @@ import {
   shortFingerprint,
   summariesIn
 } from './hash-tree.ts'
-import { queueList, wasListed } from './listing.ts'
+import { headroomAllows } from './headroom.ts'
+import { postponeListing, queueList, wasListed } from './listing.ts'
 import { type CompareAction, GROUP_SLOTS, GROUPS, groupOf, type MessageOf, type Span } from './messages.ts'
 import type { Peer, Reconciler } from './state.ts'
 
@@ -258,16 +259,17 @@ function compareOne(context: RoundContext, theirs: SlotSummary): void {
  * Queues a listing of a slot in which we may lack blocks, unless it was listed recently. If we have more
  * blocks than the peer, we wait: it probably lacks some, and its request will show whether it has others.
  */
-export function queueMissing({ state, holders, peer, nowMs }: RoundContext, theirs: SlotSummary): void {
+export function queueMissing(context: RoundContext, theirs: SlotSummary): void {
+  const { state, holders, peer, nowMs } = context
   const partition = partitionOf(theirs)
   const { blocks, fingerprint } = theirs
   if (!wantsList(state, holders, peer, theirs) || wasListed(peer, partition, fingerprint, nowMs)) return
+  if (!headroomAllows(context, theirs)) return
   if (
     (state.mine.get(partition)?.blocks ?? 0) > blocks &&
     peer.listed.get(partition)?.fingerprint !== fingerprint
   ) {
-    if (peer.listed.size >= LIMITS.placesPerMember) peer.listed.clear()
-    peer.listed.set(partition, { fingerprint, untilMs: nowMs + LISTING_WAIT_MS })
+    postponeListing(peer, partition, fingerprint, nowMs + LISTING_WAIT_MS)
     return
   }
   const isEnding = nowMs < (state.shrunk.get(partition) ?? Number.NEGATIVE_INFINITY) + endingMs(state)

@@ -242,6 +242,8 @@ export interface Reconciler extends LocalSummaries {
   readonly unconverted: Set<Partition>
   /** Partitions with surplus replicas here. */
   readonly surplusPartitions: Map<Partition, SurplusPartition>
+  /** Whether this member has reached the space that it keeps for new data (`headroom.ts`). */
+  isNearlyFull: boolean
   /** Until when this member merges claims although it is leaving (`handoff.ts`). */
   refreshUntilMs: number
   /** Partitions that changed recently under the current placement, and when, oldest first. */

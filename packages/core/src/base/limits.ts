@@ -19,6 +19,8 @@ export const DATA_LIMITS = {
   /** Blocks and bytes in flight for all repairs. Reads are not counted. */
   repairWindow: 512,
   repairWindowBytes: 16 * 1024 * 1024,
+  /** The part of its capacity that a member keeps for new data. It lasts for weeks of daily backups. */
+  headroomPercent: 10,
   /** The same while serving clients: one large block, or small ones that share a sync. */
   busyWindowBytes: 1024 * 1024,
   /** Repairs that one scheduler pass may skip because their sources are busy. */

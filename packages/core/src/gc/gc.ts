@@ -91,7 +91,8 @@ export type GcEvent =
    * request has stopped making progress.
    */
   | { type: 'collect-now'; isStuck?: boolean }
-  | { type: 'free-space'; isShort: boolean }
+  /** `isShort`: the space of surplus replicas is needed. `isNearlyFull`: only the headroom is left. */
+  | { type: 'free-space'; isShort: boolean; isNearlyFull?: boolean }
 
 export type GcAction = SurplusAction | ClaimSyncAction | CollectAction
 export type GcMessage = ReleaseMessage | ClaimSyncMessage | CollectMessage

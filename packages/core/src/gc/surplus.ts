@@ -1,7 +1,8 @@
 /**
  * Trimming policy for surplus replicas. They are retained for a long time while there is free space,
  * otherwise only until their holders have proved stable. Before a release, N holders must have confirmed that
- * they have the whole slot, and no local read or write may involve the block. Deletion is rate-limited.
+ * they have the whole slot, or be too full to complete it, and no local read or write may involve the block.
+ * Deletion is rate-limited.
  */
 
 import {
@@ -47,7 +48,7 @@ export type SurplusAction =
 export interface Surplus {
   readonly config: DataConfig
   readonly releases: Releases
-  /** When each place was first seen to have surplus replicas. */
+  /** When each place was first seen to have surplus replicas, in the order in which they are tried. */
   readonly sinceMs: Map<Partition, number>
   /** Places in backoff after a failed release, and until when. */
   readonly restUntilMs: Map<Partition, number>
@@ -137,7 +138,11 @@ function retentionMs({ config: { releaseAfterMs, releaseShortMs }, isShort }: Su
   return isShort ? Math.min(releaseShortMs, releaseAfterMs) : releaseAfterMs
 }
 
+/** Also moves the partition to the end of the queue, so that those that keep failing starve no others. */
 function postponePartition(state: Surplus, partition: Partition, nowMs: number): void {
+  const sinceMs = state.sinceMs.get(partition)
+  state.sinceMs.delete(partition)
+  if (sinceMs !== undefined) state.sinceMs.set(partition, sinceMs)
   state.restUntilMs.set(partition, nowMs + state.config.releaseRetryMs)
 }
 
@@ -161,13 +166,15 @@ function readyPartitions(state: Surplus, deps: GcContext, nowMs: number) {
   const { reconciler, holders } = deps
   const minAgeMs = retentionMs(state)
   const partitions: { slot: number; replicas: number }[] = []
-  for (const [partition, { settled }] of reconciler.surplusPartitions) {
+  for (const [partition, surplusSinceMs] of sinceMs) {
     if (partitions.length === LIMITS.releaseKeys) break
-    const ageMs = nowMs - (sinceMs.get(partition) ?? nowMs)
-    if (ageMs < minAgeMs || restUntilMs.has(partition)) continue
+    const settled = reconciler.surplusPartitions.get(partition)?.settled
+    if (settled === undefined || nowMs - surplusSinceMs < minAgeMs || restUntilMs.has(partition)) continue
     const { slot, replicas } = fromPartition(partition)
     const acting = actingHolders(holders, slot, replicas)
-    if (onlyCounted(holders, acting).filter((id) => settled.has(id)).length >= replicas)
+    // A full holder that lacks one block never confirms the slot, but it can promise the other blocks.
+    const mayPromise = (id: PeerId) => settled.has(id) || holders.standing.get(id)?.full === true
+    if (onlyCounted(holders, acting).filter(mayPromise).length >= replicas)
       partitions.push({ slot, replicas })
   }
   return partitions
@@ -242,7 +249,7 @@ export function onCopiesVerified(
   const { actions, unpromised } = onVerified(releases, verified)
   if (unpromised === undefined) return actions
   const { from, absent, lacking, more } = unpromised
-  for (const { key, replicas } of absent) {
+  for (const { key, replicas } of reconciler.isNearlyFull ? [] : absent) {
     if (!mayFetch(holders, releases.self, slotOf(key), replicas)) continue
     want(fetches, { key, purpose: 'repair', replicas, source: from, notBeforeMs: nowMs }, nowMs)
   }

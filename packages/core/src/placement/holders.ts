@@ -1,8 +1,8 @@
 /**
  * Acting holders of a slot: the preference list combined with member state. A dead member keeps its place for
  * `repairDelayMs`, so that a restart moves no data, unless the slot is down to one replica. A full member
- * keeps its blocks, and the next member in the list acts as an additional holder. A member that offers no
- * space is in no block's list.
+ * keeps only its own slots, and the next member with space acts as an additional holder. A member that offers
+ * no space is in no block's list.
  */
 import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
@@ -310,7 +310,7 @@ function computeActing(
   for (const id of placement.order(slot, n + LIMITS.standIns)) {
     if (filled === n) break
     const { online, full } = standing.get(id) as Standing
-    if (online) acting.push(id)
+    if (online && (!full || first.includes(id))) acting.push(id)
     if (online ? !full && !distrusted.has(id) : waitsForDead) filled++
   }
   return acting
@@ -326,6 +326,16 @@ export function writeOrder(holders: Holders, slot: number, n: number): PeerId[] 
   if (nearest.length >= n || placement.size <= wanted) return nearest
   // The circuit breaker keeps many dead members in the list, so the live ones may be far down.
   return writable(placement.size).slice(0, wanted)
+}
+
+/** The full members after the first N. They may have stood in before they filled up. */
+export function fullStandIns({ placement, standing }: Holders, slot: number, n: number): PeerId[] {
+  if (placement.size <= n) return []
+  const isFull = (id: PeerId) => standing.get(id)?.online === true && standing.get(id)?.full === true
+  return placement
+    .order(slot, n + LIMITS.standIns)
+    .slice(n)
+    .filter(isFull)
 }
 
 /** Whether a new block may be sent to a member. */

@@ -10,7 +10,7 @@ import { bitAt } from '../base/bitset.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { Tokens } from '../base/store-requests.ts'
-import { onlineMembers, writeOrder } from '../placement/holders.ts'
+import { fullStandIns, onlineMembers, writeOrder } from '../placement/holders.ts'
 import type { Partition } from '../placement/partition.ts'
 import type { Writes } from '../transfer/write.ts'
 import { countOf } from '../transfer/write-quorum.ts'
@@ -228,11 +228,13 @@ function blocksOf(
   const bytes = listed.reduce((sum, { size }) => sum + size, 0)
   const isSummarized = suspect.keys !== undefined || (listed.length === value.blocks && bytes === value.bytes)
   const changedMs = isSummarized ? suspect.changedMs : nowMs
-  // A fallback's replica counts until there has been time to hand it off.
+  // A fallback's replica counts until there has been time, and space, to hand it off.
   const fallbacks = changedMs === undefined ? [] : writeOrder(holders, value.slot, value.replicas)
-  const targets = [...new Set([...acting, ...fallbacks.slice(0, 2 * value.replicas)])].filter(
-    (id) => id !== self
-  )
+  const standIns = [
+    ...fallbacks.slice(0, 2 * value.replicas),
+    ...fullStandIns(holders, value.slot, value.replicas)
+  ]
+  const targets = [...new Set([...acting, ...standIns])].filter((id) => id !== self)
   return listed.map(({ key, size }) => {
     const writtenMs = short.get(key) ?? changedMs ?? Number.NEGATIVE_INFINITY
     return {

@@ -68,7 +68,7 @@ function assignRepairs(fetches: Fetches, holders: Holders, pass: AssignmentPass)
       const windowBytes = isLineBound(fetches, pass.nowMs, want.sources)
         ? LIMITS.repairWindowBytes
         : windowFor(throttle, replicas, pass.nowMs)
-      if (fetches.repairingBytes >= windowBytes) {
+      if (fetches.repairingBytes >= Math.min(windowBytes, windowWithinHeadroom(fetches, holders))) {
         if (pass.nowMs < throttle.pausedUntilMs)
           fetches.wakeMs = Math.min(fetches.wakeMs, throttle.pausedUntilMs)
         return
@@ -79,6 +79,13 @@ function assignRepairs(fetches: Fetches, holders: Holders, pass: AssignmentPass)
       if (want.rank !== undefined && ++skipped === LIMITS.repairsPassed) return
     }
   }
+}
+
+/** Transfers continue when a member becomes nearly full. On a tiny disk they must not fill its headroom. */
+function windowWithinHeadroom({ self }: Fetches, { standing }: Holders): number {
+  const capacity = standing.get(self)?.capacity ?? 0
+  const headroomBytes = (capacity * LIMITS.headroomPercent) / 100
+  return capacity === 0 ? LIMITS.repairWindowBytes : headroomBytes / 4
 }
 
 /**

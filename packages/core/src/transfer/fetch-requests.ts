@@ -105,6 +105,12 @@ export function cancelRead(fetches: Fetches, key: BlockKey, nowMs: number): Fetc
   return []
 }
 
+/** Cancels the repairs that are not in a transfer, and that no reader waits for. */
+export function cancelQueuedRepairs(fetches: Fetches): FetchAction[] {
+  const queued = [...fetches.wants.byKey.values()].filter(({ read, pending }) => !read && pending.size === 0)
+  return queued.flatMap((want) => endWant(fetches, want, false))
+}
+
 /** Drops a want, and cancels transfers that no other want needs, such as the loser of a hedge. */
 export function endWant(fetches: Fetches, addWant: Want, found: boolean): FetchAction[] {
   const { key, pending, reportedBy, read, tried } = addWant

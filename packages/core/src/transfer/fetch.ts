@@ -13,7 +13,14 @@ import { updateThrottle } from './repair-throttle.ts'
 import { wantsDeadline } from './want-list.ts'
 
 export { fetchForget, onFetchEnd, onFetched } from './fetch-replies.ts'
-export { cancelRead, hasRepairCapacity, onWantStored, type WantRequest, want } from './fetch-requests.ts'
+export {
+  cancelQueuedRepairs,
+  cancelRead,
+  hasRepairCapacity,
+  onWantStored,
+  type WantRequest,
+  want
+} from './fetch-requests.ts'
 export { createFetches, type FetchAction, type Fetches } from './fetch-state.ts'
 
 /** Starts fetches, hedges silent transfers and cancels those that timed out. */

@@ -66,23 +66,33 @@ offering('a holder never confirms blocks that it lacks or has not listed', () =>
   assert.is(stray.state.surplusPartitions.get(65_536 + 8)?.settled.size, 0)
 })
 
-offering('backs off from a holder that ignores offers, and offers nothing to a full one', () => {
+offering('backs off from a holder that ignores offers', () => {
   const four = group(4)
   const [holder] = actingHolders(first(four).holders, 8, 1)
   const stray = four.find(({ id }) => id !== holder) as Node
   retain(stray, [{ key: keyIn(8), replicas: 1 }])
-  const { traffic, nowMs } = compareFor(four, 60_000, { fetch: false })
+  const { traffic } = compareFor(four, 60_000, { fetch: false })
   const offers = (statement: CompareMessage[]) => statement.filter(({ type }) => type === 'offer').length
   assert.ok(offers(traffic.messages) > 0 && offers(traffic.messages) < 20)
-  for (const one of four) become(one.holders, Number(holder?.slice(5)), { full: true })
-  retain(stray, [{ key: keyIn(9), replicas: 1 }])
-  const later = compareFor(four, 20_000, { fetch: false, fromMs: nowMs })
-  const reported = later.traffic.messages
-    .filter((statement) => statement.type === 'offer')
-    .flatMap(({ summaries }) => summaries)
-  assert.not.ok(
-    reported.some(({ slot }) => slot === 8 && !actingHolders(stray.holders, 8, 1).some((id) => id !== holder))
-  )
+})
+
+offering('a full holder confirms what it has, and is not asked while N others have confirmed', () => {
+  const four = group(4)
+  const [id] = actingHolders(first(four).holders, 8, 1)
+  const holder = four.find((one) => one.id === id) as Node
+  for (const { holders } of four) become(holders, four.indexOf(holder), { full: true })
+  const acting = actingHolders(holder.holders, 8, 1)
+  const stray = four.find((one) => !acting.includes(one.id)) as Node
+  const confirmations = () => [...(stray.state.surplusPartitions.get(65_536 + 8)?.settled.keys() ?? [])]
+  for (const one of [holder, stray]) retain(one, [{ key: keyIn(8), replicas: 1 }])
+  const { nowMs } = compareFor(four, 20_000, { fetch: false })
+  assert.equal(confirmations(), [id])
+
+  retain(stray, [{ key: keyIn(8, 2), replicas: 1 }])
+  const handoff = compareFor(four, 20_000, { fromMs: nowMs })
+  assert.equal(confirmations(), [acting[1]])
+  const { traffic } = compareFor(four, 20_000, { fromMs: handoff.nowMs })
+  assert.not.ok(traffic.messages.some(({ type }) => type === 'offer'))
 })
 
 offering.run()

@@ -216,4 +216,23 @@ test('a release request makes a holder fetch a block that it lacks', () => {
   assert.equal([...(one.around.fetches.wants.byKey.get(keyIn(slot))?.sources ?? [])], [peer(1)])
 })
 
+test('asks full holders that cannot confirm a slot, and tries every slot although some fail', () => {
+  const one = context(0)
+  for (const member of [0, 1, 2, 3]) become(one.holders, member, { full: true })
+  const slots = Array.from({ length: 600 }, (_, slot) => slot).filter(
+    (slot) => !actingHolders(one.holders, slot, N).includes(peer(0))
+  )
+  for (const slot of slots) scatter(one, keyIn(slot), 0)
+  const tried = new Set<number>()
+  for (let nowMs = 0; nowMs < releaseAfterMs + 10 * releaseTimeoutMs; nowMs += releaseIntervalMs) {
+    for (const list of surplusTick(one.state, one.around, nowMs)) {
+      assert.ok(list.type === 'list-copies')
+      for (const { slot } of list.partitions) tried.add(slot)
+      const copies = list.partitions.map(({ slot }) => copyOf(keyIn(slot)))
+      onCopies(one.state, one.around, { token: list.token, copies }, nowMs)
+    }
+  }
+  assert.is(tried.size, slots.length)
+})
+
 test.run()

@@ -98,6 +98,15 @@ holding('a full member stays a holder, and the next member is added', () => {
   assert.equal(actingHolders(six, SLOT, 3), [peer(a), peer(b), peer(c)])
 })
 
+holding('a full member holds only its own slots', () => {
+  const six = holdersOf(6)
+  const [a, b, c, d, e, f] = orderOf(six) as [number, number, number, number, number, number]
+  for (const member of [a, d]) become(six, member, { full: true })
+  assert.equal(actingHolders(six, SLOT, 3), [a, b, c, e].map(peer))
+  for (const member of [b, c, e, f]) become(six, member, { full: true })
+  assert.equal(actingHolders(six, SLOT, 3), [a, b, c].map(peer))
+})
+
 holding('leaving and departed members lose their places at once', () => {
   const six = holdersOf(6)
   const [a, b, c, d] = orderOf(six) as [number, number, number, number]

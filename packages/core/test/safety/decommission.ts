@@ -46,14 +46,16 @@ departure('a node stays if fewer than N others can hold its blocks, and reports 
   }
 })
 
-departure('a full node counts for the blocks that it has', () => {
+departure('a full node counts for the blocks that it has as a holder', () => {
   const { all, one, ask } = holding({ members: 4, isLeaving: false })
   for (const node of all) {
-    for (const n of [1, 2, 3]) become(node.holders, n, { full: true })
+    for (const n of [1, 2]) become(node.holders, n, { full: true })
     retain(node, [{ key: keyIn(5) }])
   }
   compareFor(all, 20_000)
-  assert.equal(ask().short, [], 'all three have it')
+  assert.equal(ask().short, [], 'both have it, and the third has space')
+  become(one.holders, 3, { full: true })
+  assert.equal(ask().short, [{ copies: 2, blocks: 1, bytes: 1_000 }], 'the third will trim its replica')
   become(one.holders, 0, { state: 'leaving' })
   onView(one.state, one.holders)
   assert.is(ask().verdict, 'wait', 'they are to say so again')

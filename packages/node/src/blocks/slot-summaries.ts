@@ -1,8 +1,10 @@
 /** Debounced reports to core of changed slots and of free space, in bounded pieces. */
 import type { Usage } from '@cairn/blocks'
 import { type CoreEvent, isError, type PeerId, SLOTS, type SlotSummary } from '@cairn/core'
+import { hasReachedHeadroom } from '@cairn/core/internal'
 import type { Store, SummaryOptions } from '@cairn/store'
 import { pauseAfter } from '../base/duty-cycle.ts'
+import { freeBytesOf } from '../home/free-bytes.ts'
 import type { Shell } from '../shell/shell.ts'
 
 /** Quiet time before changed slots are summarized, ms. A put changes many slots. A guess. */
@@ -57,9 +59,15 @@ const SURPLUS_SHARE = 0.5
 /** The same among friends, where the new holders of a block may all be machines of one member. */
 export const FRIENDS_SURPLUS_SHARE = 0.9
 
-/** True if the space of surplus replicas is needed. */
-function isLowOnSpace(usage: Usage, surplusShare: number): boolean {
-  return isOutOfSpace(usage) || usage.diskBytes > surplusShare * usage.capacity
+/** Whether the space of surplus replicas is needed, and whether only the headroom for new data is left. */
+function spaceOf(store: Store, surplusShare: number): { isShort: boolean; isNearlyFull: boolean } {
+  const usage = store.usage()
+  const { capacity, diskBytes } = usage
+  const isNearlyFull = hasReachedHeadroom({
+    freeBytes: freeBytesOf(store),
+    capacity
+  })
+  return { isShort: isNearlyFull || isOutOfSpace(usage) || diskBytes > surplusShare * capacity, isNearlyFull }
 }
 
 type State = 'writable' | 'full' | 'read-only' | 'no-space'
@@ -111,16 +119,19 @@ export function startSummaries(
   let failed = false
   let stopped = false
   let state = stateOf(store.usage())
-  let isShort = false
+  let space = { isShort: false, isNearlyFull: false }
   let urgentUntilMs = Number.NEGATIVE_INFINITY
   const roots = new Map<PeerId, string>()
 
+  const reportSpace = (): void => {
+    const before = space
+    space = spaceOf(store, surplusShare)
+    if (space.isShort !== before.isShort || space.isNearlyFull !== before.isNearlyFull)
+      dispatch({ type: 'free-space', ...space })
+  }
   const check = (): void => {
+    reportSpace()
     const usage = store.usage()
-    if (isLowOnSpace(usage, surplusShare) !== isShort) {
-      isShort = !isShort
-      dispatch({ type: 'free-space', isShort })
-    }
     const before = state
     state = stateOf(usage)
     if (state === 'full') urgentUntilMs = nowMs() + URGENT_GC_MS
@@ -190,6 +201,7 @@ export function startSummaries(
     changed() {
       dirty = true
       changedMs = nowMs()
+      if (!stopped) reportSpace() // a fast repair would fill the headroom before the next summary
       later()
     },
     hasten() {

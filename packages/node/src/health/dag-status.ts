@@ -6,7 +6,8 @@ import type { DagStatus, OnWork } from '../api/node.ts'
 import { type KnownClaimsDeps, knownClaims } from '../blocks/known-claims.ts'
 import { forEachSizedBlock, type SizedBlocksDeps } from '../blocks/sized-blocks.ts'
 import type { FoundBlock } from '../blocks/tree-walk.ts'
-import { INQUIRY_KEYS, inquire, survey } from '../shell/queries.ts'
+import { INQUIRY_KEYS, inquire, type QueryDeps, survey } from '../shell/queries.ts'
+import { nodesDeferringRepair } from './deferred-repair.ts'
 import {
   missingBlocksReason,
   reasonOf,
@@ -16,7 +17,11 @@ import {
 } from './status-text.ts'
 import { verdictOf } from './verdict.ts'
 
-export type DagStatusDeps = StatusTextDeps & SizedBlocksDeps & KnownClaimsDeps & Parameters<typeof survey>[0]
+export type DagStatusDeps = StatusTextDeps &
+  SizedBlocksDeps &
+  KnownClaimsDeps &
+  QueryDeps &
+  Parameters<typeof survey>[0]
 
 /** Limit on lost blocks that are listed. */
 const LOST_NAMED_MAX = 100
@@ -107,14 +112,17 @@ async function dagStatus(
   const verdict = verdictOf(total.byCopies.slice(0, wanted), wanted)
   const states = new Map(members(shell.core.membership).map(({ id, state }) => [id, state]))
   const isWhatIf = request.without !== undefined
-  const isRemoved = !isWhatIf && verdict !== 'lost' && (await hasOnlyEndedClaims(shell, root, wanted))
+  const isRemoved = !isWhatIf && verdict !== 'lost' && (await isRootUnclaimed(shell, root, wanted))
   const repairing = isRemoved ? { blocks: 0, bytes: 0 } : left
+  const silent = [...counted.silent]
+  const deferring = repairing.blocks === 0 || isWhatIf ? [] : await nodesDeferringRepair(shell, silent)
+  const hasEta = !isWhatIf && deferring.length === 0
   // The network's ETA is an upper bound, because blocks with the fewest copies are repaired first.
-  const etaMs = repairing.blocks === 0 ? 0 : isWhatIf ? undefined : await networkEtaMs(shell)
+  const etaMs = repairing.blocks === 0 ? 0 : hasEta ? await networkEtaMs(shell) : undefined
   return {
     root,
     verdict,
-    reason: isRemoved ? removedReason(shell, [...counted.silent]) : dagReason(shell, counted, request),
+    reason: isRemoved ? removedReason(shell, silent) : dagReason(shell, counted, request, deferring),
     wanted,
     ...total,
     repairing,
@@ -125,17 +133,22 @@ async function dagStatus(
   }
 }
 
-function dagReason(shell: DagStatusDeps, counted: DagCount, { wanted, without }: DagStatusOptions): string {
+function dagReason(
+  shell: DagStatusDeps,
+  counted: DagCount,
+  { wanted, without }: DagStatusOptions,
+  deferring: readonly PeerId[]
+): string {
   const { blocks, byCopies, left } = counted
   const silent = [...counted.silent]
   const short = byCopies.slice(0, wanted)
   if (without !== undefined) return whatIfReason(shell, without, { short, wanted, silent })
   const [lost = 0] = byCopies
   if (lost > 0) return missingBlocksReason(shell, { blocks, lost, silent })
-  return reasonOf(shell, { verdict: verdictOf(short, wanted), wanted, short: left.blocks, silent })
+  return reasonOf(shell, { verdict: verdictOf(short, wanted), wanted, short: left.blocks, silent, deferring })
 }
 
-async function hasOnlyEndedClaims(shell: DagStatusDeps, root: CID, replicas: number): Promise<boolean> {
+async function isRootUnclaimed(shell: DagStatusDeps, root: CID, replicas: number): Promise<boolean> {
   for await (const claims of knownClaims(shell, keyOf(root), replicas)) {
     if (claims.length > 0) return isUnclaimed(claims)
   }

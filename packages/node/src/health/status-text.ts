@@ -1,5 +1,6 @@
 /** The one-line reason in `status`: the state of replication, and what repair is doing or waiting for. */
 import { counted, isOnline, type Member, members, type PeerId, repairPausedFor, takersIn } from '@cairn/core'
+import { isFullEverywhere } from '@cairn/core/internal'
 import type { Verdict } from '../api/node.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -19,11 +20,13 @@ export interface ReasonInput {
   silent: readonly PeerId[]
   /** The nodes that are fetching the missing copies. */
   lagging?: readonly PeerId[] | undefined
+  /** The nodes that do not fetch them, because they keep their last space for new data. */
+  deferring?: readonly PeerId[] | undefined
 }
 
 export function reasonOf(
   shell: StatusTextDeps,
-  { verdict, wanted, fewer, short, copiesMax = 0, silent, lagging = [] }: ReasonInput
+  { verdict, wanted, fewer, short, copiesMax = 0, silent, lagging = [], deferring = [] }: ReasonInput
 ): string {
   const eligible = membersInPlacement(shell)
   const caveat = silentText(shell, silent)
@@ -54,6 +57,10 @@ export function reasonOf(
     const cause = `${full} of ${eligible.length} nodes are full or have no writable disk`
     return `${blocks} to copy once there is free space: ${cause}${caveat}`
   }
+  if (deferring.length > 0) {
+    const cause = `the rest of the space on ${namesOf(shell, deferring)} is kept for new data`
+    return `${blocks} to copy once there is free space: ${cause}${offlineText(shell)}${caveat}`
+  }
   const pause = repairPausedFor(shell.core)
   if (pause !== undefined) return `${circuitBreakerText(pause, short, wanted)}${caveat}`
   const { forgotten } = shell.home
@@ -63,6 +70,12 @@ export function reasonOf(
   const shortage = copiesMax < wanted ? `fewer than ${wanted} copies` : 'fewer copies than were requested'
   const by = dead.length > 0 || lagging.length === 0 ? '' : ` by ${namesOf(shell, lagging)}`
   return `${blocks} with ${shortage}${why}; being fetched${by}${caveat}`
+}
+
+/** The addition to a reason while no put can succeed. */
+export function fullNetworkText({ core }: StatusTextDeps): string {
+  if (!isFullEverywhere(core.holders)) return ''
+  return '; new data cannot be stored, because every online node is full: remove data, or add space'
 }
 
 /** `3 copies, except 4 that were stored with fewer` */
@@ -93,7 +106,8 @@ export function missingBlocksReason(shell: StatusTextDeps, { blocks, lost, silen
 
 /** The reason for a DAG that nobody claims. */
 export function removedReason(shell: StatusTextDeps, silent: readonly PeerId[]): string {
-  return `no name or pin retains it: it was removed, and will be garbage-collected${silentText(shell, silent)}`
+  const caveat = silentText(shell, silent)
+  return `no name or pin retains it: it was removed, and will be garbage-collected${caveat}`
 }
 
 /**

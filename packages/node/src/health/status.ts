@@ -9,6 +9,7 @@ import { namesOf } from '../shell/peer-names.ts'
 import { survey } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { relayBlockage } from './connectivity.ts'
+import { nodesDeferringRepair } from './deferred-repair.ts'
 import { duplicateNames } from './duplicate-names.ts'
 import { listedNodes, offlineNodes } from './forget.ts'
 import { disksWithOnlyCopies, offlineDisks } from './local-faults.ts'
@@ -16,7 +17,13 @@ import type { LossCheck } from './loss-check.ts'
 import { type NameStatusDeps, nameProblems, summaryOf } from './name-status.ts'
 import { createForecasts } from './repair-forecasts.ts'
 import { createSettledSurvey, type Surveyed } from './settled-survey.ts'
-import { reasonOf, type StatusTextDeps, whatIfReason } from './status-text.ts'
+import {
+  fullNetworkText,
+  type ReasonInput,
+  reasonOf,
+  type StatusTextDeps,
+  whatIfReason
+} from './status-text.ts'
 import { countSurplusReplicas } from './surplus-replicas.ts'
 import { verdictOf } from './verdict.ts'
 
@@ -58,7 +65,10 @@ export function createSafetyReporter(
       const counted = without === undefined ? current : await survey(shell, without)
       const tally =
         without === undefined ? counted.tally : await countSurplusReplicas(shell, counted.tally, without)
-      const answer = { ...counted, tally, silent: [...new Set([...counted.silent, ...names.silent])] }
+      const silent = [...new Set([...counted.silent, ...names.silent])]
+      const isRepairDue = without === undefined && tally.short.length > 0
+      const deferring = isRepairDue ? await nodesDeferringRepair(shell, silent) : []
+      const answer = { ...counted, tally, silent, deferring }
       const surveyed = safetyFromSurvey(shell, answer, without)
       const blocks = without === undefined ? await withUncounted(surveyed) : surveyed
       const report = withNames(withCatchUp(shell, blocks), [
@@ -68,7 +78,7 @@ export function createSafetyReporter(
       ])
       const blockage = report.repairing.blocks > 0 ? await relayBlockage(shell) : undefined
       if (blockage !== undefined) return { ...report, reason: `${report.reason}; ${blockage}` }
-      const etaMs = without === undefined ? etaMsOf(shell, answer.tally) : undefined
+      const etaMs = without === undefined && deferring.length === 0 ? etaMsOf(shell, answer.tally) : undefined
       if (etaMs === undefined) return report
       if (etaMs > 0 && recordsForecast) forecasts.record(etaMs, report.repairing)
       return { ...report, etaSeconds: Math.ceil(etaMs / 1_000) }
@@ -111,8 +121,12 @@ function etaMsOf({ core }: StatusDeps, tally: Tally): number | undefined {
   return safeInMs(core.holders, core.config, tally)
 }
 
-function safetyFromSurvey(shell: StatusDeps, answer: Surveyed, without?: readonly PeerId[]): Safety {
-  const { tally, silent, lagging } = answer
+function safetyFromSurvey(
+  shell: StatusDeps,
+  answer: Surveyed & Pick<ReasonInput, 'deferring'>,
+  without?: readonly PeerId[]
+): Safety {
+  const { tally, silent, lagging, deferring } = answer
   const wanted = shell.network.replicas
   const { byCopies, bytesByCopies, fewer } = byCopiesOf(tally, wanted)
   const short = tally.short.reduce((sum, { blocks }) => sum + blocks, 0)
@@ -125,8 +139,18 @@ function safetyFromSurvey(shell: StatusDeps, answer: Surveyed, without?: readonl
   const comparing = tally.unconfirmed.blocks === 0 ? '' : '; some changed a moment ago and are being compared'
   const reason =
     without === undefined
-      ? reasonOf(shell, { verdict, wanted, fewer, short, copiesMax: lacking.length - 1, silent, lagging }) +
-        comparing
+      ? reasonOf(shell, {
+          verdict,
+          wanted,
+          fewer,
+          short,
+          copiesMax: lacking.length - 1,
+          silent,
+          lagging,
+          deferring
+        }) +
+        comparing +
+        fullNetworkText(shell)
       : whatIfReason(shell, without, { short: lacking, wanted, fewer, silent })
   const repairing = { blocks: short, bytes }
   const { blocks } = tally

@@ -5,6 +5,7 @@
 import { type BlockKey, mergeClaims, replicasOf } from '@cairn/core'
 import type { HeldBlock, Store } from '@cairn/store'
 import type { BlockBacklog } from './block-backlog.ts'
+import { freeBytesOf } from './free-bytes.ts'
 
 export function withBacklog(store: Store, backlog: BlockBacklog): Store {
   const logged = (key: BlockKey): HeldBlock | undefined => {
@@ -70,6 +71,7 @@ export function withBacklog(store: Store, backlog: BlockBacklog): Store {
     mirroredSizes: (keys, claimant) => store.mirroredSizes(keys, claimant),
     listMirrored: (options) => store.listMirrored(options),
     usage: () => store.usage(),
+    freeBytes: () => freeBytesOf(store),
     close: () => store.close()
   }
 }

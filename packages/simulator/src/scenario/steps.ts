@@ -114,7 +114,8 @@ const ACTS: {
   fill: (world, { node, to }) => {
     const disk = diskOf(world.cluster, node)
     disk.limit = disk.blocks.size + disk.written.length + to
-    if (!isHeld(world, node)) feed(world.cluster, node, { type: 'free-space', isShort: true })
+    if (!isHeld(world, node))
+      feed(world.cluster, node, { type: 'free-space', isShort: true, isNearlyFull: true })
   },
   'slow-disk': ({ cluster }, { node, to }) => {
     diskOf(cluster, node).syncMs = to

@@ -237,6 +237,8 @@ export interface Store {
    */
   changes(limit: number, options?: SummaryOptions): Promise<SlotSummary[]>
   usage(): Usage
+  /** Bytes that new blocks may still take. A store without it reserves nothing of its capacity. */
+  freeBytes?(): number
   close(): Promise<void>
 }
 

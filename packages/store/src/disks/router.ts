@@ -179,6 +179,10 @@ export class Router implements Store {
     }
   }
 
+  freeBytes(): number {
+    return this.#set.accepting().reduce((total, { store }) => total + (store?.freeBytes?.() ?? 0), 0)
+  }
+
   close(): Promise<void> {
     this.#closed ??= this.#close()
     return this.#closed

@@ -1,0 +1,91 @@
+/**
+ * The headroom: the last tenth of a member's capacity, which is reserved for new data. Without it, the repair
+ * after one long absence fills every disk. A member that has reached its headroom is *nearly full*. It defers
+ * the repair of whole partitions, and decides that from their summaries, so waiting costs no listing.
+ */
+import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
+import type { SlotSummary } from '../claims/fingerprint.ts'
+import { actingHolders, type Holders, isWriteTarget, onlyCounted } from '../placement/holders.ts'
+import { partitionOf } from '../placement/partition.ts'
+import { postponeListing } from './listing.ts'
+import type { Peer, Reconciler } from './state.ts'
+
+/**
+ * How long a partition must seem to have one replica, ms. The other holders may not have reported theirs yet,
+ * or a write may be on its way to them. An estimate: a sweep over all slots takes 37 rounds.
+ */
+const LAST_REPLICA_WAIT_MS = 30_000
+
+export function hasReachedHeadroom({
+  freeBytes,
+  capacity
+}: {
+  freeBytes: number
+  capacity: number
+}): boolean {
+  return 100 * freeBytes < LIMITS.headroomPercent * capacity
+}
+
+/** Sets whether this member is nearly full. If it is, the listings that were started earlier are dropped. */
+export function setNearlyFull(state: Reconciler, isNearlyFull: boolean): void {
+  state.isNearlyFull = isNearlyFull
+  if (!isNearlyFull) return
+  for (const { toList, listing } of state.peers.values()) {
+    toList.clear()
+    listing.clear()
+  }
+}
+
+/** Whether the headroom lets this member list a peer's partition now, and fetch what it lacks. */
+export function headroomAllows(
+  { state, holders, peer, nowMs }: { state: Reconciler; holders: Holders; peer: Peer; nowMs: number },
+  theirs: SlotSummary
+): boolean {
+  if (!state.isNearlyFull || isExempt(state, holders, peer, theirs)) return true
+  if (!mustSaveLastReplica(state, holders, peer, theirs)) return false
+  const partition = partitionOf(theirs)
+  if (peer.listed.get(partition)?.fingerprint === theirs.fingerprint) return true
+  postponeListing(peer, partition, theirs.fingerprint, nowMs + LAST_REPLICA_WAIT_MS)
+  return false
+}
+
+/** Whether this member lacks replicas that it does not fetch, because it is nearly full but not full. */
+export function isDeferringRepair({
+  reconciler,
+  holders
+}: {
+  reconciler: Reconciler
+  holders: Holders
+}): boolean {
+  if (!reconciler.isNearlyFull || !isWriteTarget(holders, reconciler.self)) return false
+  for (const peer of reconciler.peers.values()) {
+    for (const theirs of peer.differing.values()) {
+      if (theirs === undefined || isExempt(reconciler, holders, peer, theirs)) continue
+      if (!mustSaveLastReplica(reconciler, holders, peer, theirs)) return true
+    }
+  }
+  return false
+}
+
+/**
+ * A member that has at least half of a partition has missed only writes, which are new data. The replicas of
+ * a leaving peer are taken over, because it waits for that.
+ */
+function isExempt({ mine }: Reconciler, { standing }: Holders, peer: Peer, theirs: SlotSummary): boolean {
+  const ownBlocks = mine.get(partitionOf(theirs))?.blocks ?? 0
+  return 2 * ownBlocks >= theirs.blocks || !standing.has(peer.id)
+}
+
+/**
+ * Whether the peer may have the only replica of some block, and this member is to make the second. That is
+ * the duty of the first other holder that has space, so that two members do not both use their headroom.
+ */
+function mustSaveLastReplica(state: Reconciler, holders: Holders, peer: Peer, theirs: SlotSummary): boolean {
+  const acting = actingHolders(holders, theirs.slot, theirs.replicas)
+  const others = onlyCounted(holders, acting).filter((id) => id !== peer.id)
+  if (others.find((id) => isWriteTarget(holders, id)) !== state.self) return false
+  const partition = partitionOf(theirs)
+  return !others.some(
+    (id) => state.peers.get(id)?.differing.get(partition)?.fingerprint === theirs.fingerprint
+  )
+}

@@ -1,0 +1,73 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { isDeferringRepair, setNearlyFull } from '../../src/anti-entropy/headroom.ts'
+import { actingHolders } from '../../src/placement/holders.ts'
+import { compareFor, first, group, type Node, retain } from '../support/anti-entropy.ts'
+import { become, keyIn } from '../support/data.ts'
+
+const SLOT = 8
+const RUN_MS = 90_000
+
+/** Nearly full members, in the order of the slot's holders. A fourth one is no holder. */
+function nearlyFull(count = 3): [Node, Node, Node, Node] {
+  const nodes = group(count)
+  for (const { state } of nodes) setNearlyFull(state, true)
+  const acting = actingHolders(first(nodes).holders, SLOT, 3)
+  const rank = ({ id }: Node) => (acting.includes(id) ? acting.indexOf(id) : acting.length)
+  return nodes.toSorted((a, b) => rank(a) - rank(b)) as [Node, Node, Node, Node]
+}
+
+const blocks = (count: number) => Array.from({ length: count }, (_, i) => ({ key: keyIn(SLOT, i + 1) }))
+const blockCounts = (nodes: readonly Node[]) => nodes.map(({ store }) => store.size)
+const defers = ({ state, holders }: Node) => isDeferringRepair({ reconciler: state, holders })
+
+const headroom = suite('headroom')
+
+headroom('a nearly full member lists nothing for a third replica, until it has space', () => {
+  const nodes = nearlyFull()
+  const [lacking, ...others] = nodes
+  for (const one of others) retain(one, blocks(4))
+  const { traffic, nowMs } = compareFor(nodes, RUN_MS)
+  assert.not.ok(traffic.messages.some(({ type }) => type === 'list'))
+  assert.equal(nodes.map(defers), [true, false, false])
+
+  setNearlyFull(lacking.state, false)
+  compareFor(nodes, RUN_MS, { fromMs: nowMs })
+  assert.equal(blockCounts(nodes), [4, 4, 4])
+})
+
+headroom('one of two nearly full members saves a last replica', () => {
+  const nodes = nearlyFull()
+  retain(nodes[1], blocks(4))
+  compareFor(nodes, RUN_MS)
+  assert.equal(blockCounts(nodes), [4, 4, 0])
+})
+
+headroom('the next member saves it if the first is full', () => {
+  const nodes = nearlyFull()
+  for (const { holders } of nodes) become(holders, Number(nodes[0].id.slice(5)), { full: true })
+  retain(nodes[1], blocks(4))
+  compareFor(nodes, RUN_MS)
+  assert.equal(blockCounts(nodes), [0, 4, 4])
+})
+
+headroom('a nearly full member catches up with the writes to a slot that it holds', () => {
+  const nodes = nearlyFull()
+  for (const [i, one] of nodes.entries()) retain(one, blocks(i === 2 ? 2 : 3))
+  compareFor(nodes, RUN_MS)
+  assert.equal(blockCounts(nodes), [3, 3, 3])
+})
+
+headroom('a nearly full member takes over the replicas of a leaving one, and no other surplus', () => {
+  const nodes = nearlyFull(4)
+  const [a, b, , surplus] = nodes
+  for (const one of [a, b, surplus]) retain(one, blocks(4))
+  const { nowMs } = compareFor(nodes, RUN_MS)
+  assert.equal(blockCounts(nodes), [4, 4, 0, 4])
+
+  for (const { holders } of nodes) become(holders, Number(surplus.id.slice(5)), { state: 'leaving' })
+  compareFor(nodes, RUN_MS, { fromMs: nowMs })
+  assert.equal(blockCounts(nodes), [4, 4, 4, 4])
+})
+
+headroom.run()
