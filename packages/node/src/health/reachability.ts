@@ -7,7 +7,7 @@ import { CairnError, list, optional, type PeerId, struct, text, u16 } from '@cai
 import { attempt } from '../base/errors.ts'
 import type { PortMappings } from '../net/port-leases.ts'
 import { mapPorts } from '../net/port-mapping.ts'
-import { monotonicMs } from '../shell/loop.ts'
+import type { Timing } from '../shell/loop.ts'
 import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { ExternalAddresses } from '../shell/subsystems.ts'
@@ -55,8 +55,23 @@ export async function outlookOf(
   return { ports, told: transport.addresses(), seen, isPublic: network.genesis !== undefined }
 }
 
-/** Delay before an unsuccessful port mapping is repeated, ms. An estimate. */
-const MAPPING_RETRY_MS = 60 * 60_000
+/** Delay before an unsuccessful port mapping is repeated, ms. Many routers refuse for good. An estimate. */
+const MAPPING_RETRY_MS_MAX = 60 * 60_000
+/** The first such delay on a router whose mapping has worked, ms. It may still be starting. An estimate. */
+const MAPPING_RETRY_MS_MIN = 15_000
+
+/** The router and the clock, replaceable in tests. */
+export interface MappingIo extends Pick<Timing, 'after'> {
+  mapPorts: typeof mapPorts
+}
+
+const machineIo: MappingIo = {
+  mapPorts,
+  after(ms, run) {
+    const timer = setTimeout(run, ms).unref()
+    return () => clearTimeout(timer)
+  }
+}
 
 /** Addresses at which a majority of the responding peers reached this node, without `/p2p`. */
 export function agreedAddresses(seen: Outlook['seen']): string[] {
@@ -73,25 +88,40 @@ export function agreedAddresses(seen: Outlook['seen']): string[] {
 /**
  * External address discovery behind NAT. When peers cannot dial this node, it asks them for its observed
  * address and announces that if a dial-back succeeds. Otherwise it requests a port mapping, if it may.
+ * A router forgets its mappings when it restarts, so one that stops working is requested again at once, and
+ * then with exponential backoff. That repeats the discovery too, because the router's UPnP port may change.
  */
 export function createExternalAddresses(
   shell: () => ReachabilityDeps,
-  mayMapPorts: boolean
+  mayMapPorts: boolean,
+  io = machineIo
 ): ExternalAddresses {
   let isChecking = false
   let isClosed = false
   let lastLogged = ''
   let mappings: PortMappings | undefined
-  let nextMappingMs = Number.NEGATIVE_INFINITY
+  let retryMs = MAPPING_RETRY_MS_MAX
+  /** Defined while the next mapping request must wait. */
+  let cancelRetry: (() => void) | undefined
+  const endBackoff = (): void => {
+    cancelRetry?.()
+    cancelRetry = undefined
+  }
+  const startBackoff = (): void => {
+    cancelRetry = io.after(retryMs, () => {
+      cancelRetry = undefined
+      seek()
+    })
+    retryMs = Math.min(MAPPING_RETRY_MS_MAX, 2 * retryMs)
+  }
   const close = async (): Promise<void> => {
     await mappings?.close()
     mappings = undefined
   }
   const mapOnRouter = async (): Promise<void> => {
     const { transport, log } = shell()
-    nextMappingMs = monotonicMs() + MAPPING_RETRY_MS
     await close()
-    mappings = await mapPorts(transport.ports())
+    mappings = await io.mapPorts(transport.ports())
     if (isClosed) await close()
     if (mappings !== undefined) log('info', `the router now forwards port ${mappings.ports.join(', ')}`)
   }
@@ -99,30 +129,40 @@ export function createExternalAddresses(
     const { transport, log } = shell()
     let { seen } = await outlookOf(shell(), mappings?.ports)
     const isUnreached = seen.length > 0 && agreedAddresses(seen).length === 0
-    if (mayMapPorts && isUnreached && monotonicMs() >= nextMappingMs) {
-      await mapOnRouter()
-      if (mappings !== undefined) ({ seen } = await outlookOf(shell(), mappings.ports))
+    if (mayMapPorts && isUnreached && cancelRetry === undefined) {
+      try {
+        await mapOnRouter()
+        if (mappings !== undefined) ({ seen } = await outlookOf(shell(), mappings.ports))
+      } finally {
+        if (!isClosed) startBackoff()
+      }
     }
     if (seen.length === 0) return
     const agreed = agreedAddresses(seen)
     transport.setExternal(agreed)
+    if (agreed.length > 0 && mappings !== undefined) {
+      retryMs = MAPPING_RETRY_MS_MIN
+      endBackoff()
+    }
     if (agreed.length > 0 && agreed.join() !== lastLogged)
       log('info', `others reach this node at ${agreed.join(', ')}`)
     lastLogged = agreed.join()
   }
+  const seek = (): void => {
+    if (isChecking || isClosed || !shell().transport.lacksAddress()) return
+    isChecking = true
+    const checked = attempt(shell(), 'cannot determine the external address of this node', () =>
+      check().catch((error: unknown) => {
+        if (!CairnError.is(error, 'UNREACHABLE')) throw error // otherwise this node has stopped
+      })
+    )
+    void shell().during(checked.finally(() => (isChecking = false)))
+  }
   return {
-    seek() {
-      if (isChecking || isClosed || !shell().transport.lacksAddress()) return
-      isChecking = true
-      const checked = attempt(shell(), 'cannot determine the external address of this node', () =>
-        check().catch((error: unknown) => {
-          if (!CairnError.is(error, 'UNREACHABLE')) throw error // otherwise this node has stopped
-        })
-      )
-      void shell().during(checked.finally(() => (isChecking = false)))
-    },
+    seek,
     async close() {
       isClosed = true
+      endBackoff()
       await close()
     }
   }
