@@ -1,42 +1,39 @@
 /** Checks other than test files: format, lint, types and simulator seeds. Each counts as one test. */
 import { spawn } from 'node:child_process'
-import { resolve } from 'node:path'
 import type { Choice } from './choose.ts'
 import type { Outcome } from './run.ts'
 
 export interface Check {
   name: string
-  /** A command in `node_modules/.bin`, or an absolute path. */
-  command: string
+  /** The arguments of Node, with paths relative to the root. */
   args: readonly string[]
 }
 
 const simulate = (args: string): Check => ({
   name: `check: simulate ${args}`,
-  command: process.execPath,
   args: [...process.execArgv, 'packages/simulator/src/main.ts', ...args.split(' ')]
 })
+
+/** The entry points of the tools. On Windows, `node_modules/.bin` has batch files, which need a shell. */
+const BIOME = 'node_modules/@biomejs/biome/bin/biome'
+const TSC = 'node_modules/typescript/bin/tsc'
 
 /** Further checkers would repeat each other's work, on cores that the tests need. */
 const TSC_FLAGS = ['--checkers', '1', '--pretty', 'false']
 
 const QUICK_CHECKS: readonly Check[] = [
-  {
-    name: 'check: biome ci (fix with `npm run format`)',
-    command: 'biome',
-    args: ['ci', '--colors=off', '.']
-  },
-  { name: 'check: tsc -b', command: 'tsc', args: ['-b', ...TSC_FLAGS] },
+  { name: 'check: biome ci (fix with `npm run format`)', args: [BIOME, 'ci', '--colors=off', '.'] },
+  { name: 'check: tsc -b', args: [TSC, '-b', ...TSC_FLAGS] },
   simulate('--seeds 10 --nodes 7 --threads 1')
 ]
 
 /** The types of tests and scripts. Checking them reads all sources a second time. */
 const LONG_CHECKS: readonly Check[] = [
-  { name: 'check: tsc -p scripts', command: 'tsc', args: ['-p', 'scripts', ...TSC_FLAGS] }
+  { name: 'check: tsc -p scripts', args: [TSC, '-p', 'scripts', ...TSC_FLAGS] }
 ]
 
 const CORE_CHECKS: readonly Check[] = [
-  { name: 'check: core types', command: 'tsc', args: ['-b', 'packages/core', '--pretty', 'false'] },
+  { name: 'check: core types', args: [TSC, '-b', 'packages/core', '--pretty', 'false'] },
   simulate('--seeds 20 --nodes 7')
 ]
 
@@ -58,14 +55,13 @@ export const CHECKS: Record<Choice, readonly Check[]> = {
 /** It needs idle cores, because an emulated node must finish its handshakes in the usual time. */
 export const ARM64_CHECK: Check = {
   name: 'check: emulated ARM64',
-  command: process.execPath,
   args: [...process.execArgv, 'scripts/arm64-check.ts']
 }
 
 export async function* runChecks(root: string, checks: readonly Check[]): AsyncGenerator<Outcome> {
-  for (const { name, command, args } of checks) {
+  for (const { name, args } of checks) {
     const startedMs = performance.now()
-    const { code, output } = await finished(resolve(root, 'node_modules', '.bin', command), args, root)
+    const { code, output } = await finished(args, root)
     const seconds = (performance.now() - startedMs) / 1_000
     const problems = code === 0 ? [] : [`exited with ${code}`]
     const failed = problems.length
@@ -73,12 +69,8 @@ export async function* runChecks(root: string, checks: readonly Check[]): AsyncG
   }
 }
 
-function finished(
-  command: string,
-  args: readonly string[],
-  cwd: string
-): Promise<{ code: number; output: string }> {
-  const child = spawn(command, args, { cwd, stdio: ['ignore', 'pipe', 'pipe'] })
+function finished(args: readonly string[], cwd: string): Promise<{ code: number; output: string }> {
+  const child = spawn(process.execPath, args, { cwd, stdio: ['ignore', 'pipe', 'pipe'] })
   let output = ''
   const append = (text: string): void => {
     output += text

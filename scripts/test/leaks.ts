@@ -1,7 +1,8 @@
 /**
  * Leak detection for processes and their listening TCP ports. A process belongs to a test if it is in the
  * test's process group or session, or has the test's TMPDIR in its environment, which also catches daemons.
- * Uses /proc on Linux; elsewhere `ps` reveals only the process group.
+ * Uses /proc on Linux. On macOS, `ps` reveals only the process group. Windows has neither, so no leaked
+ * process is detected there.
  */
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
@@ -27,6 +28,7 @@ const LISTENING = '0A'
 
 /** The test's live processes, including its main process. */
 export function processesOf(owner: Owner): Left[] {
+  if (process.platform === 'win32') return []
   return process.platform === 'linux' ? fromProc(owner) : fromPs(owner)
 }
 

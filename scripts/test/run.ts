@@ -5,7 +5,16 @@
  * port or file. The next file gets the same worker only after such an end.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync
+} from 'node:fs'
 import { constants, setPriority, tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -103,7 +112,8 @@ export async function* runFiles(files: readonly TestFile[], options: RunOptions)
   let worker: Worker | undefined
   for (const [index, file] of files.entries()) {
     const startedMs = performance.now()
-    const tmp = mkdtempSync(join(tmpdir(), 'cairn-t-'))
+    // Tests compare paths, and the temporary directory of macOS is behind a symbolic link.
+    const tmp = realpathSync(mkdtempSync(join(tmpdir(), 'cairn-t-')))
     const assignment = assignmentOf(file, options, tmp)
     worker ??= startWorker(options, assignment.env)
     const owner = { pid: worker.child.pid ?? -1, tmp }
@@ -129,7 +139,7 @@ function assignmentOf(file: TestFile, { node, root }: RunOptions, tmp: string): 
   env.PATH = [dirname(node), env.PATH].join(delimiter)
   env.NO_COLOR = '1'
   env.NODE_COMPILE_CACHE = join(root, CODE) // otherwise npm leaves its cache in TMPDIR
-  env.TMPDIR = tmp
+  for (const name of process.platform === 'win32' ? ['TMPDIR', 'TEMP', 'TMP'] : ['TMPDIR']) env[name] = tmp
   env.CAIRN_HOME = join(tmp, 'no-home-was-given') // never the user's data directory
   const path = join(root, file.path)
   const draws = /^import .* from 'fast-check'$/m.test(readFileSync(path, 'utf8'))
@@ -140,7 +150,9 @@ function startWorker({ node, root, background }: RunOptions, env: NodeJS.Process
   const child = spawn(node, [...process.execArgv, WORKER], {
     cwd: root,
     env,
-    detached: true, // its own process group, so that all of it can be killed
+    // Its own process group, so that all of it can be killed. Windows has none, and instead ends attached
+    // children with their parent.
+    detached: process.platform !== 'win32',
     stdio: ['ignore', 'pipe', 'pipe', 'ipc']
   })
   const append = (text: string): void => {
@@ -189,6 +201,7 @@ async function runOn(
     end.left = alive.filter(({ pid }) => pid !== owner.pid)
     end.ports = alive.find(({ pid }) => pid === owner.pid)?.ports ?? []
     killAll(alive)
+    worker.child.kill('SIGKILL') // on Windows, the list is empty
   }
   // The threads are not read at one instant, so one sample can miss work that passes between them.
   const stopIfAsleep = (wasAsleep = false): void => {

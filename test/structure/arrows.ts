@@ -98,7 +98,7 @@ arrows('relative imports stay within their package, and sources do not import te
   const found = PACKAGES.flatMap((name) =>
     usesBelow(`packages/${name}`).filter(({ path, from }) => {
       if (from === undefined || !from.startsWith('.')) return false
-      const target = relative(ROOT, resolve(ROOT, dirname(path), from))
+      const target = relative(ROOT, resolve(ROOT, dirname(path), from)).replaceAll('\\', '/')
       const home = path.startsWith(`packages/${name}/src/`) ? `packages/${name}/src/` : `packages/${name}/`
       return !target.startsWith(home)
     })

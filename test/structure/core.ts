@@ -48,7 +48,7 @@ function closure(path: string, seen: Set<string>): string[] {
   if (seen.has(path)) return []
   seen.add(path)
   const imported = importsOf(read(textOf(path))).flatMap(({ from }) => (from?.startsWith('.') ? [from] : []))
-  return [path, ...imported.flatMap((from) => closure(join(dirname(path), from), seen))]
+  return [path, ...imported.flatMap((from) => closure(join(dirname(path), from).replaceAll('\\', '/'), seen))]
 }
 
 const core = suite('core')

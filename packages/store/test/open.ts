@@ -47,6 +47,7 @@ open('a copied directory is flagged until it is adopted', () =>
 
 open('a copy of a running store contains all previously acknowledged data', () =>
   inScratch(async (directory) => {
+    if (process.platform === 'win32') return console.log('SKIPPED: needs cp, and Windows locks open files')
     const [original, copy] = [join(directory, 'original'), join(directory, 'copy')]
     const before = Array.from({ length: 50 }, (_, i) => entry(i, 20_000))
     await withStore({ directory: original }, async (store) => {

@@ -68,6 +68,7 @@ notices('a problem recorded while the clock was ahead is reported on time', () =
 const HOSTILE = 'old "pc"; $(touch x) `touch x`\r\nBcc: all@example.org'
 
 notices('an alert is delivered by URL, command and mail, and its text is never interpreted', async () => {
+  if (process.platform === 'win32') return console.log('SKIPPED: needs sh')
   await inTempFolder(async (folder) => {
     const posted: string[] = []
     let refusals = 1

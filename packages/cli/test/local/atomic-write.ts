@@ -18,6 +18,7 @@ const nobody = () => {}
 
 writing('a symlink is kept and its target replaced atomically', () =>
   inTempFolder(async (folder) => {
+    if (process.platform === 'win32') return console.log('SKIPPED: a symlink needs a privilege on Windows')
     const [file, link] = [join(folder, 'a.car'), join(folder, 'latest.car')]
     await writeFile(file, 'before')
     await symlink('a.car', link)

@@ -32,6 +32,7 @@ format('sizes are decimal, with one digit after the point below 100', () => {
 })
 
 format('quoted arguments survive a shell', () => {
+  if (process.platform === 'win32') return console.log('SKIPPED: needs bash')
   const words = [
     'photos/a.jpg',
     'l\'\u00e9t\u00e9 \u00e0 la "mer"',

@@ -16,6 +16,7 @@ files('the errno is read from an error of any realm', () => {
 })
 
 files('a disk without file modes is usable, and reported as not private', async () => {
+  if (process.platform === 'win32') return console.log('SKIPPED: Windows has no file modes')
   const home = await temporary()
   const refuses = (code: string) => async (): Promise<void> => {
     throw Object.assign(new Error(code), { code, syscall: 'chmod' })

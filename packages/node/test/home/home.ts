@@ -19,6 +19,7 @@ const home = suite('home')
 home(
   'the first start creates the directory, key and token, readable only by the owner',
   scoped(async (use) => {
+    if (process.platform === 'win32') return console.log('SKIPPED: Windows has no file modes')
     const tmp = use(await temporary())
     const path = join(tmp.path, 'a', 'home')
     const opened = await openHome(path)
@@ -34,6 +35,7 @@ home(
 home(
   'an unrelated folder is refused and left unchanged',
   scoped(async (use) => {
+    if (process.platform === 'win32') return console.log('SKIPPED: Windows has no file modes')
     const tmp = use(await temporary())
     await chmod(tmp.path, 0o755)
     await writeFile(join(tmp.path, 'letter.txt'), 'dear')
@@ -50,6 +52,7 @@ home(
 home(
   'all state survives a restart, and secrets have mode 0600',
   scoped(async (use) => {
+    if (process.platform === 'win32') return console.log('SKIPPED: Windows has no file modes')
     const tmp = use(await temporary())
     const network = newNetwork({ open: false, replicas: 2 })
     const first = await openHome(tmp.path)
@@ -73,6 +76,7 @@ home(
 home(
   'wrong modes are corrected',
   scoped(async (use) => {
+    if (process.platform === 'win32') return console.log('SKIPPED: Windows has no file modes')
     const tmp = use(await temporary())
     const first = await openHome(tmp.path)
     await first.saveNetwork(newNetwork({ open: false }))
