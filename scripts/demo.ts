@@ -234,7 +234,7 @@ async function getBack({ home, sample, signal }: Run, nodes: ClusterNode[], put:
     description(
       `downloaded in ${seconds(tookMs)}, ${rate((1_000 * sample.bytes) / tookMs)}, every block verified`
     )
-    const same = await compareTrees(sample.folder, target, sample.names).catch((error: Error) => {
+    const same = await compareTrees(sample, target).catch((error: Error) => {
       throw new StepFailed('identical directories', error.message)
     })
     held(
@@ -279,7 +279,7 @@ function printNextSteps(home: string): void {
   line()
   line(`The network runs until you press Ctrl-C. Try these in another terminal, in ${process.cwd()}:`)
   for (const text of [
-    `export CAIRN_HOME=$PWD/${shown}`,
+    process.platform === 'win32' ? `$env:CAIRN_HOME = "$PWD\\${shown}"` : `export CAIRN_HOME=$PWD/${shown}`,
     'npx cairn status                    show replication health',
     'npx cairn open                      open the web UI',
     'npx cairn peers                     list the nodes',

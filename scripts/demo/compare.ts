@@ -7,6 +7,7 @@ import { createReadStream } from 'node:fs'
 import { lstat, readdir, readlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
+import type { Sample } from './sample.ts'
 
 interface Entry {
   path: string
@@ -32,8 +33,9 @@ async function entriesOf(root: string, path = '', names?: readonly string[]): Pr
 }
 
 /** @returns counts of the compared entries. @throws an Error that names the first difference */
-export async function compareTrees(one: string, other: string, names?: readonly string[]) {
-  const [left, right] = await Promise.all([entriesOf(one, '', names), entriesOf(other)])
+export async function compareTrees({ folder, names, hasSymlinks }: Sample, copyFolder: string) {
+  const [original, right] = await Promise.all([entriesOf(folder, '', names), entriesOf(copyFolder)])
+  const left = original.filter(({ kind }) => hasSymlinks || kind !== 'symlinks')
   const seen = { files: 0, directories: 0, symlinks: 0, bytes: 0 }
   for (let i = 0; i < Math.max(left.length, right.length); i++) {
     const [entry, copy] = [left[i], right[i]]

@@ -1,6 +1,7 @@
 /**
  * Sample data for the demonstration: the user's directory, or about 40 MB of installed packages. Those are
  * always available and contain thousands of small files, a few large ones, symlinks and hidden files.
+ * On Windows the sample has no symlinks, because creating one needs a privilege.
  */
 import { lstat, readdir, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -18,6 +19,8 @@ export interface Sample {
   folder: string
   /** The top-level entries to include, or undefined for all. */
   names: string[] | undefined
+  /** Whether symlinks are stored and compared. */
+  hasSymlinks: boolean
   files: number
   bytes: number
 }
@@ -26,6 +29,8 @@ interface Extent {
   files: number
   bytes: number
 }
+
+const canCreateSymlinks = (): boolean => process.platform !== 'win32'
 
 /** Counts the files and bytes below a path, ignoring symlinks. */
 async function extentOf(path: string): Promise<Extent> {
@@ -54,12 +59,20 @@ export async function ownSample(folder: string): Promise<Sample> {
       hint: 'pass a directory: npm start -- DIR'
     })
   }
-  return { name: `${basename(folder)}/`, folder, names: undefined, ...(await extentOf(folder)) }
+  const name = `${basename(folder)}/`
+  return { name, folder, names: undefined, hasSymlinks: canCreateSymlinks(), ...(await extentOf(folder)) }
 }
 
 export async function pnpmSample(root: string): Promise<Sample> {
   const folder = join(root, 'node_modules', '.pnpm')
-  const sample = { name: 'part of node_modules/.pnpm', folder, names: [] as string[], files: 0, bytes: 0 }
+  const sample = {
+    name: 'part of node_modules/.pnpm',
+    folder,
+    names: [] as string[],
+    hasSymlinks: canCreateSymlinks(),
+    files: 0,
+    bytes: 0
+  }
   for (const name of (await readdir(folder)).sort()) {
     const { files, bytes } = await extentOf(join(folder, name))
     if (bytes > PACKAGE_BYTES_MAX) continue
@@ -72,7 +85,11 @@ export async function pnpmSample(root: string): Promise<Sample> {
 }
 
 /** The sample as input for `putDir`, including hidden files. */
-export async function* treeOf({ folder, names }: Sample): AsyncGenerator<TreeEntry> {
+export async function* treeOf(sample: Sample): AsyncGenerator<TreeEntry> {
+  for await (const entry of entriesOf(sample)) if (sample.hasSymlinks || entry.type !== 'symlink') yield entry
+}
+
+async function* entriesOf({ folder, names }: Sample): AsyncGenerator<TreeEntry> {
   if (names === undefined) {
     yield* walkPath(folder, { hidden: true })
     return
