@@ -17,8 +17,8 @@ import { layFolder } from './pack/folder.ts'
 import { inject } from './pack/inject.ts'
 import { dropLibatomic } from './pack/libatomic.ts'
 import { layBlake3, layLevel } from './pack/native.ts'
-import { nodeBinary, versionFor } from './pack/node-binary.ts'
-import { PREFERRED } from './runtimes.mjs'
+import { nodeBinary } from './pack/node-binary.ts'
+import { PREFERRED, versionFor } from './runtimes.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const own = `${process.platform}-${process.arch}`

@@ -1,4 +1,4 @@
-# Checked with actionlint. It has not run on GitHub yet.
+# It has not run on GitHub yet.
 name: CI
 
 on:
@@ -32,16 +32,17 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [macos-14, windows-2022]
+        os: [macos-latest, windows-latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 30
     steps:
-      - run: git config --global core.autocrlf false
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 26 # the lockfile pins Node only for Linux
+          node-version: 20 # as the README says; it only starts the pinned Node 26
+      - run: npm start -- --once
       - run: npm test
+        if: ${{ !cancelled() }}
 
   new-seeds:
     if: github.event_name == 'schedule'

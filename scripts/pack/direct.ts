@@ -107,7 +107,7 @@ export function direct({ root, indexes: names, forPages }: Cut): Plugin {
           .join('\n'),
         resolveDir: join(root, 'packages')
       }))
-      onLoad({ filter: /packages\/[a-z]+\/src\/.*\.ts$/ }, ({ path }) => {
+      onLoad({ filter: /packages[\\/][a-z]+[\\/]src[\\/].*\.ts$/ }, ({ path }) => {
         const text = readFileSync(path, 'utf8').replace(
           OF_INDEX,
           (complete, verb: string, list: string, of: string) =>
