@@ -135,7 +135,7 @@ export {
   shareOf
 } from './seats/fair-share.ts'
 export { linkSiblings, nodesOfPerson, type Persons, payersAmong, siblingStatement } from './seats/persons.ts'
-export { overFairShare } from './seats/quota.ts'
+export { isNewcomerRefusal, overFairShare, shareWithSurplus } from './seats/quota.ts'
 export { copyShortage, type MinCopies, minimumCopies, payloadHolders } from './transfer/min-copies.ts'
 export { repairSources } from './transfer/repair-sources.ts'
 export {

@@ -22,6 +22,7 @@ friends(
     const more = [...shellOf(among.at(0)).rpcHandlers.keys()].filter((subject) => !rpcHandlers.has(subject))
     assert.equal(more.filter((subject) => !/ledger/.test(subject)).sort(), [
       'charged-owners',
+      'charged-owners-2',
       'fsck-look-up',
       'fsck-proof',
       'fsck-scan-owned',

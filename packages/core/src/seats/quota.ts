@@ -86,6 +86,24 @@ export function localQuota(context: QuotaContext, owner: PeerId): number {
   return withTolerance(quotaOf(context, owner) * Math.min(1, ELDER_FACTOR * part))
 }
 
+/** What a holder knows about a block outside the slots for which its accounts were counted. */
+export interface UncountedSlot {
+  readonly isAmongFriends: boolean
+  /** Whether it has become a holder of the slot since the count. Otherwise it is a stand-in. */
+  readonly isHeldNow: boolean
+  /** The larger of its fractions of the slots, at the count and now. */
+  readonly share: number
+}
+
+/**
+ * The fraction of an owner's quota that may be on one node, surplus replicas included, when it gets a block
+ * for such a slot. Those blocks are no fair sample: while others are offline, one node may get all of them.
+ * Only stand-ins among strangers keep to their share, because an owner could fill hundreds of them.
+ */
+export function shareWithSurplus({ isAmongFriends, isHeldNow, share }: UncountedSlot): number {
+  return isAmongFriends || isHeldNow ? 1 : share
+}
+
 /** The most that chance puts on a holder that expects these bytes. */
 export function withTolerance(bytes: number): number {
   const blocks = bytes / BLOCK_BYTES
@@ -129,5 +147,10 @@ const reached = (quotaBytes: number) =>
 
 /** Whether the failures of a block include a result of `overQuota`. */
 export function isQuotaRefusal(reason = ''): boolean {
-  return reason.includes(QUOTA_REACHED) || reason.includes(NEWCOMER_SPACE_FULL)
+  return reason.includes(QUOTA_REACHED) || isNewcomerRefusal(reason)
+}
+
+/** Whether a holder has refused for the space of all newcomers, whatever this owner uses. */
+export function isNewcomerRefusal(reason: string): boolean {
+  return reason.includes(NEWCOMER_SPACE_FULL)
 }

@@ -98,10 +98,10 @@ export function createUploads(
 ): Uploads {
   const shared = openSharedJournal(home, (text) => shell().log('warn', text))
   const journal = openUploadJournal(home, shared, {
-    async end(upload, keys, { startedAt, replicas }) {
+    async end(upload, keys, { startedAt, replicas, graceful = false }) {
       const id = idOf(shell(), upload, startedAt)
       const claim = { ...claimOf(shell(), id), sequence: UPLOAD_TOMBSTONE_SEQUENCE, live: false }
-      await putBlocks(state, { upload, blocks: [], keys }, { replicas, ack: 'quorum', claim })
+      await putBlocks(state, { upload, blocks: [], keys }, { replicas, ack: 'quorum', claim, graceful })
     },
     async adoptedAmong(uploads) {
       const ids = await listAdopted()
@@ -121,7 +121,9 @@ export function createUploads(
       return startedAt === undefined ? undefined : idOf(shell(), upload, startedAt)
     },
     finish: journal.finish,
-    discard: journal.discard,
+    refuse: journal.refuse,
+    hasRefused: journal.hasRefused,
+    releaseRefused: journal.releaseRefused,
     abandon: journal.abandon,
     sweep: journal.sweep,
     unswept: async () =>

@@ -2,6 +2,7 @@
  * Uploads with claims of their own, each with a journal (`shared-journal.ts`). The claims end when a ref
  * takes over or the upload is abandoned. An open journal of an earlier run may come from a snapshot, so its
  * claims end only after the pins have been checked (`refs/rules/inherited-uploads.ts` in the core).
+ * An upload that was refused for the quota keeps its claims for a retry, but gives way to other puts.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import type { BlockKey } from '@cairn/core'
@@ -17,7 +18,7 @@ const PAUSE_MS_MAX = 250
 const HEAD_BYTES = 9
 export const OPEN_SUFFIX = '.open'
 const OPEN = /^([0-9a-f]{32})\.open$/
-const FINISHED = /^([0-9a-f]{32})\.(\d+)\.(ending|unchecked)$/
+const FINISHED = /^([0-9a-f]{32})\.(\d+)\.(ending|unchecked|refused)$/
 
 export interface UploadJournal {
   /** Records blocks before they are claimed. Returns the upload's start time, which is unique. */
@@ -29,8 +30,17 @@ export interface UploadJournal {
   adopt(upload: string): Promise<number | undefined>
   /** Marks an upload's claims for ending. A later put with the same id starts a new upload. */
   finish(upload: string): Promise<void>
-  /** Finishes an upload as an abandoned one. */
-  discard(upload: string): Promise<void>
+  /**
+   * Closes an upload, but leaves its claims until it is finished, idle or released. No pin can adopt them,
+   * and a later put with the same id starts a new upload.
+   */
+  refuse(upload: string): Promise<void>
+  hasRefused(): Promise<boolean>
+  /**
+   * Ends the claims of the oldest refused upload on this many of its last blocks, which a retry needs last.
+   * Returns false if there is no refused upload.
+   */
+  releaseRefused(blocks: number): Promise<boolean>
   /** Finishes uploads that have been idle for `idleMs`, regardless of wall-clock changes. */
   abandon(idleMs: number): Promise<string[]>
   /** Ends the claims of finished uploads. Failures are retried by the next call. */
@@ -46,18 +56,18 @@ interface StartedUpload {
 }
 
 export interface UploadJournalPorts {
-  /** Ends an upload's claims on a batch of blocks. */
+  /** Ends an upload's claims on a batch of blocks. If `graceful`, it waits briefly for all holders. */
   end(
     upload: string,
     keys: readonly BlockKey[],
-    options: { startedAt: number; replicas: number }
+    options: { startedAt: number; replicas: number; graceful?: boolean }
   ): Promise<void>
   /** Those of the uploads that pins rely on, by their records. Undefined while that cannot be told. */
   adoptedAmong(uploads: readonly StartedUpload[]): Promise<StartedUpload[] | undefined>
 }
 
 /** A finished upload is `unchecked` while a pin may have adopted it. */
-type Stage = 'ending' | 'unchecked'
+type Stage = 'ending' | 'unchecked' | 'refused'
 
 const fileOf = ({ upload, startedAt }: StartedUpload, stage: Stage) => `${upload}.${startedAt}.${stage}`
 
@@ -71,6 +81,10 @@ export function openUploadJournal(
   const starts = new Map<string, number>()
   /** The open uploads that this run has begun. No pin can have adopted them. */
   const begun = new Set<string>()
+  /** When this run refused each upload, by its journal. */
+  const refusals = new Map<string, StartedUpload & { atMs: number }>()
+  /** The keys of each refused journal that are still claimed. After a restart, the others are ended again. */
+  const unreleased = new Map<string, number>()
   let last = 0
   /** Serializes the operations of each upload, so that an append never races with a rename. */
   const serial = serialQueueByKey()
@@ -81,7 +95,14 @@ export function openUploadJournal(
   }
   const startOf = async (upload: string) =>
     starts.get(upload) ?? (await headOf(upload + OPEN_SUFFIX))?.startedAt
+  const finishRefused = async (one: StartedUpload): Promise<void> => {
+    const name = fileOf(one, 'refused')
+    if ((await journal.files()).includes(name)) await journal.rename(name, fileOf(one, 'ending'))
+    refusals.delete(name)
+    unreleased.delete(name)
+  }
   const finish = async (upload: string): Promise<void> => {
+    for (const one of refusals.values()) if (one.upload === upload) await finishRefused(one)
     const startedAt = await startOf(upload)
     if (startedAt === undefined) return // it is on another node, or already finished
     const stage = begun.has(upload) ? 'ending' : 'unchecked'
@@ -93,6 +114,39 @@ export function openUploadJournal(
     await abandoned.add(upload) // first, so that a crash in between only distrusts the claims
     await finish(upload)
     await journal.remove(upload + OPEN_SUFFIX) // 0.4.0 may have left a file without a header
+  }
+  const refuse = async (upload: string): Promise<void> => {
+    const startedAt = await startOf(upload)
+    if (startedAt === undefined) return
+    if (!begun.has(upload)) return await discard(upload) // a pin may rely on its claims
+    await abandoned.add(upload)
+    const name = fileOf({ upload, startedAt }, 'refused')
+    await journal.rename(upload + OPEN_SUFFIX, name)
+    refusals.set(name, { upload, startedAt, atMs: performance.now() })
+    begun.delete(upload)
+    starts.delete(upload)
+  }
+  const releaseLast = async (one: StartedUpload, blocks: number): Promise<void> => {
+    const name = fileOf(one, 'refused')
+    const { replicas = 1 } = (await headOf(name)) ?? {}
+    let end = unreleased.get(name)
+    if (end === undefined) {
+      end = 0
+      for (const keys of await journal.read(name, HEAD_BYTES)) end += keys.length
+    }
+    const start = Math.max(0, end - blocks)
+    const options = { startedAt: one.startedAt, replicas, graceful: true } // the usage is measured next
+    let at = 0
+    for (const keys of await journal.read(name, HEAD_BYTES)) {
+      const released = keys.slice(Math.max(0, start - at), end - at)
+      if (released.length > 0) await ports.end(one.upload, released, options)
+      at += keys.length
+      if (at >= end) break
+    }
+    if (start > 0) return void unreleased.set(name, start)
+    await journal.remove(name)
+    refusals.delete(name)
+    unreleased.delete(name)
   }
   const finishedUploads = async (stage: Stage): Promise<StartedUpload[]> =>
     (await journal.files()).flatMap((name) => {
@@ -151,7 +205,13 @@ export function openUploadJournal(
         return startedAt
       }),
     finish: (upload) => serial(upload, () => finish(upload)),
-    discard: (upload) => serial(upload, () => discard(upload)),
+    refuse: (upload) => serial(upload, () => refuse(upload)),
+    hasRefused: async () => (await finishedUploads('refused')).length > 0,
+    async releaseRefused(blocks) {
+      const [oldest] = (await finishedUploads('refused')).sort((a, b) => a.startedAt - b.startedAt)
+      if (oldest !== undefined) await serial(oldest.upload, () => releaseLast(oldest, blocks))
+      return oldest !== undefined
+    },
     async abandon(idleMs) {
       const finished: string[] = []
       for (const name of await journal.files()) {
@@ -163,6 +223,13 @@ export function openUploadJournal(
           return true
         })
         if (isOver) finished.push(upload)
+      }
+      for (const one of await finishedUploads('refused')) {
+        const name = fileOf(one, 'refused')
+        const atMs = refusals.get(name)?.atMs
+        if ((atMs === undefined ? await journal.idleMs(name) : performance.now() - atMs) < idleMs) continue
+        await serial(one.upload, () => finishRefused(one))
+        finished.push(one.upload)
       }
       return finished
     },

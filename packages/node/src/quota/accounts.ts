@@ -19,6 +19,10 @@ export interface Balances {
   readonly all: Map<PeerId, number>
   /** Without surplus replicas, which a holder retains for its own convenience. */
   readonly held: Map<PeerId, number>
+  /** Whether `held` includes a slot. That follows the placement at the time of the count. */
+  isHeld(slot: number): boolean
+  /** The fraction of all slots that `held` includes. */
+  readonly share: number
 }
 
 export interface Accounts {
@@ -40,8 +44,9 @@ interface Charge {
 interface Count extends Balances {
   /** It covers the slots below this one. */
   endSlot: number
-  /** Gives the same answer for the whole life of the count. */
-  isHeld(slot: number): boolean
+  share: number
+  /** 1 for each slot that `held` includes. */
+  readonly heldSlots: Uint8Array
 }
 
 export function createAccounts(store: Store, persons: Persons, claimantsMax = CLAIMANTS_MAX): Accounts {
@@ -93,8 +98,13 @@ export function createAccounts(store: Store, persons: Persons, claimantsMax = CL
     await serial(() => begin(keys))
     await write().finally(() => serial(() => end(keys)))
   }
-  const step = async (count: Count): Promise<void> => {
+  const step = async (count: Count, isHeld: (slot: number) => boolean): Promise<void> => {
     const [from, to] = [count.endSlot, count.endSlot + STEP_SLOTS]
+    for (let slot = from; slot < to; slot++) {
+      if (!isHeld(slot)) continue
+      count.heldSlots[slot] = 1
+      count.share += 1 / SLOTS
+    }
     for await (const heads of blocksIn(store, from, to)) {
       for (const head of heads)
         if (!open.has(head.key)) book(count, slotOf(head.key), await chargeFor(head), 1)
@@ -116,10 +126,10 @@ export function createAccounts(store: Store, persons: Persons, claimantsMax = CL
     balances: () => current,
     payers: async (keys) => (await chargesFor(keys)).map((charge) => charge.owners),
     async recount(isHeld) {
-      const count = { all: new Map(), held: new Map(), endSlot: 0, isHeld: memoized(isHeld) }
+      const count = emptyCount()
       next = count
       try {
-        while (count.endSlot < SLOTS) await serial(() => step(count))
+        while (count.endSlot < SLOTS) await serial(() => step(count, isHeld))
         current = count
       } finally {
         next = undefined
@@ -128,12 +138,10 @@ export function createAccounts(store: Store, persons: Persons, claimantsMax = CL
   }
 }
 
-function memoized(isHeld: (slot: number) => boolean): (slot: number) => boolean {
-  const signs = new Int8Array(SLOTS)
-  return (slot) => {
-    signs[slot] ||= isHeld(slot) ? 1 : -1
-    return signs[slot] === 1
-  }
+function emptyCount(): Count {
+  const heldSlots = new Uint8Array(SLOTS)
+  const isHeld = (slot: number) => heldSlots[slot] === 1
+  return { all: new Map(), held: new Map(), isHeld, share: 0, endSlot: 0, heldSlots }
 }
 
 function book({ all, held, isHeld }: Count, slot: number, { owners, bytes }: Charge, sign: 1 | -1): void {

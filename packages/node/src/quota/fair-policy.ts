@@ -19,18 +19,22 @@ import {
   type PersonUsage,
   shareOf
 } from '@cairn/core/internal'
-import { NO_CONTENT, type QueryDeps, serveQuery } from '../shell/queries.ts'
+import type { QueryDeps } from '../shell/queries.ts'
+import { serveAccounts } from './account-query.ts'
 import type { HolderQuotas } from './holder.ts'
-import { askHolders, usageIn } from './owner.ts'
+import { usageIn } from './owner.ts'
 import type { QuotaPolicy } from './policy.ts'
 
 const CHARGED = {
   subject: 'charged-owners',
-  request: NO_CONTENT,
   response: struct({
     isCounted: bool,
     owners: list(struct({ id: peerIdCodec, bytes: varint }), MEMBER_LIMITS.members)
-  })
+  }),
+  answerTo(_: PeerId, charged: ReadonlyMap<PeerId, number> | undefined) {
+    const largest = [...(charged ?? [])].sort(([, a], [, b]) => b - a).slice(0, MEMBER_LIMITS.members)
+    return { isCounted: charged !== undefined, owners: largest.map(([id, bytes]) => ({ id, bytes })) }
+  }
 }
 
 interface Parts extends Pick<QueryDeps, 'rpcHandlers'>, Pick<HolderQuotas, 'charges'> {
@@ -38,12 +42,7 @@ interface Parts extends Pick<QueryDeps, 'rpcHandlers'>, Pick<HolderQuotas, 'char
 }
 
 export function fairPolicy(shell: () => QueryDeps, { rpcHandlers, charges, persons }: Parts): QuotaPolicy {
-  const accounts = async () => {
-    const charged = await charges()
-    const largest = [...(charged ?? [])].sort(([, a], [, b]) => b - a).slice(0, MEMBER_LIMITS.members)
-    return { isCounted: charged !== undefined, owners: largest.map(([id, bytes]) => ({ id, bytes })) }
-  }
-  serveQuery({ rpcHandlers }, CHARGED, accounts)
+  const askHolders = serveAccounts(shell, { rpcHandlers, charges }, CHARGED)
   const shares = (): FairShare[] => fairShares(offersOf(shell().core), persons, shell().core.config.replicas)
   const limits = (): OwnerQuota => {
     const { quotaBytes } = shareOf(shares(), shell().id)
@@ -53,7 +52,7 @@ export function fairPolicy(shell: () => QueryDeps, { rpcHandlers, charges, perso
     limits,
     async report() {
       const { id: self, core, nameOf } = shell()
-      const reports = await askHolders(shell(), CHARGED, accounts())
+      const reports = await askHolders()
       const usedBy = (nodes: readonly PeerId[]) =>
         usageIn(reports, ({ owners }) =>
           owners.reduce((sum, { id, bytes }) => (nodes.includes(id) ? sum + bytes : sum), 0)
@@ -77,9 +76,9 @@ export function fairPolicy(shell: () => QueryDeps, { rpcHandlers, charges, perso
         people: [...current.toReversed().map(usageOf), ...former.filter(({ usedBytes }) => usedBytes)]
       }
     },
-    refusal(share) {
+    refusal() {
       const all = shares()
-      return (charged, owner, charge) => overFairShare({ share, charged }, shareOf(all, owner), charge)
+      return (account, owner, charge) => overFairShare(account, shareOf(all, owner), charge)
     }
   }
 }

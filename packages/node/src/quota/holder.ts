@@ -1,4 +1,7 @@
-/** A holder's side of the quota: admits pushed blocks by the policy, and keeps its accounts fresh. */
+/**
+ * A holder's side of the quota: admits pushed blocks by the policy, and keeps its accounts fresh. A recount
+ * follows a change of the placement late, so balances are only compared with the share that they cover.
+ */
 
 import { setTimeout as delay } from 'node:timers/promises'
 import {
@@ -10,6 +13,7 @@ import {
   slotOf,
   slotShares
 } from '@cairn/core'
+import { shareWithSurplus } from '@cairn/core/internal'
 import { attempt } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Quotas } from '../shell/subsystems.ts'
@@ -30,16 +34,30 @@ interface HolderParts {
   accounts: Accounts
   known: KnownPersons
   refusal: QuotaPolicy['refusal']
+  isAmongFriends: boolean
+}
+
+const KINDS = ['all', 'held'] as const
+type Sums = Pick<Balances, (typeof KINDS)[number]>
+const emptySums = (): Sums => ({ all: new Map(), held: new Map() })
+
+/** Each owner's charge in the slots that this node held at its last count. */
+export interface Charges {
+  readonly byOwner: ReadonlyMap<PeerId, number>
+  /** The fraction of all slots that those are. */
+  readonly share: number
+  /** The fraction that it holds now. */
+  readonly currentShare: number
 }
 
 export interface HolderQuotas extends Pick<Quotas, 'admit'> {
-  /** Each owner's charge in the slots of this holder. Undefined until they have been counted. */
-  charges(): Promise<ReadonlyMap<PeerId, number> | undefined>
+  /** Undefined until they have been counted. */
+  charges(): Promise<Charges | undefined>
 }
 
 export function createHolderQuotas(
   shell: () => Ports,
-  { accounts, known, refusal }: HolderParts
+  { accounts, known, refusal, isAmongFriends }: HolderParts
 ): HolderQuotas {
   const isHeld = (slot: number): boolean => {
     const { id, core } = shell()
@@ -50,40 +68,64 @@ export function createHolderQuotas(
     () => shell().core.holders.version + known.version(),
     () => accounts.recount(isHeld)
   )
+  const currentShare = (): number => {
+    const { id, core } = shell()
+    return slotShares(core.holders, core.config.replicas).get(id) ?? 0
+  }
   /** Admitted, and not yet stored. */
-  const reserved = new Map<PeerId, number>()
-  const withReserved = (kind: keyof Balances) => {
-    const sums = new Map(accounts.balances()?.[kind])
-    for (const [owner, bytes] of reserved) addTo(sums, owner, bytes)
+  const reserved = emptySums()
+  const withReserved = (balances: Sums, kind: keyof Sums) => {
+    const sums = new Map(balances[kind])
+    for (const [owner, bytes] of reserved[kind]) addTo(sums, owner, bytes)
     return sums
   }
   return {
     async charges() {
       await refresh()
-      return accounts.balances()?.held
+      const balances = accounts.balances()
+      return balances && { byOwner: balances.held, share: balances.share, currentShare: currentShare() }
     },
     async admit(entries) {
-      const { id: self, core } = shell()
       const blocks = entries.filter(({ bytes }) => bytes !== undefined)
       const refused = new Map<BlockKey, string>()
-      const admitted = new Map<PeerId, number>()
+      const admitted = emptySums()
       const release = (): void => {
-        for (const [owner, bytes] of admitted) addTo(reserved, owner, -bytes)
+        for (const kind of KINDS)
+          for (const [owner, bytes] of admitted[kind]) addTo(reserved[kind], owner, -bytes)
       }
       if (blocks.length === 0) return { refused, release }
       const refreshed = refresh()
       if (accounts.balances() === undefined) await refreshed
       const payers = await accounts.payers(blocks.map(({ key }) => key))
-      const whyRefused = refusal(slotShares(core.holders, core.config.replicas).get(self) ?? 0)
-      const [all, held] = [withReserved('all'), withReserved('held')]
+      const shareNow = currentShare()
+      const balances = accounts.balances() ?? { ...emptySums(), isHeld, share: shareNow }
+      const charged = { all: withReserved(balances, 'all'), held: withReserved(balances, 'held') }
+      const share = Math.max(balances.share, shareNow)
+      const whyRefused = refusal()
+      const whyNotOutside = (slot: number, owner: PeerId, charge: number): string | undefined => {
+        const allowed = shareWithSurplus({ isAmongFriends, isHeldNow: isHeld(slot), share })
+        return (
+          whyRefused({ charged: charged.held, share: balances.share }, owner, 0) ??
+          whyRefused({ charged: charged.all, share: allowed }, owner, charge)
+        )
+      }
       for (const [i, { key, claims, bytes, uncompressedSize }] of blocks.entries()) {
         const claim = claims.find(({ live }) => live)
         const owner = claim && ownerOfClaim(claim.proof)
         if (owner === undefined || payers[i]?.has(owner)) continue
         const charge = chargeOf(uncompressedSize ?? (bytes as Uint8Array).length)
-        const why = whyRefused(isHeld(slotOf(key)) ? held : all, owner, charge)
-        if (why !== undefined) refused.set(key, why)
-        else for (const sums of [all, held, reserved, admitted]) addTo(sums, owner, charge)
+        const isCounted = balances.isHeld(slotOf(key))
+        const why = isCounted
+          ? whyRefused({ charged: charged.held, share: balances.share }, owner, charge)
+          : whyNotOutside(slotOf(key), owner, charge)
+        if (why !== undefined) {
+          refused.set(key, why)
+          continue
+        }
+        for (const sums of [charged, reserved, admitted]) {
+          addTo(sums.all, owner, charge)
+          if (isCounted) addTo(sums.held, owner, charge)
+        }
       }
       return { refused, release }
     }

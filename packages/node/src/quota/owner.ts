@@ -1,37 +1,9 @@
-/** An owner's side of the quota: asks holders for its usage, and finds what further blocks would cost. */
+/** An owner's side of the quota: its usage by the holders' reports, and what further blocks would cost. */
 import { keyOf } from '@cairn/blocks'
-import { chargeOf, estimateUsage, slotShares } from '@cairn/core'
+import { chargeOf, estimateUsage } from '@cairn/core'
 import type { SizedBlock } from '../api/node.ts'
-import { INQUIRY_KEYS, inquire, type QueryDeps, queryNodes, type RpcQuery } from '../shell/queries.ts'
-
-/** The holders that are asked: those with the most slots. In a smaller network the usage is exact. */
-const HOLDERS_MAX = 16
-
-/** A holder's answer, and the fraction of all slots that it holds. */
-interface Report<Answer> {
-  answer: Answer
-  share: number
-}
-
-/** The answers of the holders that have counted their blocks. @param own this node's answer */
-export async function askHolders<Answer extends { isCounted: boolean }>(
-  shell: QueryDeps,
-  query: RpcQuery<Record<never, never>, Answer>,
-  own: Promise<Answer>
-): Promise<Report<Answer>[]> {
-  const { id, core } = shell
-  const sample = [...slotShares(core.holders, core.config.replicas)]
-    .filter(([holder]) => core.holders.seating?.members.has(holder) !== false)
-    .sort(([, a], [, b]) => b - a)
-    .slice(0, HOLDERS_MAX)
-  const others = sample.map(([holder]) => holder).filter((holder) => holder !== id)
-  const [{ answers }, here] = await Promise.all([queryNodes(shell, query, {}, others), own])
-  answers.set(id, here)
-  return sample.flatMap(([holder, share]) => {
-    const answer = answers.get(holder)
-    return answer?.isCounted ? [{ answer, share }] : []
-  })
-}
+import { INQUIRY_KEYS, inquire, type QueryDeps } from '../shell/queries.ts'
+import type { Report } from './account-query.ts'
 
 export function usageIn<Answer>(
   reports: readonly Report<Answer>[],

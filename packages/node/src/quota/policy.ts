@@ -2,15 +2,18 @@
 import type { OwnerQuota, PeerId } from '@cairn/core'
 import type { Quotas } from '../shell/subsystems.ts'
 
-/** The reason to refuse `charge` more bytes from an owner, given the bytes charged to each owner here. */
+/**
+ * The reason to refuse `charge` more bytes from an owner.
+ * @param account the bytes charged to each owner here, and the fraction of a quota that they may reach
+ */
 export type Refusal = (
-  charged: ReadonlyMap<PeerId, number>,
+  account: { charged: ReadonlyMap<PeerId, number>; share: number },
   owner: PeerId,
   charge: number
 ) => string | undefined
 
 export interface QuotaPolicy extends Pick<Quotas, 'report'> {
   limits(): OwnerQuota
-  /** The rule of a holder of this fraction of the slots, as the network is now. */
-  refusal(share: number): Refusal
+  /** The rule of a holder, as the network is now. */
+  refusal(): Refusal
 }

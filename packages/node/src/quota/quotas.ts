@@ -23,8 +23,9 @@ export function withQuotas(
   const known = createPersons(shell, parts)
   const { persons } = known
   const accounts = createAccounts(store, persons)
-  const refusal: QuotaPolicy['refusal'] = (share) => policy.refusal(share)
-  const { admit, charges } = createHolderQuotas(shell, { accounts, known, refusal })
+  const refusal: QuotaPolicy['refusal'] = () => policy.refusal()
+  const isAmongFriends = network.genesis === undefined
+  const { admit, charges } = createHolderQuotas(shell, { accounts, known, refusal, isAmongFriends })
   const policy: QuotaPolicy =
     network.genesis === undefined
       ? fairPolicy(shell, { rpcHandlers, charges, persons })
@@ -43,8 +44,9 @@ export function withQuotas(
 
 export function quotaApi({
   core,
-  quotas
-}: Pick<Shell, 'core' | 'quotas'>): Pick<CairnNode, 'standing' | 'checkQuota'> {
+  quotas,
+  uploads
+}: Pick<Shell, 'core' | 'quotas' | 'uploads'>): Pick<CairnNode, 'standing' | 'checkQuota'> {
   return {
     standing() {
       const seat = seatHere(core)
@@ -53,9 +55,12 @@ export function quotaApi({
     async checkQuota(blocks, { replicas, earlierBytes = 0 } = {}) {
       if (quotas === undefined) return { neededBytes: 0, overheadBytes: 0 }
       const [quota, charge] = await Promise.all([quotas.measure(), quotas.leastCharge(blocks, replicas)])
-      const [freeBytes, neededBytes] = [freeQuota(quota), earlierBytes + charge]
+      // A refused upload gives way to this put, and only the put itself can find out how much that frees.
+      const freeBytes = (await uploads.hasRefused()) ? quota.bytes : freeQuota(quota)
+      const neededBytes = earlierBytes + charge
       if (neededBytes <= freeBytes) return { freeBytes, neededBytes, overheadBytes: chargeOf(0) }
-      throw quotaExceeded(`it needs at least ${sized(neededBytes)}, and ${sized(freeBytes)} are free`, quota)
+      const why = `it needs at least ${sized(neededBytes)}, and ${sized(freeQuota(quota))} are free`
+      throw quotaExceeded(why, quota)
     }
   }
 }

@@ -10,15 +10,18 @@ import {
   struct,
   varint
 } from '@cairn/core'
-import { NO_CONTENT, type QueryDeps, serveQuery } from '../shell/queries.ts'
+import type { QueryDeps } from '../shell/queries.ts'
+import { serveAccounts } from './account-query.ts'
 import type { HolderQuotas } from './holder.ts'
-import { askHolders, usageIn } from './owner.ts'
+import { usageIn } from './owner.ts'
 import type { QuotaPolicy } from './policy.ts'
 
 const CHARGED = {
   subject: 'charged-bytes',
-  request: NO_CONTENT,
-  response: struct({ isCounted: bool, bytes: varint })
+  response: struct({ isCounted: bool, bytes: varint }),
+  answerTo(owner: PeerId, charged: ReadonlyMap<PeerId, number> | undefined) {
+    return { isCounted: charged !== undefined, bytes: charged?.get(owner) ?? 0 }
+  }
 }
 
 interface Parts extends Pick<QueryDeps, 'rpcHandlers'>, Pick<HolderQuotas, 'charges'> {
@@ -26,11 +29,7 @@ interface Parts extends Pick<QueryDeps, 'rpcHandlers'>, Pick<HolderQuotas, 'char
 }
 
 export function seatPolicy(shell: () => QueryDeps, { rpcHandlers, charges, rules }: Parts): QuotaPolicy {
-  const accountOf = async (owner: PeerId) => {
-    const charged = await charges()
-    return { isCounted: charged !== undefined, bytes: charged?.get(owner) ?? 0 }
-  }
-  serveQuery({ rpcHandlers }, CHARGED, (_, from) => accountOf(from))
+  const askHolders = serveAccounts(shell, { rpcHandlers, charges }, CHARGED)
   const limits = (): OwnerQuota => {
     const { id, core } = shell()
     const { seating } = core.holders
@@ -43,15 +42,15 @@ export function seatPolicy(shell: () => QueryDeps, { rpcHandlers, charges, rules
   return {
     limits,
     async report() {
-      const reports = await askHolders(shell(), CHARGED, accountOf(shell().id))
+      const reports = await askHolders()
       return { quota: { usedBytes: usageIn(reports, ({ bytes }) => bytes), ...limits() } }
     },
-    refusal(share) {
+    refusal() {
       const { id: self, core } = shell()
       const { seating } = core.holders
       const { capacity } = core.placementRecord
       const { replicas } = core.config
-      return (charged, owner, charge) =>
+      return ({ charged, share }, owner, charge) =>
         seating && overQuota({ rules, seating, self, replicas, share, capacity, charged }, owner, charge)
     }
   }

@@ -95,8 +95,12 @@ export interface Uploads {
   adopt(upload: string): Promise<string | undefined>
   /** Finishes an upload, so that `sweep` ends its claims. */
   finish(upload: string): Promise<void>
-  /** Finishes an upload against its client's will, so that no pin relies on its claims. */
-  discard(upload: string): Promise<void>
+  /** Closes an upload that does not fit the quota. Its claims stay for a retry, until it is idle. */
+  refuse(upload: string): Promise<void>
+  /** Whether the claims of a refused upload may still use quota. */
+  hasRefused(): Promise<boolean>
+  /** Ends claims of refused uploads, on the blocks that they sent last. Returns false if none were left. */
+  releaseRefused(blocks: number): Promise<boolean>
   /** Ends the claims of finished uploads. @throws TOO_FEW_REPLICAS while their holders are offline */
   sweep(): Promise<void>
   /** The claim ids of the uploads that are open, or whose claims have yet to end. */

@@ -13,7 +13,9 @@ const config = { suspicionMinMs: 30_000 }
 /** More than the deposit of a node's key, which is stored in the background. */
 const DEPOSIT_BYTES = 10_000
 
-async function withNewcomer(use: (node: CairnNode, used: () => Promise<number>) => Promise<void>) {
+type Use = (node: CairnNode, used: () => Promise<number>, holder: CairnNode) => Promise<void>
+
+async function withNewcomer(use: Use) {
   const nodes = await openNodes(1, { create: { open: true, replicas: 1, rules }, local: true, config })
   try {
     const node = await nodes.add({ local: true, config, secrets: [new Uint8Array(32).fill(3)] })
@@ -24,7 +26,7 @@ async function withNewcomer(use: (node: CairnNode, used: () => Promise<number>) 
     }
     const used = () => eventually(isReported, 'the usage is known').then(() => usedBytes as number)
     await used()
-    await use(node, used)
+    await use(node, used, nodes.at(0))
   } finally {
     await nodes[Symbol.asyncDispose]()
   }
@@ -55,17 +57,50 @@ test('a put is refused before it sends anything, unless repeated or stored block
     assert.ok((await used()) < before + DEPOSIT_BYTES)
   }))
 
-test('an upload that the owner or a holder refuses midway uses no quota', () =>
+test('an upload that the owner or a holder refuses midway gives way to other puts', () =>
   withNewcomer(async (node, used) => {
     await uploadOn(node).put(blocksOf(4, 1e6))
-    assert.match(await refusalOf(uploadOn(node).put(blocksOf(3, 1e6))), / k?B of 6.0 MB used/)
+    assert.match(await refusalOf(uploadOn(node).put(blocksOf(3, 1e6))), / 4.0 MB of 6.0 MB used/)
     await refusalOf(uploadOn(node).put(blocksOf(1)))
     assert.is(await shellOf(node).uploads.adopt(uploadOn(node).id), undefined)
     // Deletes pass the owner's check.
     const unchecked = shellOf(node).uploads.put('cd'.repeat(16), blocksOf(27, 1e6), { reserve: true })
     assert.match(await refusalOf(unchecked), 'the owner has reached its quota')
-    assert.ok((await used()) < DEPOSIT_BYTES)
     await node.client.put(randomBytes(5e6))
+    assert.ok((await used()) <= 6e6)
+  }))
+
+test('a refused upload gives up only its last blocks, and the others when it is idle', () =>
+  withNewcomer(async (node, used) => {
+    const { uploads } = shellOf(node)
+    const blocks = blocksOf(7, 1e6)
+    await uploadOn(node).put(blocks.slice(0, 5))
+    await refusalOf(uploadOn(node).put(blocks.slice(5)))
+    await node.client.put(randomBytes(1.5e6))
+    assert.is(Math.floor((await used()) / 1e5), 55)
+    assert.equal(await uploads.abandon(60_000), [])
+    assert.equal(await uploads.abandon(0), [uploadOn(node).id])
+    await uploads.sweep()
+    assert.is(Math.floor((await used()) / 1e5), 15)
+    assert.not(await uploads.hasRefused())
+  }))
+
+test('a holder of 0.5.0 reports the usage, and its outdated refusal is no quota error', () =>
+  withNewcomer(async (node, used, holder) => {
+    const { rpcHandlers, quotas } = shellOf(holder)
+    assert.ok(rpcHandlers.delete('charged-bytes-2'))
+    await uploadOn(node).put(blocksOf(2, 1e6))
+    await eventually(async () => Math.floor((await used()) / 1e5) === 20, 'the holder has charged the blocks')
+
+    quotas!.admit = async (entries) => ({
+      refused: new Map(entries.map(({ key }) => [key, 'the owner has reached its quota'])),
+      release() {}
+    })
+    const error = await uploadOn(node)
+      .put(blocksOf(1, 2_000))
+      .catch((cause: unknown) => cause)
+    assert.ok(CairnError.is(error, 'TOO_FEW_REPLICAS'), `${error}`)
+    assert.match(`${error}`, /still count more than you use .* 2.0 MB of 6.0 MB used/)
   }))
 
 test('an owner at its quota can delete from a bucket', () =>

@@ -1,0 +1,87 @@
+// limit: 300 s
+// own process
+// beside others
+/** Quotas among friends while the placement changes, and the retry of an upload that did not fit. */
+import type { NodeStatus } from '@cairn/client'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { compile } from './machine/bundle.ts'
+import type { Host } from './scenario/host.ts'
+import { formFriendsNetwork, join, randomFiles, untilConnected } from './scenario/network.ts'
+import { type Simulation, simulate } from './scenario/simulate.ts'
+
+const SEED = Number(process.env.CAIRN_SEED ?? 1)
+/** It buys a quota of 20 MB. */
+const FLAGS = '--capacity 60MB'
+const FILE_BYTES = 500_000
+
+const program = await compile([
+  // With millions of blocks, a recount follows a change of the placement only after many minutes.
+  {
+    file: 'node/src/quota/holder.ts',
+    find: 'const earliestMs = performance.now() +',
+    put: 'const earliestMs = performance.now() + 3_600_000 +'
+  },
+  // The dry run of so large a put ends early, and then the put itself decides.
+  { file: 'client/src/upload/quota-check.ts', find: 'BLOCKS_MAX = 500_000', put: 'BLOCKS_MAX = 1' }
+])
+
+async function formThreeFriends(sim: Simulation): Promise<readonly [Host, Host, Host]> {
+  const hosts = [sim.host('ann'), sim.host('bob'), sim.host('cat')] as const
+  await formFriendsNetwork(
+    sim,
+    hosts.map((host) => [host, FLAGS])
+  )
+  return hosts
+}
+
+function put(sim: Simulation, host: Host, name: string, megabytes: number, exit = 0) {
+  host.writeFiles(`/${name}`, randomFiles(sim, name, (megabytes * 1e6) / FILE_BYTES, FILE_BYTES))
+  return host.cairn(`put /${name} --name ${name}`, { exit })
+}
+
+const quotas = suite('quotas')
+
+quotas('nodes that join before the holders have recounted cause no quota error', () =>
+  simulate(
+    SEED,
+    async (sim) => {
+      const [ann] = await formThreeFriends(sim)
+      await put(sim, ann, 'first', 14)
+      for (const name of ['dan', 'eve', 'fay']) await join(sim.host(name), ann, FLAGS)
+      await untilConnected(sim, sim.hosts)
+      await put(sim, ann, 'second', 3)
+    },
+    program
+  )
+)
+
+quotas('a refused put is resumed after a restart, a smaller put and a removal', () =>
+  simulate(
+    SEED,
+    async (sim) => {
+      const [ann] = await formThreeFriends(sim)
+      await put(sim, ann, 'old', 6)
+      ann.setLine({ bitsPerSecond: 20e6 }) // small batches
+      await put(sim, ann, 'large', 16, 9)
+      await ann.shutDown()
+      await ann.start(`start ${FLAGS}`)
+      await untilConnected(sim, sim.hosts)
+      await put(sim, ann, 'small', 2)
+      const { quota } = await ann.api<NodeStatus>('/v1/status')
+      const keptBytes = quota!.usedBytes! - 8e6
+      assert.ok(keptBytes > 4e6 && keptBytes <= 12e6, `${keptBytes} bytes of the refused put are left`)
+      await ann.cairn('rm old')
+      await ann.cairn('trash purge --all --yes')
+      await ann.cairn('gc --now')
+
+      const before = ann.machine.traffic.bytes
+      await ann.cairn('put /large --name large')
+      const sentBytes = (ann.machine.traffic.bytes - before) / 2 // for two other holders
+      assert.ok(sentBytes < 17e6 - keptBytes, `the retry has sent ${sentBytes} bytes`)
+    },
+    program
+  )
+)
+
+quotas.run()
