@@ -4,7 +4,8 @@
 import type { PeerId } from '../base/block.ts'
 import { isConfirmationToken } from './confirmation.ts'
 import { canVote, eligibilityFor, eligibilityToList } from './eligibility.ts'
-import { type ListContext, listPage } from './listing.ts'
+import type { ListContext } from './listing.ts'
+import { listPage } from './listing-pages.ts'
 import { ABSTAINED, type RefMessage } from './messages.ts'
 import { afterCheck } from './rollback-check.ts'
 import { entryDigest, writeEntry } from './rules/entry.ts'
@@ -45,14 +46,15 @@ export function onQuery(
 export function onList(
   refs: Refs,
   outer: LoopbackContext,
-  { from, message }: { from: PeerId; message: RefMessage & { type: 'ref-list' } },
+  { from, message }: { from: PeerId; message: RefMessage & { type: 'ref-list' | 'ref-list-removals' } },
   isExpired: ListContext['isExpired']
 ): RefAction[] {
   return afterCheck(refs, outer, {
     eligibility: (context) => eligibilityToList(refs, context),
     respond(context, isEligible) {
       const token = isEligible ? message.token : message.token + ABSTAINED
-      return sendTo(refs, context, from, listPage(refs.table, { isExpired }, { ...message, token }))
+      const page = listPage(refs.antiEntropy, refs.table, { isExpired }, { ...message, token })
+      return sendTo(refs, context, from, page)
     }
   })
 }

@@ -15,6 +15,7 @@ import {
   startComparison
 } from './comparison.ts'
 import { type ListAction, type ListContext, type Listings, listingsTick, onListed } from './listing.ts'
+import { createListingIndex } from './listing-index.ts'
 import type { RefMessage } from './messages.ts'
 import { writeEntry } from './rules/entry.ts'
 import { dropRef, isStoredBy, type LocalRef, onlineLearners, type RefTable } from './table.ts'
@@ -62,6 +63,7 @@ export function createAntiEntropy(nowMs: number): AntiEntropy {
     quiet,
     nextPeer: 0,
     nextToken: 1,
+    index: createListingIndex(),
     misplaced: createRefWorklist(),
     ...none
   }
@@ -85,7 +87,7 @@ export function antiEntropyTick(
     if (context.nowMs >= untilMs) antiEntropy.handovers.delete(token)
   }
   return [
-    ...listingsTick(antiEntropy, context),
+    ...listingsTick(antiEntropy, table, context),
     ...handOver(antiEntropy, table, context),
     ...compareWithNext(antiEntropy, table, context)
   ]

@@ -1,23 +1,28 @@
 /**
  * Listing of refs for callers: every online node reports the refs that it stores, page by page, and the
  * highest committed record of each wins. `quorum-list.ts` decides whether the result is complete.
+ *
+ * Removed names accumulate for good, so a node may leave them out of a listing of the current names. In a
+ * second phase it is then asked for its removals among the names that the others have listed. A node that has
+ * missed a removal therefore cannot bring the name back, and the cost follows the current names.
  */
 import type { PeerId } from '../base/block.ts'
 import { toHex } from '../base/bytes.ts'
 import { DATA_LIMITS } from '../base/limits.ts'
 import { evictOldest } from '../base/lru.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
-import { ABSTAINED, isAbstention, REF_LIST_BYTES_MAX, type RefMessage } from './messages.ts'
-import { isListed } from './rules/directory.ts'
+import { idsOf, type ListingIndex, pendingOf } from './listing-index.ts'
 import {
-  type KnownRef,
-  knownAcknowledged,
-  type RefEntry,
-  type RefEntryBytes,
-  readEntry
-} from './rules/entry.ts'
-import type { RefRecord } from './rules/record.ts'
-import { type LocalRef, type RefTable, storedIdsAfter } from './table.ts'
+  CURRENT_ONLY,
+  hasFlag,
+  isAbstention,
+  REF_PAGE,
+  REMOVALS_OMITTED,
+  type RefMessage
+} from './messages.ts'
+import { type KnownRef, knownAcknowledged, type RefEntryBytes, readEntry } from './rules/entry.ts'
+import { claimedRefId, type RefRecord } from './rules/record.ts'
+import type { LocalRef, RefTable } from './table.ts'
 import type { Eligibility } from './voter-state.ts'
 
 /** Concurrent listings, and the timeout per page, ms. */
@@ -30,8 +35,6 @@ const LIST_MS = 2_000
 const UNTRUSTED_LISTING_MS_MAX = 300_000
 /** Pages per second from a node that drops excess requests. Two such bursts may fall into one second. */
 const BURST_PAGES_MAX = DATA_LIMITS.questionsPerSecond / 4
-/** Maximum records per page of a listing. */
-const LISTED_MAX = 512
 /**
  * Cache of verified records that other nodes store, so that the next listing skips their signatures. About 5
  * MB.
@@ -61,27 +64,34 @@ export interface ListedRef {
   readonly record?: RefRecord | undefined
 }
 
-type Listed = Pick<RefRecord, 'id' | 'owner' | 'epoch' | 'sequence'>
+type Listed = Pick<RefRecord, 'id' | 'owner' | 'epoch' | 'sequence'> & { isRemoval: boolean }
 
 interface Listing {
   readonly request: number
   readonly startedMs: number
   readonly self: PeerId
   readonly owner: PeerId | undefined
-  readonly records: Map<string, ListedRef & { sequence: number; epoch: number }>
+  readonly currentOnly: boolean
+  readonly records: Map<string, ListedRef & Omit<Listed, 'id' | 'owner'>>
   readonly waiting: Map<PeerId, number>
   /** The pages of each node since the last tick, and the cursor of a request that waits for the next. */
   readonly bursts: Map<PeerId, { pages: number; after: string | undefined }>
   readonly responders: PeerId[]
+  readonly silent: PeerId[]
   /** Nodes whose names are listed, but which count in no quorum. */
   readonly abstained: Set<PeerId>
   readonly pending: Map<string, Named>
-  /** Hashes of the records received so far. Every learner of a ref sends the same one. */
-  readonly seen: Set<string>
+  /** The ref ids of the records received so far, by hash. Every learner of a ref sends the same one. */
+  readonly seen: Map<string, string>
+  /** The nodes that have left out their removals, with the ids that they have listed. */
+  readonly omitting: Map<PeerId, Set<string>>
+  /** In the second phase: the sorted ids for whose removals each of those nodes has yet to answer. */
+  toCheck: Map<PeerId, string[]> | undefined
 }
 
 export interface Listings {
   nextToken: number
+  readonly index: ListingIndex
   readonly listings: Map<number, Listing>
   /** Listed records that were verified as committed, by hash. The oldest is evicted first. */
   readonly verified: Map<string, Listed>
@@ -105,59 +115,67 @@ export function startListing(
   state: Listings,
   table: RefTable,
   context: ListContext,
-  { request, owner }: { request: number; owner: PeerId | undefined }
+  {
+    request,
+    owner,
+    currentOnly = false
+  }: { request: number; owner: PeerId | undefined; currentOnly?: boolean }
 ): ListAction[] {
-  const { holders, isExpired } = context
-  const records: Listing['records'] = new Map()
-  const others = onlineMembers(holders).filter((peer) => peer !== table.self)
-  const silent = state.listings.size < LISTS_MAX ? [] : others
+  const others = onlineMembers(context.holders).filter((peer) => peer !== table.self)
   const listing: Listing = {
     request,
     startedMs: context.nowMs,
     owner,
-    records,
+    currentOnly,
+    records: new Map(),
     waiting: new Map(),
     bursts: new Map(),
     self: table.self,
     responders: [table.self],
+    silent: state.listings.size < LISTS_MAX ? [] : others,
     abstained: new Set(context.eligibility() === 'abstains' ? [table.self] : []),
     pending: new Map(),
-    seen: new Set()
+    seen: new Map(),
+    omitting: new Map(),
+    toCheck: undefined
   }
-  for (const { entry } of table.stored.values()) {
+  for (const id of idsOf(state.index, table, owner, currentOnly ? 'current' : 'all')) {
+    const { entry } = table.stored.get(id) as LocalRef
     const rival = pendingOf(entry)
     if (rival !== undefined) addPending(listing, rival.record)
-    if (entry.best === undefined || isExpired(entry.best)) continue
-    listing.seen.add(entry.best.record.hash)
-    const { record } = entry.best
-    addListed(listing, { ...record, record })
+    addLocal(listing, context, entry.best)
   }
-  if (silent.length === others.length) return [listingResult(listing, context, silent)]
+  if (listing.silent.length === others.length) return [listingResult(listing, context)]
   const token = state.nextToken++
   state.listings.set(token, listing)
   return others.map((to) => requestPage(listing, context, to, { token, after: undefined }))
 }
 
-function addListed({ owner, records }: Listing, listingResult: Listed & ListedRef): void {
-  if (owner !== undefined && listingResult.owner !== owner) return
-  const { id, epoch, sequence, bytes, record } = listingResult
-  const known = records.get(id)
-  if (known !== undefined && (epoch - known.epoch || sequence - known.sequence) <= 0) return
-  records.set(id, { epoch, sequence, bytes, record })
+function listedOf({ id, owner, epoch, sequence, root }: RefRecord): Listed {
+  return { id, owner, epoch, sequence, isRemoval: root === undefined }
 }
 
-/** A rival that would create or remove the name. Its voters may have committed it. */
-function pendingOf({ best, rivals }: RefEntry): KnownRef | undefined {
-  const isRemoved = best?.record.root === undefined
-  return rivals.find(({ record }) => isListed(record) && (record.root === undefined) !== isRemoved)
+function addLocal(listing: Listing, { isExpired }: ListContext, best: KnownRef | undefined): void {
+  if (best === undefined || isExpired(best)) return
+  const { record } = best
+  listing.seen.set(record.hash, record.id)
+  addListed(listing, { ...listedOf(record), bytes: record.bytes, record })
+}
+
+function addListed({ owner, records }: Listing, listed: Listed & ListedRef): void {
+  if (owner !== undefined && listed.owner !== owner) return
+  const { id, epoch, sequence, isRemoval, bytes, record } = listed
+  const known = records.get(id)
+  if (known !== undefined && (epoch - known.epoch || sequence - known.sequence) <= 0) return
+  records.set(id, { epoch, sequence, isRemoval, bytes, record })
 }
 
 function addPending(listing: Listing, { id, owner, name }: Named): void {
   if (listing.owner === undefined || listing.owner === owner) listing.pending.set(id, { id, owner, name })
 }
 
-function listingResult(listing: Listing, context: ListContext, silent: PeerId[]): ListAction {
-  const { request, self, records, responders, abstained, pending } = listing
+function listingResult(listing: Listing, context: ListContext): ListAction {
+  const { request, self, records, responders, silent, abstained, pending } = listing
   if (context.eligibility() !== 'counts') abstained.add(self)
   return {
     type: 'refs-listed',
@@ -170,60 +188,64 @@ function listingResult(listing: Listing, context: ListContext, silent: PeerId[])
 }
 
 function requestPage(
-  listing: Listing,
+  { owner, currentOnly, waiting, toCheck }: Listing,
   { nowMs, slackMs = 0 }: ListContext,
   to: PeerId,
-  page: { token: number; after: string | undefined }
+  { token, after }: { token: number; after: string | undefined }
 ): ListAction {
-  listing.waiting.set(to, nowMs + LIST_MS + slackMs)
-  return { type: 'send', to, message: { type: 'ref-list', owner: listing.owner, ...page } }
+  waiting.set(to, nowMs + LIST_MS + slackMs)
+  const ids = toCheck?.get(to)?.slice(0, REF_PAGE)
+  const message: RefMessage =
+    ids === undefined
+      ? { type: 'ref-list', token: currentOnly ? token + CURRENT_ONLY : token, owner, after }
+      : { type: 'ref-list-removals', token, ids }
+  return { type: 'send', to, message }
 }
 
-/** Call once a second. Resumes throttled listings, and ends those whose remaining nodes have timed out. */
-export function listingsTick(state: Listings, context: ListContext): ListAction[] {
+/** Call once a second. Resumes throttled listings, and goes on without the nodes that have timed out. */
+export function listingsTick(state: Listings, table: RefTable, context: ListContext): ListAction[] {
   const { nowMs } = context
   const actions: ListAction[] = []
-  for (const [token, listing] of state.listings) {
+  for (const [token, listing] of [...state.listings]) {
     for (const [peer, { after }] of listing.bursts)
       if (after !== undefined) actions.push(requestPage(listing, context, peer, { token, after }))
     listing.bursts.clear()
-    const silent = [...listing.waiting].filter(([, untilMs]) => untilMs <= nowMs).map(([peer]) => peer)
-    if (silent.length < listing.waiting.size) continue
-    state.listings.delete(token)
-    actions.push(listingResult(listing, context, silent))
+    if ([...listing.waiting.values()].some((untilMs) => untilMs > nowMs)) continue
+    listing.silent.push(...listing.waiting.keys())
+    listing.waiting.clear()
+    actions.push(...endPhase(state, table, context, token))
   }
   return actions
 }
 
-export function listPage(
-  table: RefTable,
-  { isExpired }: Pick<ListContext, 'isExpired'>,
-  request: RefMessage & { type: 'ref-list' }
-): RefMessage {
-  const { token, owner, after } = request
-  const records: { record: Uint8Array; receipts: Uint8Array[] }[] = []
-  let size = 0
-  let lastId: string | undefined
-  for (const id of storedIdsAfter(table, after)) {
-    const { entry } = table.stored.get(id) as LocalRef
-    const known = [entry.best && !isExpired(entry.best) ? entry.best : undefined, pendingOf(entry)]
-    const batch = known
-      .filter((one) => one !== undefined)
-      .filter(({ record }) => owner === undefined || record.owner === owner)
-      .map(({ record, receipts }) => ({
-        record: record.bytes,
-        receipts: [...receipts.values()].map(({ bytes }) => bytes)
-      }))
-    if (batch.length === 0) continue
-    for (const { record, receipts } of batch)
-      size += receipts.reduce((sum, one) => sum + one.length + 2, record.length + 8)
-    if (records.length + batch.length > LISTED_MAX || (size > REF_LIST_BYTES_MAX && records.length > 0)) {
-      return { type: 'ref-listed', token, records, next: lastId }
-    }
-    records.push(...batch)
-    lastId = id
+/** Ends the listing, unless the nodes that have omitted their removals must still be asked for some. */
+function endPhase(state: Listings, table: RefTable, context: ListContext, token: number): ListAction[] {
+  const listing = state.listings.get(token) as Listing
+  state.listings.delete(token)
+  if (listing.toCheck !== undefined) return [listingResult(listing, context)]
+  listing.toCheck = new Map()
+  const omitting = [...listing.omitting].filter(([peer]) => !listing.silent.includes(peer))
+  const current = omitting.length === 0 ? [] : idsToCheck(state, table, listing)
+  for (const [peer, listed] of omitting) {
+    const ids = current.filter((id) => !listed.has(id))
+    if (ids.length > 0) listing.toCheck.set(peer, ids)
+    else listing.responders.push(peer)
   }
-  return { type: 'ref-listed', token, records, next: undefined }
+  if (listing.toCheck.size === 0) return [listingResult(listing, context)]
+  const next = state.nextToken++ // so that a repeated page of the first phase is not taken for an answer
+  state.listings.set(next, listing)
+  return [...listing.toCheck.keys()].map((to) =>
+    requestPage(listing, context, to, { token: next, after: undefined })
+  )
+}
+
+/** The names that seem current. Those with a local fork need a record even if the local one has expired. */
+function idsToCheck({ index }: Listings, table: RefTable, { owner, records }: Listing): string[] {
+  const ids = [...records].flatMap(([id, { isRemoval }]) => (isRemoval ? [] : id))
+  const forked = idsOf(index, table, owner, 'current').filter(
+    (id) => !records.has(id) && table.stored.get(id)?.entry.forks.length
+  )
+  return [...ids, ...forked].sort()
 }
 
 export function onListed(
@@ -231,21 +253,19 @@ export function onListed(
   table: RefTable,
   context: ListContext,
   from: PeerId,
-  { token: flaggedToken, records, next }: RefMessage & { type: 'ref-listed' }
+  page: RefMessage & { type: 'ref-listed' }
 ): ListAction[] {
-  const token = flaggedToken % ABSTAINED
+  const token = page.token % CURRENT_ONLY
   const listing = state.listings.get(token)
   if (listing === undefined || !listing.waiting.has(from)) return []
-  if (isAbstention(flaggedToken)) listing.abstained.add(from)
-  for (const { record, receipts } of records) {
-    const hash = toHex(table.crypto.sha256(record))
-    if (listing.seen.has(hash)) continue
-    const listed =
-      state.verified.get(hash) ?? verifyListed(state, table, listing, { records: [{ record, receipts }] })
-    if (listed === undefined) continue
-    listing.seen.add(hash)
-    addListed(listing, { ...listed, bytes: record })
+  if (isAbstention(page.token)) listing.abstained.add(from)
+  if (hasFlag(page.token, REMOVALS_OMITTED) && !listing.omitting.has(from))
+    listing.omitting.set(from, new Set())
+  for (const known of page.records) {
+    const id = addReported(state, table, context, listing, known)
+    if (id !== undefined) listing.omitting.get(from)?.add(id)
   }
+  const next = advance(listing, from, page.next)
   if (next !== undefined) {
     // The node then counts as silent, once its last request has timed out.
     if (context.limitsPages === true && context.nowMs - listing.startedMs > UNTRUSTED_LISTING_MS_MAX)
@@ -257,10 +277,38 @@ export function onListed(
   }
   listing.waiting.delete(from)
   listing.bursts.delete(from)
-  listing.responders.push(from)
-  if (listing.waiting.size > 0) return []
-  state.listings.delete(token)
-  return [listingResult(listing, context, [])]
+  if (listing.toCheck !== undefined || !listing.omitting.has(from)) listing.responders.push(from)
+  return listing.waiting.size > 0 ? [] : endPhase(state, table, context, token)
+}
+
+/** The cursor of a node's next page. Undefined after its last. */
+function advance({ toCheck }: Listing, from: PeerId, next: string | undefined): string | undefined {
+  if (toCheck === undefined || next === undefined) return next
+  const left = (toCheck.get(from) ?? []).filter((id) => id > next)
+  toCheck.set(from, left)
+  return left.length === 0 ? undefined : next
+}
+
+/** Returns the id of the ref, if the record is committed. @throws CairnError BAD_MESSAGE, WRONG_NETWORK */
+function addReported(
+  state: Listings,
+  table: RefTable,
+  context: ListContext,
+  listing: Listing,
+  known: RefEntryBytes['records'][number]
+): string | undefined {
+  const { sha256 } = table.crypto
+  const hash = toHex(sha256(known.record))
+  if (listing.seen.has(hash)) return listing.seen.get(hash)
+  // This node may have a removal that outranks the record, or is the record.
+  const local = table.stored.get(claimedRefId(known.record, sha256))?.entry.best
+  if (local?.record.root === undefined) addLocal(listing, context, local)
+  if (listing.seen.has(hash)) return listing.seen.get(hash)
+  const listed = state.verified.get(hash) ?? verifyListed(state, table, listing, { records: [known] })
+  if (listed === undefined) return undefined
+  listing.seen.set(hash, listed.id)
+  addListed(listing, { ...listed, bytes: known.record })
+  return listed.id
 }
 
 /**
@@ -276,9 +324,8 @@ function verifyListed(
   const [known] = readEntry(reported, table.network, table.crypto)
   if (known === undefined) return undefined
   if (!knownAcknowledged(known)) return void addPending(listing, known.record)
-  const { id, owner, epoch, sequence, hash } = known.record
-  const listed = { id, owner, epoch, sequence }
-  verified.set(hash, listed)
+  const listed = listedOf(known.record)
+  verified.set(known.record.hash, listed)
   evictOldest(verified, VERIFIED_MAX)
   return listed
 }

@@ -78,6 +78,11 @@ export const REF_MESSAGES = {
     after: optional(id)
   }),
   'ref-listed': tagged(94, { token: varint, records: list(known, 512), next: optional(id) }),
+  /**
+   * Asks for the removals among these sorted refs. `ref-listed` answers, with the last id that it covers as
+   * `next`. Only a node that has answered with `REMOVALS_OMITTED` gets it.
+   */
+  'ref-list-removals': tagged(118, { token: varint, ids: list(id, REF_PAGE) }),
   /** Expiry poll. The receiver stays silent if the record has not expired, or if it knows a later one. */
   'ref-expiry-poll': tagged(95, { token: varint, id, hash: id }),
   'ref-expiry-vote': tagged(96, { token: varint })
@@ -91,7 +96,13 @@ export type RefMessage = Tagged<typeof REF_MESSAGES>
  * node does not know such a token, and so ignores the answer.
  */
 export const ABSTAINED = 2 ** 46
-export const isAbstention = (token: number): boolean => Math.floor(token / ABSTAINED) % 2 === 1
+export const isAbstention = (token: number): boolean => hasFlag(token, ABSTAINED)
+
+/** Added to the token of a `ref-list` that needs no removed names. 0.5.0 echoes it, and lists them all. */
+export const CURRENT_ONLY = 2 ** 42
+/** Added to the token of a `ref-listed` whose sender has left out its removals. */
+export const REMOVALS_OMITTED = 2 ** 43
+export const hasFlag = (token: number, flag: number): boolean => Math.floor(token / flag) % 2 === 1
 
 /** Bytes of a page of records. The rest of the message is for its other fields. */
 export const REF_LIST_BYTES_MAX = ENTRY_BYTES_MAX

@@ -252,7 +252,8 @@ function receive(refs: Refs, context: LoopbackContext, from: PeerId, message: Re
     case 'ref-query':
     case 'ref-check':
       return onQuery(refs, context, from, message)
-    case 'ref-list': {
+    case 'ref-list':
+    case 'ref-list-removals': {
       const isExpired = isCatchUpToken(message.token)
         ? () => false
         : antiEntropyContext(refs, context).isExpired

@@ -1,9 +1,9 @@
 /**
  * Storage of the records in a listing of a sibling's refs. Anti-entropy brings them too, but takes some
- * rounds, and needs a peer that knows of the sibling. A listing has them all at once, from any release.
+ * rounds, and needs a peer that knows of the sibling. A listing from any release has all current ones.
  */
 import { toHex } from '../base/bytes.ts'
-import { ABSTAINED, type RefMessage } from './messages.ts'
+import { CURRENT_ONLY, type RefMessage } from './messages.ts'
 import { claimedRefId } from './rules/record.ts'
 import { mergePushedEntry, type RefAction, type RefContext, type Refs } from './state.ts'
 import { isSiblingOf, REFS_MAX } from './table.ts'
@@ -16,7 +16,7 @@ export function storeSiblingRecords(
 ): RefAction[] {
   const { table, antiEntropy } = refs
   const { sha256 } = table.crypto
-  const owner = antiEntropy.listings.get(token % ABSTAINED)?.owner
+  const owner = antiEntropy.listings.get(token % CURRENT_ONLY)?.owner
   if (owner === undefined || !isSiblingOf(table, table.self, owner)) return []
   return records.flatMap((known) => {
     const local = table.stored.get(claimedRefId(known.record, sha256))

@@ -45,7 +45,8 @@ export type RefEvent =
   /** Proposes a signed record whose blocks are stored. */
   | { type: 'ref-propose'; request: number; record: RefRecord }
   /** Lists the refs that any node stores, of one owner or of all. */
-  | { type: 'ref-list'; request: number; owner: PeerId | undefined }
+  /** With `currentOnly`, the result may lack the records of removed names. */
+  | { type: 'ref-list'; request: number; owner: PeerId | undefined; currentOnly?: boolean }
   /** The state of a `persist-ref` or `persist-boot` is on disk, or could not be written. */
   | { type: 'ref-persisted'; token: number; atMs: number; failed?: string }
   /** The work of a `collect-ref` is done, or failed. */

@@ -10,7 +10,8 @@ import {
   onAntiEntropyMessage,
   REF_COMPARE_MS
 } from '../../src/refs/anti-entropy.ts'
-import { listPage, startListing } from '../../src/refs/listing.ts'
+import { startListing } from '../../src/refs/listing.ts'
+import { listPage } from '../../src/refs/listing-pages.ts'
 import type { KnownRef } from '../../src/refs/rules/entry.ts'
 import {
   applyRecords,
@@ -46,7 +47,7 @@ const named = (name: string) => record([], { name })
 const sends = (actions: readonly AntiEntropyAction[]) => actions.filter((one) => one.type === 'send')
 
 const pageFor = (table: RefTable, context: ReturnType<typeof contextAt>, request: unknown) => [
-  { message: listPage(table, context, request as never) }
+  { message: listPage(createAntiEntropy(0), table, context, request as never) }
 ]
 
 /** Exchanges messages between two nodes until both are idle, and merges the pushed entries. */
@@ -292,7 +293,7 @@ spreading('a listing of many pages stays below the rate at which its peer drops 
     const action = actions.shift()
     if (action?.type === 'send') {
       requestedAtMs.push(context.nowMs)
-      const page = listPage(other.table, context, action.message as never)
+      const page = listPage(other.spread, other.table, context, action.message as never)
       actions.push(...onAntiEntropyMessage(spread, table, context, peer(1), page as never))
     } else {
       context.nowMs += REF_COMPARE_MS

@@ -48,7 +48,7 @@ export async function runMark(
   { earlier, signal }: { earlier: Mark['partial']; signal: AbortSignal }
 ): Promise<Mark> {
   const candidates = await listCandidates(shell, due)
-  const listing = await listRecords(shell)
+  const listing = await listRecords(shell, undefined, { currentOnly: true })
   const names = listing.names.filter(({ trees }) => trees.length > 0)
   const absent = absentNodes(shell, listing)
   const listingGaps = gapsOfListing(shell, absent, listing)

@@ -35,6 +35,7 @@ export async function listOwnRecords(shell: OwnRecordsDeps): Promise<RecordListi
   const isOwn = ({ id, owner }: RefRecord): boolean => ownsAll || owners.has(owner) || claimed.has(id)
   return await listRecords(
     shell,
-    (record) => record.root !== undefined && isOwn(record) && !isEscrow(recordView(shell, record))
+    (record) => record.root !== undefined && isOwn(record) && !isEscrow(recordView(shell, record)),
+    { currentOnly: true }
   )
 }

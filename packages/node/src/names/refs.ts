@@ -65,14 +65,15 @@ export function createNodeRefs(shell: () => RefStateDeps, files: RefFiles): Node
     draft: async (want) => draftView(await draftOf(state, want, { isForClient: true })),
     propose: (bytes, name, updateOptions = {}) => proposeRef(state, bytes, { name, updateOptions }),
     async list(owner, { latest = false, checkpoints = false } = {}) {
-      const list = () => ask<'refs-listed'>(state, { type: 'ref-list', owner })
+      // For `latest`, a removal names the voters that may have created the name again.
+      const list = () => ask<'refs-listed'>(state, { type: 'ref-list', owner, currentOnly: !latest })
       const names = async () => namesIn(shell(), await list())
       if (!latest) return await (checkpoints ? listFolded(state, names, (all) => all) : names())
       return await latestNames({ ...shell(), refs: { get: (ref) => getRef(state, ref, true) } }, list)
     },
-    records(owner) {
+    records(owner, { currentOnly = false } = {}) {
       const list = async () => {
-        const listed = await ask<'refs-listed'>(state, { type: 'ref-list', owner })
+        const listed = await ask<'refs-listed'>(state, { type: 'ref-list', owner, currentOnly })
         return { records: recordsIn(shell(), listed), responders: listed.responders }
       }
       return listFolded(state, list, ({ records }) => records)

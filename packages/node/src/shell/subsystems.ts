@@ -310,8 +310,14 @@ export interface NodeRefs {
   propose(record: Uint8Array, name?: string, options?: RefUpdateOptions): Promise<RefOutcome>
   /** With `checkpoints`, the roots of buckets include the entries of their logs, as for `get`. */
   list(owner?: PeerId, options?: { latest?: boolean; checkpoints?: boolean }): Promise<RefRecordView[]>
-  /** The records of all names, removed ones included, and the nodes that listed theirs in full. */
-  records(owner?: PeerId): Promise<{ records: RefRecord[]; responders: PeerId[] }>
+  /**
+   * The records of all names, and the nodes that listed theirs in full. With `currentOnly`, those of removed
+   * names may be missing, unless this node knows a fork of them.
+   */
+  records(
+    owner?: PeerId,
+    options?: { currentOnly?: boolean }
+  ): Promise<{ records: RefRecord[]; responders: PeerId[] }>
   /** The latest committed record in this node's memory. */
   local(ref: RefName): RefRecordView | undefined
   /** Writes a record with the same value and the next configuration of voters. */

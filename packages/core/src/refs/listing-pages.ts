@@ -1,0 +1,69 @@
+/** The pages with which a node answers the listing of another (`listing.ts`). */
+import { idsOf, isMostlyRemoved, type ListingIndex, pendingOf } from './listing-index.ts'
+import { CURRENT_ONLY, hasFlag, REF_LIST_BYTES_MAX, REMOVALS_OMITTED, type RefMessage } from './messages.ts'
+import type { KnownRef, RefEntry } from './rules/entry.ts'
+import type { RefTable } from './table.ts'
+
+/** Maximum records per page of a listing. */
+const LISTED_MAX = 512
+
+type Page = RefMessage & { type: 'ref-listed' }
+
+export function listPage(
+  { index }: { index: ListingIndex },
+  table: RefTable,
+  { isExpired }: { isExpired(known: KnownRef): boolean },
+  request: RefMessage & { type: 'ref-list' | 'ref-list-removals' }
+): Page {
+  const bestOf = ({ best }: RefEntry): KnownRef[] => (best === undefined || isExpired(best) ? [] : [best])
+  if (request.type === 'ref-list-removals') {
+    // A record with a root is new since the first phase, and may follow a removal that was left out.
+    const page = fillPage(table, request.token, request.ids, bestOf)
+    return { ...page, next: page.next ?? request.ids.at(-1) }
+  }
+  const { token, owner, after = '' } = request
+  const listedOf = (entry: RefEntry): KnownRef[] =>
+    [...bestOf(entry), pendingOf(entry)].filter((known) => known !== undefined)
+  // Up to as many removals as names cost at most twice the bytes, and save a round trip.
+  const omits = hasFlag(token, CURRENT_ONLY) && isMostlyRemoved(index, table, owner)
+  const ids = idsAfter(idsOf(index, table, owner, omits ? 'current' : 'all'), after)
+  return fillPage(table, omits ? token + REMOVALS_OMITTED : token, ids, listedOf)
+}
+
+/** The sorted ids after a cursor, which is found by bisection. */
+function* idsAfter(ids: readonly string[], after: string): Generator<string> {
+  let low = 0
+  for (let high = ids.length; low < high; ) {
+    const middle = (low + high) >> 1
+    if ((ids[middle] as string) > after) high = middle
+    else low = middle + 1
+  }
+  while (low < ids.length) yield ids[low++] as string
+}
+
+/** `next` is the last id that the page covers, if others remain. */
+function fillPage(
+  table: RefTable,
+  token: number,
+  ids: Iterable<string>,
+  select: (entry: RefEntry) => KnownRef[]
+): Page {
+  const records: { record: Uint8Array; receipts: Uint8Array[] }[] = []
+  let size = 0
+  let lastId: string | undefined
+  for (const id of ids) {
+    const entry = table.stored.get(id)?.entry
+    const batch = (entry === undefined ? [] : select(entry)).map(({ record, receipts }) => ({
+      record: record.bytes,
+      receipts: [...receipts.values()].map(({ bytes }) => bytes)
+    }))
+    if (batch.length === 0) continue
+    for (const { record, receipts } of batch)
+      size += receipts.reduce((sum, one) => sum + one.length + 2, record.length + 8)
+    if (records.length + batch.length > LISTED_MAX || (size > REF_LIST_BYTES_MAX && records.length > 0))
+      return { type: 'ref-listed', token, records, next: lastId }
+    records.push(...batch)
+    lastId = id
+  }
+  return { type: 'ref-listed', token, records, next: undefined }
+}
