@@ -14,7 +14,7 @@ import { scoped } from './support/scope.ts'
 const friends = suite('a network of friends')
 
 friends(
-  'it answers only what a public network answers, and what admission, its quotas and fsck need',
+  'it answers only what a public network answers, and what admission, quotas, sweeps and fsck need',
   scoped(async (use) => {
     const among = use(await openNodes(1, { create: { personal: true } }))
     const strangers = use(await openNodes(1, { create: { rules: SEAT_RULES }, local: true }))
@@ -23,6 +23,7 @@ friends(
     assert.equal(more.filter((subject) => !/ledger/.test(subject)).sort(), [
       'charged-owners',
       'charged-owners-2',
+      'end-leak',
       'fsck-look-up',
       'fsck-proof',
       'fsck-scan-owned',
