@@ -6,6 +6,7 @@ import type { PeerId } from './base/block.ts'
 import { configure } from './base/config.ts'
 import { NETWORK_ID_BYTES } from './claims/claim.ts'
 import { createGc } from './gc/gc.ts'
+import { isBehindNat } from './membership/nat-record.ts'
 import { isDistant, roundTripMs } from './membership/round-trips.ts'
 import { needsRelay, relayTo } from './membership/routes.ts'
 import { ownMember } from './membership/state.ts'
@@ -72,6 +73,13 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   const refs = createRefs({ ...stored, hasRoster }, { self: id, crypto, replicas: config.replicas }, nowMs)
   const roster = refs.roster ?? (byInvite ? createNodeRoster() : undefined)
   if (roster !== undefined) updateRoster(roster, ownRecord)
+  if (roster !== undefined && options.isAmongFriends === true) {
+    const isDialable = (peer: PeerId): boolean => {
+      const member = membership.table.known.get(peer)?.member
+      return member !== undefined && !isBehindNat(member)
+    }
+    refs.friends = { roster, downtimeMs: new Map(), isDialable }
+  }
   const idle = { afterMs: config.auditIdleAfterMs, intervalMs: config.auditIdleIntervalMs }
   const lines: Lines = {
     uplink,

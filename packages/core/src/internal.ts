@@ -53,6 +53,7 @@ export { type PathStatus, pathTo } from './membership/path-search.ts'
 export { observersOf } from './membership/routes.ts'
 export type { RouteFailures } from './membership/state.ts'
 export { isFullEverywhere, onlyCounted } from './placement/holders.ts'
+export { friendsView, needsFriendsConfiguration } from './refs/friends.ts'
 export { SKEW_MARGIN_MS } from './refs/gc.ts'
 export { knownEntry } from './refs/refs.ts'
 export {

@@ -107,6 +107,8 @@ export interface CoreOptions
   seats?: SeatRules
   /** Whether nodes join by invite. A shared key in `refs` implies it. */
   byInvite?: boolean
+  /** Whether this is a network of friends: by invite, and each person owns their data. */
+  isAmongFriends?: boolean
   /** Whether this member is founding the network, and so takes the first seat. */
   founds?: boolean
   /** The send scheduler, which the transport drives. Without it, bandwidth counts as free. */

@@ -18,6 +18,7 @@ import type { MirrorContext } from './mirrors/mirrors.ts'
 import { onlineMembers } from './placement/holders.ts'
 import { eligibilityFor } from './refs/eligibility.ts'
 import { hasFeature } from './refs/features.ts'
+import { restoreDowntime, withDowntime } from './refs/friends.ts'
 import { restoreRoster, withRoster } from './refs/roster.ts'
 import { logMarkOf } from './refs/rules/log-mark.ts'
 import { majorityOf, refId } from './refs/rules/record.ts'
@@ -210,11 +211,14 @@ export function isLeaseRenewed({ rounds, holders, self }: Core): boolean {
 
 /** Adds the seats to the persisted member list, so that a network survives a complete shutdown. */
 export function withSeats(
-  { rounds, self, roster }: Core,
+  { rounds, self, roster, refs: { friends } }: Core,
   action: CoreAction & { type: 'persist-members' },
   nowMs: number
 ): CoreAction {
-  if (roster !== undefined) return { ...action, members: withRoster(roster, self, action.members) }
+  if (roster !== undefined) {
+    const members = withRoster(roster, self, action.members)
+    return { ...action, members: friends === undefined ? members : withDowntime(friends, members) }
+  }
   if (rounds === undefined) return action
   const seats = new Map(seatList(rounds, nowMs).map(({ id, knownMs, range }) => [id, { knownMs, range }]))
   const offline = new Map(absences(rounds.leaseExpiry.leases, nowMs).map((one) => [one.id, one]))
@@ -227,11 +231,12 @@ export function withSeats(
 
 /** Restores the persisted seats, and returns the members to dial. */
 export function restorePersisted(
-  { rounds, self, roster, refs: { directory } }: Core,
+  { rounds, self, roster, refs: { directory, friends } }: Core,
   { members }: CoreEvent & { type: 'remember' },
   nowMs: number
 ): KeptMember[] {
   if (roster !== undefined) restoreRoster(roster, members, roster.nodes.get(self)?.weight ?? 1)
+  if (friends !== undefined) restoreDowntime(friends, members)
   if (directory !== undefined) Object.assign(directory, { hasRoster: true, checked: undefined })
   if (rounds === undefined) return [...members]
   const seats = members.map(({ id, knownMs = 0, range }) => ({ id, knownMs, range }))

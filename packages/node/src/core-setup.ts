@@ -7,7 +7,7 @@ import { isOutOfSpace } from './blocks/slot-summaries.ts'
 import { incarnationOf } from './blocks/surplus-replicas.ts'
 import type { openDisk } from './disk.ts'
 import type { Home, Settings } from './home/home.ts'
-import type { Network } from './home/network.ts'
+import { isAmongFriends, type Network } from './home/network.ts'
 import { gossipedCapacity } from './home/no-space.ts'
 import { advertisedAddresses } from './net/joining.ts'
 import type { Transport } from './net/transport-types.ts'
@@ -50,6 +50,7 @@ export function coreOf(parts: CoreParts): Core {
       life: incarnationOf(disk.identity),
       config: { ...options.config, replicas: network.replicas },
       byInvite: !network.open,
+      isAmongFriends: isAmongFriends(network),
       ...(network.genesis && { seats: network.genesis.rules, founds }),
       random: seeded(randomInt(2 ** 32)),
       crypto,

@@ -28,6 +28,8 @@ export interface KeptMember {
   zone?: string | undefined
   /** In a private network: it is not a storing node. */
   offersNoSpace?: boolean | undefined
+  /** Among friends: how long it was seen offline, ms (`../refs/friends.ts`). */
+  downtimeMs?: number | undefined
 }
 
 export type MembershipAction =

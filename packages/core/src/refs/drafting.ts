@@ -3,6 +3,7 @@ import type { PeerId } from '../base/block.ts'
 import { firstConfiguration, nextConfiguration } from './configuration.ts'
 import { draftDirectory, isRosterInForce } from './directory.ts'
 import { catchingUp } from './eligibility.ts'
+import { friendsConfiguration, friendsView, isSignedByNode } from './friends.ts'
 import { type Draft, draftRef, type RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
 import { isInline } from './rules/inline.ts'
@@ -34,7 +35,10 @@ export function buildDraft(
   const { id, best, rivals } = entry
   const before = best?.record.electorate
   const isPin = hasPinMark(want.metadata ?? best?.record.metadata ?? [])
+  const friends = friendsView(refs, holders)
   const electorate = (factor: number): PeerId[] => {
+    if (friends !== undefined && isSignedByNode(friends, want.owner, isPin))
+      return friendsConfiguration(friends, { id, owner: want.owner }, before)
     if (roster === undefined || isPin || want.anew === true) return electorateOf(holders, id, factor, before)
     const maxReplicas = Math.max(factor, replicas)
     const view = { holders, roster, behind: catchingUp(refs) }

@@ -5,13 +5,14 @@
  */
 
 import type { PeerId } from '../base/block.ts'
-import { onlineMembers } from '../placement/holders.ts'
+import { type Holders, onlineMembers } from '../placement/holders.ts'
 import { latencyScore, raiseLatency, recordLatency } from '../transfer/peer-load.ts'
 import { recordGap, rtoMs } from '../transfer/rto.ts'
 import { firstConfiguration } from './configuration.ts'
 import { isDirectoryUnknown, isRosterInForce } from './directory.ts'
 import { buildDraft, draftAfterRead } from './drafting.ts'
 import { eligibilityFor } from './eligibility.ts'
+import { friendsView, isOwnKey, serversOf } from './friends.ts'
 import { ABSTAINED, isAbstention, type RefMessage } from './messages.ts'
 import { announce } from './rollback-check.ts'
 import { hasMajorities, isRegistrar, registrarGroups } from './rules/directory.ts'
@@ -54,7 +55,7 @@ const WIDEN_MIN_MS = 10
 const OWN_KNOWN_MS = 10_000
 
 /** Time in which a restarted node hears of the online members, also over a slow line, ms. */
-const REJOIN_MS = 5_000
+export const REJOIN_MS = 5_000
 
 /** Concurrent reads and drafts. */
 const READS_MAX = 1_024
@@ -64,7 +65,7 @@ export function startRead(
   context: RefContext,
   event: RefEvent & { type: 'ref-read' }
 ): RefAction[] {
-  const { request, id, latest } = event
+  const { request, id, owner, latest } = event
   const known = refs.table.stored.get(id)
   if (!latest && known?.entry.best !== undefined && !mayBeBehind(known) && isLearner(refs, context, id)) {
     return [{ type: 'ref-read-finished', request, entry: known.entry, quorum: false, begun: [] }]
@@ -72,7 +73,7 @@ export function startRead(
   if (!latest && event.own === true && known === undefined && hasAllOwnRefs(refs, context)) {
     return [{ type: 'ref-read-finished', request, entry: noEntry(id), quorum: false, begun: [] }]
   }
-  return startQuorumRead(refs, context, { request, id, latest, want: undefined })
+  return startQuorumRead(refs, context, { request, id, owner, latest, want: undefined })
 }
 
 /** Whether this node has every ref that it owns. An owner stores its refs regardless of placement. */
@@ -99,13 +100,13 @@ export function startDraft(
   if (isCurrent || (id === refs.directory?.id && entry?.best === undefined)) {
     return [{ type: 'ref-drafted', request, draft: buildDraft(refs, context, entry ?? noEntry(id), want) }]
   }
-  return startQuorumRead(refs, context, { request, id, latest: true, want })
+  return startQuorumRead(refs, context, { request, id, owner: want.owner, latest: true, want })
 }
 
 function startQuorumRead(
   refs: Refs,
   context: RefContext,
-  options: Pick<QuorumRead, 'request' | 'id' | 'latest' | 'want'>
+  options: Pick<QuorumRead, 'request' | 'id' | 'owner' | 'latest' | 'want'>
 ): RefAction[] {
   const { nowMs } = context
   const times = {
@@ -146,6 +147,8 @@ function queryMore(refs: Refs, context: RefContext, pending: QuorumRead): RefAct
   const { id, requestedAt } = pending
   const { holders, nowMs } = context
   const targets = onlineLearners(refs.table, holders, id)
+  const regular = regularVoters(refs, holders, pending)
+  targets.push(...regular.filter((peer) => holders.standing.get(peer)?.online === true))
   if (mustProveAbsence(refs, pending)) {
     const online = new Set(onlineMembers(holders))
     const first = [...firstVoters(refs.table, holders, id), ...(rosterVoters(refs, id) ?? [])]
@@ -161,6 +164,29 @@ function queryMore(refs: Refs, context: RefContext, pending: QuorumRead): RefAct
       ? { type: 'send', to, message: { type: 'ref-check', token, id, digest: known.digest } }
       : queryAction(refs, pending, to)
   )
+}
+
+/** Among friends, the other nodes that would vote on an unknown ref in any slot: its owner and the server. */
+function regularVoters(refs: Refs, holders: Holders, { id, owner }: QuorumRead): PeerId[] {
+  const friends = friendsView(refs, holders)
+  if (friends === undefined || knownRef(refs.table, id)?.entry.best !== undefined) return []
+  const isOtherNode = owner !== undefined && owner !== refs.table.self && holders.standing.has(owner)
+  return isOtherNode ? [owner, ...serversOf(friends)] : serversOf(friends)
+}
+
+/**
+ * Among friends, whether a ref of this person is unknown to this node, to the server, and to all others that
+ * were asked. A node stores its own refs, and the server votes on those of its siblings, so sleeping friends
+ * need not answer.
+ */
+function isUnknownToServer(refs: Refs, { holders }: RefContext, pending: QuorumRead): boolean {
+  const { id, owner, own, requestedAt, responders } = pending
+  const friends = friendsView(refs, holders)
+  if (friends === undefined || owner === undefined || !isOwnKey(refs.table, owner)) return false
+  const { best, rivals = [] } = knownRef(refs.table, id)?.entry ?? {}
+  if (best !== undefined || rivals.length > 0 || own !== 'counts') return false
+  const hasResponded = (peer: PeerId) => responders.has(peer)
+  return serversOf(friends).some(hasResponded) && [...requestedAt.keys()].every(hasResponded)
 }
 
 /** An entry only learns, so it contains what it did when the read began, unless it has been evicted. */
@@ -332,9 +358,10 @@ export function rosterVoters({ roster, table }: Refs, id: string): readonly Peer
 }
 
 /** Whether too few nodes of the slot are silent to have committed a first record with max(3, N) voters. */
-function excludesSmallQuorum({ table }: Refs, { holders }: RefContext, pending: QuorumRead): boolean {
+function excludesSmallQuorum(refs: Refs, { holders }: RefContext, pending: QuorumRead): boolean {
+  const { table } = refs
   const { id, responders, own } = pending
-  const voters = firstVoters(table, holders, id)
+  const voters = [...new Set([...firstVoters(table, holders, id), ...regularVoters(refs, holders, pending)])]
   const silent = voters.filter((peer) => !responders.has(peer)).length + (own === 'counts' ? 0 : 1)
   return silent < majorityOf(voters.slice(0, replicasOf(table, undefined)))
 }
@@ -344,6 +371,7 @@ function excludesSmallQuorum({ table }: Refs, { holders }: RefContext, pending: 
  * committed first record.
  */
 function isQuorum(refs: Refs, context: RefContext, pending: QuorumRead): boolean {
+  if (isUnknownToServer(refs, context, pending)) return true
   if (mustProveAbsence(refs, pending)) return !context.isIsolated && provesAbsence(refs, context, pending)
   return hasMajorities([currentVoters(refs, context, pending.id)], (peer) => pending.responders.has(peer))
 }

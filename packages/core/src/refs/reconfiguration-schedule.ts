@@ -1,6 +1,7 @@
 /** Schedule of the updates that no user asks for: new voters for idle refs, and unfinished creations. */
 import type { Holders } from '../placement/holders.ts'
 import { needsReconfiguration } from './configuration.ts'
+import { friendsView, needsFriendsConfiguration, serversOf } from './friends.ts'
 import { isUnlisted } from './gc.ts'
 import { isListed } from './rules/directory.ts'
 import type { RefEntry } from './rules/entry.ts'
@@ -24,7 +25,8 @@ const FINISH_PIN_AFTER_MS = 10_000
 export function dueReconfigurations(refs: Refs, context: RefContext): RefAction[] {
   const { holders, nowMs } = context
   const { table, updates, roster, toReconfigure } = refs
-  const view = `${holders.version} ${roster?.version} ${roster?.nodes.size}`
+  const friends = friendsView(refs, holders)
+  const view = `${holders.version} ${roster?.version} ${roster?.nodes.size} ${friends && serversOf(friends)}`
   const busy = new Set([...updates.values()].map(({ record }) => record.id))
   const actions: RefAction[] = []
   for (const { entry } of refsToVisit(toReconfigure, table, view)) {
@@ -67,11 +69,8 @@ function isResponsibleFor({ table, gc }: Refs, holders: Holders, { id, owner }: 
   )
 }
 
-function isReconfigurationDue(
-  { table, gc, roster, directory }: Refs,
-  { holders, nowMs }: RefContext,
-  record: RefRecord
-): boolean {
+function isReconfigurationDue(refs: Refs, { holders, nowMs }: RefContext, record: RefRecord): boolean {
+  const { table, gc, roster, directory } = refs
   const { id, owner, root, lifetimeMs, metadata } = record
   if (id === directory?.id) return false
   if (isStrandedPin(roster, record)) return true
@@ -85,6 +84,8 @@ function isReconfigurationDue(
   const best = knownRef(table, id)?.entry.best
   if (isPin && best !== undefined && isUnlisted(gc, table, best, nowMs)) return false
   if (soleVoterOf(record) !== undefined) return false
+  const friends = friendsView(refs, holders)
+  if (friends !== undefined) return owner === table.self && needsFriendsConfiguration(friends, record)
   // A reconfiguration restarts a lifetime, so such a name gets one only when it has too few voters online.
   return roster === undefined || lifetimeMs > 0 || isPin
     ? mayHaveMoreVoters(holders, record, isPin)

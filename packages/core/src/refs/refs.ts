@@ -23,6 +23,7 @@ import { directoryDeadline, nameDirectoryTick, onFindDirectory, onNoDirectory } 
 import type { DirectoryMessage } from './directory-messages.ts'
 import { createNameDirectory, type NameDirectory } from './directory-state.ts'
 import { eligibilityToList } from './eligibility.ts'
+import { friendsView, recordDowntime } from './friends.ts'
 import {
   createRefGc,
   isUnlisted,
@@ -36,7 +37,7 @@ import {
 import { startListing } from './listing.ts'
 import type { RefMessage } from './messages.ts'
 import { advanceUpdate, onRefused, onUpdatePersisted, onVote } from './proposer.ts'
-import { onEntryReply, onUnchanged, quorumReadTick, startDraft, startRead } from './quorum-read.ts'
+import { onEntryReply, onUnchanged, quorumReadTick, REJOIN_MS, startDraft, startRead } from './quorum-read.ts'
 import { dueReconfigurations } from './reconfiguration-schedule.ts'
 import { onLookup, onRegister, onRegistered, onReplyNotStored, registerAndPropose } from './registration.ts'
 import { onMark, onMarked, onVoterSaved, rollbackCheckDeadline, rollbackCheckTick } from './rollback-check.ts'
@@ -345,6 +346,8 @@ export function refsTick(refs: Refs, outer: RefContext): RefAction[] {
     actions.push(...quorumReadTick(refs, context, quorumRead))
   if (nowMs >= refs.renewAtMs) {
     refs.renewAtMs = nowMs + RENEW_POLL_MS
+    const friends = friendsView(refs, context.holders)
+    if (friends !== undefined && nowMs >= refs.startedMs + REJOIN_MS) recordDowntime(friends, RENEW_POLL_MS)
     actions.push(...dueReconfigurations(refs, context))
     const { standing } = context.holders
     for (const peer of refs.loads.keys()) if (!standing.has(peer)) forgetLoad(refs.loads, peer)

@@ -12,7 +12,7 @@ import { checkIntervalMs } from '../seats/leases.ts'
 import type { SeatRules } from '../seats/rules.ts'
 import type { KnownRef } from './rules/entry.ts'
 import { soleVoterOf } from './rules/promotion.ts'
-import type { RefRecord } from './rules/record.ts'
+import { ELECTORATE_MIN, type RefRecord } from './rules/record.ts'
 import { isStrandedExpiringPin } from './stranded-pins.ts'
 import { mayHaveMoreVoters } from './table.ts'
 
@@ -24,6 +24,8 @@ export interface SiblingContext {
   readonly self: PeerId
   readonly siblings: readonly PeerId[]
   readonly holders: Holders
+  /** Among friends a name has three voters, whatever its replication factor. */
+  readonly isAmongFriends?: boolean
 }
 
 /** Many rounds fit into the shortest lease, so that some may fail. */
@@ -44,12 +46,13 @@ export function needsRenewal({ self, siblings, holders }: SiblingContext, owner:
 }
 
 /** Whether this node must replace the offline voters of a name, which is otherwise left to its owner. */
-export function needsVotersFromSibling({ siblings, holders }: SiblingContext, record: RefRecord): boolean {
+export function needsVotersFromSibling(context: SiblingContext, record: RefRecord): boolean {
+  const { siblings, holders, isAmongFriends = false } = context
   if (!siblings.includes(record.owner) || !isOffline(holders, record.owner)) return false
   if (soleVoterOf(record) !== undefined) return false
   // A reconfiguration restarts a lifetime, so it is the last resort.
   if (record.lifetimeMs > 0) return isStrandedExpiringPin(holders, record)
-  return mayHaveMoreVoters(holders, record, true)
+  return mayHaveMoreVoters(holders, isAmongFriends ? { ...record, replicas: ELECTORATE_MIN } : record, true)
 }
 
 /**

@@ -9,6 +9,7 @@ import type { Loads } from '../transfer/peer-load.ts'
 import type { RtoEstimator } from '../transfer/rto.ts'
 import type { AntiEntropy, AntiEntropyAction } from './anti-entropy.ts'
 import type { NameDirectory } from './directory-state.ts'
+import type { Friends } from './friends.ts'
 import type { ForksClaimed, RefCollected, RefGc, RefGcAction } from './gc.ts'
 import type { RefMessage } from './messages.ts'
 import type { NodeRoster } from './roster.ts'
@@ -39,7 +40,7 @@ const WRITE_BACK_MS = 5_000
 
 export type RefEvent =
   /** Reads a ref by id. `latest` makes it a quorum read. `own`: this node's key owns the ref. */
-  | { type: 'ref-read'; request: number; id: string; latest: boolean; own?: boolean }
+  | { type: 'ref-read'; request: number; id: string; latest: boolean; own?: boolean; owner?: PeerId }
   /** Requests the next record of a ref, for its owner to sign. */
   | { type: 'ref-draft'; request: number; want: RefWant }
   /** Proposes a signed record whose blocks are stored. */
@@ -90,6 +91,8 @@ export type RefAction =
 export interface QuorumRead {
   readonly request: number
   readonly id: string
+  /** Undefined if the caller knows only the id. */
+  readonly owner?: PeerId | undefined
   /** Undefined for a read. */
   readonly want: RefWant | undefined
   readonly latest: boolean
@@ -131,8 +134,10 @@ export interface DeferredRequest {
 
 export interface Refs {
   readonly table: RefTable
-  /** The core's roster, if its nodes share their names. Otherwise placement chooses the voters. */
+  /** The core's roster, if its nodes share their names. Otherwise `friends` or placement decides. */
   readonly roster: NodeRoster | undefined
+  /** Set in a network of friends, where a name's voters depend on its owner. */
+  friends?: Friends | undefined
   /** Undefined where there is no roster. */
   readonly directory: NameDirectory | undefined
   readonly antiEntropy: AntiEntropy

@@ -98,7 +98,8 @@ const membersFile = z.object({
       awayMs: z.number().optional(),
       weight: z.number().optional(),
       zone: z.string().optional(),
-      offersNoSpace: z.boolean().optional()
+      offersNoSpace: z.boolean().optional(),
+      downtimeMs: z.number().optional()
     })
   )
 })
@@ -172,6 +173,8 @@ export interface SavedMember {
   weight?: number | undefined
   zone?: string | undefined
   offersNoSpace?: boolean | undefined
+  /** Among friends: how long it was seen offline, ms. */
+  downtimeMs?: number | undefined
 }
 
 /** The content of `running.json`, by which the CLI finds the node's HTTP API. */

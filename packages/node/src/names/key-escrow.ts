@@ -7,7 +7,8 @@
 import { hkdfSync } from 'node:crypto'
 import { join } from 'node:path'
 import { cidOf } from '@cairn/blocks'
-import { CairnError, PIN_MARK, toUtf8 } from '@cairn/core'
+import { bestRef, CairnError, PIN_MARK, refId, toUtf8 } from '@cairn/core'
+import { friendsView, needsFriendsConfiguration } from '@cairn/core/internal'
 import { privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import type { RefRecordView } from '../api/refs.ts'
 import { makeDirectory, readdirIfExists, writeAtomically } from '../base/files.ts'
@@ -15,7 +16,7 @@ import { cryptoOf, type Identity, identityFromSeed, readIdentity } from '../home
 import { sealerOf } from '../home/seal.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type EscrowDeps = Pick<Shell, 'home' | 'network' | 'refs' | 'log'>
+type EscrowDeps = Pick<Shell, 'home' | 'network' | 'core' | 'crypto' | 'refs' | 'log'>
 
 const SEED_BYTES = 32
 /** HKDF info strings, for domain separation from other uses of the encryption key. */
@@ -37,11 +38,13 @@ export function isEscrow({ metadata }: Pick<RefRecordView, 'metadata'>): boolean
 export interface Escrow {
   /** The keys of all nodes that have made a deposit, as far as the online nodes know. */
   keys(): Promise<Identity[]>
+  /** Among friends: whether this node's deposit must be repeated, so that the server votes on it. */
+  needsOtherVoters(): Promise<boolean>
   /** Stores this node's key. @throws TOO_FEW_REPLICAS */
   deposit(): Promise<void>
 }
 
-export function escrowOf({ home, network, refs, log }: EscrowDeps, secret: Uint8Array): Escrow {
+export function escrowOf({ home, network, core, crypto, refs, log }: EscrowDeps, secret: Uint8Array): Escrow {
   const derive = (use: string) =>
     Buffer.from(hkdfSync('sha256', secret, Buffer.from(network.id, 'hex'), use, SEED_BYTES))
   const owner = identityFromSeed(derive(OWNER_USE))
@@ -57,6 +60,14 @@ export function escrowOf({ home, network, refs, log }: EscrowDeps, secret: Uint8
   }
   return {
     keys: async () => (await refs.list(owner.id)).flatMap(open),
+    async needsOtherVoters() {
+      const friends = friendsView(core.refs, core.holders)
+      if (friends === undefined) return false
+      const ref = { owner: owner.id, name: home.identity.id }
+      await refs.get(ref) // this node may not store it
+      const record = bestRef(core.refs, refId(ref, crypto.sha256))
+      return record !== undefined && needsFriendsConfiguration(friends, record)
+    },
     async deposit() {
       const { id, privateKey } = home.identity
       const ciphertext = Buffer.from(sealer.seal(privateKey.raw.subarray(0, SEED_BYTES))).toString(

@@ -26,6 +26,7 @@ import { serialQueueByKey } from '../base/serial-queue.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import { recordOfView } from '../claims/trees.ts'
 import { addKeyNames } from '../home/key-names.ts'
+import { isAmongFriends } from '../home/network.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefName, Siblings } from '../shell/subsystems.ts'
 import { setPinRef } from './pin-updates.ts'
@@ -139,7 +140,12 @@ function problemOf({ failed }: Pick<LeaseRenewal, 'failed'>): string | undefined
 async function renewAll(state: State, { keys, offlineOnly }: Round) {
   const { shell } = state
   const siblings = state.siblings.signers().map(({ id }) => id)
-  const context: SiblingContext = { self: shell.id, siblings, holders: shell.core.holders }
+  const context: SiblingContext = {
+    self: shell.id,
+    siblings,
+    holders: shell.core.holders,
+    isAmongFriends: isAmongFriends(shell.network)
+  }
   const owners: RenewedOwner[] = []
   const failed: LeaseRenewal['failed'] = []
   const listed = new Map<string, string>()

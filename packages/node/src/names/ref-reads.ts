@@ -24,6 +24,7 @@ function readEntry(state: State, ref: RefName, latest: boolean): Promise<ActionO
     type: 'ref-read',
     id,
     latest,
+    owner: ref.owner,
     own: ref.owner === state.shell().id
   })
 }

@@ -21,6 +21,8 @@ type SiblingsDeps = Pick<
   | 'id'
   | 'home'
   | 'network'
+  | 'core'
+  | 'crypto'
   | 'refs'
   | 'secrets'
   | 'quotas'
@@ -87,7 +89,8 @@ export async function openSiblings(
       const escrow = await openEscrow()
       if (escrow === undefined) return
       try {
-        if ((await readEscrow()).includes(home.identity.id)) return
+        const isDeposited = (await readEscrow()).includes(home.identity.id)
+        if (isDeposited && !(await escrow.needsOtherVoters())) return
         await escrow.deposit()
         await readEscrow() // of two nodes that deposit at the same time, at least one then finds the other
       } finally {
