@@ -93,6 +93,8 @@ function runOf(
 interface Attempt {
   sentBytes: number
   hadMissingBlocks: boolean
+  /** Set if the put has gone on to pin its root instead. */
+  pending?: PendingState
 }
 
 async function save(session: Session, plan: Plan): Promise<{ exit: number; pruning?: Pruning }> {
@@ -101,15 +103,22 @@ async function save(session: Session, plan: Plan): Promise<{ exit: number; pruni
   const { name, allowShrink = false } = flags
   const attempt: Attempt = { sentBytes: 0, hadMissingBlocks: false }
   const lastVersions = await lastVersionsFor(session, plan)
-  const put = await putWithRecord(session, plan, attempt, lastVersions).catch((error: unknown) => {
-    // Stdin cannot be read twice, and only a local node can update the name later.
-    if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || sources.root === '-') throw error
-    return error
-  })
-  if (put instanceof CairnError) {
-    if (!(await hasNode(home))) throw put
-    return { exit: await saveWithoutName(session, plan, attempt) }
+  // Stdin cannot be read twice, and only a local node can update the name later.
+  const mayBePending = sources.root !== '-' && (await hasNode(home))
+  const put = await putWithRecord(session, plan, attempt, { lastVersions, mayBePending }).catch(
+    (error: unknown) => {
+      if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || !mayBePending) throw error
+    }
+  )
+  if (put === undefined) {
+    const pending = await planPendingState(session, plan)
+    const again = await lastVersionsFor(session, plan)
+    const pinned = await putWithoutName(session, plan, pending, again)
+    const run = { put: pinned, attempt, lastVersions: again }
+    return { exit: await recordPendingState(session, plan, pending, run) }
   }
+  if (attempt.pending !== undefined)
+    return { exit: await recordPendingState(session, plan, attempt.pending, { put, attempt, lastVersions }) }
   const { exit, result, selection } = put
   const { cid: root, ref } = result
   const client = await session.client() // the put may have created the encryption key
@@ -169,7 +178,7 @@ function putWithRecord(
   session: Session,
   plan: Plan,
   attempt: Attempt,
-  lastVersions: LastVersions
+  { lastVersions, mayBePending }: { lastVersions: LastVersions; mayBePending: boolean }
 ): Promise<PutOutcome> {
   const { name } = plan.flags
   const amend: PutFlags['amend'] = async (metadata, update, selection) => {
@@ -197,12 +206,20 @@ function putWithRecord(
   const onMissingBlocks = (): void => {
     attempt.hadMissingBlocks = true
   }
+  const fallbackTitle: PutFlags['fallbackTitle'] = async ({ encrypted }) => {
+    if (!mayBePending) return undefined
+    const pending = await planPendingState(session, plan)
+    if (pending.encrypt === true && !encrypted) return undefined
+    attempt.pending = pending
+    return pending.title
+  }
   // Each state has its own pin, so the name need not retain earlier roots.
   return putSources(session, plan.sources, {
     ...plan.put,
     name,
     keep: 0,
     amend,
+    fallbackTitle,
     onMissingBlocks,
     lastVersions
   })
@@ -215,36 +232,64 @@ function reportSettings({ out }: Session, plan: Plan, stored: BackupSettings): v
   }
 }
 
-/** Saves a state while its name has no quorum, and leaves the name's update to the node. */
-async function saveWithoutName(session: Session, plan: Plan, attempt: Attempt): Promise<number> {
-  const { home, out, signal } = session
-  const { name, key } = plan.flags
+/** A state that is saved while its name has no quorum. */
+interface PendingState {
+  title: string
+  /** The states before it, newest first. */
+  states: BackupState[]
+  latest: BackupState | undefined
+  /** Undefined if the name or the settings decide. */
+  encrypt: boolean | undefined
+}
+
+async function planPendingState(session: Session, plan: Plan): Promise<PendingState> {
+  const { signal } = session
+  const { name } = plan.flags
   const client = await session.client()
   const states = await statesOf(client, name, signal)
   const latest = latestState(states, Date.now()) ?? states[0]
   // The name may be unreadable without a quorum, so an encrypted latest state decides too.
   const wasEncrypted = latest !== undefined && (await client.isEncrypted(latest.root, { signal }))
-  const requestedEncryption = plan.put.encrypt ?? (wasEncrypted || undefined)
+  const encrypt = plan.put.encrypt ?? (wasEncrypted || undefined)
+  return { title: titleAt(name, nextStateMs(states, Date.now())), states, latest, encrypt }
+}
+
+/** Reads and pins the folder, after a put under the name has failed before it could pin a root. */
+async function putWithoutName(
+  session: Session,
+  plan: Plan,
+  { title, latest, encrypt: requested }: PendingState,
+  lastVersions: LastVersions
+): Promise<PutOutcome> {
   const { encrypt } = await encryptionFor(session, {
-    name: requestedEncryption === undefined ? name : undefined,
-    encrypt: requestedEncryption
+    name: requested === undefined ? plan.flags.name : undefined,
+    encrypt: requested
   })
-  const title = titleAt(name, nextStateMs(states, Date.now()))
-  const lastVersions = await lastVersionsFor(session, plan)
-  const put = await putSources(session, plan.sources, {
+  return await putSources(session, plan.sources, {
     ...plan.put,
     lastVersions,
     encrypt,
     title,
     parent: latest?.root
   })
+}
+
+/** Reports a state that was pinned without its name, and leaves the name's update to the node. */
+async function recordPendingState(
+  session: Session,
+  plan: Plan,
+  { title, states, latest }: PendingState,
+  { put, attempt, lastVersions }: { put: PutOutcome; attempt: Attempt; lastVersions: LastVersions }
+): Promise<number> {
+  const { home, out } = session
+  const { name, key } = plan.flags
   const { exit, result, selection } = put
   // The new state stays even then, because the latest one may have been removed on the other nodes.
   const isUnchanged = latest?.root.equals(result.cid) === true && !attempt.hadMissingBlocks
   const run = runOf(plan, selection, lastVersions)
   await writeRecord(home, 'pending', { name, title, savedMs: run.atMs, key, run })
   if (isUnchanged && latest.name !== title) await pruneRepetition(session, states)
-  // Small blocks are sent by both puts, and the others only by the first.
+  // After two puts, the second has sent only the small blocks again.
   const sentBytes = Math.max(attempt.sentBytes, result.sentBytes)
   const summary = await summarize(session, { ...put, result: { ...result, sentBytes } }, latest)
   if (isUnchanged) out.info(`nothing has changed since ${safe(originalOf(latest, states).name)}`)

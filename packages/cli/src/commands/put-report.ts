@@ -61,7 +61,7 @@ export function report(out: Output, flags: ReportFlags, options: Report): number
   }
   out.result(value, () => (onlyCid === true ? cid : resultLine(out, result, name)))
   if (named !== undefined && replaced !== undefined) out.warn(replacedText(named.name, replaced))
-  if (named === undefined) warnOfNames(out, cid, omitUndefined({ lifetime, keep }))
+  if (named === undefined && flags.isBackup !== true) warnOfNames(out, cid, omitUndefined({ lifetime, keep }))
   const isShort = replicas < wanted
   if (isShort) out.warn(shortText(result, ack))
   if (flags.verbose === true) {

@@ -59,6 +59,8 @@ export interface PutFlags extends SelectionFlags, ReportFlags {
   onEncrypt?(): Promise<void>
   /** With a name: called if its previous state lacks blocks, which this put then sends again. */
   onMissingBlocks?(): void
+  /** With a name: the title under which the root is pinned if the name has no quorum. */
+  fallbackTitle?: (content: Pick<RefUpdate, 'root' | 'encrypted'>) => Promise<string | undefined>
   /** With a name: returns its final metadata, once the content is stored. */
   amend?(metadata: Ref['metadata'], update: RefUpdate, selection: FileSelection): Promise<Ref['metadata']>
 }
@@ -144,10 +146,15 @@ export async function putSources(
     await receipts?.close() // receipts that came before the failure stay valid
     throw error
   }
+  let title: string | undefined
+  const fallbackTitle: PutFlags['fallbackTitle'] = async (content) => {
+    title = await flags.fallbackTitle?.(content)
+    return title
+  }
   const { name, upload, total, cache, trees } = await begin({
     client,
     session,
-    flags,
+    flags: { ...flags, fallbackTitle },
     sources,
     selection,
     receipts,
@@ -168,7 +175,7 @@ export async function putSources(
   const elapsedMs = performance.now() - startedMs
   const exit = report(out, flags, {
     sources,
-    name,
+    name: title ?? name,
     result,
     elapsedMs,
     named: result.ref,
@@ -213,7 +220,7 @@ async function begin({
   const { signal, out } = session
   const { ack, digests, hash, name: refName, expect, replicas, keep, lifetime, isBackup: backup } = flags
   const path = sources.root
-  const hook = flags.amend
+  const { amend: hook, fallbackTitle } = flags
   const amend = hook && ((metadata: Ref['metadata'], update: RefUpdate) => hook(metadata, update, selection))
   const options = {
     ack,
@@ -227,7 +234,10 @@ async function begin({
     ...(refName === undefined
       ? {}
       : {
-          ref: { name: refName, ...omitUndefined({ replicas, keep, lifetimeMs: lifetime, amend, backup }) }
+          ref: {
+            name: refName,
+            ...omitUndefined({ replicas, keep, lifetimeMs: lifetime, amend, backup, fallbackTitle })
+          }
         }),
     ...(replicas === undefined ? {} : { replicas })
   }

@@ -18,7 +18,7 @@ export { readLossToken } from '../names/copy-count.ts'
 export { checkQuota } from './quota-check.ts'
 export { reclaimOn } from './reclaim.ts'
 export { pointNew, pointRef } from './set-name.ts'
-export { checkState } from './state-copies.ts'
+export { checkState, countSkipped } from './state-copies.ts'
 
 /** Batches in flight, besides the one being filled: about 50 MiB with their buffers. */
 const BATCHES_MAX = 3

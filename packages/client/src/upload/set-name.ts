@@ -16,6 +16,11 @@ export type RefToPoint = RefSetOptions & {
   backup?: boolean
   /** Returns the final metadata, for values that are known only once the content is stored. */
   amend?: (metadata: Ref['metadata'], update: RefUpdate) => Promise<Ref['metadata']>
+  /**
+   * Called if the content is stored, but the name has no quorum. If it returns a title, the put pins its
+   * root under that title, and its result has a `pin` and no `ref`. Otherwise the put fails.
+   */
+  fallbackTitle?: (content: Pick<RefUpdate, 'root' | 'encrypted'>) => Promise<string | undefined>
 }
 
 export interface RefUpdate {
@@ -45,7 +50,7 @@ export interface RefSetResult {
 
 export async function pointRef(
   { refs, ...deps }: PointDependencies,
-  { name, signal, amend, backup, ...options }: RefToPoint,
+  { name, signal, amend, backup, fallbackTitle: _, ...options }: RefToPoint,
   { root, state, sentBytes }: { root: UploadRoot; state: StateCheck; sentBytes: number }
 ): Promise<RefSetResult> {
   const found = await currentRef(refs, name, signal)
@@ -134,7 +139,7 @@ async function metadataOf(
 /** Fast path for small content under a new name, in one request. Undefined if it does not apply. */
 export async function pointNew(
   { refs }: Pick<PointDependencies, 'refs'>,
-  { name, amend, backup: _, ...options }: RefToPoint,
+  { name, amend, backup: _, fallbackTitle: __, ...options }: RefToPoint,
   { root, car, ack }: { root: UploadRoot; car: Uint8Array; ack: Ack | undefined }
 ): Promise<{ ref: RefWithReceipts; stored: Outcome } | undefined> {
   const isPlain = root.encrypted === undefined && root.loose !== true

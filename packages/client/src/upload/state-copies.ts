@@ -67,6 +67,13 @@ export async function checkState(upload: Upload, ref: RefToPoint, root: UploadRo
   }
 }
 
+/** Completes the tally of a put that has pinned its root, because its name had no quorum. */
+export function countSkipped(upload: Upload, root: UploadRoot): void {
+  const { kept } = upload
+  if (kept !== undefined && kept.copies?.isMissing !== true)
+    addSkipped(upload, root, kept.copies?.replicas ?? 0)
+}
+
 /** The name retains no more copies than its replication factor, however many the put has made. */
 function limitToFactor({ tally }: Upload, wanted: number): void {
   tally.wanted = Math.min(tally.wanted, wanted)

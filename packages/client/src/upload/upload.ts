@@ -3,6 +3,7 @@
  * blocks are only claimed, so repeating a put sends only what is missing.
  */
 
+import { CairnError } from '@cairn/core'
 import type { Replaced } from '../names/ref-types.ts'
 import type { RefWithReceipts } from '../names/refs.ts'
 import type { Kept } from '../names/retained-blocks.ts'
@@ -119,7 +120,7 @@ export async function upload(
     const first = blocks.next()
     first.catch(() => {}) // `sendAll` awaits it
     // A page that only reads does not load it.
-    const { confirm, pointNew, reclaimOn, sendAll } = await import('./send.ts')
+    const { confirm, countSkipped, pointNew, reclaimOn, sendAll } = await import('./send.ts')
     let named: RefWithReceipts | undefined
     const isPlain =
       retainRoot === undefined && onReceipt === undefined && rest.replicas === ref?.replicas && !ref?.backup
@@ -145,19 +146,22 @@ export async function upload(
       await endClaims(upload)
       return { ...upload.tally, root, pin: undefined, ref: undefined }
     }
-    if (ref !== undefined) {
+    const { replicas } = rest
+    if (ref === undefined) {
+      const pin = await finish(upload, root, { name, replicas, claimsAnew: root.loose === true })
+      return { ...upload.tally, root, pin, ref: undefined }
+    }
+    try {
       const { ref: pointed, replaced } = await point(upload, deps, ref, root)
       return { ...upload.tally, root, pin: undefined, ref: pointed, replaced }
+    } catch (error) {
+      if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || upload.isStrict) throw error
+      const title = await ref.fallbackTitle?.({ root: root.cid, encrypted: root.encrypted !== undefined })
+      if (title === undefined) throw error
+      const pin = await finish(upload, root, { name: title, replicas, claimsAnew: true })
+      countSkipped(upload, root)
+      return { ...upload.tally, root, pin, ref: undefined }
     }
-    const options = {
-      root: root.cid.toString(),
-      ...(name === undefined ? {} : { name: (await root.encrypted?.label(name)) ?? name }),
-      ...(root.digests === undefined ? {} : { digests: root.digests.toString() }),
-      bytes: root.size,
-      blocks: upload.tally.blocks
-    }
-    const pin = await finish(upload, options, { isLoose: root.loose === true, replicas: rest.replicas })
-    return { ...upload.tally, root, pin, ref: undefined }
   } finally {
     // not awaited, because the source may be blocked forever
     blocks.return(undefined as never).catch(() => {})
@@ -165,16 +169,28 @@ export async function upload(
 }
 
 /**
- * Pins the root. The pin takes over the upload's claims, unless some blocks are in no tree: it then claims
- * under a new upload id, and this upload's claims are ended.
+ * Pins the root. The pin takes over the upload's claims, unless those do not match its tree: some blocks are
+ * in no tree, or the upload was meant for a name. It then claims under a new upload id, and this upload's
+ * claims are ended.
  */
 async function finish(
   upload: Upload,
-  options: object,
-  { isLoose, replicas }: { isLoose: boolean; replicas: number | undefined }
+  root: UploadRoot,
+  {
+    name,
+    replicas,
+    claimsAnew
+  }: { name: string | undefined; replicas: number | undefined; claimsAnew: boolean }
 ): Promise<Pin> {
+  const options = {
+    root: root.cid.toString(),
+    ...(name === undefined ? {} : { name: (await root.encrypted?.label(name)) ?? name }),
+    ...(root.digests === undefined ? {} : { digests: root.digests.toString() }),
+    bytes: root.size,
+    blocks: upload.tally.blocks
+  }
   const replicasQuery = replicas === undefined ? '' : `?replicas=${replicas}`
-  const path = `/v1/uploads/${isLoose ? newUploadId() : upload.id}/finish${replicasQuery}`
+  const path = `/v1/uploads/${claimsAnew ? newUploadId() : upload.id}/finish${replicasQuery}`
   const body = JSON.stringify(options)
   const { signal } = upload
   const { reclaimOn } = await import('./send.ts')
@@ -184,7 +200,7 @@ async function finish(
     const reply = await upload.nodes.json(node, { path, type: 'application/json', body, signal, ...POST })
     return await withOwner(upload.nodes, toPin(reply), { node, signal })
   })
-  if (isLoose) await endClaims(upload)
+  if (claimsAnew) await endClaims(upload)
   return pin
 }
 
