@@ -4,30 +4,40 @@
 /** Backups that are made while their name has no quorum. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { fileCallsOf } from './machine/file-calls.ts'
 import { formThree, randomFiles, untilHealthy, untilOffline } from './scenario/network.ts'
-import { MINUTE, simulate } from './scenario/simulate.ts'
+import { MINUTE, SECOND, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
+/** The stat cache leaves out files that are younger. */
+const SETTLING_MS = MINUTE + SECOND
 
 const pending = suite('backups without a quorum')
 
 for (const flag of ['--no-encrypt', '--encrypt']) {
-  pending(`${flag}: they report what they add, and unchanged ones displace no earlier state`, () =>
+  pending(`${flag}: they read only changes, are restored, and displace no earlier state`, () =>
     simulate(SEED, async (sim) => {
       const [a, b, c] = await formThree(sim)
       const backup = `backup /letters --name letters --keep-last 2 ${flag}`
       const first = randomFiles(sim, 'first', 3, 20_000)
       a.writeFiles('/letters', first)
+      await sim.sleep(SETTLING_MS)
       const [firstState] = /letters@\S+/.exec((await a.cairn(backup)).stdout) ?? []
       await Promise.all([b.shutDown(), c.shutDown()])
       await untilOffline(sim, a, [b, c])
 
-      const second = { ...first, ...randomFiles(sim, 'second', 1, 200_000) }
-      a.writeFiles('/letters', second)
-      await a.cairn(backup, { exit: 6, prints: /2\d\d kB added/ })
+      const added = sim.random.bytes(200_000)
+      const second = { ...first, added }
+      fileCallsOf(a).writeFile('/letters/added', added, { flush: true })
+      await a.cairn(`${backup} --json`, {
+        exit: 6,
+        prints: /"unchanged":\{"files":3,.*"addedBytes":2\d{5}\b/s
+      })
       for (let run = 0; run < 2; run++)
         await a.cairn(backup, { exit: 6, prints: /nothing has changed since/ })
-      await a.cairn('restore letters --target /stale', { prints: /letters has a newer state, letters@/ })
+      await a.cairn('get letters -o /stale', { prints: /letters has a newer state, letters@/ })
+      await a.cairn('restore letters --target /pending', { prints: /restoring letters@.*has no quorum/s })
+      assert.equal(a.readFiles('/pending'), second)
 
       await Promise.all([b.start('start'), c.start('start')])
       await untilHealthy(sim, a)

@@ -16,6 +16,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'blocks/trash/restore.ts',
     'cli/commands/backup-dry-run.ts',
     'cli/commands/backup-run.ts',
+    'cli/commands/restore-state.ts',
     'cli/commands/state-warnings.ts',
     'cli/commands/backup-schedule.ts',
     'client/names/put-metadata.ts',

@@ -4,6 +4,7 @@ import type { Command } from 'commander'
 import { operand } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { type GetFlags, toDisk, writeFlags } from './get.ts'
+import { withLatestState } from './restore-state.ts'
 import { warnOfState } from './state-warnings.ts'
 
 export function addRestore(parent: Command, program: Program): void {
@@ -26,6 +27,7 @@ async function restore(session: Session, what: string, command: Command): Promis
       hint: `cairn restore --target PATH ${operand(what)}; cairn get writes to the current folder or stdout`
     })
   }
-  await toDisk(session, what, { ...flags, output: target })
-  await warnOfState(session, what, { isBackup: true })
+  const source = await withLatestState(session, what)
+  await toDisk(session, source, { ...flags, output: target })
+  await warnOfState(session, source, { isBackup: true })
 }
