@@ -171,11 +171,12 @@ recovery('recover finds the claim group of a backup that a lost machine began at
     ann.writeFiles('/letters', randomFiles(sim, 'letter', 2, 2_000))
     await ann.cairn('backup /letters --name letters', { exit: 6 })
     ann.replaceDisk()
-    await bob.start('start')
     await untilOffline(sim, server, [ann])
 
-    await join(cat, server, FLAGS)
-    await untilConnected(sim, [server, bob, cat])
+    // Bob is the third voter, and does not return either.
+    const dan = sim.host('dan')
+    for (const host of [cat, dan]) await join(host, server, FLAGS)
+    await untilConnected(sim, [server, cat, dan])
     await cat.cairn('key recover', { stdin: phrase, exit: 1 })
     await cat.cairn('status', { exit: 'any', prints: /the states of a backup: no quorum/ })
     await cat.cairn('recover --yes')
