@@ -120,15 +120,16 @@ export function friendsConfiguration(
   const present = others.filter((peer) => holders.standing.has(peer))
   const servers = serversOf(view)
   const server = present.filter((peer) => servers.includes(peer)).slice(0, 1)
-  // Two machines that take turns with a name both keep their votes.
-  const sibling = present.filter(
-    (peer) => peer === owner || (current.includes(peer) && isOwnKey(table, peer))
-  )
   const isUp = (peer: PeerId) => isOnline(holders, peer)
+  const isSibling = (peer: PeerId) => peer === owner || isOwnKey(table, peer)
+  // Two machines that take turns with a name both keep their votes. An offline sibling that has never voted
+  // beside this node may be the lost machine that it replaces.
+  const sibling = present.filter(
+    (peer) => current.includes(peer) && isSibling(peer) && (isUp(peer) || current.includes(self))
+  )
   const own = isUp(self) ? [self] : [] // a leaving node gives up its votes
-  const preferred = [
-    ...new Set([...own, ...server, ...sibling, ...others.filter(isUp), ...present, ...others])
-  ]
+  const offline = [...present, ...others].sort((a, b) => Number(isSibling(a)) - Number(isSibling(b)))
+  const preferred = [...new Set([...own, ...server, ...sibling, ...others.filter(isUp), ...offline])]
   const [first = self, second] = preferred.filter(isUp)
   if (second === undefined) return [first]
   const third = preferred.filter((peer) => peer !== first && peer !== second).slice(0, 1)

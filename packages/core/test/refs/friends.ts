@@ -101,7 +101,16 @@ friends('two machines of one person that update a name both vote on it', () => {
   const view = viewWith([SERVER])
   view.table.persons.set(ANN, [ANN, DAN])
   assert.equal(friendsConfiguration(view, { ...REF, owner: DAN }, [DAN, SERVER, BOB]), [ANN, SERVER, DAN])
+  setState(view, [DAN], 'dead')
   assert.equal(friendsConfiguration(view, REF, [DAN, SERVER, ANN]), [ANN, SERVER, DAN])
+})
+
+friends('a replacement gives no vote to the machine that it replaces', () => {
+  const view = viewWith([SERVER])
+  view.table.persons.set(ANN, [ANN, DAN])
+  setState(view, [BOB, CAT, DAN], 'dead')
+  for (const { id } of REFS)
+    assert.not(friendsConfiguration(view, { id, owner: DAN }, [DAN, SERVER, BOB]).includes(DAN))
 })
 
 friends.run()
