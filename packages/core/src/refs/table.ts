@@ -253,18 +253,6 @@ export function storedIds(table: RefTable): readonly string[] {
   return table.order
 }
 
-/** The sorted ids after a cursor, which is found by bisection. */
-export function* storedIdsAfter(table: RefTable, after = ''): Generator<string> {
-  const ids = storedIds(table)
-  let low = 0
-  for (let high = ids.length; low < high; ) {
-    const middle = (low + high) >> 1
-    if ((ids[middle] as string) > after) high = middle
-    else low = middle + 1
-  }
-  while (low < ids.length) yield ids[low++] as string
-}
-
 /** Merges records into a ref's entry. Returns whether anything changed. */
 export function applyRecords(table: RefTable, local: LocalRef, records: readonly KnownRef[]): boolean {
   const changed = mergeEntry(local.entry, records, local.ballot.vote?.hash)
