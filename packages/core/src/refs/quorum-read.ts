@@ -12,7 +12,7 @@ import { firstConfiguration } from './configuration.ts'
 import { isDirectoryUnknown, isRosterInForce } from './directory.ts'
 import { buildDraft, draftAfterRead } from './drafting.ts'
 import { eligibilityFor } from './eligibility.ts'
-import { friendsView, isOwnKey, serversOf } from './friends.ts'
+import { friendsView, serversOf } from './friends.ts'
 import { ABSTAINED, isAbstention, type RefMessage } from './messages.ts'
 import { announce } from './rollback-check.ts'
 import { hasMajorities, isRegistrar, registrarGroups } from './rules/directory.ts'
@@ -175,14 +175,14 @@ function regularVoters(refs: Refs, holders: Holders, { id, owner }: QuorumRead):
 }
 
 /**
- * Among friends, whether a ref of this person is unknown to this node, to the server, and to all others that
- * were asked. A node stores its own refs, and the server votes on those of its siblings, so sleeping friends
- * need not answer.
+ * Among friends, whether a ref of this node is unknown to itself, to the server, and to all others that were
+ * asked. A node stores its own refs, so sleeping friends need not answer. That does not hold for those of a
+ * sibling, which may have been created without the server.
  */
 function isUnknownToServer(refs: Refs, { holders }: RefContext, pending: QuorumRead): boolean {
   const { id, owner, own, requestedAt, responders } = pending
   const friends = friendsView(refs, holders)
-  if (friends === undefined || owner === undefined || !isOwnKey(refs.table, owner)) return false
+  if (friends === undefined || owner !== refs.table.self) return false
   const { best, rivals = [] } = knownRef(refs.table, id)?.entry ?? {}
   if (best !== undefined || rivals.length > 0 || own !== 'counts') return false
   const hasResponded = (peer: PeerId) => responders.has(peer)
