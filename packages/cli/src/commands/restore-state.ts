@@ -13,6 +13,7 @@ import {
   type BackupState,
   isDecrypted,
   latestState,
+  originalOf,
   parseNameAtState
 } from '../trees/backup-states.ts'
 
@@ -81,8 +82,19 @@ async function readName(
 function isBehindState(ref: Ref | undefined, latest: BackupState, states: readonly BackupState[]): boolean {
   if (ref?.root === undefined) return true
   if (isDecrypted(ref) && !isDecrypted(latest)) return false // another person's backup
-  if (states.some(({ root }) => root.equals(ref.root))) return !latest.root.equals(ref.root)
+  if (states.some(({ root }) => root.equals(ref.root)))
+    return !latest.root.equals(ref.root) && !wasSetBack(ref, latest, states)
   const writtenMs = backupReportOf(ref)?.atMs ?? putFacts(ref)?.putMs
   const savedMs = Math.min(latest.createdMs, latest.atMs + TITLE_RESOLUTION_MS)
   return writtenMs !== undefined && (writtenMs < savedMs || isInFuture(writtenMs, Date.now()))
+}
+
+/** Whether the name has pointed to the latest state before, so that a user has chosen an earlier one. */
+function wasSetBack({ history }: Ref, latest: BackupState, states: readonly BackupState[]): boolean {
+  // If the files have returned to an older content, the history may show that older state.
+  const original = originalOf(latest, states)
+  const hasReturned = states.some(
+    (one) => one.root.equals(latest.root) && originalOf(one, states) !== original
+  )
+  return !hasReturned && history.some(({ root }) => latest.root.equals(root))
 }
