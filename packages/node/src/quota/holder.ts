@@ -74,6 +74,8 @@ export function createHolderQuotas(
   }
   /** Admitted, and not yet stored. */
   const reserved = emptySums()
+  /** What was stored before the first count has ended. It stands in for the balances until then. */
+  const uncounted = emptySums()
   const withReserved = (balances: Sums, kind: keyof Sums) => {
     const sums = new Map(balances[kind])
     for (const [owner, bytes] of reserved[kind]) addTo(sums, owner, bytes)
@@ -90,15 +92,19 @@ export function createHolderQuotas(
       const refused = new Map<BlockKey, string>()
       const admitted = emptySums()
       const release = (): void => {
-        for (const kind of KINDS)
-          for (const [owner, bytes] of admitted[kind]) addTo(reserved[kind], owner, -bytes)
+        for (const kind of KINDS) {
+          for (const [owner, bytes] of admitted[kind]) {
+            addTo(reserved[kind], owner, -bytes)
+            if (accounts.balances() === undefined) addTo(uncounted[kind], owner, bytes)
+          }
+        }
       }
       if (blocks.length === 0) return { refused, release }
       const refreshed = refresh()
       if (accounts.balances() === undefined) await refreshed
       const payers = await accounts.payers(blocks.map(({ key }) => key))
       const shareNow = currentShare()
-      const balances = accounts.balances() ?? { ...emptySums(), isHeld, share: shareNow }
+      const balances = accounts.balances() ?? { ...uncounted, isHeld, share: shareNow }
       const charged = { all: withReserved(balances, 'all'), held: withReserved(balances, 'held') }
       const share = Math.max(balances.share, shareNow)
       const whyRefused = refusal()

@@ -20,28 +20,38 @@ interface Counted extends Pick<Balances, 'isHeld' | 'share'> {
   heldGb: number
 }
 
-async function refusedBlocks({ allGb, heldGb, ...counted }: Counted): Promise<number> {
+/** Returns a function that offers blocks to a holder, and resolves with the number that it refuses. */
+function holderWith(balances: Balances | undefined, quota = QUOTA): () => Promise<number> {
   const holders = createHolders(0)
   for (const { id } of NODES)
     applyMember(holders, { id, capacity: QUOTA.offeredBytes, full: false, state: 'alive' } as Member, 0)
   const shell = { id: NODES[1]!.id, core: { holders, config: { replicas: 3 } }, during: () => undefined }
-  const sums = (gb: number) => new Map([[OWNER.id, gb * GB]])
   const accounts: Omit<Accounts, 'store'> = {
-    balances: () => ({ ...counted, all: sums(allGb), held: sums(heldGb) }),
+    balances: () => balances,
     payers: async () => [],
     recount: async () => {}
   }
   const { admit } = createHolderQuotas(() => shell as never, {
     accounts: accounts as Accounts,
     known: { version: () => 0 } as never,
-    refusal: () => (account, _, charge) => overFairShare(account, QUOTA, charge),
+    refusal: () => (account, _, charge) => overFairShare(account, quota, charge),
     isAmongFriends: true
   })
   const context = { network: '00'.repeat(16), id: '00'.repeat(32), replicas: 3, lifetimeMs: 0 }
   const change = { ...context, kind: 'ref', owner: OWNER.id, sequence: 1, live: true } as const
   const keys = BLOCKS.map(({ key }) => key)
   const claims = signChange(change, keys, cryptoOf(OWNER))
-  return (await admit(BLOCKS.map((block) => ({ ...block, claims: [claims.get(block.key)!] })))).refused.size
+  return async () => {
+    const entries = BLOCKS.map((block) => ({ ...block, claims: [claims.get(block.key)!] }))
+    const { refused, release } = await admit(entries.map((entry) => ({ ...entry, uncompressedSize: 1e6 })))
+    release()
+    return refused.size
+  }
+}
+
+function refusedBlocks({ allGb, heldGb, ...counted }: Counted): Promise<number> {
+  const sums = (gb: number) => new Map([[OWNER.id, gb * GB]])
+  return holderWith({ ...counted, all: sums(allGb), held: sums(heldGb) })()
 }
 
 test('balances from when it held every slot are compared with the whole quota', async () => {
@@ -55,6 +65,13 @@ test('a stand-in accepts blocks until its own slots or all its blocks show a ful
   assert.is(await refusedBlocks({ ...counted, allGb: 95, heldGb: 48 }), 0)
   assert.is(await refusedBlocks({ ...counted, allGb: 95, heldGb: 53 }), BLOCKS.length)
   assert.is(await refusedBlocks({ ...counted, allGb: 105, heldGb: 48 }), BLOCKS.length)
+})
+
+test('the quota holds while the first count is still running', async () => {
+  const offer = holderWith(undefined, { ...QUOTA, quotaBytes: 0.1 * GB })
+  assert.is(await offer(), 0)
+  for (let i = 0; i < 20; i++) await offer()
+  assert.is(await offer(), BLOCKS.length)
 })
 
 test.run()
