@@ -15,10 +15,9 @@ import { createUploadWindow, type UploadWindow } from './window.ts'
 
 // Loaded with this module, because each further chunk enlarges a web page's first download.
 export { readLossToken } from '../names/copy-count.ts'
+export { commitRoot } from './commit.ts'
 export { checkQuota } from './quota-check.ts'
-export { reclaimOn } from './reclaim.ts'
-export { pointNew, pointRef } from './set-name.ts'
-export { checkState, countSkipped } from './state-copies.ts'
+export { pointNew } from './set-name.ts'
 
 /** Batches in flight, besides the one being filled: about 50 MiB with their buffers. */
 const BATCHES_MAX = 3

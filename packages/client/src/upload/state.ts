@@ -69,3 +69,10 @@ export interface Upload {
   /** Created for the first batch that is sent compressed. */
   compressor?: BlockCompressor
 }
+
+const UPLOAD_ID_BYTES = 16
+
+export function newUploadId(): string {
+  const bytes = crypto.getRandomValues(new Uint8Array(UPLOAD_ID_BYTES))
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+}
