@@ -107,7 +107,9 @@ async function save(session: Session, plan: Plan): Promise<{ exit: number; pruni
   const mayBePending = sources.root !== '-' && (await hasNode(home))
   const put = await putWithRecord(session, plan, attempt, { lastVersions, mayBePending }).catch(
     (error: unknown) => {
-      if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || !mayBePending) throw error
+      // A pin that has failed would fail again, after another timeout.
+      const mayPin = mayBePending && attempt.pending === undefined
+      if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || !mayPin) throw error
     }
   )
   if (put === undefined) {
