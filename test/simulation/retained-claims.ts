@@ -62,6 +62,7 @@ test('a put claims a collected state that a higher --keep has included again', (
     for (const files of [first, second, version()]) await put(files, ' --keep 0')
     await collect(sim)
     await a.cairn('ref set site site --keep 5')
+    await a.cairn('fsck') // the collected states do not make it incomplete
     // The whole of one collected state, and then a part of another.
     for (const files of [first, { ...second, ...randomFiles(sim, 'page', 1, 20_000) }]) {
       await put(files)

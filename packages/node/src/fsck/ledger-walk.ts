@@ -6,10 +6,14 @@ import { type TreeWalkDeps, walkTrees } from '../blocks/tree-walk.ts'
 import { type CheckedName, claimantsOf, type ReadName, readName } from '../claims/checked-names.ts'
 import { reachesBelow, rootsByReach } from '../claims/trees.ts'
 import { type OwnKeysDeps, ownKeyIds } from '../shell/own-keys.ts'
+import { type CoreRequestDeps, inquire } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Ledger } from './ledger.ts'
 
-export type LedgerWalkDeps = OwnKeysDeps & TreeWalkDeps & Pick<Shell, 'crypto' | 'refs' | 'claims'>
+export type LedgerWalkDeps = OwnKeysDeps &
+  TreeWalkDeps &
+  CoreRequestDeps &
+  Pick<Shell, 'crypto' | 'refs' | 'claims'>
 
 /** Names that are walked at a time. */
 const NAMES_AT_ONCE = 4
@@ -55,13 +59,25 @@ async function enterName(shell: LedgerWalkDeps, name: WalkedName, number: number
   for (const [reach, roots] of [...rootsByReach(name), await fallbacksOf(shell, name)]) {
     const reachOf = reachesBelow(reach, roots)
     for await (const found of walkTrees(shell, roots, { ...ledger.visitedBy(number), signal })) {
-      name.isUnreadable ||= found.some((block) => (block.readError ?? block.decodeError) !== undefined)
+      for (const { cid, readError, decodeError } of found) {
+        if (name.isUnreadable || (readError ?? decodeError) === undefined) continue
+        name.isUnreadable = reachOf(keyOf(cid)) !== 'earlier' || (await mayBeStored(shell, cid))
+      }
       const cids = found.map(({ cid }) => cid)
       for (const [required, some] of Map.groupBy(cids, (cid) => reachOf(keyOf(cid))))
         await ledger.addReached(number, required, some)
       onBlocks(cids.length)
     }
   }
+}
+
+/**
+ * The root of an earlier state may have been collected before `keep` was raised, and then hides nothing. If
+ * only an offline node has it, that node makes the check incomplete.
+ */
+async function mayBeStored(shell: LedgerWalkDeps, root: CID): Promise<boolean> {
+  const { holders, silent } = await inquire(shell, [keyOf(root)])
+  return silent.length > 0 || (holders.get(keyOf(root))?.length ?? 0) > 0
 }
 
 /**
