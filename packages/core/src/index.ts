@@ -43,7 +43,16 @@ export * from './base/bytes.ts'
 export * from './base/codec.ts'
 export * from './base/config.ts'
 export * from './base/crypto.ts'
-export * from './base/errors.ts'
+export {
+  CairnError,
+  type CairnErrorOptions,
+  type ErrorBody,
+  type ErrorCode,
+  errorsOf,
+  isError,
+  isUnreadable,
+  NOT_WANTED
+} from './base/errors.ts'
 export { counted, grouped, sized } from './base/format.ts'
 export { hintAsCall } from './base/hints.ts'
 export * from './base/limits.ts'

@@ -10,6 +10,7 @@ export {
   predatesCorrection,
   STORED_TIME_TRUST_MS
 } from './base/clock.ts'
+export { ASLEEP_MARK } from './base/errors.ts'
 export { durationText } from './base/format.ts'
 export { hasOneOwner, isPersonal, type NetworkKind, networkKind } from './base/network-kind.ts'
 export { bypassedEntries } from './buckets/log/bypassed.ts'
