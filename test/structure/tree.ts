@@ -42,7 +42,8 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'buckets/log',
     'audits',
     'gc',
-    'safety'
+    'safety',
+    'sleep'
   ],
   blocks: [
     'memory',
@@ -71,6 +72,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'quota',
     'files',
     'health',
+    'sleep',
     'claims',
     'names',
     'fsck',

@@ -84,7 +84,7 @@ export interface Safety {
   wanted: number
   blocks: number
   bytes: number
-  /** Block counts by number of live replicas: [0, 1, 2, …, N or more]. */
+  /** Block counts by their replicas on online and sleeping nodes: [0, 1, 2, …, N or more]. */
   byCopies: number[]
   /** The corresponding byte counts, where known. */
   bytesByCopies: number[]
@@ -96,6 +96,21 @@ export interface Safety {
   nameProblems?: NameProblem[] | undefined
   /** The CIDs of names and pins whose current state has blocks that no online node has. */
   lostRoots?: string[] | undefined
+  /** The blocks that cannot be read now, because all their copies are asleep. Absent while none sleeps. */
+  unavailable?: { blocks: number; bytes: number } | undefined
+  /** The offline nodes that have announced how long they may be off. */
+  absent?: AbsentNode[] | undefined
+}
+
+export interface AbsentNode {
+  peer: PeerId
+  name: string
+  /** The confirmed copies of a sleeper count. Those of a node that is gone are replaced. */
+  state: 'asleep' | 'gone'
+  /** Time since any node saw it, ms. */
+  lastSeenAgoMs?: number | undefined
+  /** Time until it counts as gone, ms. */
+  goneInMs: number
 }
 
 /** A name or bucket that has no quorum or an unresolved fork, or a name or pin that has lost data. */
@@ -172,6 +187,8 @@ export interface Outlook {
   openFiles?: { limit: number; used: number }
   /** Advertised DNS names that do not resolve on the node's machine. */
   unresolved?: string[]
+  /** Present if the node was off for several nights lately, and the others replace its copies each time. */
+  lacksMaxOffline?: true
   /** Each pair among up to 32 online nodes of a private network; elsewhere a few of this node's own paths. */
   paths?: PathCheck[]
 }
@@ -477,6 +494,10 @@ export interface PeerInfo extends Omit<Member, 'signature'> {
   self: boolean
   /** Time since the peer was last online, ms. Absent while it is online, or if it was never seen. */
   goneMs?: number | undefined
+  /** How long it may be offline before it counts as gone, ms. Absent unless it has announced that. */
+  maxOfflineMs?: number | undefined
+  /** Present if it is offline within that time. Its `state` is then `dead`. */
+  asleep?: true | undefined
   /** The peer's audit results. Absent before the first audit. */
   audit?: AuditState | undefined
   /**

@@ -1,3 +1,3 @@
 /** Exports for Cairn's own packages, scripts and tests. They may change in any release. Browser-safe. */
 
-export { writerOf } from './names/put-metadata.ts'
+export { provenRoot, writerOf } from './names/put-metadata.ts'

@@ -3,7 +3,7 @@
  * follow-up work run afterwards, in `coreStep`.
  */
 
-import { forgetOffline, restrictRoster } from './admission/roster.ts'
+import { admitSleepers, forgetOffline, restrictRoster } from './admission/roster.ts'
 import { onListed, onListFailed, onLookupResult } from './anti-entropy/listing.ts'
 import {
   forgetMergedClaims,
@@ -148,6 +148,9 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       )
     case 'ref-forget-nodes':
       if (core.roster !== undefined) forgetOffline(core.roster, core.holders, event.ids)
+      return []
+    case 'may-sleep':
+      admitSleepers(core, event.members)
       return []
     case 'admit-only':
       if (core.roster !== undefined) restrictRoster(core.roster, event)

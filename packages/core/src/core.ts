@@ -5,6 +5,7 @@
  * in order; (3) report finished I/O as events; (4) send a `tick` at `coreDeadline`.
  */
 
+import { dropRemovedSleepers } from './admission/roster.ts'
 import type { CompareAction } from './anti-entropy/messages.ts'
 import {
   reconcileDeadline,
@@ -118,6 +119,7 @@ export function coreStep(core: Core, event: CoreEvent, nowMs: number): CoreActio
     emit(roundsTick(core.rounds, seatContext(core), dataMs))
     if (attested.size > before) emit(membershipStep(core.membership, { type: 'attested' }, nowMs))
   }
+  dropRemovedSleepers(core)
   removeExpiredMembers(core.holders, dataMs)
   emit(writesTick(core.writes, core.holders, dataMs))
   emit(compareTick(core, dataMs))

@@ -53,7 +53,15 @@ export { offersSpace } from './membership/member.ts'
 export { type PathStatus, pathTo } from './membership/path-search.ts'
 export { observersOf } from './membership/routes.ts'
 export type { RouteFailures } from './membership/state.ts'
-export { isFullEverywhere, onlyCounted } from './placement/holders.ts'
+export {
+  isAsleep,
+  isFullEverywhere,
+  onlineStoringMembers,
+  onlyCounted,
+  reachableHolders,
+  sleepingHolders,
+  sleepingStoringMembers
+} from './placement/holders.ts'
 export { friendsView, needsFriendsConfiguration } from './refs/friends.ts'
 export { SKEW_MARGIN_MS } from './refs/gc.ts'
 export { knownEntry } from './refs/refs.ts'
@@ -117,6 +125,7 @@ export {
   recordVisit
 } from './safety/loss-token.ts'
 export { isRecentOutage, type OfflineNode, outageText } from './safety/outage.ts'
+export { blocksInFlight } from './safety/recount.ts'
 export {
   isVerified,
   needsWalkNow,
@@ -138,6 +147,11 @@ export {
 } from './seats/fair-share.ts'
 export { linkSiblings, nodesOfPerson, type Persons, payersAmong, siblingStatement } from './seats/persons.ts'
 export { isNewcomerRefusal, overFairShare, shareWithSurplus } from './seats/quota.ts'
+export * from './sleep/batch.ts'
+export * from './sleep/census.ts'
+export * from './sleep/own-rows.ts'
+export * from './sleep/presence.ts'
+export * from './sleep/source.ts'
 export { copyShortage, type MinCopies, minimumCopies, payloadHolders } from './transfer/min-copies.ts'
 export { repairSources } from './transfer/repair-sources.ts'
 export {

@@ -90,6 +90,6 @@ function isBacklog({ wants, throttle }: Fetches, { entries }: Missing, nowMs: nu
 }
 
 /** Whether a holder of the slot is dead. A missing block is then unlikely to be a write still in flight. */
-function isUrgent({ placement, standing }: Holders, slot: number, replicas: number): boolean {
-  return placement.order(slot, replicas).some((id) => !standing.get(id)?.online)
+function isUrgent({ placement, standing, maySleep }: Holders, slot: number, replicas: number): boolean {
+  return placement.order(slot, replicas).some((id) => !standing.get(id)?.online && !maySleep.has(id))
 }

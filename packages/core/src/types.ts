@@ -15,6 +15,7 @@ import type { MembershipEvent, MembershipOptions } from './membership/swim.ts'
 import type { MirrorDirectory } from './mirrors/discovery.ts'
 import type { MirrorAction, MirrorEvent, Mirrors } from './mirrors/mirrors.ts'
 import type { Holders } from './placement/holders.ts'
+import type { SleepingMember } from './placement/sleepers.ts'
 import type { RefOptions } from './refs/refs.ts'
 import type { NodeRoster } from './refs/roster.ts'
 import type { RefAction, RefEvent, Refs } from './refs/state.ts'
@@ -79,6 +80,8 @@ export type CoreEvent =
   | { type: 'lost'; key: BlockKey; replicas: number }
   /** An operator has declared these nodes lost for good. Nothing waits for them any more. */
   | { type: 'ref-forget-nodes'; ids: readonly PeerId[] }
+  /** The peers that keep their places while they are offline (`sleep/README.md`). */
+  | { type: 'may-sleep'; members: readonly SleepingMember[] }
   | SurveyEvent
   | RpcEvent
   | SeatEvent

@@ -104,7 +104,7 @@ export async function openDisk(parts: DiskParts) {
   const { store, upgrading } = disks
   ending.add(() => store.close())
   const storesState = () => ({ stores: disks.identities, blocks: store.usage().blocks })
-  losses.opened(storesState())
+  const isIntact = losses.opened(storesState())
   ending.add(() => withinLimit(losses.close(storesState())))
   const watchdog = new Watchdog(home.path)
   watchdog.onHang(({ message }) =>
@@ -134,6 +134,7 @@ export async function openDisk(parts: DiskParts) {
     disks: settings.offersNoSpace ? disksWithoutSpace(commands) : commands,
     damage,
     losses,
+    isIntact,
     scrub: scrubOf(scrubbed, () => getShell().usable(), damage.isSurplus),
     purge: () => disks.purge(),
     scrubStatus: () => ({ ...disks.scrubStatus(), lost: damaged }),

@@ -58,6 +58,8 @@ import { storeWithoutSpace } from './home/no-space.ts'
 import { checkArrays, checkOptions } from './home/options.ts'
 import { openRefFiles } from './home/ref-files.ts'
 import {
+  checkMaxOffline,
+  maxOfflineMsOf,
   networkToMake,
   resolveSettings,
   savedMembers,
@@ -85,6 +87,7 @@ import { followLedger, openPrivateAdmission, refusalAt } from './private-network
 import { runningShell } from './running.ts'
 import { countingCrypto, countingResponder, countPunch, createCounters } from './shell/counters.ts'
 import type { PrivateNetwork, Shell } from './shell/shell.ts'
+import { openSleep } from './sleep/sleep.ts'
 
 /** Limit on events buffered before the core exists, from connections made while joining. */
 const EARLY_EVENTS_MAX = 1_000
@@ -273,6 +276,7 @@ async function start(
     awaitsDial: privateAdmission !== undefined && mustBeDialled(addresses, transport)
   }
   const network = created ?? (await joinNetwork.firstContact(transport, addresses, found, contact))
+  checkMaxOffline(settings, network)
   const backlog = createBlockBacklog(store, {
     log,
     stored(keys) {
@@ -298,6 +302,14 @@ async function start(
   await wallClock.save()
   ending.add(wallClock.save)
 
+  const sleep = await openSleep(getShell, {
+    home: home.path,
+    maxOfflineMs: maxOfflineMsOf(settings, network),
+    isIntact: disk.isIntact,
+    warn: (text) => (shell === undefined ? notices.push(text) : log('warn', text))
+  })
+  ending.add(() => withinLimit(sleep.close()))
+
   const logged = withBacklog(store, backlog)
   shell = runningShell({
     egress: egressOf({ home, settings, log, ending }),
@@ -316,6 +328,7 @@ async function start(
     store: settings.offersNoSpace ? storeWithoutSpace(logged) : logged,
     damage,
     losses: disk.losses,
+    sleep,
     scrub,
     savedNames: new Map(members.map(({ id, name }) => [id, name])),
     mayMapPorts: settings.portMapping !== false,
@@ -345,6 +358,8 @@ async function start(
   disk.opened(shell)
   shell.dispatch({ type: 'ref-forget-nodes', ids: shell.home.forgotten.ids() })
   shell.dispatch({ type: 'remember', members: members.filter(({ id }) => gatekeeper?.admits(id) !== false) })
+  sleep.start()
+  ending.add(() => withinLimit(sleep.farewell()))
   for (const event of summaries.splice(0)) shell.dispatch(event)
   shell.dispatch({ type: 'join', addresses })
   accessSync = startAccessSync(shell, syncedAccess)

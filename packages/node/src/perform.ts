@@ -57,6 +57,7 @@ const HANDLERS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction &
     const { id: peer, state } = member
     transport.setAddresses(peer, member.addresses, isBehindNat(member))
     if (peer === shell.id) logConnectivity(shell)
+    shell.sleep.onMember(member, was)
     if (state === was) return
     trackVisits(shell, member, was)
     if (state === 'alive') shell.siblings.onPeerReached()
@@ -83,7 +84,10 @@ const HANDLERS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction &
   'persist-ref': ofRefs,
   'drop-ref': ofRefs,
   'persist-boot'(shell, action) {
-    if (action.isBehind) shell.losses.record() // a node that was restored has lost its later blocks too
+    if (action.isBehind) {
+      shell.losses.record() // a node that was restored has lost its later blocks too
+      shell.sleep.renew()
+    }
     ofRefs(shell, action)
   },
   'ref-read-finished': ofRefs,

@@ -56,6 +56,7 @@ export interface ShellParts
     | 'damage'
     | 'wallClock'
     | 'losses'
+    | 'sleep'
   > {
   scrub: CairnNode['scrub']
   /** The names of the nodes that the last run knew. */
@@ -103,7 +104,11 @@ export function runningShell({
   const secret = sumSecret(parts.network)
   const options = () => ({ scheme: core.reconciler.scheme, secret })
   const surplusShare = isAmongFriends(parts.network) ? FRIENDS_SURPLUS_SHARE : undefined
-  const summaries = startSummaries(store, loop.dispatch, log, { options, surplusShare })
+  const onStoreEvent: Shell['dispatch'] = (event) => {
+    loop.dispatch(event)
+    if (event.type === 'summaries') parts.sleep.onSummaries(event.summaries.map(({ slot }) => slot))
+  }
+  const summaries = startSummaries(store, onStoreEvent, log, { options, surplusShare })
   ending.add(() => withinLimit(uploads.journal.close()))
   ending.add(async () => {
     loop.stop()

@@ -55,6 +55,8 @@ interface Shortage {
   root: BackupState['root']
   /** The fewest copies that any of its blocks has. */
   replicas: number
+  /** The latest earlier root that this run has found with all its copies. */
+  completeRoot: string | undefined
 }
 
 export async function prune(session: Session, pruning: Pruning): Promise<void> {
@@ -87,10 +89,34 @@ async function withoutSafest(
   expired: readonly BackupState[]
 ): Promise<readonly BackupState[]> {
   if (shortage === undefined || expired.length === 0) return expired
+  const earlier = states.filter(({ root }) => !root.equals(shortage.root))
+  const safest =
+    earlier.find(({ root }) => `${root}` === shortage.completeRoot) ??
+    (await findSafest(session, earlier, shortage))
+  if (safest === undefined) return []
+  const held = expired.find(({ name }) => name === safest.name)
+  if (held !== undefined)
+    session.out.warn(`${safe(held.name)} has expired, but stays until a newer state has as many copies`)
+  return expired.filter((state) => state !== held)
+}
+
+/**
+ * Counts the copies of the earlier states. The result has no name if none has more than the new state, and is
+ * undefined if they cannot be counted. A node that has announced a limit is asleep or gone, and so no obstacle.
+ */
+async function findSafest(
+  session: Session,
+  states: readonly BackupState[],
+  shortage: Shortage
+): Promise<{ name?: string } | undefined> {
   const { out, signal } = session
   const client = await session.client()
   const peers = await client.peers()
-  const offline = peers.filter(({ state }) => state === 'dead' || state === 'suspect').map(({ name }) => name)
+  const offline = peers
+    .filter(
+      ({ state, maxOfflineMs }) => state === 'suspect' || (state === 'dead' && maxOfflineMs === undefined)
+    )
+    .map(({ name }) => name)
   const storing = peers.filter(({ state, capacity }) => state !== 'left' && capacity > 0)
   if (offline.length > 0) {
     out.warn(
@@ -98,20 +124,17 @@ async function withoutSafest(
         `while nodes are offline: ${safe(offline.join(', '))}.\n` +
         '  A later run removes them. If a node is lost for good, run: cairn forget NODE'
     )
-    return []
+    return undefined
   }
   let safest: { name?: string; replicas: number } = shortage
-  for (const { root, name } of states.filter((state) => !state.root.equals(shortage.root))) {
+  for (const { root, name } of states) {
     if (safest.replicas >= storing.length) break // no state can have more copies
     const { byCopies, wanted } = await client.status(root, { signal })
     const replicas = byCopies.findIndex((blocks) => blocks > 0)
     if (replicas > safest.replicas) safest = { name, replicas }
     if (safest.replicas >= wanted) break
   }
-  const held = expired.find(({ name }) => name === safest.name)
-  if (held !== undefined)
-    out.warn(`${safe(held.name)} has expired, but stays until a newer state has as many copies`)
-  return expired.filter((state) => state !== held)
+  return safest
 }
 
 /** Warns of whatever prevents a removal. */

@@ -3,6 +3,7 @@
  * Exit codes 0, 6 and 10 always mean that the state was saved; no state is removed before that.
  */
 
+import { provenRoot } from '@cairn/client/internal'
 import { CairnError, DAMAGED_MARK } from '@cairn/core'
 import { writeRecord } from '../local/backup-schedule.ts'
 import { type BackupRun, type BackupSettings, settingsText } from '../local/backup-settings.ts'
@@ -155,7 +156,9 @@ async function save(session: Session, plan: Plan): Promise<{ exit: number; pruni
   const { retention, timeZone, gapMs } = { ...settings, ...plan.changes }
   const added = isUnchanged ? undefined : { name: title, atMs, bytes: result.size }
   const receipts = ref?.receipts ?? []
-  const shortage = result.complete ? undefined : { root, replicas: result.replicas }
+  const shortage = result.complete
+    ? undefined
+    : { root, replicas: result.replicas, completeRoot: ref && provenRoot(ref)?.root }
   return {
     exit,
     pruning: { name, states, added, shortage, receipts, retention, timeZone, gapMs, allowShrink }

@@ -117,9 +117,10 @@ async function rememberedSettings(home: string): Promise<SettingValues> {
   const [node, network, layout, rate] = await Promise.all(
     ['node.json', 'network.json', 'disks.json', 'upload-rate.json'].map((name) => recordIn(join(home, name)))
   )
-  const saved = node as Settings & { seeds?: string[]; offersNoSpace?: boolean }
+  const saved = node as Settings & { seeds?: string[]; offersNoSpace?: boolean; maxOfflineMs?: number }
   const { listen, advertise, seeds, portMapping, lend, zone, name } = saved
   const capacity = saved.offersNoSpace === true ? 0 : saved.capacity
+  const maxOffline = saved.maxOfflineMs === undefined ? undefined : exactDuration(saved.maxOfflineMs)
   const { replicas } = network as Settings
   const { disks, indexes } = layout as Layout
   const { bytesPerSecond = 0 } = rate as { bytesPerSecond?: number }
@@ -129,7 +130,7 @@ async function rememberedSettings(home: string): Promise<SettingValues> {
     .map(({ path, capacity }) => `${path}:${size(capacity)}`)
   return {
     ...((await readServing(home)) as Settings),
-    ...omitUndefined({ disk, indexDir: indexes?.path, uploadRate }),
+    ...omitUndefined({ disk, indexDir: indexes?.path, uploadRate, maxOffline }),
     ...omitUndefined({ listen, advertise, seed: seeds, portMapping, capacity, lend, zone, name, replicas })
   }
 }

@@ -12,7 +12,7 @@ const OPEN_FILES_MIN = 4_096
 const NEARLY_FULL = 0.9
 
 export interface Check {
-  check: 'dns' | 'clock' | 'open-files' | 'disk' | 'nodes' | 'paths' | 'data' | 'seat' | 'quota'
+  check: 'dns' | 'clock' | 'open-files' | 'disk' | 'nodes' | 'paths' | 'data' | 'seat' | 'quota' | 'sleep'
   ok: boolean
   /** The finding and, for a fault, its fix. */
   message: string
@@ -24,18 +24,28 @@ export function machineChecks(outlook: Outlook, disks: readonly DiskStatus[] = [
     ...unresolved.map(dnsCheck),
     ...clockChecks(outlook),
     ...(openFiles === undefined ? [] : [openFilesCheck(openFiles)]),
-    ...disks.map(diskCheck)
+    ...disks.map(diskCheck),
+    ...(outlook.lacksMaxOffline ? [OFTEN_OFF] : [])
   ]
+}
+
+const OFTEN_OFF: Check = {
+  check: 'sleep',
+  ok: false,
+  message:
+    'this node is off most nights, and the others replace its copies each time. ' +
+    'To let it sleep, restart it: cairn start --max-offline 3d'
 }
 
 /** For a private network. In a public one, nodes come and go, and the operator cannot start them. */
 export function networkChecks(
-  peers: readonly Pick<PeerInfo, 'id' | 'name' | 'state' | 'relays'>[],
+  peers: readonly Pick<PeerInfo, 'id' | 'name' | 'state' | 'relays' | 'asleep'>[],
   { verdict, reason, connection }: Pick<NodeStatus, 'verdict' | 'reason' | 'connection'>
 ): Check[] {
   const nodes = peers.filter(({ state }) => state !== 'left')
-  const offline = nodes.flatMap(({ id, name = id, state, relays }): Check[] => {
+  const offline = nodes.flatMap(({ id, name = id, state, relays, asleep }): Check[] => {
     if (state !== 'dead') return []
+    if (asleep) return [{ check: 'nodes', ok: true, message: `node ${name} is asleep` }]
     const target = nodes.some((one) => one.id !== id && one.name === name && one.state === 'dead') ? id : name
     const message =
       relays !== undefined && connection?.type === 'outbound'

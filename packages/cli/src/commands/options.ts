@@ -17,6 +17,7 @@ import {
   parseHost,
   parseHostname,
   parseListen,
+  parseMaxOffline,
   parsePort,
   parseRate,
   parseReplicas,
@@ -136,6 +137,13 @@ export function nodeFlags(command: Command): Command {
     .option('--local', 'allow private addresses in a public network')
     .addOption(
       settable(
+        '--max-offline <TIME>',
+        'time this node may be off before its copies are replaced (remembered; default: 3d among friends, else 0)',
+        parseMaxOffline
+      )
+    )
+    .addOption(
+      settable(
         '--repair-delay <TIME>',
         'delay before repairing a block that lacks one copy (default: 15s)',
         parseDuration
@@ -243,6 +251,7 @@ export async function nodePlan(session: Session, command: Command): Promise<Node
   const list = (value: string[] | false | undefined) => (value === false ? [] : value)
   plan.advertise = list(setting(session, command, 'advertise'))
   plan.seeds = list(setting(session, command, 'seed'))
+  plan.maxOfflineMs = setting(session, command, 'maxOffline')
   plan.repairDelayMs = setting(session, command, 'repairDelay')
   plan.repairBytesPerSecond = setting(session, command, 'repairRate')
   plan.flags = Object.fromEntries(typedFlags(command).filter(([key]) => UNREMEMBERED.includes(key)))

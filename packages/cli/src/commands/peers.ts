@@ -16,7 +16,7 @@ async function peers(session: Session): Promise<void> {
   const nameOf = (id: string) => safe(seen.find((peer) => peer.id === id)?.name ?? id)
   const row = (peer: PeerInfo): string[] => [
     safe(peer.name ?? '-'),
-    peer.self ? 'this node' : peer.state,
+    peer.self ? 'this node' : peer.asleep ? 'asleep' : peer.state,
     peer.via === undefined ? pathText(peer) : `relayed via ${nameOf(peer.via)}`,
     peer.rttMs === undefined ? '-' : `${peer.rttMs.toFixed(1)} ms`,
     peer.bytesPerSecond === undefined ? '-' : `${size(peer.bytesPerSecond)}/s`,

@@ -102,7 +102,25 @@ function safetyText(out: Pick<Output, 'style'>, safety: Safety): string {
         : `repairing ${what}, ETA ${duration(1_000 * etaSeconds)}`
     )
   }
-  return [parts.join('  '), `  ${safe(reason)}`, ...nameProblemLines(safety)].join('\n')
+  return [parts.join('  '), `  ${safe(reason)}`, ...nameProblemLines(safety), ...absenceLines(safety)].join(
+    '\n'
+  )
+}
+
+/** What cannot be read now, and who was last seen when. */
+function absenceLines({ absent = [], unavailable }: Safety): string[] {
+  const lines = absent.map(({ name, state, lastSeenAgoMs, goneInMs }) => {
+    const seen = lastSeenAgoMs === undefined ? 'not seen lately' : `last seen ${duration(lastSeenAgoMs)} ago`
+    return state === 'asleep'
+      ? `  asleep   ${safe(name)}, ${seen}; its copies count for another ${duration(goneInMs)}`
+      : `  gone     ${safe(name)}, ${seen}; its copies no longer count`
+  })
+  if (unavailable === undefined || unavailable.blocks === 0) return lines
+  const { blocks, bytes } = unavailable
+  return [
+    ...lines,
+    `  reads    ${plural(blocks, 'block')} (${size(bytes)}) cannot be read until a sleeping node wakes`
+  ]
 }
 
 /** One indented line for each name or bucket without a quorum, with a fork or with lost data. */
@@ -215,11 +233,12 @@ export function dagText(out: Pick<Output, 'style'>, dag: DagStatus): string {
   if (dag.holders.length === 0 && dag.byCopies[0] === dag.blocks) {
     return `${out.style('red', 'NOT HERE')}  ${safe(dag.reason)}`
   }
+  const isAsleep = (name: string) => dag.absent?.some((one) => one.name === name && one.state === 'asleep')
   const rows = dag.holders.map(({ name, state, blocks }) => [
     safe(name),
     dag.blocks === 0 ? '-' : `${Math.floor((100 * blocks) / dag.blocks)} %`,
     count(blocks),
-    state
+    state === 'dead' && isAsleep(name) ? 'asleep' : state
   ])
   const columns = ['HOLDER', '>SHARE', '>BLOCKS', 'STATE']
   return `${safetyText(out, dag)}\n${table(columns, rows)}`

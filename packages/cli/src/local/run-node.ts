@@ -35,6 +35,7 @@ type OfNode =
   | 'advertise'
   | 'seeds'
   | 'portMapping'
+  | 'maxOfflineMs'
   | 'capacity'
   | 'disks'
   | 'indexDir'
@@ -157,7 +158,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
 function nodeOptions(plan: NodePlan): NodeOptions {
   const { home, create, join, local, mdns, listen, bulkPort, capacity, lend, zone, name, repairDelayMs } =
     plan
-  const { disks, indexDir, uploadRate } = plan
+  const { disks, indexDir, uploadRate, maxOfflineMs } = plan
   const own = omitUndefined({
     disks,
     indexDir,
@@ -170,6 +171,7 @@ function nodeOptions(plan: NodePlan): NodeOptions {
     capacity,
     lend,
     uploadRate,
+    maxOfflineMs,
     zone,
     name
   })

@@ -4,6 +4,7 @@
  */
 import { isIP } from 'node:net'
 import { CairnError, LIFETIME_MAX_MS, REPLICAS_MAX } from '@cairn/core'
+import { MAX_OFFLINE_MS_MAX } from '@cairn/core/internal'
 
 function refuse(what: string, text: string, hint: string): CairnError {
   return new CairnError('BAD_REQUEST', `"${text}" is not ${what}`, { hint })
@@ -122,6 +123,11 @@ export function parseDuration(text: string, what = 'a duration', maxMs = DURATIO
   if (ms > maxMs)
     throw new CairnError('BAD_REQUEST', `"${text}" is too long`, { hint: `the longest is ${maxDays}d` })
   return ms
+}
+
+/** The limit of `--max-offline`, which 0 turns off. */
+export function parseMaxOffline(text: string): number {
+  return text.trim() === '0' ? 0 : parseDuration(text, 'a duration', MAX_OFFLINE_MS_MAX)
 }
 
 /** True of `6m` and `1y6m`, but not of `1h30m`, where the other unit shows that they are minutes. */

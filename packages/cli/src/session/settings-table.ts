@@ -89,6 +89,12 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
     about: 'In a public network, ask the router to forward the port, by UPnP or NAT-PMP',
     example: 'false'
   },
+  maxOffline: {
+    type: 'duration',
+    without: '3d among friends, otherwise 0',
+    about: 'Time that this node may be offline before the others replace its copies',
+    example: '"3d"'
+  },
   repairDelay: {
     type: 'duration',
     without: '15s',

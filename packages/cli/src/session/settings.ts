@@ -17,6 +17,7 @@ import {
   parseHost,
   parseHostname,
   parseListen,
+  parseMaxOffline,
   parseRate,
   parseSeed,
   parseSize
@@ -63,6 +64,7 @@ export interface Settings {
   s3Domain?: string[]
   s3StaleReads?: boolean
   accessLog?: string
+  maxOffline?: number
   repairDelay?: number
   /** Bytes per second; 0 for no limit. */
   repairRate?: number
@@ -170,6 +172,7 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   s3StaleReads: flag,
   accessLog: text,
   s3Port: integer('a port', { least: 0, most: 65_535 }),
+  maxOffline: textKind('a duration such as "3d"', parseMaxOffline),
   repairDelay: textKind('a duration such as "15s"', parseDuration),
   repairRate: textKind('a rate such as "20MB/s"', parseRate),
   notifyUrl: {

@@ -11,6 +11,8 @@ export interface CopyRequest {
   replicas: number
   /** Claims the states of the backup with this name again. */
   backup?: boolean | undefined
+  /** A root whose blocks are known to have their copies. */
+  base?: string | undefined
   signal: AbortSignal | undefined
 }
 
@@ -38,9 +40,10 @@ export async function readLossToken(
 export function checkTrees(
   nodes: Nodes,
   { owner, name, hiddenAs = name }: Pick<Ref, 'owner' | 'name' | 'hiddenAs'>,
-  { roots, replicas, backup, signal }: CopyRequest
+  { roots, replicas, backup, base, signal }: CopyRequest
 ): Promise<CopyCount | undefined> {
-  const path = `/v1/refs/${owner}/${encodeURIComponent(toRefName(hiddenAs))}/copies`
+  const query = base === undefined ? '' : `?base=${base}`
+  const path = `/v1/refs/${owner}/${encodeURIComponent(toRefName(hiddenAs))}/copies${query}`
   const call = jsonPost(path, omitUndefined({ roots: roots.map(String), replicas, backup }), signal)
   return (nodes.anyJson({ ...call, repeatable: true }) as Promise<CopyCount>).catch(ifUnavailable)
 }

@@ -30,18 +30,23 @@ export function writerOf({ root, metadata }: Pick<Ref, 'root' | 'metadata'>): st
   return cid === `${root}` ? writer : undefined
 }
 
-/** States that every block had this many copies, counted after the loss token was read. */
-export function proofOf(lossToken: string, replicas: number): string {
-  return `${replicas}:${lossToken}`
+/**
+ * States that every block had this many copies, counted after the loss token was read.
+ * @param base limits that to the blocks of an earlier root, if the new blocks lack copies
+ */
+export function proofOf(lossToken: string, replicas: number, base?: string): string {
+  return [replicas, lossToken, base ?? []].flat().join(':')
 }
 
-/** Whether the current root was put with all its copies, and no replica has been lost since. */
-export function hasProof(
-  { root, replicas, metadata }: Pick<Ref, 'root' | 'replicas' | 'metadata'>,
-  lossToken: string
-): boolean {
-  const [cid, , , , proof] = (metadata[KEY] ?? '').split(' ')
-  return cid === `${root}` && proof === proofOf(lossToken, replicas)
+/** The latest root that had all its copies, the current one or an earlier one, and the loss token then. */
+export function provenRoot({
+  root,
+  replicas,
+  metadata
+}: Pick<Ref, 'root' | 'replicas' | 'metadata'>): { root: string; lossToken: string } | undefined {
+  const [cid = '', , , , proof = ''] = (metadata[KEY] ?? '').split(' ')
+  const [copies, lossToken = '', base = cid] = proof.split(':')
+  return cid === `${root}` && copies === `${replicas}` ? { root: base, lossToken } : undefined
 }
 
 /** Undefined if the current root was not set by a put. */

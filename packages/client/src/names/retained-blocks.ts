@@ -17,14 +17,16 @@ export interface Kept {
 
 export interface KeptCopies {
   readonly root: CID
-  /** The fewest copies that any of its blocks has on the online nodes, up to `wanted`. */
+  /** The fewest copies that any of its blocks has on online and sleeping nodes, up to `wanted`. */
   readonly replicas: number
   /** The ref's replication factor. */
   readonly wanted: number
-  /** Whether a block is on no online node. Then `has` is always false, so that a put skips nothing. */
+  /** Whether a block is on none of them. Then `has` is always false, so that a put skips nothing. */
   readonly isMissing: boolean
   /** The network's loss token from before the count. Undefined if the count proves nothing to a later put. */
   readonly lossToken: string | undefined
+  /** The latest root that had all its copies at that token: this one, or an earlier one. */
+  readonly base?: string | undefined
 }
 
 export interface KeptLimit {

@@ -10,7 +10,7 @@ import { createDecryptingReader } from '../encryption/decrypting-reader.ts'
 import { decodeLazy, encryptedFiles, type LazyCid } from '../encryption/file-map.ts'
 import type { Nodes } from '../nodes/nodes.ts'
 import { checkTrees, countByStatus, readLossToken } from './copy-count.ts'
-import { hasProof } from './put-metadata.ts'
+import { provenRoot } from './put-metadata.ts'
 import { currentRef } from './read-before-update.ts'
 import type { Ref, Refs } from './ref-types.ts'
 import { type Kept, type KeptCopies, type KeptLimit, retainedRecords } from './retained-blocks.ts'
@@ -60,7 +60,7 @@ export async function retainedContentOf(
   }
 }
 
-/** A state that was complete when it was put is not counted again while no node has lost a replica. */
+/** The blocks of a state that had all its copies are not counted again while no node has lost a replica. */
 async function copiesOf(
   nodes: Nodes,
   ref: Ref,
@@ -69,14 +69,17 @@ async function copiesOf(
   const [root] = roots
   const wanted = ref.replicas
   const lossToken = await readLossToken(nodes, signal)
-  if (lossToken !== undefined && hasProof(ref, lossToken))
-    return { root, replicas: wanted, wanted, isMissing: false, lossToken }
-  const request = { roots, replicas: wanted, signal }
+  const proof = provenRoot(ref)
+  const proven = proof?.lossToken === lossToken ? proof?.root : undefined
+  if (proven === `${root}`)
+    return { root, replicas: wanted, wanted, isMissing: false, lossToken, base: proven }
+  const request = { roots, replicas: wanted, base: proven, signal }
   const checked = await checkTrees(nodes, ref, request)
   const count = checked ?? (await countByStatus(nodes, request))
   if (count === undefined) return undefined
   // A status shows no claims.
-  return { ...count, root, wanted, lossToken: checked && lossToken }
+  const base = count.replicas >= wanted ? `${root}` : proven
+  return { ...count, root, wanted, lossToken: checked && lossToken, base }
 }
 
 /** The ids of the tracked blocks of a tree. Undefined if it is too large. */

@@ -26,6 +26,7 @@ export async function checkState(upload: Upload, ref: RefToPoint, root: UploadRo
   /** The copies that the skipped blocks are known to have. */
   const skipped = skips ? (counted?.replicas ?? 0) : tally.wanted
   const lossToken = await upload.lossToken()
+  const base = counted?.wanted === tally.wanted ? counted.base : undefined
   // A direct upload has made the name's claims on all that it carried.
   const isClaimedByUpload = upload.isDirect && upload.failovers === 0
   const mayLackClaims = (before: Ref | undefined): boolean =>
@@ -37,9 +38,8 @@ export async function checkState(upload: Upload, ref: RefToPoint, root: UploadRo
       const hasOtherRecord = !skips && root.digests === undefined && before?.metadata.digests !== undefined
       const isComplete = Math.min(skipped, tally.replicas) >= tally.wanted && !hasOtherRecord
       const inheritsGaps = mayLackClaims(before) && before?.root !== undefined
-      return isComplete && !inheritsGaps && lossToken !== undefined
-        ? proofOf(lossToken, tally.wanted)
-        : undefined
+      if (inheritsGaps || lossToken === undefined) return undefined
+      return isComplete ? proofOf(lossToken, tally.wanted) : base && proofOf(lossToken, tally.wanted, base)
     },
     async finish(before, after) {
       // Repair may have gone on, and the blocks that lacked copies may not be part of the new state.
@@ -51,6 +51,7 @@ export async function checkState(upload: Upload, ref: RefToPoint, root: UploadRo
         roots: isRecounted || before?.root !== undefined ? trees : [],
         replicas: tally.wanted,
         backup: isRestored ? ref.backup : undefined,
+        base,
         signal
       }
       try {

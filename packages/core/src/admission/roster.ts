@@ -1,10 +1,12 @@
 /** The roster's part in admission: who remains after a revocation, and the removal of everyone else. */
 import type { PeerId } from '../base/block.ts'
-import type { Member } from '../membership/member.ts'
+import { type Member, offersSpace } from '../membership/member.ts'
 import type { Membership } from '../membership/state.ts'
 import type { Holders } from '../placement/holders.ts'
+import { weightOf } from '../placement/rendezvous.ts'
+import { allowSleep, endSleep, type SleepingMember } from '../placement/sleepers.ts'
 import { directoryPhase } from '../refs/directory.ts'
-import { type NodeRoster, removeFromRoster } from '../refs/roster.ts'
+import { type NodeRoster, removeFromRoster, restoreRoster } from '../refs/roster.ts'
 import type { Refs } from '../refs/state.ts'
 
 interface Node {
@@ -43,6 +45,26 @@ export function restrictRoster(
 
 export function forgetOffline(roster: NodeRoster, { standing }: Holders, ids: readonly PeerId[]): void {
   for (const id of ids) if (standing.get(id)?.online !== true) removeFromRoster(roster, id)
+}
+
+/** Lets these members sleep. One that this node has never met joins its roster. */
+export function admitSleepers(
+  { roster, holders, membership }: Node,
+  members: readonly SleepingMember[]
+): void {
+  if (roster === undefined) return
+  const isLeaving = (id: PeerId) => membership.table.known.get(id)?.member.state === 'leaving'
+  const admitted = members.filter(({ id }) => !roster.removed.has(id) && !isLeaving(id))
+  const stored = admitted.map(({ id, capacity, zone }) => {
+    return { id, addresses: [], weight: weightOf(capacity), zone, offersNoSpace: !offersSpace({ capacity }) }
+  })
+  restoreRoster(roster, stored, 1)
+  allowSleep(holders, admitted)
+}
+
+/** A sleeper that has left the roster is gone at once. */
+export function dropRemovedSleepers({ roster, holders }: Node): void {
+  for (const id of holders.maySleep) if (roster?.nodes.has(id) !== true) endSleep(holders, id)
 }
 
 /**

@@ -5,7 +5,13 @@
  */
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
-import { actingHolders, type Holders, isWriteTarget, onlyCounted } from '../placement/holders.ts'
+import {
+  actingHolders,
+  type Holders,
+  isWriteTarget,
+  onlyCounted,
+  sleepingHolders
+} from '../placement/holders.ts'
 import { partitionOf } from '../placement/partition.ts'
 import { postponeListing } from './listing.ts'
 import type { Peer, Reconciler } from './state.ts'
@@ -78,9 +84,11 @@ function isExempt({ mine }: Reconciler, { standing }: Holders, peer: Peer, their
 
 /**
  * Whether the peer may have the only replica of some block, and this member is to make the second. That is
- * the duty of the first other holder that has space, so that two members do not both use their headroom.
+ * the duty of the first other holder that has space, so that two members do not both use their headroom. A
+ * sleeping holder probably has a replica.
  */
 function mustSaveLastReplica(state: Reconciler, holders: Holders, peer: Peer, theirs: SlotSummary): boolean {
+  if (sleepingHolders(holders, theirs.slot, theirs.replicas).length > 0) return false
   const acting = actingHolders(holders, theirs.slot, theirs.replicas)
   const others = onlyCounted(holders, acting).filter((id) => id !== peer.id)
   if (others.find((id) => isWriteTarget(holders, id)) !== state.self) return false

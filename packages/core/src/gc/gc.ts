@@ -21,7 +21,7 @@ import type { Claimed, ClaimSyncMessage } from '../anti-entropy/messages.ts'
 import { forgetMergedClaims } from '../anti-entropy/reconciler.ts'
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
-import { actingHolders } from '../placement/holders.ts'
+import { reachableHolders } from '../placement/holders.ts'
 import type { Attendance } from './attendance.ts'
 import {
   type CollectAction,
@@ -50,6 +50,7 @@ import {
   createSurplus,
   expediteSurplus,
   type GcContext,
+  type ListedCopies,
   onCopies,
   onCopiesVerified,
   onReleaseMessage,
@@ -64,7 +65,7 @@ import type { TombstonedCopy } from './tombstones.ts'
 /** Store replies and operator requests. */
 export type GcEvent =
   /** Replies to `list-copies`, `verify-copies` and `trim`. */
-  | { type: 'copies'; token: number; copies: readonly Copy[] }
+  | ({ type: 'copies' } & ListedCopies)
   | { type: 'verified'; token: number; known: ReadonlyMap<BlockKey, KnownClaims> }
   | { type: 'gone'; keys: readonly BlockKey[] }
   /** Replies to `take-claims`, `look-up-claims`, `list-unclaimed` and `collect`. */
@@ -155,7 +156,7 @@ export function onGcEvent(state: Gc, deps: GcContext, event: GcEvent, nowMs: num
       const { reconciler, holders } = deps
       const { self, sha256 } = reconciler
       const isHolder = ({ key, replicas }: Pick<Copy, 'key' | 'replicas'>): boolean =>
-        actingHolders(holders, slotOf(key), replicas).includes(self)
+        reachableHolders(holders, slotOf(key), replicas).includes(self)
       if (event.token < 0) return onQueryLookupResult(collecting, claiming, event, { sha256, isHolder })
       onNoticeLookupResult(claiming, reconciler, event)
       return []

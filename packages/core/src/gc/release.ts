@@ -57,6 +57,8 @@ export type ReleaseAction =
 interface Releasing extends Copy {
   attempt: number
   queried: readonly PeerId[]
+  /** The promises that it needs. */
+  needed: number
   promised: Set<PeerId>
   going: boolean
 }
@@ -96,6 +98,8 @@ export function isBeingDeleted({ copies }: Releases, key: BlockKey): boolean {
 export interface ReleaseRequest {
   copy: Copy
   others: readonly PeerId[]
+  /** The sleeping holders that have confirmed a copy. Each replaces a promise, but one is always needed. */
+  asleep?: number
 }
 
 /** Opens one attempt for all replicas that are not in one yet and have enough other holders. */
@@ -106,11 +110,13 @@ export function openAttempt(
 ): ReleaseAction[] {
   const attempt = state.nextAttempt++
   const byPeer = new Map<PeerId, Copy[]>()
-  for (const { copy, others } of asking) {
+  for (const { copy, others, asleep = 0 } of asking) {
     const distinct = [...new Set(others)].filter((peer) => peer !== state.self)
     if (state.copies.has(copy.key) || copy.claims.length > LIMITS.releaseClaims) continue
-    if (distinct.length < copy.replicas) continue
-    state.copies.set(copy.key, { ...copy, attempt, queried: distinct, promised: new Set(), going: false })
+    const needed = Math.max(1, copy.replicas - asleep)
+    if (distinct.length < needed) continue
+    const progress = { needed, promised: new Set<PeerId>(), going: false }
+    state.copies.set(copy.key, { ...copy, attempt, queried: distinct, ...progress })
     unverify(state, copy.key)
     for (const peer of distinct) byPeer.set(peer, [...(byPeer.get(peer) ?? []), copy])
   }
@@ -222,7 +228,7 @@ export function onPromise(state: Releases, from: PeerId, message: MessageOf<'pro
     if (own === undefined || own.going || own.attempt !== message.attempt || !own.queried.includes(from))
       continue
     own.promised.add(from)
-    if (own.promised.size < own.replicas) continue
+    if (own.promised.size < own.needed) continue
     own.going = true
     const { replicas, claims, promised } = own
     copies.push({ key, replicas, claims, promised: [...promised] })

@@ -6,7 +6,7 @@
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { actingHolders, type Holders, onlineMembers, onlineStoringMembers } from '../placement/holders.ts'
+import { type Holders, onlineMembers, onlineStoringMembers, reachableHolders } from '../placement/holders.ts'
 import type { Copy } from './release.ts'
 import { allUnclaimed, moveToEnd, type Sweep, type UnclaimedBlock } from './sweep.ts'
 
@@ -56,7 +56,7 @@ export function selectRound(state: RoundState, network: Network, nowMs: number):
     if (state.queried.size >= LIMITS.collectAsked || passed.length >= LIMITS.collectAsked) break
     const { key, replicas, claims, sinceMs } = unclaimed
     if (nowMs - sinceMs < state.config.collectGraceMs || claims.length > LIMITS.releaseClaims) continue
-    const first = actingHolders(network.holders, slotOf(key), replicas)[0]
+    const first = reachableHolders(network.holders, slotOf(key), replicas)[0]
     const isOurs = first === state.self || unclaimed.alike !== undefined
     if (!isOurs) later.push(unclaimed)
     else if (add(state, round, network, { unclaimed, nowMs })) continue
@@ -92,7 +92,7 @@ function add(
   { holders, members }: Network,
   { unclaimed: { key, replicas, claims, alike }, nowMs }: { unclaimed: UnclaimedBlock; nowMs: number }
 ): boolean {
-  const acting = actingHolders(holders, slotOf(key), replicas)
+  const acting = reachableHolders(holders, slotOf(key), replicas)
   const own = acting.includes(self) ? 1 : 0
   const needed = quorumOf({ holders, members }, acting, replicas) - own
   const known = alike !== undefined && nowMs - alike.sinceMs < config.collectTimeoutMs ? alike.ids : NO_PEERS

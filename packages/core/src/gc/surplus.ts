@@ -17,7 +17,7 @@ import type { Reconciler } from '../anti-entropy/state.ts'
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { actingHolders, type Holders, mayFetch, onlyCounted } from '../placement/holders.ts'
+import { actingHolders, type Holders, mayFetch, onlyCounted, sleepingHolders } from '../placement/holders.ts'
 import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
 import { type Fetches, want } from '../transfer/fetch.ts'
 import type { Writes } from '../transfer/write.ts'
@@ -174,17 +174,25 @@ function readyPartitions(state: Surplus, deps: GcContext, nowMs: number) {
     const acting = actingHolders(holders, slot, replicas)
     // A full holder that lacks one block never confirms the slot, but it can promise the other blocks.
     const mayPromise = (id: PeerId) => settled.has(id) || holders.standing.get(id)?.full === true
-    if (onlyCounted(holders, acting).filter(mayPromise).length >= replicas)
-      partitions.push({ slot, replicas })
+    const needed = Math.max(1, replicas - sleepingHolders(holders, slot, replicas).length)
+    if (onlyCounted(holders, acting).filter(mayPromise).length >= needed) partitions.push({ slot, replicas })
   }
   return partitions
 }
 
-/** Handles the reply to `list-copies`: opens an attempt for the releasable replicas. */
+/** The reply to `list-copies`. */
+export interface ListedCopies {
+  token: number
+  copies: readonly Copy[]
+  /** The sleepers that have confirmed each block. */
+  sleepers?: ReadonlyMap<BlockKey, readonly PeerId[]> | undefined
+}
+
+/** Opens an attempt for the releasable replicas. */
 export function onCopies(
   state: Surplus,
   deps: GcContext,
-  listed: { token: number; copies: readonly Copy[] },
+  listed: ListedCopies,
   nowMs: number
 ): SurplusAction[] {
   if (listed.token !== state.gathering) return []
@@ -203,7 +211,10 @@ export function onCopies(
     const others = onlyCounted(deps.holders, actingHolders(deps.holders, slotOf(copy.key), copy.replicas))
     const isStray = deps.reconciler.surplusPartitions.has(partition) && !others.includes(state.releases.self)
     if (!isStray || isInTransfer(deps, copy.key)) continue
-    if (others.length >= copy.replicas) asking.push({ copy, others })
+    const confirmed = listed.sleepers?.get(copy.key) ?? []
+    const sleeping = sleepingHolders(deps.holders, slotOf(copy.key), copy.replicas)
+    const asleep = sleeping.filter((id) => confirmed.includes(id)).length
+    if (others.length >= Math.max(1, copy.replicas - asleep)) asking.push({ copy, others, asleep })
     else postponePartition(state, partition, nowMs)
   }
   return openAttempt(state.releases, asking, nowMs)

@@ -6,7 +6,7 @@
 import { type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { actingHolders, type Holders } from '../placement/holders.ts'
+import { type Holders, reachableHolders } from '../placement/holders.ts'
 import { isTombstoneExpired, type SyncContext, type TombstonedCopy } from './tombstones.ts'
 
 /** Minimum number of intervals between full broadcasts under constant churn. An estimate. */
@@ -108,7 +108,7 @@ export function recordCollected(
   // The holders have just changed, and those that have returned must not wait for the daily broadcast.
   const isHandedBack = ({ key, replicas }: TombstonedCopy): boolean =>
     broadcast.rounds === 0 &&
-    !actingHolders(deps.holders, slotOf(key), replicas).includes(deps.reconciler.self)
+    !reachableHolders(deps.holders, slotOf(key), replicas).includes(deps.reconciler.self)
   const expiredCopies: TombstonedCopy[] = []
   for (const copy of copies) {
     const isDue =
@@ -128,7 +128,7 @@ export function nextBroadcast(
 ): Map<PeerId, TombstonedCopy[]> {
   const byPeer = new Map<PeerId, TombstonedCopy[]>()
   for (const copy of broadcast.queue.splice(0, LIMITS.collectPerMember)) {
-    for (const id of actingHolders(holders, slotOf(copy.key), copy.replicas)) {
+    for (const id of reachableHolders(holders, slotOf(copy.key), copy.replicas)) {
       if (id === self) continue
       const batch = byPeer.get(id)
       if (batch === undefined) byPeer.set(id, [copy])

@@ -1,8 +1,8 @@
 /**
  * Acting holders of a slot: the preference list combined with member state. A dead member keeps its place for
- * `repairDelayMs`, so that a restart moves no data, unless the slot is down to one replica. A full member
- * keeps only its own slots, and the next member with space acts as an additional holder. A member that offers
- * no space is in no block's list.
+ * `repairDelayMs`, so that a restart moves no data, unless the slot is down to one replica. A sleeper keeps it
+ * in any case. A full member keeps only its own slots, and the next member with space acts as an additional
+ * holder. A member that offers no space is in no block's list.
  */
 import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
@@ -18,7 +18,10 @@ interface Standing {
   full: boolean
   /** Whether it offers space. */
   isStoring: boolean
-  /** When a dead member loses its place, unless the circuit breaker is open. Undefined while it is alive. */
+  /**
+   * When a dead member's repair delay ends, unless the circuit breaker is open. Undefined while it is alive,
+   * and for a sleeper after that.
+   */
   vacantAtMs: number | undefined
   /** Its counted capacity, bytes. */
   capacity: number
@@ -35,12 +38,14 @@ export interface Holders {
   /** Members without a seat yet, whose replicas are not counted. */
   readonly newcomers: Placement
   readonly standing: Map<PeerId, Standing>
+  /** The members that are asleep whenever they are offline (`sleepers.ts`). */
+  readonly maySleep: Set<PeerId>
   readonly circuitBreaker: CircuitBreaker
   /** Members that failed an audit. They still act as holders, but their replicas are not counted. */
   readonly distrusted: Set<PeerId>
   /** Incremented whenever a result of the functions below may change. */
   version: number
-  /** Acting holders by replication factor and slot. Cleared when `version` changes. */
+  /** Acting holders by replication factor and slot, and reachable ones by its negative. */
   readonly cache: Map<number, (readonly PeerId[])[]>
   /** In a small network, the distinct lists in `cache`, which its 65,536 slots share. */
   readonly sharedLists: Map<string, readonly PeerId[]>
@@ -48,6 +53,8 @@ export interface Holders {
   online: readonly PeerId[] | undefined
   /** Cached result of `onlineStoringMembers`. */
   onlineStoring: readonly PeerId[] | undefined
+  /** Cached result of `sleepingStoringMembers`. */
+  sleepingStoring: readonly PeerId[] | undefined
 }
 
 /**
@@ -71,13 +78,15 @@ export function createHolders(repairDelayMs: number, seating?: Seating): Holders
     seating,
     newcomers: createPlacement({ depth: 1 }),
     standing: new Map(),
+    maySleep: new Set(),
     circuitBreaker: createCircuitBreaker(),
     distrusted: new Set(),
     version: 0,
     cache: new Map(),
     sharedLists: new Map(),
     online: undefined,
-    onlineStoring: undefined
+    onlineStoring: undefined,
+    sleepingStoring: undefined
   }
   return holders
 }
@@ -127,12 +136,13 @@ export function applyMember(holders: Holders, member: Member, nowMs: number): vo
   } else if (member.state === 'dead') {
     if (before === undefined || !before.online) return
     standing.set(id, { ...before, online, full, vacantAtMs: nowMs + repairDelayMs, capacity })
-    recordDeath(holders.circuitBreaker, { id, capacity }, onlineCapacity(holders), nowMs)
+    if (!holders.maySleep.has(id))
+      recordDeath(holders.circuitBreaker, { id, capacity }, onlineCapacity(holders), nowMs)
   } else removeMember(holders, id)
   changed(holders)
 }
 
-function addOrUpdate(placement: Placement, member: PlacementMember): void {
+export function addOrUpdate(placement: Placement, member: PlacementMember): void {
   if (placement.has(member.id)) placement.update(member)
   else placement.add(member)
 }
@@ -141,7 +151,7 @@ function removeFrom(placement: Placement, id: PeerId): void {
   if (placement.has(id)) placement.remove(id)
 }
 
-function removeMember({ placement, everyone, newcomers, standing }: Holders, id: PeerId): void {
+export function removeMember({ placement, everyone, newcomers, standing }: Holders, id: PeerId): void {
   for (const lists of [placement, everyone, newcomers]) removeFrom(lists, id)
   standing.delete(id)
 }
@@ -173,12 +183,17 @@ function onlineCapacity({ standing }: Holders): number {
   return sum
 }
 
-/** Removes members dead for longer than the repair delay, unless the circuit breaker is open. */
+/**
+ * Removes members dead for longer than the repair delay, unless the circuit breaker is open. A sleeper only
+ * leaves the lists of voters.
+ */
 export function removeExpiredMembers(holders: Holders, nowMs: number): void {
   if (nowMs < holders.circuitBreaker.untilMs) return
-  for (const [id, { vacantAtMs }] of holders.standing) {
-    if (vacantAtMs === undefined || vacantAtMs > nowMs) continue
-    removeMember(holders, id)
+  for (const [id, member] of holders.standing) {
+    if (member.vacantAtMs === undefined || member.vacantAtMs > nowMs) continue
+    member.vacantAtMs = undefined
+    if (holders.maySleep.has(id)) removeFrom(holders.everyone, id)
+    else removeMember(holders, id)
     changed(holders)
   }
 }
@@ -201,12 +216,13 @@ export function vacantInMs({ standing, circuitBreaker }: Holders, nowMs: number)
   return last === nowMs ? 0 : Math.ceil(Math.max(last, circuitBreaker.untilMs) - nowMs)
 }
 
-function changed(holders: Holders): void {
+export function changed(holders: Holders): void {
   holders.version++
   holders.cache.clear()
   holders.sharedLists.clear()
   holders.online = undefined
   holders.onlineStoring = undefined
+  holders.sleepingStoring = undefined
 }
 
 /** Sets whether a member is distrusted. Its replicas then do not count, and another holder is added. */
@@ -247,6 +263,23 @@ export function onlineStoringMembers(holders: Holders): readonly PeerId[] {
   return holders.onlineStoring
 }
 
+export function isAsleep({ standing, maySleep }: Holders, id: PeerId): boolean {
+  return maySleep.has(id) && standing.get(id)?.online === false
+}
+
+/** The sleepers that offer space. */
+export function sleepingStoringMembers(holders: Holders): readonly PeerId[] {
+  const isStoring = (id: PeerId) => holders.placement.has(id)
+  holders.sleepingStoring ??= [...holders.maySleep].filter((id) => isAsleep(holders, id) && isStoring(id))
+  return holders.sleepingStoring
+}
+
+/** The sleepers among a slot's first `n` members. */
+export function sleepingHolders(holders: Holders, slot: number, n: number): PeerId[] {
+  if (sleepingStoringMembers(holders).length === 0) return []
+  return holders.placement.order(slot, n).filter((id) => isAsleep(holders, id))
+}
+
 /** Whether a member is an acting holder of the slot and has free space to repair it. */
 export function mayFetch(holders: Holders, id: PeerId, slot: number, n: number): boolean {
   const own = holders.standing.get(id)
@@ -255,16 +288,42 @@ export function mayFetch(holders: Holders, id: PeerId, slot: number, n: number):
 
 /** The live members that must hold this slot's blocks with replication factor `n`, in preference order. */
 export function actingHolders(holders: Holders, slot: number, n: number): readonly PeerId[] {
-  let slots = holders.cache.get(n)
-  if (slots === undefined) {
-    slots = []
-    holders.cache.set(n, slots)
-  }
+  const slots = cachedSlots(holders, n)
   const known = slots[slot]
   if (known !== undefined) return known
-  const acting = shared(holders, withNewcomer(holders, slot, { n, acting: computeActing(holders, slot, n) }))
+  const inOrder = computeActing(holders, n, (count) => holders.placement.order(slot, count))
+  const acting = shared(holders, withNewcomer(holders, slot, { n, acting: inOrder }))
   slots[slot] = acting
   return acting
+}
+
+/**
+ * The acting holders, and a stand-in for each sleeper. A stand-in fetches none of the sleeper's blocks. It
+ * takes the tombstones and records of the slot, so that deletions and names need not wait for the sleeper.
+ */
+export function reachableHolders(holders: Holders, slot: number, n: number): readonly PeerId[] {
+  const sleepers = sleepingStoringMembers(holders)
+  if (sleepers.length === 0) return actingHolders(holders, slot, n)
+  const slots = cachedSlots(holders, -n)
+  const known = slots[slot]
+  if (known !== undefined) return known
+  const awake = (count: number) =>
+    holders.placement
+      .order(slot, count + sleepers.length)
+      .filter((id) => !sleepers.includes(id))
+      .slice(0, count)
+  const reachable = shared(holders, computeActing(holders, n, awake))
+  slots[slot] = reachable
+  return reachable
+}
+
+function cachedSlots({ cache }: Holders, key: number): (readonly PeerId[])[] {
+  let slots = cache.get(key)
+  if (slots === undefined) {
+    slots = []
+    cache.set(key, slots)
+  }
+  return slots
 }
 
 function shared({ standing, sharedLists }: Holders, list: readonly PeerId[]): readonly PeerId[] {
@@ -288,30 +347,31 @@ function withNewcomer(
   return first.length < n || wouldHold(slot, newcomer, first) ? [...acting, newcomer.id] : acting
 }
 
+/** @param order returns the first members of the slot's preference list */
 function computeActing(
-  { placement, standing, distrusted }: Holders,
-  slot: number,
-  n: number
+  { placement, standing, distrusted, maySleep }: Holders,
+  n: number,
+  order: (count: number) => readonly PeerId[]
 ): readonly PeerId[] {
   if (placement.size === 0) return []
-  const first = placement.order(slot, n)
+  const first = order(n)
   let replicas = 0
   let writable = 0
   for (const id of first) {
     const { online, full } = standing.get(id) as Standing
-    const isCounted = online && !distrusted.has(id)
+    const isCounted = (online || maySleep.has(id)) && !distrusted.has(id)
     if (isCounted) replicas++
-    if (isCounted && !full) writable++
+    if (isCounted && online && !full) writable++
   }
   if (writable === first.length) return first
   const waitsForDead = replicas >= 2
   const acting: PeerId[] = []
   let filled = 0
-  for (const id of placement.order(slot, n + LIMITS.standIns)) {
+  for (const id of order(n + LIMITS.standIns)) {
     if (filled === n) break
     const { online, full } = standing.get(id) as Standing
     if (online && (!full || first.includes(id))) acting.push(id)
-    if (online ? !full && !distrusted.has(id) : waitsForDead) filled++
+    if (online || maySleep.has(id) ? !full && !distrusted.has(id) : waitsForDead) filled++
   }
   return acting
 }
@@ -354,9 +414,10 @@ export function isFullEverywhere(holders: Holders): boolean {
  * The live members that a read may ask, including those beyond the first N. Those that offer no space come
  * last: they have only blocks that they are still handing over.
  */
-export function readOrder({ placement, everyone, standing }: Holders, slot: number): PeerId[] {
-  const order = placement.order(slot, LIMITS.readBreadth)
-  if (everyone.size > placement.size) {
+export function readOrder(holders: Holders, slot: number): PeerId[] {
+  const { placement, everyone, standing } = holders
+  const order = placement.order(slot, LIMITS.readBreadth + sleepingStoringMembers(holders).length)
+  if (onlineMembers(holders).length > onlineStoringMembers(holders).length) {
     order.push(...everyone.order(slot, LIMITS.readBreadth).filter((id) => !placement.has(id)))
   }
   return order.filter((id) => standing.get(id)?.online)

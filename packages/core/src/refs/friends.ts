@@ -7,7 +7,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import type { KeptMember } from '../membership/state.ts'
-import { type Holders, onlineMembers } from '../placement/holders.ts'
+import { type Holders, isAsleep, onlineMembers } from '../placement/holders.ts'
 import { type NodeRoster, rosterOrder } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
 import { ELECTORATE_MIN, hasPinMark, type RefRecord, refSlot } from './rules/record.ts'
@@ -148,9 +148,9 @@ export function needsFriendsConfiguration(
   const { electorate, lifetimeMs, metadata } = record
   if (!hasMajorities([electorate], (peer) => isOnline(holders, peer))) return false
   const next = friendsConfiguration(view, record, electorate)
-  // There may be thousands of pins. None is reconfigured for a voter that will probably return.
+  // No ref is reconfigured for a sleeper, and none of the thousands of pins for a mere restart.
   const counts = (peer: PeerId) =>
-    hasPinMark(metadata) ? holders.standing.has(peer) : isOnline(holders, peer)
+    hasPinMark(metadata) ? holders.standing.has(peer) : isOnline(holders, peer) || isAsleep(holders, peer)
   if (next.filter(counts).length > electorate.filter(counts).length) return true
   // A reconfiguration restarts a lifetime.
   if (lifetimeMs > 0) return false

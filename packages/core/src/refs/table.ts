@@ -10,7 +10,7 @@ import type { Crypto } from '../base/crypto.ts'
 import { CairnError } from '../base/errors.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { evictOldest } from '../base/lru.ts'
-import { actingHolders, type Holders, onlineMembers, onlyCounted } from '../placement/holders.ts'
+import { type Holders, onlineMembers, onlyCounted, reachableHolders } from '../placement/holders.ts'
 import { votersIn } from '../placement/seating.ts'
 import { linkSiblings, nodesOfPerson, type Persons } from '../seats/persons.ts'
 import { type Ballot, newBallot, REF_STATE_VERSION, refStateCodec } from './rules/ballot.ts'
@@ -276,7 +276,7 @@ export function replicasOf(table: RefTable, entry: RefEntry | undefined): number
 }
 
 export function slotLearners(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
-  return actingHolders(holders, refSlot(id), replicasOf(table, knownRef(table, id)?.entry))
+  return reachableHolders(holders, refSlot(id), replicasOf(table, knownRef(table, id)?.entry))
 }
 
 export function onlineSlotLearners(table: RefTable, holders: Holders, id: string): readonly PeerId[] {

@@ -4,10 +4,10 @@
  */
 import type { PeerId } from '../base/block.ts'
 import {
-  actingHolders,
   type Holders,
   isWriteTarget,
   onlineStoringMembers,
+  reachableHolders,
   writeOrder
 } from '../placement/holders.ts'
 
@@ -52,7 +52,7 @@ export function payloadHolders(
   slot: number,
   { replicas, minimum }: { replicas: number; minimum: number }
 ): readonly PeerId[] {
-  const acting = actingHolders(holders, slot, replicas)
+  const acting = reachableHolders(holders, slot, replicas)
   if (acting.length >= minimum) return acting
   return [...new Set([...acting, ...writeOrder(holders, slot, replicas).slice(0, minimum)])]
 }

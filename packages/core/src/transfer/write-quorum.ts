@@ -3,7 +3,7 @@
  */
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { actingHolders, type Holders, isFullEverywhere, writeOrder } from '../placement/holders.ts'
+import { type Holders, isFullEverywhere, reachableHolders, writeOrder } from '../placement/holders.ts'
 
 /** How many receipts a put waits for: N, a majority of N, or one. */
 export type Ack = 'all' | 'quorum' | 'one'
@@ -52,7 +52,11 @@ export function writeTargets(
   block: BlockWrite
 ): readonly PeerId[] {
   if (block.targetsVersion !== holders.version) {
-    block.targets = (ends || reserve ? actingHolders : writeOrder)(holders, slotOf(block.key), block.wanted)
+    block.targets = (ends || reserve ? reachableHolders : writeOrder)(
+      holders,
+      slotOf(block.key),
+      block.wanted
+    )
     block.targetsVersion = holders.version
   }
   return block.targets

@@ -11,6 +11,7 @@ type SharedAccessDeps = QueryDeps &
   Pick<
     Shell,
     | 'home'
+    | 'sleep'
     | 'network'
     | 'privateNetwork'
     | 'id'

@@ -74,6 +74,11 @@ export interface NodeOptions {
    * limit that `setUploadRate` has saved.
    */
   uploadRate?: number | undefined
+  /**
+   * How long this node may be offline before the others replace its copies, ms; at most 90 days. It is
+   * remembered. Default: three days among friends, and otherwise 0. Not for a network that anyone may join.
+   */
+  maxOfflineMs?: number | undefined
   /** The node's failure domain, such as a building or a rack. */
   zone?: string | undefined
   /** The node's display name. */

@@ -26,6 +26,8 @@ export interface CopyCheck {
   readonly replicas: number
   /** Claims the states of the backup with the ref's name again in any case. */
   readonly backup?: boolean | undefined
+  /** A root whose blocks are known to have their copies, and are not counted again. */
+  readonly base?: CID | undefined
   readonly signal?: AbortSignal | undefined
 }
 

@@ -1,6 +1,7 @@
 /**
- * Walk of trees that tells for each block whether an online node has it. Leaves are not read. A block is
- * looked for on this disk, then on one of its holders, and only then on every node.
+ * Walk of trees that tells for each block whether an online or sleeping node has it. Leaves are not read. A
+ * block is looked for on this disk, in the sleepers' inventories, on one of its holders, and only then on
+ * every node.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { keyOf } from '@cairn/blocks'
@@ -12,7 +13,7 @@ import { askCore, INQUIRY_KEYS, inquire, type QueryDeps } from '../shell/queries
 import type { Shell } from '../shell/shell.ts'
 import { walkTrees } from './tree-walk.ts'
 
-export type BlockScanDeps = QueryDeps & Pick<Shell, 'store' | 'reads' | 'network'>
+export type BlockScanDeps = QueryDeps & Pick<Shell, 'store' | 'reads' | 'network' | 'sleep'>
 
 /** Blocks that are looked up at a time. */
 const BATCH_BLOCKS = 4 * INQUIRY_KEYS
@@ -99,7 +100,9 @@ function missingBlockFinder(shell: BlockScanDeps, { signal, onGap, confirmMissin
     const { holders } = await askCore(shell, 'inquire', { keys, of: holder })
     return keys.filter((key) => !holders.has(key))
   }
-  const missingAmong = async (keys: readonly BlockKey[]): Promise<BlockKey[]> => {
+  const missingAmong = async (all: readonly BlockKey[]): Promise<BlockKey[]> => {
+    const sleeping = await shell.sleep.sleepingCopies(all)
+    const keys = all.filter((key) => !sleeping.has(key))
     await throttle()
     let rest: BlockKey[] = []
     for (const groups = [...Map.groupBy(keys, holderOf)]; groups.length > 0; )
@@ -109,7 +112,7 @@ function missingBlockFinder(shell: BlockScanDeps, { signal, onGap, confirmMissin
       await throttle()
       const answer = await inquire(shell, rest)
       rest = rest.filter((key) => !answer.holders.has(key))
-      silent = answer.silent
+      silent = [...answer.silent, ...shell.sleep.unlistedSleepers()]
     }
     if (rest.length > 0 && confirmMissing !== undefined) return await confirmMissing(rest)
     if (rest.length === 0 || silent.length === 0) return rest

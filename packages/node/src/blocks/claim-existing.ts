@@ -8,7 +8,8 @@ import { replicasOf, type UploadsDeps } from './uploads.ts'
 
 /**
  * A block that this node should hold and lacks must be uploaded anyway, so no peer is asked about it. Most
- * uploads are new, and claiming all their blocks first would be wasted work on every holder.
+ * uploads are new, and claiming all their blocks first would be wasted work on every holder. A block that only
+ * sleepers have is uploaded too, unless they have all its copies.
  */
 export async function claimExistingBlocks(
   shell: UploadsDeps,
@@ -20,11 +21,15 @@ export async function claimExistingBlocks(
   const keys = cids.map((cid) => keyOf(cid))
   const replicas = replicasOf(shell, { upload, keys }, options)
   const heads = await shell.during(shell.store.heads(keys))
+  const sleeping = await shell.sleep.sleepingCopies(keys)
   const absent: CID[] = []
   const rest: { cid: CID }[] = []
   for (const [i, block] of blocks.entries()) {
-    const holders = actingHolders(shell.core.holders, slotOf(keys[i] as BlockKey), replicas)
-    if (heads[i] === undefined && holders.includes(shell.id)) absent.push(block.cid)
+    const key = keys[i] as BlockKey
+    const isHolder = actingHolders(shell.core.holders, slotOf(key), replicas).includes(shell.id)
+    const copies = sleeping.get(key)
+    const lacksCopies = copies?.isOnline === false && (copies.isEnded || copies.asleep.length < replicas)
+    if (heads[i] === undefined && (isHolder || lacksCopies)) absent.push(block.cid)
     else rest.push(block)
   }
   const none = { replicas, wanted: replicas, needed: 1, holders: [], short: [] }

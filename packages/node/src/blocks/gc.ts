@@ -26,7 +26,7 @@ import { heldByDownloads } from './download-holds.ts'
 import { checkedClaims } from './known-claims.ts'
 import { knownOf, registersOf } from './surplus-replicas.ts'
 
-type GcDeps = QueryDeps & ReadDeps & Pick<Shell, 'store' | 'reads' | 'changed' | 'losses' | 'marks'>
+type GcDeps = QueryDeps & ReadDeps & Pick<Shell, 'store' | 'reads' | 'changed' | 'losses' | 'marks' | 'sleep'>
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 type Outcomes = Map<BlockKey, { outcome: TakeOutcome; replicas: number; merged?: string }>
@@ -153,6 +153,7 @@ export async function collect(shell: GcDeps, { copies }: ActionOf<'collect'>): P
   )
   const unused = garbage.filter(({ key }) => !held.has(key))
   await attempt(shell, 'cannot delete unclaimed blocks', () => shell.store.collect(unused))
+  shell.sleep.onCollected(unused.map(({ key }) => key))
   shell.dispatch({ type: 'collected', keys: copies.map(({ key }) => key) })
   shell.changed()
 }

@@ -1,6 +1,5 @@
 /** Lookup of a block's claims on its holders. The claims decide whether it is retained or collected. */
 import {
-  actingHolders,
   type BlockKey,
   CairnError,
   type HeldClaim,
@@ -9,6 +8,7 @@ import {
   sharedClaims,
   slotOf
 } from '@cairn/core'
+import { reachableHolders } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import type { FetchedBlock } from '../net/bulk.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -23,7 +23,7 @@ export async function* knownClaims(
   key: BlockKey,
   replicas: number
 ): AsyncGenerator<readonly HeldClaim[], void> {
-  for (const holder of actingHolders(shell.core.holders, slotOf(key), replicas)) {
+  for (const holder of reachableHolders(shell.core.holders, slotOf(key), replicas)) {
     yield holder === shell.id
       ? ((await shell.store.known(key))?.claims ?? [])
       : await claimsAt(shell, holder, key)

@@ -14,6 +14,7 @@ import {
   refId,
   type Tried
 } from '@cairn/core'
+import { ASLEEP_MARK } from '@cairn/core/internal'
 import { blockBuffers, type Entry, type StoredBytes, verifiedBlock } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import { batched } from '../base/batcher.ts'
@@ -31,7 +32,7 @@ import { type StoringDeps, storeEntries } from './storing.ts'
 
 type ReadsDeps = ClaimCheckDeps &
   StoringDeps &
-  Pick<Shell, 'id' | 'transport' | 'damage' | 'events' | 'changed' | 'during' | 'usable'>
+  Pick<Shell, 'id' | 'transport' | 'damage' | 'events' | 'changed' | 'during' | 'usable' | 'sleep'>
 
 interface Waiting {
   cid: CID
@@ -340,8 +341,11 @@ async function lastAttempt(
 ): Promise<void> {
   try {
     const bytes = await shell.store.get(key)
+    const asleep =
+      bytes === undefined ? (await shell.sleep.sleepingCopies([key])).get(key)?.asleep : undefined
     for (const reader of readers) {
-      if (bytes === undefined) reader.reject(noProvider(shell, reader.cid, tried))
+      if (asleep !== undefined) reader.reject(asleepError(shell, reader.cid, asleep))
+      else if (bytes === undefined) reader.reject(noProvider(shell, reader.cid, tried))
       else {
         blockBuffers.share(bytes)
         reader.resolve({ bytes })
@@ -395,6 +399,13 @@ function isAllDamaged(tried: readonly Tried[]): boolean {
 function describeAttempts(shell: ReadsDeps, tried: readonly Tried[]): string {
   const names = tried.slice(0, TRIED_NAMED_MAX).map(({ peer }) => shell.nameOf(peer))
   return names.length === 0 ? 'no other node is available' : `it is not on ${names.join(', ')}`
+}
+
+function asleepError(shell: ReadsDeps, cid: CID, sleepers: readonly PeerId[]): CairnError {
+  const names = sleepers.map((id) => shell.nameOf(id)).join(', ')
+  return new CairnError('NO_PROVIDER', `no node could provide ${cid}: ${ASLEEP_MARK}${names}`, {
+    hint: `switch on ${sleepers.length === 1 ? 'that machine' : 'one of them'}, and try again`
+  })
 }
 
 function noProvider(shell: ReadsDeps, cid: CID, tried: readonly Tried[]): CairnError {

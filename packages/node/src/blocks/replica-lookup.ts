@@ -26,7 +26,7 @@ import {
 } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
-export type ReplicaLookupDeps = QueryDeps & Pick<Shell, 'store'>
+export type ReplicaLookupDeps = QueryDeps & Pick<Shell, 'store' | 'sleep'>
 
 /** A pin has the most, with seven uploads. Its own claimant, which comes first, is then left out. */
 const CLAIMANTS_MAX = 7
@@ -46,8 +46,9 @@ const REPLICA_QUERY = {
 }
 
 export interface Replicas {
+  /** The online nodes that have the block, and the sleepers that have confirmed it. */
   readonly holders: readonly PeerId[]
-  /** Whether holders have the block, and none of them has a live claim of the claimants. */
+  /** Whether online holders have the block, and none of them has a live claim of the claimants. */
   readonly isUnclaimed: boolean
 }
 
@@ -77,12 +78,14 @@ export async function lookUpReplicas(
   { replicas, claimants }: { replicas: number; claimants: readonly string[] }
 ): Promise<Map<BlockKey, Replicas>> {
   const states = await statesAtHolders(shell, keys, { replicas, claimants })
+  const sleeping = await shell.sleep.sleepingCopies(keys)
   const online = onlineNodes(shell).length
   const found = new Map<BlockKey, Replicas>()
   const elsewhere: BlockKey[] = []
   for (const [key, byNode] of states) {
-    const holders = [...byNode].flatMap(([id, state]) => (state === 'absent' ? [] : [id]))
-    found.set(key, { holders, isUnclaimed: holders.length > 0 && ![...byNode.values()].includes('claimed') })
+    const awake = [...byNode].flatMap(([id, state]) => (state === 'absent' ? [] : [id]))
+    const holders = [...new Set([...awake, ...(sleeping.get(key)?.asleep ?? [])])]
+    found.set(key, { holders, isUnclaimed: awake.length > 0 && ![...byNode.values()].includes('claimed') })
     if (holders.length < replicas && byNode.size < online) elsewhere.push(key)
   }
   if (elsewhere.length === 0) return found

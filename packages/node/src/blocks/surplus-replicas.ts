@@ -15,7 +15,7 @@ import type { Identity } from '@cairn/store'
 import { attempt } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type SurplusReplicasDeps = Pick<Shell, 'store' | 'dispatch' | 'changed' | 'log'>
+type SurplusReplicasDeps = Pick<Shell, 'store' | 'dispatch' | 'changed' | 'log' | 'sleep'>
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 
@@ -41,7 +41,12 @@ export async function listCopies(shell: SurplusReplicasDeps, action: ActionOf<'l
     const heads = lists?.get(slot) ?? []
     return heads.filter((head) => !head.mirrored && !isUnclaimed(head.claims) && head.replicas === replicas)
   })
-  shell.dispatch({ type: 'copies', token, copies: copies.slice(0, limit).map(copyOf) })
+  const listed = copies.slice(0, limit).map(copyOf)
+  const confirmed = await attempt(shell, 'cannot look up the copies on sleeping nodes', () =>
+    shell.sleep.sleepingCopies(listed.map(({ key }) => key))
+  )
+  const sleepers = new Map([...(confirmed ?? [])].map(([key, { asleep }]) => [key, asleep]))
+  shell.dispatch({ type: 'copies', token, copies: listed, sleepers })
 }
 
 /** Verifies local replicas of blocks that a peer wants to delete. An unreadable one is not promised. */

@@ -8,6 +8,7 @@ import { isInlined, keyOf, linksOf } from '@cairn/blocks'
 import { type BlockKey, type CairnError, isUnreadable } from '@cairn/core'
 import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
+import type { CidSet } from '../base/cid-set.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import { isLeaf } from './dag.ts'
@@ -34,6 +35,8 @@ export interface TreeWalk {
   readonly signal?: AbortSignal | undefined
   /** Failed reads are slow. Walks that share this map do not repeat each other's. */
   readonly readErrors?: Map<BlockKey, CairnError>
+  /** Blocks that are left out, with all below them. */
+  readonly skipped?: Pick<CidSet, 'has'> | undefined
 }
 
 interface ReadNode {
@@ -47,6 +50,7 @@ export async function* walkTrees(
   roots: readonly CID[],
   walk: TreeWalk
 ): AsyncGenerator<FoundBlock[], void> {
+  const { skipped } = walk
   const stack: CID[] = []
   let nodes: FoundBlock[] = []
   let links = roots.flatMap((cid): FoundBlock[] =>
@@ -54,6 +58,7 @@ export async function* walkTrees(
   )
   for (;;) {
     walk.signal?.throwIfAborted()
+    if (skipped !== undefined) links = links.filter(({ cid }) => !skipped.has(cid))
     yield [...nodes, ...links.filter(({ cid }) => isLeaf(cid))]
     const inner = links.map(({ cid }) => cid).filter((cid) => !isLeaf(cid))
     for (const cid of await addNew(walk.visited, inner, (one) => walk.prefix + nodeEntry(one)))

@@ -35,10 +35,12 @@ import { announceReserved, type DeleteReserveDeps } from './delete-reserve.ts'
 import { minimumOf } from './min-copies.ts'
 import { outcomeOf, type PutOutcomeDeps } from './put-outcome.ts'
 import { heldReceipt, receiptFor, receiptItem } from './receipts.ts'
+import { type SleepingCopiesDeps, sleepingPartOf } from './sleeping-copies.ts'
 import { storeWrittenEntries } from './storing.ts'
 
 export type UploadsDeps = DeleteReserveDeps &
   PutOutcomeDeps &
+  SleepingCopiesDeps &
   Pick<
     Shell,
     'compression' | 'crypto' | 'claimer' | 'clocks' | 'dispatch' | 'changed' | 'during' | 'usable' | 'log'
@@ -198,9 +200,17 @@ async function putBlocks(state: State, request: UploadRequest, options: Options)
   const replicas = replicasOf(shell, request, options)
   const claim = options.claim ?? (await ownClaim(state, upload, { keys, replicas }))
   const blocks = shell.compression.isOn() ? await state.compress(upload, request.blocks) : request.blocks
+  const claimants = [claim, ...(options.otherClaims ?? [])] as const
+  const claimsOnly = {
+    upload,
+    replicas,
+    claimants,
+    keys: keys.filter((_, i) => blocks[i]?.bytes === undefined)
+  }
+  // A sleeper signs no receipt.
+  const sleeping = await sleepingPartOf(shell, claimsOnly, options.receipts === true ? [] : keys)
   signal?.throwIfAborted() // it may have been aborted meanwhile, before there was a listener
   shell.usable() // after the end nobody would settle the put
-  const claimants = [claim, ...(options.otherClaims ?? [])]
   const sent = claimed(shell, { blocks, keys }, { replicas, claimants })
   const { id, put, settled } = beginPut(state, sent, options)
   const stop = (): void => {
@@ -210,12 +220,16 @@ async function putBlocks(state: State, request: UploadRequest, options: Options)
   }
   signal?.addEventListener('abort', stop)
   try {
-    const entries = [...put.entries.values()].map(({ key, bytes, compressed }) => {
-      return { key, replicas, bytes: bytes !== undefined, size: (compressed?.bytes ?? bytes)?.length ?? 0 }
-    })
     const minimum = options.minCopies ? minimumOf(shell, replicas) : 1
+    const due = [...put.entries.values()].filter(({ key, bytes }) => bytes || !sleeping.isDeferred(key))
+    const entries = due.map(({ key, bytes, compressed }) => ({
+      key,
+      replicas: Math.max(minimum, sleeping.onlineReplicas(key)),
+      bytes: bytes !== undefined,
+      size: (compressed?.bytes ?? bytes)?.length ?? 0
+    }))
     shell.dispatch({ type: 'put', put: id, ack, minimum, ends: !claim.live, graceful, reserve, entries })
-    const outcome = outcomeOf(shell, await settled, { ...put, replicas, minimum })
+    const outcome = outcomeOf(shell, sleeping.complete(await settled), { ...put, replicas, minimum })
     return put.receipts === undefined ? outcome : { ...outcome, receipts: [...put.receipts] }
   } finally {
     signal?.removeEventListener('abort', stop)

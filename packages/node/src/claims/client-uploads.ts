@@ -4,7 +4,8 @@
  * list of its blocks is in memory: after a restart, or after another commit, the commit claims them itself.
  */
 import { keyOf, linksOf } from '@cairn/blocks'
-import { claimSequence, isSameClaim, type RefRecord, refId } from '@cairn/core'
+import { claimSequence, isSameClaim, type PeerId, type RefRecord, refId } from '@cairn/core'
+import { isAsleep } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import type { UploadTarget } from '../api/files.ts'
 import { holdUpload, type UploadHold } from '../blocks/download-holds.ts'
@@ -47,10 +48,12 @@ export function createClientUploads(state: State, journals: DirectJournals): Cli
     [...uploads].flatMap(([uploadId, upload]) =>
       upload.claiming.filter(({ target }) => target.id === id).map((one) => ({ ...one, upload, uploadId }))
     )
-  /** A node that has gone offline may have had the only replicas. */
+  /** A node that is gone may have had the only replicas. */
   const isDurable = ({ blocks }: ClientUpload): boolean => {
     const { id, core } = state.shell()
-    return [...blocks.holders].every((peer) => peer === id || core.holders.standing.get(peer)?.online)
+    const isPresent = (peer: PeerId) =>
+      core.holders.standing.get(peer)?.online || isAsleep(core.holders, peer)
+    return [...blocks.holders].every((peer) => peer === id || isPresent(peer))
   }
   const close = (id: string, { claiming }: ClientUpload): Promise<unknown> => {
     uploads.delete(id)

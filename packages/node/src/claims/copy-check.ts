@@ -4,11 +4,13 @@
  */
 import { keyOf } from '@cairn/blocks'
 import type { CopyCount } from '@cairn/blocks/api'
-import { claimGroupName, groupOfPin } from '@cairn/core'
+import { claimGroupName, groupOfPin, isUnreadable } from '@cairn/core'
 import { onlyCounted } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import type { CopyCheck, RefRecordView } from '../api/refs.ts'
+import type { CidSet } from '../base/cid-set.ts'
 import { createBlockScan } from '../blocks/block-scan.ts'
+import { claimedReplicas } from '../blocks/known-claims.ts'
 import { lookUpReplicas, type ReplicaLookupDeps } from '../blocks/replica-lookup.ts'
 import { walkTrees } from '../blocks/tree-walk.ts'
 import { withScratchSet } from '../home/scratch.ts'
@@ -19,6 +21,7 @@ import { claimantsOf, readName } from './checked-names.ts'
 import { type FindingsDeps, findingsAmong } from './findings.ts'
 import { backupTitleOf, pinOf } from './pin-record.ts'
 import { type RestoreClaimsDeps, restoreClaims } from './restore-claims.ts'
+import { sharedBlocks } from './tree-diff.ts'
 import { recordOfView, rootsOf, rootsOfView } from './trees.ts'
 
 export type CopyCheckDeps = ReplicaLookupDeps & FindingsDeps & RestoreClaimsDeps & Pick<Shell, 'home'>
@@ -41,11 +44,11 @@ export async function checkCopiesOfName(
 export async function checkCopies(
   shell: CopyCheckDeps,
   retainer: RefRecordView | undefined,
-  { roots, replicas, backup = false, signal }: CopyCheck
+  { roots, replicas, backup = false, base, signal }: CopyCheck
 ): Promise<CopyCount> {
   const record = retainer && recordOfView(shell, retainer)
   const claimants = record === undefined ? [] : claimantsOf(shell, record, [shell.claimer.id]).protecting
-  const { hasUnclaimed, ...count } = await countCopies(shell, roots, { replicas, claimants, signal })
+  const { hasUnclaimed, ...count } = await countCopies(shell, roots, { replicas, claimants, base, signal })
   if (retainer === undefined || count.isMissing) return count
   // The group comes first: once the ref has its claims, no later check finds the gap.
   const group = hasUnclaimed || backup ? await claimGroupFor(shell, retainer) : undefined
@@ -54,15 +57,15 @@ export async function checkCopies(
   return count
 }
 
-interface Counting extends Pick<CopyCheck, 'replicas' | 'signal'> {
+interface Counting extends Pick<CopyCheck, 'replicas' | 'base' | 'signal'> {
   claimants: readonly string[]
 }
 
-/** Stops at the first block that no online node has. */
+/** Stops at the first block that no online or sleeping node has. */
 async function countCopies(
   shell: CopyCheckDeps,
   roots: readonly CID[],
-  { signal, ...lookup }: Counting
+  { signal, base, ...lookup }: Counting
 ): Promise<CopyCount & { hasUnclaimed: boolean }> {
   const count = { replicas: lookup.replicas, isMissing: false, hasUnclaimed: false }
   const add = async (cids: readonly CID[]): Promise<void> => {
@@ -72,9 +75,10 @@ async function countCopies(
       count.hasUnclaimed ||= found.isUnclaimed
     }
   }
+  const skipped = base && (await blocksSharedWith(shell, roots, base))
   await withScratchSet(shell.home.path, async (visited) => {
     const pending: CID[] = []
-    for await (const found of walkTrees(shell, roots, { visited, prefix: '', signal })) {
+    for await (const found of walkTrees(shell, roots, { visited, prefix: '', signal, skipped })) {
       for (const { cid, readError, decodeError } of found) {
         if (decodeError !== undefined) throw decodeError
         if (readError !== undefined) Object.assign(count, { replicas: 0, isMissing: true })
@@ -86,6 +90,27 @@ async function countCopies(
     await add(pending)
   })
   return count
+}
+
+/**
+ * The subtrees that need no count. Undefined unless the base is still claimed: otherwise one of its blocks may
+ * have been collected, and stored again with fewer copies.
+ */
+async function blocksSharedWith(
+  shell: CopyCheckDeps,
+  roots: readonly CID[],
+  base: CID
+): Promise<CidSet | undefined> {
+  const sleeping = (await shell.sleep.sleepingCopies([keyOf(base)])).get(keyOf(base))
+  const isClaimed =
+    sleeping?.isOnline === false
+      ? !sleeping.isEnded
+      : (await claimedReplicas(shell, keyOf(base))) !== undefined
+  if (!isClaimed) return undefined
+  return await sharedBlocks((cid) => shell.reads.get(cid), roots, [base]).catch((error: unknown) => {
+    if (!isUnreadable(error)) throw error
+    return undefined
+  })
 }
 
 /** The group that a pin belongs to, or that has the states of a name. */

@@ -1,6 +1,5 @@
 /** The blocks of a name that are missing or lack its claim, according to this node and their holders. */
 import {
-  actingHolders,
   type BlockFinding,
   type BlockKey,
   checkBlock,
@@ -9,6 +8,7 @@ import {
   type Register,
   slotOf
 } from '@cairn/core'
+import { reachableHolders } from '@cairn/core/internal'
 import type { BlockScanDeps, ScannedBlock } from '../blocks/block-scan.ts'
 import { checkedClaims, type KnownClaimsDeps } from '../blocks/known-claims.ts'
 import { PROOFS_MAX } from '../channels/frame.ts'
@@ -41,7 +41,7 @@ export async function findingsAmong(
   let findings = judge(blocks)
   const { replicas } = name.record
   for (let rank = 0; rank < replicas; rank++) {
-    const holderOf = (key: BlockKey) => actingHolders(shell.core.holders, slotOf(key), replicas)[rank]
+    const holderOf = (key: BlockKey) => reachableHolders(shell.core.holders, slotOf(key), replicas)[rank]
     const suspects = findings.map(({ key }) => key)
     for (const [holder, keys] of Map.groupBy(suspects, holderOf)) {
       if (holder === undefined || holder === shell.id) continue

@@ -11,6 +11,7 @@ export type ClaimsDeps = Pick<
   | 'siblings'
   | 'id'
   | 'home'
+  | 'sleep'
   | 'network'
   | 'crypto'
   | 'claimer'

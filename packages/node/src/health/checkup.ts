@@ -6,16 +6,20 @@ import { errnoOf } from '../base/files.ts'
 import { dnsNameOf } from '../channels/address.ts'
 import { resolveNames } from '../channels/resolve.ts'
 import type { QueryDeps } from '../shell/queries.ts'
+import type { Shell } from '../shell/shell.ts'
 import { measureClocks } from './clock-skew.ts'
 
-type Checkup = Pick<Outlook, 'clocks' | 'openFiles' | 'unresolved'>
+type Checkup = Pick<Outlook, 'clocks' | 'openFiles' | 'unresolved' | 'lacksMaxOffline'>
 
-export async function checkup(shell: QueryDeps): Promise<Checkup> {
+export async function checkup(shell: QueryDeps & Pick<Shell, 'sleep'>): Promise<Checkup> {
   const [clocks, unresolved] = await Promise.all([
     measureClocks(shell),
     unresolvedNames(shell.transport.addresses())
   ])
-  return { clocks, unresolved, ...omitUndefined({ openFiles: countOpenFiles() }) }
+  const { core, sleep } = shell
+  const maySleep = core.roster !== undefined && core.roster.nodes.size > 1
+  const lacksMaxOffline = (maySleep && sleep.maxOfflineMs === 0 && sleep.isOftenOff()) || undefined
+  return { clocks, unresolved, ...omitUndefined({ openFiles: countOpenFiles(), lacksMaxOffline }) }
 }
 
 /** Undefined on systems without /proc. Synchronous, because a hung disk may block the thread pool. */

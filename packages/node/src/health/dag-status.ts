@@ -1,15 +1,20 @@
-/** Health status of one DAG. Every online node is asked for each of its blocks. */
+/** Health status of one DAG. Every online node is asked for each of its blocks, and every sleeper's inventory. */
 import { keyOf } from '@cairn/blocks'
-import { isUnclaimed, members, type PeerId, safeInMs } from '@cairn/core'
+import { isUnclaimed, members, type PeerId } from '@cairn/core'
+import { sleepingStoringMembers } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import type { DagStatus, OnWork } from '../api/node.ts'
 import { type KnownClaimsDeps, knownClaims } from '../blocks/known-claims.ts'
 import { forEachSizedBlock, type SizedBlocksDeps } from '../blocks/sized-blocks.ts'
 import type { FoundBlock } from '../blocks/tree-walk.ts'
 import { INQUIRY_KEYS, inquire, type QueryDeps, survey } from '../shell/queries.ts'
+import type { Shell } from '../shell/shell.ts'
+import { absentNodes } from './absent-nodes.ts'
 import { nodesDeferringRepair } from './deferred-repair.ts'
+import { repairEtaMs } from './repair-forecasts.ts'
 import {
   missingBlocksReason,
+  type ReasonInput,
   reasonOf,
   removedReason,
   type StatusTextDeps,
@@ -21,6 +26,7 @@ export type DagStatusDeps = StatusTextDeps &
   SizedBlocksDeps &
   KnownClaimsDeps &
   QueryDeps &
+  Pick<Shell, 'sleep'> &
   Parameters<typeof survey>[0]
 
 /** Limit on lost blocks that are listed. */
@@ -51,18 +57,19 @@ export async function safetyOfDag(
     batch = []
     if (pending.length === 0) return
     signal?.throwIfAborted()
-    const answer = await inquire(
-      shell,
-      pending.map(({ cid }) => keyOf(cid))
-    )
+    const keys = pending.map(({ cid }) => keyOf(cid))
+    const answer = await inquire(shell, keys)
+    const sleeping = await shell.sleep.sleepingCopies(keys)
     for (const peer of answer.silent) counted.silent.add(peer)
     for (const reached of pending) {
-      const holders = answer.holders.get(keyOf(reached.cid)) ?? []
-      add(
-        counted,
-        reached,
-        holders.filter((peer) => !lostNodes.has(peer))
-      )
+      const key = keyOf(reached.cid)
+      const isLeft = (peer: PeerId) => !lostNodes.has(peer)
+      const online = (answer.holders.get(key) ?? []).filter(isLeft)
+      const asleep = (sleeping.get(key)?.asleep ?? []).filter(isLeft)
+      add(counted, reached, [...new Set([...online, ...asleep])])
+      if (online.length > 0 || asleep.length === 0) continue
+      counted.unavailable.blocks++
+      counted.unavailable.bytes += reached.size ?? 0
     }
     onProgress?.({ blocks: counted.blocks })
   }
@@ -77,13 +84,21 @@ interface DagCount extends Pick<DagStatus, 'byCopies' | 'bytesByCopies' | 'lost'
   readonly byHolder: Map<PeerId, number>
   readonly silent: Set<PeerId>
   readonly left: { blocks: number; bytes: number }
+  readonly unavailable: { blocks: number; bytes: number }
 }
 
 function newCount(wanted: number): DagCount {
   const byCopies = new Array<number>(wanted + 1).fill(0)
   const none = { blocks: 0, bytes: 0 }
   const lists = { byCopies, bytesByCopies: [...byCopies], lost: [] }
-  return { ...none, ...lists, byHolder: new Map(), silent: new Set(), left: { ...none } }
+  return {
+    ...none,
+    ...lists,
+    byHolder: new Map(),
+    silent: new Set(),
+    left: { ...none },
+    unavailable: { ...none }
+  }
 }
 
 function add(counted: DagCount, { cid, size = 0 }: FoundBlock, holders: readonly PeerId[]): void {
@@ -107,7 +122,7 @@ async function dagStatus(
   counted: DagCount,
   request: DagStatusOptions
 ): Promise<DagStatus> {
-  const { byHolder, silent: _, left, ...total } = counted
+  const { byHolder, silent: _, left, unavailable, ...total } = counted
   const { wanted } = request
   const verdict = verdictOf(total.byCopies.slice(0, wanted), wanted)
   const states = new Map(members(shell.core.membership).map(({ id, state }) => [id, state]))
@@ -115,17 +130,20 @@ async function dagStatus(
   const isRemoved = !isWhatIf && verdict !== 'lost' && (await isRootUnclaimed(shell, root, wanted))
   const repairing = isRemoved ? { blocks: 0, bytes: 0 } : left
   const silent = [...counted.silent]
-  const deferring = repairing.blocks === 0 || isWhatIf ? [] : await nodesDeferringRepair(shell, silent)
-  const hasEta = !isWhatIf && deferring.length === 0
-  // The network's ETA is an upper bound, because blocks with the fewest copies are repaired first.
-  const etaMs = repairing.blocks === 0 ? 0 : hasEta ? await networkEtaMs(shell) : undefined
+  const repair = repairing.blocks === 0 || isWhatIf ? undefined : await networkRepair(shell, silent)
+  const etaMs = repairing.blocks === 0 ? 0 : repair?.etaMs
+  const absent = absentNodes(shell)
   return {
     root,
     verdict,
-    reason: isRemoved ? removedReason(shell, silent) : dagReason(shell, counted, request, deferring),
+    reason: isRemoved
+      ? removedReason(shell, silent)
+      : dagReason(shell, counted, request, { verdict, ...repair }),
     wanted,
     ...total,
     repairing,
+    ...(hasSleepers(shell) && { unavailable }),
+    ...(absent.length > 0 && { absent }),
     etaSeconds: etaMs === undefined ? undefined : Math.ceil(etaMs / 1_000),
     holders: [...byHolder].map(([peer, blocks]) => {
       return { peer, name: shell.nameOf(peer), state: states.get(peer) ?? 'dead', blocks }
@@ -137,15 +155,15 @@ function dagReason(
   shell: DagStatusDeps,
   counted: DagCount,
   { wanted, without }: DagStatusOptions,
-  deferring: readonly PeerId[]
+  repair: Pick<ReasonInput, 'verdict' | 'deferring' | 'lagging'>
 ): string {
-  const { blocks, byCopies, left } = counted
+  const { blocks, byCopies, left, unavailable } = counted
   const silent = [...counted.silent]
   const short = byCopies.slice(0, wanted)
   if (without !== undefined) return whatIfReason(shell, without, { short, wanted, silent })
   const [lost = 0] = byCopies
   if (lost > 0) return missingBlocksReason(shell, { blocks, lost, silent })
-  return reasonOf(shell, { verdict: verdictOf(short, wanted), wanted, short: left.blocks, silent, deferring })
+  return reasonOf(shell, { ...repair, wanted, short: left.blocks, silent, unavailable })
 }
 
 async function isRootUnclaimed(shell: DagStatusDeps, root: CID, replicas: number): Promise<boolean> {
@@ -155,6 +173,12 @@ async function isRootUnclaimed(shell: DagStatusDeps, root: CID, replicas: number
   return false
 }
 
-async function networkEtaMs(shell: DagStatusDeps): Promise<number | undefined> {
-  return safeInMs(shell.core.holders, shell.core.config, (await survey(shell)).tally)
+const hasSleepers = ({ core }: DagStatusDeps): boolean => sleepingStoringMembers(core.holders).length > 0
+
+/** The network's ETA is an upper bound, because blocks with the fewest copies are repaired first. */
+async function networkRepair(shell: DagStatusDeps, silent: readonly PeerId[]) {
+  const deferring = await nodesDeferringRepair(shell, silent)
+  if (hasSleepers(shell)) return { deferring, etaMs: undefined }
+  const { tally, lagging } = await survey(shell)
+  return { deferring, lagging, etaMs: deferring.length === 0 ? repairEtaMs(shell, tally) : undefined }
 }

@@ -24,7 +24,7 @@ import { FORGOTTEN_MAX, type ForgottenMember } from '../home/forgotten.ts'
 import { callNodes, privatePeers, type QueryDeps, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type ForgetDeps = QueryDeps & Pick<Shell, 'home' | 'during'>
+type ForgetDeps = QueryDeps & Pick<Shell, 'home' | 'during' | 'sleep' | 'eventsProcessed'>
 
 const listCodec = list(struct({ id: peerIdCodec, incarnation: varint }), FORGOTTEN_MAX)
 const EXCHANGE = { subject: 'forgotten-nodes', request: listCodec, response: listCodec }
@@ -126,6 +126,8 @@ async function mergeForgotten(shell: ForgetDeps, reports: readonly ForgottenMemb
 async function forgetHere(shell: ForgetDeps, lost: readonly ForgottenMember[]): Promise<void> {
   await shell.home.forgotten.add(lost)
   shell.dispatch({ type: 'ref-forget-nodes', ids: lost.map(({ id }) => id) })
+  await shell.eventsProcessed()
+  shell.sleep.review()
 }
 
 /** Includes the forgotten nodes. */

@@ -1,11 +1,11 @@
 /**
  * The network's loss token (`core/src/safety/loss-token.ts`), which answers "can any copy have been lost
  * since then?" with one small request to each online node. Read the token before you count or write copies.
- * While `lossToken` returns the same value, all of them are online.
+ * While `lossToken` returns the same value, all of them are online or asleep.
  *
  * The token survives clean restarts, and returns to its earlier value when absent nodes come back with their
  * stores. It changes with a crash, a wiped or restored node, a corrupt copy, a failed disk, an expired lease,
- * and while a node is offline, forgotten, expelled or has left. On this node it also changes with each new
+ * and while a node is gone, forgotten, expelled or has left. On this node it also changes with each new
  * sibling, whose names no earlier walk has covered.
  */
 import {
@@ -25,6 +25,7 @@ import {
   varint
 } from '@cairn/core'
 import {
+  isAsleep,
   LOSS_TOKEN_BYTES,
   lossDigest,
   lossTokenOf,
@@ -35,7 +36,7 @@ import { ownKeys } from '../shell/own-keys.ts'
 import { NO_CONTENT, onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
-export type LossTokenDeps = QueryDeps & Pick<Shell, 'losses' | 'crypto' | 'siblings'>
+export type LossTokenDeps = QueryDeps & Pick<Shell, 'losses' | 'crypto' | 'siblings' | 'sleep'>
 
 export const tokenCodec = hex(LOSS_TOKEN_BYTES)
 const reportCodec = struct({
@@ -68,7 +69,7 @@ export async function surveyLosses(shell: LossTokenDeps): Promise<LossSurvey> {
   const { answers, silent } = await queryNodes(shell, REPORT, {}, peers)
   const siblings = shell.siblings.signers().map(({ id }) => id)
   const own = localReport(shell, siblings)
-  const digests = new Map([[shell.id, own.digest]])
+  const digests = new Map([...shell.sleep.sleepers(), [shell.id, own.digest]])
   for (const peer of peers) {
     // An older release has no history. Its incarnation at least shows a restart.
     const incarnation = shell.core.membership.table.known.get(peer)?.member.incarnation
@@ -90,17 +91,31 @@ export function serveLossReports(shell: LossTokenDeps): void {
 export function trackVisits(shell: LossTokenDeps, { id, state }: Member, was: Member['state'] | undefined) {
   const wasOnline = was !== undefined && isOnline(was)
   if (id === shell.id || isOnline(state) === wasOnline) return
-  if (wasOnline) shell.losses.departed(new Set(onlineNodes(shell)))
-  else recordVisit(shell.losses.history, id)
+  if (!wasOnline) recordVisit(shell.losses.history, id)
+  else if (!isAsleep(shell.core.holders, id)) shell.losses.departed(presentNodes(shell))
+}
+
+/** The nodes whose copies count. */
+function presentNodes(shell: LossTokenDeps): Set<PeerId> {
+  return new Set([...onlineNodes(shell), ...shell.sleep.sleepers().keys()])
+}
+
+/** This node's share of the token, as its peers see it. */
+export function ownLossDigest(shell: LossTokenDeps): string {
+  return digestOf(shell, damagedNames(shell))
+}
+
+function digestOf(shell: LossTokenDeps, doubts: readonly string[]): string {
+  return lossDigest(shell.losses.history, { online: presentNodes(shell), doubts }, shell.crypto.sha256)
 }
 
 /** @param siblings left out of the report to peers, whose walks do not depend on them */
 function localReport(shell: LossTokenDeps, siblings: readonly PeerId[] = []): LossReport {
-  const { history, verifiedTokens, walkAgeMs } = shell.losses
+  const { verifiedTokens, walkAgeMs } = shell.losses
   const damaged = damagedNames(shell)
-  const doubts = [...damaged, ...siblings]
+  shell.sleep.review() // the announced digest must be the one that a token has covered
   return {
-    digest: lossDigest(history, { online: new Set(onlineNodes(shell)), doubts }, shell.crypto.sha256),
+    digest: digestOf(shell, [...damaged, ...siblings]),
     verifiedTokens,
     hasDamagedNames: damaged.length > 0,
     walkAgeMs: walkAgeMs()

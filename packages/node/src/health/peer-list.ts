@@ -7,19 +7,19 @@ import {
   type PeerId,
   relayTo,
   seatIn,
-  stateAgeMs,
   withoutFeatures
 } from '@cairn/core'
-import { offersSpace, pathTo } from '@cairn/core/internal'
+import { isAsleep, offersSpace, pathTo } from '@cairn/core/internal'
 import type { PeerInfo } from '../api/node.ts'
 import { auditOf } from '../blocks/audits.ts'
 import { NO_DISK_CAPACITY } from '../home/no-space.ts'
 import type { Shell } from '../shell/shell.ts'
+import { lastSeenAgoMs } from './absent-nodes.ts'
 import { listedNodes } from './forget.ts'
 
 type PeerListDeps = Parameters<typeof auditOf>[0] &
   Parameters<typeof listedNodes>[0] &
-  Pick<Shell, 'id' | 'core' | 'transport' | 'nameOf'>
+  Pick<Shell, 'id' | 'core' | 'transport' | 'nameOf' | 'sleep'>
 
 const NODE_ID = /12D3KooW\w+/g
 
@@ -33,12 +33,14 @@ export function peersOf(shell: PeerListDeps): PeerInfo[] {
     const path = pathTo(core.membership, member.id)
     const audit = auditOf(shell, member.id)
     const isGone = member.state !== 'alive' && member.state !== 'leaving'
-    const goneMs = isGone ? stateAgeMs(core.membership, member.id, performance.now()) : undefined
+    const goneMs = isGone ? lastSeenAgoMs(shell, member.id) : undefined
+    // A sleeper may not have been seen since this node started.
+    const capacity = member.capacity || (core.holders.standing.get(member.id)?.capacity ?? 0)
     // clients fetch blocks from this URL, so an untrusted peer could direct them into the local network
     if (!self && transport.hasUntrustedPeers()) member.http = undefined
     return {
       ...member,
-      capacity: member.capacity === NO_DISK_CAPACITY ? 0 : member.capacity,
+      capacity: capacity === NO_DISK_CAPACITY ? 0 : capacity,
       full: member.full && offersSpace(member),
       version: withoutFeatures(member.version),
       addresses: directAddressesOf(member),
@@ -51,6 +53,8 @@ export function peersOf(shell: PeerListDeps): PeerInfo[] {
       connected: self || connected.has(member.id),
       self,
       goneMs,
+      maxOfflineMs: shell.sleep.presenceOf(member.id)?.maxOfflineMs,
+      asleep: isAsleep(core.holders, member.id) || undefined,
       audit,
       seat: seatIn(core.holders, member.id)
     }

@@ -2,7 +2,8 @@
  * Comparison of a repair ETA with the actual duration. After an ETA is given out, the node polls until the
  * repair is complete and reports both times.
  */
-import { SLOTS } from '@cairn/core'
+import { SLOTS, safeInMs, type Tally } from '@cairn/core'
+import { sleepingStoringMembers } from '@cairn/core/internal'
 import type { Forecast } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 
@@ -58,4 +59,10 @@ export function createForecasts(
     },
     last: () => last
   }
+}
+
+/** Undefined if it cannot be known: too few nodes accept blocks, or repair may wait for a sleeper. */
+export function repairEtaMs({ core }: Pick<Shell, 'core'>, tally: Tally): number | undefined {
+  if (sleepingStoringMembers(core.holders).length === 0) return safeInMs(core.holders, core.config, tally)
+  return tally.short.length === 0 ? 0 : undefined
 }

@@ -1,9 +1,10 @@
 /** The one-line reason in `status`: the state of replication, and what repair is doing or waiting for. */
 import { counted, isOnline, type Member, members, type PeerId, repairPausedFor, takersIn } from '@cairn/core'
-import { isFullEverywhere } from '@cairn/core/internal'
+import { isFullEverywhere, sleepingStoringMembers } from '@cairn/core/internal'
 import type { Verdict } from '../api/node.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
+import { goneNodes, sleepingNodes } from './absent-nodes.ts'
 import { offlineNodes } from './forget.ts'
 
 export type StatusTextDeps = Pick<Shell, 'core' | 'home' | 'id' | 'nameOf' | 'network' | 'transport'>
@@ -22,12 +23,31 @@ export interface ReasonInput {
   lagging?: readonly PeerId[] | undefined
   /** The nodes that do not fetch them, because they keep their last space for new data. */
   deferring?: readonly PeerId[] | undefined
+  /** The blocks that only sleepers have. Undefined if the count has left out the sleepers. */
+  unavailable?: { blocks: number } | undefined
 }
 
-export function reasonOf(
+export function reasonOf(shell: StatusTextDeps, input: ReasonInput): string {
+  return replicationText(shell, input) + sleepersText(shell, input.unavailable)
+}
+
+function sleepersText(shell: StatusTextDeps, unavailable: ReasonInput['unavailable']): string {
+  const sleepers = sleepingNodes(shell)
+  if (sleepers.length === 0) return ''
+  const text = `; asleep: ${namesOf(shell, sleepers)}`
+  if (sleepingStoringMembers(shell.core.holders).length === 0) return text
+  if (unavailable === undefined)
+    return `${text}, whose copies cannot be counted while a node does not report its own`
+  if (unavailable.blocks === 0) return text
+  const until = sleepers.length === 1 ? 'it wakes' : 'they wake'
+  return `${text}; ${counted(unavailable.blocks, 'block')} cannot be read until ${until}`
+}
+
+function replicationText(
   shell: StatusTextDeps,
   { verdict, wanted, fewer, short, copiesMax = 0, silent, lagging = [], deferring = [] }: ReasonInput
 ): string {
+  const sleepers = sleepingStoringMembers(shell.core.holders)
   const eligible = membersInPlacement(shell)
   const caveat = silentText(shell, silent)
   const blocks = counted(short, 'block')
@@ -35,9 +55,10 @@ export function reasonOf(
     const newcomers = newcomersOf(shell)
     const need = wanted === 1 ? '1 copy needs 1 node' : `${wanted} copies need ${wanted} nodes`
     const [is, has] = eligible.length === 1 ? ['is', 'has'] : ['are', 'have']
+    const present = sleepers.length === 0 ? 'online' : 'online or asleep'
     const wait =
       newcomers.length === 0
-        ? `${need}, and ${eligible.length} ${is} online: ${blocks} to copy once a node joins or comes back`
+        ? `${need}, and ${eligible.length} ${is} ${present}: ${blocks} to copy once a node joins or comes back`
         : `${need} with a seat, and ${eligible.length} ${has} one: ${blocks} to copy once a new node ` +
           `gets one (${namesOf(shell, newcomers)})`
     return `${wait}${offlineText(shell, UNCOUNTED_HINT)}${caveat}`
@@ -51,25 +72,30 @@ export function reasonOf(
     const cause = `a name or pin asks for more copies than there are nodes (${eligible.length})`
     return `${blocks} to copy once a node joins or comes back: ${cause}${offlineText(shell)}${caveat}`
   }
-  const writable = takersIn(shell.core.holders).length
+  const { holders } = shell.core
+  const writable = takersIn(holders).length + sleepers.filter((id) => !holders.standing.get(id)?.full).length
   if (writable < wanted) {
     const full = eligible.length - writable
     const cause = `${full} of ${eligible.length} nodes are full or have no writable disk`
     return `${blocks} to copy once there is free space: ${cause}${caveat}`
   }
-  if (deferring.length > 0) {
-    const cause = `the rest of the space on ${namesOf(shell, deferring)} is kept for new data`
-    return `${blocks} to copy once there is free space: ${cause}${offlineText(shell)}${caveat}`
-  }
+  const reserved = `the rest of the space on ${namesOf(shell, deferring)} is kept for new data`
+  if (deferring.length > 0 && lagging.length === 0)
+    return `${blocks} to copy once there is free space: ${reserved}${offlineText(shell)}${caveat}`
   const pause = repairPausedFor(shell.core)
   if (pause !== undefined) return `${circuitBreakerText(pause, short, wanted)}${caveat}`
   const { forgotten } = shell.home
   const all = members(shell.core.membership)
-  const dead = all.filter((member) => member.state === 'dead' && !forgotten.has(member))
+  const dead = all.filter(
+    (one) => one.state === 'dead' && !forgotten.has(one) && !holders.maySleep.has(one.id)
+  )
   const why = dead.length === 0 ? '' : ` since ${dead.map(({ id }) => shell.nameOf(id)).join(', ')} died`
   const shortage = copiesMax < wanted ? `fewer than ${wanted} copies` : 'fewer copies than were requested'
   const by = dead.length > 0 || lagging.length === 0 ? '' : ` by ${namesOf(shell, lagging)}`
-  return `${blocks} with ${shortage}${why}; being fetched${by}${caveat}`
+  const progress =
+    sleepers.length === 0 ? `being fetched${by}` : 'their holders fetch them whenever they are online'
+  const waiting = deferring.length === 0 ? '' : `; some wait for free space, because ${reserved}`
+  return `${blocks} with ${shortage}${why}; ${progress}${waiting}${caveat}`
 }
 
 /** The addition to a reason while no put can succeed. */
@@ -135,7 +161,7 @@ export function whatIfReason(
 
 /** Offline nodes are named, because they may have accepted writes that are not counted here. */
 function offlineText(shell: StatusTextDeps, hint = ''): string {
-  const offline = offlineNodes(shell)
+  const offline = goneNodes(shell)
   if (offline.length === 0) return ''
   const text = `; offline: ${namesOf(shell, offline)}`
   return members(shell.core.membership).some(({ id, state }) => id !== shell.id && isOnline(state))
@@ -176,14 +202,20 @@ function silentText(shell: StatusTextDeps, silent: readonly PeerId[]): string {
   return `; no answer from ${namesOf(shell, silent)}, so the counts may be incomplete`
 }
 
-/** Nodes whose replicas count: they offer space, and in a public network they have a seat. */
-function membersInPlacement({ core: { membership, holders } }: StatusTextDeps): Member[] {
+type Zoned = Pick<Member, 'id' | 'zone'>
+
+/** Nodes whose replicas count: they are online or asleep and offer space, and in a public network they have a seat. */
+function membersInPlacement({ core: { membership, holders, roster } }: StatusTextDeps): Zoned[] {
   const { standing, placement } = holders
-  return members(membership).filter(({ id }) => standing.get(id)?.online && placement.has(id))
+  const online = members(membership).filter(({ id }) => standing.get(id)?.online && placement.has(id))
+  return [
+    ...online,
+    ...sleepingStoringMembers(holders).map((id) => ({ id, zone: roster?.nodes.get(id)?.zone }))
+  ]
 }
 
 /** If there are fewer zones than copies, losing a zone takes several copies of a block. */
-function zonesText(counted: readonly Member[], wanted: number): string {
+function zonesText(counted: readonly Zoned[], wanted: number): string {
   const zones = new Set(counted.map(({ zone, id }) => zone ?? id))
   return zones.size >= wanted ? '' : `, in ${zones.size === 1 ? 'one zone' : `${zones.size} zones`} only`
 }

@@ -1,13 +1,14 @@
 /**
- * Health status of the network, from a survey of all online nodes. The verdict is never `healthy` while a
+ * Health status of the network, from a survey of all online nodes or, while some sleep, from the inventories. The verdict is never `healthy` while a
  * node is silent, a name needs attention, or a block may have lost its last copy (`loss-check.ts`).
  */
 import type { DiskStatus } from '@cairn/blocks'
-import { catchingUp, type PeerId, safeInMs, type Tally } from '@cairn/core'
+import { catchingUp, type PeerId, type Tally } from '@cairn/core'
 import type { Forecast, NameProblem, Safety } from '../api/node.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { survey } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
+import { absentNodes, goneNodes } from './absent-nodes.ts'
 import { relayBlockage } from './connectivity.ts'
 import { nodesDeferringRepair } from './deferred-repair.ts'
 import { duplicateNames } from './duplicate-names.ts'
@@ -15,7 +16,7 @@ import { listedNodes, offlineNodes } from './forget.ts'
 import { disksWithOnlyCopies, offlineDisks } from './local-faults.ts'
 import type { LossCheck } from './loss-check.ts'
 import { type NameStatusDeps, nameProblems, summaryOf } from './name-status.ts'
-import { createForecasts } from './repair-forecasts.ts'
+import { createForecasts, repairEtaMs } from './repair-forecasts.ts'
 import { createSettledSurvey, type Surveyed } from './settled-survey.ts'
 import {
   fullNetworkText,
@@ -29,7 +30,7 @@ import { verdictOf } from './verdict.ts'
 
 export type StatusDeps = NameStatusDeps &
   StatusTextDeps &
-  Pick<Shell, 'refs' | 'events' | 'expediteSummaries' | 'store' | 'transport'>
+  Pick<Shell, 'refs' | 'events' | 'expediteSummaries' | 'store' | 'transport' | 'sleep'>
 
 export interface SafetyReporter {
   /** Treats the nodes in `without` as lost. With `recordsForecast`, a repair is timed against its ETA. */
@@ -37,6 +38,11 @@ export interface SafetyReporter {
   /** The forecast of the last completed repair. */
   forecast(): Forecast | undefined
 }
+
+type Counted = Pick<Surveyed, 'tally' | 'silent' | 'lagging'> & Pick<Safety, 'unavailable'>
+
+/** Inventories say nothing of the progress of repair. */
+const NO_REPAIR = { unconfirmed: { blocks: 0, bytes: 0 }, wanted: 0, rate: 0, waitMs: 0 }
 
 export function createSafetyReporter(
   shell: StatusDeps,
@@ -50,6 +56,17 @@ export function createSafetyReporter(
   }
   const forecasts = createForecasts(shell, isSafe, storedBlocks)
   const settledSurvey = createSettledSurvey(() => survey(shell), storedBlocks)
+  const countCopies = async (without: readonly PeerId[] | undefined): Promise<Counted> => {
+    const durable = await shell.sleep.countCopies(without)
+    if (durable !== undefined) {
+      const { unavailable, ...count } = durable
+      return { tally: { ...NO_REPAIR, ...count }, silent: [], unavailable }
+    }
+    const current = await settledSurvey()
+    if (without === undefined) return current
+    const assumed = await survey(shell, without)
+    return { ...assumed, tally: await countSurplusReplicas(shell, assumed.tally, without) }
+  }
   const withUncounted = (surveyed: Safety): Promise<Safety> => {
     const local = { members: listedNodes(shell).length, disks: disks() }
     const counted = withOfflineCopies(shell, surveyed)
@@ -61,14 +78,12 @@ export function createSafetyReporter(
   }
   return {
     async assess(without, recordsForecast = true) {
-      const [current, names] = await Promise.all([settledSurvey(), nameProblems(shell, without)])
-      const counted = without === undefined ? current : await survey(shell, without)
-      const tally =
-        without === undefined ? counted.tally : await countSurplusReplicas(shell, counted.tally, without)
+      const [counted, names] = await Promise.all([countCopies(without), nameProblems(shell, without)])
+      const { tally } = counted
       const silent = [...new Set([...counted.silent, ...names.silent])]
       const isRepairDue = without === undefined && tally.short.length > 0
       const deferring = isRepairDue ? await nodesDeferringRepair(shell, silent) : []
-      const answer = { ...counted, tally, silent, deferring }
+      const answer = { ...counted, silent, deferring }
       const surveyed = safetyFromSurvey(shell, answer, without)
       const blocks = without === undefined ? await withUncounted(surveyed) : surveyed
       const report = withNames(withCatchUp(shell, blocks), [
@@ -78,7 +93,7 @@ export function createSafetyReporter(
       ])
       const blockage = report.repairing.blocks > 0 ? await relayBlockage(shell) : undefined
       if (blockage !== undefined) return { ...report, reason: `${report.reason}; ${blockage}` }
-      const etaMs = without === undefined && deferring.length === 0 ? etaMsOf(shell, answer.tally) : undefined
+      const etaMs = without === undefined && deferring.length === 0 ? repairEtaMs(shell, tally) : undefined
       if (etaMs === undefined) return report
       if (etaMs > 0 && recordsForecast) forecasts.record(etaMs, report.repairing)
       return { ...report, etaSeconds: Math.ceil(etaMs / 1_000) }
@@ -89,7 +104,8 @@ export function createSafetyReporter(
 
 /** With one copy of each block, those of an offline node are in no tally. */
 function withOfflineCopies(shell: StatusDeps, safety: Safety): Safety {
-  const offline = safety.wanted === 1 && !shell.network.open ? offlineNodes(shell) : []
+  const uncounted = safety.unavailable === undefined ? offlineNodes(shell) : goneNodes(shell)
+  const offline = safety.wanted === 1 && !shell.network.open ? uncounted : []
   if (offline.length === 0) return safety
   const reason =
     `offline: ${namesOf(shell, offline)}. The blocks stored there have no other copy: ` +
@@ -117,16 +133,12 @@ function withNames(blocks: Safety, problems: NameProblem[]): Safety {
   return { ...blocks, verdict, reason, nameProblems: problems }
 }
 
-function etaMsOf({ core }: StatusDeps, tally: Tally): number | undefined {
-  return safeInMs(core.holders, core.config, tally)
-}
-
 function safetyFromSurvey(
   shell: StatusDeps,
-  answer: Surveyed & Pick<ReasonInput, 'deferring'>,
+  answer: Counted & Pick<ReasonInput, 'deferring'>,
   without?: readonly PeerId[]
 ): Safety {
-  const { tally, silent, lagging, deferring } = answer
+  const { tally, silent, lagging, deferring, unavailable } = answer
   const wanted = shell.network.replicas
   const { byCopies, bytesByCopies, fewer } = byCopiesOf(tally, wanted)
   const short = tally.short.reduce((sum, { blocks }) => sum + blocks, 0)
@@ -147,7 +159,8 @@ function safetyFromSurvey(
           copiesMax: lacking.length - 1,
           silent,
           lagging,
-          deferring
+          deferring,
+          unavailable
         }) +
         comparing +
         fullNetworkText(shell)
@@ -155,7 +168,9 @@ function safetyFromSurvey(
   const repairing = { blocks: short, bytes }
   const { blocks } = tally
   const total = { blocks, bytes: tally.bytes, byCopies, bytesByCopies }
-  return { verdict, reason, wanted, ...total, repairing, etaSeconds: undefined }
+  const absent = absentNodes(shell)
+  const sleep = { ...(unavailable && { unavailable }), ...(absent.length > 0 && { absent }) }
+  return { verdict, reason, wanted, ...total, repairing, etaSeconds: undefined, ...sleep }
 }
 
 /** @returns also the number of fully replicated blocks whose own replication factor is below `wanted` */

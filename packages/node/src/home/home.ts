@@ -76,6 +76,7 @@ const settingsFile = z.object({
   incarnation: z.int().min(0),
   local: z.boolean().optional(),
   portMapping: z.boolean().optional(),
+  maxOfflineMs: z.int().min(0).optional(),
   lend: z
     .object({ hourBytes: z.int().optional(), dayBytes: z.int().optional(), monthBytes: z.int().optional() })
     .optional(),
@@ -147,6 +148,7 @@ export interface Settings {
   /** Whether its permissionless network is confined to this machine or LAN. */
   local?: boolean | undefined
   portMapping?: boolean | undefined
+  maxOfflineMs?: number | undefined
   lend?: EgressLimits | undefined
   /** Whether it could not be dialled in its last run, for example behind NAT. */
   hidden?: boolean | undefined

@@ -43,15 +43,15 @@ export interface Losses {
   recordWalk(ageMs: number): void
   /** Call when a copy on this node may be gone, or when a block is found to be missing. */
   record(): void
-  /** Call when a peer has gone offline. */
+  /** Call when a peer is gone. `online` includes the sleepers. */
   departed(online: ReadonlySet<PeerId>): void
   /** Call before a client's upload stores blocks. */
   watchUpload(id: string): void
   /** Call when it has ended. If it spanned an event, its blocks were in no tree that a walk could check. */
   endUpload(id: string): void
   save(): Promise<void>
-  /** Call once the stores are open. */
-  opened(state: StoresState): void
+  /** Call once the stores are open. Returns whether they are as a clean stop has left them. */
+  opened(state: StoresState): boolean
   /** Call after the last write to the stores. */
   close(state: StoresState): Promise<void>
 }
@@ -134,7 +134,9 @@ export async function openLosses(
     },
     save: async () => (isClosed ? undefined : await write()),
     opened(state) {
-      if (!home.identity.isNew && saved?.expectedStores !== describe(state, 0)) losses.record()
+      const isIntact = saved?.expectedStores === describe(state, 0)
+      if (!home.identity.isNew && !isIntact) losses.record()
+      return isIntact
     },
     close(state) {
       isClosed = true

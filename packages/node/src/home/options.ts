@@ -5,6 +5,7 @@
 import { SECRET_BYTES } from '@cairn/blocks'
 import { diskSpace } from '@cairn/blocks/internal/node'
 import { bytesIn, CairnError, nearest, REPLICAS_MAX, type SeatRules } from '@cairn/core'
+import { MAX_OFFLINE_MS_MAX } from '@cairn/core/internal'
 import * as z from 'zod'
 import type { NodeOptions } from '../api/options.ts'
 import { uploadRate } from './upload-rate.ts'
@@ -57,6 +58,7 @@ const options = z.strictObject({
     .max(JOIN_MAX)
     .optional(),
   portMapping: z.boolean().optional(),
+  maxOfflineMs: z.int().min(0).max(MAX_OFFLINE_MS_MAX, 'at most 90 days').optional(),
   bulkPort: z.union([z.int().min(0).max(PORT_MAX), z.literal(false)]).optional(),
   capacity: z.int().min(0).optional(),
   disks: z

@@ -1,12 +1,12 @@
 /** Resolution of startup settings: given options, then stored settings, then defaults. */
 import { isDeepStrictEqual } from 'node:util'
 import { CairnError, counted, omitUndefined } from '@cairn/core'
-import { networkKind } from '@cairn/core/internal'
+import { FRIENDS_MAX_OFFLINE_MS, networkKind } from '@cairn/core/internal'
 import { CAPACITY_MIN } from '@cairn/store'
 import type { NodeOptions } from '../api/options.ts'
 import type { Home, Settings } from './home.ts'
 import { MEMORY_HOME } from './memory.ts'
-import { type Network, newNetwork } from './network.ts'
+import { isAmongFriends, type Network, newNetwork } from './network.ts'
 import { nameOf } from './node-names.ts'
 import { defaultCapacity, LISTEN_ALL, LISTEN_DEFAULT } from './options.ts'
 
@@ -33,7 +33,8 @@ export async function resolveSettings(
     ...omitUndefined({
       advertise: options.advertise ?? saved?.advertise,
       seeds: options.seeds ?? saved?.seeds,
-      portMapping: options.portMapping ?? saved?.portMapping
+      portMapping: options.portMapping ?? saved?.portMapping,
+      maxOfflineMs: options.maxOfflineMs ?? saved?.maxOfflineMs
     }),
     capacity,
     ...(offersNoSpace && { offersNoSpace }),
@@ -47,6 +48,19 @@ export async function resolveSettings(
       : {}),
     ...omitUndefined({ expectsDirectory: saved?.expectsDirectory })
   }
+}
+
+/** How long this node may be offline before its copies are replaced. */
+export function maxOfflineMsOf({ maxOfflineMs }: Settings, network: Network): number {
+  return maxOfflineMs ?? (isAmongFriends(network) ? FRIENDS_MAX_OFFLINE_MS : 0)
+}
+
+/** @throws CairnError BAD_CONFIG if strangers could delay repair with the setting */
+export function checkMaxOffline({ maxOfflineMs = 0 }: Settings, { open }: Network): void {
+  if (maxOfflineMs === 0 || !open) return
+  throw new CairnError('BAD_CONFIG', 'a node cannot sleep in a network that anyone may join', {
+    hint: 'leave out --max-offline: it is for private networks and networks of friends'
+  })
 }
 
 /** Replaces port 0 with the assigned port, so that peers find this node after a restart. */

@@ -9,6 +9,7 @@ export type RefStateDeps = Pick<
   Shell,
   | 'id'
   | 'home'
+  | 'sleep'
   | 'network'
   | 'crypto'
   | 'claimer'

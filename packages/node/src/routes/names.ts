@@ -175,6 +175,9 @@ export const NAME_ROUTES = [
   route('check-copies', 'POST /v1/refs/:owner/:name/copies', {
     summary: 'Counts the copies of trees that a name retains, and restores claims that were lost.',
     scopes: ['name'],
+    query: z.object({
+      base: CID_TEXT.exactOptional().describe('skip the blocks of this root, if it is retained')
+    }),
     body: z.strictObject({
       roots: z.array(CID_TEXT).max(CHECKED_ROOTS_MAX),
       replicas: REPLICAS,
@@ -182,10 +185,17 @@ export const NAME_ROUTES = [
     }),
     response: z.object({
       replicas: number.describe('lowest number of copies of any block'),
-      isMissing: flag.describe('a block is on no online node')
+      isMissing: flag.describe('a block is on no online or sleeping node')
     }),
-    run({ node, params, body: { roots, replicas = node.network.replicas, backup }, work: { signal } }) {
-      const check = { roots: roots.map(parseCid), replicas, backup, signal }
+    run({
+      node,
+      params,
+      query,
+      body: { roots, replicas = node.network.replicas, backup },
+      work: { signal }
+    }) {
+      const base = query.base === undefined ? undefined : parseCid(query.base)
+      const check = { roots: roots.map(parseCid), replicas, backup, base, signal }
       return node.refs.checkCopies(refIn(params, node), check)
     }
   }),

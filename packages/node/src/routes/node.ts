@@ -76,6 +76,7 @@ const outlook = shapeOf<Outlook>()(
     isPublic: flag,
     clocks: z.array(z.object({ by: peer, name: text, aheadMs: z.number(), errorMs: number })).optional(),
     openFiles: z.object({ limit: number, used: number }).optional(),
+    lacksMaxOffline: z.literal(true).optional(),
     unresolved: z.array(text).optional(),
     paths: z.array(pathCheck).optional()
   }),

@@ -30,6 +30,8 @@ const peerInfo = shapeOf<PeerInfo>()(
     connected: flag,
     self: flag,
     goneMs: number.optional(),
+    maxOfflineMs: number.optional(),
+    asleep: z.literal(true).optional(),
     audit: z
       .object({
         proven: number,

@@ -41,6 +41,22 @@ const safety = {
   repairing: z.object({ blocks: number, bytes: number }),
   etaSeconds: number.optional(),
   lostRoots: z.array(text).optional(),
+  unavailable: z
+    .object({ blocks: number, bytes: number })
+    .optional()
+    .describe('blocks whose copies are all on sleeping nodes'),
+  absent: z
+    .array(
+      z.object({
+        peer,
+        name: text,
+        state: z.enum(['asleep', 'gone']),
+        lastSeenAgoMs: number.optional(),
+        goneInMs: number
+      })
+    )
+    .optional()
+    .describe('offline nodes that have announced how long they may be off'),
   nameProblems: z
     .array(
       z.object({

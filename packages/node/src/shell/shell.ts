@@ -20,6 +20,7 @@ import type { RpcResponder } from '../net/rpc.ts'
 import type { Send } from '../net/send.ts'
 import type { Transport } from '../net/transport-types.ts'
 import type { NodeClaims } from './claims.ts'
+import type { Sleep } from './sleep.ts'
 import type {
   Clocks,
   Damage,
@@ -66,6 +67,7 @@ export interface Shell {
   readonly reads: Reads
   readonly damage: Damage
   readonly losses: Losses
+  readonly sleep: Sleep
   readonly clocks: Clocks
   readonly wallClock: WallClock
   readonly outside: ExternalAddresses

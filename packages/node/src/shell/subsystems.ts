@@ -89,7 +89,7 @@ export interface Uploads {
   claim(
     upload: string,
     keys: readonly BlockKey[],
-    options: PutOptions & { claim: Claimant }
+    options: PutOptions & { claim: Claimant; otherClaims?: readonly Claimant[] }
   ): Promise<Outcome>
   /** Hands an upload's claims over to a pin. Returns their id, or undefined if there are none. */
   adopt(upload: string): Promise<string | undefined>

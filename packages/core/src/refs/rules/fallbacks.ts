@@ -8,7 +8,13 @@
  */
 import { equalBytes, toHex } from '../../base/bytes.ts'
 import type { Task } from '../../base/task.ts'
-import { type Holders, isWriteTarget, onlineStoringMembers, onlyCounted } from '../../placement/holders.ts'
+import {
+  type Holders,
+  isWriteTarget,
+  onlineStoringMembers,
+  onlyCounted,
+  sleepingStoringMembers
+} from '../../placement/holders.ts'
 import { BACKUP_REPORT } from './backup-report.ts'
 import type { LoggedRoot, NameClaimer } from './claims.ts'
 import { hasPinMark, type RefRecord } from './record.ts'
@@ -28,6 +34,7 @@ export interface NameState {
 export interface Availability {
   /** The replication factor, or the number of storing nodes if that is lower. */
   readonly needed: number
+  /** The nodes whose copies count: the online ones, and the sleepers. */
   readonly online: number
   /** Those of the online nodes that are not full. */
   readonly writable: number
@@ -80,7 +87,7 @@ export function availabilityOf(holders: Holders, replicas: number, storingNodes:
   const online = onlyCounted(holders, onlineStoringMembers(holders))
   return {
     needed: Math.min(replicas, storingNodes),
-    online: online.length,
+    online: online.length + onlyCounted(holders, sleepingStoringMembers(holders)).length,
     writable: online.filter((id) => isWriteTarget(holders, id)).length,
     isAllOnline: online.length >= storingNodes
   }

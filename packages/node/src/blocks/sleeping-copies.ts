@@ -1,0 +1,58 @@
+/** The part of a put that sleepers cover. Their confirmed copies need no stand-in, and count as receipts. */
+import { actingHolders, type BlockKey, type SettledBlock, slotOf } from '@cairn/core'
+import type { Shell } from '../shell/shell.ts'
+import type { ClaimRequest, ListedCopies } from '../shell/sleep.ts'
+
+export type SleepingCopiesDeps = Pick<Shell, 'core' | 'sleep'>
+
+const ASLEEP_REASON = 'its only copies are on sleeping nodes'
+
+export interface SleepingPart {
+  /** Whether the block's claim or tombstone waits for a sleeper, so that nothing is sent now. */
+  isDeferred(key: BlockKey): boolean
+  /** The copies to place on online nodes. Every online holder gets one. */
+  onlineReplicas(key: BlockKey): number
+  /** Adds the sleepers' copies and the deferred blocks to the result of the online nodes. */
+  complete(settled: readonly SettledBlock[]): SettledBlock[]
+}
+
+/**
+ * @param request its `keys` are those without bytes
+ * @param counted the blocks for which sleepers may count
+ */
+export async function sleepingPartOf(
+  { core, sleep }: SleepingCopiesDeps,
+  request: ClaimRequest,
+  counted: readonly BlockKey[]
+): Promise<SleepingPart> {
+  const { replicas, claimants } = request
+  const isLive = claimants[0].live
+  const copies = isLive ? await sleep.sleepingCopies(counted) : new Map<BlockKey, ListedCopies>()
+  const deferred = await sleep.deferClaims(request, copies)
+  const asleepWith = (key: BlockKey) => {
+    const found = copies.get(key)
+    return found === undefined || found.isEnded ? [] : found.asleep
+  }
+  const settledLater = (key: BlockKey): SettledBlock => {
+    const receipts = [...(copies.get(key)?.asleep ?? [])]
+    return { key, receipts, wanted: isLive ? replicas : 0, needed: 0, absent: false, reason: ASLEEP_REASON }
+  }
+  return {
+    isDeferred: (key) => deferred.has(key),
+    onlineReplicas(key) {
+      const asleep = asleepWith(key).length
+      if (asleep === 0) return replicas
+      const holders = actingHolders(core.holders, slotOf(key), replicas).length
+      return Math.min(replicas, Math.max(1, replicas - asleep, holders))
+    },
+    complete: (settled) => [...settled.map(withSleepers), ...[...deferred].map(settledLater)]
+  }
+
+  /** A claim must have reached an online node. Otherwise the block is absent, and its bytes are sent. */
+  function withSleepers(block: SettledBlock): SettledBlock {
+    const asleep = asleepWith(block.key)
+    if (asleep.length === 0) return block
+    const receipts = block.receipts.length === 0 ? [] : [...new Set([...block.receipts, ...asleep])]
+    return { ...block, receipts, wanted: replicas }
+  }
+}

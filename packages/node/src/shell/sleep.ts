@@ -1,0 +1,69 @@
+/** The interface of `../sleep`: which nodes are asleep, and the copies that they have confirmed. */
+import type { BlockKey, Member, PeerId } from '@cairn/core'
+import type { DurableCount } from '@cairn/core/internal'
+import type { Claimant } from './subsystems.ts'
+
+/** What the inventories say of one block. */
+export interface ListedCopies {
+  /** The sleepers that have confirmed a copy. */
+  readonly asleep: readonly PeerId[]
+  /** Whether an online node lists it too. Its inventory may be seconds behind its store. */
+  readonly isOnline: boolean
+  /** Whether a node that is gone, but not forgotten, lists it. */
+  readonly isOnGoneNode: boolean
+  /** Whether some node has seen its claims end, so that the sleepers will delete it. */
+  readonly isEnded: boolean
+}
+
+/** A node's announced limit, and the time since any node saw it. */
+export interface NodePresence {
+  readonly maxOfflineMs: number
+  readonly lastSeenAgoMs: number | undefined
+  /** 0 once it counts as gone. */
+  readonly goneInMs: number
+}
+
+/** Claims or tombstones on blocks, as a put without bytes would make them. */
+export interface ClaimRequest {
+  readonly upload: string
+  readonly replicas: number
+  readonly claimants: readonly [Claimant, ...Claimant[]]
+  readonly keys: readonly BlockKey[]
+}
+
+export interface Sleep {
+  /** Whether any node of the network has announced that it sleeps. */
+  isActive(): boolean
+  /** This node's own limit. */
+  readonly maxOfflineMs: number
+  /** Whether this node was off for several nights of the last week. */
+  isOftenOff(): boolean
+  /** Undefined for a node that has announced nothing. */
+  presenceOf(id: PeerId): NodePresence | undefined
+  /** The sleepers, each with its share of the loss token. */
+  sleepers(): Map<PeerId, string>
+  /** The storing sleepers whose inventory has arrived only in part. They may have any block. */
+  unlistedSleepers(): PeerId[]
+  /** Has no entry for a block that no sleeper has confirmed. */
+  sleepingCopies(keys: readonly BlockKey[]): Promise<Map<BlockKey, ListedCopies>>
+  /**
+   * Counts the copies in the whole network, as if the nodes in `without` were lost. Undefined if no storing
+   * node is asleep, or if an online one has not delivered its inventory.
+   */
+  countCopies(without?: readonly PeerId[]): Promise<DurableCount | undefined>
+  /**
+   * Journals claims on blocks that only sleepers have, and tombstones that must follow such claims. They are
+   * delivered when a holder wakes. Returns the keys that it has taken over.
+   */
+  deferClaims(request: ClaimRequest, copies: ReadonlyMap<BlockKey, ListedCopies>): Promise<Set<BlockKey>>
+  start(): void
+  onMember(member: Member, was: Member['state'] | undefined): void
+  /** Call when the core has received the summaries of these slots. */
+  onSummaries(slots: Iterable<number>): void
+  /** Call when these unclaimed blocks have been deleted. */
+  onCollected(keys: readonly BlockKey[]): void
+  /** Call when a node may have been forgotten, or when this node's loss digest may have changed. */
+  review(): void
+  /** Call when this node turns out to have been restored. Its inventory then begins again. */
+  renew(): void
+}

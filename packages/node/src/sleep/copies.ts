@@ -1,0 +1,108 @@
+/** Copies according to the inventories: those of given blocks, and the count for the whole network. */
+import { type BlockKey, CairnError, isUncounted, type PeerId, slotOf } from '@cairn/core'
+import {
+  blockIdOf,
+  blocksInFlight,
+  countDurable,
+  type DurableCount,
+  isAsleep,
+  onlineStoringMembers,
+  type SlotRows,
+  type SourceState,
+  sleepingStoringMembers
+} from '@cairn/core/internal'
+import type { Shell } from '../shell/shell.ts'
+import type { ListedCopies } from '../shell/sleep.ts'
+import type { PeerReport } from './exchange.ts'
+import { addBlock, type BlockSet, type InventoryTable } from './inventory-table.ts'
+
+type CopiesDeps = Pick<Shell, 'id' | 'core'>
+
+/** Has an entry for every key. */
+export async function listedCopies(
+  { core: { holders } }: CopiesDeps,
+  table: InventoryTable,
+  keys: readonly BlockKey[]
+): Promise<Map<BlockKey, ListedCopies>> {
+  const stored = await table.readSlots(keys.map(slotOf))
+  const origins = new Map([...table.sources().values()].map(({ number, origin }) => [number, origin]))
+  const copiesOf = (key: BlockKey, rows: SlotRows): ListedCopies => {
+    const id = blockIdOf(key)
+    const listing = rows.filter(({ parts }) => parts.some(({ ids }) => ids.includes(id)))
+    const nodes = listing.flatMap(({ source }) => origins.get(source) ?? [])
+    return {
+      asleep: nodes.filter((node) => isAsleep(holders, node) && !isUncounted(holders, node)),
+      isOnline: nodes.some((node) => holders.standing.get(node)?.online === true),
+      isOnGoneNode: nodes.some((node) => !holders.standing.has(node)),
+      isEnded: rows.some(({ ended }) => ended.includes(id))
+    }
+  }
+  return new Map(keys.map((key, i) => [key, copiesOf(key, stored[i] as SlotRows)]))
+}
+
+export interface CountPorts {
+  /** Publishes this node's changes. */
+  flush(): Promise<unknown>
+  /** Has a peer publish its changes, and fetches them. */
+  pull(peer: PeerId): Promise<PeerReport | undefined>
+}
+
+/**
+ * A block that is being written is in some inventories before others. So a shortage is checked in two more
+ * rounds: the first notes the blocks in flight, and the second sees all copies of the other blocks.
+ */
+export async function countCopies(
+  shell: CopiesDeps,
+  table: InventoryTable,
+  ports: CountPorts,
+  without: readonly PeerId[]
+): Promise<DurableCount | undefined> {
+  if (sleepingStoringMembers(shell.core.holders).length === 0) return undefined
+  const count = async (excluded: BlockSet, lost: readonly PeerId[]) =>
+    countDurable(await table.censusWithout(excluded), sourceStates(shell, table, lost))
+  const unsettled: BlockSet = new Map()
+  if (!(await refresh(shell, table, ports, new Map()))) return undefined
+  if ((await count(unsettled, [])).short.length === 0) return await count(unsettled, without)
+  table.watchers.add(unsettled)
+  try {
+    const isCurrent =
+      (await refresh(shell, table, ports, unsettled)) && (await refresh(shell, table, ports, new Map()))
+    return isCurrent ? await count(unsettled, without) : undefined
+  } finally {
+    table.watchers.delete(unsettled)
+  }
+}
+
+/** Updates the inventories of the online nodes. Returns false if one of them is incomplete. */
+async function refresh(
+  { id: self, core }: CopiesDeps,
+  table: InventoryTable,
+  ports: CountPorts,
+  inFlight: BlockSet
+): Promise<boolean> {
+  for (const key of blocksInFlight(core.writes)) addBlock(inFlight, slotOf(key), blockIdOf(key))
+  const peers = [...core.holders.standing].flatMap(([id, { online }]) => (online && id !== self ? id : []))
+  const pull = (peer: PeerId) =>
+    ports.pull(peer).catch((error: unknown) => {
+      if (!CairnError.is(error, 'UNREACHABLE')) throw error
+      return undefined
+    })
+  const [reports] = await Promise.all([Promise.all(peers.map(pull)), ports.flush()])
+  for (const { slot, id } of reports.flatMap((report) => report?.inFlight ?? [])) addBlock(inFlight, slot, id)
+  const hasAnswered = (id: PeerId) => id === self || reports[peers.indexOf(id)] !== undefined
+  return onlineStoringMembers(core.holders).every(
+    (id) => hasAnswered(id) && table.sources().get(id)?.isComplete
+  )
+}
+
+function sourceStates({ core }: CopiesDeps, table: InventoryTable, without: readonly PeerId[]) {
+  const { holders } = core
+  const states = new Map<number, SourceState>()
+  for (const { origin, number } of table.sources().values()) {
+    const isOnline = holders.standing.get(origin)?.online === true
+    if (!isOnline && !isAsleep(holders, origin)) continue
+    const isExcluded = without.includes(origin) || isUncounted(holders, origin)
+    states.set(number, isExcluded ? 'excluded' : isOnline ? 'online' : 'asleep')
+  }
+  return states
+}

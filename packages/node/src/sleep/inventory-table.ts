@@ -1,0 +1,268 @@
+/**
+ * The inventories of all nodes, in `inventories/` of the data directory: their signed batches, to pass them
+ * on; their rows by slot, for lookups; and the census. Each batch changes all three in one atomic write. The
+ * directory is safe to delete while the node is stopped.
+ */
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { CairnError, decode, encode, list, type PeerId, SLOTS, struct, varint } from '@cairn/core'
+import {
+  addToCensus,
+  type Batch,
+  type BlockId,
+  blocksOfSlot,
+  type Census,
+  type CensusEntry,
+  censusEntryCodec,
+  censusKeyOf,
+  isAhead,
+  SLEEP_NODES_MAX,
+  type SlotRows,
+  type Source,
+  slotRowsCodec,
+  sourceCodec,
+  withBatch
+} from '@cairn/core/internal'
+import { type CheckedTable, openCheckedTable } from '@cairn/store'
+import { readdirIfExists } from '../base/files.ts'
+import { serialQueue } from '../base/serial-queue.ts'
+
+const VERSION = 1
+/** Slots whose marks share a row. */
+const MARKS_PER_ROW = 256
+/** Distinct sets of holders. Three of 64 nodes make 42,000, and stand-ins add some. */
+const CENSUS_ENTRIES_MAX = 1_000_000
+
+const headCodec = struct({
+  nextSource: varint,
+  ownLogBytes: varint,
+  sources: list(sourceCodec, SLEEP_NODES_MAX),
+  census: list(censusEntryCodec, CENSUS_ENTRIES_MAX)
+})
+
+const digits = (value: number, count: number): string => value.toString(16).padStart(count, '0')
+const HEAD_KEY = '00'
+const slotKey = (slot: number): string => `01${digits(slot, 4)}`
+const batchKey = ({ number }: Source, sequence: number): string =>
+  `02${digits(number, 8)}${digits(sequence, 12)}`
+const marksKey = (row: number): string => `03${digits(row, 2)}`
+
+type Changes = Map<string, Buffer | undefined>
+
+/** Blocks, by slot. */
+export type BlockSet = Map<number, Set<BlockId>>
+
+export function addBlock(blocks: BlockSet, slot: number, id: BlockId): void {
+  blocks.set(slot, (blocks.get(slot) ?? new Set<BlockId>()).add(id))
+}
+
+/** What this node records together with its own batches. */
+export interface OwnProgress {
+  /** The marks of the slots that it has listed, by slot. */
+  readonly marks: ReadonlyMap<number, number>
+  readonly logBytes: number
+}
+
+export interface InventoryTable {
+  sources(): ReadonlyMap<PeerId, Source>
+  /** The size of this node's own stored batches. */
+  ownLogBytes(): number
+  /** For each slot, its mark when this node last listed it. */
+  readonly marks: Readonly<Uint32Array>
+  /** Returns false if the batch is not new, or its origin would be one too many. */
+  apply(batch: Batch, signed: Uint8Array, own?: OwnProgress): Promise<boolean>
+  saveProgress(own: OwnProgress): Promise<void>
+  /** Voids a node's inventory. */
+  remove(origin: PeerId): Promise<void>
+  /** The rows of the current sources. */
+  readSlots(slots: readonly number[]): Promise<SlotRows[]>
+  /** Undefined if the batch has become obsolete. */
+  readBatch(source: Source, sequence: number): Promise<Uint8Array | undefined>
+  /** Each of these sets receives the blocks that no source has listed before. */
+  readonly watchers: Set<BlockSet>
+  censusWithout(blocks: BlockSet): Promise<Census>
+  close(): Promise<void>
+}
+
+interface Head {
+  readonly nextSource: number
+  readonly ownLogBytes: number
+  readonly sources: ReadonlyMap<PeerId, Source>
+  readonly census: Census
+}
+
+const EMPTY: Head = { nextSource: 1, ownLogBytes: 0, sources: new Map(), census: new Map() }
+
+interface State {
+  table: CheckedTable
+  head: Head
+  readonly marks: Uint32Array
+  readonly watchers: Set<BlockSet>
+}
+
+/** Creates no file before the first batch. A damaged table is deleted, and peers supply it again. */
+export async function openInventoryTable(
+  home: string,
+  warn: (text: string) => void
+): Promise<InventoryTable> {
+  const directory = join(home, 'inventories')
+  const state: State = {
+    table: openCheckedTable(directory, VERSION),
+    head: EMPTY,
+    marks: new Uint32Array(SLOTS),
+    watchers: new Set()
+  }
+  const serial = serialQueue()
+  let isClosed = false
+  const discard = async (error: unknown): Promise<void> => {
+    if (!CairnError.is(error, 'STORE_DAMAGED')) throw error
+    warn(`${directory} is damaged (${error.message}), and will be fetched again`)
+    // Source numbers are not reused, because callers may still hold one.
+    state.head = { ...EMPTY, nextSource: state.head.nextSource }
+    state.marks.fill(0)
+    await state.table.close()
+    await rm(directory, { recursive: true, force: true })
+    state.table = openCheckedTable(directory, VERSION)
+  }
+  const use = <T>(work: () => Promise<T>): Promise<T> =>
+    serial(async () => {
+      if (isClosed) throw new CairnError('UNREACHABLE', 'this node has stopped')
+      try {
+        return await work()
+      } catch (error) {
+        await discard(error)
+        throw error
+      }
+    })
+  if ((await readdirIfExists(directory)).length > 0) await load(state).catch(discard)
+  return {
+    sources: () => state.head.sources,
+    ownLogBytes: () => state.head.ownLogBytes,
+    marks: state.marks,
+    watchers: state.watchers,
+    apply: (batch, signed, own) => use(() => apply(state, { batch, signed, own })),
+    saveProgress: (own) => use(() => commit(state, state.head, new Map(), own)),
+    remove: (origin) => use(() => remove(state, origin)),
+    readSlots: (slots) =>
+      use(async () => (await readSlots(state, slots)).map((rows) => ofSources(rows, state.head.sources))),
+    readBatch: (source, sequence) =>
+      use(async () => (await state.table.read([batchKey(source, sequence)]))[0]),
+    censusWithout: (blocks) => use(() => censusWithout(state, blocks)),
+    close: () =>
+      serial(() => {
+        isClosed = true
+        return state.table.close()
+      })
+  }
+}
+
+async function load(state: State): Promise<void> {
+  const markKeys = Array.from({ length: SLOTS / MARKS_PER_ROW }, (_, row) => marksKey(row))
+  const [stored, ...markRows] = await state.table.read([HEAD_KEY, ...markKeys])
+  if (stored === undefined) return
+  const { sources, census, ...counters } = decode(headCodec, stored)
+  state.head = {
+    ...counters,
+    sources: new Map(sources.map((source) => [source.origin, source])),
+    census: new Map(census.map((entry) => [censusKeyOf(entry), entry]))
+  }
+  for (const [row, bytes] of markRows.entries()) {
+    for (let i = 0; bytes !== undefined && i < MARKS_PER_ROW; i++)
+      state.marks[row * MARKS_PER_ROW + i] = bytes.readUInt32BE(4 * i)
+  }
+}
+
+async function readSlots({ table }: State, slots: readonly number[]): Promise<SlotRows[]> {
+  const stored = await table.read(slots.map(slotKey))
+  return stored.map((bytes) => (bytes === undefined ? [] : decode(slotRowsCodec, bytes)))
+}
+
+function ofSources(rows: SlotRows, sources: Head['sources']): SlotRows {
+  return rows.filter((row) => [...sources.values()].some(({ number }) => number === row.source))
+}
+
+async function apply(
+  state: State,
+  { batch, signed, own }: { batch: Batch; signed: Uint8Array; own: OwnProgress | undefined }
+): Promise<boolean> {
+  const { head } = state
+  const known = head.sources.get(batch.origin)
+  if (!isAhead(batch, known) || (known === undefined && head.sources.size >= SLEEP_NODES_MAX)) return false
+  const source = withBatch(known, batch, head.nextSource)
+  const sources = new Map(head.sources).set(batch.origin, source)
+  const changes: Changes = new Map([[batchKey(source, batch.sequence), Buffer.from(signed)]])
+  if (known !== undefined)
+    dropBatches(changes, known, known.number === source.number ? source.storedSequence : undefined)
+
+  const census = new Map(head.census)
+  const rows = [...new Map(batch.rows.map((row) => [row.slot, row])).values()]
+  const stored = await readSlots(
+    state,
+    rows.map(({ slot }) => slot)
+  )
+  for (const [i, { slot, parts, ended }] of rows.entries()) {
+    const before = stored[i] as SlotRows
+    const after = ofSources(before, sources).filter((row) => row.source !== source.number)
+    if (parts.length + ended.length > 0)
+      after.push({ source: source.number, sequence: batch.sequence, parts, ended })
+    const [blocksBefore, blocksAfter] = [blocksOfSlot(before), blocksOfSlot(after)]
+    addToCensus(census, blocksBefore.values(), -1)
+    addToCensus(census, blocksAfter.values(), 1)
+    for (const watcher of state.watchers)
+      for (const id of blocksAfter.keys()) if (!blocksBefore.has(id)) addBlock(watcher, slot, id)
+    changes.set(slotKey(slot), after.length === 0 ? undefined : Buffer.from(encode(slotRowsCodec, after)))
+  }
+  const nextSource = Math.max(head.nextSource, source.number + 1)
+  await commit(state, { ...head, nextSource, sources, census }, changes, own)
+  return true
+}
+
+/** Deletes the stored batches before a sequence, or all. */
+function dropBatches(changes: Changes, source: Source, endSequence = source.sequence + 1): void {
+  for (let sequence = source.storedSequence; sequence < endSequence; sequence++)
+    changes.set(batchKey(source, sequence), undefined)
+}
+
+async function remove(state: State, origin: PeerId): Promise<void> {
+  const sources = new Map(state.head.sources)
+  const source = sources.get(origin)
+  if (source === undefined) return
+  sources.delete(origin)
+  const changes: Changes = new Map()
+  dropBatches(changes, source)
+  await commit(state, { ...state.head, sources }, changes)
+}
+
+/** The state in memory changes only once the write has succeeded. */
+async function commit(state: State, next: Head, changes: Changes, own?: OwnProgress): Promise<void> {
+  const head = { ...next, ownLogBytes: own?.logBytes ?? next.ownLogBytes }
+  const marks = own?.marks ?? new Map<number, number>()
+  for (const row of new Set([...marks.keys()].map((slot) => Math.floor(slot / MARKS_PER_ROW)))) {
+    const bytes = Buffer.alloc(4 * MARKS_PER_ROW)
+    for (let i = 0, slot = row * MARKS_PER_ROW; i < MARKS_PER_ROW; i++, slot++)
+      bytes.writeUInt32BE(marks.get(slot) ?? (state.marks[slot] as number), 4 * i)
+    changes.set(marksKey(row), bytes)
+  }
+  const listed = { ...head, sources: [...head.sources.values()], census: [...head.census.values()] }
+  await state.table.write(changes.set(HEAD_KEY, Buffer.from(encode(headCodec, listed))))
+  state.head = head
+  for (const [slot, mark] of marks) state.marks[slot] = mark
+}
+
+async function censusWithout(state: State, blocks: BlockSet): Promise<Census> {
+  const excluded = [...blocks].map(([slot, ids]) => ({ slot, ids: [...ids] }))
+  const stored = await readSlots(
+    state,
+    excluded.map(({ slot }) => slot)
+  )
+  const census = new Map(state.head.census)
+  for (const [i, { ids }] of excluded.entries()) {
+    const ofSlot = blocksOfSlot(stored[i] as SlotRows)
+    addToCensus(
+      census,
+      ids.flatMap((id): CensusEntry | [] => ofSlot.get(id) ?? []),
+      -1
+    )
+  }
+  return census
+}

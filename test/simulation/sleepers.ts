@@ -1,0 +1,212 @@
+// limit: 400 s
+// own process
+// beside others
+/** A node that is switched off keeps its place, and the copies that it has confirmed count. */
+import type { NodeStatus } from '@cairn/client'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { storedBlocks } from './oracle/stored-blocks.ts'
+import { DATA_DIRECTORY, type Files, type Host } from './scenario/host.ts'
+import {
+  formFriendsNetwork,
+  formNetwork,
+  peersOf,
+  randomFiles,
+  untilConnected,
+  untilHealthy,
+  untilOffline
+} from './scenario/network.ts'
+import { DAY, HOUR, MINUTE, type Simulation, simulate } from './scenario/simulate.ts'
+
+const SEED = Number(process.env.CAIRN_SEED ?? 1)
+const FLAGS = '--capacity 64MiB'
+
+const statusOf = (host: Host) => host.api<NodeStatus>('/v1/status')
+const tokenOf = async (host: Host) => (await host.api<{ token: string }>('/v1/loss-token')).token
+const blocksOn = (hosts: readonly Host[]) => hosts.map(({ machine }) => storedBlocks(machine.disk).size)
+
+async function sleepersSeenBy(host: Host): Promise<string> {
+  const asleep = (await peersOf(host)).filter((peer) => peer.asleep)
+  return String(asleep.map(({ name }) => name).sort())
+}
+
+function untilAsleep(sim: Simulation, observers: readonly Host[], sleepers: readonly Host[]): Promise<void> {
+  const names = String(sleepers.map(({ name }) => name).sort())
+  return sim.until(`all agree that exactly [${names}] sleep`, async () =>
+    (await Promise.all(observers.map(sleepersSeenBy))).every((seen) => seen === names)
+  )
+}
+
+function untilInContact(sim: Simulation, hosts: readonly Host[]): Promise<void> {
+  const hasAll = async (host: Host) => (await peersOf(host)).every(({ maxOfflineMs }) => maxOfflineMs)
+  return sim.until('all have the announcements of all', async () =>
+    (await Promise.all(hosts.map(hasAll))).every(Boolean)
+  )
+}
+
+async function formFriends(sim: Simulation, server: [Host, string], homes: readonly Host[]): Promise<void> {
+  await formFriendsNetwork(sim, [server, ...homes.map((host) => [host, FLAGS] as const)])
+  await untilInContact(sim, [server[0], ...homes])
+}
+
+test('sleepers keep their places across restarts, until their time has passed', () =>
+  simulate(SEED, async (sim) => {
+    const server = sim.host('server')
+    const [ann, bob, cat, dan, eve] = ['ann', 'bob', 'cat', 'dan', 'eve'].map((name) => sim.host(name)) as [
+      Host,
+      Host,
+      Host,
+      Host,
+      Host
+    ]
+    await formFriends(sim, [server, '--capacity 0'], [ann, bob, cat, dan, eve])
+    ann.writeFiles('/docs', randomFiles(sim, 'file', 80, 3_000))
+    await ann.cairn('put /docs --name docs --no-encrypt')
+    await untilHealthy(sim, ann)
+    const [token, before] = [await tokenOf(ann), blocksOn([ann, bob])]
+
+    await Promise.all([cat.shutDown(), dan.shutDown()])
+    eve.cutPower()
+    await untilAsleep(sim, [server, ann, bob], [cat, dan, eve])
+    await bob.shutDown()
+    sim.jump(2 * DAY)
+    await bob.start('start')
+    await untilAsleep(sim, [server, ann, bob], [cat, dan, eve])
+    await sim.sleep(MINUTE) // several repair delays
+    assert.equal(blocksOn([ann, bob]), before)
+    assert.is(await tokenOf(ann), token)
+
+    const { verdict, unavailable, absent } = await statusOf(bob)
+    assert.is(verdict, 'healthy')
+    assert.ok(unavailable!.blocks > 0)
+    for (const { lastSeenAgoMs } of absent!) assert.ok(Math.abs(lastSeenAgoMs! - 2 * DAY) < 5 * MINUTE)
+    await ann.cairn('status', { prints: /asleep +cat, last seen 2 d.* cannot be read until/s })
+    await ann.cairn('get docs -o /out', { exit: 'any', prints: /asleep.*(cat|dan|eve)/ })
+
+    // One node's verdict reaches all, and a node that returns with an empty store has lost its copies.
+    await bob.cairn('forget eve')
+    await untilAsleep(sim, [server, ann, bob], [cat, dan])
+    assert.is.not(await tokenOf(ann), token)
+    dan.writeFiles(`${DATA_DIRECTORY}/store`, {})
+    await dan.start('start --repair-rate 1B/s')
+    await untilAsleep(sim, [server, ann, bob], [cat])
+    await dan.shutDown()
+    await untilAsleep(sim, [server, ann, bob], [cat, dan])
+    const { holders } = JSON.parse((await ann.cairn('status docs --json', { exit: 'any' })).stdout)
+    const share = holders.find(({ name }: { name: string }) => name === 'dan')?.blocks ?? 0
+    assert.ok(share <= storedBlocks(dan.machine.disk).size, `${share} copies count on an empty disk`)
+
+    sim.jump(DAY + HOUR)
+    await untilAsleep(sim, [server, ann, bob], [dan])
+    await ann.cairn('status', { exit: [6, 7], prints: /gone +cat, last seen 3 d/ })
+  }))
+
+test('copies that arrive later count, although the laptops never meet', () =>
+  simulate(SEED, async (sim) => {
+    const server = sim.host('server')
+    const laptops = ['ann', 'bob', 'cat'].map((name) => sim.host(name))
+    const [ann, ...friends] = laptops as [Host, Host, Host]
+    await formFriends(sim, [server, FLAGS], laptops)
+    for (const friend of friends) await friend.shutDown()
+    let files: Files = randomFiles(sim, 'file', 30, 3_000)
+
+    for (let day = 0; day < 3; day++) {
+      await untilAsleep(sim, [server, ann], friends)
+      files = { ...files, [`day${day}`]: sim.random.bytes(3_000) }
+      ann.writeFiles('/docs', files)
+      await ann.cairn('backup /docs --name docs --keep-last 1', { exit: 6 })
+      await ann.cairn('status', { exit: 6, prints: /UNDER-REPLICATED/ })
+      await ann.shutDown()
+      for (const friend of friends) {
+        sim.jump(8 * HOUR)
+        await friend.start('start')
+        await sim.sleep(MINUTE / 2)
+        await friend.shutDown()
+      }
+      sim.jump(8 * HOUR)
+      await ann.start('start')
+      await untilConnected(sim, [server, ann])
+      await untilHealthy(sim, ann)
+    }
+    // The last state that has all its copies stays beside the latest one.
+    const states = async () => (await ann.cairn('backup ls docs')).stdout.match(/^docs@/gm)?.length
+    assert.is(await states(), 2)
+    await ann.cairn('backup /docs --name docs')
+    assert.is(await states(), 1)
+  }))
+
+test('a claim on blocks that only sleepers have is delivered when they wake', () =>
+  simulate(SEED, async (sim) => {
+    const server = sim.host('server')
+    const [ann, ...friends] = ['ann', 'bob', 'cat', 'dan'].map((name) => sim.host(name)) as [Host, ...Host[]]
+    await formFriends(sim, [server, '--capacity 0'], [ann, ...friends])
+    const files = randomFiles(sim, 'file', 40, 3_000)
+    ann.writeFiles('/docs', files)
+    const root = (await ann.cairn('put /docs --name docs --no-encrypt')).stdout.split(/\s/)[0]
+    await untilHealthy(sim, ann)
+    for (const friend of friends) await friend.shutDown()
+    await untilAsleep(sim, [server, ann], friends)
+
+    await ann.cairn(`ref set copy ${root}`)
+    await ann.cairn('rm docs --yes')
+    await ann.cairn('gc --now', { exit: 'any' })
+    await ann.shutDown()
+    await ann.start('start')
+    for (const friend of friends) await friend.start('start')
+    await untilConnected(sim, [server, ann, ...friends])
+    await sim.until('all claims are delivered', async () => {
+      return Object.keys(ann.readFiles(`${DATA_DIRECTORY}/deferred-claims`)).length === 0
+    })
+    for (const host of [ann, ...friends]) await host.cairn('gc --now')
+    await ann.cairn('get copy -o /out')
+    assert.equal(ann.readFiles('/out'), files)
+    await untilHealthy(sim, ann)
+  }))
+
+test('in a private network only a node with the setting sleeps, and doctor advises it', () =>
+  simulate(SEED, async (sim) => {
+    const [a, b, c, laptop] = ['a', 'b', 'c', 'laptop'].map((name) => sim.host(name)) as [
+      Host,
+      Host,
+      Host,
+      Host
+    ]
+    await formNetwork(
+      sim,
+      [a, b, c, laptop].map((host) => [host, FLAGS])
+    )
+    for (let night = 0; night < 3; night++) {
+      await laptop.shutDown()
+      sim.jump(DAY)
+      await laptop.start('start')
+    }
+    await laptop.cairn('doctor', { exit: 'any', prints: /cairn start --max-offline 3d/ })
+    assert.is(a.machine.disk.lookup(`${DATA_DIRECTORY}/inventories`), undefined)
+    await laptop.shutDown()
+    await laptop.start('start --max-offline 3d')
+    await untilConnected(sim, [a, b, c, laptop])
+    a.writeFiles('/docs', randomFiles(sim, 'file', 30, 3_000))
+    await a.cairn('put /docs --name docs')
+    await untilHealthy(sim, a)
+
+    const before = blocksOn([a, b, c])
+    await laptop.shutDown()
+    await untilAsleep(sim, [a, b, c], [laptop])
+    await sim.sleep(MINUTE)
+    assert.equal(blocksOn([a, b, c]), before)
+    await a.cairn('status', { prints: /HEALTHY/ })
+
+    c.cutPower()
+    await untilOffline(sim, a, [c])
+    await sim.until('the copies of the lost server are replaced', async () => {
+      const [onA, onB] = blocksOn([a, b])
+      return onA === onB && onA! > Math.min(...before)
+    })
+  }))
+
+test('a network that anyone may join refuses the setting', () =>
+  simulate(SEED, async (sim) => {
+    await sim.host('stranger').cairn('start --public --max-offline 3d', { exit: 2, prints: /cannot sleep/ })
+  }))
+
+test.run()
