@@ -113,7 +113,9 @@ export class Socket extends Duplex {
     this.process.cleanups.delete(this.#onProcessEnd)
     this.setTimeout(0)
     this.#sendEnd('FIN')
-    later(this.process, 0, () => done(error))
+    // Node reports a failed dial before any timer fires. A timeout in between would remove its listener.
+    if (error !== null && this.#peer === undefined) done(error)
+    else later(this.process, 0, () => done(error))
   }
 
   override _read(): void {}
