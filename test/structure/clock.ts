@@ -85,6 +85,9 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'schedules and ages that span restarts or sleep': [
     'node/claims/checked-names.ts',
     'node/fsck/sweep-schedule.ts',
+    'node/sleep/presence-file.ts',
+    'node/sleep/publisher.ts',
+    'node/sleep/state.ts',
     'cli/commands/backup-problems.ts',
     'cli/commands/backup.ts',
     'cli/local/alert-monitor.ts',

@@ -6,7 +6,13 @@ import { read } from './source.ts'
 import { filesBelow, none, textOf } from './tree.ts'
 
 /** The public names that the next release adds, and must then support. Empty it after each release. */
-const UNRELEASED: Readonly<Record<string, readonly string[]>> = {}
+const UNRELEASED: Readonly<Record<string, readonly string[]>> = {
+  '@cairn/blocks': ['AbsentNode'],
+  '@cairn/blocks/api': ['AbsentNode'],
+  '@cairn/client': ['AbsentNode'],
+  '@cairn/node': ['AbsentNode'],
+  '@cairn/node/api': ['AbsentNode']
+}
 
 function label(entryPoint: string, name: string): string {
   return `${entryPoint}: ${name}`

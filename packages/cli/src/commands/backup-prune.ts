@@ -102,7 +102,8 @@ async function withoutSafest(
 
 /**
  * Counts the copies of the earlier states. The result has no name if none has more than the new state, and is
- * undefined if they cannot be counted. A node that has announced a limit is asleep or gone, and so no obstacle.
+ * undefined if they cannot be counted. A node that has announced a limit is asleep or gone, and so no
+ * obstacle.
  */
 async function findSafest(
   session: Session,

@@ -138,7 +138,8 @@ export function nodeFlags(command: Command): Command {
     .addOption(
       settable(
         '--max-offline <TIME>',
-        'time this node may be off before its copies are replaced (remembered; default: 3d among friends, else 0)',
+        'how long this node may be off before its copies are replaced ' +
+          '(remembered; default: 3d among friends, otherwise 0)',
         parseMaxOffline
       )
     )

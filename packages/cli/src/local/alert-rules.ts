@@ -20,7 +20,7 @@ const OVERDUE_DELAY_MS = 10 * 60_000
 export interface NodeSnapshot {
   status: Pick<NodeStatus, 'verdict' | 'reason' | 'nameProblems'> &
     Partial<Pick<NodeStatus, 'byCopies' | 'disks'>> & { usage: Omit<NodeStatus['usage'], 'bytes' | 'blocks'> }
-  peers: readonly Pick<PeerInfo, 'id' | 'name' | 'state' | 'self'>[]
+  peers: readonly Pick<PeerInfo, 'id' | 'name' | 'state' | 'self' | 'asleep' | 'maxOfflineMs'>[]
   /** Free bytes on the file system, which other files may fill before the node reaches its capacity. */
   freeBytes?: number
   /** Scheduled backups that are overdue, each with its last error. */
@@ -108,13 +108,13 @@ function conditionsIn(
     const text = `the disk is nearly full: ${size(diskBytes)} of ${size(available)}`
     found.push({ subject: 'disk', delayMs: 0, text })
   }
-  for (const { id, name, state, self } of peers) {
-    if (self || state !== 'dead') continue
+  for (const { id, name, state, self, asleep, maxOfflineMs } of peers) {
+    if (self || state !== 'dead' || asleep) continue
     const who = name ?? id
     found.push({
       subject: `member ${id}`,
-      delayMs: OFFLINE_DELAY_MS,
-      text: `${who} has been offline for a day`,
+      delayMs: Math.max(0, OFFLINE_DELAY_MS - (maxOfflineMs ?? 0)),
+      text: `${who} has been offline for ${(maxOfflineMs ?? 0) > OFFLINE_DELAY_MS ? 'too long' : 'a day'}`,
       who
     })
   }

@@ -1,8 +1,8 @@
 /**
  * Acting holders of a slot: the preference list combined with member state. A dead member keeps its place for
- * `repairDelayMs`, so that a restart moves no data, unless the slot is down to one replica. A sleeper keeps it
- * in any case. A full member keeps only its own slots, and the next member with space acts as an additional
- * holder. A member that offers no space is in no block's list.
+ * `repairDelayMs`, so that a restart moves no data, unless the slot is down to one replica. A sleeper keeps
+ * it in any case. A full member keeps only its own slots, and the next member with space acts as an
+ * additional holder. A member that offers no space is in no block's list.
  */
 import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'

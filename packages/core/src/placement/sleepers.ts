@@ -19,7 +19,7 @@ export function allowSleep(holders: Holders, members: readonly SleepingMember[])
     const isNew = !maySleep.has(member.id)
     maySleep.add(member.id)
     if (standing.get(member.id)?.online === true) continue
-    if (placeSleeper(holders, member) || isNew) changed(holders)
+    if (addSleeper(holders, member) || isNew) changed(holders)
   }
 }
 
@@ -32,8 +32,10 @@ export function endSleep(holders: Holders, id: PeerId): void {
   changed(holders)
 }
 
-/** Every node places a sleeper by its announcement, whatever it last saw. Returns whether that is a change. */
-function placeSleeper({ standing, placement }: Holders, member: SleepingMember): boolean {
+/**
+ * Every node places a sleeper by its announcement, whatever it last saw. Returns whether that is a change.
+ */
+function addSleeper({ standing, placement }: Holders, member: SleepingMember): boolean {
   const { id, capacity, zone } = member
   const isStoring = offersSpace(member)
   const full = member.full || !isStoring

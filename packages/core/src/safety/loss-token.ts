@@ -1,12 +1,12 @@
 /**
  * The loss token: a hash that changes with every event that may have removed a copy of a block. If the
- * network has the same token at two times, every copy that was online at the first is online at the second,
- * and so is every copy written in between, unless it was deleted on purpose.
+ * network has the same token at two times, every copy that counted at the first counts at the second,
+ * and so does every copy written in between, unless it was deleted on purpose.
  *
  * Each node has a history of its own losses and of the peers that it has seen online. Its digest covers its
- * latest loss, and the latest visit of each peer that is absent now. The token covers the digests of all
- * online nodes. So a node that returns with its store restores the earlier token, and a node that never
- * returns is remembered by every node that has met it.
+ * latest loss, and the latest visit of each peer that is gone now. The token covers the digests of all
+ * online and sleeping nodes. So a node that returns with its store restores the earlier token, and a node
+ * that never returns is remembered by every node that has met it.
  */
 import type { PeerId } from '../base/block.ts'
 import { toHex, toUtf8 } from '../base/bytes.ts'

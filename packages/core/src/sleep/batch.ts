@@ -58,7 +58,7 @@ export const ROW_CONTENT = {
   /** The claimed blocks, by replication factor, with their total size. */
   parts: list(struct({ replicas: replicasCodec, bytes: varint, ids: blockIds }), REPLICAS_MAX),
   /** Blocks whose claims have ended. A sleeper may still list them. */
-  ended: blockIds
+  unclaimed: blockIds
 }
 export const rowCodec = struct({ slot: u16, ...ROW_CONTENT })
 export type Row = Decoded<typeof rowCodec>

@@ -19,15 +19,15 @@ export const censusEntryCodec = struct({
   /** The sources that list the blocks, in ascending order, each with the factor that it knows. */
   copies: list(struct({ source: varint, replicas: replicasCodec }), SLEEP_NODES_MAX),
   /** Whether some source has seen their claims end. */
-  isEnded: bool,
+  isUnclaimed: bool,
   blocks: varint,
   bytes: varint
 })
 export type CensusEntry = Decoded<typeof censusEntryCodec>
 export type Census = ReadonlyMap<string, CensusEntry>
 
-export function censusKeyOf({ copies, isEnded }: Pick<CensusEntry, 'copies' | 'isEnded'>): string {
-  return `${copies.map(({ source, replicas }) => `${source}:${replicas}`).join()} ${isEnded}`
+export function censusKeyOf({ copies, isUnclaimed }: Pick<CensusEntry, 'copies' | 'isUnclaimed'>): string {
+  return `${copies.map(({ source, replicas }) => `${source}:${replicas}`).join()} ${isUnclaimed}`
 }
 
 /** One entry for each block of a slot. A block's size is the average of its row. */
@@ -37,15 +37,15 @@ export function blocksOfSlot(rows: SlotRows): Map<BlockId, CensusEntry> {
     for (const { replicas, bytes, ids } of parts) {
       const averageBytes = Math.round(bytes / ids.length)
       for (const id of ids) {
-        const block = blocks.get(id) ?? { copies: [], isEnded: false, blocks: 1, bytes: averageBytes }
+        const block = blocks.get(id) ?? { copies: [], isUnclaimed: false, blocks: 1, bytes: averageBytes }
         if (block.copies.at(-1)?.source !== source) block.copies.push({ source, replicas })
         blocks.set(id, block)
       }
     }
   }
-  for (const id of rows.flatMap(({ ended }) => ended)) {
+  for (const id of rows.flatMap(({ unclaimed }) => unclaimed)) {
     const block = blocks.get(id)
-    if (block !== undefined) block.isEnded = true
+    if (block !== undefined) block.isUnclaimed = true
   }
   return blocks
 }
@@ -90,7 +90,7 @@ export function countDurable(census: Census, states: ReadonlyMap<number, SourceS
   for (const entry of census.values()) {
     const copiesOn = (state: SourceState) => entry.copies.filter(({ source }) => states.get(source) === state)
     const [online, asleep] = [copiesOn('online'), copiesOn('asleep')]
-    const witnesses = online.length > 0 || entry.isEnded ? online : [...asleep, ...copiesOn('excluded')]
+    const witnesses = online.length > 0 || entry.isUnclaimed ? online : [...asleep, ...copiesOn('excluded')]
     if (witnesses.length === 0) continue
     const replicas = Math.max(...witnesses.map((copy) => copy.replicas))
     const copies = online.length + asleep.length

@@ -29,17 +29,17 @@ export interface ListedSlot {
 export function changedRow({ slot, heads, collected }: ListedSlot, rows: SlotRows, source: number) {
   const published = rows.find((row) => row.source === source)
   const parts = partsOf(heads.filter(({ claims }) => !isUnclaimed(claims)))
-  const unclaimed = heads.filter(({ claims }) => isUnclaimed(claims)).map(({ key }) => blockIdOf(key))
+  const held = heads.filter(({ claims }) => isUnclaimed(claims)).map(({ key }) => blockIdOf(key))
   const listedElsewhere = new Set(rows.flatMap((row) => (row === published ? [] : idsOf(row))))
   for (const id of idsOf({ parts })) listedElsewhere.delete(id)
-  const endedBefore = new Set(published?.ended)
-  const ended = [...new Set([...endedBefore, ...unclaimed, ...collected])].filter((id) =>
+  const unclaimedBefore = new Set(published?.unclaimed)
+  const unclaimed = [...new Set([...unclaimedBefore, ...held, ...collected])].filter((id) =>
     listedElsewhere.has(id)
   )
   const isSame =
     JSON.stringify(parts) === JSON.stringify(published?.parts ?? []) &&
-    ended.every((id) => endedBefore.has(id))
-  return isSame ? undefined : ({ slot, parts, ended: ended.slice(0, ROW_BLOCKS_MAX) } satisfies Row)
+    unclaimed.every((id) => unclaimedBefore.has(id))
+  return isSame ? undefined : ({ slot, parts, unclaimed: unclaimed.slice(0, ROW_BLOCKS_MAX) } satisfies Row)
 }
 
 function idsOf({ parts }: Pick<Row, 'parts'>): BlockId[] {

@@ -31,7 +31,7 @@ export async function sleepingPartOf(
   const deferred = await sleep.deferClaims(request, copies)
   const asleepWith = (key: BlockKey) => {
     const found = copies.get(key)
-    return found === undefined || found.isEnded ? [] : found.asleep
+    return found === undefined || found.isUnclaimed ? [] : found.asleep
   }
   const settledLater = (key: BlockKey): SettledBlock => {
     const receipts = [...(copies.get(key)?.asleep ?? [])]

@@ -93,8 +93,8 @@ async function countCopies(
 }
 
 /**
- * The subtrees that need no count. Undefined unless the base is still claimed: otherwise one of its blocks may
- * have been collected, and stored again with fewer copies.
+ * The subtrees that need no count. Undefined unless the base is still claimed: otherwise one of its blocks
+ * may have been collected, and stored again with fewer copies.
  */
 async function blocksSharedWith(
   shell: CopyCheckDeps,
@@ -104,7 +104,7 @@ async function blocksSharedWith(
   const sleeping = (await shell.sleep.sleepingCopies([keyOf(base)])).get(keyOf(base))
   const isClaimed =
     sleeping?.isOnline === false
-      ? !sleeping.isEnded
+      ? !sleeping.isUnclaimed
       : (await claimedReplicas(shell, keyOf(base))) !== undefined
   if (!isClaimed) return undefined
   return await sharedBlocks((cid) => shell.reads.get(cid), roots, [base]).catch((error: unknown) => {

@@ -1,4 +1,6 @@
-/** Health status of one DAG. Every online node is asked for each of its blocks, and every sleeper's inventory. */
+/**
+ * Health status of one DAG. Every online node is asked for each of its blocks, and every sleeper's inventory.
+ */
 import { keyOf } from '@cairn/blocks'
 import { isUnclaimed, members, type PeerId } from '@cairn/core'
 import { sleepingStoringMembers } from '@cairn/core/internal'

@@ -14,7 +14,9 @@ import {
   mayLeave,
   members
 } from '@cairn/core'
+import { sleepingStoringMembers } from '@cairn/core/internal'
 import type { LeaveOptions } from '../api/node.ts'
+import { namesOf } from '../shell/peer-names.ts'
 import { inquire, type QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
@@ -39,6 +41,7 @@ export async function depart(shell: DecommissionDeps, options: LeaveOptions): Pr
     await shell.drained()
     await shell.summariesDelivered()
     const departure = mayLeave(shell.core)
+    if (departure.left.blocks > 0) checkNoneAsleep(shell)
     if (departure.verdict === 'stay') throw await tooFewReplicas(shell, departure)
   }
   shell.dispatch({ type: 'leave' })
@@ -51,6 +54,16 @@ export async function depart(shell: DecommissionDeps, options: LeaveOptions): Pr
   })
   shell.dispatch({ type: 'left-now' })
   await wait(FLUSH_MS)
+}
+
+/** A sleeper keeps its place, so it must confirm its part of the handover. */
+function checkNoneAsleep(shell: DecommissionDeps): void {
+  const sleepers = sleepingStoringMembers(shell.core.holders)
+  if (sleepers.length === 0) return
+  const cause = `nodes that must take over its blocks are asleep: ${namesOf(shell, sleepers)}`
+  throw new CairnError('TOO_FEW_REPLICAS', `${shell.nameOf(shell.id)} can't leave, because ${cause}`, {
+    hint: 'leave when they are online, or have repair replace its copies afterwards: cairn leave --force'
+  })
 }
 
 /** Waits until N other nodes have confirmed each block, and that they are staying. */

@@ -36,8 +36,7 @@ function sleepersText(shell: StatusTextDeps, unavailable: ReasonInput['unavailab
   if (sleepers.length === 0) return ''
   const text = `; asleep: ${namesOf(shell, sleepers)}`
   if (sleepingStoringMembers(shell.core.holders).length === 0) return text
-  if (unavailable === undefined)
-    return `${text}, whose copies cannot be counted while a node does not report its own`
+  if (unavailable === undefined) return `${text}, whose copies count only once all online nodes have reported`
   if (unavailable.blocks === 0) return text
   const until = sleepers.length === 1 ? 'it wakes' : 'they wake'
   return `${text}; ${counted(unavailable.blocks, 'block')} cannot be read until ${until}`
@@ -58,7 +57,8 @@ function replicationText(
     const present = sleepers.length === 0 ? 'online' : 'online or asleep'
     const wait =
       newcomers.length === 0
-        ? `${need}, and ${eligible.length} ${is} ${present}: ${blocks} to copy once a node joins or comes back`
+        ? `${need}, and ${eligible.length} ${is} ${present}: ` +
+          `${blocks} to copy once a node joins or comes back`
         : `${need} with a seat, and ${eligible.length} ${has} one: ${blocks} to copy once a new node ` +
           `gets one (${namesOf(shell, newcomers)})`
     return `${wait}${offlineText(shell, UNCOUNTED_HINT)}${caveat}`
@@ -204,7 +204,10 @@ function silentText(shell: StatusTextDeps, silent: readonly PeerId[]): string {
 
 type Zoned = Pick<Member, 'id' | 'zone'>
 
-/** Nodes whose replicas count: they are online or asleep and offer space, and in a public network they have a seat. */
+/**
+ * Nodes whose replicas count: they are online or asleep and offer space, and in a public network they have a
+ * seat.
+ */
 function membersInPlacement({ core: { membership, holders, roster } }: StatusTextDeps): Zoned[] {
   const { standing, placement } = holders
   const online = members(membership).filter(({ id }) => standing.get(id)?.online && placement.has(id))

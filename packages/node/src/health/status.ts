@@ -1,6 +1,7 @@
 /**
- * Health status of the network, from a survey of all online nodes or, while some sleep, from the inventories. The verdict is never `healthy` while a
- * node is silent, a name needs attention, or a block may have lost its last copy (`loss-check.ts`).
+ * Health status of the network, from a survey of all online nodes or, while some sleep, from the inventories.
+ * The verdict is never `healthy` while a node is silent, a name needs attention, or a block may have lost its
+ * last copy (`loss-check.ts`).
  */
 import type { DiskStatus } from '@cairn/blocks'
 import { catchingUp, type PeerId, type Tally } from '@cairn/core'

@@ -59,7 +59,7 @@ export function maxOfflineMsOf({ maxOfflineMs }: Settings, network: Network): nu
 export function checkMaxOffline({ maxOfflineMs = 0 }: Settings, { open }: Network): void {
   if (maxOfflineMs === 0 || !open) return
   throw new CairnError('BAD_CONFIG', 'a node cannot sleep in a network that anyone may join', {
-    hint: 'leave out --max-offline: it is for private networks and networks of friends'
+    hint: 'omit the maximum offline time: it is for private networks and networks of friends'
   })
 }
 

@@ -12,7 +12,7 @@ export interface ListedCopies {
   /** Whether a node that is gone, but not forgotten, lists it. */
   readonly isOnGoneNode: boolean
   /** Whether some node has seen its claims end, so that the sleepers will delete it. */
-  readonly isEnded: boolean
+  readonly isUnclaimed: boolean
 }
 
 /** A node's announced limit, and the time since any node saw it. */

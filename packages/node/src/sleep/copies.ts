@@ -34,7 +34,7 @@ export async function listedCopies(
       asleep: nodes.filter((node) => isAsleep(holders, node) && !isUncounted(holders, node)),
       isOnline: nodes.some((node) => holders.standing.get(node)?.online === true),
       isOnGoneNode: nodes.some((node) => !holders.standing.has(node)),
-      isEnded: rows.some(({ ended }) => ended.includes(id))
+      isUnclaimed: rows.some(({ unclaimed }) => unclaimed.includes(id))
     }
   }
   return new Map(keys.map((key, i) => [key, copiesOf(key, stored[i] as SlotRows)]))

@@ -200,11 +200,11 @@ async function apply(
     state,
     rows.map(({ slot }) => slot)
   )
-  for (const [i, { slot, parts, ended }] of rows.entries()) {
+  for (const [i, { slot, parts, unclaimed }] of rows.entries()) {
     const before = stored[i] as SlotRows
     const after = ofSources(before, sources).filter((row) => row.source !== source.number)
-    if (parts.length + ended.length > 0)
-      after.push({ source: source.number, sequence: batch.sequence, parts, ended })
+    if (parts.length + unclaimed.length > 0)
+      after.push({ source: source.number, sequence: batch.sequence, parts, unclaimed })
     const [blocksBefore, blocksAfter] = [blocksOfSlot(before), blocksOfSlot(after)]
     addToCensus(census, blocksBefore.values(), -1)
     addToCensus(census, blocksAfter.values(), 1)
