@@ -5,6 +5,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { fileCallsOf } from './machine/file-calls.ts'
+import type { Files } from './scenario/host.ts'
 import { formThree, randomFiles, untilHealthy, untilOffline } from './scenario/network.ts'
 import { MINUTE, SECOND, simulate } from './scenario/simulate.ts'
 
@@ -56,5 +57,34 @@ for (const flag of ['--no-encrypt', '--encrypt']) {
     })
   )
 }
+
+pending('one that returns to the content of a pruned state is restored, also after a rollback', () =>
+  simulate(SEED, async (sim) => {
+    const [a, b, c] = await formThree(sim)
+    const version = () => randomFiles(sim, 'letter', 1, 2_000)
+    const [first, second, third] = [version(), version(), version()]
+    const backUp = async (name: string, files: Files, exit = 0) => {
+      a.writeFiles(`/${name}`, files)
+      await sim.sleep(2 * SECOND)
+      await a.cairn(`backup /${name} --name ${name} --keep-last 2 --no-preserve`, { exit })
+    }
+    for (const name of ['kept', 'undone'])
+      for (const files of [first, second, third]) await backUp(name, files)
+    await a.cairn('ref rollback undone')
+    await Promise.all([b.shutDown(), c.shutDown()])
+    await untilOffline(sim, a, [b, c])
+    await a.cairn('restore undone --target /chosen')
+    assert.equal(a.readFiles('/chosen'), second)
+
+    for (const [name, files] of [
+      ['kept', first],
+      ['undone', third]
+    ] as const) {
+      await backUp(name, files, 6)
+      await a.cairn(`restore ${name} --target /${name}-restored`)
+      assert.equal(a.readFiles(`/${name}-restored`), files, name)
+    }
+  })
+)
 
 pending.run()

@@ -7,13 +7,12 @@ import { backupReportOf, CairnError } from '@cairn/core'
 import { isInFuture } from '../local/retention.ts'
 import { safe } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
-import { backupRef } from '../trees/backup-record.ts'
+import { backupRef, lastRunOf } from '../trees/backup-record.ts'
 import {
   allBackups,
   type BackupState,
   isDecrypted,
   latestState,
-  originalOf,
   parseNameAtState
 } from '../trees/backup-states.ts'
 
@@ -78,23 +77,35 @@ async function readName(
   }
 }
 
-/** A name that points to no state is behind only if it was written before the latest state was saved. */
+/** A name is behind if it was written before the latest state was saved. */
 function isBehindState(ref: Ref | undefined, latest: BackupState, states: readonly BackupState[]): boolean {
   if (ref?.root === undefined) return true
   if (isDecrypted(ref) && !isDecrypted(latest)) return false // another person's backup
-  if (states.some(({ root }) => root.equals(ref.root)))
-    return !latest.root.equals(ref.root) && !wasSetBack(ref, latest, states)
-  const writtenMs = backupReportOf(ref)?.atMs ?? putFacts(ref)?.putMs
-  const savedMs = Math.min(latest.createdMs, latest.atMs + TITLE_RESOLUTION_MS)
-  return writtenMs !== undefined && (writtenMs < savedMs || isInFuture(writtenMs, Date.now()))
+  if (latest.root.equals(ref.root)) return false
+  const isState = states.some(({ root }) => root.equals(ref.root))
+  const reportMs = backupReportOf(ref)?.atMs
+  // Titles increase whatever the clocks of the machines say, so two states are compared by them.
+  if (isState && reportMs !== undefined) return precedes(reportMs, latest.atMs + TITLE_RESOLUTION_MS)
+  const writtenMs = reportMs ?? putFacts(ref)?.putMs
+  if (writtenMs !== undefined) return precedes(writtenMs, savedMsOf(latest))
+  return isState && followsRollback(latest, ref)
 }
 
-/** Whether the name has pointed to the latest state before, so that a user has chosen an earlier one. */
-function wasSetBack({ history }: Ref, latest: BackupState, states: readonly BackupState[]): boolean {
-  // If the files have returned to an older content, the history may show that older state.
-  const original = originalOf(latest, states)
-  const hasReturned = states.some(
-    (one) => one.root.equals(latest.root) && originalOf(one, states) !== original
-  )
-  return !hasReturned && history.some(({ root }) => latest.root.equals(root))
+/**
+ * For a name that a user or a recovery has set back, whether a later run has saved this state. A rollback
+ * keeps the report of the run that it undoes. Only a run without a quorum saves a state by an upload.
+ */
+function followsRollback(state: BackupState, ref: Ref): boolean {
+  const undone = lastRunOf(ref)
+  const isUpload = state.upload !== ''
+  if (undone === undefined) return isUpload
+  const mayBeLater = isUpload || `${state.root}` !== undone.root
+  return mayBeLater && precedes(undone.atMs, savedMsOf(state))
 }
+
+const savedMsOf = ({ createdMs, atMs }: BackupState): number =>
+  Math.min(createdMs, atMs + TITLE_RESOLUTION_MS)
+
+/** A time in the future comes from a wrong clock, and must not hide later states. */
+const precedes = (writtenMs: number, savedMs: number): boolean =>
+  writtenMs < savedMs || isInFuture(writtenMs, Date.now())

@@ -75,6 +75,13 @@ export function skippedOf(ref: Ref, { paths }: BackupRecord): Skipped | undefine
   )
 }
 
+/** The root and the end of the last run that updated the name, whatever the name points to now. */
+export function lastRunOf({ metadata }: Ref): { root: string; atMs: number } | undefined {
+  const [, root = ''] = metadata[BACKUP_REPORT]?.split(' ') ?? []
+  const report = backupReportOf({ root, metadata })
+  return report && { root, atMs: report.atMs }
+}
+
 export interface RecordUpdate {
   /** The metadata with the record that is updated. Undefined for a new backup. */
   previous: Metadata | undefined
