@@ -2,6 +2,7 @@
 
 export { isBanned } from './admission/ledger.ts'
 export { hasReachedHeadroom, isDeferringRepair } from './anti-entropy/headroom.ts'
+export { type SleepingBlock, sleepingBlockOf } from './base/asleep.ts'
 export {
   CLOCK_TOLERANCE_MS,
   type ClockFault,

@@ -5,6 +5,7 @@ import { zstdCompressSync } from 'node:zlib'
 import { type Block, carOf, readCar } from '@cairn/blocks'
 import { type CarSection, COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
 import { CairnError } from '@cairn/core'
+import { ASLEEP_MARK } from '@cairn/core/internal'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { all, askBlocks, collect, during, errorOf, ID, send, someBlocks } from './support/served.ts'
@@ -153,6 +154,28 @@ blocks(
     })().catch((error) => error)
     assert.instance(failed, Error, 'the torn answer looked whole')
     assert.equal(got, [here.cid.toString()])
+  })
+)
+
+blocks(
+  'with skip=asleep, a message takes the place of each sleeping block',
+  during(async (at) => {
+    const [here, asleep] = someBlocks(2, 1_000) as [Block, Block]
+    await send(at, await collect(carOf([], [here])))
+    const { get } = at.node
+    const error = new CairnError('NO_PROVIDER', `${ASLEEP_MARK}ann`, { hint: 'switch it on' })
+    at.node.get = (cid, options) => (asleep.cid.equals(cid) ? Promise.reject(error) : get(cid, options))
+    const response = await fetch(`${at.url}/v1/blocks?skip=asleep`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ cids: [asleep, here, asleep, here].map(({ cid }) => `${cid}`) })
+    })
+    const got = await all((await readCar(response.body as ReadableStream<Uint8Array>)).blocks)
+    const skipped = { type: 'skipped', error: error.toJSON() }
+    assert.equal(
+      got.map(({ cid, bytes }) => (cid.equals(here.cid) ? 'here' : JSON.parse(`${Buffer.from(bytes)}`))),
+      [skipped, 'here', skipped, 'here']
+    )
   })
 )
 

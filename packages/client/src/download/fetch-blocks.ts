@@ -147,7 +147,7 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
     const { compression } = node
     const { pieces, lasts } = await queue.nodes.pieces(node, {
       // A holder may skip verification, since it happens here. A configured node must verify.
-      path: `${BLOCKS_PATH}?${source === undefined ? 'heartbeat=1' : 'verify=reader'}`,
+      path: `${BLOCKS_PATH}?${source === undefined ? 'heartbeat=1&skip=asleep' : 'verify=reader'}`,
       body: JSON.stringify({ cids: blocks.map(({ cid }) => textOfCid(cid.bytes)), ref: blocks[0]?.ref }),
       accept: compression && COMPRESSED_CAR_TYPE,
       signal: guard.signal
@@ -156,8 +156,12 @@ async function request(queue: Queue, batch: Batch): Promise<void> {
     startedMs = performance.now() // exclude the fixed request latency from the time per block
     await deliverVerified({ pieces: guard.watch(pieces), isStable: lasts, compression }, (block) => {
       if (!block.cid.equals(blocks[delivered]?.cid)) {
-        if (heartbeats?.accept(block, delivered)) return guard.extend()
-        throw unexpectedBlock(node, block, blocks[delivered])
+        const failure = heartbeats?.accept(block, delivered)
+        if (failure === true) return guard.extend()
+        if (!failure || delivered === blocks.length) throw unexpectedBlock(node, block, blocks[delivered])
+        recordFailure(queue, { node, failure, undelivered: blocks.slice(delivered, ++delivered), delivered })
+        schedule(queue)
+        return guard.progress()
       }
       const one = blocks[delivered++] as PendingBlock
       queue.blockBytes += (block.bytes.length - queue.blockBytes) / SIZE_SAMPLES

@@ -7,12 +7,16 @@ import type { Failure } from './failures.ts'
 import type { Timeouts } from './timeouts.ts'
 
 const HEARTBEAT = '{"type":"heartbeat"}'
+const SKIPPED = '{"type":"skipped"'
 
 export interface Heartbeats {
   /** Set if a message has ended the response. */
   failure?: Failure
-  /** Whether a block that arrives after `delivered` others is a heartbeat. @throws the error of `failure` */
-  accept(block: Block, delivered: number): boolean
+  /**
+   * Whether a block that arrives after `delivered` others is a heartbeat. If the node has skipped the next
+   * block, the result is the reason. @throws the error of `failure`
+   */
+  accept(block: Block, delivered: number): boolean | Failure
 }
 
 export function watchHeartbeats(node: NodeAt, timeouts: Timeouts, isLastNode: boolean): Heartbeats {
@@ -26,7 +30,9 @@ export function watchHeartbeats(node: NodeAt, timeouts: Timeouts, isLastNode: bo
       const text = new TextDecoder().decode(bytes.slice(0, ERROR_BYTES_MAX))
       if (text !== HEARTBEAT) {
         const error = parseError(text)
-        return error !== undefined && fail({ type: 'refused', error })
+        if (error === undefined) return false
+        const failure = { type: 'refused', error } as const
+        return text.startsWith(SKIPPED) ? failure : fail(failure)
       }
       if (waiting.delivered !== delivered) waiting = { delivered, sinceMs: performance.now() }
       const limitMs = timeouts.waitMs(isLastNode)

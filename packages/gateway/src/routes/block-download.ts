@@ -6,6 +6,7 @@
 import { carLength, carOf, cidOf, parseCid } from '@cairn/blocks'
 import { type CarSection, COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
 import { isRefName, NOT_WANTED, type PeerId, REF_NAME_BYTES_MAX } from '@cairn/core'
+import { sleepingBlockOf } from '@cairn/core/internal'
 import { blockBuffers, type CairnNode, type Semaphore, toJson } from '@cairn/node'
 import { CID_CHARS_MAX, CID_TEXT, check } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
@@ -60,7 +61,11 @@ export const BLOCK_DOWNLOAD_ROUTE = streamRoute('blocks', 'POST /v1/blocks', {
       .optional()
       .describe(
         '1: while it waits, the node inserts raw blocks of JSON: {"type":"heartbeat"}, or {"error":…}'
-      )
+      ),
+    skip: z
+      .enum(['asleep'])
+      .optional()
+      .describe('asleep: a block whose copies are all asleep is replaced by {"type":"skipped","error":…}')
   }),
   body: BODY,
   response: { contentType: [CONTENT_TYPES.car, COMPRESSED_CAR_TYPE] },
@@ -70,7 +75,8 @@ export const BLOCK_DOWNLOAD_ROUTE = streamRoute('blocks', 'POST /v1/blocks', {
     return request.server.bulk.admit(`${remoteAddress} ${remotePort}`, request, (transfer) =>
       sendBlocks(request, transfer, {
         skipVerify: request.query.verify === 'reader',
-        heartbeats: request.query.heartbeat === '1'
+        heartbeats: request.query.heartbeat === '1',
+        skipsAsleep: request.query.skip === 'asleep'
       })
     )
   }
@@ -84,6 +90,19 @@ function messageBlock(message: object) {
 
 const HEARTBEAT = messageBlock({ type: 'heartbeat' })
 
+type Skipped = CarSection & { skipped: CID }
+
+const isSkipped = (section: CarSection): section is Skipped => 'skipped' in section
+
+/** An error would end the response, and discard the blocks that were read ahead for it. */
+function skippingAsleep(getBlock: GetBlock): GetBlock {
+  return (cid, signal) =>
+    getBlock(cid, signal).catch((error: unknown): Skipped => {
+      if (sleepingBlockOf(error) === undefined) throw error
+      return { ...messageBlock({ type: 'skipped', error }), skipped: cid }
+    })
+}
+
 function parseBody(body: unknown) {
   const { cids, ref } = check(BODY, body)
   const [owner, name] = ref?.split('/') ?? []
@@ -94,7 +113,7 @@ function parseBody(body: unknown) {
 async function sendBlocks(
   { node, server, req, res }: ServerContext,
   transfer: TrackedTransfer,
-  { skipVerify, heartbeats }: { skipVerify: boolean; heartbeats: boolean }
+  { skipVerify, heartbeats, skipsAsleep }: { skipVerify: boolean; heartbeats: boolean; skipsAsleep: boolean }
 ) {
   const signal = disconnectSignal(res)
   const memory = server.bulk.downloadMemory
@@ -109,7 +128,8 @@ async function sendBlocks(
     return { cid, ...(await node.getStored(cid, { signal, ref, asItIs: skipVerify })) }
   }
   const compressed = acceptsCompressed(req.headers.accept)
-  const getBlock = compressed ? getStored : getPlain
+  const getAccepted = compressed ? getStored : getPlain
+  const getBlock = skipsAsleep ? skippingAsleep(getAccepted) : getAccepted
   const { blocks: fetched, dropReadAhead } = readAhead(node, cids, { getBlock, memory, signal })
   const { heartbeat, onBug } = server.heartbeat
   let length: number | undefined
@@ -118,7 +138,7 @@ async function sendBlocks(
   try {
     // The first block is fetched before the headers are sent, so that a failure gets a proper error response.
     const first = await blocks.next()
-    if (first.done !== true && first.value !== HEARTBEAT)
+    if (first.done !== true && first.value !== HEARTBEAT && !isSkipped(first.value))
       length = await lengthOf(node, cids, { first: first.value, compressed })
     const lengthHeader = length === undefined ? {} : { 'content-length': length }
     const type = compressed && length === undefined ? COMPRESSED_CAR_TYPE : CONTENT_TYPES.car
@@ -127,8 +147,9 @@ async function sendBlocks(
     async function* sections(): AsyncGenerator<CarSection> {
       for await (const section of untilError(first, blocks, failure)) {
         // The length counts no frames, but a corrupt local copy may be replaced by a holder's compressed one.
-        const fits = length === undefined || section.uncompressedSize === undefined
-        yield fits ? section : await getPlain(section.cid, signal)
+        // Nor does it count the message for a skipped block.
+        const fits = length === undefined || (section.uncompressedSize === undefined && !isSkipped(section))
+        yield fits ? section : await getPlain(isSkipped(section) ? section.skipped : section.cid, signal)
       }
       if (!('error' in failure) || first.value !== HEARTBEAT) return
       yield messageBlock({ error: toCairnError(failure.error, onBug) }) // in place of the error response
