@@ -3,7 +3,7 @@
  * and no block outside the range is fetched.
  */
 import type { CID } from 'multiformats/cid'
-import { bytesAt, CODECS, type GetBlock, isInlined } from './cid.ts'
+import { CODECS, type GetBlock, isInlined } from './cid.ts'
 import { badDag, type Link } from './dag-pb.ts'
 import { depthFirst } from './depth-first.ts'
 import { checkReadable, cidOfLink, type FileNode, readNode, TYPE_NAMES } from './unixfs.ts'
@@ -35,8 +35,8 @@ export interface FilePart {
   readonly depth: number
 }
 
-/** Like `GetBlock`, with the block's position in the file. */
-export type GetPart = (part: FilePart) => Promise<Uint8Array>
+/** Like `GetBlock`, with the block's position in the file. Undefined skips it, and all below it. */
+export type GetPart = (part: FilePart) => Promise<Uint8Array | undefined>
 
 /**
  * Yields a byte range of a file in order. Buffers `readAhead` blocks, and briefly twice as many.
@@ -60,11 +60,12 @@ export async function* readParts(
     throw new RangeError(`invalid byte range: offset ${offset}, length ${length}`)
   const end = offset + length
   const nodes = new Map<FilePart, FileNode>()
-  const walk = depthFirst<FilePart, Uint8Array>(
+  const walk = depthFirst<FilePart, Uint8Array | undefined>(
     { cid: checkReadable(cid), start: 0, size: undefined, depth: 0 },
     {
-      fetch: (part) => bytesAt(part.cid, () => getPart(part)),
+      fetch: async (part) => (isInlined(part.cid) ? part.cid.multihash.digest : getPart(part)),
       expand(part, bytes) {
+        if (bytes === undefined) return []
         const node = fileNodeOf(part, bytes)
         nodes.set(part, node)
         return partsWithin(part, node, offset, end)
@@ -72,7 +73,8 @@ export async function* readParts(
       readAhead
     }
   )
-  for await (const { item: part } of walk) {
+  for await (const { item: part, value } of walk) {
+    if (value === undefined) continue
     const { data } = nodes.get(part) as FileNode
     nodes.delete(part)
     const from = Math.max(0, offset - part.start)

@@ -5,21 +5,37 @@
  * Resumption: a file is written as `.cairn-….part` and renamed when complete, so a process crash never leaves
  * a partial file under its final name (a power failure can: nothing is synced). The part's name derives from
  * the CID and file name, so a rerun fetches only the missing blocks. An existing file is kept if it is
- * identical; otherwise it is FILE_EXISTS, unless `overwrite` is set.
+ * identical; otherwise it is FILE_EXISTS, unless `overwrite` is set. With `retry`, the entries that no node
+ * provides are postponed, and written in later rounds.
  */
 import { type FileHandle, readdir, readlink, symlink, unlink } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { CairnError, isUnreadable } from '@cairn/core'
+import { sleepingBlockOf } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import { leftOut } from '../bucket/paths.ts'
 import { type Attributes, PERMISSIONS } from '../dag/attributes.ts'
 import { bytesAt, CODECS, type GetBlock, isInlined } from '../dag/cid.ts'
 import { type FilePart, readParts } from '../dag/read-file.ts'
-import { type WalkEntry, type WalkOptions, walk } from '../tree/walk.ts'
+import {
+  type ResumableWalkOptions,
+  resumableWalk,
+  TREE_ENTRIES_MAX,
+  type WalkEntry,
+  type WalkOptions
+} from '../tree/walk.ts'
 import { type DirectoryCalls, directoryCalls } from './directory-calls.ts'
 import { diskError, onDisk } from './error.ts'
 import { partName, unsafeName } from './file-names.ts'
 import { diskPath } from './path.ts'
+import {
+  aliasTest,
+  byFolder,
+  type FileWrite,
+  POSTPONED_MAX,
+  type Postponed,
+  retainingNodes
+} from './postponed.ts'
 import { finishPart, localPart, openPart, READ_AHEAD_PER_FILE, sameContent, statOf } from './resume.ts'
 import { inodeClaims } from './shared-inodes.ts'
 import { OWNER_ACCESS, unlockDirectory } from './unlock.ts'
@@ -38,6 +54,9 @@ const FILE_BYTES_COUNTED = 16 * 1024 * 1024
 const CONCURRENT_SMALL_FILES = 512
 /** Memory limit for deferred symlinks and directory attributes: about 500,000 of them. */
 const DEFERRED_BYTES_MAX = 64 * 1024 * 1024
+/** Postponed steps that one walk resumes, and its read-ahead, which batches their requests. Estimates. */
+const RESUMED_STEPS_MAX = 4_096
+const RESUMED_READ_AHEAD = 64
 
 export interface WriteProgress {
   /** The path on disk. */
@@ -68,6 +87,11 @@ export interface WriteTreeOptions extends WalkOptions {
   onProgress?: (progress: WriteProgress) => void
   /** Called with each chunk that is no longer needed, as in `ReadOptions`. */
   done?: (bytes: Uint8Array) => void
+  /**
+   * Called when all that is left has failed with NO_PROVIDER, with the error of each entry. Resolve with true
+   * to read those entries again, or with false to report them as unreadable.
+   */
+  retry?: (errors: readonly CairnError[]) => Promise<boolean>
 }
 
 export interface Written {
@@ -104,29 +128,80 @@ export async function writeTree(
 }
 
 async function writeEntries(job: Job, cid: CID): Promise<void> {
-  const { getBlock, options } = job
-  try {
-    let skipped: readonly string[] | undefined
-    for await (const entry of walk(cid, getBlock, {
-      ...options,
-      withLeaves: true,
-      onLeftOut: job.skipped.add
-    })) {
-      if (skipped?.every((name, i) => entry.path[i] === name)) continue
-      try {
-        await startEntry(job, entry)
-      } catch (error) {
-        if (entry.path.length === 0 || !CairnError.is(error, 'BAD_NAME')) throw error
-        leaveOut(job, entry, error)
-        skipped = entry.path
-      }
-    }
-  } finally {
-    await Promise.allSettled(job.running)
-  }
-  if (job.failure !== undefined) throw job.failure.error
+  await finishRound(job, startWalk(job, cid))
+  while (job.postponed.length > 0 && (await job.options.retry?.(job.postponed.map(({ error }) => error))))
+    await finishRound(job, startPostponed(job, cid))
+  for (const postponed of job.postponed) reportUnreadable(job, postponed)
   for (const deferred of job.deferred)
     if (deferred.target !== undefined) await makeSymlink(job, deferred.path, deferred.target)
+}
+
+async function finishRound(job: Job, started: Promise<void>): Promise<void> {
+  await started.finally(() => Promise.allSettled(job.running))
+  if (job.failure !== undefined) throw job.failure.error
+}
+
+async function startWalk(job: Job, cid: CID, resumed?: ResumableWalkOptions): Promise<void> {
+  const { onUnreadable, retry } = job.options
+  const options: ResumableWalkOptions = {
+    ...job.options,
+    ...resumed,
+    withLeaves: true,
+    onLeftOut: job.skipped.add
+  }
+  if (onUnreadable !== undefined || retry !== undefined) {
+    options.onUnreadable = (part, error, step) =>
+      step === undefined
+        ? reportUnreadable(job, { part, error })
+        : postpone(job, { type: 'step', part, error, step })
+  }
+  let skipped: readonly string[] | undefined
+  for await (const entry of resumableWalk(cid, job.getBlock, options)) {
+    job.entriesLeft--
+    if (skipped?.every((name, i) => entry.path[i] === name)) continue
+    if (!(await startUnlessMisnamed(job, entry, startEntry(job, entry)))) skipped = entry.path
+  }
+}
+
+async function startPostponed(job: Job, cid: CID): Promise<void> {
+  const all = byFolder(job.postponed.splice(0))
+  job.isAlias = aliasTest()
+  for (const { file } of all.filter((one) => one.type === 'file')) {
+    const started = targetPathOf(job, file.entry).then(() => startFile(job, file))
+    await startUnlessMisnamed(job, file.entry, started)
+  }
+  const steps = all.flatMap((one) => (one.type === 'step' ? one.step : []))
+  for (let at = 0; at < steps.length; at += RESUMED_STEPS_MAX) {
+    const from = steps.slice(at, at + RESUMED_STEPS_MAX)
+    await startWalk(job, cid, { from, readAhead: RESUMED_READ_AHEAD, entriesMax: job.entriesLeft })
+  }
+}
+
+/** Returns false if the entry is left out, because its name cannot be written. */
+async function startUnlessMisnamed(job: Job, entry: WalkEntry, started: Promise<void>): Promise<boolean> {
+  try {
+    await started
+    return true
+  } catch (error) {
+    if (entry.path.length === 0 || !CairnError.is(error, 'BAD_NAME')) throw error
+    leaveOut(job, entry, error)
+    return false
+  }
+}
+
+function postpone(job: Job, postponed: Postponed): void {
+  const mayWait = job.options.retry !== undefined && postponed.error.code === 'NO_PROVIDER'
+  if (mayWait && job.postponed.length < POSTPONED_MAX) job.postponed.push(postponed)
+  else reportUnreadable(job, postponed)
+}
+
+/** @throws the error if the caller takes no such reports, or if the tree is this one file */
+function reportUnreadable(
+  { options }: Job,
+  { part, error, type }: Pick<Postponed, 'part' | 'error'> & { type?: Postponed['type'] }
+): void {
+  if (options.onUnreadable === undefined || (type === 'file' && part.path === '')) throw error
+  options.onUnreadable(part, error)
 }
 
 /** @throws CairnError BAD_NAME if the name cannot be created, UNSAFE_PATH, FILE_EXISTS */
@@ -135,7 +210,13 @@ async function startEntry(job: Job, entry: WalkEntry): Promise<void> {
   if (entry.type === 'directory') return await makeDirectory(job, path, entry.attributes)
   if (entry.type === 'symlink') return deferSymlink(job, path, entry)
   const attributes = job.options.fileAttributes?.(entry)
-  await startFile(job, path, attributes === undefined ? entry : { ...entry, attributes })
+  const getBlock = job.options.retry === undefined ? job.getBlock : retainingNodes(job.getBlock)
+  await startFile(job, {
+    path,
+    entry: attributes === undefined ? entry : { ...entry, attributes },
+    getBlock,
+    reportedBytes: 0
+  })
 }
 
 /** Leaves out an entry whose name can't be written, with everything below it. */
@@ -150,7 +231,7 @@ interface DeferredEntry {
   readonly attributes?: Attributes | undefined
 }
 
-type FileEntry = WalkEntry & { type: 'file' }
+type FileEntry = FileWrite['entry']
 
 interface Job {
   readonly getBlock: GetBlock
@@ -172,6 +253,11 @@ interface Job {
   readonly names: Map<string, string>[]
   readonly written: { -readonly [K in keyof Written]: Written[K] }
   readonly skipped: ReturnType<typeof leftOut>
+  readonly postponed: Postponed[]
+  /** The limit on the entries of the tree, less those of earlier walks. */
+  entriesLeft: number
+  /** Set after the first round. */
+  isAlias: ReturnType<typeof aliasTest> | undefined
   /** The error of the first file that could not be written. It ends the others. */
   failure: { error: unknown } | undefined
 }
@@ -193,6 +279,9 @@ function startJob(getBlock: GetBlock, target: string, options: WriteTreeOptions)
     names: [],
     written: { files: 0, directories: 0, symlinks: 0, bytes: 0, kept: 0 },
     skipped: leftOut(),
+    postponed: [],
+    entriesLeft: options.entriesMax ?? TREE_ENTRIES_MAX,
+    isAlias: undefined,
     failure: undefined
   }
 }
@@ -212,7 +301,9 @@ async function targetPathOf(job: Job, { path }: WalkEntry): Promise<string> {
   const folded = name.normalize('NFC').toLowerCase()
   const other = names.get(folded)
   names.set(folded, name)
-  if (other !== undefined) await checkClash(job, fsPath, other)
+  if (other !== undefined && (other !== name || job.isAlias === undefined))
+    await checkClash(job, fsPath, other)
+  else if (job.isAlias !== undefined && (await job.isAlias(fsPath))) throw clashError(fsPath, 'another entry')
   return fsPath
 }
 
@@ -221,7 +312,11 @@ async function checkClash(job: Job, fsPath: string, other: string): Promise<void
   await Promise.all(job.running)
   if ((await statOf(fsPath)) === undefined) return
   if ((await onDisk(fsPath, () => readdir(diskPath(dirname(fsPath))))).includes(basename(fsPath))) return
-  throw new CairnError('BAD_NAME', `${fsPath} and ${other} are the same name on this filesystem`, {
+  throw clashError(fsPath, other)
+}
+
+function clashError(fsPath: string, other: string): CairnError {
+  return new CairnError('BAD_NAME', `${fsPath} and ${other} are the same name on this filesystem`, {
     hint: 'choose a target on a case-sensitive filesystem'
   })
 }
@@ -257,10 +352,10 @@ function conflictError(code: 'UNSAFE_PATH' | 'FILE_EXISTS', path: string, what: 
 }
 
 /** Waits for a free write slot, then writes in the background. */
-async function startFile(job: Job, path: string, entry: FileEntry): Promise<void> {
+async function startFile(job: Job, file: FileWrite): Promise<void> {
+  const { entry } = file
   const bytes = Math.min(entry.size, FILE_BYTES_COUNTED)
   const { running } = job
-  const { onUnreadable } = job.options
   const large = isSmall(job, entry) ? 0 : 1
   const isFull = (share: number): boolean =>
     job.runningLarge + large > CONCURRENT_FILES ||
@@ -276,12 +371,15 @@ async function startFile(job: Job, path: string, entry: FileEntry): Promise<void
   if (job.failure !== undefined) throw job.failure.error
   job.runningBytes += bytes
   job.runningLarge += large
-  const task: Promise<void> = writeFile(job, path, entry)
+  const task: Promise<void> = writeFile(job, file)
     .catch((cause: unknown) => {
       if (entry.path.length > 0 && CairnError.is(cause, 'BAD_NAME')) leaveOut(job, entry, cause)
-      else if (entry.path.length > 0 && onUnreadable && isUnreadable(cause))
-        onUnreadable({ path: entry.path.join('/') }, cause)
-      else job.failure ??= { error: cause }
+      else if (isUnreadable(cause))
+        postpone(job, { type: 'file', part: { path: entry.path.join('/') }, error: cause, file })
+      else throw cause
+    })
+    .catch((error: unknown) => {
+      job.failure ??= { error }
     })
     .finally(() => {
       running.delete(task)
@@ -311,14 +409,15 @@ async function writeSmallSync(job: Job, path: string, entry: FileEntry): Promise
   return true
 }
 
-async function writeFile(job: Job, path: string, entry: FileEntry): Promise<void> {
+async function writeFile(job: Job, write: FileWrite): Promise<void> {
+  const { path, entry } = write
   if (isSmall(job, entry) && (await writeSmallSync(job, path, entry))) return
   const { cid, attributes } = entry
   const existing = await statOf(path)
   if (existing?.isSymbolicLink() && job.options.overwrite !== true)
     throw conflictError('UNSAFE_PATH', path, 'a symlink')
   if (existing?.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a directory')
-  const isSame = existing?.isFile() === true && (await sameContent(job, path, cid, existing.size))
+  const isSame = existing?.isFile() === true && (await sameContent(write, path, cid, existing.size))
   if (isSame && job.claimInode(existing, attributes)) {
     await setAttributes(path, attributes)
     job.written.files++
@@ -333,16 +432,17 @@ async function writeFile(job: Job, path: string, entry: FileEntry): Promise<void
   const part = join(dirname(path), partName(cid, basename(path)))
   const file = await onDisk(path, () => openPart(part, attributes?.mode === undefined ? 0o666 : 0o600))
   try {
-    const end = await fill(job, path, file, cid)
+    const end = await fill(job, write, file)
     await onDisk(path, () => file.truncate(end))
   } catch (error) {
-    // A lost file cannot be resumed.
-    if (CairnError.is(error, 'DATA_LOST')) await onDisk(path, () => unlink(diskPath(part)))
+    // A lost file cannot be resumed, and one that is wholly asleep has nothing to resume.
+    const isEmpty = sleepingBlockOf(error) !== undefined && (await statOf(part))?.size === 0
+    if (isEmpty || CairnError.is(error, 'DATA_LOST')) await onDisk(path, () => unlink(diskPath(part)))
     throw error
   } finally {
     await onDisk(path, () => file.close())
   }
-  await finishPart(job, part, path, entry)
+  await finishPart(write, part, path, entry)
   job.written.files++
   report(job, path, 0, 0, true)
 }
@@ -353,25 +453,44 @@ function report(job: Job, path: string, bytes: number, reused: number, done: boo
   job.options.onProgress?.({ path, type: 'file', bytes, kept: reused, done })
 }
 
-/** Writes the blocks that `file` lacks. @returns the file's full length */
-async function fill(job: Job, path: string, file: FileHandle, cid: CID): Promise<number> {
+/**
+ * Writes the blocks that `file` lacks. It continues past those that are asleep before it fails, so each
+ * machine that comes online contributes all that it has.
+ * @returns the file's full length
+ */
+async function fill(job: Job, write: FileWrite, file: FileHandle): Promise<number> {
+  const { path, entry, getBlock } = write
   const { size: length } = await onDisk(path, () => file.stat())
   const reused = new Set<FilePart>()
-  const getPart = async (part: FilePart): Promise<Uint8Array> => {
+  let asleep: unknown
+  const getPart = async (part: FilePart): Promise<Uint8Array | undefined> => {
     const local = await onDisk(path, () => localPart(file, part, length))
-    if (local === undefined) return await job.getBlock(part.cid)
-    reused.add(part)
-    return local
+    if (local !== undefined) {
+      reused.add(part)
+      return local
+    }
+    return await getBlock(part.cid).catch((error: unknown) => {
+      if (sleepingBlockOf(error) === undefined) throw error
+      asleep ??= error
+      return undefined
+    })
   }
   let end = 0
+  let earlierBytes = write.reportedBytes
   const options = { readAhead: READ_AHEAD_PER_FILE, done: job.options.done }
-  for await (const { start, bytes, part } of readParts(cid, getPart, options)) {
+  for await (const { start, bytes, part } of readParts(entry.cid, getPart, options)) {
     if (job.failure !== undefined) throw job.failure.error
     const isHole = start >= length && isZeros(bytes)
-    if (!reused.has(part) && !isHole) await onDisk(path, () => writeAll(file, bytes, start))
-    report(job, path, bytes.length, reused.delete(part) ? bytes.length : 0, false)
+    const isReused = reused.delete(part)
+    if (!isReused && !isHole) await onDisk(path, () => writeAll(file, bytes, start))
     end = start + bytes.length
+    if ((isReused || isHole) && earlierBytes >= bytes.length) earlierBytes -= bytes.length
+    else {
+      write.reportedBytes += bytes.length
+      report(job, path, bytes.length, isReused ? bytes.length : 0, false)
+    }
   }
+  if (asleep !== undefined) throw asleep
   return end
 }
 

@@ -109,6 +109,8 @@ export function createOpener<Options>(
   memory: Memory
 ): Opener<Options> {
   const roots = createLru<string, Uint8Array>({ max: ROOTS_MAX })
+  /** Roots that are partly read. Their three blocks may be on nodes that are never online together. */
+  const opening = createLru<string, { bytes: Uint8Array; head?: Head }>({ max: ROOTS_MAX })
   let readBlock: BlockReader<Options> | undefined
 
   const open = async (cid: CID, access: Uint8Array, options?: Options): Promise<Uint8Array> => {
@@ -142,15 +144,19 @@ export function createOpener<Options>(
       const id = cid.toString()
       const before = roots.get(id)
       if (before !== undefined) return before
-      const bytes = await fetch(cid, options)
+      const read = opening.get(id) ?? { bytes: await fetch(cid, options) }
+      const { bytes } = read
       const part = await openPart(secrets, cid, bytes)
       if (part !== undefined) return part.bytes
       const root = encryptedRoot(cid, bytes)
       if (root === undefined) return bytes
-      const { root: target, size } = await headOf(cid, root, options)
+      opening.set(id, read)
+      read.head ??= await headOf(cid, root, options)
+      const { root: target, size } = read.head
       const isLeaf = target.cid.code === CODECS.raw
       const plain = isLeaf ? nodeAbove(target, size) : await open(target.cid, target.access, options)
       roots.set(id, plain)
+      opening.delete(id)
       return plain
     },
     async head(cid, options) {

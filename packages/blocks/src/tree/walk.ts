@@ -7,7 +7,7 @@ import type { CID } from 'multiformats/cid'
 import { cidOfFolder, type Folder, folderOf, objectsIn } from '../bucket/folder.ts'
 import { checkNotLost, type StoredObject, SYMLINK_TYPE } from '../bucket/object.ts'
 import { leftOut, type PathEntry, pathsOf } from '../bucket/paths.ts'
-import type { OnUnreadable } from '../bucket/range.ts'
+import type { OnUnreadable, UnreadablePart } from '../bucket/range.ts'
 import type { Attributes } from '../dag/attributes.ts'
 import { type Block, bytesAt, CODECS, canName, type GetBlock, keyOf } from '../dag/cid.ts'
 import { badDag } from '../dag/dag-pb.ts'
@@ -58,7 +58,8 @@ export type WalkEntry =
   | (Walked & { readonly type: 'directory' })
   | (Walked & { readonly type: 'symlink'; readonly target: Uint8Array })
 
-interface Step {
+/** A position in the walk: an entry, or a shard of a directory. */
+export interface Step {
   readonly path: readonly string[]
   readonly part: ShardPart
   /** The size declared by the directory. */
@@ -70,16 +71,26 @@ interface Step {
  * Only the root of a file is read, and not even that if it is a leaf.
  * @throws CairnError BAD_DAG; UNSAFE_PATH for skipped entries
  */
-export async function* walk(
+export const walk: (cid: CID, getBlock: GetBlock, options?: WalkOptions) => AsyncGenerator<WalkEntry, void> =
+  resumableWalk
+
+export interface ResumableWalkOptions extends WalkOptions {
+  /** `step` is undefined inside a bucket. */
+  onUnreadable?: (part: UnreadablePart, error: CairnError, step?: Step) => void
+  /** The steps to walk in place of the root, which an earlier walk could not read. */
+  from?: readonly Step[]
+}
+
+export async function* resumableWalk(
   cid: CID,
   getBlock: GetBlock,
-  options: WalkOptions = {}
+  options: ResumableWalkOptions = {}
 ): AsyncGenerator<WalkEntry, void> {
   const entriesMax = options.entriesMax ?? TREE_ENTRIES_MAX
   const folder = folderOf(cid)
   const skipped = leftOut()
   const onLeftOut = options.onLeftOut ?? skipped.add
-  const { onUnreadable } = options
+  const { onUnreadable, from } = options
   const shared = { getBlock, onLeftOut, onUnreadable }
   if (folder !== undefined) {
     yield* walkFolder({ ...shared, cid, folder, path: [] })
@@ -88,32 +99,36 @@ export async function* walk(
   const nodes = new Map<Step, UnixfsNode | 'no file'>()
   checkReadable(cid)
   const prefetch = prefetchNodes(getBlock)
-  const steps = depthFirst<Step, Uint8Array | CairnError | undefined>(
-    { path: [], part: { cid, depth: 0, bits: undefined, slotPath: [] }, dagSize: undefined },
-    {
-      fetch: ({ path, part, dagSize }) =>
-        part.cid.code === CODECS.raw && part.depth === 0 && dagSize !== undefined
-          ? undefined
-          : onUnreadable === undefined || (path.length === 0 && part.depth === 0)
-            ? bytesAt(part.cid, prefetch.getBlock)
-            : bytesAt(part.cid, prefetch.getBlock).catch(unreadableOnly),
-      expand(step, bytes) {
-        if (bytes === undefined || CairnError.is(bytes)) return []
-        const node = nodeAt(step, bytes)
-        nodes.set(step, node)
-        if (node === 'no file') return []
-        return step.part.depth > 0 || node.type === 'directory' || node.type === 'shard'
-          ? childSteps(step, node, onLeftOut)
-          : []
-      },
-      readAhead: options.readAhead
-    }
-  )
+  const root: Step = { path: [], part: { cid, depth: 0, bits: undefined, slotPath: [] }, dagSize: undefined }
+  const steps = depthFirst<Step, Uint8Array | CairnError | undefined>(root, {
+    fetch(step) {
+      const { part, dagSize } = step
+      if (step === root) return from ? undefined : bytesAt(cid, prefetch.getBlock)
+      if (part.cid.code === CODECS.raw && part.depth === 0 && dagSize !== undefined) return undefined
+      return bytesAt(part.cid, prefetch.getBlock).catch(onUnreadable && unreadableOnly)
+    },
+    expand(step, bytes) {
+      if (from && step === root) return from
+      if (bytes === undefined || CairnError.is(bytes)) return []
+      const node = nodeAt(step, bytes)
+      nodes.set(step, node)
+      if (node === 'no file') return []
+      return step.part.depth > 0 || node.type === 'directory' || node.type === 'shard'
+        ? childSteps(step, node, onLeftOut)
+        : []
+    },
+    readAhead: options.readAhead
+  })
   let count = 0
   try {
     for await (const { item: step, value } of steps) {
+      if (from && step === root) continue
       if (CairnError.is(value)) {
-        onUnreadable?.({ path: step.path.join('/'), ...(step.part.depth > 0 && { partly: true }) }, value)
+        onUnreadable?.(
+          { path: step.path.join('/'), ...(step.part.depth > 0 && { partly: true }) },
+          value,
+          step
+        )
         continue
       }
       const node = nodes.get(step)

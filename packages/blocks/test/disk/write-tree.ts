@@ -13,6 +13,7 @@ import {
 } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError, pick, seeded } from '@cairn/core'
+import { ASLEEP_MARK } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -21,6 +22,7 @@ import { unsafeName } from '../../src/disk/file-names.ts'
 import { writeTree as plainly, type WriteProgress, walkPath } from '../../src/fs.ts'
 import {
   type Block,
+  CODECS,
   cidOf,
   keyOf,
   resolvePath,
@@ -413,5 +415,35 @@ write('with onUnreadable, all other files are written, and each missing one is r
     assert.equal(written, ['d/', `d/b ${cidOf(noise(5, 2))}`, `g ${cidOf(noise(5, 5))}`])
   })
 })
+
+bothWays(
+  'with retry, holders that are never online together complete a tree, and send each leaf once',
+  (writeTree) =>
+    inScratch(async (dir) => {
+      const { root, blocks } = await made()
+      const holderOf = (cid: CID): number => (cid.multihash.digest[0] as number) % 3
+      const leaves: string[] = []
+      let rounds = 0
+      const getBlock = async (cid: CID): Promise<Uint8Array> => {
+        if (!cid.equals(root.cid) && holderOf(cid) !== rounds % 3)
+          throw new CairnError('NO_PROVIDER', `no node could provide ${cid}: ${ASLEEP_MARK}m${holderOf(cid)}`)
+        if (cid.code === CODECS.raw) leaves.push(`${cid}`)
+        return await blocks.get(cid)
+      }
+      const [whole, target] = [join(dir.path, 'whole'), join(dir.path, 'out')]
+      const expected = await writeTree(root.cid, blocks.get, whole)
+      const complete = await picture(whole)
+      const retry = async (): Promise<boolean> => {
+        for (const line of await picture(target))
+          assert.ok(line.includes('.part') || complete.includes(line), line)
+        // The tree has 200 leaves, but is only seven blocks deep.
+        return ++rounds < 3 * 7
+      }
+      assert.equal(await writeTree(root.cid, getBlock, target, { retry }), expected)
+      assert.equal(await picture(target), complete)
+      assert.ok(rounds > 2)
+      assert.is(new Set(leaves).size, leaves.length)
+    })
+)
 
 write.run()
