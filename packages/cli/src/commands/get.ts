@@ -1,20 +1,24 @@
 /** `cairn get`: resumable, verified download of a file or directory. */
 import { lstat, realpath, stat as statOf } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
-import { folderOf, stat, type UnreadablePart } from '@cairn/blocks'
-import { type WriteProgress, writeTree } from '@cairn/blocks/fs'
+import { folderOf, type GetBlock, stat } from '@cairn/blocks'
+import { type WriteProgress, type Written, writeTree } from '@cairn/blocks/fs'
+import type { Client } from '@cairn/client'
 import { CairnError } from '@cairn/core'
+import { sleepingBlockOf } from '@cairn/core/internal'
 import type { Command } from 'commander'
-import { describePart } from '../output/damage.ts'
 import { duration, operand, plural, quoted, rate, safe, size } from '../output/format.ts'
 import { getLine, meter } from '../output/progress.ts'
 import { type ByteRange, parseRange } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { resolveSource } from '../session/source.ts'
 import { checkFiles } from '../trees/check.ts'
-import { blocksOf, find, withRoot } from '../trees/dag.ts'
+import { blocksOf, find, withRetainedNodes, withRoot } from '../trees/dag.ts'
 import { existingTarget } from '../trees/existing-target.ts'
 import { type MetadataFlags, metadataRestore } from '../trees/posix-metadata.ts'
+import { type SleeperWait, sleeperWait } from '../trees/sleeper-wait.ts'
+import { createSleepers, type Sleepers } from '../trees/sleepers.ts'
+import { unreadableParts } from '../trees/unreadable-parts.ts'
 import { writeContent } from './cat.ts'
 import { warnOfState } from './state-warnings.ts'
 
@@ -23,6 +27,8 @@ export interface GetFlags extends MetadataFlags {
   range?: ByteRange
   force?: boolean
   check?: boolean
+  /** Only `cairn restore` has this option. It is undefined for `cairn get`. */
+  wait?: boolean
 }
 
 const toStdout = (flags: GetFlags): boolean => flags.output === '-' || flags.range !== undefined
@@ -82,40 +88,36 @@ async function printContent(session: Session, what: string, flags: GetFlags): Pr
   await writeContent(session, what, flags.range)
 }
 
+interface Download {
+  client: Client
+  /** The name or CID with its path. */
+  what: string
+  flags: GetFlags
+  sleepers: Sleepers
+  /** Set with `--wait`. */
+  waiting: SleeperWait | undefined
+}
+
+type Top = Awaited<ReturnType<typeof readTop>>
+
 export async function toDisk(session: Session, text: string, flags: GetFlags): Promise<void> {
-  const { output, force, check } = flags
   const { out, signal } = session
   const startedMs = performance.now()
   const { client, what, name: called } = await resolveSource(session, text)
-  const { cid, name } = await find(what, client, signal)
-  if (check === true && folderOf(cid)?.past !== undefined) {
-    throw new CairnError('BAD_REQUEST', '--check cannot be used with an earlier state of a bucket', {
-      hint: 'omit it: every block is verified anyway'
-    })
-  }
-  const getBlock = withRoot(cid, blocksOf(client, signal, what))
-  const { dagSize, type } = await stat(cid, getBlock)
-  const target = await targetOf(output, called ?? name, type)
-  const metadata = metadataRestore(target, flags)
-  const unreadable = unreadableParts(session)
-  const showProgress = progressOf(session, dagSize)
-  const written = await writeTree(cid, getBlock, target, {
-    ...metadata.options,
-    ...(await existingTarget(target, type === 'symlink' || (type === 'file' && force === true), out)),
-    overwrite: force === true,
-    atOnce: true,
-    done: client.done,
-    onProgress(progress) {
-      metadata.record(progress)
-      showProgress(progress)
-    },
-    onUnreadable: unreadable.add
-  })
-  await metadata.finish(out).finally(() => unreadable.check(target, written.files))
+  const sleepers = createSleepers()
+  const waiting = flags.wait
+    ? sleeperWait(session, sleepers, (cid) => client.getBlock(cid, { signal }))
+    : undefined
+  const until = waiting?.until ?? ((task) => task())
+  const download = { client, what, flags, sleepers, waiting }
+  const retaining = waiting === undefined ? client : withRetainedNodes(client)
+  const top = await until(() => readTop(session, { ...download, client: retaining }))
+  const target = await targetOf(flags.output, called ?? top.name, top.type)
+  const written = await until(() => writeAll(session, download, top, target))
   const elapsedMs = performance.now() - startedMs
-  const checked = check === true ? await checkFiles(session, client, { what, target }) : undefined
+  const checked = flags.check ? await checkFiles(session, client, { what, target }) : undefined
   const { files, directories, symlinks, bytes, kept } = written
-  const value = { cid, path: target, ...written, ...checked, tookMs: Math.round(elapsedMs) }
+  const value = { cid: top.cid, path: target, ...written, ...checked, tookMs: Math.round(elapsedMs) }
   out.result(value, () => {
     const parts = [size(bytes), plural(files, 'file')]
     if (directories > 0) parts.push(plural(directories, 'directory', 'directories'))
@@ -128,30 +130,61 @@ export async function toDisk(session: Session, text: string, flags: GetFlags): P
   out.info(out.prose('dim', [...before, ...(fetched === 0 && kept > 0 ? [] : [speed])].join('; ')))
 }
 
-/** Lists what cannot be read as it is found, so that the rest is restored before the command fails. */
-function unreadableParts({ out }: Session) {
-  let failure: CairnError | undefined
-  let count = 0
-  return {
-    add(part: UnreadablePart, error: CairnError): void {
-      out.warn(
-        `not restored: ${safe(describePart(part))} (${error.code === 'DATA_LOST' ? 'lost' : 'unavailable'})`
-      )
-      count++
-      // An offline node may bring a part back, so that error decides the exit code.
-      if (failure === undefined || failure.code === 'DATA_LOST') failure = error
-    },
-    check(target: string, files: number): void {
-      if (failure === undefined) return
-      const missing = `${plural(count, 'entry', 'entries')} could not be read: ${failure.message}`
-      const message = `${plural(files, 'file')} restored to ${target}, but ${missing}`
-      const hint =
-        failure.code === 'DATA_LOST'
-          ? 'restore them from another copy'
-          : 'start any offline nodes and run the command again; if none is offline, those entries are lost'
-      throw new CairnError(failure.code, message, { hint, cause: failure })
-    }
+/** Reads the top file or folder, without which nothing can be written. */
+async function readTop({ signal }: Session, { client, what, flags }: Download) {
+  const { cid, name } = await find(what, client, signal)
+  if (flags.check === true && folderOf(cid)?.past !== undefined) {
+    throw new CairnError('BAD_REQUEST', '--check cannot be used with an earlier state of a bucket', {
+      hint: 'omit it: every block is verified anyway'
+    })
   }
+  const getTop = withRoot(cid, blocksOf(client, signal, what))
+  const { dagSize, type } = await stat(cid, getTop)
+  return { cid, name, getTop, dagSize, type }
+}
+
+/** Writes all that can be read, and then fails if anything could not. */
+async function writeAll(session: Session, download: Download, top: Top, target: string): Promise<Written> {
+  const { out, signal } = session
+  const { client, what, flags, sleepers, waiting } = download
+  const { cid, type, getTop } = top
+  const getBelow = blocksOf(client, signal, what)
+  // A file reports only its first error, but its other blocks may be on other machines.
+  const getBlock: GetBlock = (of) =>
+    (of.equals(cid) ? getTop : getBelow)(of).catch((error: unknown) => {
+      sleepers.add(error)
+      throw error
+    })
+  const metadata = metadataRestore(target, flags)
+  const unreadable = unreadableParts(
+    out,
+    sleepers,
+    `run the command again${flags.wait === false ? ', or add --wait' : ''}`
+  )
+  const showProgress = progressOf(session, top.dagSize)
+  const existing = await existingTarget(
+    target,
+    type === 'symlink' || (type === 'file' && flags.force === true),
+    out
+  )
+  const written = await writeTree(cid, getBlock, target, {
+    ...metadata.options,
+    ...existing,
+    ...(waiting && { retry: (errors) => waiting.round(errors, errors.length) }),
+    overwrite: flags.force === true,
+    atOnce: true,
+    done: client.done,
+    onProgress(progress) {
+      metadata.record(progress)
+      showProgress(progress)
+    },
+    onUnreadable: unreadable.add
+  }).catch((error: unknown) => {
+    throw sleepingBlockOf(error) === undefined ? error : unreadable.ofSingleFile(target, error)
+  })
+  const isResumed = existing.targetAttributes !== undefined
+  await metadata.finish(out).finally(() => unreadable.check({ target, files: written.files, isResumed }))
+  return written
 }
 
 /**

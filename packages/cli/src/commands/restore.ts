@@ -17,17 +17,18 @@ export function addRestore(parent: Command, program: Program): void {
         'then. Every block is verified. Run the command again to resume.'
     )
     .option('-o, --target <PATH>', 'where to restore it (required)')
+    .option('--wait', 'wait for machines that are asleep, and continue as each comes online')
   writeFlags(command).action(act(program, restore, { again: 'run the same command again to resume' }))
 }
 
 async function restore(session: Session, what: string, command: Command): Promise<void> {
-  const { target, ...flags } = command.opts<GetFlags & { target?: string }>()
+  const { target, wait = false, ...flags } = command.opts<GetFlags & { target?: string }>()
   if (target === undefined || target === '-') {
     throw new CairnError('BAD_REQUEST', 'cairn restore needs a path to write to', {
       hint: `cairn restore --target PATH ${operand(what)}; cairn get writes to the current folder or stdout`
     })
   }
   const source = await withLatestState(session, what)
-  await toDisk(session, source, { ...flags, output: target })
+  await toDisk(session, source, { ...flags, wait, output: target })
   await warnOfState(session, source, { isBackup: true })
 }

@@ -5,6 +5,7 @@ import { createDigester, DIGEST_NAMES, type Digester, type Digests, differing } 
 import { diskPath } from '@cairn/blocks/fs'
 import type { Client } from '@cairn/client'
 import { CairnError } from '@cairn/core'
+import { sleepingBlockOf } from '@cairn/core/internal'
 import { plural, safe } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
 import { resolveState } from './backup-states.ts'
@@ -20,7 +21,7 @@ export interface Checked {
   unchecked: number
 }
 
-/** @throws CairnError DIGEST_MISMATCH listing the files that differ */
+/** @throws CairnError DIGEST_MISMATCH listing the files that differ; NO_PROVIDER */
 export async function checkFiles(
   { out, signal }: Session,
   client: Client,
@@ -42,6 +43,12 @@ export async function checkFiles(
       const names = differing(digests, found)
       if (names.length > 0) wrong.push(`${path.join('/') || target}: ${names.join(', ')}`)
     }
+  } catch (cause) {
+    const machines = sleepingBlockOf(cause)?.machines
+    if (machines === undefined) throw cause
+    const message = `all files were restored to ${target}, but --check needs data on machines that are asleep`
+    const hint = `all blocks were verified; switch on ${machines.join(' or ')}, and run the command again`
+    throw new CairnError('NO_PROVIDER', message, { hint, cause })
   } finally {
     await hashing.close()
   }

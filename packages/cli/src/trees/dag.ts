@@ -1,8 +1,8 @@
 /** Resolution of `NAME/path` and `CID/path` to a CID, and block getters for `@cairn/blocks`. */
 
-import { folderOf, type GetBlock, parseCid, resolvePath } from '@cairn/blocks'
+import { CODECS, folderOf, type GetBlock, parseCid, resolvePath } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
-import { CairnError } from '@cairn/core'
+import { CairnError, createLru } from '@cairn/core'
 import { operand } from '../output/format.ts'
 import { parseDagPath } from '../session/parse.ts'
 import { findState } from './backup-states.ts'
@@ -11,6 +11,9 @@ import { asDataLost } from './losses.ts'
 import { timeSpellingError } from './time-suffix.ts'
 
 type Cid = ReturnType<typeof parseCid>
+
+/** Limit on the retained nodes of one path: sixteen folders of the largest size. */
+const RETAINED_BYTES_MAX = 32 * 1024 * 1024
 
 export interface Found {
   /** The CID that the path leads to. */
@@ -92,6 +95,18 @@ export function withRoot(cid: Cid, getBlock: GetBlock): GetBlock {
     root ??= getBlock(cid)
     return root
   }
+}
+
+/** A client that reads each node only once, so that repeated attempts to resolve a path get further. */
+export function withRetainedNodes(client: Client): Client {
+  const nodes = createLru<string, Uint8Array>({ max: RETAINED_BYTES_MAX, weigh: ({ length }) => length })
+  const getBlock: Client['getBlock'] = async (cid, options) => {
+    if (parseCid(`${cid}`).code === CODECS.raw) return await client.getBlock(cid, options)
+    const bytes = nodes.get(`${cid}`) ?? (await client.getBlock(cid, options))
+    nodes.set(`${cid}`, bytes)
+    return bytes
+  }
+  return { ...client, getBlock }
 }
 
 /** @param typed the name that is read, so that its lost blocks fail with DATA_LOST */

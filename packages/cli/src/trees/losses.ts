@@ -1,6 +1,7 @@
 /** Distinction between data that a recovery has found lost and data that is only unavailable. */
 import type { Client, Ref, Safety } from '@cairn/client'
 import { CairnError, DAMAGED_MARK, isUnreadable } from '@cairn/core'
+import { sleepingBlockOf } from '@cairn/core/internal'
 import { safe } from '../output/format.ts'
 
 type Root = NonNullable<Ref['root']>
@@ -44,7 +45,7 @@ export function asDataLost(typed: string, client: Client, signal: AbortSignal) {
   }
   let isMarked: Promise<boolean> | undefined
   return async (cause: unknown): Promise<never> => {
-    if (!isUnreadable(cause) || cause.code === 'DATA_LOST') throw cause
+    if (!isUnreadable(cause) || cause.code === 'DATA_LOST' || sleepingBlockOf(cause)) throw cause
     // A share link or a restricted token cannot check, and the first error is then the one to report.
     isMarked ??= check().catch(() => false)
     if (!(await isMarked)) throw cause
