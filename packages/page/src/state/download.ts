@@ -12,6 +12,8 @@ export function download(source: Source, items: readonly Item[]): Promise<void> 
       const { size } = item
       const name = item.type === 'directory' ? `${item.name}.zip` : item.name
       if (source.link !== undefined) {
+        // A browser does not show why a download has failed, for example which machines are asleep.
+        if (item.type === 'file') await source.read(item, { bytesMax: 1 })
         // The node decodes the name twice, as file gateways do.
         const query = new URLSearchParams({ download: 'true', filename: encodeURIComponent(name) })
         save(`${await source.link(item)}?${query}`, name)
