@@ -70,6 +70,7 @@ export async function safetyOfDag(
       const asleep = (sleeping.get(key)?.asleep ?? []).filter(isLeft)
       add(counted, reached, [...new Set([...online, ...asleep])])
       if (online.length > 0 || asleep.length === 0) continue
+      counted.hasSleepingFolder ||= reached.readError !== undefined
       counted.unavailable.blocks++
       counted.unavailable.bytes += reached.size ?? 0
     }
@@ -87,6 +88,8 @@ interface DagCount extends Pick<DagStatus, 'byCopies' | 'bytesByCopies' | 'lost'
   readonly silent: Set<PeerId>
   readonly left: { blocks: number; bytes: number }
   readonly unavailable: { blocks: number; bytes: number }
+  /** Whether only sleepers have some node of the tree, so that the blocks below it are not counted. */
+  hasSleepingFolder?: boolean
 }
 
 function newCount(wanted: number): DagCount {
@@ -124,9 +127,10 @@ async function dagStatus(
   counted: DagCount,
   request: DagStatusOptions
 ): Promise<DagStatus> {
-  const { byHolder, silent: _, left, unavailable, ...total } = counted
+  const { byHolder, silent: _, left, unavailable, hasSleepingFolder, ...total } = counted
   const { wanted } = request
-  const verdict = verdictOf(total.byCopies.slice(0, wanted), wanted)
+  const ofCounted = verdictOf(total.byCopies.slice(0, wanted), wanted)
+  const verdict = ofCounted === 'healthy' && hasSleepingFolder ? 'under-replicated' : ofCounted
   const states = new Map(members(shell.core.membership).map(({ id, state }) => [id, state]))
   const isWhatIf = request.without !== undefined
   const isRemoved = !isWhatIf && verdict !== 'lost' && (await isRootUnclaimed(shell, root, wanted))
@@ -165,7 +169,8 @@ function dagReason(
   if (without !== undefined) return whatIfReason(shell, without, { short, wanted, silent })
   const [lost = 0] = byCopies
   if (lost > 0) return missingBlocksReason(shell, { blocks, lost, silent })
-  return reasonOf(shell, { ...repair, wanted, short: left.blocks, silent, unavailable })
+  const reason = reasonOf(shell, { ...repair, wanted, short: left.blocks, silent, unavailable })
+  return counted.hasSleepingFolder ? `${reason}; the blocks that they list are not counted` : reason
 }
 
 async function isRootUnclaimed(shell: DagStatusDeps, root: CID, replicas: number): Promise<boolean> {
