@@ -89,6 +89,7 @@ const RATE_LIMITED: readonly Message['type'][] = [
   ] as const),
   ...([
     'ref-list',
+    'ref-list-others',
     'ref-list-removals',
     'ref-expiry-poll',
     'ask-hold',
@@ -109,7 +110,7 @@ function admit(core: Core, from: PeerId, { type }: Message, nowMs: number): bool
   if (from === core.self || member === undefined || !isOnline(member.state)) return false
   if (!RATE_LIMITED.includes(type)) return true
   // A listing of many names takes hundreds of pages, and the members of a private network are trusted.
-  if ((type === 'ref-list' || type === 'ref-list-removals') && core.refs.roster !== undefined) return true
+  if (type.startsWith('ref-list') && core.refs.roster !== undefined) return true
   const second = Math.floor(nowMs / 1_000)
   if (second !== core.requestSecond) core.requestCounts.clear()
   core.requestSecond = second

@@ -113,6 +113,12 @@ const refMessages = {
     previous: fc.option(fc.record({ ...mark, signature: bytes(64) }), { nil: undefined })
   }),
   'ref-list': fc.record({ token: varint, owner: fc.option(peerId, { nil: undefined }), after: refAfter }),
+  'ref-list-others': fc.record({
+    token: varint,
+    owner: fc.option(peerId, { nil: undefined }),
+    after: refAfter,
+    known: some(fc.record({ id: hex(32), digest: hex(8) }))
+  }),
   'ref-list-removals': fc.record({ token: varint, ids: some(hex(32)) }),
   'ref-listed': fc.record({ token: varint, records: some(known), next: refAfter }),
   'ref-expiry-poll': fc.record({ token: varint, id: hex(32), hash: hex(32) }),

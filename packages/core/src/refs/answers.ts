@@ -6,7 +6,7 @@ import { isConfirmationToken } from './confirmation.ts'
 import { canVote, eligibilityFor, eligibilityToList } from './eligibility.ts'
 import type { ListContext } from './listing.ts'
 import { listPage } from './listing-pages.ts'
-import { ABSTAINED, type RefMessage } from './messages.ts'
+import { ABSTAINED, type ListRequest, type RefMessage } from './messages.ts'
 import { afterCheck } from './rollback-check.ts'
 import { entryDigest, writeEntry } from './rules/entry.ts'
 import { type LoopbackContext, type RefAction, type Refs, sendTo } from './state.ts'
@@ -46,7 +46,7 @@ export function onQuery(
 export function onList(
   refs: Refs,
   outer: LoopbackContext,
-  { from, message }: { from: PeerId; message: RefMessage & { type: 'ref-list' | 'ref-list-removals' } },
+  { from, message }: { from: PeerId; message: ListRequest },
   isExpired: ListContext['isExpired']
 ): RefAction[] {
   return afterCheck(refs, outer, {

@@ -56,7 +56,8 @@ export interface AntiEntropy extends Listings, Comparisons {
 }
 
 export function createAntiEntropy(nowMs: number): AntiEntropy {
-  const none = { handovers: new Map(), listings: new Map(), verified: new Map(), ...createComparisons() }
+  const listings = { listings: new Map(), verified: new Map(), accepting: new Set<PeerId>() }
+  const none = { handovers: new Map(), ...listings, ...createComparisons() }
   const quiet = { table: -1, view: -1, rounds: 0 }
   return {
     roundAtMs: nowMs + REF_COMPARE_MS,

@@ -1,6 +1,15 @@
 /** The pages with which a node answers the listing of another (`listing.ts`). */
 import { idsOf, isMostlyRemoved, type ListingIndex, pendingOf } from './listing-index.ts'
-import { CURRENT_ONLY, hasFlag, REF_LIST_BYTES_MAX, REMOVALS_OMITTED, type RefMessage } from './messages.ts'
+import {
+  ACCEPTS_KNOWN,
+  CURRENT_ONLY,
+  hasFlag,
+  type ListRequest,
+  REF_LIST_BYTES_MAX,
+  REMOVALS_OMITTED,
+  type RefMessage,
+  shortHashOf
+} from './messages.ts'
 import type { KnownRef, RefEntry } from './rules/entry.ts'
 import type { RefTable } from './table.ts'
 
@@ -13,7 +22,7 @@ export function listPage(
   { index }: { index: ListingIndex },
   table: RefTable,
   { isExpired }: { isExpired(known: KnownRef): boolean },
-  request: RefMessage & { type: 'ref-list' | 'ref-list-removals' }
+  request: ListRequest
 ): Page {
   const bestOf = ({ best }: RefEntry): KnownRef[] => (best === undefined || isExpired(best) ? [] : [best])
   if (request.type === 'ref-list-removals') {
@@ -22,12 +31,30 @@ export function listPage(
     return { ...page, next: page.next ?? request.ids.at(-1) }
   }
   const { token, owner, after = '' } = request
+  const hashes = new Map(
+    request.type === 'ref-list' ? [] : request.known.map(({ id, digest }) => [id, digest])
+  )
+  const isNew = ({ record }: KnownRef) => hashes.get(record.id) !== shortHashOf(record)
   const listedOf = (entry: RefEntry): KnownRef[] =>
-    [...bestOf(entry), pendingOf(entry)].filter((known) => known !== undefined)
-  // Up to as many removals as names cost at most twice the bytes, and save a round trip.
-  const omits = hasFlag(token, CURRENT_ONLY) && isMostlyRemoved(index, table, owner)
-  const ids = idsAfter(idsOf(index, table, owner, omits ? 'current' : 'all'), after)
-  return fillPage(table, omits ? token + REMOVALS_OMITTED : token, ids, listedOf)
+    [...bestOf(entry).filter(isNew), pendingOf(entry)].filter((known) => known !== undefined)
+  // Up to as many removals as names cost at most twice the bytes, and save a round trip. A requester that
+  // names its records seldom needs that.
+  const omits = hasFlag(token, CURRENT_ONLY) && (hashes.size > 0 || isMostlyRemoved(index, table, owner))
+  const own = idsAfter(idsOf(index, table, owner, omits ? 'current' : 'all'), after)
+  const ids = merged(own, [...hashes.keys()].filter((id) => id > after).sort())
+  const flags = (omits ? REMOVALS_OMITTED : 0) + (hasFlag(token, CURRENT_ONLY) ? ACCEPTS_KNOWN : 0)
+  return fillPage(table, token + flags, ids, listedOf)
+}
+
+/** The union of two sorted sequences. */
+function* merged(first: Iterable<string>, second: readonly string[]): Generator<string> {
+  let at = 0
+  for (const id of first) {
+    for (; at < second.length && (second[at] as string) <= id; at++)
+      if (second[at] !== id) yield second[at] as string
+    yield id
+  }
+  yield* second.slice(at)
 }
 
 /** The sorted ids after a cursor, which is found by bisection. */

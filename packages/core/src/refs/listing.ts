@@ -5,6 +5,9 @@
  * Removed names accumulate for good, so a node may leave them out of a listing of the current names. In a
  * second phase it is then asked for its removals among the names that the others have listed. A node that has
  * missed a removal therefore cannot bring the name back, and the cost follows the current names.
+ *
+ * An owner has its own records, and a backup lists them a dozen times. So a request names those that the
+ * requester has, and the answers repeat none of them.
  */
 import type { PeerId } from '../base/block.ts'
 import { toHex } from '../base/bytes.ts'
@@ -13,12 +16,14 @@ import { evictOldest } from '../base/lru.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
 import { idsOf, type ListingIndex, pendingOf } from './listing-index.ts'
 import {
+  ACCEPTS_KNOWN,
   CURRENT_ONLY,
   hasFlag,
   isAbstention,
   REF_PAGE,
   REMOVALS_OMITTED,
-  type RefMessage
+  type RefMessage,
+  shortHashOf
 } from './messages.ts'
 import { type KnownRef, knownAcknowledged, type RefEntryBytes, readEntry } from './rules/entry.ts'
 import { claimedRefId, type RefRecord } from './rules/record.ts'
@@ -28,6 +33,8 @@ import type { Eligibility } from './voter-state.ts'
 /** Concurrent listings, and the timeout per page, ms. */
 const LISTS_MAX = 64
 const LIST_MS = 2_000
+/** Peers of which it is remembered that they accept `ref-list-others`. */
+const ACCEPTING_MAX = 1_024
 /**
  * Time after which no further page is requested where peers are not trusted, ms. One that never stops would
  * otherwise hold up every listing. An honest node sends its 100,000 names in less.
@@ -73,6 +80,9 @@ interface Listing {
   readonly owner: PeerId | undefined
   readonly currentOnly: boolean
   readonly records: Map<string, ListedRef & Omit<Listed, 'id' | 'owner'>>
+  /** The local records that a request names, by id, and the nodes that get such a request. */
+  readonly known: Map<string, string>
+  readonly informed: Set<PeerId>
   readonly waiting: Map<PeerId, number>
   /** The pages of each node since the last tick, and the cursor of a request that waits for the next. */
   readonly bursts: Map<PeerId, { pages: number; after: string | undefined }>
@@ -95,6 +105,8 @@ export interface Listings {
   readonly listings: Map<number, Listing>
   /** Listed records that were verified as committed, by hash. The oldest is evicted first. */
   readonly verified: Map<string, Listed>
+  /** The peers that accept `ref-list-others`. */
+  readonly accepting: Set<PeerId>
 }
 
 export interface ListContext {
@@ -128,6 +140,8 @@ export function startListing(
     owner,
     currentOnly,
     records: new Map(),
+    known: new Map(),
+    informed: new Set(),
     waiting: new Map(),
     bursts: new Map(),
     self: table.self,
@@ -146,6 +160,10 @@ export function startListing(
     addLocal(listing, context, entry.best)
   }
   if (listing.silent.length === others.length) return [listingResult(listing, context)]
+  if (currentOnly && listing.records.size > 0 && listing.records.size <= REF_PAGE) {
+    for (const [id, { record }] of listing.records) listing.known.set(id, shortHashOf(record as RefRecord))
+    for (const peer of others) if (state.accepting.has(peer)) listing.informed.add(peer)
+  }
   const token = state.nextToken++
   state.listings.set(token, listing)
   return others.map((to) => requestPage(listing, context, to, { token, after: undefined }))
@@ -188,18 +206,18 @@ function listingResult(listing: Listing, context: ListContext): ListAction {
 }
 
 function requestPage(
-  { owner, currentOnly, waiting, toCheck }: Listing,
+  { owner, currentOnly, known, informed, waiting, toCheck }: Listing,
   { nowMs, slackMs = 0 }: ListContext,
   to: PeerId,
   { token, after }: { token: number; after: string | undefined }
 ): ListAction {
   waiting.set(to, nowMs + LIST_MS + slackMs)
   const ids = toCheck?.get(to)?.slice(0, REF_PAGE)
-  const message: RefMessage =
-    ids === undefined
-      ? { type: 'ref-list', token: currentOnly ? token + CURRENT_ONLY : token, owner, after }
-      : { type: 'ref-list-removals', token, ids }
-  return { type: 'send', to, message }
+  if (ids !== undefined) return { type: 'send', to, message: { type: 'ref-list-removals', token, ids } }
+  const request = { token: currentOnly ? token + CURRENT_ONLY : token, owner, after }
+  if (!informed.has(to)) return { type: 'send', to, message: { type: 'ref-list', ...request } }
+  const items = [...known].flatMap(([id, digest]) => (id > (after ?? '') ? { id, digest } : []))
+  return { type: 'send', to, message: { type: 'ref-list-others', ...request, known: items } }
 }
 
 /** Call once a second. Resumes throttled listings, and goes on without the nodes that have timed out. */
@@ -212,6 +230,7 @@ export function listingsTick(state: Listings, table: RefTable, context: ListCont
     listing.bursts.clear()
     if ([...listing.waiting.values()].some((untilMs) => untilMs > nowMs)) continue
     listing.silent.push(...listing.waiting.keys())
+    for (const peer of listing.waiting.keys()) state.accepting.delete(peer) // it may have been downgraded
     listing.waiting.clear()
     actions.push(...endPhase(state, table, context, token))
   }
@@ -227,7 +246,8 @@ function endPhase(state: Listings, table: RefTable, context: ListContext, token:
   const omitting = [...listing.omitting].filter(([peer]) => !listing.silent.includes(peer))
   const current = omitting.length === 0 ? [] : idsToCheck(state, table, listing)
   for (const [peer, listed] of omitting) {
-    const ids = current.filter((id) => !listed.has(id))
+    const isCovered = (id: string) => listing.informed.has(peer) && listing.known.has(id)
+    const ids = current.filter((id) => !listed.has(id) && !isCovered(id))
     if (ids.length > 0) listing.toCheck.set(peer, ids)
     else listing.responders.push(peer)
   }
@@ -259,6 +279,7 @@ export function onListed(
   const listing = state.listings.get(token)
   if (listing === undefined || !listing.waiting.has(from)) return []
   if (isAbstention(page.token)) listing.abstained.add(from)
+  if (hasFlag(page.token, ACCEPTS_KNOWN)) evictOldest(state.accepting.add(from), ACCEPTING_MAX)
   if (hasFlag(page.token, REMOVALS_OMITTED) && !listing.omitting.has(from))
     listing.omitting.set(from, new Set())
   for (const known of page.records) {

@@ -32,6 +32,12 @@ const digest = hex(DIGEST_BYTES)
 const items = list(struct({ id, digest }), REF_PAGE)
 const known = struct({ record: bytes(REF_BYTES_MAX), receipts: list(refReceiptBytes, 64) })
 
+const LIST_REQUEST = {
+  token: varint,
+  owner: optional(text(64) as Codec<string> as Codec<PeerId>),
+  after: optional(id)
+}
+
 const REFUSALS = ['not-a-voter', 'stale', 'rival', 'bad-ancestry', 'unproven'] as const
 
 export const REF_MESSAGES = {
@@ -72,17 +78,19 @@ export const REF_MESSAGES = {
   /** Answers the announcement of `mark` with the mark that the sender had stored before. */
   'ref-marked': tagged(98, { mark: markCodec, previous: optional(signedMarkCodec) }),
   /** Lists the refs that the receiver stores, of one owner or of all. */
-  'ref-list': tagged(93, {
-    token: varint,
-    owner: optional(text(64) as Codec<string> as Codec<PeerId>),
-    after: optional(id)
-  }),
+  'ref-list': tagged(93, LIST_REQUEST),
   'ref-listed': tagged(94, { token: varint, records: list(known, 512), next: optional(id) }),
   /**
    * Asks for the removals among these sorted refs. `ref-listed` answers, with the last id that it covers as
    * `next`. Only a node that has answered with `REMOVALS_OMITTED` gets it.
    */
   'ref-list-removals': tagged(118, { token: varint, ids: list(id, REF_PAGE) }),
+  /**
+   * Like `ref-list`, from a node that has these sorted records, with the starts of their hashes. The answer
+   * has any other record of those refs, even a removal. Only a node that has answered with `ACCEPTS_KNOWN`
+   * gets it.
+   */
+  'ref-list-others': tagged(119, { ...LIST_REQUEST, known: items }),
   /** Expiry poll. The receiver stays silent if the record has not expired, or if it knows a later one. */
   'ref-expiry-poll': tagged(95, { token: varint, id, hash: id }),
   'ref-expiry-vote': tagged(96, { token: varint })
@@ -90,6 +98,10 @@ export const REF_MESSAGES = {
 }
 
 export type RefMessage = Tagged<typeof REF_MESSAGES>
+export type ListRequest = RefMessage & { type: 'ref-list' | 'ref-list-others' | 'ref-list-removals' }
+
+/** The start of a record's hash, as `ref-list-others` has it. */
+export const shortHashOf = ({ hash }: { hash: string }): string => hash.slice(0, 2 * DIGEST_BYTES)
 
 /**
  * Added to the token of an answer that must not count towards a quorum. Its records are still valid. An older
@@ -102,6 +114,8 @@ export const isAbstention = (token: number): boolean => hasFlag(token, ABSTAINED
 export const CURRENT_ONLY = 2 ** 42
 /** Added to the token of a `ref-listed` whose sender has left out its removals. */
 export const REMOVALS_OMITTED = 2 ** 43
+/** Added to the token of the answer to a `CURRENT_ONLY` request, if its sender knows `ref-list-others`. */
+export const ACCEPTS_KNOWN = 2 ** 45
 export const hasFlag = (token: number, flag: number): boolean => Math.floor(token / flag) % 2 === 1
 
 /** Bytes of a page of records. The rest of the message is for its other fields. */

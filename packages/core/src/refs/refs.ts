@@ -254,6 +254,7 @@ function receive(refs: Refs, context: LoopbackContext, from: PeerId, message: Re
     case 'ref-check':
       return onQuery(refs, context, from, message)
     case 'ref-list':
+    case 'ref-list-others':
     case 'ref-list-removals': {
       const isExpired = isCatchUpToken(message.token)
         ? () => false

@@ -67,7 +67,8 @@ function list(members: readonly Member[], currentOnly = true) {
     const { to, message } = action
     const other = members.find((one) => one.table.self === to)
     if (other === undefined || other.ignores === message.type) continue
-    assert.ok(message.type === 'ref-list' || (message.type === 'ref-list-removals' && !other.isOlder))
+    const isNewer = message.type === 'ref-list-removals' || message.type === 'ref-list-others'
+    assert.ok(message.type === 'ref-list' || (isNewer && !other.isOlder))
     const token = other.isOlder ? message.token % CURRENT_ONLY : message.token
     const page = listPage(other.state, other.table, context, { ...message, token })
     if (other.isOlder) page.token = message.token
@@ -106,10 +107,20 @@ listing('a name stays removed wherever its removal and its outdated record are, 
     const held = [1, 3, 9].map((place) => Math.floor(i / place) % 3)
     const members = held.map((version, n) => member(n, [...OLD_REMOVALS, ...versions[version]!]))
     members[2]!.isOlder = i >= 27
-    const result = list(members)
-    assert.is(result.has(name), held.includes(1) && !held.includes(2), `${held}`)
-    assert.equal([sorted(result.responders), result.silent], [sorted([0, 1, 2].map(peer)), []])
+    // The second listing names the records that the requester has.
+    for (const result of [list(members), list(members)]) {
+      assert.is(result.has(name), held.includes(1) && !held.includes(2), `${held}`)
+      assert.equal([sorted(result.responders), result.silent], [sorted([0, 1, 2].map(peer)), []])
+    }
   }
+})
+
+listing('a node sends no record that the requester has', () => {
+  const states = many('state', 30)
+  const members = [0, 1, 2].map((n) => member(n, [...OLD_REMOVALS, ...states]))
+  const [first, second] = [list(members), list(members)]
+  assert.ok(states.every(second.has))
+  assert.ok(5 * second.bytes < first.bytes, `${second.bytes} bytes, against ${first.bytes}`)
 })
 
 listing('a node that has missed many pages of removals brings back none', () => {
@@ -126,6 +137,7 @@ listing('a node counts as silent until it has answered for its removals', () => 
   assert.equal([result.has(name), result.silent, result.responders.length], [false, [peer(2)], 2])
 
   members[2]!.ignores = 'ref-list'
+  assert.is(members[0]!.state.accepting.has(peer(2)), false, 'a silent node may have been downgraded')
   assert.not(list(members).has(name), 'the second phase follows a timeout of the first')
 })
 

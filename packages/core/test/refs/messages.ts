@@ -31,6 +31,7 @@ messages('every message round-trips through its encoding', () => {
     { type: 'ref-mark', history: [mark], signature, isBehind: true },
     { type: 'ref-marked', mark, previous: { ...mark, signature } },
     { type: 'ref-list', token: 1, owner: OWNER, after: id },
+    { type: 'ref-list-others', token: 1, owner: OWNER, after: id, known: [{ id, digest: 'c'.repeat(16) }] },
     { type: 'ref-list-removals', token: 1, ids: [id] },
     { type: 'ref-listed', token: 1, records: entry.records, next: undefined },
     { type: 'ref-expiry-poll', token: 1, id, hash: 'b'.repeat(64) },
