@@ -36,6 +36,7 @@ export {
   MARK_CANDIDATES_MAX,
   type MarkGap,
   markSchedule,
+  SLEEPING_FOLDER_WAIT_MS,
   type Verdict,
   verdictOf,
   withhold

@@ -84,7 +84,7 @@ import { timeoutFactorOf } from './net/timeouts.ts'
 import { openTransport } from './net/transport.ts'
 import { perform } from './perform.ts'
 import { followLedger, openPrivateAdmission, refusalAt } from './private-network.ts'
-import { runningShell } from './running.ts'
+import { runningShell, STOPPED } from './running.ts'
 import { countingCrypto, countingResponder, countPunch, createCounters } from './shell/counters.ts'
 import type { PrivateNetwork, Shell } from './shell/shell.ts'
 import { openSleep } from './sleep/sleep.ts'
@@ -178,7 +178,8 @@ async function start(
   )
   const log: Shell['log'] = (level, text) => {
     // Nobody listens during the start. A line from then must not suppress its repetition.
-    if (events.listeners() > 0) emitLine(level, text)
+    const isInterruption = level === 'warn' && ending.hasStarted() && text.includes(STOPPED)
+    if (events.listeners() > 0 && !isInterruption) emitLine(level, text)
   }
   let shell: Shell | undefined
   const getShell = (): Shell => {

@@ -33,6 +33,9 @@ const TRUSTED_HEADERS_MAX = 32_768
 /** Minimum interval between reports of foreground traffic to the core, ms. Each report lasts longer. */
 const SERVED_MS = 250
 
+/** The message of all work that a shutdown interrupts. */
+export const STOPPED = 'this node has stopped'
+
 export interface ShellParts
   extends Pick<
     Shell,
@@ -92,7 +95,7 @@ export function runningShell({
   const coreRequests: Shell['coreRequests'] = new Map()
   const tasks = new Set<Promise<unknown>>()
   const stopped = (): CairnError =>
-    new CairnError('UNREACHABLE', 'this node has stopped', { hint: 'use another node, or restart this one' })
+    new CairnError('UNREACHABLE', STOPPED, { hint: 'use another node, or restart this one' })
   const settled = async (): Promise<void> => void (await Promise.allSettled([...tasks]))
   const loop = startLoop(core, {
     perform: (action) => perform(getShell(), action),

@@ -20,6 +20,8 @@ const PAUSE_MS_MAX = 20 * 3_600_000
 const LIFETIME_MS_MIN = 60_000
 /** The fraction of the capacity from which a node is short of space. */
 const SHORTAGE_SHARE = 0.95
+/** How long such a node lets garbage wait for folders on sleepers, ms. Other holders have marked by then. */
+export const SLEEPING_FOLDER_WAIT_MS = 7 * 86_400_000
 
 /**
  * `garbage` may be deleted. `retained`: a final record reaches the block, so its claims are wrong.
@@ -31,6 +33,8 @@ export interface Candidate {
   /** Its tombstones before the mark began. */
   readonly claims: readonly Register[]
   verdict: Verdict
+  /** Whether they are older than `SLEEPING_FOLDER_WAIT_MS`. */
+  isOverdue?: boolean
 }
 
 export type Candidates = Map<BlockKey, Candidate>
@@ -43,6 +47,8 @@ export interface MarkGap {
   readonly claimants: readonly string[]
   /** Whether the gap concerns only blocks of these claimants, even on a node that has space. */
   readonly isLimited: boolean
+  /** Whether sleepers have all the folders that could not be read. */
+  readonly isAsleep?: boolean
 }
 
 /** Undefined if the mark says nothing about the block with these claims. */
@@ -61,7 +67,8 @@ export function withhold(candidate: Candidate, verdict: Exclude<Verdict, 'garbag
 
 /**
  * Any block may be hidden in a gap, so all of them wait. A node that is short of space must still free what
- * its users delete: there, only the blocks that the names concerned have once claimed wait.
+ * its users delete: there, only the blocks that the names concerned have once claimed wait. They do not
+ * wait for sleepers for ever, because this node may never be online together with those.
  * @returns the reason of a gap for which some block waits
  */
 export function applyGaps(
@@ -70,9 +77,12 @@ export function applyGaps(
   isShort: boolean
 ): string | undefined {
   const general = isShort ? undefined : gaps.find(({ isLimited }) => !isLimited)
-  const byClaimant = new Map(gaps.flatMap((gap) => gap.claimants.map((one) => [one, gap] as const)))
+  const indexed = (some: readonly MarkGap[]) =>
+    new Map(some.flatMap((gap) => gap.claimants.map((one) => [one, gap] as const)))
+  const [all, awake] = [indexed(gaps), indexed(gaps.filter(({ isAsleep }) => !isAsleep))]
   let reason: string | undefined
   for (const candidate of candidates) {
+    const byClaimant = isShort && candidate.isOverdue ? awake : all
     const gap = general ?? candidate.claims.map(({ claimant }) => byClaimant.get(claimant)).find(Boolean)
     if (gap === undefined) continue
     withhold(candidate, 'doubtful')

@@ -52,6 +52,18 @@ test('all blocks wait for a gap, but on a node that is short of space only those
   })
 })
 
+test('a node that is short of space waits for a sleeping folder only until its garbage is overdue', () => {
+  const verdict = (gap: Partial<MarkGap>, isShort: boolean, isOverdue: boolean) => {
+    const candidate = { ...releasedBy('photos'), isOverdue }
+    applyGaps([candidate], [{ reason: 'offline', claimants: ['photos'], isLimited: false, ...gap }], isShort)
+    return candidate.verdict
+  }
+  assert.is(verdict({ isAsleep: true }, true, true), 'garbage')
+  assert.is(verdict({ isAsleep: true }, true, false), 'doubtful')
+  assert.is(verdict({ isAsleep: true }, false, true), 'doubtful')
+  assert.is(verdict({}, true, true), 'doubtful')
+})
+
 /** The start times of marks of one duration, if garbage always waits. */
 function startsWithin(periodMs: number, durationMs: number): number[] {
   const starts: number[] = []

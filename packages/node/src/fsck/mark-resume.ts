@@ -8,7 +8,7 @@ import { ELECTORATE_MIN, type PeerId } from '@cairn/core'
 import { type Candidates, verdictOf } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import { hex, walkTrees } from '../blocks/tree-walk.ts'
-import { type MarkWalk, UNREADABLE_MAX } from './mark-walk.ts'
+import { type MarkWalk, SLEEPING_MAX } from './mark-walk.ts'
 
 /** After this time a mark begins again, because what it has missed may have been deleted since, ms. */
 const RESUMED_MS_MAX = 3 * 86_400_000
@@ -58,7 +58,7 @@ export async function resumeMark(
   for await (const blocks of walkTrees(shell, roots, { visited, prefix, signal })) {
     for (const { cid, readError } of blocks) {
       unreached.delete(keyOf(cid))
-      if (readError !== undefined && hidden.push(cid) > UNREADABLE_MAX) return current
+      if (readError !== undefined && hidden.push(cid) > SLEEPING_MAX) return current
     }
   }
   const absent = earlier.absent.filter((id) => missed.absent.includes(id))

@@ -4,7 +4,14 @@
  * confirmed, and then waits for the pause.
  */
 import { counted } from '@cairn/core'
-import { hasBacklog, isShortOfSpace, markSchedule, type Verdict, verdictOf } from '@cairn/core/internal'
+import {
+  hasBacklog,
+  isShortOfSpace,
+  markSchedule,
+  sleepingStoringMembers,
+  type Verdict,
+  verdictOf
+} from '@cairn/core/internal'
 import type { KnownCopy } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueue } from '../base/serial-queue.ts'
@@ -88,7 +95,8 @@ export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandl
     }
   }
   const setDoubt = (reason: string | undefined): void => {
-    if (reason !== undefined && reason !== doubt) shell().log('warn', `garbage is not deleted yet: ${reason}`)
+    const level = sleepingStoringMembers(shell().core.holders).length > 0 ? 'info' : 'warn'
+    if (reason !== undefined && reason !== doubt) shell().log(level, `garbage is not deleted yet: ${reason}`)
     doubt = reason
   }
   /**

@@ -5,7 +5,7 @@
  */
 import { keyOf } from '@cairn/blocks'
 import { CairnError, type Reach, type RefRecord } from '@cairn/core'
-import { type Candidate, type MarkGap, type Retention, withhold } from '@cairn/core/internal'
+import { type Candidate, type MarkGap, type Retention, sleepingBlockOf, withhold } from '@cairn/core/internal'
 import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import { type LostBlocksDeps, lostAmong } from '../blocks/lost-blocks.ts'
@@ -19,7 +19,9 @@ import type { MarkScope } from './mark-scopes.ts'
 export type MarkWalkDeps = NameReadDeps & LostBlocksDeps & AllPeersDeps
 
 /** Unreadable folders of one name after which its walk ends. Each costs a request to every node. */
-export const UNREADABLE_MAX = 4_096
+const UNREADABLE_MAX = 4_096
+/** The same including those on sleepers, which are a tenth of all folders on an ordinary night. */
+export const SLEEPING_MAX = 131_072
 
 export interface MarkWalk {
   readonly shell: MarkWalkDeps
@@ -45,7 +47,7 @@ export interface ScopeResult {
 /** What the trees of one name contain. */
 interface Findings {
   readonly reached: Map<Candidate, Reach>
-  readonly unreadable: { cid: CID; reach: Reach }[]
+  readonly unreadable: { cid: CID; reach: Reach; error: CairnError }[]
 }
 
 /** Withholds the candidates that the records of the scope reach. */
@@ -104,6 +106,7 @@ function doubtOf({ name, lifetimeMs }: RefRecord, isFinal: boolean): string | un
 async function findCandidates(walk: MarkWalk, { candidates }: MarkScope, name: Retention): Promise<Findings> {
   const { shell, signal, visited } = walk
   const findings: Findings = { reached: new Map(), unreadable: [] }
+  let missing = 0
   for (const [reach, roots] of rootsByReach(name)) {
     const reachOf = reachesBelow(reach, roots)
     // A fork may lack blocks, so other names must not rely on its walk.
@@ -111,8 +114,9 @@ async function findCandidates(walk: MarkWalk, { candidates }: MarkScope, name: R
     for await (const blocks of walkTrees(shell, roots, { visited, prefix, signal })) {
       for (const { cid, readError } of blocks) {
         if (readError !== undefined) {
-          if (findings.unreadable.length >= UNREADABLE_MAX) throw readError
-          findings.unreadable.push({ cid, reach: reachOf(keyOf(cid)) })
+          if (sleepingBlockOf(readError) === undefined && ++missing > UNREADABLE_MAX) throw readError
+          if (findings.unreadable.length >= SLEEPING_MAX) throw readError
+          findings.unreadable.push({ cid, reach: reachOf(keyOf(cid)), error: readError })
         }
         const candidate = candidates.get(keyOf(cid))
         if (candidate !== undefined && !findings.reached.has(candidate))
@@ -135,6 +139,15 @@ async function gapBelow(
   if (needed.length === 0 || damage === 'accepted' || kind === 'claim-group') return undefined
   // The root of an earlier state may have been collected before `keep` was raised.
   const isLimited = needed.every(({ reach }) => reach === 'earlier')
+  const sleeping = needed.map(({ error }) => sleepingBlockOf(error))
+  if (sleeping.every((block) => block !== undefined)) {
+    const machines = [...new Set(sleeping.flatMap((block) => block.machines))].join(', ')
+    return {
+      ...gapOf(walk, scope, record, `has folders that are asleep on ${machines}`),
+      isLimited,
+      isAsleep: true
+    }
+  }
   const cids = needed.map(({ cid }) => cid)
   try {
     const lost = await lostAmong(shell, cids, [], allPeers(shell))

@@ -6,10 +6,12 @@
 import { ELECTORATE_MIN, isUnchanged, type PeerId, type RefRecord, type Register, slotOf } from '@cairn/core'
 import {
   applyGaps,
+  type Candidate,
   type Candidates,
   isShortOfSpace,
   MARK_CANDIDATES_MAX,
-  type MarkGap
+  type MarkGap,
+  SLEEPING_FOLDER_WAIT_MS
 } from '@cairn/core/internal'
 import type { KnownCopy } from '@cairn/store'
 import { registersOf } from '../blocks/surplus-replicas.ts'
@@ -83,16 +85,22 @@ export async function runMark(
 async function listCandidates({ store }: MarkDeps, due: readonly KnownCopy[]): Promise<Candidates> {
   const candidates: Candidates = new Map()
   let shared: readonly Register[] = []
-  const add = ({ key, claims }: KnownCopy): void => {
+  const add = ({ key, claims }: KnownCopy): Candidate => {
     // Blocks that were removed together have equal claims.
     if (!isUnchanged(shared, claims)) shared = registersOf(claims)
-    if (!candidates.has(key)) candidates.set(key, { claims: shared, verdict: 'garbage' })
+    const candidate = candidates.get(key) ?? { claims: shared, verdict: 'garbage' }
+    candidates.set(key, candidate)
+    return candidate
   }
   const addSlots = async (first: number, end: number): Promise<void> => {
     let fromSlot: number | undefined = first
     while (fromSlot !== undefined && fromSlot < end && candidates.size < MARK_CANDIDATES_MAX) {
       const { blocks, next } = await store.ended({ collected: false, fromSlot, limit: PAGE_BLOCKS })
-      for (const block of blocks) add(block)
+      for (const block of blocks) {
+        const candidate = add(block)
+        if (block.forMs > SLEEPING_FOLDER_WAIT_MS && isUnchanged(candidate.claims, block.claims))
+          candidate.isOverdue = true
+      }
       fromSlot = next
     }
   }
