@@ -10,11 +10,15 @@ import { scanSegment } from '../segments/scan.ts'
 import { dropSegment, isScarce, PURGE_AMPLIFICATION } from './compact.ts'
 import { type CompactContext, evacuate } from './evacuate.ts'
 
+/** A conversion may add bytes at first, so it needs this fraction of the capacity to be free. */
+const FREE_MIN = 1 / 16
+
 /** Converts the oldest segment that may have signed claims. Returns false if none can be converted now. */
 export async function convertOne(context: CompactContext, owner: PeerId): Promise<boolean> {
   const { segments, writer, freeSpace, limiter } = context
   const [segment, row] = [...segments].find(([, { converted }]) => !converted) ?? []
-  if (segment === undefined || row === undefined || isScarce(freeSpace) || writer.readOnly) return false
+  if (segment === undefined || row === undefined) return false
+  if (isScarce(freeSpace, FREE_MIN) || writer.readOnly) return false
   const saved = await signatureBytes(context, segment, owner)
   if (limiter.stopped) return false
   if (saved > 0) {

@@ -13,8 +13,11 @@ import { type CompactContext, evacuate } from './evacuate.ts'
 const IN_USE_MAX = 0.5
 /** The same when space is scarce: freeing a byte may cost nine. */
 const IN_USE_MAX_SCARCE = 0.9
-/** Space is scarce when less than this fraction of the capacity is free. */
-const SCARCE = 1 / 16
+/**
+ * Space is scarce when less than this fraction of the capacity is free. It exceeds the headroom of a tenth,
+ * or repair would wait for space that dead bytes occupy.
+ */
+const SCARCE = 1 / 8
 /** Number of short sealed segments (under a quarter of both limits) tolerated before they are merged. */
 const SHORT_MAX = 8
 /**
@@ -32,8 +35,8 @@ const KEY_COST_BYTES = 1024
 /** Further cost that a purge may spend per byte that it frees. */
 export const PURGE_AMPLIFICATION = 9
 
-export function isScarce({ full, free, capacity }: FreeSpace): boolean {
-  return full || free < capacity * SCARCE
+export function isScarce({ full, free, capacity }: FreeSpace, freeFraction = SCARCE): boolean {
+  return full || free < capacity * freeFraction
 }
 
 /** Compacts the segment with the lowest live fraction. Returns false if none is worth it. */

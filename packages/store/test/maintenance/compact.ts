@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { mock } from 'node:test'
 import { type BlockKey, CairnError } from '@cairn/core'
+import { hasReachedHeadroom } from '@cairn/core/internal'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Op } from '../../src/blocks/operations.ts'
@@ -85,6 +86,26 @@ compact('freeing a byte writes at most one while space is ample', () =>
       const before = await segmentNames(directory)
       await store.compactNow()
       assert.equal(await segmentNames(directory), before, 'two thirds in use are left alone')
+    })
+  )
+)
+
+compact('dead bytes do not keep a store in its headroom, where repair waits', () =>
+  inScratch((directory) =>
+    withStore({ directory, capacity: 64 * 1024 * 1024 }, async (store) => {
+      const isNearlyFull = () => {
+        const { capacity } = store.usage()
+        return hasReachedHeadroom({ freeBytes: store.freeBytes, capacity })
+      }
+      const keys: BlockKey[] = []
+      while (!isNearlyFull()) {
+        const next = entry(keys.length, 300_000)
+        await store.put([next])
+        keys.push(next.key)
+      }
+      await store.delete(keys.filter((_, i) => i % 4 === 0))
+      await store.compactNow()
+      assert.not.ok(isNearlyFull())
     })
   )
 )
