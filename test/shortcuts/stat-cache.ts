@@ -4,6 +4,7 @@
 /** Cases of the stat cache that random edits reach rarely or never. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { FLUSH_LIMITS } from '../../packages/cli/src/local/settling-time.ts'
 import { createRandom } from '../simulation/machine/random.ts'
 import type { Host } from '../simulation/scenario/host.ts'
 import { SECOND, type Simulation, simulate } from '../simulation/scenario/simulate.ts'
@@ -34,7 +35,7 @@ function writeWithoutTimes(host: Host, text: string): void {
 test('a write that changes no time is found before the file has settled, and later with --no-cache', () =>
   withFolder({ db: Buffer.from('1') }, async (host, sim) => {
     const saved = async () => (await host.cairn('cat docs/db')).stdout
-    await sim.sleep(30 * SECOND)
+    await sim.sleep(SECOND)
     await host.cairn(BACKUP)
     writeWithoutTimes(host, '2')
     settleFiles(sim)
@@ -54,6 +55,16 @@ test('a write that changes no time is found before the file has settled, and lat
       settleFiles(sim)
       await sim.until('the schedule has saved the write', async () => (await saved()) === text)
     }
+  }))
+
+test('recent files are flushed and cached, up to the limits', () =>
+  withFolder({}, async (host, sim) => {
+    const names = Array.from({ length: FLUSH_LIMITS.files + 2 }, (_, index) => `note-${index}`)
+    host.writeFiles('/docs', Object.fromEntries(names.map((name) => [name, Buffer.from(name)])))
+    await sim.sleep(3 * SECOND)
+    await host.cairn(BACKUP)
+    assert.is((await runPut(host, BACKUP)).unchanged.files, FLUSH_LIMITS.files)
+    assert.is((await runPut(host, BACKUP)).unchanged.files, names.length)
   }))
 
 test('a cached file can be the whole tree, and a put does not take the chunks of a backup', () =>

@@ -2,7 +2,7 @@
  * Consistent reads of files that may be changing: yields the content as of open. A recently modified file is
  * checksummed while it is read; if it changes, its prefix is reread, and a pure append is accepted.
  */
-import { type BigIntStats, closeSync, constants, fstatSync, openSync, readSync } from 'node:fs'
+import { type BigIntStats, closeSync, constants, fdatasyncSync, fstatSync, openSync, readSync } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { crc32 } from 'node:zlib'
 import { CairnError } from '@cairn/core'
@@ -15,8 +15,10 @@ export interface ReadFileOptions {
   /** The flags of `open`, besides those for reading. */
   flags: number
   memory: Memory
+  /** Whether to write the file's dirty pages to the disk before it is read. */
+  shouldFlush?: ((stats: BigIntStats, openedMs: number) => boolean) | undefined
   /** Called after a file was read, with its stats as of open. */
-  onRead: (stats: BigIntStats, openedMs: number) => void
+  onRead: (stats: BigIntStats, openedMs: number, wasFlushed: boolean) => void
 }
 
 export type Memory = (length: number) => Buffer
@@ -46,6 +48,7 @@ export async function* contentOf(path: string, options: ReadFileOptions): AsyncG
     file = await open(options.fsPath, READ | options.flags)
     const before = await file.stat({ bigint: true })
     if (!before.isFile()) throw changed(path)
+    const wasFlushed = options.shouldFlush?.(before, openedMs) === true && tryFlush(file.fd)
     const size = Number(before.size)
     let sum = wasRecentlyModified(before, openedMs) ? 0 : undefined
     next = readPiece(file, options.memory(pieceBytes(size)), 0)
@@ -59,12 +62,22 @@ export async function* contentOf(path: string, options: ReadFileOptions): AsyncG
       yield piece
     }
     await checkEnd(file, path, { before, sum, extraBytes: (await next).length })
-    options.onRead(before, openedMs)
+    options.onRead(before, openedMs, wasFlushed)
   } catch (cause) {
     throw diskError(cause, path)
   } finally {
     await next?.catch(() => {})
     await file?.close()
+  }
+}
+
+/** False if the file system cannot flush the file. It can be read all the same. */
+function tryFlush(file: number): boolean {
+  try {
+    fdatasyncSync(file)
+    return true
+  } catch {
+    return false
   }
 }
 
@@ -125,7 +138,8 @@ function readSmall(path: string, options: ReadFileOptions): Buffer | undefined {
   }
 }
 
-function readSmallSync(path: string, { fsPath, flags, memory, onRead }: ReadFileOptions): Buffer | undefined {
+function readSmallSync(path: string, options: ReadFileOptions): Buffer | undefined {
+  const { fsPath, flags, memory, shouldFlush, onRead } = options
   const file = openSync(fsPath, READ | flags)
   try {
     for (let tries = 0; tries < SMALL_TRIES_MAX; tries++) {
@@ -133,6 +147,7 @@ function readSmallSync(path: string, { fsPath, flags, memory, onRead }: ReadFile
       const before = fstatSync(file, { bigint: true })
       if (!before.isFile()) throw changed(path)
       if (before.size > SMALL_BYTES) return undefined
+      const wasFlushed = shouldFlush?.(before, openedMs) === true && tryFlush(file)
       const size = Number(before.size)
       const buffer = memory(size + 1) // one byte more, to see whether the file grows
       let filled = readSync(file, buffer, 0, buffer.length, 0)
@@ -141,7 +156,7 @@ function readSmallSync(path: string, { fsPath, flags, memory, onRead }: ReadFile
       }
       const after = fstatSync(file, { bigint: true })
       if (after.mtimeNs !== before.mtimeNs || after.size !== before.size || filled !== size) continue
-      onRead(before, openedMs)
+      onRead(before, openedMs, wasFlushed)
       return buffer.subarray(0, filled)
     }
     return undefined

@@ -61,8 +61,10 @@ export interface WalkPathOptions {
    * read.
    */
   known?: (path: readonly string[], stats: BigIntStats) => Root | undefined
+  /** Whether to write a file's dirty pages to the disk before it is read. */
+  shouldFlush?: (stats: BigIntStats, openedMs: number) => boolean
   /** Called after each file was read, with its stats as of open. */
-  onRead?: (path: readonly string[], stats: BigIntStats, openedMs: number) => void
+  onRead?: (path: readonly string[], stats: BigIntStats, openedMs: number, wasFlushed?: boolean) => void
 }
 
 type Walk = WalkPathOptions & { memory: Memory; calls: DirectoryCalls }
@@ -191,15 +193,16 @@ async function linkAt(fullPath: string, path: readonly string[], { preserve }: W
 type FileEntry = TreeEntry & { type: 'file' }
 
 function fileAt(fullPath: string, path: readonly string[], flags: number, options: Walk): FileEntry {
-  const { onRead, onUnread, memory, atOnce } = options
+  const { shouldFlush, onRead, onUnread, memory, atOnce } = options
   const fsPath = diskPath(fullPath)
   const readOptions: ReadFileOptions = {
     fsPath,
     flags,
     memory,
-    onRead(stats, openedMs) {
+    shouldFlush,
+    onRead(...read) {
       // A known file is read only to rewrite its page, and keeps its root whatever that read finds.
-      if (entry.known === undefined) onRead?.(path, stats, openedMs)
+      if (entry.known === undefined) onRead?.(path, ...read)
     }
   }
   const content = atOnce === true ? contentSync(fullPath, readOptions) : contentOf(fullPath, readOptions)

@@ -262,6 +262,7 @@ async function begin({
     ...selection.how,
     reuse: true,
     atOnce: true,
+    ...omitUndefined({ shouldFlush: cache?.shouldFlush }),
     onRead(...read) {
       selection.how.onRead?.(...read)
       cache?.onRead(...read)

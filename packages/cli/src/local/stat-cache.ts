@@ -10,9 +10,8 @@ import { parseCid, type Root, textOfCid } from '@cairn/blocks'
 import type { Kept, KnownFile } from '@cairn/client'
 import { openCacheFile } from './cache-file.ts'
 import { trackLimits } from './incremental-limits.ts'
-import { settlingTimeMs } from './settling-time.ts'
+import { createSettling, settlingTimeMs } from './settling-time.ts'
 
-const NS_PER_MS = 1_000_000n
 const VERSION = 2
 /** New lines move from the heap to a buffer in batches of about 500 kB. */
 const BATCH_LINES = 1_024
@@ -36,7 +35,8 @@ export interface StatCache {
   known(path: readonly string[], stats: BigIntStats): KnownFile | undefined
   /** For a file that is taken from an earlier state, not from the disk. A miss caches it for the next run. */
   inherited(path: readonly string[], cid: Root['cid']): KnownFile | undefined
-  onRead(path: readonly string[], stats: BigIntStats, openedMs: number): void
+  shouldFlush(stats: BigIntStats, openedMs: number): boolean
+  onRead(path: readonly string[], stats: BigIntStats, openedMs: number, wasFlushed?: boolean): void
   onFile(path: readonly string[], file: Root, digests: KnownFile['digests']): void
   /** The files that were skipped as unchanged. */
   readonly unchanged: { files: number; bytes: number }
@@ -58,7 +58,7 @@ export async function openStatCache(
   const key = JSON.stringify([VERSION, resolve(path), name])
   const file = openCacheFile(home, { key, extension: 'files', settings: JSON.stringify(settings) }, limits)
   const body = await file.read()
-  const settlingMs = await settlingTimeMs()
+  const settling = createSettling(await settlingTimeMs())
   const offsets = indexLines(body)
   const next = createBodyWriter(body)
   let [files, bytes] = [0, 0]
@@ -89,9 +89,9 @@ export async function openStatCache(
       readFiles.set(parts.join('/'), NO_STATS)
       return undefined
     },
-    onRead(parts, stats, openedMs) {
-      const settled = BigInt(Math.floor(openedMs) - settlingMs) * NS_PER_MS
-      if (stats.mtimeNs < settled && stats.ctimeNs < settled) readFiles.set(parts.join('/'), statsOf(stats))
+    shouldFlush: settling.shouldFlush,
+    onRead(parts, stats, openedMs, wasFlushed = false) {
+      if (settling.hasSettled(stats, openedMs, wasFlushed)) readFiles.set(parts.join('/'), statsOf(stats))
     },
     onFile(parts, { cid, size, dagSize }, digests) {
       const [key, text] = [parts.join('/'), textOfCid(cid.bytes)]
