@@ -7,14 +7,14 @@ import { buildProgram } from '../../packages/cli/test/support/internals.ts'
 
 const commands = (names: string): string[] => names.split(/,\s+/).map((name) => `command ${name}`)
 
-/** These change nothing on any node. */
+/** These change nothing on any node, apart from its cache. */
 const READ_ONLY = [
   ...commands(`backup ls, backup versions, backup diff, backup restore, restore, get, cat, ls, trash ls,
     cid, car export, ref get, ref ls, ref watch, ref log, ref diff, mirror ls, key ls, key export, s3 keys ls,
     stat, find, sums, verify, receipts check, network show, network peers, peers, doctor, status, whatif,
     cluster status, disk ls, config show, service status, token ls, origin ls, usage, store export,
     pin ls, version`),
-  ...['route blocks', 'route prove', 'route check-quota']
+  ...['route blocks', 'route prove', 'route check-quota', 'route cache-tree-blocks']
 ]
 
 /** These start or end processes, and have tests of their own. The steps start their nodes in this process. */

@@ -81,7 +81,7 @@ test('sleepers keep their places across restarts, until their time has passed', 
     assert.ok(unavailable!.blocks > 0)
     for (const { lastSeenAgoMs } of absent!) assert.ok(Math.abs(lastSeenAgoMs! - 2 * DAY) < 5 * MINUTE)
     await ann.cairn('status', { prints: /asleep +cat, last seen 2 d.* cannot be read until/s })
-    await ann.cairn('get docs -o /out', { exit: 'any', prints: /asleep.*(cat|dan|eve)/ })
+    await ann.cairn('get docs -o /out', { exit: 'any', prints: /asleep.*(cat|dan|eve)/s })
 
     // One node's verdict reaches all, and a node that returns with an empty store has lost its copies.
     await bob.cairn('forget eve')

@@ -4,7 +4,7 @@
 /** Reads and restores of data whose holders are asleep, and are never online together. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { Files, Host } from './scenario/host.ts'
+import { DATA_DIRECTORY, type Files, type Host } from './scenario/host.ts'
 import { formFriendsNetwork, randomFiles, untilConnected, untilOffline } from './scenario/network.ts'
 import { MINUTE, SECOND, simulate } from './scenario/simulate.ts'
 
@@ -52,6 +52,11 @@ test('a restore names the machines to switch on, delivers the rest, and can wait
     await sim.sleep(MINUTE) // the holders confirm their copies
     await switchOff(bob)
     await switchOff(cat)
+    // The reader's check of its names has cached their folders.
+    await reader.shutDown()
+    reader.writeFiles(`${DATA_DIRECTORY}/tree-cache`, {})
+    await reader.start('start')
+    await untilConnected(sim, [reader, server])
 
     const asleep = /machines that are asleep: (bob|cat)\b/
     const { stderr } = await reader.cairn('restore plain --target /resumed', { exit: 5, prints: asleep })

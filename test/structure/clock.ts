@@ -88,6 +88,8 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/sleep/presence-file.ts',
     'node/sleep/publisher.ts',
     'node/sleep/state.ts',
+    'node/names/tree-cache-sweep.ts',
+    'store/cache-table.ts',
     'cli/commands/backup-problems.ts',
     'cli/commands/backup.ts',
     'cli/local/alert-monitor.ts',

@@ -36,7 +36,6 @@ import { createRefs, mayStartWithName } from './names/refs.ts'
 import { replacedCounts, retainCurrent, retainingRefs } from './names/replaced-versions.ts'
 import { keyAsTyped, type Meant, resolveArgument } from './names/resolve.ts'
 import { createS3Keys } from './names/s3.ts'
-import { withCache } from './names/tree-cache.ts'
 import { createOrigins, createTokens } from './nodes/access.ts'
 import { adminCalls } from './nodes/admin-calls.ts'
 import { admissionCalls } from './nodes/admission.ts'
@@ -214,9 +213,9 @@ export function clientOver(
     bucket: (name) => withCheckedBucket(createBucket({ ...deps, refs: readable }, name)),
     trash: lazyTrash({ ...deps, refs: readable }),
     mirrors: lazyMirrors(nodes, refs, { key, decryptName }),
-    async kept(name, { cache, ...options } = {}) {
+    async kept(name, options = {}) {
       const { retainedContentOf } = await import('./lazy-calls.ts')
-      const reading = { nodes, refs, fetchBlock: withCache(fetchBlock, cache) }
+      const reading = { nodes, refs, fetchBlock }
       return await retainedContentOf(reading, name, { ...options, secrets: encryption.secrets })
     },
     s3Keys: createS3Keys(nodes),

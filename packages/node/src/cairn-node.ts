@@ -1,6 +1,13 @@
 /** The implementation of the public `CairnNode` interface on top of the node's subsystems. */
 
-import { keyOf, type LeaseRenewal, type LeaseRenewalRequest, parseCid, type ScrubStatus } from '@cairn/blocks'
+import {
+  cidOf,
+  keyOf,
+  type LeaseRenewal,
+  type LeaseRenewalRequest,
+  parseCid,
+  type ScrubStatus
+} from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import {
   CairnError,
@@ -166,6 +173,10 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
       checkServed(shell, cid)
       shell.recordForeground()
       return await shell.reads.stored(cid, options)
+    },
+    treeCache: {
+      isEnabled: shell.treeCache.isEnabled,
+      addEncrypted: (blocks) => shell.treeCache.add(blocks.map((bytes) => ({ cid: cidOf(bytes), bytes })))
     },
     async sizes(cids, { skipCompressed = false } = {}) {
       const heads = await store.heads(cids.map(keyOf))

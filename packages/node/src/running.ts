@@ -7,11 +7,13 @@ import { type Shutdown, withinLimit } from './base/shutdown.ts'
 import { sumSecret } from './blocks/fingerprint-scheme.ts'
 import { createReads } from './blocks/reads.ts'
 import { FRIENDS_SURPLUS_SHARE, startSummaries } from './blocks/slot-summaries.ts'
+import { openTreeCache, readsWithCache, uploadsWithCache } from './blocks/tree-cache.ts'
 import { createUploads } from './blocks/uploads.ts'
 import { listAdoptedUploads } from './claims/adopted-uploads.ts'
 import { createNodeClaims } from './claims/claims.ts'
 import { createMarks } from './fsck/mark-schedule.ts'
 import { createClockSkewMonitor, measureClocks } from './health/clock-skew.ts'
+import { offlineNodes } from './health/forget.ts'
 import { createExternalAddresses } from './health/reachability.ts'
 import { createNetworkScrubs } from './health/scrub-network.ts'
 import type { Claimer } from './home/claim-signer.ts'
@@ -21,11 +23,13 @@ import { nameOf } from './home/node-names.ts'
 import type { RefFiles } from './home/ref-files.ts'
 import { createNodeMirrors } from './names/mirrors.ts'
 import { createNodeRefs } from './names/refs.ts'
+import { startTreeCacheSweeps } from './names/tree-cache-sweep.ts'
 import { createSend } from './net/send.ts'
 import { withQuotas } from './quota/quotas.ts'
 import { countControlMessage, countingTransport } from './shell/counters.ts'
 import { explainingExclusion } from './shell/exclusion.ts'
 import { monotonicMs, startLoop } from './shell/loop.ts'
+import { mayNodesSleep } from './shell/may-sleep.ts'
 import type { Shell } from './shell/shell.ts'
 
 /** Cache size for verified claim headers, 100 bytes each. A repair meets those of all puts, in slot order. */
@@ -86,8 +90,17 @@ export function runningShell({
   ...parts
 }: ShellParts): Shell {
   const { core, home, store, transport, counters, log } = parts
-  const uploads = createUploads(getShell, home.path, () => listAdoptedUploads(getShell()))
-  const reads = createReads(getShell)
+  const treeCache = openTreeCache({
+    home: home.path,
+    log,
+    isEnabled: () => mayNodesSleep(parts),
+    isAnyNodeOffline: () => offlineNodes(parts).length > 0
+  })
+  const stopTreeCacheSweeps = startTreeCacheSweeps(getShell, treeCache)
+  ending.add(() => withinLimit(treeCache.table.close()))
+  const listAdopted = () => listAdoptedUploads(getShell())
+  const uploads = uploadsWithCache(createUploads(getShell, home.path, listAdopted), treeCache)
+  const reads = readsWithCache(createReads(getShell), treeCache)
   const refs = explainingExclusion(createNodeRefs(getShell, refFiles), getShell)
   const claims = createNodeClaims(getShell, home.path)
   const marks = createMarks(getShell, parts)
@@ -115,6 +128,7 @@ export function runningShell({
   ending.add(() => withinLimit(uploads.journal.close()))
   ending.add(async () => {
     loop.stop()
+    stopTreeCacheSweeps()
     await summaries.stop()
     uploads.close(stopped())
     reads.close(stopped())
@@ -131,6 +145,7 @@ export function runningShell({
     ...parts,
     id: home.identity.id,
     reads,
+    treeCache,
     ...withQuotas(getShell, { ...parts, uploads }),
     transport: countingTransport(transport, counters),
     send: createSend({

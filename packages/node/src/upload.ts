@@ -17,7 +17,7 @@ export function uploadOf(shell: UploadDeps, pins: Pins, id: string): Upload {
     put: (blocks, options = {}) => put(blocks, options),
     keep: (cids, options) => claimExistingBlocks(shell, id, { cids, options }, put),
     async finish(root, details) {
-      await shell.reads.get(root) // never pin a root that no node has
+      await shell.reads.uncached.get(root) // never pin a root that no node has
       const replicas = details.replicas ?? shell.network.replicas
       const { name, bytes, blocks, digests } = details
       if (digests !== undefined) await shell.reads.get(digests)

@@ -2,6 +2,7 @@
 import {
   accessTo,
   type Block,
+  CHUNK_BYTES,
   CODECS,
   createSealer,
   isVersion1,
@@ -59,13 +60,15 @@ export async function* encrypted(
         access === undefined
           ? sealer.seal(next.value)
           : sealer.keep({ cid, access, start: 0, bytes: bytes.length, beside: true })
-      yield* withProgress(output, unreported, cid.code !== CODECS.raw)
+      yield* withProgress(output, unreported, () => cid.code !== CODECS.raw)
     }
     const { cid, size, digests } = next.value
     // The tree is a single known file, so no directory has asked for it.
     if (stored !== undefined && !hasTreeBlocks)
       yield* reuseStoredFile({ cid: cid.bytes, size }, sealer, stored)
-    const root = yield* withProgress(sealer.end(next.value, digests, packer?.hasUnpackedFiles()), unreported)
+    const last = sealer.end(next.value, digests, packer?.hasUnpackedFiles())
+    // Besides the set and the head, these are only full blocks of padding.
+    const root = yield* withProgress(last, unreported, ({ bytes }) => bytes.length < CHUNK_BYTES)
     return { ...root, encrypted: { size, label: (name) => sealLabel(secret, root.cid, name) } }
   } finally {
     await blocks.return(undefined as never) // the source is closed even if the reader stops early
@@ -118,13 +121,13 @@ async function* reuseStoredFile(
 async function* withProgress<T>(
   blocks: AsyncGenerator<Block, T>,
   unreported: { bytes: number },
-  isInterior = false
+  isInterior: (block: Block) => boolean = () => false
 ): AsyncGenerator<UploadBlock, T> {
   let next = await blocks.next()
   for (; next.done !== true; next = await blocks.next()) {
     const fileBytes = unreported.bytes
     unreported.bytes = 0
-    yield { ...next.value, fileBytes, isInterior }
+    yield { ...next.value, fileBytes, isInterior: isInterior(next.value) }
   }
   return next.value
 }

@@ -43,6 +43,7 @@ async function filesBelow(root: CID, getBlock: GetBlock): Promise<Map<string, La
     const text = textOfCid(cid.bytes)
     if (visited.has(text)) return
     visited.add(text)
+    if (cid.code === CODECS.raw) return void files.set(text, lazy) // the tree is one small file
     const node = readNode(cid, await getBlock(cid))
     if (node.type === 'file') files.set(text, lazy)
     if (node.type !== 'directory' && node.type !== 'shard') return

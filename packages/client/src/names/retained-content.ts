@@ -9,11 +9,13 @@ import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { createDecryptingReader } from '../encryption/decrypting-reader.ts'
 import { decodeLazy, encryptedFiles, type LazyCid } from '../encryption/file-map.ts'
 import type { Nodes } from '../nodes/nodes.ts'
+import { createTreeCacheFeed } from '../nodes/tree-cache-feed.ts'
 import { checkTrees, countByStatus, readLossToken } from './copy-count.ts'
 import { provenRoot } from './put-metadata.ts'
 import { currentRef } from './read-before-update.ts'
 import type { Ref, Refs } from './ref-types.ts'
 import { type Kept, type KeptCopies, type KeptLimit, retainedRecords } from './retained-blocks.ts'
+import { type TreeCache, withCache } from './tree-cache.ts'
 
 /** Maximum tree entries tracked, at up to 200 bytes of heap each, or 500 if encrypted. */
 const ENTRIES_MAX = 2_500_000
@@ -26,16 +28,28 @@ interface RetainedContentDependencies {
   fetchBlock: FetchBlock
 }
 
+interface RetainedContentOptions extends KeptLimit {
+  signal?: AbortSignal | undefined
+  cache?: TreeCache | undefined
+  secrets: readonly Uint8Array[]
+}
+
 /**
  * Undefined if the ref does not exist or is marked as damaged, if its content may expire before the update,
  * or if its copies cannot be counted.
  */
 export async function retainedContentOf(
-  { nodes, refs, fetchBlock }: RetainedContentDependencies,
+  { nodes, refs, fetchBlock: fetchStored }: RetainedContentDependencies,
   name: string,
-  options: KeptLimit & { signal?: AbortSignal | undefined; secrets: readonly Uint8Array[] }
+  options: RetainedContentOptions
 ): Promise<Kept | undefined> {
   const { signal, secrets, entriesMax = ENTRIES_MAX, onTooLarge } = options
+  const feed = createTreeCacheFeed(nodes, signal)
+  const fetchBlock = withCache(async (cid, request) => {
+    const bytes = await fetchStored(cid, request)
+    if (cid.code === CODECS.raw) await feed.add(bytes) // no file is read, so this is encrypted metadata
+    return bytes
+  }, options.cache)
   const getBlock = (cid: CID) => fetchBlock(cid, { signal })
   try {
     const current = await currentRef(refs, name, signal)
@@ -53,6 +67,7 @@ export async function retainedContentOf(
         retained.add(idOfCid(cid.bytes))
     const reader = createDecryptingReader(fetchBlock, secrets)
     const encrypted = secrets.length === 0 ? undefined : await encryptedFiles(reader, root, signal)
+    await feed.flush()
     return { sequence, has: (cid) => retained.has(idOfCid(cid.bytes)), encrypted, copies }
   } catch (error) {
     if (CairnError.is(error) && EXPECTED.includes(error.code)) return undefined

@@ -69,6 +69,8 @@ export interface NodeInfo {
   }
   addresses: string[]
   home: string
+  /** Whether it caches the metadata of trees, because other nodes may sleep. */
+  cachesTrees?: boolean
   usage: Usage
 }
 

@@ -4,7 +4,7 @@ import type { CID } from 'multiformats/cid'
 
 /**
  * A block of an upload. `beside`: auxiliary data, such as the digest record. `fileBytes`: its share of file
- * content, if not the whole leaf. `isInterior`: a raw block that is an encrypted interior node.
+ * content, if not the whole leaf. `isInterior`: a raw block that is an encrypted interior node or head.
  */
 export type UploadBlock = Block & { beside?: true; fileBytes?: number; isInterior?: boolean }
 

@@ -3,6 +3,7 @@ import { CODECS } from '@cairn/blocks'
 import { concat } from '@cairn/core'
 import { pipe } from 'it-pipe'
 import type { NodeAt, Nodes } from '../nodes/nodes.ts'
+import { createTreeCacheFeed } from '../nodes/tree-cache-feed.ts'
 import type { Outcome } from '../nodes/types.ts'
 import type { UploadBlock, UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
 import { addBlock, type Batch, createBuffers, isFull, newBatch } from './batch.ts'
@@ -52,12 +53,18 @@ export async function sendAll(
   const window = windows.get(upload.nodes) ?? createUploadWindow()
   windows.set(upload.nodes, window)
   const ownerOf = (block: UploadBlock): Upload => (block.beside && upload.auxiliary) || upload
+  const feed = createTreeCacheFeed(upload.nodes, upload.signal)
   let root: UploadRoot | undefined
   let opened = 0
   await pipe(
     async function* () {
       let next = await first
-      for (; next.done !== true; next = await blocks.next()) yield next.value
+      for (; next.done !== true; next = await blocks.next()) {
+        const { cid, bytes, isInterior } = next.value
+        if (isInterior === true && cid.code === CODECS.raw) await feed.add(bytes)
+        yield next.value
+      }
+      await feed.flush()
       root = next.value
     },
     inBatches<UploadBlock, OwnedBatch>({

@@ -56,6 +56,7 @@ const SAMPLES: Samples = (reported) => ({
     query: { replicas: '1' },
     body: { root: CID_TEXT, name: 'b', bytes: 9, blocks: 1 }
   },
+  'cache-tree-blocks': { body: { blocks: [] } },
   'check-quota': { body: { blocks: [] } },
   'begin-upload': { path: { owner: 'self', name: 'site', id: UPLOAD.id.replaceAll('0', '3') }, body: {} },
   end: { path: { id: UPLOAD.id.replaceAll('0', '3') } },

@@ -355,6 +355,12 @@ export interface CairnNode {
     blocks: readonly SizedBlock[],
     options?: { replicas?: number; earlierBytes?: number }
   ): Promise<QuotaCheck>
+  /** The local cache of tree metadata, which a node has where other nodes may sleep. */
+  readonly treeCache: {
+    isEnabled(): boolean
+    /** Adds the encrypted blocks of folders, which the node cannot tell from those of files. */
+    addEncrypted(blocks: readonly Uint8Array[]): Promise<void>
+  }
   /** The revocable links that were shared from this node. */
   readonly links: SharedLinks
   /** The nodes that serve share links. */

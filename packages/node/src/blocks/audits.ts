@@ -63,7 +63,7 @@ async function own(shell: AuditsDeps, key: BlockKey): Promise<Uint8Array | undef
 
 async function readFromAnyNode(shell: AuditsDeps, key: BlockKey): Promise<Uint8Array | undefined> {
   try {
-    return await shell.reads.get(cidOfKey(key, 'raw'))
+    return await shell.reads.uncached.get(cidOfKey(key, 'raw'))
   } catch (error) {
     if (CairnError.is(error, 'NO_PROVIDER') || CairnError.is(error, 'BLOCK_CORRUPT')) return undefined
     shell.log(

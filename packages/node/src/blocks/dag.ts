@@ -31,7 +31,7 @@ function retryingReader({ reads }: DagDeps, signal: AbortSignal | undefined) {
   const missing = new Set<string>()
   const getBlock = async (cid: CID): Promise<Uint8Array> => {
     try {
-      return await reads.get(cid, signal)
+      return await reads.uncached.get(cid, signal)
     } catch (error) {
       if (!CairnError.is(error, 'NO_PROVIDER') && !CairnError.is(error, 'BLOCK_CORRUPT')) throw error
       missing.add(`${cid}`)

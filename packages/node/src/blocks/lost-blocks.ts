@@ -38,7 +38,7 @@ export async function lostAmong(
   }
   const lost: CID[] = []
   const read = (cid: CID) =>
-    shell.reads.get(cid).catch((error: unknown) => {
+    shell.reads.uncached.get(cid).catch((error: unknown) => {
       if (!isUnreadable(error)) throw error
       lost.push(cid)
     })

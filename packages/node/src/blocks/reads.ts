@@ -125,6 +125,9 @@ export function createReads(shell: () => ReadsDeps): Reads {
   const readReplica = (cid: CID, wanted: Wanted, signal: AbortSignal) =>
     readBlock(state, cid, wanted, { signal, local: uncompressed.verified, isReplica: true })
   return {
+    get uncached() {
+      return this
+    },
     async get(cid, signal, ref, asItIs = false) {
       const local = asItIs ? uncompressed.unverified : uncompressed.verified
       return (await readBlock(state, cid, { key: keyOf(cid), ref }, { signal, local, isReplica: false }))

@@ -80,7 +80,9 @@ interface Job extends SalvageOptions {
 }
 
 /** Implements `NodeBuckets.salvage`. */
-export function salvage(shell: SalvageDeps, refs: BucketRefs, name: string, options: SalvageOptions) {
+export function salvage(deps: SalvageDeps, refs: BucketRefs, name: string, options: SalvageOptions) {
+  // A lost index must be rebuilt, even if this node has it in its tree cache.
+  const shell = { ...deps, reads: deps.reads.uncached }
   return withLossScan(shell, options, (scan) =>
     salvageName({ ...options, shell, refs, scan, states: [], rebuilt: 0, isNew: false }, name, options)
   )

@@ -71,9 +71,11 @@ export async function claimTrees(shell: TreeClaimsDeps, holding: Holding): Promi
   const inherited = isIncomplete(first) ? undefined : await blocksIn(shell, incomplete, findAny)
   const find = finder(getAnywhere, (cid) => inherited?.has(cid) ?? true)
   await claimBelow(shell, CID.decode(first), { shared, find, put: batchWriter(shell, holding, {}, find) })
+  // An earlier state may have been collected, and must not get its root back from the tree cache.
+  const findCopy = finder(alone ? get : (cid) => shell.reads.uncached.get(cid), () => true)
   const put: BatchWriter = alone
     ? (batch) => claimLocally(shell, holding, batch)
-    : batchWriter(shell, holding, {}, findAny)
+    : batchWriter(shell, holding, {}, findCopy)
   for (const root of rest) await claimBelow(shell, CID.decode(root), { shared, find: findAny, put })
   return missing.size
 }

@@ -58,7 +58,10 @@ async function enterName(shell: LedgerWalkDeps, name: WalkedName, number: number
   const { ledger, onBlocks, signal } = walk
   for (const [reach, roots] of [...rootsByReach(name), await fallbacksOf(shell, name)]) {
     const reachOf = reachesBelow(reach, roots)
-    for await (const found of walkTrees(shell, roots, { ...ledger.visitedBy(number), signal })) {
+    for await (const found of walkTrees({ reads: shell.reads.uncached }, roots, {
+      ...ledger.visitedBy(number),
+      signal
+    })) {
       for (const { cid, readError, decodeError } of found) {
         if (name.isUnreadable || (readError ?? decodeError) === undefined) continue
         name.isUnreadable = reachOf(keyOf(cid)) !== 'earlier' || (await mayBeStored(shell, cid))

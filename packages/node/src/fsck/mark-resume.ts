@@ -55,7 +55,7 @@ export async function resumeMark(
   const { shell, visited, signal } = walk
   const prefix = hex(++walk.generation, 8)
   const hidden: CID[] = []
-  for await (const blocks of walkTrees(shell, roots, { visited, prefix, signal })) {
+  for await (const blocks of walkTrees({ reads: shell.reads.uncached }, roots, { visited, prefix, signal })) {
     for (const { cid, readError } of blocks) {
       unreached.delete(keyOf(cid))
       if (readError !== undefined && hidden.push(cid) > SLEEPING_MAX) return current

@@ -111,7 +111,11 @@ async function findCandidates(walk: MarkWalk, { candidates }: MarkScope, name: R
     const reachOf = reachesBelow(reach, roots)
     // A fork may lack blocks, so other names must not rely on its walk.
     const prefix = hex(walk.generation, 8) + hex(reach === 'fork' ? 1 : 0)
-    for await (const blocks of walkTrees(shell, roots, { visited, prefix, signal })) {
+    for await (const blocks of walkTrees({ reads: shell.reads.uncached }, roots, {
+      visited,
+      prefix,
+      signal
+    })) {
       for (const { cid, readError } of blocks) {
         if (readError !== undefined) {
           if (sleepingBlockOf(readError) === undefined && ++missing > UNREADABLE_MAX) throw readError

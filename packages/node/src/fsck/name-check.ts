@@ -31,6 +31,8 @@ export interface Walk {
   readonly shell: NameCheckDeps
   readonly set: ScratchSet
   readonly scan: BlockScan
+  /** For earlier states, which may have been collected: what was below a cached root is then not lost. */
+  readonly uncachedScan: BlockScan
   readonly result: WalkResult
   /** Raised after a tree that lacks blocks, so that the next name does not skip shared subtrees. */
   generation: number
@@ -95,7 +97,7 @@ async function checkTrees(
   attempt: number,
   repair: ClaimRepair | undefined
 ): Promise<Outcome> {
-  const { shell, scan, set, result } = walk
+  const { shell, set, result } = walk
   const { record } = name
   const checksClaims = repair !== undefined && (isClaimedHere(shell, record) || name.kind !== 'pin')
   const scope = scopeOf(shell, walk.generation, checksClaims ? name.protecting : [])
@@ -106,6 +108,7 @@ async function checkTrees(
   let newlyLost = 0
   for (const [reach, roots] of rootsByReach(name)) {
     const reachOf = reachesBelow(reach, roots)
+    const scan = reach === 'earlier' ? walk.uncachedScan : walk.scan
     for await (const blocks of scan.blocksBelow(roots, scope)) {
       if (blocks.some(({ held }) => !held)) walk.generation++
       const suspects = blocks.filter(({ held }) => !held || (checksClaims && !isRepinned))

@@ -53,12 +53,10 @@ export function walkOwnNames(
     const onGap = (reason: string): void => {
       result.gap ??= reason
     }
-    const scan = createBlockScan(shell, set, {
-      signal,
-      onGap,
-      ...(isBackground && { pause: dutyCycle(signal) })
-    })
-    await visit({ shell, set, scan, result, generation: 1 }, names)
+    const options = { signal, onGap, ...(isBackground && { pause: dutyCycle(signal) }) }
+    const scan = createBlockScan(shell, set, options)
+    const uncachedScan = createBlockScan({ ...shell, reads: shell.reads.uncached }, set, options)
+    await visit({ shell, set, scan, uncachedScan, result, generation: 1 }, names)
     return result
   })
 }

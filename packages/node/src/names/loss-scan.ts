@@ -52,7 +52,7 @@ function createLossScan(shell: LossScanDeps, set: ScratchSet, { gone, signal }: 
     if (lost.add(cid)) summary = withLostBlock(summary, keyOf(cid))
   }
   const entryOf = (cid: CID) => FOUND + keyOf(cid)
-  const scan = createBlockScan(shell, set, {
+  const scan = createBlockScan({ ...shell, reads: shell.reads.uncached }, set, {
     signal,
     async confirmMissing(keys) {
       const cids = keys.map((key) => cidOfKey(key, 'raw'))

@@ -107,6 +107,7 @@ export const NODE_ROUTES = [
         rules: z.record(z.string(), number).optional(),
         siblings: z.array(peer).optional()
       }),
+      cachesTrees: flag.optional().describe('whether it has a use for POST /v1/tree-cache'),
       usage
     }),
     run: ({ node }) => ({
@@ -117,6 +118,7 @@ export const NODE_ROUTES = [
       network: node.network,
       addresses: node.addresses(),
       home: node.home,
+      ...(node.treeCache.isEnabled() && { cachesTrees: true }),
       usage: node.stored()
     })
   }),

@@ -1,6 +1,6 @@
 /** Routes of an upload. Its blocks arrive as a stream, so each transport has its own route for them. */
 import { parseCid } from '@cairn/blocks'
-import { CairnError } from '@cairn/core'
+import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
 import * as z from 'zod'
 import type { CairnNode, Outcome, PutOptions } from '../api/index.ts'
 import { mayOnlyAdd } from './add-only.ts'
@@ -24,6 +24,11 @@ import {
   shapeOf,
   text
 } from './schemas.ts'
+
+/** The largest block in base64. */
+const BLOCK_CHARS_MAX = Math.ceil((BLOCK_BYTES_MAX * 4) / 3)
+/** Blocks per request for the tree cache: a megabyte of the smallest encrypted ones. */
+const CACHED_BLOCKS_MAX = 4_096
 
 export const PUT_QUERY = z.strictObject({
   replicas: QUERY_REPLICAS,
@@ -84,6 +89,14 @@ export const UPLOAD_ROUTES = [
       const blocks = body.blocks.map(({ cid, size }) => ({ cid: parseCid(cid), size }))
       return node.checkQuota(blocks, body)
     }
+  }),
+  route('cache-tree-blocks', 'POST /v1/tree-cache', {
+    summary: "Adds encrypted blocks of folders to this node's cache. That stores no copy of them.",
+    scopes: ['put', 'name', 'add'],
+    body: z.strictObject({ blocks: z.array(z.base64url().max(BLOCK_CHARS_MAX)).max(CACHED_BLOCKS_MAX) }),
+    bodyBytesMax: 2 * BLOCK_CHARS_MAX,
+    run: ({ node, body }) =>
+      node.treeCache.addEncrypted(body.blocks.map((text) => Buffer.from(text, 'base64url')))
   }),
   route('begin-upload', 'POST /v1/refs/:owner/:name/uploads/:id', {
     summary: 'Makes a new upload claim its blocks for a name or bucket, which speeds up its commit.',

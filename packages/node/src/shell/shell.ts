@@ -32,6 +32,7 @@ import type {
   Quotas,
   Reads,
   Siblings,
+  TreeCache,
   Uploads,
   WallClock
 } from './subsystems.ts'
@@ -65,6 +66,7 @@ export interface Shell {
   /** Only where each person owns their data: among friends, and in a public network. */
   readonly quotas: Quotas | undefined
   readonly reads: Reads
+  readonly treeCache: TreeCache
   readonly damage: Damage
   readonly losses: Losses
   readonly sleep: Sleep

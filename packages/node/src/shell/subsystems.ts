@@ -40,10 +40,22 @@ import type { Claimer } from '../home/claim-signer.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import type { SharedJournal } from '../home/shared-journal.ts'
 
+/** The local cache of tree metadata (`blocks/tree-cache.ts`). */
+export interface TreeCache {
+  isEnabled(): boolean
+  /** Never fails. The bytes must stay unchanged until it resolves. */
+  add(blocks: readonly { cid: CID; bytes: Uint8Array }[]): Promise<void>
+}
+
 export interface Reads {
   /**
-   * Reads a block from this disk or from other nodes. With `ref`, that ref's mirrors are also asked. With
-   * `asItIs`, a local replica is not verified.
+   * The same reads without the tree cache, which may have a block that no node stores. They are for a caller
+   * that takes a read as proof of a copy, or that walks the trees of other people.
+   */
+  readonly uncached: Reads
+  /**
+   * Reads a block from this disk, the tree cache or other nodes. With `ref`, that ref's mirrors are also
+   * asked. With `asItIs`, a local replica is not verified.
    * @throws CairnError NO_PROVIDER, BLOCK_CORRUPT
    */
   get(cid: CID, signal?: AbortSignal, ref?: RefName, asItIs?: boolean): Promise<Uint8Array>

@@ -47,6 +47,9 @@ function shellOf(
     core: { holders, refs },
     counters: createCounters(),
     reads: {
+      get uncached() {
+        return this
+      },
       async get(cid: CID) {
         const found = blocks.find((one) => one.cid.equals(cid))
         if (found === undefined) throw new CairnError('NO_PROVIDER', `nobody has ${cid}`)
