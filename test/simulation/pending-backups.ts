@@ -6,7 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { fileCallsOf } from './machine/file-calls.ts'
 import type { Files } from './scenario/host.ts'
-import { formThree, randomFiles, untilHealthy, untilOffline } from './scenario/network.ts'
+import { formThree, randomFiles, untilConnected, untilHealthy, untilOffline } from './scenario/network.ts'
 import { MINUTE, SECOND, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
@@ -30,12 +30,13 @@ for (const flag of ['--no-encrypt', '--encrypt']) {
       const added = sim.random.bytes(200_000)
       const second = { ...first, added }
       fileCallsOf(a).writeFile('/letters/added', added, { flush: true })
+      await sim.sleep(SETTLING_MS)
       await a.cairn(`${backup} --json`, {
         exit: 6,
         prints: /"unchanged":\{"files":3,.*"addedBytes":2\d{5}\b/s
       })
-      for (let run = 0; run < 2; run++)
-        await a.cairn(backup, { exit: 6, prints: /nothing has changed since/ })
+      await a.cairn(`${backup} --json`, { exit: 6, prints: /"unchanged":\{"files":4,/ })
+      await a.cairn(backup, { exit: 6, prints: /nothing has changed since/ })
       await a.cairn('get letters -o /stale', { prints: /letters has a newer state, letters@/ })
       await a.cairn('restore letters --target /pending', { prints: /restoring letters@.*has no quorum/s })
       assert.equal(a.readFiles('/pending'), second)
@@ -84,6 +85,28 @@ pending('one that returns to the content of a pruned state is restored, also aft
       await a.cairn(`restore ${name} --target /${name}-restored`)
       assert.equal(a.readFiles(`/${name}-restored`), files, name)
     }
+  })
+)
+
+pending('a name that does not exist yet gets the files of its pending state without reading them', () =>
+  simulate(SEED, async (sim) => {
+    const [a, b, c] = await formThree(sim)
+    const backup = 'backup /letters --name letters --no-encrypt'
+    await Promise.all([b.shutDown(), c.shutDown()])
+    await untilOffline(sim, a, [b, c])
+    const files = randomFiles(sim, 'letter', 3, 2_000)
+    a.writeFiles('/letters', files)
+    await sim.sleep(SETTLING_MS)
+    await a.cairn(backup, { exit: 6, prints: /has no quorum/ })
+    await a.cairn(`${backup} --json`, { exit: 6, prints: /"unchanged":\{"files":3,/ })
+
+    await Promise.all([b.start('start'), c.start('start')])
+    await untilConnected(sim, [a, b, c])
+    await a.cairn(`${backup} --json`, { exit: [0, 6], prints: /"unchanged":\{"files":3,/ })
+    await untilHealthy(sim, a)
+    await a.cairn('get letters -o /restored')
+    assert.equal(a.readFiles('/restored'), files)
+    await a.cairn('fsck')
   })
 )
 

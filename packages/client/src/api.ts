@@ -32,6 +32,7 @@ import type {
   NodeInfo,
   NodeStatus,
   PeerInfo,
+  Pin,
   ProofProgress,
   ProofResult,
   Safety,
@@ -225,11 +226,11 @@ export interface Client extends AdminCalls, AdmissionCalls {
   readonly mirrors: Mirrors
   /**
    * The directories and files that a ref already retains, and their copies, for `putDir`. Undefined if it is
-   * missing or too large.
+   * missing or too large. With `pin`, those of that pin instead: a later state that the ref has not got yet.
    */
   kept(
     name: string,
-    options?: Signalled & KeptLimit & { cache?: TreeCache | undefined }
+    options?: Signalled & KeptLimit & { cache?: TreeCache | undefined; pin?: Pin | undefined }
   ): Promise<Kept | undefined>
   /** The state that a put under this name would replace. Undefined if there is none. */
   nameState(name: string, options?: Signalled): Promise<{ ref: Ref; encrypted: boolean } | undefined>

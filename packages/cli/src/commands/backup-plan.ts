@@ -115,13 +115,26 @@ async function checkNoRival(session: Session, name: string): Promise<void> {
   if (rival !== undefined) throw rivalError(rival, 'choose another --name')
 }
 
+/** The record of the last run, if it was saved without a quorum and the name has no later state. */
+async function unpublishedRun({ home }: Session, { flags, ref }: Plan) {
+  const pending = await readRecord(home, 'pending', flags.name, () => {})
+  const publishedMs = (ref && backupReportOf(ref))?.atMs ?? 0
+  return pending !== undefined && pending.savedMs > publishedMs ? pending : undefined
+}
+
+/** The state of that run, unless it was removed. */
+export async function unpublishedState(session: Session, plan: Plan): Promise<BackupState | undefined> {
+  const run = await unpublishedRun(session, plan)
+  if (run === undefined) return undefined
+  const states = await statesOf(await session.client(), plan.flags.name, session.signal)
+  return states.find(({ name }) => name === run.title)
+}
+
 /** For one walk. The latest state has every last version, unless its run could not or did not store them. */
 export async function lastVersionsFor(session: Session, plan: Plan): Promise<LastVersions> {
   const { sources, flags, ref } = plan
   const client = await session.client()
-  const pending = await readRecord(session.home, 'pending', flags.name, () => {})
-  const publishedMs = (ref && backupReportOf(ref))?.atMs ?? 0
-  const unpublished = pending !== undefined && pending.savedMs > publishedMs ? pending : undefined
+  const unpublished = await unpublishedRun(session, plan)
   const { sources: paths = [], mounts, hasLastVersions = false } = unpublished?.run ?? plan.record
   const mayLackEntries = ({ name, root }: BackupState): boolean =>
     !hasLastVersions && (name === unpublished?.title || isIncomplete(root, ref?.metadata))

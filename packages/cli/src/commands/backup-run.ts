@@ -37,7 +37,8 @@ import {
   lastVersionsFor,
   nonEmpty,
   type Plan,
-  planRun
+  planRun,
+  unpublishedState
 } from './backup-plan.ts'
 import { type Pruning, prune, pruneRepetition } from './backup-prune.ts'
 import { warnOfExposedKeys } from './exposed-keys.ts'
@@ -179,7 +180,7 @@ async function summarize(session: Session, put: PutOutcome, previous: BackupStat
 }
 
 /** Stores the folder, and commits the backup's record together with the root. */
-function putWithRecord(
+async function putWithRecord(
   session: Session,
   plan: Plan,
   attempt: Attempt,
@@ -219,9 +220,10 @@ function putWithRecord(
     return pending.title
   }
   // Each state has its own pin, so the name need not retain earlier roots.
-  return putSources(session, plan.sources, {
+  return await putSources(session, plan.sources, {
     ...plan.put,
     name,
+    pendingState: await unpublishedState(session, plan),
     keep: 0,
     amend,
     fallbackTitle,
@@ -275,6 +277,8 @@ async function putWithoutName(
     lastVersions,
     encrypt,
     title,
+    pendingName: plan.flags.name,
+    pendingState: await unpublishedState(session, plan),
     parent: latest?.root
   })
 }

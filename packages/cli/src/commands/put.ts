@@ -4,7 +4,7 @@ import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { type DigestName, parseDigestNames, textOfCid } from '@cairn/blocks'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
-import type { Client, Kept, Put, PutResult, Ref, RefUpdate, TreeCache } from '@cairn/client'
+import type { Client, Kept, Pin, Put, PutResult, Ref, RefUpdate, TreeCache } from '@cairn/client'
 import { omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import {
@@ -53,6 +53,10 @@ export interface PutFlags extends SelectionFlags, ReportFlags {
   title?: string
   /** Replaces the entries that cannot be read. */
   lastVersions?: LastVersions
+  /** Without a name: the name whose caches are used, because the pin is a state that it will get. */
+  pendingName?: string
+  /** A state that is later than the name's, and whose files need not be read again. */
+  pendingState?: Pin | undefined
   /** Replaces stdin. */
   input?: AsyncIterable<Uint8Array>
   /** Called before anything is sent, if the content will be encrypted. */
@@ -251,8 +255,15 @@ async function begin({
   }
   const isDirectory = (await stat(path)).isDirectory()
   const name = refName ?? flags.title ?? basename(resolve(path)) + (isDirectory ? '/' : '')
-  const cache = await cacheFor(session, { ...flags, encrypt }, sources, limits)
-  const trees = refName === undefined ? undefined : await openTreeCache(session.home, path, refName, limits)
+  const cacheName = refName ?? flags.pendingName
+  const cache = await cacheFor(
+    session,
+    { ...flags, ...omitUndefined({ name: cacheName }), encrypt },
+    sources,
+    limits
+  )
+  const trees =
+    cacheName === undefined ? undefined : await openTreeCache(session.home, path, cacheName, limits)
   const retained = await reusableContent({ client, session, flags, limits }, trees)
   const files = retained?.encrypted
   const known = options.encrypt
@@ -300,13 +311,15 @@ async function reusableContent(
   { client, session, flags, limits }: Pick<Begin, 'client' | 'session' | 'flags' | 'limits'>,
   cache: TreeCache | undefined
 ): Promise<Kept | undefined> {
-  const { name, replicas = 0 } = flags
+  const { replicas = 0, pendingState } = flags
+  const name = flags.name ?? (pendingState && flags.pendingName)
   // A backup must learn of missing blocks even if it reuses nothing.
   if (name === undefined || (flags.cache === false && flags.onMissingBlocks === undefined)) return undefined
   const onTooLarge = () => limits.exceeded.add('entries')
   const kept = await client.kept(name, {
     signal: session.signal,
     cache,
+    pin: pendingState,
     entriesMax: limits.max.entries,
     onTooLarge
   })

@@ -6,7 +6,7 @@ import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { Ref } from './ref-types.ts'
 
 export interface Kept {
-  /** The ref's sequence when it was read. */
+  /** The ref's sequence when it was read, or 0 for the content of a pin. */
   readonly sequence: number
   has(cid: CID): boolean
   /** For an encrypted root: its files, keyed by their unencrypted CIDs. */

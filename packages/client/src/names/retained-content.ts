@@ -10,6 +10,7 @@ import { createDecryptingReader } from '../encryption/decrypting-reader.ts'
 import { decodeLazy, encryptedFiles, type LazyCid } from '../encryption/file-map.ts'
 import type { Nodes } from '../nodes/nodes.ts'
 import { createTreeCacheFeed } from '../nodes/tree-cache-feed.ts'
+import type { Pin } from '../nodes/types.ts'
 import { checkTrees, countByStatus, readLossToken } from './copy-count.ts'
 import { provenRoot } from './put-metadata.ts'
 import { currentRef } from './read-before-update.ts'
@@ -31,6 +32,8 @@ interface RetainedContentDependencies {
 interface RetainedContentOptions extends KeptLimit {
   signal?: AbortSignal | undefined
   cache?: TreeCache | undefined
+  /** A later state than the ref's, which was pinned while the ref had no quorum. */
+  pin?: Pin | undefined
   secrets: readonly Uint8Array[]
 }
 
@@ -43,7 +46,7 @@ export async function retainedContentOf(
   name: string,
   options: RetainedContentOptions
 ): Promise<Kept | undefined> {
-  const { signal, secrets, entriesMax = ENTRIES_MAX, onTooLarge } = options
+  const { signal, secrets, pin, entriesMax = ENTRIES_MAX, onTooLarge } = options
   const feed = createTreeCacheFeed(nodes, signal)
   const fetchBlock = withCache(async (cid, request) => {
     const bytes = await fetchStored(cid, request)
@@ -52,13 +55,10 @@ export async function retainedContentOf(
   }, options.cache)
   const getBlock = (cid: CID) => fetchBlock(cid, { signal })
   try {
-    const current = await currentRef(refs, name, signal)
-    if (current?.root === undefined || current.lifetimeMs > 0 || DAMAGED_MARK in current.metadata)
-      return undefined
-    const { root, sequence } = current
-    const records = retainedRecords(current).slice(0, 1)
-    const copies = await copiesOf(nodes, current, { roots: [root, ...records], signal })
-    if (copies === undefined) return undefined
+    const state = await (pin ? stateOfPin(nodes, pin, signal) : stateOfRef({ nodes, refs }, name, signal))
+    if (state === undefined) return undefined
+    const { sequence, records, copies } = state
+    const { root } = copies
     if (copies.isMissing) return { sequence, has: () => false, copies }
     const retained = await entriesBelow(root, entriesMax, getBlock)
     if (retained === undefined) return void onTooLarge?.()
@@ -73,6 +73,42 @@ export async function retainedContentOf(
     if (CairnError.is(error) && EXPECTED.includes(error.code)) return undefined
     throw error
   }
+}
+
+interface CountedState extends Pick<Kept, 'sequence'> {
+  /** Its digest record, if it has one. */
+  records: CID[]
+  copies: KeptCopies
+}
+
+async function stateOfRef(
+  { nodes, refs }: Omit<RetainedContentDependencies, 'fetchBlock'>,
+  name: string,
+  signal: AbortSignal | undefined
+): Promise<CountedState | undefined> {
+  const current = await currentRef(refs, name, signal)
+  if (current?.root === undefined || current.lifetimeMs > 0 || DAMAGED_MARK in current.metadata)
+    return undefined
+  const { root, sequence } = current
+  const records = retainedRecords(current).slice(0, 1)
+  const copies = await copiesOf(nodes, current, { roots: [root, ...records], signal })
+  return copies && { sequence, records, copies }
+}
+
+/** Does not read the ref, which may have no quorum. The count therefore proves nothing to a later put. */
+async function stateOfPin(
+  nodes: Nodes,
+  { owner, root, digests, replicas, lifetimeMs }: Pin,
+  signal: AbortSignal | undefined
+): Promise<CountedState | undefined> {
+  if (owner === undefined || lifetimeMs > 0) return undefined
+  const records = digests === undefined ? [] : [digests]
+  const count = await checkTrees(
+    nodes,
+    { owner, name: `${root}` },
+    { roots: [root, ...records], replicas, signal }
+  )
+  return count && { sequence: 0, records, copies: { ...count, root, wanted: replicas, lossToken: undefined } }
 }
 
 /** The blocks of a state that had all its copies are not counted again while no node has lost a replica. */

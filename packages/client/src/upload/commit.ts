@@ -38,8 +38,12 @@ export async function commitRoot(
     await endClaims(upload)
     return {}
   }
-  if (ref === undefined)
-    return { pin: await finish(upload, root, { name, replicas, claimsAnew: root.loose === true }) }
+  if (ref === undefined) {
+    const claimsAnew = root.loose === true || upload.kept !== undefined
+    const pin = await finish(upload, root, { name, replicas, claimsAnew })
+    countSkipped(upload, root)
+    return { pin }
+  }
   try {
     const { ref: pointed, replaced } = await point(upload, deps, ref, root)
     return { ref: pointed, replaced }
@@ -55,8 +59,8 @@ export async function commitRoot(
 
 /**
  * Pins the root. The pin takes over the upload's claims, unless those do not match its tree: some blocks are
- * in no tree, or the upload was meant for a name. It then claims under a new upload id, and this upload's
- * claims are ended.
+ * in no tree or were skipped, or the upload was meant for a name. It then claims under a new upload id, and
+ * this upload's claims are ended.
  */
 async function finish(
   upload: Upload,
