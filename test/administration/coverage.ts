@@ -14,7 +14,7 @@ const READ_ONLY = [
     stat, find, sums, verify, receipts check, network show, network peers, peers, doctor, status, whatif,
     cluster status, disk ls, config show, service status, token ls, origin ls, usage, store export,
     pin ls, version`),
-  ...['route blocks', 'route prove', 'route check-quota', 'route cache-tree-blocks']
+  ...['route blocks', 'route prove', 'route check-quota', 'route count-copies', 'route cache-tree-blocks']
 ]
 
 /** These start or end processes, and have tests of their own. The steps start their nodes in this process. */

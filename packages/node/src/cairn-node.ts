@@ -36,6 +36,7 @@ import { checkServed } from './blocks/serving-policy.ts'
 import { createBuckets } from './buckets/buckets.ts'
 import { startCredentialCopy } from './buckets/credential-copy.ts'
 import type { Folds } from './buckets/folds.ts'
+import { countBlockCopies } from './claims/block-copies.ts'
 import { checkCopiesOfName } from './claims/copy-check.ts'
 import { createFiles } from './files/files.ts'
 import { clusterOf } from './fsck/cluster.ts'
@@ -174,6 +175,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
       shell.recordForeground()
       return await shell.reads.stored(cid, options)
     },
+    countCopies: (cids, replicas) => countBlockCopies(shell, cids, replicas),
     treeCache: {
       isEnabled: shell.treeCache.isEnabled,
       addEncrypted: (blocks) => shell.treeCache.add(blocks.map((bytes) => ({ cid: cidOf(bytes), bytes })))

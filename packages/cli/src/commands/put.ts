@@ -327,7 +327,7 @@ async function reusableContent(
     flags.onMissingBlocks?.()
     session.out.warn(
       `the previous state of ${safe(name)} has lost blocks, or has them only on offline nodes.\n` +
-        '  Every file is read again, and whatever is missing is sent.'
+        '  The files that lack copies are read and sent again.'
     )
   }
   if (flags.cache === false) return undefined

@@ -20,7 +20,7 @@ export const decodeLazy = (cid: LazyCid): CID =>
  * Undefined for unencrypted content.
  */
 export async function encryptedFiles(
-  reader: DecryptingReader,
+  reader: Pick<DecryptingReader, 'head' | 'fetchBlock'>,
   root: CID,
   signal?: AbortSignal
 ): Promise<ReadonlyMap<string, CID> | undefined> {

@@ -21,8 +21,10 @@ export interface KeptCopies {
   readonly replicas: number
   /** The ref's replication factor. */
   readonly wanted: number
-  /** Whether a block is on none of them. Then `has` is always false, so that a put skips nothing. */
+  /** Whether a block is on none of them. Then `has` is always false, unless `isPartial` is set. */
   readonly isMissing: boolean
+  /** With `isMissing`: `has` and `replicas` cover only the content that has all its copies. */
+  readonly isPartial?: boolean
   /** The network's loss token from before the count. Undefined if the count proves nothing to a later put. */
   readonly lossToken: string | undefined
   /** The latest root that had all its copies at that token: this one, or an earlier one. */

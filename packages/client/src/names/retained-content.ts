@@ -2,16 +2,17 @@
  * Read of what a ref retains, before its update. Tracks directories, symlinks, file roots, the content below
  * a file's attributes, and the digest record. The other blocks of a file are retained with its root.
  */
-import { CODECS, dagBlocks, idOfCid, isInlined, readNode } from '@cairn/blocks'
+import { CODECS, dagBlocks, type GetBlock, idOfCid, isInlined, readNode } from '@cairn/blocks'
 import { CairnError, DAMAGED_MARK } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
-import { createDecryptingReader } from '../encryption/decrypting-reader.ts'
+import { createDecryptingReader, type DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { decodeLazy, encryptedFiles, type LazyCid } from '../encryption/file-map.ts'
 import type { Nodes } from '../nodes/nodes.ts'
 import { createTreeCacheFeed } from '../nodes/tree-cache-feed.ts'
 import type { Pin } from '../nodes/types.ts'
 import { checkTrees, countByStatus, readLossToken } from './copy-count.ts'
+import { intactBlocks, intactFiles, skippingUnreadable } from './intact-blocks.ts'
 import { provenRoot } from './put-metadata.ts'
 import { currentRef } from './read-before-update.ts'
 import type { Ref, Refs } from './ref-types.ts'
@@ -59,19 +60,48 @@ export async function retainedContentOf(
     if (state === undefined) return undefined
     const { sequence, records, copies } = state
     const { root } = copies
-    if (copies.isMissing) return { sequence, has: () => false, copies }
+    const reader = createDecryptingReader(fetchBlock, secrets)
+    if (copies.isMissing) {
+      const intact = await intactContentOf({ nodes, reader, getBlock }, state, options).catch(ifExpected)
+      await feed.flush()
+      return intact ?? { sequence, has: () => false, copies }
+    }
     const retained = await entriesBelow(root, entriesMax, getBlock)
     if (retained === undefined) return void onTooLarge?.()
     for (const record of records)
       for await (const { cid } of dagBlocks(record, getBlock, { unread: true }))
         retained.add(idOfCid(cid.bytes))
-    const reader = createDecryptingReader(fetchBlock, secrets)
     const encrypted = secrets.length === 0 ? undefined : await encryptedFiles(reader, root, signal)
     await feed.flush()
     return { sequence, has: (cid) => retained.has(idOfCid(cid.bytes)), encrypted, copies }
   } catch (error) {
-    if (CairnError.is(error) && EXPECTED.includes(error.code)) return undefined
-    throw error
+    return ifExpected(error)
+  }
+}
+
+function ifExpected(error: unknown): undefined {
+  if (CairnError.is(error) && EXPECTED.includes(error.code)) return undefined
+  throw error
+}
+
+/** What a put may skip of a state that lacks blocks. */
+async function intactContentOf(
+  { nodes, reader, getBlock }: { nodes: Nodes; reader: DecryptingReader; getBlock: GetBlock },
+  { sequence, records, copies }: CountedState,
+  { signal, secrets, entriesMax = ENTRIES_MAX }: RetainedContentOptions
+): Promise<Kept> {
+  const { root, wanted } = copies
+  const request = { roots: [root, ...records], replicas: wanted, blocksMax: 2 * entriesMax, signal }
+  const ids = await intactBlocks(nodes, getBlock, request)
+  const decrypt: GetBlock = (cid) => reader.fetchBlock(cid, { signal })
+  const remains = { head: reader.head, fetchBlock: skippingUnreadable(decrypt) }
+  const files = secrets.length === 0 ? undefined : await encryptedFiles(remains, root, signal)
+  return {
+    sequence,
+    has: (cid) => ids.has(idOfCid(cid.bytes)),
+    encrypted: files && (await intactFiles(files, ids, decrypt)),
+    // The claims that were lost with the blocks are restored only after the commit, so it gets no proof.
+    copies: { ...copies, replicas: wanted, isPartial: true, lossToken: undefined, base: undefined }
   }
 }
 
@@ -165,6 +195,8 @@ async function entriesBelow(
 const EXPECTED: readonly CairnError['code'][] = [
   'NOT_FOUND',
   'NO_PROVIDER',
+  'BLOCK_CORRUPT',
+  'DATA_LOST',
   'BAD_DAG',
   'UNSAFE_PATH',
   'WRONG_SECRET'

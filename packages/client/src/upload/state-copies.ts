@@ -17,7 +17,7 @@ const SKIPPED_REASON = 'unchanged data has too few copies on the online nodes'
 export async function checkState(upload: Upload, ref: RefToPoint, root: UploadRoot): Promise<StateCheck> {
   const { kept, tally, nodes, signal } = upload
   const copies = kept?.copies
-  const skips = kept !== undefined && copies?.isMissing !== true
+  const skips = skipsBlocks(kept)
   const counted = skips ? copies : undefined
   if (counted !== undefined) {
     limitToFactor(upload, ref.replicas ?? counted.wanted)
@@ -71,8 +71,11 @@ export async function checkState(upload: Upload, ref: RefToPoint, root: UploadRo
 /** Completes the tally of a put that has pinned its root, because its name had no quorum. */
 export function countSkipped(upload: Upload, root: UploadRoot): void {
   const { kept } = upload
-  if (kept !== undefined && kept.copies?.isMissing !== true)
-    addSkipped(upload, root, kept.copies?.replicas ?? 0)
+  if (skipsBlocks(kept)) addSkipped(upload, root, kept?.copies?.replicas ?? 0)
+}
+
+function skipsBlocks(kept: Upload['kept']): boolean {
+  return kept !== undefined && (kept.copies?.isMissing !== true || kept.copies.isPartial === true)
 }
 
 /** The name retains no more copies than its replication factor, however many the put has made. */

@@ -57,6 +57,7 @@ const SAMPLES: Samples = (reported) => ({
     body: { root: CID_TEXT, name: 'b', bytes: 9, blocks: 1 }
   },
   'cache-tree-blocks': { body: { blocks: [] } },
+  'count-copies': { body: { cids: [CID_TEXT] } },
   'check-quota': { body: { blocks: [] } },
   'begin-upload': { path: { owner: 'self', name: 'site', id: UPLOAD.id.replaceAll('0', '3') }, body: {} },
   end: { path: { id: UPLOAD.id.replaceAll('0', '3') } },

@@ -160,6 +160,7 @@ export function loneNode({
     links: { has: () => false, list: () => [], add: async () => {}, remove: async () => {} },
     connection: () => ({ type: 'unknown', relays: [], message: 'alone' }),
     standing: () => undefined,
+    countCopies: async (cids) => cids.map(() => 1),
     treeCache: { isEnabled: () => false, addEncrypted: async () => {} },
     checkQuota: async () => ({ neededBytes: 0, overheadBytes: 0 }),
     nodeUsages: async () => [],

@@ -355,6 +355,8 @@ export interface CairnNode {
     blocks: readonly SizedBlock[],
     options?: { replicas?: number; earlierBytes?: number }
   ): Promise<QuotaCheck>
+  /** The number of copies of each block. It stops looking once it has found `replicas` of one. */
+  countCopies(cids: readonly CID[], replicas: number): Promise<number[]>
   /** The local cache of tree metadata, which a node has where other nodes may sleep. */
   readonly treeCache: {
     isEnabled(): boolean

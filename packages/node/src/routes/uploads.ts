@@ -90,6 +90,16 @@ export const UPLOAD_ROUTES = [
       return node.checkQuota(blocks, body)
     }
   }),
+  route('count-copies', 'POST /v1/copies', {
+    summary: 'Counts the copies of each of these blocks, and claims nothing.',
+    scopes: ['put', 'name', 'add'],
+    body: CIDS.extend({ replicas: REPLICAS }),
+    bodyBytesMax: CIDS_BODY_BYTES_MAX,
+    response: z.object({ copies: z.array(number).describe('in the order of the request') }),
+    async run({ node, body: { cids, replicas = node.network.replicas } }) {
+      return { copies: await node.countCopies(cids.map(parseCid), replicas) }
+    }
+  }),
   route('cache-tree-blocks', 'POST /v1/tree-cache', {
     summary: "Adds encrypted blocks of folders to this node's cache. That stores no copy of them.",
     scopes: ['put', 'name', 'add'],
