@@ -41,7 +41,8 @@ export function openCacheFile(
     async write(body) {
       if (body.every((part) => part.length === 0)) return await rm(path, { force: true })
       await mkdir(directory, { recursive: true, mode: 0o700 })
-      await replaceFile(path, [headerOf(body), ...body])
+      // Flushed, or a power cut after a backup would make the next one read every file.
+      await replaceFile(path, [headerOf(body), ...body], { flush: true })
       await evict(directory, limits)
     }
   }
