@@ -1,4 +1,7 @@
 /** The public `Upload` interface: a client's upload, which spans several requests. */
+import { keyOf } from '@cairn/blocks'
+import { isUnreadable } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
 import type { Pin, Upload } from './api/node.ts'
 import { claimExistingBlocks } from './blocks/claim-existing.ts'
 import { type ProtectionDeps, protectionOf } from './blocks/protection.ts'
@@ -7,6 +10,17 @@ import type { Pins } from './names/pins.ts'
 import type { Shell } from './shell/shell.ts'
 
 type UploadDeps = UploadsDeps & ProtectionDeps & Pick<Shell, 'reads' | 'events' | 'losses'>
+
+/** A root that no node has must never be pinned. @throws CairnError NO_PROVIDER, BLOCK_CORRUPT */
+async function checkStored({ reads, sleep }: UploadDeps, root: CID): Promise<void> {
+  try {
+    await reads.uncached.get(root)
+  } catch (error) {
+    if (!isUnreadable(error)) throw error
+    const copies = (await sleep.sleepingCopies([keyOf(root)])).get(keyOf(root))
+    if (copies === undefined || copies.isUnclaimed) throw error
+  }
+}
 
 export function uploadOf(shell: UploadDeps, pins: Pins, id: string): Upload {
   const { claimFor, put, end } = protectionOf(shell).clientUpload(id)
@@ -17,10 +31,10 @@ export function uploadOf(shell: UploadDeps, pins: Pins, id: string): Upload {
     put: (blocks, options = {}) => put(blocks, options),
     keep: (cids, options) => claimExistingBlocks(shell, id, { cids, options }, put),
     async finish(root, details) {
-      await shell.reads.uncached.get(root) // never pin a root that no node has
+      await checkStored(shell, root)
       const replicas = details.replicas ?? shell.network.replicas
       const { name, bytes, blocks, digests } = details
-      if (digests !== undefined) await shell.reads.get(digests)
+      if (digests !== undefined) await checkStored(shell, digests)
       const attributes = {
         owner: shell.claimer.id,
         root,
