@@ -18,7 +18,7 @@ const PAUSE_MS_MAX = 250
 const HEAD_BYTES = 9
 export const OPEN_SUFFIX = '.open'
 const OPEN = /^([0-9a-f]{32})\.open$/
-const FINISHED = /^([0-9a-f]{32})\.(\d+)\.(ending|unchecked|refused)$/
+const FINISHED = /^([0-9a-f]{32})\.(\d+)\.(ending|unchecked|refused|refused-unchecked)$/
 
 export interface UploadJournal {
   /** Records blocks before they are claimed. Returns the upload's start time, which is unique. */
@@ -38,7 +38,7 @@ export interface UploadJournal {
   hasRefused(): Promise<boolean>
   /**
    * Ends the claims of the oldest refused upload on this many of its last blocks, which a retry needs last.
-   * Returns false if there is no refused upload.
+   * Returns false if there is no refused upload whose claims may end.
    */
   releaseRefused(blocks: number): Promise<boolean>
   /** Finishes uploads that have been idle for `idleMs`, regardless of wall-clock changes. */
@@ -66,8 +66,11 @@ export interface UploadJournalPorts {
   adoptedAmong(uploads: readonly StartedUpload[]): Promise<StartedUpload[] | undefined>
 }
 
-/** A finished upload is `unchecked` while a pin may have adopted it. */
-type Stage = 'ending' | 'unchecked' | 'refused'
+/** A finished or refused upload is unchecked while a pin may have adopted it. */
+type Stage = 'ending' | 'unchecked' | RefusedStage
+type RefusedStage = keyof typeof AFTER_REFUSAL
+const AFTER_REFUSAL = { refused: 'ending', 'refused-unchecked': 'unchecked' } as const
+const REFUSED_STAGES = Object.keys(AFTER_REFUSAL) as RefusedStage[]
 
 const fileOf = ({ upload, startedAt }: StartedUpload, stage: Stage) => `${upload}.${startedAt}.${stage}`
 
@@ -81,7 +84,7 @@ export function openUploadJournal(
   const starts = new Map<string, number>()
   /** The open uploads that this run has begun. No pin can have adopted them. */
   const begun = new Set<string>()
-  /** When this run refused each upload, by its journal. */
+  /** When this run refused each upload, by the name of its journal in the stage `refused`. */
   const refusals = new Map<string, StartedUpload & { atMs: number }>()
   /** The keys of each refused journal that are still claimed. After a restart, the others are ended again. */
   const unreleased = new Map<string, number>()
@@ -97,7 +100,11 @@ export function openUploadJournal(
     starts.get(upload) ?? (await headOf(upload + OPEN_SUFFIX))?.startedAt
   const finishRefused = async (one: StartedUpload): Promise<void> => {
     const name = fileOf(one, 'refused')
-    if ((await journal.files()).includes(name)) await journal.rename(name, fileOf(one, 'ending'))
+    const files = await journal.files()
+    for (const stage of REFUSED_STAGES) {
+      if (files.includes(fileOf(one, stage)))
+        await journal.rename(fileOf(one, stage), fileOf(one, AFTER_REFUSAL[stage]))
+    }
     refusals.delete(name)
     unreleased.delete(name)
   }
@@ -118,11 +125,13 @@ export function openUploadJournal(
   const refuse = async (upload: string): Promise<void> => {
     const startedAt = await startOf(upload)
     if (startedAt === undefined) return
-    if (!begun.has(upload)) return await discard(upload) // a pin may rely on its claims
     await abandoned.add(upload)
-    const name = fileOf({ upload, startedAt }, 'refused')
-    await journal.rename(upload + OPEN_SUFFIX, name)
-    refusals.set(name, { upload, startedAt, atMs: performance.now() })
+    const one = { upload, startedAt }
+    await journal.rename(
+      upload + OPEN_SUFFIX,
+      fileOf(one, begun.has(upload) ? 'refused' : 'refused-unchecked')
+    )
+    refusals.set(fileOf(one, 'refused'), { ...one, atMs: performance.now() })
     begun.delete(upload)
     starts.delete(upload)
   }
@@ -153,6 +162,21 @@ export function openUploadJournal(
       const [, upload = '', startedAt, found] = FINISHED.exec(name) ?? []
       return found !== stage ? [] : { upload, startedAt: Number(startedAt) }
     })
+  /** Lets the refused uploads of earlier runs give way, except those that a pin may rely on. */
+  const checkRefused = async (): Promise<void> => {
+    const unchecked = await finishedUploads('refused-unchecked')
+    const adopted = unchecked.length === 0 ? undefined : await ports.adoptedAmong(unchecked)
+    if (adopted === undefined) return
+    for (const one of unchecked) {
+      const name = fileOf(one, 'refused-unchecked')
+      await serial(one.upload, async () => {
+        if (!(await journal.files()).includes(name)) return // it has finished meanwhile
+        if (!adopted.includes(one)) return await journal.rename(name, fileOf(one, 'refused'))
+        await journal.remove(name)
+        refusals.delete(fileOf(one, 'refused'))
+      })
+    }
+  }
   const endClaims = async (uploads: readonly StartedUpload[]): Promise<void> => {
     let sincePause = 0
     let resumedMs = performance.now()
@@ -206,8 +230,9 @@ export function openUploadJournal(
       }),
     finish: (upload) => serial(upload, () => finish(upload)),
     refuse: (upload) => serial(upload, () => refuse(upload)),
-    hasRefused: async () => (await finishedUploads('refused')).length > 0,
+    hasRefused: async () => (await Promise.all(REFUSED_STAGES.map(finishedUploads))).flat().length > 0,
     async releaseRefused(blocks) {
+      await checkRefused()
       const [oldest] = (await finishedUploads('refused')).sort((a, b) => a.startedAt - b.startedAt)
       if (oldest !== undefined) await serial(oldest.upload, () => releaseLast(oldest, blocks))
       return oldest !== undefined
@@ -224,12 +249,15 @@ export function openUploadJournal(
         })
         if (isOver) finished.push(upload)
       }
-      for (const one of await finishedUploads('refused')) {
-        const name = fileOf(one, 'refused')
-        const atMs = refusals.get(name)?.atMs
-        if ((atMs === undefined ? await journal.idleMs(name) : performance.now() - atMs) < idleMs) continue
-        await serial(one.upload, () => finishRefused(one))
-        finished.push(one.upload)
+      for (const stage of REFUSED_STAGES) {
+        for (const one of await finishedUploads(stage)) {
+          const atMs = refusals.get(fileOf(one, 'refused'))?.atMs
+          const ageMs =
+            atMs === undefined ? await journal.idleMs(fileOf(one, stage)) : performance.now() - atMs
+          if (ageMs < idleMs) continue
+          await serial(one.upload, () => finishRefused(one))
+          finished.push(one.upload)
+        }
       }
       return finished
     },
