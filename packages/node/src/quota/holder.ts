@@ -10,6 +10,7 @@ import {
   chargeOf,
   ownerOfClaim,
   type PeerId,
+  SLOTS,
   slotOf,
   slotShares
 } from '@cairn/core'
@@ -63,11 +64,21 @@ export function createHolderQuotas(
     const { id, core } = shell()
     return actingHolders(core.holders, slot, core.config.replicas).includes(id)
   }
-  const refresh = refresher(
-    shell,
-    () => shell().core.holders.version + known.version(),
-    () => accounts.recount(isHeld)
-  )
+  let countedPersons = -1
+  const refresh = refresher(shell, {
+    currentVersion: () => shell().core.holders.version + known.version(),
+    isCountValid() {
+      const balances = accounts.balances()
+      if (balances === undefined || countedPersons !== known.version()) return false
+      for (let slot = 0; slot < SLOTS; slot++) if (balances.isHeld(slot) !== isHeld(slot)) return false
+      return true
+    },
+    async recount() {
+      const persons = known.version()
+      await accounts.recount(isHeld)
+      countedPersons = persons
+    }
+  })
   const currentShare = (): number => {
     const { id, core } = shell()
     return slotShares(core.holders, core.config.replicas).get(id) ?? 0
@@ -138,14 +149,18 @@ export function createHolderQuotas(
   }
 }
 
-/**
- * Returns a function that starts a recount if one is due, and waits briefly for it.
- * @param currentVersion rises with each change that a recount depends on
- */
+interface Counter {
+  /** Rises with each change that a recount may depend on. */
+  currentVersion(): number
+  /** Whether such changes have left this node's slots and the persons alone, as a peer's sleep does. */
+  isCountValid(): boolean
+  recount(): Promise<void>
+}
+
+/** Returns a function that starts a recount if one is due, and waits briefly for it. */
 function refresher(
   shell: () => Ports,
-  currentVersion: () => number,
-  recount: () => Promise<void>
+  { currentVersion, isCountValid, recount }: Counter
 ): () => Promise<unknown> {
   let last = { version: -1, earliestMs: 0, latestMs: 0 }
   let waiting: Promise<unknown> | undefined
@@ -158,6 +173,8 @@ function refresher(
   }
   return async () => {
     const version = currentVersion()
+    const mayRecount = waiting === undefined && performance.now() >= last.earliestMs
+    if (mayRecount && version !== last.version && isCountValid()) last.version = version
     if (performance.now() >= (version === last.version ? last.latestMs : last.earliestMs))
       waiting ??= Promise.race([shell().during(run(version)), delay(RECOUNT_WAIT_MS, 0, { ref: false })])
     await waiting
