@@ -7,7 +7,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { compile } from './machine/bundle.ts'
 import type { Host } from './scenario/host.ts'
-import { formFriendsNetwork, join, randomFiles, untilConnected } from './scenario/network.ts'
+import { formFriendsNetwork, join, randomFiles, untilConnected, untilOffline } from './scenario/network.ts'
 import { type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
@@ -26,12 +26,12 @@ const program = await compile([
   { file: 'client/src/upload/quota-check.ts', find: 'BLOCKS_MAX = 500_000', put: 'BLOCKS_MAX = 1' }
 ])
 
-async function formThreeFriends(sim: Simulation): Promise<readonly [Host, Host, Host]> {
+async function formThreeFriends(sim: Simulation, ...servers: Host[]): Promise<readonly [Host, Host, Host]> {
   const hosts = [sim.host('ann'), sim.host('bob'), sim.host('cat')] as const
-  await formFriendsNetwork(
-    sim,
-    hosts.map((host) => [host, FLAGS])
-  )
+  await formFriendsNetwork(sim, [
+    ...servers.map((host) => [host, '--capacity 0'] as const),
+    ...hosts.map((host) => [host, FLAGS] as const)
+  ])
   return hosts
 }
 
@@ -79,6 +79,32 @@ quotas('a refused put is resumed after a restart, a smaller put and a removal', 
       await ann.cairn('put /large --name large')
       const sentBytes = (ann.machine.traffic.bytes - before) / 2 // for two other holders
       assert.ok(sentBytes < 17e6 - keptBytes, `the retry has sent ${sentBytes} bytes`)
+    },
+    program
+  )
+)
+
+quotas('holders that return do not count what was removed while they were off', () =>
+  simulate(
+    SEED,
+    async (sim) => {
+      const [ann, ...others] = await formThreeFriends(sim, sim.host('server'))
+      await put(sim, ann, 'old', 14)
+      await put(sim, ann, 'small', 2)
+      for (const host of others) await host.shutDown()
+      await untilOffline(sim, ann, others)
+      await ann.cairn('rm old')
+      await ann.cairn('gc --now', { exit: 'any' })
+      const megabytes = async () =>
+        Math.round((await ann.api<NodeStatus>('/v1/status')).quota!.usedBytes! / 1e6)
+      await sim.until('the removal has freed the quota', async () => (await megabytes()) === 2)
+
+      ann.setLine({ bitsPerSecond: 200e3 })
+      await Promise.all(others.map((host) => host.start(`start ${FLAGS}`)))
+      for (let i = 0; i < 20; i++) {
+        assert.is(await megabytes(), 2)
+        await sim.sleep(250)
+      }
     },
     program
   )

@@ -3,8 +3,9 @@
  * slots that it covers, because the owner may see another placement than the holder saw at its last count.
  * 0.5.0 has only the answer itself, under another subject, and its owners divide that by the current share.
  */
-import { type Codec, type PeerId, SLOTS, slotShares, struct, varint } from '@cairn/core'
+import { bool, type Codec, type PeerId, SLOTS, slotShares, struct, varint } from '@cairn/core'
 import { NO_CONTENT, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
+import { hasJustReturned, isReconciled } from './catching-up.ts'
 import type { HolderQuotas } from './holder.ts'
 
 /** The holders that are asked: those with the most slots. In a smaller network the usage is exact. */
@@ -14,6 +15,8 @@ const HOLDERS_MAX = 16
 export interface Report<Answer> {
   answer: Answer
   share: number
+  /** Whether the answer may be outdated (`catching-up.ts`). */
+  isCatchingUp: boolean
 }
 
 interface AccountQuery<Answer> {
@@ -33,11 +36,12 @@ export function serveAccounts<Answer extends { isCounted: boolean }>(
   const withShare = {
     subject: `${subject}-2`,
     request: NO_CONTENT,
-    response: struct({ answer: response, slots: varint })
+    response: struct({ answer: response, slots: varint, isReconciled: bool })
   }
   const reportTo = async (asker: PeerId) => {
     const { byOwner, share = 0 } = (await charges()) ?? {}
-    return { answer: answerTo(asker, byOwner), slots: Math.round(share * SLOTS) }
+    const slots = Math.round(share * SLOTS)
+    return { answer: answerTo(asker, byOwner), slots, isReconciled: isReconciled(shell().core) }
   }
   serveQuery({ rpcHandlers }, withShare, (_, from) => reportTo(from))
   serveQuery({ rpcHandlers }, withoutShare, async (_, from) => {
@@ -50,7 +54,7 @@ export function serveAccounts<Answer extends { isCounted: boolean }>(
     )
   })
   return async () => {
-    const { id: self } = shell()
+    const { id: self, core } = shell()
     const sample = largestHolders(shell())
     const others = sample.map(([holder]) => holder).filter((holder) => holder !== self)
     const [{ answers, silent }, own] = await Promise.all([
@@ -64,7 +68,8 @@ export function serveAccounts<Answer extends { isCounted: boolean }>(
       const report = answers.get(holder)
       const answer = report?.answer ?? olderAnswers.get(holder)
       const share = report === undefined ? currentShare : Math.min(1, report.slots / SLOTS)
-      return answer?.isCounted && share > 0 ? [{ answer, share }] : []
+      const isCatchingUp = report?.isReconciled === false && hasJustReturned(core, holder)
+      return answer?.isCounted && share > 0 ? [{ answer, share, isCatchingUp }] : []
     })
   }
 }

@@ -52,7 +52,8 @@ export function fairPolicy(shell: () => QueryDeps, { rpcHandlers, charges, perso
     limits,
     async report() {
       const { id: self, core, nameOf } = shell()
-      const reports = await askHolders()
+      const all = await askHolders()
+      const reports = all.filter(({ isCatchingUp }) => !isCatchingUp)
       const usedBy = (nodes: readonly PeerId[]) =>
         usageIn(reports, ({ owners }) =>
           owners.reduce((sum, { id, bytes }) => (nodes.includes(id) ? sum + bytes : sum), 0)
@@ -73,6 +74,7 @@ export function fairPolicy(shell: () => QueryDeps, { rpcHandlers, charges, perso
         .map((nodes) => usageOf({ nodes, offeredBytes: 0 }))
       return {
         quota: { usedBytes: usedBy(nodesOfPerson(persons, self)), ...limits() },
+        isProvisional: reports.length < all.length,
         people: [...current.toReversed().map(usageOf), ...former.filter(({ usedBytes }) => usedBytes)]
       }
     },

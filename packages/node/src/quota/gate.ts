@@ -50,29 +50,29 @@ export function withQuotaGate(uploads: Uploads, quotas: Quotas, shell: Pick<Shel
   let measuredMs = Number.NEGATIVE_INFINITY
 
   const isOutdated = () => performance.now() > measuredMs + ESTIMATE_MS
-  const measure = async () => {
+  const measure = async (report = quotas.report) => {
     measuredMs = performance.now()
     const storedBytes = [...running.values()].reduce((sum, bytes) => sum - bytes, sentBytes)
-    const quota = await quotas.measure()
-    offsetBytes = (quota.usedBytes ?? 0) - storedBytes
-    return quota
+    const measured = await report()
+    offsetBytes = (measured.quota.usedBytes ?? 0) - storedBytes
+    return measured
   }
   /** Whether blocks fit, if necessary after refused uploads have given way. Returns the last measurement. */
   const tryToFit = async ({ upload, blocks, slack, replicas }: Batch) => {
     let least: number | undefined
     // A release frees nothing where a name or a retry claims the same blocks, so each is twice as large.
     for (let factor = 1; ; factor *= 2) {
-      const quota = await measure()
+      const { quota, isProvisional } = await measure(quotas.confirm)
       const free = quota.bytes + slack - (quota.usedBytes ?? 0)
-      if (chargeOfAll(blocks) <= free) return { quota, fits: true }
+      if (chargeOfAll(blocks) <= free) return { quota, isProvisional, fits: true }
       least ??= await quotas.leastCharge(blocks, replicas)
-      if (least <= Math.max(0, free)) return { quota, fits: true }
+      if (least <= Math.max(0, free)) return { quota, isProvisional, fits: true }
       const count = factor * Math.ceil((least - free) / TYPICAL_BLOCK_BYTES)
       // A late batch of a refused upload must not displace the earlier ones.
       const mayRelease = least <= quota.bytes + slack && refused.peek(upload) === undefined
       const release = () => uploads.releaseRefused(count)
       if (!mayRelease || !(await attempt(shell, 'cannot release the blocks of a refused put', release)))
-        return { quota, fits: false }
+        return { quota, isProvisional, fits: false }
     }
   }
   const check = async (batch: Batch): Promise<void> => {
@@ -83,8 +83,9 @@ export function withQuotaGate(uploads: Uploads, quotas: Quotas, shell: Pick<Shel
   /** A holder's account may be outdated, so its refusal is a quota error only if a measurement agrees. */
   const checkRefusal = async (error: unknown, batch: Batch): Promise<never> => {
     if (!CairnError.is(error, 'QUOTA_EXCEEDED') || isNewcomerRefusal(error.message)) throw error
-    const { quota, fits } = await tryToFit(batch)
-    throw fits && (quota.usedBytes ?? quota.bytes) < quota.bytes ? outdatedRefusal(quota, error) : error
+    const { quota, isProvisional, fits } = await tryToFit(batch)
+    const mayHaveSpace = quota.usedBytes === undefined ? isProvisional : quota.usedBytes < quota.bytes
+    throw fits && mayHaveSpace ? outdatedRefusal(quota, error) : error
   }
   /** @param upload undefined if the claims are a name's, whose failed update ends them */
   const refuse = async (upload: string | undefined, { message }: CairnError): Promise<never> => {
@@ -92,7 +93,7 @@ export function withQuotaGate(uploads: Uploads, quotas: Quotas, shell: Pick<Shel
       await Promise.allSettled(running.keys()) // a tombstone must not overtake its block
       await uploads.refuse(upload)
     }
-    throw quotaExceeded(`the data does not fit: ${message}`, await measure())
+    throw quotaExceeded(`the data does not fit: ${message}`, (await measure()).quota)
   }
   const put: Uploads['put'] = async (upload, pending, options = {}) => {
     const blocks = pending.flatMap(({ cid, bytes }) => (bytes ? [{ cid, size: bytes.length }] : []))

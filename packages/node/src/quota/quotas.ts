@@ -3,13 +3,14 @@
 import { chargeOf, freeQuota, quotaExceeded, seatHere, sized } from '@cairn/core'
 import { nodesOfPerson } from '@cairn/core/internal'
 import type { CairnNode } from '../api/node.ts'
+import { isAmongFriends } from '../home/network.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Quotas } from '../shell/subsystems.ts'
 import { createAccounts } from './accounts.ts'
 import { fairPolicy } from './fair-policy.ts'
 import { withQuotaGate } from './gate.ts'
 import { createHolderQuotas } from './holder.ts'
-import { leastCharge } from './owner.ts'
+import { confirmedReport, leastCharge } from './owner.ts'
 import { createPersons, type PersonsDeps } from './persons.ts'
 import type { QuotaPolicy } from './policy.ts'
 import { seatPolicy } from './seat-policy.ts'
@@ -24,8 +25,12 @@ export function withQuotas(
   const { persons } = known
   const accounts = createAccounts(store, persons)
   const refusal: QuotaPolicy['refusal'] = () => policy.refusal()
-  const isAmongFriends = network.genesis === undefined
-  const { admit, charges } = createHolderQuotas(shell, { accounts, known, refusal, isAmongFriends })
+  const { admit, charges } = createHolderQuotas(shell, {
+    accounts,
+    known,
+    refusal,
+    isAmongFriends: isAmongFriends(network)
+  })
   const policy: QuotaPolicy =
     network.genesis === undefined
       ? fairPolicy(shell, { rpcHandlers, charges, persons })
@@ -36,6 +41,7 @@ export function withQuotas(
     nodesOfPerson: (node) => nodesOfPerson(persons, node),
     limits: policy.limits,
     report: policy.report,
+    confirm: () => confirmedReport(policy.report),
     measure: async () => (await policy.report()).quota,
     leastCharge: (blocks, replicas) => leastCharge(shell(), blocks, replicas)
   }
@@ -54,10 +60,12 @@ export function quotaApi({
     },
     async checkQuota(blocks, { replicas, earlierBytes = 0 } = {}) {
       if (quotas === undefined) return { neededBytes: 0, overheadBytes: 0 }
-      const [quota, charge] = await Promise.all([quotas.measure(), quotas.leastCharge(blocks, replicas)])
+      const [first, charge] = await Promise.all([quotas.report(), quotas.leastCharge(blocks, replicas)])
+      const neededBytes = earlierBytes + charge
+      const isInDoubt = first.isProvisional && neededBytes > freeQuota(first.quota)
+      const { quota } = isInDoubt ? await quotas.confirm() : first
       // A refused upload gives way to this put, and only the put itself can find out how much that frees.
       const freeBytes = (await uploads.hasRefused()) ? quota.bytes : freeQuota(quota)
-      const neededBytes = earlierBytes + charge
       if (neededBytes <= freeBytes) return { freeBytes, neededBytes, overheadBytes: chargeOf(0) }
       const why = `it needs at least ${sized(neededBytes)}, and ${sized(freeQuota(quota))} are free`
       throw quotaExceeded(why, quota)

@@ -43,7 +43,9 @@ export function seatPolicy(shell: () => QueryDeps, { rpcHandlers, charges, rules
     limits,
     async report() {
       const reports = await askHolders()
-      return { quota: { usedBytes: usageIn(reports, ({ bytes }) => bytes), ...limits() } }
+      // Some of many strangers are always catching up, and the median of all resists liars best.
+      const usedBytes = usageIn(reports, ({ bytes }) => bytes)
+      return { quota: { usedBytes, ...limits() }, isProvisional: false }
     },
     refusal() {
       const { id: self, core } = shell()

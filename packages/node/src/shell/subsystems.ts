@@ -148,6 +148,13 @@ export interface Siblings {
   onPeerReached(): void
 }
 
+export interface QuotaReport {
+  quota: OwnerQuota
+  people?: PersonUsage[]
+  /** Whether the usage leaves out holders that have just returned. */
+  isProvisional: boolean
+}
+
 export interface Quotas {
   /** Proves this node's siblings to these peers, and learns theirs. Never rejects. */
   exchangeSiblings(peers: readonly PeerId[]): Promise<void>
@@ -159,7 +166,9 @@ export interface Quotas {
   limits(): OwnerQuota
   measure(): Promise<OwnerQuota>
   /** The same, and among friends what each person offers and uses. */
-  report(): Promise<{ quota: OwnerQuota; people?: PersonUsage[] }>
+  report(): Promise<QuotaReport>
+  /** `report` for a decision to refuse: it waits briefly while the usage is provisional. */
+  confirm(): Promise<QuotaReport>
   /** The least that these blocks would add to that usage. */
   leastCharge(blocks: readonly SizedBlock[], replicas?: number): Promise<number>
 }
