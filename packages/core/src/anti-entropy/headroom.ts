@@ -14,13 +14,12 @@ import {
 } from '../placement/holders.ts'
 import { partitionOf } from '../placement/partition.ts'
 import { postponeListing } from './listing.ts'
-import type { Peer, Reconciler } from './state.ts'
+import type { Peer, Reconciler, RoundContext } from './state.ts'
 
-/**
- * How long a partition must seem to have one replica, ms. The other holders may not have reported theirs yet,
- * or a write may be on its way to them. An estimate: a sweep over all slots takes 37 rounds.
- */
-const LAST_REPLICA_WAIT_MS = 30_000
+/** The time for a write that is on its way to the other holders, ms. An estimate. */
+const WRITE_WAIT_MS = 30_000
+/** The longest wait for a holder that completes no sweep, ms. At 256 kbit/s, one takes over 70 s. */
+const SWEEP_WAIT_MS_MAX = 900_000
 
 export function hasReachedHeadroom({
   freeBytes,
@@ -43,16 +42,28 @@ export function setNearlyFull(state: Reconciler, isNearlyFull: boolean): void {
 }
 
 /** Whether the headroom lets this member list a peer's partition now, and fetch what it lacks. */
-export function headroomAllows(
-  { state, holders, peer, nowMs }: { state: Reconciler; holders: Holders; peer: Peer; nowMs: number },
-  theirs: SlotSummary
-): boolean {
+export function headroomAllows(context: RoundContext, theirs: SlotSummary): boolean {
+  const { state, holders, peer, nowMs } = context
   if (!state.isNearlyFull || isExempt(state, holders, peer, theirs)) return true
   if (!mustSaveLastReplica(state, holders, peer, theirs)) return false
   const partition = partitionOf(theirs)
-  if (peer.listed.get(partition)?.fingerprint === theirs.fingerprint) return true
-  postponeListing(peer, partition, theirs.fingerprint, nowMs + LAST_REPLICA_WAIT_MS)
+  const postponed = peer.listed.get(partition)
+  if (postponed?.fingerprint === theirs.fingerprint)
+    return haveOthersReported(context, theirs, postponed.untilMs - WRITE_WAIT_MS)
+  postponeListing(peer, partition, theirs.fingerprint, nowMs + WRITE_WAIT_MS)
   return false
+}
+
+/** Whether a sweep with each other holder has passed since this time, and so would have shown its replica. */
+function haveOthersReported(
+  { state, holders, peer, nowMs }: RoundContext,
+  { slot, replicas }: SlotSummary,
+  sinceMs: number
+): boolean {
+  if (nowMs >= sinceMs + SWEEP_WAIT_MS_MAX) return true
+  return onlyCounted(holders, actingHolders(holders, slot, replicas))
+    .filter((id) => id !== state.self && id !== peer.id)
+    .every((id) => (state.peers.get(id)?.sweptMs ?? Number.NEGATIVE_INFINITY) >= sinceMs)
 }
 
 /** Whether this member lacks replicas that it does not fetch, because it is nearly full but not full. */

@@ -12,6 +12,7 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { FingerprintScheme, SlotSummary } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders, onlineMembers } from '../placement/holders.ts'
 import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
+import { recordFullCoverage } from './coverage.ts'
 import { offerTo, onOffer, onSettled, recordSurplus, resetHandoff, scheduleOffer } from './handoff.ts'
 import { digestsWith } from './hash-tree.ts'
 import { serveList } from './list-server.ts'
@@ -308,6 +309,7 @@ export function onCompareMessage(
       const { root, digests } = digestsWith(state, holders, peer)
       if (root === message.root) {
         agreed(state, peer, state.version)
+        recordFullCoverage(peer, nowMs)
         return send({ type: 'agree', round, still: false })
       }
       peer.shares = true
@@ -318,6 +320,7 @@ export function onCompareMessage(
     case 'agree':
       if (message.round !== peer.round?.id) return []
       recordRoundEnd(state, peer, nowMs)
+      recordFullCoverage(peer, nowMs)
       if (!message.still) {
         agreed(state, peer, peer.round.version)
         state.partitionsRead = 0 // no pause: the next peer needs the same hashes, which are now cached

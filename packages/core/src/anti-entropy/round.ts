@@ -9,6 +9,7 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { NO_FINGERPRINT, type SlotSummary, TRACKED_BLOCKS_MIN } from '../claims/fingerprint.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
 import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
+import { recordCoverage, recordFullCoverage } from './coverage.ts'
 import {
   areValidSpans,
   cursorAfter,
@@ -26,7 +27,7 @@ import {
 import { headroomAllows } from './headroom.ts'
 import { postponeListing, queueList, wasListed } from './listing.ts'
 import { type CompareAction, GROUP_SLOTS, GROUPS, groupOf, type MessageOf, type Span } from './messages.ts'
-import type { Peer, Reconciler } from './state.ts'
+import type { Peer, Reconciler, RoundContext } from './state.ts'
 
 /**
  * Interval after which a peer must report all differences again even if its root is unchanged, ms. An
@@ -45,13 +46,6 @@ const TOMBSTONE_DELAY_MS = 3_000
 /** The same during a mass deletion, when the holders summarise their changes only every eight seconds. */
 const MASS_DELETION_DELAY_MS = 15_000
 const MASS_DELETION_PARTITIONS = 1_024
-
-export interface RoundContext {
-  state: Reconciler
-  holders: Holders
-  peer: Peer
-  nowMs: number
-}
 
 function sharing({ state, peer }: RoundContext, group: number) {
   return { self: state.self, sha256: state.sha256, peer: peer.id, group }
@@ -222,6 +216,8 @@ export function onSlots(context: RoundContext, message: MessageOf<'slots'>): Com
     dropEqualPartitions(peer, isSame, answering?.touched)
   }
   for (const value of there) compareOne(context, value)
+  recordCoverage(peer, answer ? 'answered' : 'own', spans, nowMs)
+  if (answer ? message.complete : peer.round?.complete) recordFullCoverage(peer, nowMs)
   const untilMs = nowMs + KNOWN_MS
   if (!answer) {
     if (peer.round?.complete && peer.sweep) peer.known = { root: peer.sweep.theirs, untilMs }

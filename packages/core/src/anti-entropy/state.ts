@@ -7,6 +7,7 @@ import type { Crypto } from '../base/crypto.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { Tokens } from '../base/store-requests.ts'
 import { FINGERPRINT_BYTES, type FingerprintScheme, type SlotSummary } from '../claims/fingerprint.ts'
+import type { Holders } from '../placement/holders.ts'
 import { type Partition, partitionOf } from '../placement/partition.ts'
 import { GROUP_DIGEST_BYTES, GROUPS, groupOf, type Page, type SlotRequest, type Span } from './messages.ts'
 
@@ -56,6 +57,10 @@ export interface Peer {
   known: { root: string; untilMs: number } | undefined
   /** A sweep over all differences while both roots are unchanged: its first slot and wrap-around count. */
   sweep: { mine: string; theirs: string; from: number; wraps: number } | undefined
+  /** Every partition has been compared with this peer since this time (`coverage.ts`). */
+  sweptMs: number
+  /** The current pass over all slots, in our rounds and in those of the peer. */
+  readonly passes: Record<'own' | 'answered', Pass>
   comparedMs: number
   /** Its shortest round, which is one round trip, and the pause that its last round has earned. */
   shortestRoundMs: number
@@ -92,6 +97,12 @@ export interface Peer {
   hasOtherScheme: boolean
   /** Blocks whose claims differ at the peer: its claims digest, and whether we merged them. */
   readonly claims: Map<BlockKey, { digest: string; taken: boolean }>
+}
+
+/** The slot after the last one that a pass has reported, and when it began at slot 0. */
+export interface Pass {
+  nextSlot: number
+  beganMs: number
 }
 
 /** One round, which examines as many differences as fit one message. */
@@ -189,7 +200,9 @@ function positionOf(group: readonly SlotSummary[], { slot, replicas }: SlotSumma
 export function createPeer(id: PeerId): Peer {
   const maps = { differing: new Map(), changed: new Map(), toList: new Map(), listing: new Map() }
   const rounds = { root: undefined, round: undefined, answering: undefined, agreedVersion: -1, cursor: 0 }
-  const sweeps = { known: undefined, sweep: undefined }
+  const pass = (): Pass => ({ nextSlot: 0, beganMs: Number.NEGATIVE_INFINITY })
+  const passes = { own: pass(), answered: pass() }
+  const sweeps = { known: undefined, sweep: undefined, sweptMs: Number.NEGATIVE_INFINITY, passes }
   const offers = { offered: new Set<Partition>(), offerDueMs: Number.NEGATIVE_INFINITY, unheeded: 0 }
   return {
     id,
@@ -262,6 +275,13 @@ export interface Reconciler extends LocalSummaries {
   nextRound: number
   lastRoundMs: number
   nextRoundMs: number
+}
+
+export interface RoundContext {
+  state: Reconciler
+  holders: Holders
+  peer: Peer
+  nowMs: number
 }
 
 export function peerOf(state: Reconciler, id: PeerId): Peer {

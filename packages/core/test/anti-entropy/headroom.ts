@@ -1,9 +1,11 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { recordCoverage } from '../../src/anti-entropy/coverage.ts'
 import { isDeferringRepair, setNearlyFull } from '../../src/anti-entropy/headroom.ts'
+import { createPeer } from '../../src/anti-entropy/state.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import { compareFor, first, group, type Node, retain } from '../support/anti-entropy.ts'
-import { become, keyIn } from '../support/data.ts'
+import { become, keyIn, peer } from '../support/data.ts'
 
 const SLOT = 8
 const RUN_MS = 90_000
@@ -41,6 +43,39 @@ headroom('one of two nearly full members saves a last replica', () => {
   retain(nodes[1], blocks(4))
   compareFor(nodes, RUN_MS)
   assert.equal(blockCounts(nodes), [4, 4, 0])
+})
+
+headroom('a replica is not the last while a holder has yet to report its own', () => {
+  const nodes = nearlyFull()
+  const [lacking, ...others] = nodes
+  for (const one of others) retain(one, blocks(4))
+  const { nowMs } = compareFor(nodes.slice(0, 2), RUN_MS)
+  compareFor(nodes, RUN_MS, { fromMs: nowMs })
+  assert.is(lacking.store.size, 0)
+})
+
+headroom('a holder that never reports delays the second replica by 15 minutes', () => {
+  const nodes = nearlyFull().slice(0, 2)
+  retain(nodes[1]!, blocks(4))
+  compareFor(nodes, 16 * 60_000)
+  assert.equal(blockCounts(nodes), [4, 4])
+})
+
+headroom('a pass over all slots counts from its beginning, once the next one begins', () => {
+  const other = createPeer(peer(1))
+  const sweptAfter = (nowMs: number, ...slots: number[]) => {
+    recordCoverage(
+      other,
+      'answered',
+      slots.map((from) => ({ from, to: from + 15 })),
+      nowMs
+    )
+    return other.sweptMs
+  }
+  assert.is(sweptAfter(1, 30_000, 60_000), Number.NEGATIVE_INFINITY)
+  assert.is(sweptAfter(2, 0), Number.NEGATIVE_INFINITY)
+  assert.is(sweptAfter(3, 30_000), Number.NEGATIVE_INFINITY)
+  assert.is(sweptAfter(4, 60_000, 0), 2)
 })
 
 headroom('the next member saves it if the first is full', () => {
