@@ -204,7 +204,7 @@ function memberChanged(core: Core, member: Member, dataMs: number): CoreAction[]
   if (core.rounds !== undefined) observeMember(core.rounds, member, dataMs)
   applyMember(core.holders, member, dataMs)
   if (core.roster !== undefined) updateRoster(core.roster, member)
-  recordAttendance(core.gc.attendance, member, core.config, core.steppedMs)
+  recordAttendance(core.gc.attendance, member, core.config, core)
   setReporting(core.uplink, member.id, isOnline(member.state))
   const audit = auditMember(core.auditing, member.id, isOnline(member.state))
   if (isOnline(member.state)) {

@@ -15,6 +15,7 @@ export { ASLEEP_MARK } from './base/errors.ts'
 export { durationText } from './base/format.ts'
 export { hasOneOwner, isPersonal, type NetworkKind, networkKind } from './base/network-kind.ts'
 export { bypassedEntries } from './buckets/log/bypassed.ts'
+export { knownAttendance } from './gc/attendance.ts'
 export { createKeyFilter, type KeyFilter } from './gc/key-filter.ts'
 export {
   isReleasable,
@@ -162,4 +163,4 @@ export {
   type RelayAllowance,
   recordLimit
 } from './uplink/relay-allowance.ts'
-export { possibleHolderCount, storingNodeCount } from './views.ts'
+export { haveAllAttended, possibleHolderCount, storingNodeCount } from './views.ts'

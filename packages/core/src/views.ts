@@ -118,7 +118,7 @@ export function possibleHolderCount(core: Core, replicas: number): number {
 }
 
 /** Whether every node of the roster has lately been online for long enough to catch up. False without one. */
-function haveAllAttended({ self, refs: { roster }, gc, config }: Core, nowMs: number): boolean {
+export function haveAllAttended({ self, roster, gc, config }: Core, nowMs: number): boolean {
   if (roster === undefined) return false
   return [...roster.nodes.keys()].every((id) => id === self || hasAttended(gc.attendance, id, config, nowMs))
 }

@@ -28,6 +28,7 @@ import { withTokenView } from './access/token-view.ts'
 import type { CairnNode } from './api/node.ts'
 import type { RefRequest } from './api/refs.ts'
 import { VERSION } from './base/version.ts'
+import { serveAttendance } from './blocks/attendance.ts'
 import { serveDeleteReserve } from './blocks/delete-reserve.ts'
 import { serveDownloadHolds } from './blocks/download-holds.ts'
 import { claimedReplicas } from './blocks/known-claims.ts'
@@ -105,6 +106,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   const pins = createPins(shell, siblings.signers)
   const ownNames = withSiblingNames(shell, siblings)
   pins.start()
+  serveAttendance(shell)
   serveDeleteReserve(shell)
   serveDownloadHolds(shell)
   serveFsck(shell)

@@ -22,7 +22,7 @@ import { forgetMergedClaims } from '../anti-entropy/reconciler.ts'
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { reachableHolders } from '../placement/holders.ts'
-import type { Attendance } from './attendance.ts'
+import { type Attendance, type Attended, recordReportedAttendance } from './attendance.ts'
 import {
   type CollectAction,
   type Collector,
@@ -87,6 +87,8 @@ export type GcEvent =
       version?: number | undefined
     }
   | { type: 'collected'; keys: readonly BlockKey[] }
+  /** A peer's report, converted to this member's clock. */
+  | { type: 'attendance'; members: readonly Attended[] }
   /**
    * `gc --now`: collect unclaimed blocks and release surplus replicas without delay. `isStuck`: an earlier
    * request has stopped making progress.
@@ -166,6 +168,9 @@ export function onGcEvent(state: Gc, deps: GcContext, event: GcEvent, nowMs: num
     case 'collected':
       onCollected(collecting, event.keys)
       return []
+    case 'attendance':
+      recordReportedAttendance(state.attendance, event.members)
+      return []
     case 'collect-now':
       expediteCollection(collecting, event.isStuck)
       expediteSurplus(surplus, deps.reconciler, nowMs)
@@ -238,6 +243,7 @@ const EVENTS: readonly string[] = [
   'claims-known',
   'unclaimed-listed',
   'collected',
+  'attendance',
   'collect-now',
   'free-space'
 ] satisfies GcEvent['type'][]

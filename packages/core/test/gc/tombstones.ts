@@ -2,7 +2,13 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createReconciler } from '../../src/anti-entropy/reconciler.ts'
 import { peerOf } from '../../src/anti-entropy/state.ts'
-import { type Attendance, hasAttended, recordAttendance } from '../../src/gc/attendance.ts'
+import {
+  type Attendance,
+  hasAttended,
+  knownAttendance,
+  recordAttendance,
+  recordReportedAttendance
+} from '../../src/gc/attendance.ts'
 import { isTombstoneExpired, type TombstonedCopy, tombstoneLifetimeMs } from '../../src/gc/tombstones.ts'
 import type { MemberState } from '../../src/membership/member.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
@@ -46,7 +52,7 @@ tombstoned('a member has attended for a week after it was online for an hour wit
   const { collectedTellMs: hourMs, forgetMs: weekMs } = CONFIG
   const attendance: Attendance = new Map()
   const becomes = (state: MemberState, nowMs: number) =>
-    recordAttendance(attendance, { id: peer(1), state }, CONFIG, nowMs)
+    recordAttendance(attendance, { id: peer(1), state }, CONFIG, { steppedMs: nowMs, stalledMs: 0 })
   const attended = (nowMs: number) => hasAttended(attendance, peer(1), CONFIG, nowMs)
   assert.not(attended(0), 'it was not seen in this run')
   becomes('alive', 0)
@@ -59,6 +65,20 @@ tombstoned('a member has attended for a week after it was online for an hour wit
   assert.ok(attended(4 * hourMs + weekMs))
   becomes('alive', 4 * hourMs + weekMs)
   assert.not(attended(4 * hourMs + weekMs + 1), 'its return alone is not enough')
+})
+
+tombstoned('a report of attendance leaves out the time that its witness was suspended', () => {
+  const { collectedTellMs: hourMs, forgetMs: weekMs } = CONFIG
+  const [witness, listener]: [Attendance, Attendance] = [new Map(), new Map()]
+  recordAttendance(witness, { id: peer(1), state: 'alive' }, CONFIG, { steppedMs: 0, stalledMs: 0 })
+  const reportAt = (steppedMs: number, stalledMs = 0) =>
+    knownAttendance(witness, peer(0), CONFIG, { steppedMs, stalledMs })
+  assert.equal(reportAt(hourMs - 1), [])
+  recordReportedAttendance(listener, reportAt(weekMs + hourMs, weekMs))
+  for (const id of [peer(0), peer(1)]) {
+    assert.ok(hasAttended(listener, id, CONFIG, weekMs + hourMs))
+    assert.not(hasAttended(listener, id, CONFIG, weekMs + hourMs + 1))
+  }
 })
 
 tombstoned('a tombstone expires at the end of its lifetime', () => {

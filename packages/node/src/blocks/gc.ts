@@ -21,6 +21,7 @@ import { PROOFS_MAX } from '../channels/frame.ts'
 import type { FetchedBlock } from '../net/bulk.ts'
 import type { QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
+import { learnAttendance } from './attendance.ts'
 import type { ReadDeps } from './claim-versions.ts'
 import { heldByDownloads } from './download-holds.ts'
 import { checkedClaims } from './known-claims.ts'
@@ -131,6 +132,9 @@ export async function listTombstoned(shell: GcDeps, action: ActionOf<'list-uncla
   // A block that can't be read is not reported as gone.
   const { blocks, spent, ...rest } = found ?? { blocks: [], spent: [], slots: [], next: undefined }
   const copies = blocks.map(copyWith)
+  const mayExpire = spent.length > 0 || copies.some(({ forMs }) => forMs >= shell.core.config.keepEndedMs)
+  if (action.collected && action.fromSlot === 0 && mayExpire)
+    await attempt(shell, 'cannot learn when other nodes were online', () => learnAttendance(shell))
   shell.dispatch({ type: 'unclaimed-listed', token, copies, spent: spent.map(copyWith), ...rest })
 }
 
