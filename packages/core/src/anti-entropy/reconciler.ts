@@ -45,7 +45,7 @@ export function createReconciler(
   isIdle: Reconciler['isIdle'] = () => false
 ): Reconciler {
   const maps = { peers: new Map(), surplusPartitions: new Map(), knownActing: new Map() }
-  const burst = { blocks: 0, endsMs: nowMs, limitMs: nowMs }
+  const burst = { blocks: 0, endsMs: nowMs, limitMs: nowMs, isUndisturbed: false, explainsUntilMs: nowMs }
   const lately = { burst, recent: new Map(), shrunk: new Map(), unsummarized: new Set<number>() }
   const counters = { version: 0, viewVersion: -1, nextRound: 1 }
   const lists = { ...createLocalSummaries(), listings: createListings() }

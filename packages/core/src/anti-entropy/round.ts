@@ -28,6 +28,7 @@ import { headroomAllows } from './headroom.ts'
 import { postponeListing, queueList, wasListed } from './listing.ts'
 import { type CompareAction, GROUP_SLOTS, GROUPS, groupOf, type MessageOf, type Span } from './messages.ts'
 import type { Peer, Reconciler, RoundContext } from './state.ts'
+import { awaitsDelivery } from './write-burst.ts'
 
 /**
  * Interval after which a peer must report all differences again even if its root is unchanged, ms. An
@@ -260,7 +261,7 @@ export function queueMissing(context: RoundContext, theirs: SlotSummary): void {
   const partition = partitionOf(theirs)
   const { blocks, fingerprint } = theirs
   if (!wantsList(state, holders, peer, theirs) || wasListed(peer, partition, fingerprint, nowMs)) return
-  if (!headroomAllows(context, theirs)) return
+  if (awaitsDelivery(context, partition) || !headroomAllows(context, theirs)) return
   if (
     (state.mine.get(partition)?.blocks ?? 0) > blocks &&
     peer.listed.get(partition)?.fingerprint !== fingerprint
@@ -331,7 +332,10 @@ export function markDiffering(peer: Peer, partition: Partition, theirs: SlotSumm
     forgetKnown(peer)
     return
   }
-  if (!peer.differing.has(partition)) peer.rangeListings.delete(partition)
+  if (!peer.differing.has(partition)) {
+    peer.rangeListings.delete(partition)
+    peer.differsSinceMs.delete(partition)
+  }
   peer.differing.set(partition, theirs)
   peer.changed.delete(partition)
 }

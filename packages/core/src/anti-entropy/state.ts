@@ -40,6 +40,8 @@ export interface Peer {
    * unknown.
    */
   readonly differing: Map<Partition, SlotSummary | undefined>
+  /** Since when each difference has been left to a put (`write-burst.ts`). */
+  readonly differsSinceMs: Map<Partition, number>
   /** Partitions changed locally since the last comparison with this peer, with our version at the change. */
   readonly changed: Map<Partition, number>
   readonly digests: Uint8Array
@@ -208,6 +210,7 @@ export function createPeer(id: PeerId): Peer {
     id,
     shares: false,
     ...maps,
+    differsSinceMs: new Map(),
     covered: new Map(),
     listed: new Map(),
     rangeListings: new Map(),
@@ -264,7 +267,15 @@ export interface Reconciler extends LocalSummaries {
   /** Slots that were written since their last summary, whose fingerprints are therefore outdated. */
   readonly unsummarized: Set<number>
   /** The latest run of writes: its size, its end unless more follow, and how long it may postpone rounds. */
-  readonly burst: { blocks: number; endsMs: number; limitMs: number }
+  readonly burst: {
+    blocks: number
+    endsMs: number
+    limitMs: number
+    /** Whether only writes have happened since this member agreed with its peers. */
+    isUndisturbed: boolean
+    /** Until when a new difference is attributed to writes that are on their way. */
+    explainsUntilMs: number
+  }
   /** Partitions whose local block count recently fell, and when. */
   readonly shrunk: Map<Partition, number>
   /** The last known acting holders of each local partition, used to detect new holders. */

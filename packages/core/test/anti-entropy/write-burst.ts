@@ -51,4 +51,25 @@ test('they do not wait after a lost replica, a restart or an earlier difference'
   )
 })
 
+/** The step in which a distant member gets a block that it has missed, while both receive writes. */
+function repairStep(writtenSteps: number, restartStep?: number): number {
+  const nodes = group(2)
+  const [ahead, behind] = nodes as [Node, Node]
+  for (const { state } of nodes) state.isDistant = () => true
+  let { nowMs } = compareFor(nodes, STEP_MS)
+  const keys = Array.from({ length: 200 }, (_, i) => keyIn(i + 1))
+  return Array.from({ length: 200 }).findIndex((_, step) => {
+    for (const { state } of step < writtenSteps ? nodes : []) onWritten(state, keys, nowMs)
+    if (step === 0) retain(ahead, [{ key: keyIn(60_000) }], nowMs)
+    if (step === restartStep) reconcileRestart(behind.state, ahead.id)
+    nowMs = compareFor(nodes, STEP_MS, { fromMs: nowMs }).nowMs
+    return behind.store.size > 0
+  })
+}
+
+test('between sites a difference is left to the put, for two minutes at most, unless a peer restarts', () => {
+  const tens = (step: number) => Math.floor(step / 10)
+  assert.equal([repairStep(21), repairStep(200), repairStep(200, 30)].map(tens), [4, 13, 3])
+})
+
 test.run()
