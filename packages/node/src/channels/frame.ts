@@ -27,6 +27,7 @@ import {
 } from '@cairn/core'
 import { blockBuffers } from '@cairn/store'
 import type { ByteChannel } from './channel.ts'
+import { packProofs, UNPACKED_BYTES_MAX, unpackProofs } from './packed-proofs.ts'
 
 /** Entries in one frame. A single block with all its proofs always fits. */
 export const FRAME_ENTRIES_MAX = 1_024
@@ -41,6 +42,11 @@ const HEADER_BYTES_MAX = 256 * 1024
 const REASON_BYTES_MAX = 200
 export const SUBJECT_BYTES_MAX = 32
 const LENGTH_BYTES = 4
+/**
+ * A server announces that it reads `packed` frames by a `working` message with this id. No request has it,
+ * so the clients of 0.5.0 ignore it.
+ */
+export const ACCEPTS_PACKED_ID = 0
 /**
  * Small parts up to this total share one buffer, so retaining one retains all. A larger block gets its own
  * buffer, which hashing workers can access.
@@ -112,7 +118,14 @@ const message = union(
     /** Like `want`, but the server refuses the blocks that exceed a small request. */
     'small-want': struct({ id: varint, keys: list(blockKeyCodec, WANT_KEYS_MAX) }),
     /** A request is waiting for other transfers of the server. */
-    working: struct({ id: varint })
+    working: struct({ id: varint }),
+    /** A `push` or `forward` whose proofs precede all blocks, as one zstd frame of `packedBytes`. */
+    packed: struct({
+      id: varint,
+      entries: compressedListing,
+      packedBytes: varint,
+      forward: optional(struct({ forwarder: peerIdCodec, bytes: varint }))
+    })
   },
   {
     push: 1,
@@ -132,11 +145,12 @@ const message = union(
     forward: 15,
     'urgent-pull': 16,
     working: 17,
-    'small-want': 18
+    'small-want': 18,
+    packed: 19
   }
 )
 type Header = Decoded<typeof message>
-export type Message = Exclude<Header, { type: 'compressed' }>
+export type Message = Exclude<Header, { type: 'compressed' | 'packed' }> & { packedBytes?: number }
 
 export function malformed(what: string): CairnError {
   return new CairnError('BAD_MESSAGE', `malformed bulk message: ${what}`)
@@ -162,20 +176,46 @@ export function encodeEntries(
   id: number,
   entries: readonly OutEntry[]
 ): Uint8Array[] {
-  const headers = entries.map(({ key, bytes: block, uncompressedSize, proofs }) => ({
-    key,
-    size: block?.length,
-    uncompressedSize,
-    proofs: proofs.map((proof) => proof.length)
-  }))
   const isPlain = entries.every(({ uncompressedSize }) => uncompressedSize === undefined)
   const head = isPlain ? { type } : ({ type: 'compressed', frame: type } as const)
-  const parts = [encodeHeader({ ...head, id, entries: headers })]
+  const parts = [encodeHeader({ ...head, id, entries: listingOf(entries) })]
   for (const { bytes: block, proofs } of entries) {
     parts.push(...proofs)
     if (block !== undefined) parts.push(block)
   }
   return parts
+}
+
+function listingOf(entries: readonly OutEntry[]) {
+  return entries.map(({ key, bytes: block, uncompressedSize, proofs }) => ({
+    key,
+    size: block?.length,
+    uncompressedSize,
+    proofs: proofs.map((proof) => proof.length)
+  }))
+}
+
+/** A `push`, or with a forwarder a `forward`, with packed proofs. Undefined if that saves nothing. */
+export function encodePacked(
+  id: number,
+  entries: readonly OutEntry[],
+  forwarder: PeerId | undefined
+): Uint8Array[] | undefined {
+  const packed = packProofs(entries.flatMap(({ proofs }) => proofs))
+  if (packed === undefined) return undefined
+  const forward = forwarder && {
+    forwarder,
+    bytes: entries.reduce((sum, entry) => sum + entryBytes(entry), 0)
+  }
+  const sent = forward ? entries.map(({ key, proofs }): OutEntry => ({ key, proofs })) : entries
+  const header = encodeHeader({
+    type: 'packed',
+    id,
+    entries: listingOf(sent),
+    packedBytes: packed.length,
+    forward
+  })
+  return [header, packed, ...sent.flatMap(({ bytes: block }) => (block === undefined ? [] : [block]))]
 }
 
 /** A frame with only the claims of these entries, whose bytes the receiver is to fetch from a forwarder. */
@@ -198,17 +238,29 @@ export async function readMessage(channel: ByteChannel): Promise<Message | undef
   if (bytesToCome > HEADER_BYTES_MAX) throw malformed(`a header of ${bytesToCome} bytes`)
   const header = new Uint8Array(bytesToCome)
   await channel.fill(header)
-  const decoded = decode(message, header)
-  const value =
-    decoded.type === 'compressed'
-      ? { type: decoded.frame, id: decoded.id, entries: decoded.entries }
-      : decoded
+  const value = messageOf(decode(message, header))
   if ('entries' in value) checkListing(value.entries)
   if (value.type === 'forward' && (value.bytes > FRAME_BYTES_MAX || value.bytes < bytesOf(value.entries)))
     throw malformed(`a forward of ${value.bytes} bytes`)
   if ('size' in value && value.size > FRAME_BYTES_MAX)
     throw malformed(`a ${value.type} of ${value.size} bytes`)
   return value
+}
+
+function messageOf(header: Header): Message {
+  if (header.type === 'compressed') return { type: header.frame, id: header.id, entries: header.entries }
+  if (header.type !== 'packed') return header
+  const { id, entries, packedBytes, forward } = header
+  const proofBytes = proofBytesOf(entries)
+  if (packedBytes >= proofBytes || proofBytes > UNPACKED_BYTES_MAX)
+    throw malformed(`${proofBytes} bytes of proofs, packed into ${packedBytes}`)
+  return forward
+    ? { type: 'forward', id, entries, packedBytes, ...forward }
+    : { type: 'push', id, entries, packedBytes }
+}
+
+export function proofBytesOf(entries: Listing): number {
+  return entries.flatMap(({ proofs }) => proofs).reduce((sum, length) => sum + length, 0)
 }
 
 /** The content that follows the header of a call or reply. */
@@ -249,9 +301,15 @@ export function creditOf(entries: Listing): number {
 }
 
 /** Reads the entries after a validated header. Once stored, blocks may be returned to `blockBuffers`. */
-export async function readEntries(channel: ByteChannel, entries: Listing): Promise<OutEntry[]> {
+export async function readEntries(
+  channel: ByteChannel,
+  entries: Listing,
+  packedBytes?: number
+): Promise<OutEntry[]> {
   const lengths = entries.flatMap(({ size, proofs }) => (size === undefined ? proofs : [...proofs, size]))
-  const parts = await readParts(channel, lengths)
+  const parts = await (packedBytes === undefined
+    ? readParts(channel, lengths)
+    : readPacked(channel, entries, packedBytes))
   let at = 0
   return entries.map(({ key, size, uncompressedSize, proofs: { length } }) => {
     const proofs = parts.slice(at, at + length)
@@ -259,6 +317,29 @@ export async function readEntries(channel: ByteChannel, entries: Listing): Promi
     if (size === undefined) return { key, proofs }
     const bytes = parts[at++] as Uint8Array
     return uncompressedSize === undefined ? { key, bytes, proofs } : { key, bytes, uncompressedSize, proofs }
+  })
+}
+
+/** The parts of a packed frame, in the order of a plain one. */
+async function readPacked(
+  channel: ByteChannel,
+  entries: Listing,
+  packedBytes: number
+): Promise<Uint8Array[]> {
+  const unpacked = unpackProofs(await readContent(channel, packedBytes), proofBytesOf(entries))
+  if (unpacked === undefined) throw malformed('proofs that cannot be unpacked')
+  const blocks = await readParts(
+    channel,
+    entries.flatMap(({ size }) => size ?? [])
+  )
+  let [offset, nextBlock] = [0, 0]
+  return entries.flatMap(({ size, proofs }) => {
+    // Copies, so that a proof that is retained does not retain all others.
+    const parts: Uint8Array[] = proofs.map((length) => {
+      offset += length
+      return unpacked.slice(offset - length, offset)
+    })
+    return size === undefined ? parts : [...parts, blocks[nextBlock++] as Uint8Array]
   })
 }
 

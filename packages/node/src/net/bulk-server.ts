@@ -5,7 +5,7 @@
  */
 import type { PeerId } from '@cairn/core'
 import type { ByteChannel } from '../channels/channel.ts'
-import { type Message, malformed, readMessage } from '../channels/frame.ts'
+import { ACCEPTS_PACKED_ID, encodeHeader, type Message, malformed, readMessage } from '../channels/frame.ts'
 import type { BulkServer, ServerBudgets, Session } from './bulk-session.ts'
 import { readPush } from './push-server.ts'
 import type { ScheduledChannel } from './scheduled-channel.ts'
@@ -41,6 +41,8 @@ export async function serveBulk(
     if (next?.type === 'open' && reports !== undefined) {
       session.isReported = true
       reports.startReports(next.sender === 'server' ? 'sender' : 'receiver')
+      if (next.sender === 'client')
+        channel.send([encodeHeader({ type: 'working', id: ACCEPTS_PACKED_ID })]).catch(channel.abort)
       next = await readMessage(channel)
     }
     for (; next !== undefined; next = await readMessage(channel)) {

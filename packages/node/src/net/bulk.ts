@@ -4,10 +4,10 @@
  * head-of-line blocking, and so do small requests where bandwidth is scarce.
  */
 import { type BlockKey, CairnError, type PeerId, SMALL_REQUEST_BYTES } from '@cairn/core'
-import { checkEntry, type OutEntry, savedBytesOf, WANT_KEYS_MAX } from '../channels/frame.ts'
+import { checkEntry, type OutEntry, WANT_KEYS_MAX } from '../channels/frame.ts'
 import { TOO_LARGE, type WantType } from './bulk-server.ts'
 import { type Lane, type LaneOptions, openLane } from './lane.ts'
-import { framesOf, pushFrame, type SendOptions, sumOf } from './push-frames.ts'
+import { framesOf, pushFrame, type SendOptions, sentBytesOf, sumOf } from './push-frames.ts'
 import { type BlockConsumer, type FetchedBlock, requestBlocks } from './want-client.ts'
 
 export type { FetchedBlock }
@@ -115,7 +115,7 @@ export function createBulk(options: LaneOptions & { isConstrained(peer: PeerId):
           if (signal.aborted) lane.pushCredit.give(frame.cost) // it was aborted at the same moment
           signal.throwIfAborted()
           const pushed = pushFrame(lane, frame, { ...push, signal }).then(() => {
-            if (push.forwarder === undefined) stats.pushedBytes += frame.bytes - savedBytesOf(frame.entries)
+            if (push.forwarder === undefined) stats.pushedBytes += sentBytesOf(frame)
           })
           start(pushed)
         }

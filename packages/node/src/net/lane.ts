@@ -4,7 +4,14 @@
  */
 import { CairnError, type PeerId, UPLINK_TICK_MS } from '@cairn/core'
 import { type Budget, createSemaphore } from '../base/semaphore.ts'
-import { bytesOf, encodeHeader, type Message, malformed, readMessage } from '../channels/frame.ts'
+import {
+  ACCEPTS_PACKED_ID,
+  bytesOf,
+  encodeHeader,
+  type Message,
+  malformed,
+  readMessage
+} from '../channels/frame.ts'
 import {
   PUSH_CREDIT_BYTES,
   SMALL_WANTS_MAX,
@@ -62,6 +69,8 @@ export interface Lane {
   channel: ScheduledChannel
   /** Whether it began with an `open` message. */
   isReported: boolean
+  /** Whether the server has announced that it reads packed frames. */
+  acceptsPacked: boolean
   /** Whether a frame of blocks has begun to arrive, and the timer that then reports progress. */
   isInFrame: boolean
   progressTimer: NodeJS.Timeout | undefined
@@ -91,6 +100,7 @@ export async function openLane(peer: PeerId, options: LaneOptions, openOptions: 
     peer,
     channel,
     isReported,
+    acceptsPacked: false,
     discardedBytes: 0,
     isInFrame: false,
     progressTimer: undefined,
@@ -177,6 +187,7 @@ async function readResponses(lane: Lane, options: LaneOptions): Promise<void> {
       channel.onReport(next)
       continue
     }
+    if (next.type === 'working' && next.id === ACCEPTS_PACKED_ID) lane.acceptsPacked = true
     if (next.type === 'open' || CLIENT_MESSAGES.includes(next.type)) {
       throw malformed(`unexpected "${next.type}" sent to the client`)
     }

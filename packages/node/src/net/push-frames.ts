@@ -3,6 +3,7 @@ import type { PeerId } from '@cairn/core'
 import {
   encodeEntries,
   encodeForward,
+  encodePacked,
   entryBytes,
   FRAME_ENTRIES_MAX,
   type Message,
@@ -36,6 +37,8 @@ interface Frame {
   bytes: number
   cost: number
   writtenBytes: number
+  /** What packing its proofs has saved. */
+  unsentProofBytes: number
 }
 
 export function sumOf(frames: readonly Frame[], field: 'bytes' | 'writtenBytes'): number {
@@ -55,14 +58,35 @@ export function* framesOf(entries: readonly OutEntry[]): Generator<Frame> {
   for (const entry of entries) {
     const bytes = entryBytes(entry)
     if (frame.length === FRAME_ENTRIES_MAX || (frame.length > 0 && size + bytes > PUSH_FRAME_BYTES)) {
-      yield { entries: frame, bytes: size, cost: frameCost(size), writtenBytes: 0 }
+      yield frameOf(frame, size)
       frame = []
       size = 0
     }
     frame.push(entry)
     size += bytes
   }
-  yield { entries: frame, bytes: size, cost: frameCost(size), writtenBytes: 0 }
+  yield frameOf(frame, size)
+}
+
+function frameOf(entries: OutEntry[], bytes: number): Frame {
+  return { entries, bytes, cost: frameCost(bytes), writtenBytes: 0, unsentProofBytes: 0 }
+}
+
+/** The bytes that follow the header of a frame that was pushed. */
+export function sentBytesOf({ bytes, entries, unsentProofBytes }: Frame): number {
+  return bytes - savedBytesOf(entries) - unsentProofBytes
+}
+
+function encodeFrame(lane: Lane, id: number, frame: Frame, forwarder: PeerId | undefined): Uint8Array[] {
+  const { entries } = frame
+  const parts = lane.acceptsPacked ? encodePacked(id, entries, forwarder) : undefined
+  if (parts === undefined)
+    return forwarder === undefined
+      ? encodeEntries('push', id, entries)
+      : encodeForward(id, entries, forwarder)
+  const proofBytes = entries.flatMap(({ proofs }) => proofs).reduce((sum, { length }) => sum + length, 0)
+  frame.unsentProofBytes = proofBytes - (parts[1] as Uint8Array).length
+  return parts
 }
 
 /**
@@ -109,13 +133,10 @@ export function pushFrame(
     let isWanted = true
     const parts = (): readonly Uint8Array[] => {
       isWanted = !signal.aborted
-      if (!isWanted) return []
-      return forwarder === undefined
-        ? encodeEntries('push', id, frame.entries)
-        : encodeForward(id, frame.entries, forwarder)
+      return isWanted ? encodeFrame(lane, id, frame, forwarder) : []
     }
     const sent = (): void => {
-      frame.writtenBytes = frame.bytes - savedBytesOf(frame.entries)
+      frame.writtenBytes = sentBytesOf(frame)
       pending.busy = false
       pending.lastMessageMs = performance.now()
       if (!isWanted) pending.fail(signal.reason)

@@ -8,6 +8,7 @@ import {
   type Message,
   malformed,
   type OutEntry,
+  proofBytesOf,
   readEntries,
   reasonOf
 } from '../channels/frame.ts'
@@ -23,7 +24,7 @@ import {
 type Push = Message & { type: 'push' | 'forward' }
 
 export async function readPush(session: Session, push: Push): Promise<void> {
-  const { entries: listing } = push
+  const { entries: listing, packedBytes } = push
   const { channel, budgets } = session
   const bytes = creditOf(listing)
   const cost = frameCost(push.type === 'forward' ? push.bytes : bytes)
@@ -31,8 +32,9 @@ export async function readPush(session: Session, push: Push): Promise<void> {
   if (session.unacknowledgedBytes > PUSH_CREDIT_BYTES) throw malformed('more than the credit allows')
   await budgets.receiving.take(bytes, channel.gone)
   try {
-    const entries = await readEntries(channel, listing)
-    budgets.receivedBytes += bytesOf(listing)
+    const entries = await readEntries(channel, listing, packedBytes)
+    budgets.receivedBytes +=
+      bytesOf(listing) - (packedBytes === undefined ? 0 : proofBytesOf(listing) - packedBytes)
     void answerPush(session, push, { entries, cost }).finally(() => budgets.receiving.give(bytes))
   } catch (cause) {
     budgets.receiving.give(bytes)

@@ -8,11 +8,13 @@ import {
   creditOf,
   encodeEntries,
   encodeHeader,
+  encodePacked,
   entryBytes,
   type OutEntry,
   readEntries,
   readMessage
 } from '../../src/channels/frame.ts'
+import { identityFromSeed } from '../../src/home/identity.ts'
 import { newNetwork } from '../../src/home/network.ts'
 import { BULK_PROTOCOL } from '../../src/net/streams.ts'
 import { codeOf, keyOf, openPair, openPeer, until } from '../support/peers.ts'
@@ -48,7 +50,8 @@ async function readAll(bytes: Uint8Array): Promise<number> {
   let messages = 0
   for (let next = await readMessage(channel); next !== undefined; next = await readMessage(channel)) {
     messages++
-    if (next.type === 'push' || next.type === 'blocks') await readEntries(channel, next.entries)
+    if (next.type === 'push' || next.type === 'blocks')
+      await readEntries(channel, next.entries, next.packedBytes)
   }
   return messages
 }
@@ -58,7 +61,10 @@ const entries: OutEntry[] = [
   { key, bytes: randomBytes(1_000), proofs: [randomBytes(10)] },
   { key: keyOf(new Uint8Array(2)), proofs: [] }
 ]
+const sharedPart = randomBytes(500)
+const signed = entries.map((entry) => ({ ...entry, proofs: [Buffer.concat([sharedPart, randomBytes(20)])] }))
 const full = Buffer.concat([
+  ...encodePacked(6, signed, undefined)!,
   ...encodeEntries('push', 7, entries),
   ...encodeEntries('blocks', 7, [{ key, bytes: randomBytes(9), uncompressedSize: 999, proofs: [] }]),
   encodeHeader({ type: 'want', id: 8, keys: [key] }),
@@ -76,7 +82,22 @@ const full = Buffer.concat([
 const frame = suite('frame')
 
 frame('all messages round-trip', async () => {
-  assert.is(await readAll(full), 7)
+  assert.is(await readAll(full), 8)
+})
+
+frame('packed proofs round-trip in a push and in a forward', async () => {
+  const plain = (all: OutEntry[]) =>
+    all.map(({ bytes, proofs }) => [bytes && [...bytes], proofs.map((one) => [...one])])
+  for (const forwarder of [undefined, identityFromSeed(new Uint8Array(32)).id]) {
+    const { channel } = holding(Buffer.concat(encodePacked(3, signed, forwarder)!))
+    const header = await readMessage(channel)
+    if (header?.type !== (forwarder ? 'forward' : 'push') || !('entries' in header))
+      return assert.unreachable(header?.type)
+    assert.ok(header.packedBytes! < 600)
+    const expected = forwarder ? signed.map(({ key, proofs }) => ({ key, proofs })) : signed
+    assert.equal(plain(await readEntries(channel, header.entries, header.packedBytes)), plain(expected))
+    assert.is(await readMessage(channel), undefined)
+  }
 })
 
 frame(
@@ -151,8 +172,23 @@ frame('lengths are checked before anything is allocated', async () => {
       id: 1,
       entries: Array.from({ length: count }, () => ({ key, size, uncompressedSize, proofs: [] }))
     })
+  const packed = (packedBytes: number, count: number) =>
+    encodeHeader({
+      type: 'packed',
+      id: 1,
+      entries: Array.from({ length: count }, () => ({
+        key,
+        size: undefined,
+        uncompressedSize: undefined,
+        proofs: [4_096]
+      })),
+      packedBytes,
+      forward: undefined
+    })
   const cases = [
     huge,
+    packed(2 ** 30, 2),
+    packed(100, 600),
     compressed(100, BLOCK_BYTES_MAX + 1, 1),
     compressed(100, BLOCK_BYTES_MAX, 3),
     compressed(100, 100, 1),

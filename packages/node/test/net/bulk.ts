@@ -84,6 +84,24 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
   )
 
   bulk(
+    'proofs are packed, but only once the server has announced that it reads them',
+    scoped(async (use) => {
+      const { server, client } = use(await openPair())
+      client.transport.uplink.reporting.add(server.id)
+      const proof = randomBytes(600)
+      const push = async (): Promise<number> => {
+        const before = client.transport.flow().pushedBytes
+        const entries = Array.from({ length: 10 }, () => entryOf(randomBytes(16), [proof]))
+        await client.transport.sendBlocks(server.id, entries, { onAnswer() {} })
+        for (const { key } of entries) assert.ok(proof.equals(server.blocks.get(key)!.proofs[0]!))
+        return client.transport.flow().pushedBytes - before
+      }
+      assert.is(await push(), 6_160)
+      assert.ok((await push()) < 1_000)
+    })
+  )
+
+  bulk(
     'five thousand small blocks take a few frames, not five thousand round trips',
     scoped(async (use) => {
       let frames = 0
