@@ -8,7 +8,7 @@ import * as assert from 'uvu/assert'
 import { compile } from './machine/bundle.ts'
 import type { Host } from './scenario/host.ts'
 import { formFriendsNetwork, join, randomFiles, untilConnected, untilOffline } from './scenario/network.ts'
-import { type Simulation, simulate } from './scenario/simulate.ts'
+import { SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 /** It buys a quota of 20 MB. */
@@ -108,6 +108,50 @@ quotas('holders that return do not count what was removed while they were off', 
     },
     program
   )
+)
+
+quotas('the quota and its usage stay as they are while friends sleep and wake', () =>
+  simulate(SEED, async (sim) => {
+    const [ann, ...friends] = ['ann', 'bob', 'cat', 'dan', 'eve'].map((name) => sim.host(name)) as [
+      Host,
+      ...Host[]
+    ]
+    const [awake, sleepers] = [[ann, friends[0]!], friends.slice(1)]
+    await formFriendsNetwork(
+      sim,
+      [ann, ...friends].map((host) => [host, FLAGS])
+    )
+    const putSmallFiles = (name: string, megabytes: number, exit: number) => {
+      ann.writeFiles(`/${name}`, randomFiles(sim, name, megabytes * 20, 46_000))
+      return ann.cairn(`put /${name} --name ${name} --no-encrypt`, { exit })
+    }
+    /** The online holders are a sample, which is a few percent off at this size. */
+    const expectUsage = async (megabytes: number) => {
+      const { bytes, usedBytes } = (await ann.api<NodeStatus>('/v1/status')).quota!
+      assert.is(bytes, 20e6)
+      assert.ok(Math.abs(usedBytes! / 1e6 / megabytes - 1) < 0.2, `${usedBytes} bytes are used`)
+    }
+    await putSmallFiles('day', 8, 0)
+    await sim.sleep(20 * SECOND)
+    for (const host of sleepers) await host.shutDown()
+    await untilOffline(sim, ann, sleepers)
+    await expectUsage(8)
+
+    for (const host of awake) await host.shutDown()
+    for (const host of awake) await host.start(`start ${FLAGS}`)
+    await untilConnected(sim, awake)
+    await expectUsage(8)
+    ann.writeFiles('/night', randomFiles(sim, 'night', 140, 46_000))
+    await ann.cairn('put /night --no-encrypt', { exit: 6 })
+    await expectUsage(15)
+    await putSmallFiles('excess', 9, 9)
+
+    for (const host of sleepers) await host.start(`start ${FLAGS}`)
+    for (let i = 0; i < 20; i++) {
+      await expectUsage(15)
+      await sim.sleep(SECOND)
+    }
+  })
 )
 
 quotas.run()

@@ -7,6 +7,7 @@ import type { PeerId } from '../base/block.ts'
 import { sized } from '../base/format.ts'
 import { offersSpace } from '../membership/member.ts'
 import type { Membership } from '../membership/state.ts'
+import type { Holders } from '../placement/holders.ts'
 import { WEIGHT_QUANTUM_BYTES } from '../placement/rendezvous.ts'
 import { nodesOfPerson, type Persons } from './persons.ts'
 
@@ -30,13 +31,17 @@ export interface PersonUsage {
 interface Network {
   roster: { nodes: ReadonlyMap<PeerId, { weight: number; offersNoSpace?: true }> } | undefined
   membership: Pick<Membership, 'table'>
+  holders: Pick<Holders, 'standing'>
 }
 
-/** The bytes that each node of the roster offers. Of one not seen in this run, the weight is known. */
-export function offersOf({ roster, membership }: Network): Map<PeerId, number> {
+/**
+ * The bytes that each node of the roster offers. Of one that was not seen in this run, only the weight is
+ * known, unless it is asleep and has announced its capacity.
+ */
+export function offersOf({ roster, membership, holders }: Network): Map<PeerId, number> {
   const offers = new Map<PeerId, number>()
   for (const [id, { weight, offersNoSpace }] of roster?.nodes ?? []) {
-    const member = membership.table.known.get(id)?.member
+    const member = membership.table.known.get(id)?.member ?? holders.standing.get(id)
     if (member !== undefined) offers.set(id, offersSpace(member) ? member.capacity : 0)
     else offers.set(id, offersNoSpace ? 0 : weight * WEIGHT_QUANTUM_BYTES)
   }
