@@ -95,7 +95,7 @@ compact('dead bytes do not keep a store in its headroom, where repair waits', ()
     withStore({ directory, capacity: 64 * 1024 * 1024 }, async (store) => {
       const isNearlyFull = () => {
         const { capacity } = store.usage()
-        return hasReachedHeadroom({ freeBytes: store.freeBytes, capacity })
+        return hasReachedHeadroom({ freeBytes: store.freeBytes(), capacity })
       }
       const keys: BlockKey[] = []
       while (!isNearlyFull()) {
