@@ -16,6 +16,7 @@ import type { KnownCopy } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 import { within } from '../base/within.ts'
+import { claimedReplicas, type KnownClaimsDeps } from '../blocks/known-claims.ts'
 import { allPeers, knowsAllPeers } from '../health/all-peers.ts'
 import { titleOf } from '../health/name-status.ts'
 import { namesOf } from '../shell/peer-names.ts'
@@ -24,7 +25,7 @@ import type { Marks } from '../shell/subsystems.ts'
 import { type Mark, type MarkDeps, runMark } from './mark.ts'
 import { createRescues, type RescueDeps } from './rescue.ts'
 
-type MarksDeps = MarkDeps & RescueDeps & Pick<Shell, 'counters'>
+type MarksDeps = MarkDeps & RescueDeps & KnownClaimsDeps & Pick<Shell, 'counters' | 'sleep'>
 
 /** Interval at which a pause looks whether the node has become short of space, ms. */
 const SPACE_CHECK_MS = 5_000
@@ -32,6 +33,8 @@ const SPACE_CHECK_MS = 5_000
 const OFFER_PERIODS = 2
 /** Names in the message about a rescue. */
 const NAMES_SHOWN = 5
+/** Blocks whose claims are looked up on their other holders before an alarm. */
+const LOOKUPS_MAX = 8
 
 interface LastMark extends Mark {
   /** `gc --now` has been run since, so the blocks that this mark has withheld are judged again. */
@@ -154,15 +157,29 @@ function hasJudged({ candidates, isChallenged }: LastMark, due: readonly KnownCo
   })
 }
 
+/**
+ * A node that has slept may get a tombstone before the claims that it has missed. Anti-entropy brings them.
+ */
+async function hasMissedClaims(
+  shell: MarksDeps,
+  blocks: readonly Pick<KnownCopy, 'key'>[]
+): Promise<boolean> {
+  if (!shell.sleep.isActive()) return false
+  for (const { key } of blocks.slice(0, LOOKUPS_MAX))
+    if ((await claimedReplicas(shell, key)) === undefined) return false
+  return true
+}
+
 /** Logs and counts the retained blocks, once per mark. A commit during the mark may have claimed them. */
 async function raiseAlarm(shell: MarksDeps, mark: Mark, retained: readonly KnownCopy[]): Promise<void> {
   if (retained.length === 0) return
   const heads = await shell.store.knownHeads(retained.map(({ key }) => key))
   const unclaimed = heads.filter(
-    (head) => head !== undefined && verdictOf(mark.candidates, head) === 'retained'
+    (head): head is NonNullable<typeof head> =>
+      head !== undefined && verdictOf(mark.candidates, head) === 'retained'
   )
   for (const { key, claims } of retained) mark.candidates.set(key, { claims, verdict: 'doubtful' })
-  if (unclaimed.length === 0) return
+  if (unclaimed.length === 0 || (await hasMissedClaims(shell, unclaimed))) return
   shell.counters.blocksRescued += unclaimed.length
   const titles = new Set(mark.underclaimed.map(({ record }) => titleOf(record.name)))
   const names = [...titles].slice(0, NAMES_SHOWN).join(', ')
