@@ -29,7 +29,6 @@ import { withQuotas } from './quota/quotas.ts'
 import { countControlMessage, countingTransport } from './shell/counters.ts'
 import { explainingExclusion } from './shell/exclusion.ts'
 import { monotonicMs, startLoop } from './shell/loop.ts'
-import { mayNodesSleep } from './shell/may-sleep.ts'
 import type { Shell } from './shell/shell.ts'
 
 /** Cache size for verified claim headers, 100 bytes each. A repair meets those of all puts, in slot order. */
@@ -93,7 +92,7 @@ export function runningShell({
   const treeCache = openTreeCache({
     home: home.path,
     log,
-    isEnabled: () => mayNodesSleep(parts),
+    isEnabled: () => isAmongFriends(parts.network) || getShell().sleep.isActive(),
     isAnyNodeOffline: () => offlineNodes(parts).length > 0
   })
   const stopTreeCacheSweeps = startTreeCacheSweeps(getShell, treeCache)
