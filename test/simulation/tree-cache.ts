@@ -54,8 +54,7 @@ test('with three holders asleep, a backup reads one changed file and prunes, and
     for (const name of names) await backUp(ann, name)
     await sim.sleep(MINUTE / 2) // the friends confirm their copies
 
-    for (const host of [ann, ...friends]) host.cutPower()
-    await server.shutDown()
+    for (const host of [server, ann, ...friends]) host.cutPower()
     // Without the server's copies, every block is on sleepers alone, wherever it was placed.
     for (const folder of ['store', 'tree-cache']) server.writeFiles(`${DATA_DIRECTORY}/${folder}`, {})
     await server.start('start')

@@ -6,7 +6,7 @@
  * - Each batch adds a marker and deletes that of the batch before, except the very first. Any other set of
  *   markers than the first and the last shows that batches are missing.
  *
- * Writes are not synced: after a power failure the table may be in an earlier state.
+ * Unless `sync` is set, writes are not synced: after a power failure the table may be in an earlier state.
  */
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
@@ -42,7 +42,7 @@ type Level = ClassicLevel<string, Buffer>
  * The first call creates or opens the directory.
  * @param version of the rows' format. A table with another counts as damaged.
  */
-export function openCheckedTable(directory: string, version: number): CheckedTable {
+export function openCheckedTable(directory: string, version: number, { sync = false } = {}): CheckedTable {
   let level: Level | undefined
   /** The number of the last batch, or 0 in a new table. */
   let last = 0
@@ -79,7 +79,7 @@ export function openCheckedTable(directory: string, version: number): CheckedTab
         }
         if (last === 0) batch.put(markerKey(0), Buffer.of(version))
         else batch.del(markerKey(last))
-        await batch.put(markerKey(last + 1), Buffer.of(version)).write()
+        await batch.put(markerKey(last + 1), Buffer.of(version)).write({ sync })
         last++
       }),
     close

@@ -106,8 +106,10 @@ export async function openInventoryTable(
   warn: (text: string) => void
 ): Promise<InventoryTable> {
   const directory = join(home, 'inventories')
+  // After a power cut, the sleepers may be the only ones that could supply their inventories again.
+  const openTable = () => openCheckedTable(directory, VERSION, { sync: true })
   const state: State = {
-    table: openCheckedTable(directory, VERSION),
+    table: openTable(),
     head: EMPTY,
     marks: new Uint32Array(SLOTS),
     watchers: new Set()
@@ -122,7 +124,7 @@ export async function openInventoryTable(
     state.marks.fill(0)
     await state.table.close()
     await rm(directory, { recursive: true, force: true })
-    state.table = openCheckedTable(directory, VERSION)
+    state.table = openTable()
   }
   const use = <T>(work: () => Promise<T>): Promise<T> =>
     serial(async () => {

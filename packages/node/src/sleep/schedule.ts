@@ -17,7 +17,6 @@ import {
 } from '@cairn/core/internal'
 import { onlineNodes } from '../shell/queries.ts'
 import { type Exchange, type PullOptions, serveExchange } from './exchange.ts'
-
 import { isActive, isMember, now, onlinePeers, report, type State } from './state.ts'
 
 /** Minimum interval between publications that nobody waits for, ms. */
@@ -37,10 +36,12 @@ export function startExchange(state: State): Exchange {
       const requestedMs = now(state).nowMs
       return (sightings) => {
         const presence = now(state)
+        const isNewContact = onlinePeers(state).includes(peer) && !presence.inContact.has(peer)
         if (onlinePeers(state).includes(peer)) recordContact(presence, peer)
         const ofPeers = sightings.filter(({ id }) => id !== state.shell().id)
         mergeSightings(presence, ofPeers, requestedMs)
         applySleepers(state)
+        if (isNewContact) save(state) // the saved sighting may be days old, or missing
       }
     },
     flush: () => flush(state),

@@ -19,12 +19,12 @@ import { openDeferredClaims } from './deferred-claims.ts'
 import { openInventoryTable } from './inventory-table.ts'
 import { openPresenceFile } from './presence-file.ts'
 import { createPublisher } from './publisher.ts'
-
 import { flush, onOffline, publishSoon, pushLastBatches, save, startExchange, tick } from './schedule.ts'
 import { isActive, now, onlinePeers, report, type SleepDeps, type State } from './state.ts'
 
 /** How long a stopping node tries to deliver its last batches, ms. */
 const FAREWELL_MS = 2_000
+
 export interface SleepOptions {
   home: string
   maxOfflineMs: number
