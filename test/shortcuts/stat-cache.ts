@@ -4,7 +4,6 @@
 /** Cases of the stat cache that random edits reach rarely or never. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { FLUSH_LIMITS } from '../../packages/cli/src/local/settling-time.ts'
 import { createRandom } from '../simulation/machine/random.ts'
 import type { Host } from '../simulation/scenario/host.ts'
 import { SECOND, type Simulation, simulate } from '../simulation/scenario/simulate.ts'
@@ -12,6 +11,8 @@ import type { Files } from '../support/edits.ts'
 import { editFolder, runPut, settleFiles } from './folders.ts'
 
 const MIB = 1024 * 1024
+/** As in `docs/use/backup.md`. */
+const FLUSHED_FILES_MAX = 256
 const BACKUP = 'backup /docs --name docs'
 
 function withFolder(files: Files, scenario: (host: Host, sim: Simulation) => Promise<void>) {
@@ -59,11 +60,11 @@ test('a write that changes no time is found before the file has settled, and lat
 
 test('recent files are flushed and cached, up to the limits', () =>
   withFolder({}, async (host, sim) => {
-    const names = Array.from({ length: FLUSH_LIMITS.files + 2 }, (_, index) => `note-${index}`)
+    const names = Array.from({ length: FLUSHED_FILES_MAX + 2 }, (_, index) => `note-${index}`)
     host.writeFiles('/docs', Object.fromEntries(names.map((name) => [name, Buffer.from(name)])))
     await sim.sleep(3 * SECOND)
     await host.cairn(BACKUP)
-    assert.is((await runPut(host, BACKUP)).unchanged.files, FLUSH_LIMITS.files)
+    assert.is((await runPut(host, BACKUP)).unchanged.files, FLUSHED_FILES_MAX)
     assert.is((await runPut(host, BACKUP)).unchanged.files, names.length)
   }))
 

@@ -20,7 +20,7 @@ const UNAVAILABLE = ['ENOENT', 'EACCES', 'EPERM']
 /** The coarsest timestamps, which are those of FAT. */
 const TIMESTAMP_MS = 2_000
 /** What one run may flush: a few seconds of a disk. Further recent files are read again by the next run. */
-export const FLUSH_LIMITS = { files: 256, bytes: 64 * 1024 * 1024 }
+const FLUSH_LIMITS = { files: 256, bytes: 64 * 1024 * 1024 }
 const NS_PER_MS = 1_000_000n
 
 /** One minute, unless the kernel is set to delay its writes, as on some laptops. */

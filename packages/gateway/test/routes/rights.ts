@@ -80,6 +80,8 @@ const READS = [
 ]
 const ANY = ['POST /v1/wrapping-key', 'GET /v1/node', 'GET /v1/token', 'GET /v1/upload-settings']
 const SENDS = [
+  'POST /v1/copies',
+  'POST /v1/tree-cache',
   'POST /v1/quota',
   'POST /v1/uploads/:id/blocks',
   'POST /v1/uploads/:id/keep',
