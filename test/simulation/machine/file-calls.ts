@@ -17,6 +17,7 @@ export type Encoding = BufferEncoding | { encoding?: BufferEncoding } | undefine
 type Time = number | Date
 
 interface OpenFile {
+  readonly path: string
   readonly inode: Inode
   readonly appends: boolean
   position: number
@@ -81,7 +82,7 @@ export function fileCallsOf({ machine }: Pick<Process, 'machine'>) {
       if (found && bits & O_EXCL) fail('EEXIST', path)
       if (found && bits & O_TRUNC) truncate(path)
       const inode = found ?? (bits & O_CREAT ? create(path, 'file', mode) : fail('ENOENT', path))
-      files.set(++lastFd, { inode, appends: (bits & O_APPEND) !== 0, position: 0 })
+      files.set(++lastFd, { path: absolute(path), inode, appends: (bits & O_APPEND) !== 0, position: 0 })
       return lastFd
     },
     close: (fd: number): void => void files.delete(fd),
@@ -93,6 +94,7 @@ export function fileCallsOf({ machine }: Pick<Process, 'machine'>) {
       at?: number | null
     ): number {
       const file = fileOf(fd)
+      machine.onRead?.(file.path)
       const from = at ?? file.position
       const bytes = contentOf(file.inode).subarray(from, from + length)
       into.set(bytes, offset)
@@ -113,6 +115,7 @@ export function fileCallsOf({ machine }: Pick<Process, 'machine'>) {
     readFile(file: Path | number, options?: Encoding): string | Buffer {
       const inode = inodeOf(file)
       if (inode.entries) fail('EISDIR', file)
+      machine.onRead?.(typeof file === 'number' ? fileOf(file).path : absolute(file))
       const encoding = typeof options === 'string' ? options : options?.encoding
       return encoding === undefined ? Buffer.from(contentOf(inode)) : contentOf(inode).toString(encoding)
     },

@@ -49,6 +49,7 @@ class Level {
   }
 
   getSync(key: Bytes) {
+    this.#process.machine.rowsRead++
     const value = this.#opened().table?.get(keyOf(key))
     return value && decode(value, this.#options.valueEncoding)
   }
@@ -120,6 +121,7 @@ class Level {
     const nextv = (count: number) => {
       const next = entries.slice(position, position + count)
       position += next.length
+      this.#process.machine.rowsRead += next.length
       return diskOperation(this.#process, () => next.map(itemOf))
     }
     return {

@@ -63,6 +63,10 @@ export interface Machine {
   lineFreeAtMs: number
   /** The TCP segments that have crossed its line in either direction, and their payload. */
   readonly traffic: { segments: number; bytes: number }
+  /** The rows that its processes have read from LevelDB. */
+  rowsRead: number
+  /** Called with the path of the file at each read. */
+  onRead?: (path: string) => void
   lastPid: number
   lastPort: number
   readonly listeners: Map<number, Listener>
@@ -110,6 +114,7 @@ export function createMachine(
     clockOffsetMs: 0,
     lineFreeAtMs: 0,
     traffic: { segments: 0, bytes: 0 },
+    rowsRead: 0,
     lastPid: 1,
     lastPort: EPHEMERAL_PORT_MIN,
     listeners: new Map(),

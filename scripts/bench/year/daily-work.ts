@@ -1,0 +1,77 @@
+/**
+ * The work of a sleep and wake, and of a backup of one changed file while machines sleep, counted over all
+ * nodes. Time is not compressed. Each file is one tiny block, so only the cost per block remains.
+ */
+import type { Host } from '../../../test/simulation/scenario/host.ts'
+import {
+  formFriendsNetwork,
+  untilConnected,
+  untilOffline
+} from '../../../test/simulation/scenario/network.ts'
+import { MINUTE, type Simulation } from '../../../test/simulation/scenario/simulate.ts'
+import { HOURS_PER_DAY, type Member } from './calendar.ts'
+import { type Cost, costOf } from './meter.ts'
+import { Person } from './person.ts'
+import type { Rule } from './rules.ts'
+
+/** Smaller files would be packed into one block. */
+const FILE_BYTES = 65_536
+const RANDOM_BYTES = 100
+/** Longer than the repair delay, so that the work which an event causes falls into its count. */
+const SETTLING_MS = MINUTE
+
+export interface DailyWork {
+  readonly files: number
+  readonly sleepAndWake: Cost
+  readonly backup: Cost
+}
+
+export async function countDailyWork(
+  sim: Simulation,
+  { members, rule, files }: { members: readonly Member[]; rule: Rule; files: number }
+): Promise<DailyWork> {
+  const flags = `--capacity 2GB ${rule.flags}`.trim()
+  const hosts = members.map(({ name }) => sim.host(name, { line: { bitsPerSecond: 20e6, latencyMs: 10 } }))
+  await formFriendsNetwork(
+    sim,
+    hosts.map((host) => [host, flags])
+  )
+  const owner = hosts[members.findIndex(({ backupAfter }) => backupAfter !== undefined)]!
+  const staysOn = (member: Member): boolean => member.weekdays[1] === HOURS_PER_DAY
+  const sleepers = hosts.filter((host, i) => host !== owner && !staysOn(members[i]!))
+  const person = new Person(owner)
+
+  const change = (count: number): void => {
+    for (let file = 0; file < count; file++)
+      person.write(file, Buffer.concat([sim.random.bytes(RANDOM_BYTES)], FILE_BYTES))
+  }
+  const backUp = async (): Promise<void> => {
+    const { exit, isSaved, problems } = await person.backUp(0)
+    if (!isSaved) throw new Error(`a backup of ${files} files exited with ${exit}: ${problems}`)
+    await sim.sleep(SETTLING_MS)
+  }
+  const settle = async (): Promise<void> => {
+    await sim.sleep(SETTLING_MS)
+    await owner.cairn('status', { exit: 'any' })
+  }
+  const switchOff = async (some: readonly Host[]): Promise<void> => {
+    for (const host of some) await host.shutDown()
+    await untilOffline(sim, owner, some)
+    await settle()
+  }
+
+  for (const count of [files, 1]) {
+    change(count)
+    await backUp()
+  }
+  await settle()
+  const sleepAndWake = await costOf(hosts, async () => {
+    await switchOff(sleepers)
+    for (const host of sleepers) await host.start(`start ${flags}`)
+    await untilConnected(sim, hosts)
+    await settle()
+  })
+  await switchOff(sleepers)
+  change(1)
+  return { files, sleepAndWake, backup: await costOf(hosts, backUp) }
+}
