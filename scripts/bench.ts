@@ -13,6 +13,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   idle: 'daily traffic of idle homes and their relay, simulated [--homes N] [--minutes N] [--relayed]',
   overhead:
     'bytes per tiny block of a first backup among friends, simulated [--files N] [--homes N] [--kbit N]',
+  year: 'a year of backups among friends, simulated [--days N] [--network NAME] [--rule NAME] [--seed N]',
   soak: 'an hour of a public network with NAT, slow links and restarts [--minutes N] [--seed N]',
   large: 'put rate, memory, restart and replacement with many tiny blocks [--blocks N] [--fast] [--window S]',
   'large-bucket':
