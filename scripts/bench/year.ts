@@ -22,6 +22,7 @@ const flags = flagsOf({
   rule: undefined,
   only: undefined,
   files: 60,
+  'file-kb': 256,
   'tiny-files': 200,
   'hour-seconds': 4
 })
@@ -70,6 +71,7 @@ async function measureYear(one: Case): Promise<string[]> {
     ...one,
     story: storyOf(flags.days),
     files: flags.files,
+    fileBytes: 1_000 * flags['file-kb'],
     hourSeconds: flags['hour-seconds']
   }
   return cellsOf(YEAR_ROWS, await attempt(one, (sim) => playYear(sim, setting), await compileForJumps()))
@@ -84,7 +86,7 @@ async function measureDailyWork(one: Case): Promise<string[]> {
   return cellsOf(DAILY_WORK_ROWS, small && large && ([small, large] as const))
 }
 
-for (const name of ['days', 'seed', 'files', 'tiny-files', 'hour-seconds'] as const)
+for (const name of ['days', 'seed', 'files', 'file-kb', 'tiny-files', 'hour-seconds'] as const)
   if (!Number.isInteger(flags[name]) || flags[name] < 1) refuse(`--${name} must be a positive whole number`)
 const rules = select<Rule>('rule', RULES)
 const parts = select('only', {

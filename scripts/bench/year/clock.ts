@@ -27,6 +27,11 @@ export class Clock {
     this.#startMs = sim.world.scheduler.nowMs
   }
 
+  /** The hours that the lines have had. */
+  get playedHours(): number {
+    return this.hour + this.overtimeMs / this.#hourMs
+  }
+
   /** Stops the calendar until the work has ended. */
   async waitFor(work: Iterable<Promise<unknown> | undefined>): Promise<void> {
     const { scheduler } = this.#sim.world

@@ -6,11 +6,13 @@ import { leastRepairHours } from './repair-bound.ts'
 export interface Repair {
   /** The blocks of the lost disk that lacked copies at the start. */
   readonly keys: readonly string[]
-  readonly startHour: number
+  /** The clock's played hours at the start. */
+  readonly playedHours: number
   readonly bytes: number
   readonly leastHours: number
-  /** Undefined until it has ended. */
-  hours?: number
+  /** The played hours since then, until it was complete. */
+  hours: number
+  isComplete: boolean
 }
 
 const isShort = (block: Block | undefined): boolean => block !== undefined && block.sources.length < COPIES
@@ -18,16 +20,17 @@ const isShort = (block: Block | undefined): boolean => block !== undefined && bl
 export function startRepair(
   lostKeys: readonly string[],
   blocks: ReadonlyMap<string, Block>,
-  links: { startHour: number; onlineAt(hour: number): string[]; bytesPerHour: number }
+  links: { startHour: number; playedHours: number; onlineAt(hour: number): string[]; bytesPerHour: number }
 ): Repair {
-  const { startHour, onlineAt, bytesPerHour } = links
+  const { startHour, playedHours, onlineAt, bytesPerHour } = links
   const keys = lostKeys.filter((key) => isShort(blocks.get(key)))
   const shortages = keys.map((key) => {
     const { bytes, sources } = blocks.get(key)!
     return { sources, bytes: bytes * (COPIES - sources.length) }
   })
   const leastHours = leastRepairHours(shortages, (hour) => onlineAt(startHour + hour), bytesPerHour)
-  return { keys, startHour, bytes: sum(shortages.map(({ bytes }) => bytes)), leastHours }
+  const bytes = sum(shortages.map((shortage) => shortage.bytes))
+  return { keys, playedHours, bytes, leastHours, hours: 0, isComplete: false }
 }
 
 /** The number of its blocks that are still retained, and still lack copies. */

@@ -23,7 +23,6 @@ import type { Rule } from './rules.ts'
 /** 500 GB at 20 Mbit/s. */
 const SENDING_HOURS = 56
 const QUOTA_SHARE = 0.6
-const FILE_BYTES = 256_000
 /** The setup and the final restores are not timed. */
 const FAST_BITS_PER_SECOND = 100e6
 const LATENCY_MS = 10
@@ -34,6 +33,7 @@ export interface Setting {
   readonly story: Story
   /** The files of each person. One of them changes before each backup. */
   readonly files: number
+  readonly fileBytes: number
   readonly hourSeconds: number
   log(line: string): void
 }
@@ -82,12 +82,12 @@ class Run {
   #repair: Repair | undefined
 
   constructor(sim: Simulation, setting: Setting) {
-    const { members, files, rule } = setting
+    const { members, files, fileBytes, rule } = setting
     this.#sim = sim
     this.#setting = setting
-    const retainedBytes = (files + STATES_KEPT - 1) * FILE_BYTES
+    const retainedBytes = (files + STATES_KEPT - 1) * fileBytes
     this.#capacity = Math.round((COPIES * retainedBytes) / QUOTA_SHARE)
-    this.#bytesPerHour = (files * FILE_BYTES) / SENDING_HOURS
+    this.#bytesPerHour = (files * fileBytes) / SENDING_HOURS
     this.#flags = `--capacity ${this.#capacity} ${rule.flags}`.trim()
     this.#hosts = new Map(members.map((member) => [member, this.#newHost(member.name)]))
   }
@@ -196,7 +196,8 @@ class Run {
     for (const [member, host] of this.#hosts)
       if (member.backupAfter !== undefined) this.#people.set(member, new Person(host))
     for (const person of this.#people.values())
-      for (let file = 0; file < this.#setting.files; file++) person.write(file, sim.random.bytes(FILE_BYTES))
+      for (let file = 0; file < this.#setting.files; file++)
+        person.write(file, sim.random.bytes(this.#setting.fileBytes))
     await this.#gatherOnFastLines()
     for (const [member, person] of this.#people) {
       const { exit, problems } = await person.backUp(0)
@@ -218,17 +219,17 @@ class Run {
       const isTime = isOn(member, story, hour) && hourOfSession(member, hour) === member.backupAfter
       if (isTime && this.#hosts.has(member)) this.#run(member, () => this.#backUp(person, hour))
     }
-    if (!this.#hosts.has(loser)) this.#watchRepair(hour, loser)
+    if (!this.#hosts.has(loser)) this.#watchRepair(clock, loser)
     await clock.playHour(this.#commands)
   }
 
   async #backUp(person: Person, hour: number): Promise<void> {
     const { random } = this.#sim
-    person.write(random.below(this.#setting.files), random.bytes(FILE_BYTES))
+    person.write(random.below(this.#setting.files), random.bytes(this.#setting.fileBytes))
     const running = person.backUp(hour)
     const cost = await costOf([person.host], () => running)
     const outcome = await running
-    this.#backups.push({ ...outcome, person: person.name, hour, changedBytes: FILE_BYTES, cost })
+    this.#backups.push({ ...outcome, person: person.name, hour, changedBytes: this.#setting.fileBytes, cost })
     if (!outcome.isSaved)
       this.#setting.log(`the backup of ${person.name} exited with ${outcome.exit}: ${outcome.problems}`)
   }
@@ -243,19 +244,21 @@ class Run {
     this.#switchedOff.delete(member)
   }
 
-  #watchRepair(hour: number, loser: Member): void {
+  #watchRepair({ hour, playedHours }: Clock, loser: Member): void {
     const { story, rule } = this.#setting
     let lastSeen = story.loss * HOURS_PER_DAY
     while (hourOfSession(loser, lastSeen - 1) === undefined) lastSeen--
-    if (hour < lastSeen + rule.goneAfterHours || this.#repair?.hours !== undefined) return
+    if (hour < lastSeen + rule.goneAfterHours || this.#repair?.isComplete === true) return
     const blocks = retainedBlocks([...this.#hosts.values()], [...this.#people.values()])
     this.#repair ??= startRepair(this.#lostKeys, blocks, {
       startHour: hour,
+      playedHours,
       onlineAt: (at) => [...this.#hosts.keys()].filter((one) => isOn(one, story, at)).map(({ name }) => name),
       bytesPerHour: this.#bytesPerHour
     })
     const left = blocksLeft(this.#repair, blocks)
-    if (left === 0) this.#repair.hours = hour - this.#repair.startHour
+    this.#repair.hours = Math.round(playedHours - this.#repair.playedHours)
+    this.#repair.isComplete = left === 0
     if (left === 0 || hour % HOURS_PER_DAY === 0) this.#setting.log(`repair: ${left} blocks left`)
   }
 

@@ -69,14 +69,13 @@ function judgeCopies({ afterHoliday: usage }: Year): Finding | undefined {
   return { text: usageText(usage), holds: usage.copies <= COPIES_MAX || !isNeeded }
 }
 
-function judgeRepair({ repair, story }: Year): Finding | undefined {
+function judgeRepair({ repair }: Year): Finding | undefined {
   if (repair === undefined) return undefined
-  const { hours, leastHours, bytes, startHour } = repair
+  const { hours, leastHours, bytes, isComplete } = repair
   const bound = `${leastHours} h allow its ${megabytes(bytes)}`
   const limit = REPAIR_FACTOR_MAX * leastHours
-  if (hours !== undefined) return { text: `${hours} h; ${bound}`, holds: hours <= limit }
-  const watched = Math.min(story.days, story.replacement) * HOURS_PER_DAY - startHour
-  return watched < limit ? undefined : { text: `not within ${watched} h; ${bound}`, holds: false }
+  if (isComplete) return { text: `${hours} h; ${bound}`, holds: hours <= limit }
+  return hours < limit ? undefined : { text: `not within ${hours} h; ${bound}`, holds: false }
 }
 
 const COUNTS: Readonly<Record<keyof Cost, string>> = {
