@@ -28,12 +28,23 @@ export interface Usage {
   readonly copies: number
   /** The share of each capacity that its segments take, garbage included. */
   readonly fullness: readonly number[]
+  /** The shares of all capacities that retained blocks take, and other blocks that are not yet deleted. */
+  readonly retained: number
+  readonly uncollected: number
 }
 
 export function usageOf(hosts: readonly Host[], people: readonly Person[], capacity: number): Usage {
   const blocks = [...retainedBlocks(hosts, people).values()]
   const stored = sum(blocks.map(({ bytes, sources }) => bytes * sources.length))
-  return { copies: stored / sum(blocks.map(({ bytes }) => bytes)), fullness: fullnessOf(hosts, capacity) }
+  const all = sum(
+    hosts.flatMap(({ machine }) => [...storedBlocks(machine.disk).values()].map(({ length }) => length))
+  )
+  return {
+    copies: stored / sum(blocks.map(({ bytes }) => bytes)),
+    fullness: fullnessOf(hosts, capacity),
+    retained: stored / (hosts.length * capacity),
+    uncollected: (all - stored) / (hosts.length * capacity)
+  }
 }
 
 export function fullnessOf(hosts: readonly Host[], capacity: number): number[] {
@@ -42,3 +53,9 @@ export function fullnessOf(hosts: readonly Host[], capacity: number): number[] {
     return sum(files.map(([name, { size }]) => (name.endsWith('.car') ? size : 0))) / capacity
   })
 }
+
+const percent = (share: number): number => Math.round(100 * share)
+
+export const usageText = ({ copies, fullness, retained, uncollected }: Usage): string =>
+  `${copies.toFixed(2)}; disks ${fullness.map(percent).join(', ')} % full, ` +
+  `with ${percent(retained)} % retained and ${percent(uncollected)} % uncollected`

@@ -14,7 +14,7 @@ import {
 import { MINUTE, SECOND, type Simulation } from '../../../test/simulation/scenario/simulate.ts'
 import { HOURS_PER_DAY, HOURS_PER_WEEK, hourOfSession, isOn, type Member, type Story } from './calendar.ts'
 import { Clock } from './clock.ts'
-import { COPIES, fullnessOf, retainedBlocks, type Usage, usageOf } from './disks.ts'
+import { COPIES, fullnessOf, retainedBlocks, type Usage, usageOf, usageText } from './disks.ts'
 import { blocksLeft, type Repair, startRepair } from './loss.ts'
 import { bytesBetween, type Cost, costOf, FOLDER } from './meter.ts'
 import { type Outcome, Person, STATES_KEPT, type State } from './person.ts'
@@ -301,7 +301,7 @@ class Run {
     const exits = this.#backups.filter((one) => one.hour >= hour - HOURS_PER_DAY).map(({ exit }) => exit)
     const parts = [
       `day ${hour / HOURS_PER_DAY}: ${(bytesOfWeek / 1e6).toFixed(1)} MB this week`,
-      ...(hour % HOURS_PER_WEEK === 0 ? [`${this.#usage().copies.toFixed(2)} copies`] : []),
+      ...(hour % HOURS_PER_WEEK === 0 ? [`copies ${usageText(this.#usage())}`] : []),
       `disks ${fullness.map((share) => Math.round(100 * share)).join(' ')} %`,
       `exit codes ${exits.join(' ')}`,
       `overtime ${Math.round(overtimeMs / SECOND)} s`

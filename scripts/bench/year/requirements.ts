@@ -2,14 +2,14 @@
 import { median } from '../statistics.ts'
 import { DAYS_PER_WEEK, HOURS_PER_DAY, HOURS_PER_WEEK, quietWeeks } from './calendar.ts'
 import type { DailyWork } from './daily-work.ts'
-import { COPIES, type Usage } from './disks.ts'
+import { COPIES, usageText } from './disks.ts'
 import { type Cost, sum } from './meter.ts'
 import type { Year } from './play.ts'
 
 const TRAFFIC_FACTOR_MAX = 1.5
 const COPIES_MAX = 3.3
-/** Among friends a node retains surplus copies until this share of its capacity is used. */
-const SPACE_NEEDED_ABOVE = 0.9
+/** With the reserve of a small store, a node reaches its headroom when its segments take a little more. */
+const SPACE_NEEDED_ABOVE = 0.8
 const REPAIR_FACTOR_MAX = 1.5
 const GROWTH_MAX = 2
 /** The tenth backup and the last are each represented by the median of a week. */
@@ -59,9 +59,6 @@ export function judgeRetention({ states, story }: Pick<Year, 'states' | 'story'>
   )
   return { text: `${late.length} of ${states.length}`, holds: late.length === 0 }
 }
-
-const usageText = ({ copies, fullness }: Usage): string =>
-  `${copies.toFixed(2)}; disks ${fullness.map((share) => Math.round(100 * share)).join(', ')} % full`
 
 function judgeCopies({ afterHoliday: usage }: Year): Finding | undefined {
   if (usage === undefined) return undefined
