@@ -11,7 +11,7 @@ import {
 import { MINUTE, type Simulation } from '../../../test/simulation/scenario/simulate.ts'
 import { HOURS_PER_DAY, type Member } from './calendar.ts'
 import { type Cost, costOf } from './meter.ts'
-import { Person } from './person.ts'
+import { type Outcome, Person } from './person.ts'
 import type { Rule } from './rules.ts'
 
 /** Smaller files would be packed into one block. */
@@ -24,6 +24,7 @@ export interface DailyWork {
   readonly files: number
   readonly sleepAndWake: Cost
   readonly backup: Cost
+  readonly outcome: Outcome
 }
 
 export async function countDailyWork(
@@ -45,10 +46,10 @@ export async function countDailyWork(
     for (let file = 0; file < count; file++)
       person.write(file, Buffer.concat([sim.random.bytes(RANDOM_BYTES)], FILE_BYTES))
   }
-  const backUp = async (): Promise<void> => {
-    const { exit, isSaved, problems } = await person.backUp(0)
-    if (!isSaved) throw new Error(`a backup of ${files} files exited with ${exit}: ${problems}`)
+  const backUp = async (): Promise<Outcome> => {
+    const outcome = await person.backUp(0)
     await sim.sleep(SETTLING_MS)
+    return outcome
   }
   const settle = async (): Promise<void> => {
     await sim.sleep(SETTLING_MS)
@@ -62,7 +63,8 @@ export async function countDailyWork(
 
   for (const count of [files, 1]) {
     change(count)
-    await backUp()
+    const { exit, problems } = await backUp()
+    if (exit !== 0) throw new Error(`a backup with all machines on exited with ${exit}: ${problems}`)
   }
   await settle()
   const sleepAndWake = await costOf(hosts, async () => {
@@ -73,5 +75,6 @@ export async function countDailyWork(
   })
   await switchOff(sleepers)
   change(1)
-  return { files, sleepAndWake, backup: await costOf(hosts, backUp) }
+  const running = backUp()
+  return { files, sleepAndWake, backup: await costOf(hosts, () => running), outcome: await running }
 }

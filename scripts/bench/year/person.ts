@@ -62,7 +62,7 @@ export class Person {
       for (const state of this.states) if (state.title === pruned) state.removedAt = hour
     }
     for (const state of this.states.slice(0, -STATES_KEPT)) state.expiredAt ??= hour
-    const problems = stderr.split('\n').filter((one) => /error|warning/.test(one))
+    const problems = `${stdout}\n${stderr}`.split('\n').filter((one) => /"(error|warning)":/.test(one))
     return { exit, isSaved: SAVED.includes(exit), problems: problems.join(' ') }
   }
 }

@@ -102,6 +102,12 @@ function judgeAgeing({ backups }: Year): Finding | undefined {
   return judgeGrowth(costs.slice(TENTH, TENTH + DAYS_PER_WEEK), costs.slice(-DAYS_PER_WEEK))
 }
 
+function judgeDailyBackup([small, large]: readonly [DailyWork, DailyWork]): Finding {
+  const failed = [small, large].find(({ outcome }) => !outcome.isSaved)
+  if (failed === undefined) return judgeGrowth([small.backup], [large.backup])
+  return { text: `with ${failed.files} files it exited with ${failed.outcome.exit}`, holds: false }
+}
+
 export const YEAR_ROWS: readonly Row<Year>[] = [
   {
     title: 'bytes between nodes in the worst quiet week',
@@ -138,7 +144,7 @@ export const DAILY_WORK_ROWS: readonly Row<readonly [DailyWork, DailyWork]>[] = 
   {
     title: 'a backup of one change while machines sleep → at ten times the data',
     required: `at most ${GROWTH_MAX} ×`,
-    judge: ([small, large]) => judgeGrowth([small.backup], [large.backup])
+    judge: judgeDailyBackup
   },
   {
     title: 'a sleep and wake → at ten times the data',
