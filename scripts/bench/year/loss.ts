@@ -1,39 +1,54 @@
-/** The repair of a lost disk, timed from the hour at which its machine counts as gone. */
+/**
+ * The repair of a lost disk, timed from the hour at which its machine counts as gone. The calendar sometimes
+ * waits for a backup, so the repair and its bound both count the hours that were played.
+ */
 import { type Block, COPIES } from './disks.ts'
 import { sum } from './meter.ts'
-import { leastRepairHours } from './repair-bound.ts'
+import { leastRepairHours, type Shortage } from './repair-bound.ts'
 
 export interface Repair {
-  /** The blocks of the lost disk that lacked copies at the start. */
-  readonly keys: readonly string[]
-  /** The clock's played hours at the start. */
-  readonly playedHours: number
   readonly bytes: number
+  readonly hours: number
   readonly leastHours: number
-  /** The played hours since then, until it was complete. */
-  hours: number
-  isComplete: boolean
+  readonly isComplete: boolean
 }
 
 const isShort = (block: Block | undefined): boolean => block !== undefined && block.sources.length < COPIES
 
-export function startRepair(
-  lostKeys: readonly string[],
-  blocks: ReadonlyMap<string, Block>,
-  links: { startHour: number; playedHours: number; onlineAt(hour: number): string[]; bytesPerHour: number }
-): Repair {
-  const { startHour, playedHours, onlineAt, bytesPerHour } = links
-  const keys = lostKeys.filter((key) => isShort(blocks.get(key)))
-  const shortages = keys.map((key) => {
-    const { bytes, sources } = blocks.get(key)!
-    return { sources, bytes: bytes * (COPIES - sources.length) }
-  })
-  const leastHours = leastRepairHours(shortages, (hour) => onlineAt(startHour + hour), bytesPerHour)
-  const bytes = sum(shortages.map((shortage) => shortage.bytes))
-  return { keys, playedHours, bytes, leastHours, hours: 0, isComplete: false }
-}
+export class RepairWatch {
+  /** The blocks of the lost disk that are still retained, and still lack copies. */
+  blocksLeft: number
+  readonly #keys: readonly string[]
+  readonly #shortages: readonly Shortage[]
+  readonly #startHours: number
+  /** The machines that were on in each played hour. */
+  readonly #online: (readonly string[])[] = []
 
-/** The number of its blocks that are still retained, and still lack copies. */
-export function blocksLeft({ keys }: Repair, blocks: ReadonlyMap<string, Block>): number {
-  return keys.filter((key) => isShort(blocks.get(key))).length
+  constructor(lostKeys: readonly string[], blocks: ReadonlyMap<string, Block>, playedHours: number) {
+    this.#keys = lostKeys.filter((key) => isShort(blocks.get(key)))
+    this.#shortages = this.#keys.map((key) => {
+      const { bytes, sources } = blocks.get(key)!
+      return { sources, bytes: bytes * (COPIES - sources.length) }
+    })
+    this.#startHours = playedHours
+    this.blocksLeft = this.#keys.length
+  }
+
+  /** @param online the machines that have been on since the last call */
+  record(blocks: ReadonlyMap<string, Block>, playedHours: number, online: readonly string[]): void {
+    while (this.#online.length < Math.round(playedHours - this.#startHours)) this.#online.push(online)
+    this.blocksLeft = this.#keys.filter((key) => isShort(blocks.get(key))).length
+  }
+
+  /** The bound of an unfinished repair supposes that the played hours repeat. */
+  result(bytesPerHour: number): Repair {
+    const hours = this.#online.length
+    const onlineAt = (hour: number) => this.#online[hour % hours] ?? []
+    return {
+      bytes: sum(this.#shortages.map(({ bytes }) => bytes)),
+      hours,
+      leastHours: leastRepairHours(this.#shortages, onlineAt, bytesPerHour),
+      isComplete: this.blocksLeft === 0
+    }
+  }
 }

@@ -15,7 +15,7 @@ import { MINUTE, SECOND, type Simulation } from '../../../test/simulation/scenar
 import { HOURS_PER_DAY, HOURS_PER_WEEK, hourOfSession, isOn, type Member, type Story } from './calendar.ts'
 import { Clock } from './clock.ts'
 import { COPIES, fullnessOf, retainedBlocks, type Usage, usageOf, usageText } from './disks.ts'
-import { blocksLeft, type Repair, startRepair } from './loss.ts'
+import { type Repair, RepairWatch } from './loss.ts'
 import { bytesBetween, type Cost, costOf, FOLDER } from './meter.ts'
 import { type Outcome, Person, STATES_KEPT, type State } from './person.ts'
 import type { Rule } from './rules.ts'
@@ -79,7 +79,7 @@ class Run {
   readonly #backups: Backup[] = []
   readonly #phrases = new Map<Member, string>()
   #lostKeys: string[] = []
-  #repair: Repair | undefined
+  #repair: RepairWatch | undefined
 
   constructor(sim: Simulation, setting: Setting) {
     const { members, files, fileBytes, rule } = setting
@@ -123,7 +123,7 @@ class Run {
       states: [...this.#people.values()].flatMap(({ states }) => states),
       afterHoliday,
       atEnd,
-      repair: this.#repair,
+      repair: this.#repair?.result(this.#bytesPerHour),
       overtime: clock.overtimeMs / (clock.hour * hourSeconds * SECOND)
     }
   }
@@ -230,6 +230,7 @@ class Run {
     const cost = await costOf([person.host], () => running)
     const outcome = await running
     this.#backups.push({ ...outcome, person: person.name, hour, changedBytes: this.#setting.fileBytes, cost })
+    if (cost.filesRead > 1) this.#setting.log(`the backup of ${person.name} has read ${cost.filesRead} files`)
     if (!outcome.isSaved)
       this.#setting.log(`the backup of ${person.name} exited with ${outcome.exit}: ${outcome.problems}`)
   }
@@ -248,17 +249,12 @@ class Run {
     const { story, rule } = this.#setting
     let lastSeen = story.loss * HOURS_PER_DAY
     while (hourOfSession(loser, lastSeen - 1) === undefined) lastSeen--
-    if (hour < lastSeen + rule.goneAfterHours || this.#repair?.isComplete === true) return
+    if (hour < lastSeen + rule.goneAfterHours || this.#repair?.blocksLeft === 0) return
     const blocks = retainedBlocks([...this.#hosts.values()], [...this.#people.values()])
-    this.#repair ??= startRepair(this.#lostKeys, blocks, {
-      startHour: hour,
-      playedHours,
-      onlineAt: (at) => [...this.#hosts.keys()].filter((one) => isOn(one, story, at)).map(({ name }) => name),
-      bytesPerHour: this.#bytesPerHour
-    })
-    const left = blocksLeft(this.#repair, blocks)
-    this.#repair.hours = Math.round(playedHours - this.#repair.playedHours)
-    this.#repair.isComplete = left === 0
+    const online = [...this.#hosts.keys()].filter((one) => isOn(one, story, hour - 1)).map(({ name }) => name)
+    this.#repair ??= new RepairWatch(this.#lostKeys, blocks, playedHours)
+    this.#repair.record(blocks, playedHours, online)
+    const left = this.#repair.blocksLeft
     if (left === 0 || hour % HOURS_PER_DAY === 0) this.#setting.log(`repair: ${left} blocks left`)
   }
 

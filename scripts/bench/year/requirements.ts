@@ -102,6 +102,12 @@ function judgeAgeing({ backups }: Year): Finding | undefined {
   return judgeGrowth(costs.slice(TENTH, TENTH + DAYS_PER_WEEK), costs.slice(-DAYS_PER_WEEK))
 }
 
+/** The first backup of the replacement must read every file. */
+function judgeReads({ backups }: Year): Finding {
+  const count = backups.filter(({ cost }) => cost.filesRead > 1).length
+  return { text: `${count} of ${backups.length}`, holds: count <= 1 }
+}
+
 function judgeDailyBackup([small, large]: readonly [DailyWork, DailyWork]): Finding {
   const failed = [small, large].find(({ outcome }) => !outcome.isSaved)
   if (failed === undefined) return judgeGrowth([small.backup], [large.backup])
@@ -115,6 +121,7 @@ export const YEAR_ROWS: readonly Row<Year>[] = [
     judge: judgeTraffic
   },
   { title: 'backups that fail', required: 'none', judge: judgeBackups },
+  { title: 'backups that read unchanged files', required: "only the replacement's first", judge: judgeReads },
   { title: 'states that stay a week beyond their retention', required: 'none', judge: judgeRetention },
   {
     title: 'copies on disk, a week after the holiday',
