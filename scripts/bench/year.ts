@@ -21,6 +21,7 @@ const flags = flagsOf({
   network: undefined,
   rule: undefined,
   only: undefined,
+  dialable: false,
   files: 60,
   'file-kb': 256,
   'tiny-files': 200,
@@ -71,6 +72,7 @@ async function measureYear(one: Case): Promise<string[]> {
     ...one,
     story: storyOf(flags.days),
     files: flags.files,
+    hasNat: !flags.dialable,
     fileBytes: 1_000 * flags['file-kb'],
     hourSeconds: flags['hour-seconds']
   }

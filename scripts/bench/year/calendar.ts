@@ -37,6 +37,8 @@ export const NETWORKS = {
   ]
 } satisfies Record<string, readonly Member[]>
 
+export const isLaptop = ({ weekdays: [, hours] }: Member): boolean => hours < HOURS_PER_DAY
+
 /** The days on which the events begin. A short run may end before some of them. */
 export interface Story {
   readonly days: number

@@ -9,7 +9,7 @@ import {
   untilOffline
 } from '../../../test/simulation/scenario/network.ts'
 import { MINUTE, type Simulation } from '../../../test/simulation/scenario/simulate.ts'
-import { HOURS_PER_DAY, type Member } from './calendar.ts'
+import { isLaptop, type Member } from './calendar.ts'
 import { type Cost, costOf } from './meter.ts'
 import { type Outcome, Person } from './person.ts'
 import type { Rule } from './rules.ts'
@@ -38,8 +38,7 @@ export async function countDailyWork(
     hosts.map((host) => [host, flags])
   )
   const owner = hosts[members.findIndex(({ backupAfter }) => backupAfter !== undefined)]!
-  const staysOn = (member: Member): boolean => member.weekdays[1] === HOURS_PER_DAY
-  const sleepers = hosts.filter((host, i) => host !== owner && !staysOn(members[i]!))
+  const sleepers = hosts.filter((host, i) => host !== owner && isLaptop(members[i]!))
   const person = new Person(owner)
 
   const change = (count: number): void => {

@@ -12,7 +12,15 @@ import {
   untilOffline
 } from '../../../test/simulation/scenario/network.ts'
 import { MINUTE, SECOND, type Simulation } from '../../../test/simulation/scenario/simulate.ts'
-import { HOURS_PER_DAY, HOURS_PER_WEEK, hourOfSession, isOn, type Member, type Story } from './calendar.ts'
+import {
+  HOURS_PER_DAY,
+  HOURS_PER_WEEK,
+  hourOfSession,
+  isLaptop,
+  isOn,
+  type Member,
+  type Story
+} from './calendar.ts'
 import { Clock } from './clock.ts'
 import { COPIES, fullnessOf, retainedBlocks, type Usage, usageOf, usageText } from './disks.ts'
 import { type Repair, RepairWatch } from './loss.ts'
@@ -35,6 +43,8 @@ export interface Setting {
   readonly files: number
   readonly fileBytes: number
   readonly hourSeconds: number
+  /** Whether the laptops are behind routers, which can be punched. */
+  readonly hasNat: boolean
   log(line: string): void
 }
 
@@ -89,7 +99,7 @@ class Run {
     this.#capacity = Math.round((COPIES * retainedBytes) / QUOTA_SHARE)
     this.#bytesPerHour = (files * fileBytes) / SENDING_HOURS
     this.#flags = `--capacity ${this.#capacity} ${rule.flags}`.trim()
-    this.#hosts = new Map(members.map((member) => [member, this.#newHost(member.name)]))
+    this.#hosts = new Map(members.map((member) => [member, this.#newHost(member)]))
   }
 
   async play(): Promise<Year> {
@@ -132,8 +142,9 @@ class Run {
     return this.#sim.hosts[0]!
   }
 
-  #newHost(name: string): Host {
-    return this.#sim.host(name, { line: { latencyMs: LATENCY_MS } })
+  #newHost(member: Member, name = member.name): Host {
+    const router = this.#setting.hasNat && isLaptop(member) ? this.#sim.router({ kind: 'cone' }) : undefined
+    return this.#sim.host(name, { router, line: { latencyMs: LATENCY_MS } })
   }
 
   #startClock(): Clock {
@@ -261,7 +272,7 @@ class Run {
   /** The manual's steps. The files come from the harness, because a restore would span many jumps. */
   async #replace(member: Member): Promise<void> {
     const person = this.#people.get(member)!
-    const host = this.#newHost(`${member.name}-new`)
+    const host = this.#newHost(member, `${member.name}-new`)
     this.#scaleLine(host)
     host.writeFiles(FOLDER, Object.fromEntries(person.files))
     await join(host, this.#founder, this.#flags)
