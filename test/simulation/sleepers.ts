@@ -5,7 +5,8 @@
 import type { NodeStatus } from '@cairn/client'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { storedBlocks } from './oracle/stored-blocks.ts'
+import { takeCensus } from './oracle/census.ts'
+import { keyOfBytes, storedBlocks } from './oracle/stored-blocks.ts'
 import { DATA_DIRECTORY, type Files, type Host } from './scenario/host.ts'
 import {
   formFriendsNetwork,
@@ -161,6 +162,32 @@ test('a claim on blocks that only sleepers have is delivered when they wake', ()
     await ann.cairn('get copy -o /out')
     assert.equal(ann.readFiles('/out'), files)
     await untilHealthy(sim, ann)
+  }))
+
+test('a tombstone for a block that only sleepers have is delivered when they wake', () =>
+  simulate(SEED, async (sim) => {
+    const server = sim.host('server')
+    const [ann, ...friends] = ['ann', 'bob', 'cat', 'dan'].map((name) => sim.host(name)) as [Host, ...Host[]]
+    await formFriends(sim, [server, '--capacity 0'], [ann, ...friends])
+    ann.writeFiles('/other', randomFiles(sim, 'other', 1, 3_000))
+    const { stdout: root } = await ann.cairn('put /other --name other --no-encrypt --only-cid')
+    const files = randomFiles(sim, 'file', 30, 3_000)
+    ann.writeFiles('/docs', files)
+    await ann.cairn('put /docs --name docs --keep 0 --no-encrypt')
+    await untilHealthy(sim, ann)
+    for (const friend of friends) await friend.shutDown()
+    await untilAsleep(sim, [server, ann], friends)
+
+    await ann.cairn(`ref set docs ${root}`)
+    await sim.sleep(MINUTE) // until no further release of the name is scheduled
+    for (const friend of friends) await friend.start('start')
+    await untilConnected(sim, [server, ann, ...friends])
+    const isFreed = async (): Promise<boolean> => {
+      for (const host of [ann, ...friends]) await host.cairn('gc --now')
+      const { storesWith } = takeCensus(sim.hosts)
+      return Object.values(files).every((bytes) => storesWith(keyOfBytes(bytes)).length === 0)
+    }
+    await sim.until('the replaced files are freed', isFreed, MINUTE / 2)
   }))
 
 test('in a private network only a node with the setting sleeps, and doctor advises it', () =>

@@ -12,8 +12,11 @@ export interface SleepingPart {
   isDeferred(key: BlockKey): boolean
   /** The copies to place on online nodes. Every online holder gets one. */
   onlineReplicas(key: BlockKey): number
-  /** Adds the sleepers' copies and the deferred blocks to the result of the online nodes. */
-  complete(settled: readonly SettledBlock[]): SettledBlock[]
+  /**
+   * Adds the sleepers' copies and the deferred blocks to the result of the online nodes, and defers the
+   * tombstones that none of them has stored.
+   */
+  complete(settled: readonly SettledBlock[]): Promise<SettledBlock[]>
 }
 
 /**
@@ -45,7 +48,11 @@ export async function sleepingPartOf(
       const holders = actingHolders(core.holders, slotOf(key), replicas).length
       return Math.min(replicas, Math.max(1, replicas - asleep, holders))
     },
-    complete: (settled) => [...settled.map(withSleepers), ...[...deferred].map(settledLater)]
+    async complete(settled) {
+      const missed = isLive ? [] : settled.filter(({ absent, receipts }) => absent && receipts.length === 0)
+      if (missed.length > 0) await sleep.deferTombstones({ ...request, keys: missed.map(({ key }) => key) })
+      return [...settled.map(withSleepers), ...[...deferred].map(settledLater)]
+    }
   }
 
   /** A claim must have reached an online node. Otherwise the block is absent, and its bytes are sent. */

@@ -229,7 +229,8 @@ async function putBlocks(state: State, request: UploadRequest, options: Options)
       size: (compressed?.bytes ?? bytes)?.length ?? 0
     }))
     shell.dispatch({ type: 'put', put: id, ack, minimum, ends: !claim.live, graceful, reserve, entries })
-    const outcome = outcomeOf(shell, sleeping.complete(await settled), { ...put, replicas, minimum })
+    const completed = await sleeping.complete(await settled)
+    const outcome = outcomeOf(shell, completed, { ...put, replicas, minimum })
     return put.receipts === undefined ? outcome : { ...outcome, receipts: [...put.receipts] }
   } finally {
     signal?.removeEventListener('abort', stop)

@@ -9,6 +9,8 @@ export interface ListedCopies {
   readonly asleep: readonly PeerId[]
   /** Whether an online node lists it too. Its inventory may be seconds behind its store. */
   readonly isOnline: boolean
+  /** The online nodes that list it. */
+  readonly online: readonly PeerId[]
   /** Whether a node that is gone, but not forgotten, lists it. */
   readonly isOnGoneNode: boolean
   /** Whether some node has seen its claims end, so that the sleepers will delete it. */
@@ -56,6 +58,11 @@ export interface Sleep {
    * delivered when a holder wakes. Returns the keys that it has taken over.
    */
   deferClaims(request: ClaimRequest, copies: ReadonlyMap<BlockKey, ListedCopies>): Promise<Set<BlockKey>>
+  /**
+   * Journals tombstones that no reachable holder has stored, for the blocks that a sleeper or a stand-in
+   * lists. They are delivered once such a holder has the block.
+   */
+  deferTombstones(request: ClaimRequest): Promise<void>
   start(): void
   onMember(member: Member, was: Member['state'] | undefined): void
   /** Call when the core has received the summaries of these slots. */

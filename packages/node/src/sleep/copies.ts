@@ -30,9 +30,11 @@ export async function listedCopies(
     const id = blockIdOf(key)
     const listing = rows.filter(({ parts }) => parts.some(({ ids }) => ids.includes(id)))
     const nodes = listing.flatMap(({ source }) => origins.get(source) ?? [])
+    const online = nodes.filter((node) => holders.standing.get(node)?.online === true)
     return {
       asleep: nodes.filter((node) => isAsleep(holders, node) && !isUncounted(holders, node)),
-      isOnline: nodes.some((node) => holders.standing.get(node)?.online === true),
+      isOnline: online.length > 0,
+      online,
       isOnGoneNode: nodes.some((node) => !holders.standing.has(node)),
       isUnclaimed: rows.some(({ unclaimed }) => unclaimed.includes(id))
     }

@@ -1,6 +1,7 @@
 /**
  * Deferred claims. A claim is stored with its block, so it cannot be made while only sleepers have that. It
- * waits in `deferred-claims/` until one of them wakes.
+ * waits in `deferred-claims/` until one of them wakes. So does a tombstone that no holder could store,
+ * because the block is only on sleepers, or on stand-ins that have yet to hand it off.
  *
  * Invariant: this node sends no tombstone for a block while a claim on it waits. The block therefore keeps
  * the claim under which the sleepers have confirmed it, such as that of its upload.
@@ -8,7 +9,8 @@
 import { randomUUID } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type BlockKey, CairnError } from '@cairn/core'
+import { type BlockKey, CairnError, slotOf } from '@cairn/core'
+import { reachableHolders } from '@cairn/core/internal'
 import * as z from 'zod'
 import { coalesce } from '../base/batcher.ts'
 import { makeDirectory, readdirIfExists, readIfExists, writeAtomically } from '../base/files.ts'
@@ -16,9 +18,12 @@ import type { Shell } from '../shell/shell.ts'
 import type { ClaimRequest, ListedCopies, Sleep } from '../shell/sleep.ts'
 import type { Claimant } from '../shell/subsystems.ts'
 
-export type DeferredClaimsDeps = Pick<Shell, 'uploads' | 'reads' | 'claimer' | 'siblings'>
+export type DeferredClaimsDeps = Pick<Shell, 'core' | 'uploads' | 'reads' | 'claimer' | 'siblings'>
 
-/** Claims and tombstones that may wait, at about 150 bytes of memory each. Further claims fail. */
+/**
+ * Claims and tombstones that may wait, at about 150 bytes of memory each. Further claims fail, and the sweep
+ * does the work of further tombstones.
+ */
 const DEFERRED_MAX = 2_000_000
 const VERSION = 1
 const FILE_NAME = /^[0-9a-f-]{36}\.json$/
@@ -42,7 +47,9 @@ type Journal = Omit<z.infer<typeof file>, 'keys'> & { keys: BlockKey[] }
 
 export interface DeferredClaims {
   defer: Sleep['deferClaims']
-  hasAny(): boolean
+  deferTombstones: Sleep['deferTombstones']
+  /** The claims and tombstones that wait. */
+  count(): number
   /** Sends what can be sent now. @throws CairnError for the first that has failed, and stays */
   deliver(): Promise<void>
 }
@@ -57,6 +64,10 @@ interface State {
 }
 
 const isLive = ({ claimants }: Pick<Journal, 'claimants'> | ClaimRequest): boolean => claimants[0].live
+
+function isListed({ isOnline, asleep, isOnGoneNode }: ListedCopies): boolean {
+  return isOnline || asleep.length > 0 || isOnGoneNode
+}
 
 export async function openDeferredClaims(
   shell: () => DeferredClaimsDeps,
@@ -75,7 +86,7 @@ export async function openDeferredClaims(
     const copies = [...(await ports.copiesOf(journal.keys))]
     const reachable = copies.filter(([, { isOnline }]) => isOnline).map(([key]) => key)
     if (reachable.length > 0) await send(shell(), { ...journal, keys: reachable })
-    const left = copies.filter(([, one]) => !one.isOnline && (one.asleep.length > 0 || one.isOnGoneNode))
+    const left = copies.filter(([, one]) => !one.isOnline && isListed(one))
     await retain(
       state,
       name,
@@ -84,8 +95,14 @@ export async function openDeferredClaims(
     )
   }
   const deliverTombstones = async (name: string, journal: Journal): Promise<void> => {
+    const copies = await ports.copiesOf(journal.keys)
+    const isOutOfReach = (key: BlockKey): boolean => {
+      const listed = copies.get(key) as ListedCopies
+      const holders = reachableHolders(shell().core.holders, slotOf(key), journal.replicas)
+      return isListed(listed) && !listed.online.some((id) => holders.includes(id))
+    }
     const { due = [], left = [] } = Object.groupBy(journal.keys, (key) =>
-      state.waiting.has(key) ? 'left' : 'due'
+      state.waiting.has(key) || isOutOfReach(key) ? 'left' : 'due'
     )
     if (due.length > 0) await send(shell(), { ...journal, keys: due })
     await retain(state, name, journal, left)
@@ -105,15 +122,15 @@ export async function openDeferredClaims(
       const isOnlyAsleep = (key: BlockKey) => copies.get(key)?.isOnline === false
       const keys = request.keys.filter(isLive(request) ? isOnlyAsleep : (key) => state.waiting.has(key))
       if (keys.length === 0 || (isLive(request) && state.count + keys.length > DEFERRED_MAX)) return new Set()
-      const [first, ...others] = request.claimants
-      const stored = ({ by, ...register }: Claimant) => ({ ...register, by: by.id })
-      const claimants: Journal['claimants'] = [stored(first), ...others.map(stored)]
-      const { upload, replicas } = request
-      await makeDirectory(directory)
-      await save(state, `${randomUUID()}.json`, { version: VERSION, upload, replicas, claimants, keys })
+      await add(state, request, keys)
       return new Set(keys)
     },
-    hasAny: () => state.journals.size > 0,
+    async deferTombstones(request) {
+      const copies = [...(await ports.copiesOf(request.keys))]
+      const keys = copies.filter(([, one]) => isListed(one)).map(([key]) => key)
+      if (keys.length > 0 && state.count + keys.length <= DEFERRED_MAX) await add(state, request, keys)
+    },
+    count: () => state.count,
     deliver: () => deliver('')
   }
 }
@@ -145,6 +162,15 @@ function track(state: State, name: string, journal: Journal | undefined): void {
   count(journals.get(name), -1)
   if (journal === undefined) journals.delete(name)
   else journals.set(name, journal)
+}
+
+async function add(state: State, request: ClaimRequest, keys: BlockKey[]): Promise<void> {
+  const [first, ...others] = request.claimants
+  const stored = ({ by, ...register }: Claimant) => ({ ...register, by: by.id })
+  const claimants: Journal['claimants'] = [stored(first), ...others.map(stored)]
+  const { upload, replicas } = request
+  await makeDirectory(state.directory)
+  await save(state, `${randomUUID()}.json`, { version: VERSION, upload, replicas, claimants, keys })
 }
 
 async function save(state: State, name: string, journal: Journal): Promise<void> {

@@ -25,8 +25,11 @@ const PUBLISH_INTERVAL_MS = 2_000
 const SAVES_PER_LIMIT = 12
 /** Pulls from a peer that does not serve them. It may have been starting, or else it is an older release. */
 const UNSERVED_PULLS_MAX = 3
-/** Interval between attempts to deliver deferred claims, besides those when a node wakes, ms. */
-const DELIVERY_INTERVAL_MS = 600_000
+/**
+ * Interval between attempts to deliver deferred claims, besides those when a node wakes, ms. An attempt reads
+ * the inventories for every waiting block, so the interval grows with their number.
+ */
+const DELIVERY_INTERVAL = { minMs: 30_000, maxMs: 600_000, msPerBlock: 10 }
 
 export function startExchange(state: State): Exchange {
   return serveExchange(state.shell(), state.table, {
@@ -71,7 +74,9 @@ export function tick(state: State): void {
   }
   const limitsMs = sources.map(({ announcement }) => announcement.maxOfflineMs).filter((ms) => ms > 0)
   if (presence.nowMs >= state.savedMs + Math.min(...limitsMs) / SAVES_PER_LIMIT) save(state)
-  if (presence.nowMs >= state.deliveredMs + DELIVERY_INTERVAL_MS) deliverClaims(state)
+  const { minMs, maxMs, msPerBlock } = DELIVERY_INTERVAL
+  const intervalMs = Math.min(maxMs, minMs + msPerBlock * state.deferred.count())
+  if (presence.nowMs >= state.deliveredMs + intervalMs) deliverClaims(state)
 }
 
 /** Gives the core the members that may sleep. */
@@ -151,7 +156,7 @@ async function pull(state: State, peer: PeerId, options?: PullOptions): Promise<
 
 function deliverClaims(state: State): void {
   state.deliveredMs = now(state).nowMs
-  if (!state.deferred.hasAny()) return
+  if (state.deferred.count() === 0) return
   state.deferred
     .deliver()
     .catch((error: unknown) => report(state, 'deferred claims will be sent again', error))

@@ -76,6 +76,9 @@ export async function openSleep(
   return {
     ...sleepViews(state),
     deferClaims: state.deferred.defer,
+    async deferTombstones(request) {
+      if (isActive(state)) await state.deferred.deferTombstones(request)
+    },
     start() {
       if (shell().core.roster === undefined) return // strangers cannot delay repair
       state.exchange = startExchange(state)
