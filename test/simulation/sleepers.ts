@@ -190,6 +190,32 @@ test('a tombstone for a block that only sleepers have is delivered when they wak
     await sim.until('the replaced files are freed', isFreed, MINUTE / 2)
   }))
 
+test('surplus copies of a pruned state are no shortage', () =>
+  simulate(SEED, async (sim) => {
+    const [server, ann, bob, cat, dan] = ['server', 'ann', 'bob', 'cat', 'dan'].map((name) =>
+      sim.host(name)
+    ) as [Host, Host, Host, Host, Host]
+    await formFriends(sim, [server, FLAGS], [ann, bob, cat, dan])
+    const backUp = () => {
+      ann.writeFiles('/docs', randomFiles(sim, 'file', 10, 70_000))
+      return ann.cairn('backup /docs --name docs --keep-last 1', { exit: [0, 6] })
+    }
+    await backUp()
+    for (const host of [bob, cat]) await host.shutDown()
+    await untilAsleep(sim, [server, ann, dan], [bob, cat])
+    await backUp()
+    for (const host of [bob, cat]) await host.start('start')
+    await untilConnected(sim, [server, ann, bob, cat, dan])
+    await untilHealthy(sim, ann)
+    await backUp()
+    await untilHealthy(sim, ann)
+
+    await dan.shutDown()
+    await untilAsleep(sim, [server, ann, bob, cat], [dan])
+    await sim.sleep(MINUTE / 4)
+    await ann.cairn('status', { prints: /HEALTHY/ })
+  }))
+
 test('in a private network only a node with the setting sleeps, and doctor advises it', () =>
   simulate(SEED, async (sim) => {
     const [a, b, c, laptop] = ['a', 'b', 'c', 'laptop'].map((name) => sim.host(name)) as [

@@ -80,6 +80,8 @@ export interface InventoryTable {
   readBatch(source: Source, sequence: number): Promise<Uint8Array | undefined>
   /** Each of these sets receives the blocks that no source has listed before. */
   readonly watchers: Set<BlockSet>
+  /** Receives the slots in which a new row names a block as unclaimed that another source lists. */
+  readonly disputedSlots: Set<number>
   censusWithout(blocks: BlockSet): Promise<Census>
   close(): Promise<void>
 }
@@ -98,6 +100,7 @@ interface State {
   head: Head
   readonly marks: Uint32Array
   readonly watchers: Set<BlockSet>
+  readonly disputedSlots: Set<number>
 }
 
 /** Creates no file before the first batch. A damaged table is deleted, and peers supply it again. */
@@ -112,7 +115,8 @@ export async function openInventoryTable(
     table: openTable(),
     head: EMPTY,
     marks: new Uint32Array(SLOTS),
-    watchers: new Set()
+    watchers: new Set(),
+    disputedSlots: new Set()
   }
   const serial = serialQueue()
   let isClosed = false
@@ -142,6 +146,7 @@ export async function openInventoryTable(
     ownLogBytes: () => state.head.ownLogBytes,
     marks: state.marks,
     watchers: state.watchers,
+    disputedSlots: state.disputedSlots,
     apply: (batch, signed, own) => use(() => apply(state, { batch, signed, own })),
     saveProgress: (own) => use(() => commit(state, state.head, new Map(), own)),
     remove: (origin) => use(() => remove(state, origin)),
@@ -197,6 +202,7 @@ async function apply(
     dropBatches(changes, known, known.number === source.number ? source.storedSequence : undefined)
 
   const census = new Map(head.census)
+  const disputed: number[] = []
   const rows = [...new Map(batch.rows.map((row) => [row.slot, row])).values()]
   const stored = await readSlots(
     state,
@@ -212,10 +218,12 @@ async function apply(
     addToCensus(census, blocksAfter.values(), 1)
     for (const watcher of state.watchers)
       for (const id of blocksAfter.keys()) if (!blocksBefore.has(id)) addBlock(watcher, slot, id)
+    if (own === undefined && unclaimed.some((id) => blocksAfter.has(id))) disputed.push(slot)
     changes.set(slotKey(slot), after.length === 0 ? undefined : Buffer.from(encode(slotRowsCodec, after)))
   }
   const nextSource = Math.max(head.nextSource, source.number + 1)
   await commit(state, { ...head, nextSource, sources, census }, changes, own)
+  for (const slot of disputed) state.disputedSlots.add(slot)
   return true
 }
 

@@ -17,6 +17,7 @@ import {
 } from '@cairn/core/internal'
 import { onlineNodes } from '../shell/queries.ts'
 import { type Exchange, type PullOptions, serveExchange } from './exchange.ts'
+import type { MissedTombstones } from './missed-tombstones.ts'
 import { isActive, isMember, now, onlinePeers, report, type State } from './state.ts'
 
 /** Minimum interval between publications that nobody waits for, ms. */
@@ -54,6 +55,7 @@ export function startExchange(state: State): Exchange {
     },
     onApplied() {
       tick(state)
+      fetchTombstones(state, 'fetch')
       if (!state.table.sources().has(state.shell().id)) publishSoon(state)
     },
     pullLater: (peer, options) => void pull(state, peer, options)
@@ -145,7 +147,10 @@ async function pull(state: State, peer: PeerId, options?: PullOptions): Promise<
   pulling.add(peer)
   try {
     if ((await exchange.pull(peer, options)) === undefined) unsynced.set(peer, unserved + 1)
-    else deliverClaims(state)
+    else {
+      deliverClaims(state)
+      fetchTombstones(state, 'retry')
+    }
   } catch (error) {
     unsynced.set(peer, 0)
     report(state, `could not fetch the inventories of ${state.shell().nameOf(peer)}`, error)
@@ -160,6 +165,12 @@ function deliverClaims(state: State): void {
   state.deferred
     .deliver()
     .catch((error: unknown) => report(state, 'deferred claims will be sent again', error))
+}
+
+function fetchTombstones(state: State, how: keyof MissedTombstones): void {
+  state.missedTombstones[how]().catch((error: unknown) =>
+    report(state, 'could not fetch the tombstones of surplus replicas', error)
+  )
 }
 
 export function publishSoon(state: State): void {

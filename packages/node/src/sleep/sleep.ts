@@ -17,6 +17,7 @@ import type { Sleep } from '../shell/sleep.ts'
 import { countCopies, listedCopies } from './copies.ts'
 import { openDeferredClaims } from './deferred-claims.ts'
 import { openInventoryTable } from './inventory-table.ts'
+import { createMissedTombstones } from './missed-tombstones.ts'
 import { openPresenceFile } from './presence-file.ts'
 import { createPublisher } from './publisher.ts'
 import { flush, onOffline, publishSoon, pushLastBatches, save, startExchange, tick } from './schedule.ts'
@@ -58,6 +59,7 @@ export async function openSleep(
     table,
     publisher: createPublisher(shell, table, { announce, continuesLog: isIntact }),
     deferred: await openDeferredClaims(shell, home, { copiesOf, warn }),
+    missedTombstones: createMissedTombstones(shell, table),
     exchange: undefined,
     unsynced: new Map(),
     pulling: new Set(),

@@ -8,12 +8,14 @@ import type { Shell } from '../shell/shell.ts'
 import type { DeferredClaims, DeferredClaimsDeps } from './deferred-claims.ts'
 import type { Exchange, ExchangeDeps } from './exchange.ts'
 import type { InventoryTable } from './inventory-table.ts'
+import type { MissedTombstones, MissedTombstonesDeps } from './missed-tombstones.ts'
 import type { PresenceFile } from './presence-file.ts'
 import type { Publisher, PublisherDeps } from './publisher.ts'
 
 export type SleepDeps = ExchangeDeps &
   PublisherDeps &
   DeferredClaimsDeps &
+  MissedTombstonesDeps &
   LossTokenDeps &
   Pick<Shell, 'home' | 'privateNetwork'>
 
@@ -24,6 +26,7 @@ export interface State {
   readonly table: InventoryTable
   readonly publisher: Publisher
   readonly deferred: DeferredClaims
+  readonly missedTombstones: MissedTombstones
   /** Set while the node runs. */
   exchange: Exchange | undefined
   /** Online peers that may have news, or lack ours, with the number of pulls that they have not served. */
