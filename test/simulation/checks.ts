@@ -5,13 +5,17 @@ import * as assert from 'uvu/assert'
 import { EVERYDAY_MUTANTS } from './everyday/mutants.ts'
 import { editedSource } from './machine/bundle.ts'
 import { Disk } from './machine/disk.ts'
+import { Absences } from './oracle/absences.ts'
 import { BackupStates } from './oracle/backup-states.ts'
 import type { Version } from './oracle/history.ts'
 import { Oracle } from './oracle/oracle.ts'
+import { SettledBlocks } from './oracle/settled-blocks.ts'
 import { linesBySeverity, Violation } from './oracle/violation.ts'
 import { MUTANTS } from './random/mutants.ts'
 import { drawPlan } from './random/plan.ts'
 import { shrink } from './random/shrink.ts'
+import type { Host } from './scenario/host.ts'
+import { DAY, MINUTE } from './scenario/simulate.ts'
 
 const filesOf = (text: string) => ({ body: Buffer.from(text) })
 const versionOf = (text: string): Version => ({ label: text, content: { files: filesOf(text) } })
@@ -130,6 +134,34 @@ checks('a backup may prune only the states that enough newer ones follow', () =>
   states.prune('docs@1', FOLDER.root)
   assert.is(ledger.owed.length, 2)
   assert.throws(() => states.prune('docs@2', FOLDER.root), /pruned before it had expired/)
+})
+
+checks('the copies of a stopped node count until its limit has passed, or it is forgotten', () => {
+  const hosts = [0, 1, 2].map(() => ({ isRunning: true, stoppedMs: 0, machine: { clockOffsetMs: 0 } }))
+  const [, laptop, stolen] = hosts as [Host, Host, Host]
+  const absences = new Absences(hosts as Host[])
+  const presencesAt = (nowMs: number): string[] => {
+    absences.advance(nowMs)
+    return hosts.map((host) => absences.presenceOf(host as Host))
+  }
+  for (const host of [laptop, stolen]) absences.allowSleep(host, DAY)
+  absences.recordContact()
+  for (const host of hosts) host.isRunning = false
+  assert.equal(presencesAt(0), ['unknown', 'asleep', 'asleep'])
+  absences.forget(stolen)
+  assert.equal(presencesAt(MINUTE), ['gone', 'asleep', 'gone'])
+  assert.equal(absences.counted(), [laptop])
+  assert.equal(presencesAt(DAY + MINUTE), ['gone', 'gone', 'gone'])
+})
+
+checks('a block that had all its copies may gain only one more, and only by a write', () => {
+  const on = (...names: string[]) => ({ storesWith: () => names })
+  const settled = new SettledBlocks()
+  settled.record(on('a', 'b', 'c'), ['block'], 3)
+  assert.throws(() => settled.checkUnmoved(on('a', 'b', 'c', 'd'), () => false), /keeps its place/)
+  assert.throws(() => settled.checkUnmoved(on('a', 'b', 'c', 'd', 'e'), () => true), /keeps its place/)
+  settled.checkUnmoved(on('a', 'b', 'c', 'd'), () => true)
+  settled.checkUnmoved(on('a', 'b', 'c', 'd'), () => false)
 })
 
 checks('failing seeds are listed by severity, the worst first', () => {

@@ -26,6 +26,12 @@ function flagsOf(path: string): string[] {
   return options.map(({ long }) => [...words, long].join(' '))
 }
 
+const plans = Array.from({ length: SEEDS }, (_, i) => traitsOf(drawPlan(i + 1)))
+
+function isRare(needs: readonly Trait[]): boolean {
+  return plans.filter((traits) => needs.every((trait) => traits.has(trait))).length < PLANS_MIN
+}
+
 const drawn = suite('drawn commands')
 
 drawn('every command, flag of a drawn command and S3 write is classified once', () => {
@@ -40,13 +46,27 @@ drawn('every command, flag of a drawn command and S3 write is classified once', 
 })
 
 drawn('the plans have what the table and the mutants need', () => {
-  const plans = Array.from({ length: SEEDS }, (_, i) => traitsOf(drawPlan(i + 1)))
-  const isRare = (needs: readonly Trait[]): boolean =>
-    plans.filter((traits) => needs.every((trait) => traits.has(trait))).length < PLANS_MIN
   const needs = [
     ...Object.values(DRAWN).map((trait) => [trait]),
     ...Object.values(MUTANTS).map(({ needs }) => needs)
   ]
+  assert.equal(needs.filter(isRare), [])
+})
+
+drawn('the plans have sleepers and full disks in private networks and among friends', () => {
+  const traits: Trait[] = [
+    'no sleepers',
+    'reboot',
+    'take-turn',
+    'oversleep',
+    'forget-sleeper',
+    'lose-store',
+    'await-space'
+  ]
+  const needs = traits.flatMap((trait): Trait[][] => [
+    ['private', trait],
+    ['friends', trait]
+  ])
   assert.equal(needs.filter(isRare), [])
 })
 

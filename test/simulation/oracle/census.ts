@@ -1,6 +1,7 @@
 /** A count of copies over the disks of all hosts, whether they are switched on or not. */
 import { isInlined, linksOf } from '@cairn/blocks'
 import { CID } from 'multiformats/cid'
+import type { Disk } from '../machine/disk.ts'
 import type { Files, Host } from '../scenario/host.ts'
 import { isInJournal, keyOfBytes, storedBlocks } from './stored-blocks.ts'
 
@@ -21,17 +22,28 @@ export function dataBlocksOf({ files, blocks }: Content): readonly Buffer[] {
   return blocks ?? Object.values(files)
 }
 
-/** With `isSyncedOnly`, it leaves out the copies that a power cut could take. */
-export function takeCensus(hosts: readonly Host[], options: { isSyncedOnly?: boolean } = {}) {
-  const stores = hosts.map(({ name, machine: { disk } }) => ({
-    name,
-    disk,
-    blocks: storedBlocks(disk, options)
-  }))
+export interface CensusOptions {
+  /** Leaves out the copies that a power cut could take. */
+  isSyncedOnly?: boolean
+  /** A host counts with the blocks of these disks too. */
+  formerDisks?: ReadonlyMap<Host, readonly Disk[]>
+}
+
+export function takeCensus(hosts: readonly Host[], options: CensusOptions = {}) {
+  const stores = hosts.map((host) => {
+    const disks = [host.machine.disk, ...(options.formerDisks?.get(host) ?? [])]
+    return {
+      name: host.name,
+      disks,
+      blocks: new Map(disks.flatMap((disk) => [...storedBlocks(disk, options)]))
+    }
+  })
   const holdersOf = (bytes: Buffer): string[] => {
     const key = keyOfBytes(bytes)
     return stores
-      .filter(({ blocks, disk }) => blocks.has(key) || isInJournal(disk, bytes, options))
+      .filter(
+        ({ blocks, disks }) => blocks.has(key) || disks.some((disk) => isInJournal(disk, bytes, options))
+      )
       .map(({ name }) => name)
   }
   const bytesOf = (key: string) => stores.find(({ blocks }) => blocks.has(key))?.blocks.get(key)

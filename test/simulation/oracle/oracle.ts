@@ -3,12 +3,14 @@
  * reports is only ever the claim under test, never the evidence.
  */
 import type { Files, Host } from '../scenario/host.ts'
+import { Absences } from './absences.ts'
 import { type Census, type Content, dataBlocksOf, takeCensus } from './census.ts'
 import { endOfLifetime, mayHavePassed } from './clocks.ts'
 import { FreedBlocks } from './freed-blocks.ts'
 import { History, isVersionOf, type Version } from './history.ts'
-import { Ledger } from './ledger.ts'
+import { type Entry, Ledger } from './ledger.ts'
 import { NameStates } from './name-states.ts'
+import { SettledBlocks } from './settled-blocks.ts'
 import { keyOfBytes } from './stored-blocks.ts'
 import { Violation } from './violation.ts'
 
@@ -17,6 +19,10 @@ export class Oracle {
   readonly histories = new Map<string, History>()
   readonly ledger: Ledger
   readonly nameStates: NameStates
+  readonly absences: Absences
+  readonly settled = new SettledBlocks()
+  /** Folders that only fill the disks. No step reads them. */
+  readonly ballast: Content[] = []
   /** Disks that were lost or restored since everything last had all its copies. */
   losses = 0
   /** The copies that S3's 200 stands for. */
@@ -36,11 +42,14 @@ export class Oracle {
   /** Blocks that a public network may fail to free (docs/known-issues.md). */
   readonly #mayStay = new Set<string>()
   readonly #freed: FreedBlocks
+  /** The entries of the ledger whose blocks have been counted before. */
+  readonly #counted = new WeakSet<Entry>()
 
   constructor(hosts: readonly Host[], replicas = 3) {
     this.#hosts = hosts
     this.ledger = new Ledger(hosts)
     this.nameStates = new NameStates(this.ledger)
+    this.absences = new Absences(hosts)
     this.#freed = new FreedBlocks(hosts)
     this.#replicas = replicas
     this.majority = Math.floor(replicas / 2) + 1
@@ -78,10 +87,10 @@ export class Oracle {
     if (isWhole && this.#split === undefined) this.historyOf(target).markReplicated()
   }
 
-  /** The disks must have synced the copies that an acknowledgement stands for. */
+  /** The disks of online and sleeping nodes must have synced the copies that an acknowledgement stands for. */
   checkUpload(what: string, { content, label }: Version, promised: number): void {
     if (content === undefined) return
-    const census = takeCensus(this.#hosts, { isSyncedOnly: true })
+    const census = this.absences.census({ isSyncedOnly: true })
     for (const key of census.blocksOf(content)) if (!this.#written.has(key)) this.#written.set(key, label)
     const copies = census.copiesOf(content)
     if (copies < promised)
@@ -174,6 +183,21 @@ export class Oracle {
     for (const history of this.histories.values()) history.settle()
     this.losses = 0
     this.#split = undefined
+    const census = takeCensus(this.#hosts)
+    this.settled.record(census, this.#retainedBlocks(census), this.#replicas)
+  }
+
+  #retainedBlocks(census: Census): Set<string> {
+    return new Set(
+      [...this.ledger.owed.map(({ content }) => content), ...this.ballast].flatMap(census.blocksOf)
+    )
+  }
+
+  /** Nodes have only slept since everything had all its copies, so nothing may have been repaired. */
+  checkUnmoved(mayBeWritten: (holders: string[]) => boolean): void {
+    const census = takeCensus(this.#hosts)
+    this.settled.retainOnly(this.#retainedBlocks(census))
+    this.settled.checkUnmoved(census, mayBeWritten)
   }
 
   /** The versions that a name or key may have now. */
@@ -226,7 +250,17 @@ export class Oracle {
       const evidence = `${target} has ${mostCopies(census, recoverable)} copies after ${this.losses} losses`
       throw new Violation('a write endangers only itself', `${evidence} (${labelsOf(recoverable)})`)
     }
+    this.#excuseNewEntries(census)
     this.ledger.checkIntact(census)
+  }
+
+  /** A new entry may rely on the copies of a sleeper whose disk is already destroyed. */
+  #excuseNewEntries(census: Census): void {
+    for (const entry of this.ledger.entries.filter((one) => !this.#counted.has(one))) {
+      this.#counted.add(entry)
+      if (this.losses > 0 && !census.isIntact(entry.content))
+        entry.isDestroyed ||= this.absences.census().isIntact(entry.content)
+    }
   }
 
   /** A node that returns must not bring back a block that the others have collected meanwhile. */
@@ -241,9 +275,18 @@ export class Oracle {
     throw new Violation('any absence ends well', `${revived.host} had freed ${block}, and has it again`)
   }
 
-  /** A node says HEALTHY, so whatever the names retain must have at least this many copies. */
-  checkHealthy(observer: Pick<Host, 'name'>, copies: number): void {
-    const census = takeCensus(this.#hosts)
+  /**
+   * A node says HEALTHY, so whatever the names retain must have at least this many copies.
+   * @param counted the nodes that were online or asleep then
+   */
+  checkHealthy(observer: Pick<Host, 'name'>, copies: number, counted = this.absences.counted()): void {
+    const census = this.absences.census({}, counted)
+    const ballast = Math.min(...this.ballast.map(census.copiesOf))
+    if (ballast < copies)
+      throw new Violation(
+        'HEALTHY is earned',
+        `${observer.name} says HEALTHY, but the ballast has ${ballast} copies`
+      )
     for (const [target, history] of this.histories) {
       const latest = this.#split === undefined ? history.latest : this.#possible(history)
       if (mostCopies(census, latest) >= Math.min(copies, history.replicas)) continue

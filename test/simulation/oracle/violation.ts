@@ -15,10 +15,15 @@ const SEVERITY_BY_GUARANTEE = {
   'storing again heals': 'loss',
   'HEALTHY is earned': 'untrue status',
   'copies are counted': 'untrue status',
+  'all agree on who sleeps': 'untrue status',
+  'sleeping data is not lost': 'untrue status',
+  'the owner and a server suffice': 'blocked name',
+  'repair never wedges a network': 'blocked name',
   'a sound network is available': 'blocked name',
   'fail closed': 'blocked name',
   'deleted data is freed': 'leak',
   'a node can offer no space': 'leak',
+  'a sleeper keeps its place': 'leak',
   'fsck is clean': 'other',
   'any absence ends well': 'other'
 } as const satisfies Record<string, Severity>

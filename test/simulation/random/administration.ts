@@ -6,6 +6,7 @@ import { verdictOf } from '../scenario/network.ts'
 import { tryCommand } from './commands.ts'
 import { putObject, readObject } from './objects.ts'
 import { membersOf, nextRunning, type Run } from './run.ts'
+import { checkVerdict } from './sleep-checks.ts'
 import { type Administration, BUCKET, KEYS } from './steps.ts'
 import { attempt, type Writer } from './write.ts'
 
@@ -25,9 +26,10 @@ export async function playAdministration(writer: Writer, { type }: Administratio
       return await command('scrub --now')
     case 'fsck':
       return await command('fsck --repair')
-    case 'status':
-      if ((await attempt(run, verdictOf(host))) === 'healthy') run.oracle.checkHealthy(host, 1)
-      return
+    case 'status': {
+      const verdict = await attempt(run, verdictOf(host))
+      return verdict && (await checkVerdict(run, host, verdict))
+    }
     case 'meddle':
       return await meddle(writer)
     case 'use-token':

@@ -34,10 +34,12 @@ import {
   UNNAMED_PUT,
   withRepeats
 } from './episode-parts.ts'
+import { amnesia, crowdedHoliday, overstay, shifts, weekend } from './sleep-episodes.ts'
 import {
   type Crash,
   type Fault,
   FOLDERS,
+  hasSleepers,
   type NetworkPlan,
   SCRATCH,
   SMALL_CAPACITY,
@@ -219,19 +221,30 @@ const BUCKET_EPISODES: Weighted<Episode> = [
   [1, versionHistory]
 ]
 
+const SLEEP_EPISODES: Weighted<Episode> = [
+  [8, weekend],
+  [5, shifts],
+  [5, overstay],
+  [5, amnesia]
+]
+
 const EPISODES_BY_KIND: Record<NetworkPlan['kind'], Weighted<Episode>> = {
   private: [...TRUSTING_EPISODES, [1, staleLaptop], [3, split], [1, newSettings]],
   friends: TRUSTING_EPISODES,
   public: [[3, expiredLease]]
 }
 
-export function episodesOf({ kind, buckets, nodes }: NetworkPlan): Weighted<Episode> {
+export function episodesOf(network: NetworkPlan): Weighted<Episode> {
+  const { kind, buckets, nodes, fullPercent } = network
+  const isFull = fullPercent !== undefined
   const isFriends = kind === 'friends'
   return [
     ...ANY_NETWORK_EPISODES,
     ...EPISODES_BY_KIND[kind],
     ...(buckets === 'none' ? [] : BUCKET_EPISODES),
     [isFriends && buckets !== 'none' ? 4 : 0, siblingBuckets],
-    [isFriends && nodes[1]!.capacity === SMALL_CAPACITY ? 8 : 0, fullQuota]
+    [isFriends && !isFull && nodes[1]!.capacity === SMALL_CAPACITY ? 8 : 0, fullQuota],
+    ...(hasSleepers(network) ? SLEEP_EPISODES : []),
+    [isFull ? 20 : 0, crowdedHoliday]
   ]
 }

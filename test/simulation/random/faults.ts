@@ -3,24 +3,17 @@
  * in between than the guarantees allow.
  */
 import { wallClockMs } from '../machine/machine.ts'
-import type { Host } from '../scenario/host.ts'
+import { DETECTION_MS } from '../oracle/absences.ts'
+import { DATA_DIRECTORY, type Host } from '../scenario/host.ts'
 import { outlastLeases, untilConnected } from '../scenario/network.ts'
-import { SECOND } from '../scenario/simulate.ts'
 import { corruptBlock } from './corruption.ts'
-import { isEverybodyOn, membersOf, type Role, type Run, workersOf } from './run.ts'
+import { isEverybodyOn, isSound, membersOf, type Role, type Run, workersOf } from './run.ts'
+import { playSleepFault, WAKE_UP_MS } from './sleep-faults.ts'
 import { type Fault, SMALL_CAPACITY, type TimedCrash } from './steps.ts'
 import { crashDuring, repair, restartAll, strike } from './strikes.ts'
 
-/** Long enough for the others to miss a node, and to replace it as a voter. */
-const DETECTION_MS = 25 * SECOND
-/** After a jump or a start, long enough for the overdue timers to take effect. */
-const WAKE_UP_MS = 15 * SECOND
 /** With fewer nodes, names survive only the loss of a minority. */
 const NODES_FOR_TWO_LOSSES = 5
-
-function isSound({ host: { isRunning, machine } }: Role): boolean {
-  return isRunning && !machine.line.isCut && machine.line.side === 0 && machine.disk.writeError === undefined
-}
 
 function mayLoseDisk(run: Run, role: Role): boolean {
   const allowed = run.roles.length >= NODES_FOR_TWO_LOSSES ? 2 : 1
@@ -28,9 +21,20 @@ function mayLoseDisk(run: Run, role: Role): boolean {
   return role !== run.roles[0] && run.oracle.losses < allowed && !hasOneLeft && run.splitOff === undefined
 }
 
-async function replaceDisk(run: Run, role: Role, disk: Role['snapshot']): Promise<void> {
+/** The node keeps its identity and its names. */
+function emptyStore({ sim }: Run, host: Host): void {
+  host.cutPower()
+  sim.record(`${host.name}: lose the store`)
+  sim.mayLackClaims = true
+  host.writeFiles(`${DATA_DIRECTORY}/store`, {})
+}
+
+async function replaceDisk(run: Run, role: Role, disk: Role['snapshot'] | 'empty store'): Promise<void> {
   if (!mayLoseDisk(run, role)) return
-  run.oracle.loseDisk(() => role.host.replaceDisk(disk))
+  run.oracle.absences.rememberDisk(role.host)
+  run.oracle.loseDisk(() =>
+    disk === 'empty store' ? emptyStore(run, role.host) : role.host.replaceDisk(disk)
+  )
   if (disk === undefined) role.state = 'lost'
   if (run.network.kind !== 'private') run.oracle.nameStates.mayRestart()
   if (role.host === run.sibling?.host) run.sibling.isReady = false
@@ -50,6 +54,7 @@ async function leave(run: Run, role: Role, planned: TimedCrash | undefined): Pro
   if (!hasLeft) await role.host.cairn('leave')
   role.state = 'left'
   role.host.replaceDisk()
+  run.oracle.absences.forget(role.host)
 }
 
 /** This node and the next reach only each other. */
@@ -113,9 +118,17 @@ async function outstayLease({ sim, oracle }: Run, owner: Host): Promise<void> {
 }
 
 /** Where one node owns all data, these strike that node. */
-const FAULTS_OF_A_WRITER: readonly Fault['type'][] = ['night', 'lose-disk', 'boot-in-1970', 'outstay-lease']
+const FAULTS_OF_A_WRITER: readonly Fault['type'][] = [
+  'night',
+  'lose-disk',
+  'boot-in-1970',
+  'outstay-lease',
+  'fall-asleep',
+  'take-turn'
+]
 
-export async function playFault(run: Run, index: number, fault: Fault): Promise<void> {
+/** @param wasSteady whether the run was steady before this step */
+export async function playFault(run: Run, index: number, fault: Fault, wasSteady: boolean): Promise<void> {
   const { sim, isCalm } = run
   run.isCalm = false
   const strikesOwner = run.network.kind !== 'private' && FAULTS_OF_A_WRITER.includes(fault.type)
@@ -172,6 +185,8 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
       return await repair(host)
     case 'lose-disk':
       return await replaceDisk(run, role, undefined)
+    case 'lose-store':
+      return await replaceDisk(run, role, 'empty store')
     case 'restore-snapshot': {
       // A live snapshot is of the node that did the work, which may be another.
       const restored = [role, ...run.roles].find(({ snapshot, state }) => snapshot && state === 'member')
@@ -190,5 +205,7 @@ export async function playFault(run: Run, index: number, fault: Fault): Promise<
       return await split(run, role)
     case 'outstay-lease':
       return await outstayLease(run, host)
+    default:
+      return await playSleepFault(run, host, fault, wasSteady)
   }
 }

@@ -10,6 +10,7 @@ import { tryCommand } from './commands.ts'
 import { EXIT } from './exit-codes.ts'
 import { rowsOf } from './json-rows.ts'
 import { isEverybodyOn, type Run } from './run.ts'
+import { checkFailedRead, checkPruned, mustBackUp, mustHaveQuorum } from './sleep-checks.ts'
 import { BACKUP, type Change, type FolderWork, SCRATCH } from './steps.ts'
 import { updateFolder } from './update-folder.ts'
 import { remove, type Writer, write } from './write.ts'
@@ -21,6 +22,8 @@ const LARGE_FILES = 36
 const LARGE_FILE_BYTES = 1024 * 1024
 /** More states than most runs write to one name. */
 const RAISED_KEEP = 5
+/** A CID, unlike a title or a link. */
+const ROOT = /^baf\w+$/
 
 export async function playFolderWork(writer: Writer, work: FolderWork): Promise<void> {
   switch (work.type) {
@@ -33,7 +36,10 @@ export async function playFolderWork(writer: Writer, work: FolderWork): Promise<
       return await raiseKeep(writer, work.name)
     default: {
       const name = work.type === 'put' ? work.name : BACKUP
-      return await storeFolder(writer, name, editFolder(writer, name, work.change))
+      await storeFolder(writer, name, editFolder(writer, name, work.change))
+      const mustPrune =
+        work.type === 'backup' && work.change === 'one-file' && mustHaveQuorum(writer.run, writer.host)
+      return mustPrune ? await checkPruned(writer.run, writer.host) : undefined
     }
   }
 }
@@ -76,7 +82,10 @@ export function storeFolder(writer: Writer, name: string, files: Files): Promise
   if (name === SCRATCH) history.replicas = 1
   return write(writer, name, content, async () => {
     const outcome = await (name === BACKUP ? backUp(writer, content) : put(writer, name, content))
-    return promisedBy(outcome, history.replicas)
+    const promised = promisedBy(outcome, history.replicas)
+    if (promised === undefined && name === BACKUP && mustHaveQuorum(run, host))
+      throw new Violation('the owner and a server suffice', `${name} was not updated`)
+    return promised
   })
 }
 
@@ -142,6 +151,8 @@ export async function backUp(writer: Writer, content: Content, owner?: Host): Pr
   // A run that finds no change saves no state, but acknowledges the latest once more.
   const latest = rows.find((row) => 'latest' in row)?.latest
   const title = latest ?? rows.find((row) => 'title' in row)?.title
+  if (mustBackUp(run, host) && (title === undefined || !isSaved(exit)))
+    throw new Violation('the owner and a server suffice', `a backup exited with ${exit}, and was not saved`)
   backupRun.title = latest === undefined ? title : ''
   if (title !== undefined) {
     const record = { isInDoubt: !isSaved(exit), isRecordReplicated: isEverybodyOn(run) }
@@ -155,16 +166,21 @@ export async function backUp(writer: Writer, content: Content, owner?: Host): Pr
   return { exit, rows }
 }
 
-export async function download({ sim }: Run, host: Host, source: string): Promise<{ files: Files } | string> {
-  const output = `/tmp/${sim.steps.length}`
-  const { exit, stderr } = await tryCommand(host, `get ${source} --output ${output}`)
-  return exit === 0 ? { files: host.readFiles(output) } : stderr
+export async function download(run: Run, host: Host, source: string): Promise<{ files: Files } | string> {
+  const output = `/tmp/${run.sim.steps.length}`
+  const result = await tryCommand(host, `get ${source} --output ${output}`)
+  if (result.exit === 0) return { files: host.readFiles(output) }
+  if (ROOT.test(source)) checkFailedRead(run, source, result)
+  return result.stderr
 }
 
 /** Resolves to the reason if the read fails. */
 export async function readFolder(run: Run, host: Host, name: string): Promise<string | undefined> {
   const ref = await tryCommand(host, `ref get ${name} --latest --json`)
-  if (ref.exit !== 0 && ref.exit !== EXIT.notFound) return ref.stdout
+  if (ref.exit !== 0 && ref.exit !== EXIT.notFound) {
+    if (name !== BACKUP || !mustHaveQuorum(run, host)) return ref.stdout
+    throw new Violation('the owner and a server suffice', `the latest backup is not known: ${ref.stdout}`)
+  }
   const { root } = JSON.parse(ref.stdout)
   const read = root === undefined ? { files: undefined } : await download(run, host, root)
   if (typeof read === 'string') return read

@@ -120,6 +120,30 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
       put: 'if (req.complete && req.readableLength > 0) return yield req.read()\nconst declared = '
     }
   },
+  'a-sleeper-is-replaced': {
+    needs: ['sleepers', 'reboot'],
+    edit: {
+      file: 'core/src/placement/holders.ts',
+      find: 'if (online || maySleep.has(id) ? ',
+      put: 'if (!online && maySleep.has(id) ? false : online ? '
+    }
+  },
+  'a-sleeper-is-never-gone': {
+    needs: ['oversleep'],
+    edit: {
+      file: 'core/src/sleep/presence.ts',
+      find: 'MAX_OFFLINE_MS_MAX) - agoMs',
+      put: 'MAX_OFFLINE_MS_MAX)'
+    }
+  },
+  'unconfirmed-copies-count': {
+    needs: ['sleepers', 'reboot'],
+    edit: {
+      file: 'core/src/sleep/census.ts',
+      find: 'online.length + asleep.length',
+      put: "online.length + [...states.values()].filter((state) => state === 'asleep').length"
+    }
+  },
   'blocks-are-not-synced': {
     needs: [],
     edit: {

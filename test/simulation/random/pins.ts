@@ -92,7 +92,11 @@ async function pinWithoutTitle(writer: Writer, name: string): Promise<void> {
 }
 
 /** Resolves to the pin, if the put was saved. */
-export async function putWithoutName(writer: Writer, files: Files): Promise<Entry | undefined> {
+export async function putWithoutName(
+  writer: Writer,
+  files: Files,
+  { needsAllCopies = false } = {}
+): Promise<Entry | undefined> {
   const { run, host, label } = writer
   const content: Content = { files, isEncrypted: run.network.encrypts }
   updateFolder(host, `/${UNNAMED}`, files)
@@ -102,7 +106,8 @@ export async function putWithoutName(writer: Writer, files: Files): Promise<Entr
   if (!isSaved(exit) || result === undefined) return undefined
   const promised = exit === 0 ? run.network.replicas : Math.max(1, result.replicas ?? 0)
   run.oracle.checkUpload(UNNAMED, { label, content }, promised)
-  return recordPin(writer, { content, title: result.name })
+  const pin = recordPin(writer, { content, title: result.name })
+  return exit === 0 || !needsAllCopies ? pin : undefined
 }
 
 async function unpin({ run, host }: Writer): Promise<void> {

@@ -13,8 +13,10 @@ import {
   type NodePlan,
   type Plan,
   SMALL_CAPACITY,
+  type Step,
   type Work
 } from './steps.ts'
+import { drawVariant } from './variants.ts'
 import { drawFrom, type Weighted } from './weighted.ts'
 
 const EPISODES = 3
@@ -131,9 +133,22 @@ function drawNetwork(random: Random): NetworkPlan {
   }
 }
 
+/** Replaces the work that the quota or the disks would refuse. Among friends, one large folder fits. */
+function fitted(steps: Step[], { kind, nodes, fullPercent }: NetworkPlan): Step[] {
+  const isTight = fullPercent !== undefined || (kind === 'friends' && nodes[1]!.capacity === SMALL_CAPACITY)
+  let largeFoldersLeft = isTight ? 0 : kind === 'friends' ? 1 : Number.POSITIVE_INFINITY
+  return steps.map((step): Step => {
+    if (!('work' in step)) return step
+    const { work } = step
+    if (work.type === 'put' && work.change === 'large' && largeFoldersLeft-- <= 0)
+      return { ...step, work: { ...work, change: 'edits' } }
+    return isTight && work.type === 's3-parts' ? { ...step, work: { ...work, type: 's3-multipart' } } : step
+  })
+}
+
 export function drawPlan(seed: number, episodes = EPISODES): Plan {
   const random = createRandom(`${seed} plan`)
-  const network = drawNetwork(random)
+  const network = drawVariant(drawNetwork(random), createRandom(`${seed} variant`))
   const kindsOfWork = kindsOfWorkIn(network, random)
   const work: Draws['work'] = (on, least, most) =>
     Array.from({ length: least + random.below(most - least + 1) }, () =>
@@ -149,5 +164,12 @@ export function drawPlan(seed: number, episodes = EPISODES): Plan {
       node: on === 'any' ? anyNode() : on === 'this' ? node : 0
     }))
   })
-  return { seed, network, steps: steps.flat().map((step, id) => ({ ...step, id })) }
+  return {
+    seed,
+    network,
+    steps: fitted(
+      steps.flat().map((step, id) => ({ ...step, id })),
+      network
+    )
+  }
 }

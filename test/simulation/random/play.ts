@@ -2,12 +2,14 @@
 import type { Program } from '../machine/bundle.ts'
 import { type Severity, Violation } from '../oracle/violation.ts'
 import { type Simulation, SimulationFailure, simulate } from '../scenario/simulate.ts'
+import { storeBallast } from './ballast.ts'
 import { checkCollection } from './collection.ts'
 import { playFault } from './faults.ts'
 import { snapshotDuring } from './live-snapshot.ts'
 import { playOverlapping } from './overlap.ts'
 import { type Run, runningFrom, startRun } from './run.ts'
 import { settle, untilReplicated } from './settle.ts'
+import { checkSleepAfter, isHarmless } from './sleep-checks.ts'
 import { FOLDERS, KEYS, type Plan, type Step, type Work } from './steps.ts'
 import { strikeLater } from './strikes.ts'
 import { traitsOf } from './traits.ts'
@@ -39,6 +41,7 @@ async function storeFirstData(run: Run, plan: Plan): Promise<void> {
     ...(run.network.buckets === 'none' ? [] : FIRST_OBJECTS),
     { type: 'other-person' }
   ]
+  await storeBallast(run)
   const traits = traitsOf(plan)
   if (traits.has('s3-version') || traits.has('s3-lock'))
     await createVersionedBucket(run, host, { hasObjectLock: traits.has('s3-lock') })
@@ -48,11 +51,13 @@ async function storeFirstData(run: Run, plan: Plan): Promise<void> {
 
 async function playStep(run: Run, step: Step): Promise<void> {
   const label = `step ${step.id}`
-  run.sim.record(
-    `-- ${label}: ${'work' in step ? step.work.type : 'fault' in step ? step.fault.type : 'settle'}`
-  )
+  const type = 'work' in step ? step.work.type : 'fault' in step ? step.fault.type : 'settle'
+  run.sim.record(`-- ${label}: ${type}${run.isSteady ? ' (steady)' : ''}`)
+  const wasSteady = run.isSteady
+  run.isSteady &&= isHarmless(step)
+  if ('isOptional' in step && wasSteady && run.roles.every(({ host }) => host.isRunning)) return
   if ('settle' in step) return await settle(run, step.settle, label)
-  if ('fault' in step) return await playFault(run, step.node, step.fault)
+  if ('fault' in step) return await playFault(run, step.node, step.fault, wasSteady)
   if (step.strike !== undefined) run.isCalm = false
   const role = runningFrom(run, step.node)
   if (role === undefined) return
@@ -69,10 +74,12 @@ async function playPlan(run: Run, plan: Plan): Promise<void> {
   for (const step of plan.steps) {
     await playStep(run, step)
     run.oracle.checkCopies()
+    await checkSleepAfter(run, step)
     for (const { host, plan: node } of run.roles) if (node.capacity === '0') run.oracle.checkEmpty(host)
   }
   run.sim.record('-- the faults end')
-  if (!('settle' in (plan.steps.at(-1) ?? {})))
+  const last = plan.steps.at(-1) ?? {}
+  if (!('settle' in last) || 'isOptional' in last)
     await settle(run, { removal: 'forget', user: 'orderly' }, 'the end')
   await checkCollection(run)
 }

@@ -7,9 +7,9 @@ import type { Entry } from '../oracle/ledger.ts'
 import { Oracle } from '../oracle/oracle.ts'
 import type { Files, Host } from '../scenario/host.ts'
 import { formFriendsNetwork, formNetwork, formPublicNetwork } from '../scenario/network.ts'
-import { HOUR, type Simulation } from '../scenario/simulate.ts'
+import { DAY, HOUR, type Simulation } from '../scenario/simulate.ts'
 import { tryCommand } from './commands.ts'
-import { BACKUP, BUCKET, type NetworkPlan, type NodePlan } from './steps.ts'
+import { BACKUP, BUCKET, maxOfflineDaysOf, type NetworkPlan, type NodePlan } from './steps.ts'
 
 /** One node of the plan. A new host takes its role when it is lost or has left. */
 export interface Role {
@@ -54,6 +54,8 @@ export interface Run {
   readonly token: { text: string; expiresMs: number } | undefined
   /** Whether every write must succeed: since the network was last HEALTHY, at most one node has gone away. */
   isCalm: boolean
+  /** Whether nodes have only slept since the network was last HEALTHY (`sleep-checks.ts`). */
+  isSteady: boolean
   /** Whether the versioned bucket has object lock. */
   hasObjectLock: boolean
   /** Whether the replication factor of the bucket may be above that of the network. */
@@ -75,8 +77,15 @@ export function hostFor(sim: Simulation, { router: kind, bitsPerSecond, latencyM
 }
 
 /** Every node of a private network serves S3 anyway. */
-export function flagsOf({ kind, buckets }: NetworkPlan, { capacity }: NodePlan): string {
-  return `--capacity ${capacity}${kind !== 'private' && buckets !== 'none' ? ' --s3' : ''}`
+export function flagsOf({ kind, buckets }: NetworkPlan, { capacity, maxOfflineDays }: NodePlan): string {
+  const s3 = kind !== 'private' && buckets !== 'none' ? ' --s3' : ''
+  const sleep = maxOfflineDays === undefined ? '' : ` --max-offline ${maxOfflineDays && `${maxOfflineDays}d`}`
+  return `--capacity ${capacity}${s3}${sleep}`
+}
+
+/** Call it for each new host of a role. */
+export function registerHost({ oracle, network }: Run, { host, plan }: Role): void {
+  oracle.absences.allowSleep(host, maxOfflineDaysOf(network, plan) * DAY)
 }
 
 export async function startRun(sim: Simulation, network: NetworkPlan): Promise<Run> {
@@ -112,11 +121,13 @@ export async function startRun(sim: Simulation, network: NetworkPlan): Promise<R
     sibling: undefined,
     token: isPrivate ? await expiringToken(user) : undefined,
     isCalm: false,
+    isSteady: false,
     hasObjectLock: false,
     hasRaisedFactor: false,
     splitOff: undefined,
     mayLeakClaims: false
   }
+  for (const role of roles) registerHost(run, role)
   for (const role of roles) if (role.host !== user) await recoverKey(run, role)
   if (network.buckets === 'encrypted' && !(await addS3Key(run, user))) throw new Error('there is no S3 key')
   if (network.buckets !== 'none') await createBucket(run, user, BUCKET)
@@ -158,6 +169,10 @@ export function workersOf({ network, roles }: Run): readonly Role[] {
 
 export function membersOf({ roles }: Run): Host[] {
   return roles.filter(({ state }) => state === 'member').map(({ host }) => host)
+}
+
+export function isSound({ host: { isRunning, machine } }: Role): boolean {
+  return isRunning && !machine.line.isCut && machine.line.side === 0 && machine.disk.writeError === undefined
 }
 
 /** Whether a record that is written now reaches all its voters. */

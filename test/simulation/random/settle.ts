@@ -8,13 +8,25 @@ import type { Host } from '../scenario/host.ts'
 import { join, peersOf, untilConnected, untilHealthy, untilOffline, verdictOf } from '../scenario/network.ts'
 import { DAY, SECOND } from '../scenario/simulate.ts'
 import { setReplicas } from './administration.ts'
+import { makeSpaceIfAdvised } from './ballast.ts'
 import { EXIT } from './exit-codes.ts'
 import { readFolder, storeFolder } from './folders.ts'
 import { checkListings } from './listings.ts'
 import { deleteObject, isVersion, putObject, readObject } from './objects.ts'
 import { freeQuota } from './quota.ts'
 import { checkListed, collectEverywhere } from './retention.ts'
-import { addS3Key, flagsOf, hostFor, membersOf, type Role, type Run, recoverKey, workersOf } from './run.ts'
+import {
+  addS3Key,
+  flagsOf,
+  hostFor,
+  membersOf,
+  type Role,
+  type Run,
+  recoverKey,
+  registerHost,
+  workersOf
+} from './run.ts'
+import { checkAgreement } from './sleep-checks.ts'
 import { BACKUP, type Remedy } from './steps.ts'
 import { crashDuring, repair, restartAll } from './strikes.ts'
 import type { Writer } from './write.ts'
@@ -58,7 +70,9 @@ async function replace(run: Run, role: Role, remedy: Remedy): Promise<void> {
     if (await crashIfPlanned(run, first, remedy, 'forget', line)) await untilOffline(sim, first, [role.host])
     await first.cairn(line, { exit: [0, EXIT.notFound] })
   }
+  run.oracle.absences.forget(role.host)
   role.host = hostFor(sim, role.plan)
+  registerHost(run, role)
   role.state = 'member'
   role.snapshot = undefined
   await join(role.host, first, flagsOf(network, role.plan))
@@ -79,6 +93,7 @@ async function reassemble(run: Run, remedy: Remedy): Promise<void> {
   await untilConnected(sim, membersOf(run))
   await sim.sleep(CATCH_UP_MS)
   if (run.network.kind === 'friends') await forgetOffline(roles[1]!.host)
+  await checkAgreement(run)
 }
 
 /** Among friends, each node has its own list of forgotten ones. */
@@ -139,17 +154,21 @@ async function readAll(writer: Writer): Promise<void> {
 /** Once a node says HEALTHY, everything must have all its copies. */
 export async function untilReplicated(run: Run, host: Host): Promise<void> {
   const { sim, oracle, network } = run
+  await makeSpaceIfAdvised(run, host)
   await untilHealthy(sim, host)
   // A write in flight is no shortage, so HEALTHY may come a moment before the last copy.
   await sim.sleep(CATCH_UP_MS)
+  await checkAgreement(run)
   oracle.checkHealthy(host, network.replicas)
   await checkListings(run, host)
   oracle.markAllReplicated()
   run.isCalm = true
+  run.isSteady = true
 }
 
 export async function settle(run: Run, remedy: Remedy, label: string): Promise<void> {
   const { oracle, network } = run
+  run.isSteady = false
   await reassemble(run, remedy)
   const host = run.roles[1]!.host
   if (run.splitOff !== undefined) await resolveForks(run, host)

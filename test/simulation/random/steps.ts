@@ -18,6 +18,8 @@ export const EXPIRING_PREFIX = 'tmp/'
 export const SMALL_CAPACITY = '32MiB'
 /** The short jumps of a run stay within this lifetime, and the long ones pass it. */
 export const LIFETIME_DAYS = 5
+/** The `--max-offline` of a sleeper, which is the default among friends. */
+export const SLEEP_DAYS = 3
 export const KEYS = ['k0', 'k1', 'k2', 'k3']
 
 export interface NodePlan {
@@ -25,6 +27,8 @@ export interface NodePlan {
   readonly router: Router['kind'] | undefined
   readonly bitsPerSecond: number
   readonly latencyMs: number
+  /** Its `--max-offline`, if it is started with one. */
+  readonly maxOfflineDays?: number
 }
 
 export interface NetworkPlan {
@@ -38,6 +42,16 @@ export interface NetworkPlan {
   readonly hasOtherPerson: boolean
   /** The first can always be dialled, and keeps its disk and address. */
   readonly nodes: readonly NodePlan[]
+  /** If it is set, all disks are small, and this share of them is taken before the first step. */
+  readonly fullPercent?: number
+}
+
+export function maxOfflineDaysOf({ kind }: NetworkPlan, { maxOfflineDays }: NodePlan): number {
+  return maxOfflineDays ?? (kind === 'friends' ? SLEEP_DAYS : 0)
+}
+
+export function hasSleepers(network: NetworkPlan): boolean {
+  return network.nodes.some((node) => maxOfflineDaysOf(network, node) > 0)
 }
 
 export type Crash = 'kill' | 'power-cut' | 'blackout'
@@ -116,11 +130,21 @@ export type Work =
   | TrashWork
   | OneOffWork
   | Administration
-  | { type: 'other-person' | 'fill-quota' | 'free-quota' }
+  | { type: 'other-person' | 'fill-quota' | 'free-quota' | 'await-space' }
+
+export type Departure = 'shut-down' | 'power-cut'
+
+export type SleepFault =
+  /** This many of the nodes after this one. */
+  | { type: 'fall-asleep'; by: Departure; count: number }
+  /** Only the first node and one laptop are on. Laptop 0 is this node. */
+  | { type: 'take-turn'; by: Departure; laptop: number }
+  | { type: 'reboot' | 'wake' | 'oversleep' | 'forget-sleeper' }
 
 export type Fault =
+  | SleepFault
   | { type: Crash | 'shut-down' | 'go-away' | 'night' | 'dawn' | 'morning' | 'cut-line' | 'new-address' }
-  | { type: 'disk-full' | 'disk-error' | 'lose-disk' | 'snapshot' | 'restore-snapshot' }
+  | { type: 'disk-full' | 'disk-error' | 'lose-disk' | 'lose-store' | 'snapshot' | 'restore-snapshot' }
   | { type: 'leave'; crash?: TimedCrash | undefined }
   | { type: 'corrupt-block' | 'rebuild-index' | 'partition' }
   | { type: 'split' | 'boot-in-1970' | 'outstay-lease' | 'restart' | 'start-offline' }
@@ -148,7 +172,8 @@ export type Action =
       snapshotAfterMs?: number
     }
   | { fault: Fault }
-  | { settle: Remedy }
+  /** An optional one is skipped if the run is steady and all nodes are on. */
+  | { settle: Remedy; isOptional?: true }
 
 export type Step = Action & {
   /** Its position in the whole plan, which also seeds its data. */

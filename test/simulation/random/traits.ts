@@ -1,6 +1,7 @@
 /** What a plan contains, so that it can be selected without being played. */
 import {
   type Fault,
+  hasSleepers,
   type NetworkPlan,
   type Plan,
   type Remedy,
@@ -16,6 +17,9 @@ export type Trait =
   | NetworkPlan['kind']
   | 'relay-only'
   | 'encrypts'
+  | 'sleepers'
+  | 'no sleepers'
+  | 'full disks'
   | `${NetworkPlan['buckets']} buckets`
   | Fault['type']
   | Work['type']
@@ -48,5 +52,7 @@ export function traitsOf({ network, steps }: Plan): Set<Trait> {
   const traits = new Set<Trait>([network.kind, `${network.buckets} buckets`, ...steps.flatMap(traitsOfStep)])
   if (network.nodes.some(({ capacity }) => capacity === '0')) traits.add('relay-only')
   if (network.encrypts) traits.add('encrypts')
+  if (network.fullPercent !== undefined) traits.add('full disks')
+  traits.add(hasSleepers(network) ? 'sleepers' : 'no sleepers')
   return traits
 }

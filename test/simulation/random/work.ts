@@ -1,5 +1,6 @@
 /** The work of users in a random run. */
 import { playAdministration } from './administration.ts'
+import { awaitSpace } from './ballast.ts'
 import { playFolderWork } from './folders.ts'
 import { playObjectWork } from './objects.ts'
 import { playOneOffWork } from './one-offs.ts'
@@ -73,6 +74,8 @@ export function playWork(writer: Writer, work: Work): Promise<void> {
       return fillQuota(writer)
     case 'free-quota':
       return freeQuota(writer)
+    case 'await-space':
+      return awaitSpace(writer)
     default:
       return playAdministration(writer, work)
   }

@@ -63,6 +63,8 @@ export class Host {
   readonly log: string[] = []
   /** Signs the requests of `s3`. */
   s3Key: S3Key | undefined
+  /** The virtual time at which its node last ended. */
+  stoppedMs = 0
   readonly #sim: Simulation
   #node: Spawned | undefined
 
@@ -96,6 +98,7 @@ export class Host {
       }
     })
     this.#node = node
+    node.process.cleanups.add(() => (this.stoppedMs = this.#sim.world.scheduler.nowMs))
     void node.exited.then((exit) => up.reject(new Error(`the node of ${this.name} exited with ${exit}`)))
     await up.promise
   }
