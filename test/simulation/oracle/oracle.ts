@@ -87,7 +87,7 @@ export class Oracle {
     if (isWhole && this.#split === undefined) this.historyOf(target).markReplicated()
   }
 
-  /** The disks of online and sleeping nodes must have synced the copies that an acknowledgement stands for. */
+  /** The disks of online and sleeping nodes must have synced the copies of an acknowledgement. */
   checkUpload(what: string, { content, label }: Version, promised: number): void {
     if (content === undefined) return
     const census = this.absences.census({ isSyncedOnly: true })

@@ -58,7 +58,8 @@ async function disagreementOf({ sim, oracle }: Run): Promise<string | undefined>
       return asleep ? 'asleep' : state === 'alive' || state === 'suspect' ? 'online' : 'gone'
     })
     if (seen.every((one) => one === (presence === 'unknown' ? seen[0] : presence))) continue
-    return `${host.name} is ${presence}, but ${running.map(({ name }, i) => `${seen[i]} for ${name}`).join(', ')}`
+    const answers = running.map(({ name }, i) => `${seen[i]} for ${name}`)
+    return `${host.name} is ${presence}, but ${answers.join(', ')}`
   }
   return undefined
 }

@@ -1,4 +1,4 @@
-/** The episodes of sleeping nodes and of full disks. Each begins in a HEALTHY network, so that all checks apply. */
+/** The episodes of sleepers and full disks. Each begins in a HEALTHY network, so that all checks apply. */
 import { DAY, MINUTE } from '../scenario/simulate.ts'
 import { doWork, type Episode, fault, MORNING, type Placed, settle } from './episode-parts.ts'
 import { BACKUP, FOLDERS, SLEEP_DAYS } from './steps.ts'
