@@ -78,7 +78,7 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
       const member = membership.table.known.get(peer)?.member
       return member !== undefined && !isBehindNat(member)
     }
-    refs.friends = { roster, downtimeMs: new Map(), isDialable }
+    refs.friends = { roster, downtimeMs: new Map(), isDialable, inviter: options.inviter }
   }
   const idle = { afterMs: config.auditIdleAfterMs, intervalMs: config.auditIdleIntervalMs }
   const lines: Lines = {

@@ -112,6 +112,8 @@ export interface CoreOptions
   byInvite?: boolean
   /** Whether this is a network of friends: by invite, and each person owns their data. */
   isAmongFriends?: boolean
+  /** Among friends, the node whose invite this one has used. */
+  inviter?: PeerId | undefined
   /** Whether this member is founding the network, and so takes the first seat. */
   founds?: boolean
   /** The send scheduler, which the transport drives. Without it, bandwidth counts as free. */

@@ -1,6 +1,14 @@
 /** Creation of the core from a node's settings, disk and transport. */
 import { randomInt } from 'node:crypto'
-import { type Core, type Crypto, createCore, type MemberMetadata, type RefOptions, seeded } from '@cairn/core'
+import {
+  type Core,
+  type Crypto,
+  createCore,
+  type MemberMetadata,
+  type PeerId,
+  type RefOptions,
+  seeded
+} from '@cairn/core'
 import type { NodeOptions } from './api/options.ts'
 import { gossipedVersion } from './blocks/fingerprint-scheme.ts'
 import { isOutOfSpace } from './blocks/slot-summaries.ts'
@@ -51,6 +59,7 @@ export function coreOf(parts: CoreParts): Core {
       config: { ...options.config, replicas: network.replicas },
       byInvite: !network.open,
       isAmongFriends: isAmongFriends(network),
+      inviter: settings.inviter as PeerId | undefined,
       ...(network.genesis && { seats: network.genesis.rules, founds }),
       random: seeded(randomInt(2 ** 32)),
       crypto,

@@ -52,7 +52,7 @@ import { type Home, openHome, type Settings } from './home/home.ts'
 import { cryptoOf, type Identity } from './home/identity.ts'
 import { MEMORY_HOME, memoryHome } from './home/memory.ts'
 import { openMirrorFiles } from './home/mirror-files.ts'
-import { isPublic } from './home/network.ts'
+import { isAmongFriends, isPublic } from './home/network.ts'
 import { openCompressionSetting, openMinCopiesSetting } from './home/network-settings.ts'
 import { storeWithoutSpace } from './home/no-space.ts'
 import { checkArrays, checkOptions } from './home/options.ts'
@@ -292,6 +292,7 @@ async function start(
   const siblings = await openSiblings({ home, network }, getShell)
   const joins = created === undefined && claimer.shared
   if (known === undefined) settings.expectsDirectory = joins || undefined
+  if (known === undefined && isAmongFriends(network)) settings.inviter = input[0]?.split('/p2p/').at(-1)
   const directory = { joined: settings.expectsDirectory === true }
   const refOptions = { ...refFiles.options, shared: claimer.shared ? claimer.id : undefined, directory }
   const founds = known === undefined && created !== undefined

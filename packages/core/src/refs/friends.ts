@@ -26,6 +26,8 @@ export interface Friends {
   readonly downtimeMs: Map<PeerId, number>
   /** Whether a node's record shows that it is not behind NAT. False without a record. */
   isDialable(peer: PeerId): boolean
+  /** The best guess for the server in a new network, where no node has been offline yet. */
+  readonly inviter?: PeerId | undefined
 }
 
 export interface FriendsView {
@@ -114,9 +116,10 @@ export function friendsConfiguration(
   const { friends, table, holders } = view
   const { self } = table
   const compare = bySteadiness(view)
+  const tieRank = (peer: PeerId) => (current.includes(peer) ? 2 : Number(peer === friends.inviter))
   const others = rosterOrder(friends.roster, refSlot(id))
     .filter((peer) => peer !== self)
-    .sort((a, b) => compare(a, b) || Number(current.includes(b)) - Number(current.includes(a)))
+    .sort((a, b) => compare(a, b) || tieRank(b) - tieRank(a))
   const present = others.filter((peer) => holders.standing.has(peer))
   const servers = serversOf(view)
   const server = present.filter((peer) => servers.includes(peer)).slice(0, 1)

@@ -47,6 +47,14 @@ const isDue = (view: FriendsView, electorate: PeerId[], terms = {}) =>
 
 const friends = suite('voters among friends')
 
+friends('in a new network where all can be dialled, the inviter is taken for the server', () => {
+  const open = viewWith(NODES)
+  const view = { ...open, friends: { ...open.friends, inviter: SERVER } }
+  for (const ref of REFS) assert.is(friendsConfiguration(view, ref)[1], SERVER)
+  view.friends.downtimeMs.set(SERVER, HOUR_MS)
+  assert.not(friendsConfiguration(view, REF).includes(SERVER), 'observed downtime outweighs it')
+})
+
 friends('the owner and the server vote in every slot, with a third node even if it is offline', () => {
   const view = viewWith([SERVER])
   for (const asleep of [[], [BOB, CAT, DAN]]) {

@@ -83,7 +83,8 @@ const settingsFile = z.object({
   hidden: z.boolean().optional(),
   externalHost: z.string().optional(),
   siteHost: z.string().optional(),
-  expectsDirectory: z.boolean().optional()
+  expectsDirectory: z.boolean().optional(),
+  inviter: z.string().optional()
 })
 
 const membersFile = z.object({
@@ -158,6 +159,8 @@ export interface Settings {
   siteHost?: string | undefined
   /** Whether it joined its network with a version that has the directory of names. */
   expectsDirectory?: boolean | undefined
+  /** Among friends, the id of the node whose invite it has used. */
+  inviter?: string | undefined
 }
 
 /** A previously seen node and its addresses. */

@@ -46,7 +46,7 @@ export async function resolveSettings(
     ...(saved?.hidden === true
       ? { hidden: true, externalHost: saved.externalHost, siteHost: saved.siteHost }
       : {}),
-    ...omitUndefined({ expectsDirectory: saved?.expectsDirectory })
+    ...omitUndefined({ expectsDirectory: saved?.expectsDirectory, inviter: saved?.inviter })
   }
 }
 
