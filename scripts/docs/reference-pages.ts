@@ -29,7 +29,7 @@ function settingsPage(): string {
       'writes a sample, and `cairn config show` prints each value with its source.',
     'The order of precedence is: flag, environment variable, `cairn.toml`, remembered value, default. A ' +
       'node remembers only `listen`, `advertise`, `seed`, `capacity`, `disk`, `index-dir`, ' +
-      '`lend`, `zone`, `name` and the ' +
+      '`lend`, `zone`, `name`, `max-offline` and the ' +
       '[server flags](../operate/tls.md), ' +
       'from its last start. An empty ' +
       'variable counts as unset.',

@@ -8,12 +8,12 @@ import { act, type Program, type Session } from '../session/session.ts'
 export function addForget(root: Command, program: Program): void {
   root
     .command('forget')
-    .argument('<NAME|ID>', 'a node that `cairn peers` shows as dead')
+    .argument('<NAME|ID>', 'a node that `cairn peers` shows as dead or asleep')
     .summary('remove a dead node from the list')
     .description(
       'Removes the node from the lists of all nodes, also those that are offline now (in a public network, ' +
-        'of this node only), until it comes back. No data moves: repair replaced its copies when it died. ' +
-        'To keep a node out for good, use cairn expel.'
+        'of this node only), until it comes back. If it was asleep, its copies stop counting and are ' +
+        'replaced. To keep a node out for good, use cairn expel.'
     )
     .action(act(program, forget))
 }
@@ -24,6 +24,7 @@ async function forget(session: Session, text: string): Promise<void> {
   await client.forget(member.id)
   session.out.result({ id: member.id, name: member.name, forgotten: true }, () => safe(member.name ?? text))
   session.out.info('The node was removed from the list. It reappears if it comes back online.')
+  if (member.asleep) session.out.info('Its copies no longer count, and are being replaced.')
 }
 
 /** A replacement often has the name of the node that it replaces. Only the offline one can be meant. */

@@ -237,7 +237,7 @@ export const variableOf = (key: string): string => `CAIRN_${key.replaceAll('-', 
 /** Keys that can also be set by an environment variable. */
 export const BY_VARIABLE = new RegExp(
   '^(capacity|zone|name|replicas|repair-(delay|rate)|(s3-|bulk-)?port|host|files|links|node|' +
-    'tls-(cert|key)|trust)$'
+    'max-offline|tls-(cert|key)|trust)$'
 )
 
 /** A `cairn.toml` with every key commented out. */

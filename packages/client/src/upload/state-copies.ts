@@ -11,7 +11,7 @@ import { addShort, checkCopies } from './outcome.ts'
 import type { RefToPoint, StateCheck } from './set-name.ts'
 import type { Upload } from './state.ts'
 
-const SKIPPED_REASON = 'unchanged data has too few copies on the online nodes'
+const SKIPPED_REASON = 'unchanged data has too few confirmed copies'
 
 /** Call once all blocks are sent. @throws CairnError TOO_FEW_REPLICAS for a strict put */
 export async function checkState(upload: Upload, ref: RefToPoint, root: UploadRoot): Promise<StateCheck> {
