@@ -7,7 +7,7 @@
 
 import type { PeerId } from '../base/block.ts'
 import { predatesCorrection } from '../base/clock.ts'
-import type { Holders } from '../placement/holders.ts'
+import { type Holders, isAsleep } from '../placement/holders.ts'
 import { checkIntervalMs } from '../seats/leases.ts'
 import type { SeatRules } from '../seats/rules.ts'
 import type { KnownRef } from './rules/entry.ts'
@@ -26,6 +26,8 @@ export interface SiblingContext {
   readonly holders: Holders
   /** Among friends a name has three voters, whatever its replication factor. */
   readonly isAmongFriends?: boolean
+  /** Set if a user has requested the renewal. A lost machine seems to be asleep for days. */
+  readonly replacesSleepers?: boolean
 }
 
 /** Many rounds fit into the shortest lease, so that some may fail. */
@@ -47,12 +49,14 @@ export function needsRenewal({ self, siblings, holders }: SiblingContext, owner:
 
 /** Whether this node must replace the offline voters of a name, which is otherwise left to its owner. */
 export function needsVotersFromSibling(context: SiblingContext, record: RefRecord): boolean {
-  const { siblings, holders, isAmongFriends = false } = context
+  const { siblings, holders, isAmongFriends = false, replacesSleepers = false } = context
   if (!siblings.includes(record.owner) || !isOffline(holders, record.owner)) return false
   if (soleVoterOf(record) !== undefined) return false
   // A reconfiguration restarts a lifetime, so it is the last resort.
   if (record.lifetimeMs > 0) return isStrandedExpiringPin(holders, record)
-  return mayHaveMoreVoters(holders, isAmongFriends ? { ...record, replicas: ELECTORATE_MIN } : record, true)
+  const electorate = record.electorate.filter((peer) => !(replacesSleepers && isAsleep(holders, peer)))
+  const replicas = isAmongFriends ? ELECTORATE_MIN : record.replicas
+  return mayHaveMoreVoters(holders, { electorate, replicas }, true)
 }
 
 /**

@@ -87,11 +87,11 @@ export function createLeaseRenewer(shell: LeaseRenewalDeps, siblings: Siblings):
   const rules = shell.network.genesis?.rules
   const pause = (ms: number) => delay(ms, undefined, { signal: stopped.signal, ref: false })
   const exchangeKeys = () => shell.during(serial('keys', siblings.exchangeKeys))
-  const round = async (request: Round) => {
+  const round = async (request: Round, isByUser = false) => {
     // The leases of others must not wait for this node's deposit. Its failure is thrown afterwards.
     const exchanged = exchangeKeys()
     await Promise.allSettled([exchanged])
-    const renewal = await shell.during(serial('names', () => renewAll(state, request)))
+    const renewal = await shell.during(serial('names', () => renewAll(state, request, isByUser)))
     await exchanged
     return renewal
   }
@@ -108,7 +108,7 @@ export function createLeaseRenewer(shell: LeaseRenewalDeps, siblings: Siblings):
     }
   }
   return {
-    renew: round,
+    renew: (request) => round(request, true),
     async start(isNew) {
       if (!shell.network.personal) return
       repeat(siblingRoundMs(rules)).catch(() => undefined) // it ends only by `stop`
@@ -137,14 +137,15 @@ function problemOf({ failed }: Pick<LeaseRenewal, 'failed'>): string | undefined
   return first && `renewal failed for ${counted(failed.length, 'name')}: ${first.reason}`
 }
 
-async function renewAll(state: State, { keys, offlineOnly }: Round) {
+async function renewAll(state: State, { keys, offlineOnly }: Round, isByUser: boolean) {
   const { shell } = state
   const siblings = state.siblings.signers().map(({ id }) => id)
   const context: SiblingContext = {
     self: shell.id,
     siblings,
     holders: shell.core.holders,
-    isAmongFriends: isAmongFriends(shell.network)
+    isAmongFriends: isAmongFriends(shell.network),
+    replacesSleepers: isByUser
   }
   const owners: RenewedOwner[] = []
   const failed: LeaseRenewal['failed'] = []
