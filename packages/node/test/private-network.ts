@@ -14,19 +14,23 @@ import { scoped } from './support/scope.ts'
 const friends = suite('a network of friends')
 
 friends(
-  'it answers only what a public network answers, and what admission, quotas, sweeps and fsck need',
+  'it answers only what a public network answers, and what admission, quotas, sweeps, sleep and fsck need',
   scoped(async (use) => {
     const among = use(await openNodes(1, { create: { personal: true } }))
     const strangers = use(await openNodes(1, { create: { rules: SEAT_RULES }, local: true }))
     const { rpcHandlers } = shellOf(strangers.at(0))
     const more = [...shellOf(among.at(0)).rpcHandlers.keys()].filter((subject) => !rpcHandlers.has(subject))
     assert.equal(more.filter((subject) => !/ledger/.test(subject)).sort(), [
+      'attendance',
       'charged-owners',
       'charged-owners-2',
       'end-leak',
       'fsck-look-up',
       'fsck-proof',
       'fsck-scan-owned',
+      'inventory-batches',
+      'inventory-positions',
+      'inventory-push',
       'release-now',
       'roster'
     ])
