@@ -93,6 +93,7 @@ test('with ten times the blocks, the repair of a missed write reads at most 1.5 
       return store.put(some.map((block) => ({ ...block, claims: [claims.get(block.key) as HeldClaim] })))
     }
     try {
+      await shellOf(nodes.at(0)).summariesDelivered() // the first summaries convert the index, and read it
       for (const i of [0, 1]) await storeOn(i, blocks.slice(0, count))
       await nodes.at(1).stop()
       await storeOn(0, blocks.slice(-1))
