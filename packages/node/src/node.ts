@@ -360,6 +360,10 @@ async function start(
   disk.opened(shell)
   shell.dispatch({ type: 'ref-forget-nodes', ids: shell.home.forgotten.ids() })
   shell.dispatch({ type: 'remember', members: members.filter(({ id }) => gatekeeper?.admits(id) !== false) })
+  ending.add(() => {
+    getShell().dispatch({ type: 'stopping' })
+    return withinLimit(getShell().eventsProcessed())
+  })
   sleep.start()
   ending.add(() => withinLimit(sleep.farewell()))
   for (const event of summaries.splice(0)) shell.dispatch(event)

@@ -267,6 +267,7 @@ export function updateMember(state: Membership, member: Member, nowMs: number, s
   // A member that left must not stay in the list, or a restart would report it as offline.
   const hasLeft = member.state === 'left' && before !== undefined && before.state !== 'left'
   if (hasSameAddresses && !hasLeft && member.id !== state.self) return
+  if (before === undefined || hasLeft) state.hasUnsavedMember = true
   // Persist the first peer at once, so that a node that stops just after joining can rejoin.
   const isFirst = member.id !== state.self && state.keptMs === Number.NEGATIVE_INFINITY
   // Persist early whenever the peer count doubles: the first peers may be gone or behind NAT.

@@ -21,6 +21,7 @@ export function persistMembers(state: Membership, nowMs: number): void {
   // A write without peers does not count, so the first peer is persisted at once. A member that restarts
   // without peers would consider itself the whole network.
   if (stored.length > 0 && !isEarly) state.keptMs = nowMs
+  state.hasUnsavedMember = false
   state.keptOf = onlineCount(state) - 1
   // Offline members are persisted too. Otherwise the last node to shut down would remember nobody.
   const members = [...stored, ...missedMembers(state)].slice(0, LIMITS.kept)

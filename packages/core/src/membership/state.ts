@@ -109,6 +109,8 @@ export interface Membership {
   keptMs: number
   /** The number of live peers when the member list was last persisted. */
   keptOf: number
+  /** Whether a peer has joined or left since then. */
+  hasUnsavedMember: boolean
   sweepDueMs: number
   /** Lifeguard's local health multiplier (§4.1): 0 when healthy; higher values slow probing down. */
   health: number

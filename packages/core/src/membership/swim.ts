@@ -95,6 +95,8 @@ export type MembershipEvent =
   /** The admission ledger of a private network has changed. */
   | { type: 'admit-only'; members: ReadonlySet<PeerId>; expelled: ReadonlySet<PeerId> }
   | { type: 'describe'; metadata: Partial<MemberMetadata> }
+  /** This member is about to stop, so the member list must not wait for its next write. */
+  | { type: 'stopping' }
   /** This member begins to leave, and hands over its blocks first. */
   | { type: 'leave' }
   /** This member cancels leaving. */
@@ -164,6 +166,7 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     persistDueMs: Number.POSITIVE_INFINITY,
     keptMs: Number.NEGATIVE_INFINITY,
     keptOf: 0,
+    hasUnsavedMember: false,
     sweepDueMs: nowMs + sweepMs(config),
     health: 0,
     left: false,
@@ -285,6 +288,9 @@ function apply(state: Membership, event: MembershipEvent, nowMs: number): void {
     case 'describe':
       describe(state, event.metadata, nowMs)
       if (state.reach.isHidden && 'addresses' in event.metadata) expediteReach(state, nowMs)
+      return
+    case 'stopping':
+      if (state.hasUnsavedMember) persistMembers(state, nowMs)
       return
     case 'leave':
       announceState(state, 'leaving', nowMs)

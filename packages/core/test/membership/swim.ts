@@ -110,6 +110,20 @@ membership('persists the first peer at once, and again soon when the count doubl
   assert.is(kept(100_000).length, 1, 'and once more at the regular time')
 })
 
+membership('persists a new peer before it stops, without waiting for the regular time', () => {
+  const self = context()
+  const stop = () =>
+    self
+      .on({ type: 'stopping' })
+      .flatMap((one) => (one.type === 'persist-members' ? [one.members.length] : []))
+  for (const name of ['a', 'b']) {
+    self.runTo(self.nowMs + 100)
+    self.receive(name, { type: 'news', rumours: [{ type: 'metadata', member: alive(name) }] })
+  }
+  assert.equal(stop(), [2])
+  assert.equal(stop(), [])
+})
+
 membership('limits each peer to a hundred messages a second', () => {
   const self = context(OTHERS)
   const ping: Gossip = { type: 'ping', seq: 1, digest: NO_DIGEST, rumours: [] }
