@@ -56,8 +56,11 @@ export interface Summaries {
 
 /** Surplus replicas are retained while less than this fraction of the capacity is used. A guess. */
 const SURPLUS_SHARE = 0.5
-/** The same among friends, where the new holders of a block may all be machines of one member. */
-export const FRIENDS_SURPLUS_SHARE = 0.9
+/**
+ * The same among friends, where the new holders of a block may all be machines of one member. It leaves a
+ * tenth below the headroom, so that the repair of a lost disk need not wait for trimming.
+ */
+export const FRIENDS_SURPLUS_SHARE = 0.8
 
 /** Whether the space of surplus replicas is needed, and whether only the headroom for new data is left. */
 function spaceOf(store: Store, surplusShare: number): { isShort: boolean; isNearlyFull: boolean } {

@@ -58,7 +58,7 @@ summaries('among friends, surplus replicas are retained on a disk that is more t
   }
   const friends = FRIENDS_SURPLUS_SHARE
   assert.equal(
-    [await isShortAt(800), await isShortAt(800, friends), await isShortAt(950, friends)],
+    [await isShortAt(750), await isShortAt(750, friends), await isShortAt(850, friends)],
     [true, false, true]
   )
 })
