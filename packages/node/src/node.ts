@@ -84,6 +84,7 @@ import { timeoutFactorOf } from './net/timeouts.ts'
 import { openTransport } from './net/transport.ts'
 import { perform } from './perform.ts'
 import { followLedger, openPrivateAdmission, refusalAt } from './private-network.ts'
+import { takeSavedAccounts } from './quota/saved-accounts.ts'
 import { runningShell, STOPPED } from './running.ts'
 import { countingCrypto, countingResponder, countPunch, createCounters } from './shell/counters.ts'
 import type { PrivateNetwork, Shell } from './shell/shell.ts'
@@ -211,6 +212,7 @@ async function start(
   const { store, damage, scrub } = disk
   const summaries = known ? [await firstSummaries(store, known, disk.upgrading !== undefined)] : []
   const found = createDiscoveredPeers()
+  ending.add(async () => shell?.quotas && withinLimit(shell.quotas.save())) // after the last write
   // runs after the transport has closed, so that no new work arrives
   ending.add(async () => shell && withinLimit(shell.drained()))
   const rpcHandlers: Shell['rpcHandlers'] = new Map()
@@ -304,14 +306,17 @@ async function start(
   await wallClock.save()
   ending.add(wallClock.save)
 
+  const warn = (text: string) => (shell === undefined ? notices.push(text) : log('warn', text))
   const sleep = await openSleep(getShell, {
     home: home.path,
     maxOfflineMs: maxOfflineMsOf(settings, network),
     isIntact: disk.isIntact,
-    warn: (text) => (shell === undefined ? notices.push(text) : log('warn', text))
+    warn
   })
   ending.add(() => withinLimit(sleep.close()))
 
+  const { latestLoss } = disk.losses.history
+  const savedAccounts = network.personal ? await takeSavedAccounts(home.path, latestLoss, warn) : undefined
   const logged = withBacklog(store, backlog)
   shell = runningShell({
     egress: egressOf({ home, settings, log, ending }),
@@ -333,6 +338,7 @@ async function start(
     sleep,
     scrub,
     savedNames: new Map(members.map(({ id, name }) => [id, name])),
+    savedAccounts,
     mayMapPorts: settings.portMapping !== false,
     transport,
     rpcHandlers,

@@ -26,6 +26,7 @@ import { createNodeRefs } from './names/refs.ts'
 import { startTreeCacheSweeps } from './names/tree-cache-sweep.ts'
 import { createSend } from './net/send.ts'
 import { withQuotas } from './quota/quotas.ts'
+import type { SavedAccounts } from './quota/saved-accounts.ts'
 import { countControlMessage, countingTransport } from './shell/counters.ts'
 import { explainingExclusion } from './shell/exclusion.ts'
 import { monotonicMs, startLoop } from './shell/loop.ts'
@@ -67,6 +68,7 @@ export interface ShellParts
   scrub: CairnNode['scrub']
   /** The names of the nodes that the last run knew. */
   savedNames: ReadonlyMap<string, string | undefined>
+  savedAccounts: SavedAccounts | undefined
   mayMapPorts: boolean
   ending: Shutdown
   claimer: Claimer
@@ -85,6 +87,7 @@ export function runningShell({
   perform,
   scrub,
   savedNames,
+  savedAccounts,
   mayMapPorts,
   ...parts
 }: ShellParts): Shell {
@@ -145,7 +148,7 @@ export function runningShell({
     id: home.identity.id,
     reads,
     treeCache,
-    ...withQuotas(getShell, { ...parts, uploads }),
+    ...withQuotas(getShell, { ...parts, uploads }, savedAccounts),
     transport: countingTransport(transport, counters),
     send: createSend({
       send(to, bytes, message) {

@@ -25,11 +25,19 @@ export interface Balances {
   readonly share: number
 }
 
+/** The stored form of balances. */
+export interface Totals extends Pick<Balances, 'all' | 'held'> {
+  /** 1 for each slot that `held` includes. */
+  readonly heldSlots: Uint8Array
+}
+
 export interface Accounts {
   /** The store, with its writes accounted for. */
   readonly store: Store
   /** Undefined until the first count has ended. */
   balances(): Balances | undefined
+  /** Undefined also while a write is in progress. */
+  totals(): Totals | undefined
   /** The owners that pay for each block already. */
   payers(keys: readonly BlockKey[]): Promise<ReadonlySet<PeerId>[]>
   /** Scans the index, for changes of the placement and for lost blocks. Calls must not overlap. */
@@ -41,21 +49,30 @@ interface Charge {
   readonly bytes: number
 }
 
-interface Count extends Balances {
+interface Count extends Balances, Totals {
   /** It covers the slots below this one. */
   endSlot: number
   share: number
-  /** 1 for each slot that `held` includes. */
-  readonly heldSlots: Uint8Array
 }
 
-export function createAccounts(store: Store, persons: Persons, claimantsMax = CLAIMANTS_MAX): Accounts {
+interface AccountOptions {
+  /** The totals of the previous run, which describe the store as it is now. */
+  saved?: Totals | undefined
+  claimantsMax?: number | undefined
+}
+
+export function createAccounts(
+  store: Store,
+  persons: Persons,
+  { saved, claimantsMax = CLAIMANTS_MAX }: AccountOptions = {}
+): Accounts {
   const serial = serialQueue()
   const owners = createLru<string, PeerId>({ max: claimantsMax })
   /** The blocks that are being written, with the charge that the counts include. */
   const open = new Map<BlockKey, { writers: number; charge: Charge }>()
-  let current: Count | undefined
+  let current = saved && countOf(saved, SLOTS)
   let next: Count | undefined
+  let writes = 0
 
   const chargeFor = async (head: BlockHead | undefined): Promise<Charge> => {
     const found = new Set<PeerId>()
@@ -95,8 +112,13 @@ export function createAccounts(store: Store, persons: Persons, claimantsMax = CL
     }
   }
   const accounted = async (keys: readonly BlockKey[], write: () => Promise<void>): Promise<void> => {
-    await serial(() => begin(keys))
-    await write().finally(() => serial(() => end(keys)))
+    writes++
+    try {
+      await serial(() => begin(keys))
+      await write().finally(() => serial(() => end(keys)))
+    } finally {
+      writes--
+    }
   }
   const step = async (count: Count, isHeld: (slot: number) => boolean): Promise<void> => {
     const [from, to] = [count.endSlot, count.endSlot + STEP_SLOTS]
@@ -124,9 +146,10 @@ export function createAccounts(store: Store, persons: Persons, claimantsMax = CL
       letGo: (copies) => accounted(keysOf(copies), () => store.letGo(copies))
     },
     balances: () => current,
+    totals: () => (writes === 0 ? current : undefined),
     payers: async (keys) => (await chargesFor(keys)).map((charge) => charge.owners),
     async recount(isHeld) {
-      const count = emptyCount()
+      const count = countOf({ all: new Map(), held: new Map(), heldSlots: new Uint8Array(SLOTS) }, 0)
       next = count
       try {
         while (count.endSlot < SLOTS) await serial(() => step(count, isHeld))
@@ -138,10 +161,10 @@ export function createAccounts(store: Store, persons: Persons, claimantsMax = CL
   }
 }
 
-function emptyCount(): Count {
-  const heldSlots = new Uint8Array(SLOTS)
+function countOf({ all, held, heldSlots }: Totals, endSlot: number): Count {
   const isHeld = (slot: number) => heldSlots[slot] === 1
-  return { all: new Map(), held: new Map(), isHeld, share: 0, endSlot: 0, heldSlots }
+  const share = heldSlots.reduce((sum, one) => sum + one, 0) / SLOTS
+  return { all, held, isHeld, share, endSlot, heldSlots }
 }
 
 function book({ all, held, isHeld }: Count, slot: number, { owners, bytes }: Charge, sign: 1 | -1): void {

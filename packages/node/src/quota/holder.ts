@@ -3,39 +3,33 @@
  * follows a change of the placement late, so balances are only compared with the share that they cover.
  */
 
-import { setTimeout as delay } from 'node:timers/promises'
 import {
   actingHolders,
   type BlockKey,
   chargeOf,
   ownerOfClaim,
   type PeerId,
-  SLOTS,
   slotOf,
   slotShares
 } from '@cairn/core'
 import { shareWithSurplus } from '@cairn/core/internal'
-import { attempt } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Quotas } from '../shell/subsystems.ts'
 import { type Accounts, addTo, type Balances } from './accounts.ts'
 import type { KnownPersons } from './persons.ts'
 import type { QuotaPolicy } from './policy.ts'
+import { type RecountDeps, type Recounts, scheduleRecounts } from './recounts.ts'
+import type { CountBasis } from './saved-accounts.ts'
 
-type Ports = Pick<Shell, 'id' | 'core' | 'during' | 'log'>
-
-/** Interval between recounts, ms. Blocks that a disk has lost count until then. A guess. */
-const RECOUNT_MS = 6 * 3_600_000
-/** While the placement changes, a recount is followed by a pause of this many times its duration. */
-const PAUSE_FACTOR = 20
-/** The longest that a request waits for a recount, ms: below the timeout of a query. */
-const RECOUNT_WAIT_MS = 1_000
+type Ports = RecountDeps & Pick<Shell, 'id'>
 
 interface HolderParts {
   accounts: Accounts
   known: KnownPersons
   refusal: QuotaPolicy['refusal']
   isAmongFriends: boolean
+  /** Set if the accounts were restored. */
+  saved?: CountBasis | undefined
 }
 
 const KINDS = ['all', 'held'] as const
@@ -51,34 +45,20 @@ export interface Charges {
   readonly currentShare: number
 }
 
-export interface HolderQuotas extends Pick<Quotas, 'admit'> {
+export interface HolderQuotas extends Pick<Quotas, 'admit'>, Pick<Recounts, 'basis'> {
   /** Undefined until they have been counted. */
   charges(): Promise<Charges | undefined>
 }
 
 export function createHolderQuotas(
   shell: () => Ports,
-  { accounts, known, refusal, isAmongFriends }: HolderParts
+  { accounts, known, refusal, isAmongFriends, saved }: HolderParts
 ): HolderQuotas {
   const isHeld = (slot: number): boolean => {
     const { id, core } = shell()
     return actingHolders(core.holders, slot, core.config.replicas).includes(id)
   }
-  let countedPersons = -1
-  const refresh = refresher(shell, {
-    currentVersion: () => shell().core.holders.version + known.version(),
-    isCountValid() {
-      const balances = accounts.balances()
-      if (balances === undefined || countedPersons !== known.version()) return false
-      for (let slot = 0; slot < SLOTS; slot++) if (balances.isHeld(slot) !== isHeld(slot)) return false
-      return true
-    },
-    async recount() {
-      const persons = known.version()
-      await accounts.recount(isHeld)
-      countedPersons = persons
-    }
-  })
+  const { refresh, basis } = scheduleRecounts(shell, { accounts, known, isHeld, saved })
   const currentShare = (): number => {
     const { id, core } = shell()
     return slotShares(core.holders, core.config.replicas).get(id) ?? 0
@@ -93,6 +73,7 @@ export function createHolderQuotas(
     return sums
   }
   return {
+    basis,
     async charges() {
       await refresh()
       const balances = accounts.balances()
@@ -146,37 +127,5 @@ export function createHolderQuotas(
       }
       return { refused, release }
     }
-  }
-}
-
-interface Counter {
-  /** Rises with each change that a recount may depend on. */
-  currentVersion(): number
-  /** Whether such changes have left this node's slots and the persons alone, as a peer's sleep does. */
-  isCountValid(): boolean
-  recount(): Promise<void>
-}
-
-/** Returns a function that starts a recount if one is due, and waits briefly for it. */
-function refresher(
-  shell: () => Ports,
-  { currentVersion, isCountValid, recount }: Counter
-): () => Promise<unknown> {
-  let last = { version: -1, earliestMs: 0, latestMs: 0 }
-  let waiting: Promise<unknown> | undefined
-  const run = async (version: number): Promise<void> => {
-    const startedMs = performance.now()
-    const isDone = await attempt(shell(), 'cannot count usage by owner', () => recount().then(() => true))
-    const earliestMs = performance.now() + PAUSE_FACTOR * (performance.now() - startedMs)
-    last = { version, earliestMs, latestMs: earliestMs + (isDone ? RECOUNT_MS : 0) }
-    waiting = undefined
-  }
-  return async () => {
-    const version = currentVersion()
-    const mayRecount = waiting === undefined && performance.now() >= last.earliestMs
-    if (mayRecount && version !== last.version && isCountValid()) last.version = version
-    if (performance.now() >= (version === last.version ? last.latestMs : last.earliestMs))
-      waiting ??= Promise.race([shell().during(run(version)), delay(RECOUNT_WAIT_MS, 0, { ref: false })])
-    await waiting
   }
 }

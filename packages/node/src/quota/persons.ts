@@ -20,8 +20,14 @@ export interface KnownPersons extends Pick<Quotas, 'exchangeSiblings'> {
   version(): number
 }
 
-export function createPersons(shell: () => PersonsDeps, parts: Pick<Shell, 'rpcHandlers'>): KnownPersons {
-  const persons: Persons = new Map()
+/** @param persons those that the previous run knew */
+export function createPersons(
+  shell: () => PersonsDeps,
+  parts: Pick<Shell, 'rpcHandlers'>,
+  persons: Persons = new Map()
+): KnownPersons {
+  /** The core knows only the siblings that were proven in this run. */
+  const proven: Persons = new Map()
   let version = 0
   let signed: Proofs = []
   const ownProofs = (): Proofs => {
@@ -38,10 +44,8 @@ export function createPersons(shell: () => PersonsDeps, parts: Pick<Shell, 'rpcH
     const statement = siblingStatement(network.id, node)
     if (!proofs.every(({ id, signature }) => crypto.verify(id, statement, signature))) return
     const siblings = proofs.map(({ id }) => id)
-    if (linkSiblings(persons, node, siblings)) {
-      version++
-      shell().dispatch({ type: 'ref-siblings', node, siblings })
-    }
+    if (linkSiblings(persons, node, siblings)) version++
+    if (linkSiblings(proven, node, siblings)) shell().dispatch({ type: 'ref-siblings', node, siblings })
     await shell().siblings.onProofs([node, ...siblings])
   }
   serveQuery(parts, SIBLINGS, async (theirs, from) => {

@@ -13,23 +13,26 @@ import { createHolderQuotas } from './holder.ts'
 import { confirmedReport, leastCharge } from './owner.ts'
 import { createPersons, type PersonsDeps } from './persons.ts'
 import type { QuotaPolicy } from './policy.ts'
+import { type SavedAccounts, saveAccounts } from './saved-accounts.ts'
 import { seatPolicy } from './seat-policy.ts'
 
 export function withQuotas(
-  shell: () => PersonsDeps & Pick<Shell, 'during'>,
-  parts: Pick<Shell, 'network' | 'store' | 'uploads' | 'rpcHandlers' | 'log'>
+  shell: () => PersonsDeps & Pick<Shell, 'during' | 'losses'>,
+  parts: Pick<Shell, 'network' | 'store' | 'uploads' | 'rpcHandlers' | 'log' | 'home'>,
+  saved: SavedAccounts | undefined
 ): Pick<Shell, 'store' | 'uploads' | 'quotas'> {
   const { network, store, uploads, rpcHandlers } = parts
   if (!network.personal) return { store, uploads, quotas: undefined }
-  const known = createPersons(shell, parts)
+  const known = createPersons(shell, parts, saved?.persons)
   const { persons } = known
-  const accounts = createAccounts(store, persons)
+  const accounts = createAccounts(store, persons, { saved: saved?.totals })
   const refusal: QuotaPolicy['refusal'] = () => policy.refusal()
-  const { admit, charges } = createHolderQuotas(shell, {
+  const { admit, charges, basis } = createHolderQuotas(shell, {
     accounts,
     known,
     refusal,
-    isAmongFriends: isAmongFriends(network)
+    isAmongFriends: isAmongFriends(network),
+    saved
   })
   const policy: QuotaPolicy =
     network.genesis === undefined
@@ -43,7 +46,12 @@ export function withQuotas(
     report: policy.report,
     confirm: () => confirmedReport(policy.report),
     measure: async () => (await policy.report()).quota,
-    leastCharge: (blocks, replicas) => leastCharge(shell(), blocks, replicas)
+    leastCharge: (blocks, replicas) => leastCharge(shell(), blocks, replicas),
+    async save() {
+      const [counted, totals] = [basis(), accounts.totals()]
+      if (counted === undefined || totals === undefined) return
+      await saveAccounts(parts.home.path, { ...counted, totals, persons }, (text) => parts.log('warn', text))
+    }
   }
   return { store: accounts.store, uploads: withQuotaGate(uploads, quotas, parts), quotas }
 }

@@ -171,6 +171,8 @@ export interface Quotas {
   confirm(): Promise<QuotaReport>
   /** The least that these blocks would add to that usage. */
   leastCharge(blocks: readonly SizedBlock[], replicas?: number): Promise<number>
+  /** Saves this node's accounts for its next start. Call after the last write. */
+  save(): Promise<void>
 }
 
 /** An upload that has begun. Its blocks stay claimed until it ends. */

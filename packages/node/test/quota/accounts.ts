@@ -16,7 +16,7 @@ const BLOCKS = blocksOf(12, 1_000).map(({ cid, bytes }) => ({ key: keyOf(cid), b
 function open(claimantsMax?: number) {
   const store = memoryStore({ capacity: 2 ** 24 })
   const backlog = createBlockBacklog(store, { log() {}, stored() {} })
-  const accounts = createAccounts(withBacklog(store, backlog), new Map(), claimantsMax)
+  const accounts = createAccounts(withBacklog(store, backlog), new Map(), { claimantsMax })
   let sequence = 0
   const claim = (by: Identity, name: number, live: boolean, blocks = BLOCKS) => {
     const change = { ...CONTEXT, id: `${name}`.padStart(64, '0'), owner: by.id, sequence: ++sequence, live }

@@ -25,9 +25,11 @@ function holderWith(balances: Balances | undefined, quota = QUOTA): () => Promis
   const holders = createHolders(0)
   for (const { id } of NODES)
     applyMember(holders, { id, capacity: QUOTA.offeredBytes, full: false, state: 'alive' } as Member, 0)
-  const shell = { id: NODES[1]!.id, core: { holders, config: { replicas: 3 } }, during: () => undefined }
+  const [core, losses] = [{ holders, config: { replicas: 3 } }, { history: { latestLoss: '' } }]
+  const shell = { id: NODES[1]!.id, core, losses, during: () => undefined }
   const accounts: Omit<Accounts, 'store'> = {
     balances: () => balances,
+    totals: () => undefined,
     payers: async () => [],
     recount: async () => {}
   }
