@@ -3,14 +3,14 @@
  * prints one table for each network, with a column for each rule, and its progress to stderr. It exits with 1
  * if a run breaks off, and with 2 for invalid options.
  */
-import type { Program } from '../../test/simulation/machine/bundle.ts'
+import { compile, type Program } from '../../test/simulation/machine/bundle.ts'
 import { type Simulation, SimulationFailure, simulate } from '../../test/simulation/scenario/simulate.ts'
 import { flagsOf } from './flags.ts'
 import { type Member, NETWORKS, storyOf } from './year/calendar.ts'
 import { countDailyWork } from './year/daily-work.ts'
 import { playYear } from './year/play.ts'
 import { DAILY_WORK_ROWS, type Finding, type Row, YEAR_ROWS } from './year/requirements.ts'
-import { compileForJumps, RULES, type Rule } from './year/rules.ts'
+import { RULES, type Rule, SCALE_EDITS } from './year/rules.ts'
 
 /** A failure lists every step of the year. These last lines also have the output of the nodes. */
 const FAILURE_LINES = 80
@@ -23,8 +23,8 @@ const flags = flagsOf({
   only: undefined,
   dialable: false,
   files: 60,
-  'file-kb': 256,
-  'tiny-files': 200,
+  'file-kb': 1_000,
+  'tiny-files': 1_000,
   'hour-seconds': 4
 })
 
@@ -76,7 +76,7 @@ async function measureYear(one: Case): Promise<string[]> {
     fileBytes: 1_000 * flags['file-kb'],
     hourSeconds: flags['hour-seconds']
   }
-  return cellsOf(YEAR_ROWS, await attempt(one, (sim) => playYear(sim, setting), await compileForJumps()))
+  return cellsOf(YEAR_ROWS, await attempt(one, (sim) => playYear(sim, setting), await compile(SCALE_EDITS)))
 }
 
 async function measureDailyWork(one: Case): Promise<string[]> {

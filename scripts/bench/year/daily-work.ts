@@ -22,7 +22,10 @@ const SETTLING_MS = MINUTE
 
 export interface DailyWork {
   readonly files: number
+  /** Without the index rows that the sleepers load as they start. */
   readonly sleepAndWake: Cost
+  /** Those rows, for one sleeper. Their number is limited by that of the slots. */
+  readonly startRows: number
   readonly backup: Cost
   readonly outcome: Outcome
 }
@@ -66,14 +69,25 @@ export async function countDailyWork(
     if (exit !== 0) throw new Error(`a backup with all machines on exited with ${exit}: ${problems}`)
   }
   await settle()
-  const sleepAndWake = await costOf(hosts, async () => {
+  let loadedRows = 0
+  const all = await costOf(hosts, async () => {
     await switchOff(sleepers)
-    for (const host of sleepers) await host.start(`start ${flags}`)
+    for (const host of sleepers) {
+      const before = host.machine.rowsRead
+      await host.start(`start ${flags}`)
+      loadedRows += host.machine.rowsRead - before
+    }
     await untilConnected(sim, hosts)
     await settle()
   })
   await switchOff(sleepers)
   change(1)
   const running = backUp()
-  return { files, sleepAndWake, backup: await costOf(hosts, () => running), outcome: await running }
+  return {
+    files,
+    sleepAndWake: { ...all, rowsRead: all.rowsRead - loadedRows },
+    startRows: Math.round(loadedRows / sleepers.length),
+    backup: await costOf(hosts, () => running),
+    outcome: await running
+  }
 }

@@ -8,7 +8,7 @@ import type { Year } from './play.ts'
 
 const TRAFFIC_FACTOR_MAX = 1.5
 const COPIES_MAX = 3.3
-/** With the reserve of a small store, a node reaches its headroom when its segments take a little more. */
+/** Space counts as needed somewhat before a node reaches its headroom. */
 const SPACE_NEEDED_ABOVE = 0.8
 const REPAIR_FACTOR_MAX = 1.5
 const GROWTH_MAX = 2
@@ -157,5 +157,10 @@ export const DAILY_WORK_ROWS: readonly Row<readonly [DailyWork, DailyWork]>[] = 
     title: 'a sleep and wake → at ten times the data',
     required: `at most ${GROWTH_MAX} ×`,
     judge: ([small, large]) => judgeGrowth([small.sleepAndWake], [large.sleepAndWake])
+  },
+  {
+    title: 'index rows that a start loads → at ten times the data',
+    required: '',
+    judge: ([small, large]) => ({ text: `${small.startRows} → ${large.startRows}` })
   }
 ]
