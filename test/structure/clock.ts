@@ -96,6 +96,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'cli/local/alert-monitor.ts',
     'cli/local/backup-scheduler.ts',
     'cli/local/schedule-status.ts',
+    'node/quota/recounts.ts',
     'gateway/routes/metrics.ts',
     'node/health/lease-watch.ts',
     'node/home/shared-journal.ts',

@@ -19,8 +19,8 @@ export const RULES = {
 const COUNT_JUMPS: Edit = { file: 'core/src/core.ts', find: 'core.stalledMs += lateMs', put: 'void lateMs' }
 
 /**
- * A store reserves a segment, its write buffers and a ballast. At their largest they take 0.02 % of a disk for
- * 500 GB a person, but unscaled they would take 11 % of the disks here. So they get their smallest sizes.
+ * A store reserves a segment, its write buffers and a ballast. At their largest they take 0.02 % of a disk
+ * for 500 GB a person, but unscaled they would take 11 % of the disks here. So they get their smallest sizes.
  */
 const SCALE_RESERVE: readonly Edit[] = [
   ['SEGMENT_BYTES_MAX = 256 * MiB', 'SEGMENT_BYTES_MAX = 4 * MiB'],
