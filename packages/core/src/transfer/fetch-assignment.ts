@@ -4,7 +4,7 @@
  */
 import { type PeerId, slotOf } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { type Holders, mayFetch } from '../placement/holders.ts'
+import { type Holders, mayFetch, sleepingHolders } from '../placement/holders.ts'
 import { isLineBound, lastProgressMs } from './fetch-progress.ts'
 import { backOff, endRead, endWant, timeOutRead } from './fetch-requests.ts'
 import type { FetchAction, Fetches } from './fetch-state.ts'
@@ -90,11 +90,13 @@ function windowWithinHeadroom({ self }: Fetches, { standing }: Holders): number 
 
 /**
  * The number of known replicas. A block reported by one member counts as a last replica if no other holder is
- * alive, or if anti-entropy has had time to find others; otherwise it counts as 2.
+ * alive, or if anti-entropy has had time to find others; otherwise it counts as 2. A sleeping holder cannot
+ * report, but probably has a replica. Without it, every night's repair would compete with reads and backups.
  */
 function knownReplicasOf({ config, self }: Fetches, holders: Holders, want: Want, nowMs: number): number {
   const { sources, sinceMs, key, replicas } = want
   if (sources.size !== 1) return Math.max(2, sources.size)
+  if (sleepingHolders(holders, slotOf(key), replicas).length > 0) return 2
   const isOnline = (id: PeerId) => id !== self && holders.standing.get(id)?.online === true
   const others = holders.placement.order(slotOf(key), replicas).filter(isOnline).length
   return others <= 1 || nowMs >= sinceMs + config.settleMs + config.compareIdleMs ? 1 : 2

@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert'
 import { BLOCK_BYTES_MAX, type BlockKey, slotOf } from '../../src/base/block.ts'
 import { DATA_LIMITS } from '../../src/base/limits.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
+import { allowSleep } from '../../src/placement/sleepers.ts'
 import {
   cancelRead,
   fetchDeadline,
@@ -419,6 +420,18 @@ fetching('a block whose only live holder reported it counts as a last replica at
   one.repair(key, Number(second?.slice(5)))
   one.tick()
   assert.equal([one.sent[0]?.keys, one.sent[0]?.yields], [[key], false])
+})
+
+fetching('the repair of a block whose other holder is asleep yields to clients', () => {
+  const one = script()
+  const [key] = keysHeldBy0(one.holders, 1) as [BlockKey]
+  const [second, third] = actingHolders(one.holders, slotOf(key), 3).filter((id) => id !== peer(0))
+  const { capacity = 0 } = one.holders.standing.get(third!) ?? {}
+  allowSleep(one.holders, [{ id: third!, capacity, zone: undefined, full: false }])
+  become(one.holders, Number(third?.slice(5)), { state: 'dead' }, 0)
+  one.repair(key, Number(second?.slice(5)))
+  one.tick()
+  assert.equal([one.sent[0]?.keys, one.sent[0]?.yields], [[key], true])
 })
 
 fetching.run()
