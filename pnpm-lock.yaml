@@ -24,6 +24,31 @@ importers:
         specifier: 1.0.3
         version: 1.0.3
 
+  packages/backup:
+    dependencies:
+      '@cairn/blocks':
+        specifier: workspace:*
+        version: link:../blocks
+      '@cairn/client':
+        specifier: workspace:*
+        version: link:../client
+      '@cairn/core':
+        specifier: workspace:*
+        version: link:../core
+      '@napi-rs/xattr':
+        specifier: 1.0.3
+        version: 1.0.3
+      ignore:
+        specifier: 7.0.5
+        version: 7.0.5
+    devDependencies:
+      fast-check:
+        specifier: 4.10.2
+        version: 4.10.2
+      uvu:
+        specifier: 0.5.6
+        version: 0.5.6
+
   packages/blocks:
     dependencies:
       '@cairn/core':
@@ -75,6 +100,9 @@ importers:
 
   packages/cli:
     dependencies:
+      '@cairn/backup':
+        specifier: workspace:*
+        version: link:../backup
       '@cairn/blocks':
         specifier: workspace:*
         version: link:../blocks
@@ -90,9 +118,6 @@ importers:
       '@cairn/node':
         specifier: workspace:*
         version: link:../node
-      '@napi-rs/xattr':
-        specifier: 1.0.3
-        version: 1.0.3
       '@peculiar/asn1-schema':
         specifier: 3.1.1
         version: 3.1.1
@@ -102,9 +127,6 @@ importers:
       commander:
         specifier: 15.1.0
         version: 15.1.0
-      ignore:
-        specifier: 7.0.5
-        version: 7.0.5
       smol-toml:
         specifier: 1.9.1
         version: 1.9.1
@@ -118,6 +140,9 @@ importers:
       '@ipld/dag-pb':
         specifier: 4.2.0
         version: 4.2.0
+      '@napi-rs/xattr':
+        specifier: 1.0.3
+        version: 1.0.3
       fast-check:
         specifier: 4.10.2
         version: 4.10.2
@@ -397,6 +422,9 @@ importers:
       '@biomejs/biome':
         specifier: 2.6.8
         version: 2.6.8
+      '@cairn/backup':
+        specifier: workspace:*
+        version: link:../packages/backup
       '@cairn/blocks':
         specifier: workspace:*
         version: link:../packages/blocks

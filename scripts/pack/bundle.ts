@@ -14,7 +14,7 @@ const NATIVE = ['classic-level/binding.js', '@napi-rs/blake-hash']
 const OLDER_RUNTIMES = join(import.meta.dirname, 'older-runtimes.ts')
 const LICENCE = /^(?:licen[cs]e|copying|notice)/i
 /** The packages that the CLI uses. */
-export const INDEXES = ['core', 'blocks', 'client', 'store', 'node', 'gateway']
+export const INDEXES = ['core', 'blocks', 'client', 'backup', 'store', 'node', 'gateway']
 /** CommonJS libraries load Node's built-in modules with `require`. */
 const REQUIRE = "const require = process.getBuiltinModule?.('node:module').createRequire(import.meta.url);"
 

@@ -53,9 +53,12 @@ application('each Node program prints the output shown in the guide', () =>
       const steps = stepsOf(PAGE.replace(/<!-- page not run[^>]*-->/, ''))
       const runs = steps.flatMap((step) => (step.type === 'command' ? [step] : []))
       const programs = runs.filter(({ command }) => command.startsWith('node '))
-      assert.is(programs.length, 7)
+      assert.is(programs.length, 8)
+      await mkdir(join(folder, 'Letters'))
+      await writeFile(join(folder, 'Letters', 'ann.txt'), 'Dear Ann')
+      const local = { CAIRN_HOME: join(folder, 'home'), CAIRN_NODE: url }
       for (const { command, shown = '', line } of programs) {
-        const env = { ...process.env, CAIRN_URL: url, CAIRN_TOKEN: node.token }
+        const env = { ...process.env, ...local, CAIRN_URL: url, CAIRN_TOKEN: node.token }
         const args = command.split(' ').slice(1)
         const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: folder, env })
         assert.ok(isAsShown(shown, stdout), `line ${line} of the page: ${command} printed\n${stdout}`)

@@ -7,6 +7,19 @@ import { filesBelow, none, textOf } from './tree.ts'
 
 /** The public names that the next release adds, and must then support. Empty it after each release. */
 const UNRELEASED: Readonly<Record<string, readonly string[]>> = {
+  '@cairn/backup': [
+    'BackupEvent',
+    'BackupHost',
+    'BackupOptions',
+    'BackupResult',
+    'Backups',
+    'BackupSummary',
+    'createBackups',
+    'RestoreOptions',
+    'RestoreResult',
+    'RetentionRules',
+    'StateInfo'
+  ],
   '@cairn/blocks': ['AbsentNode'],
   '@cairn/blocks/api': ['AbsentNode'],
   '@cairn/client': ['AbsentNode'],

@@ -10,6 +10,10 @@ import { filesBelow, MODULES, none, ROOT, textOf } from './tree.ts'
 /** Modules without tests of their own, and where they are tested instead. */
 const UNTESTED: Record<string, string> = {
   'packages/node/test/api/': 'contains only types',
+  'packages/backup/test/api/': 'contains only types',
+  'packages/backup/test/states/': 'needs nodes: see packages/cli/test',
+  'packages/backup/test/upload/': 'needs nodes: see packages/cli/test',
+  'packages/backup/test/restore/': 'needs nodes: see packages/cli/test',
   'packages/client/test/nodes/': 'needs nodes: see test/client',
   'packages/client/test/names/': 'needs nodes: see test/client and test/names',
   'packages/page/test/state/': 'needs a browser: see test/web',

@@ -42,9 +42,9 @@ function flawed(lockfile: string, floors: Record<string, Floor>): string[] {
 
 const packages = suite('packages')
 
-packages('every package in the tree is one of the nine', () => {
+packages('every package in the tree is one of the ten', () => {
   const found = filesBelow('packages', 'package.json').map((path) => path.split('/')[1] as string)
-  assert.equal(found.sort(), [...PACKAGES].sort(), 'ARROWS in tree.ts names nine packages')
+  assert.equal(found.sort(), [...PACKAGES].sort(), 'ARROWS in tree.ts names ten packages')
 })
 
 packages('versions are exact', () => {

@@ -11,10 +11,11 @@ export const ARROWS: Readonly<Record<string, readonly string[]>> = {
   blocks: ['core'],
   store: ['core', 'blocks'],
   client: ['core', 'blocks'],
+  backup: ['core', 'blocks', 'client'],
   node: ['core', 'blocks', 'store', 'client'],
   page: ['core', 'blocks', 'client'],
   gateway: ['core', 'blocks', 'store', 'node', 'page'],
-  cli: ['core', 'blocks', 'store', 'node', 'gateway', 'client'],
+  cli: ['core', 'blocks', 'store', 'node', 'gateway', 'client', 'backup'],
   simulator: ['core', 'blocks']
 }
 export const PACKAGES = Object.keys(ARROWS)
@@ -84,7 +85,8 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   gateway: ['http', 's3', 'import', 'web', 'routes'],
   client: ['nodes', 'download', 'encryption', 'names', 'upload'],
   page: ['text', 'state', 'controls', 'browser', 'network', 'names', 'sections'],
-  cli: ['output', 'session', 'local', 'trees', 'commands'],
+  backup: ['api', 'progress', 'policy', 'caches', 'files', 'states', 'upload', 'restore', 'run'],
+  cli: ['output', 'session', 'local', 'commands'],
   simulator: ['engine', 'cluster', 'buckets', 'experiments', 'scenario', 'mutants']
 }
 

@@ -12,6 +12,6 @@ export {
 export { until } from './local/processes.ts'
 export { EXIT_MEANINGS } from './output/failure.ts'
 export * as format from './output/format.ts'
-export { clientOf } from './session/session.ts'
+export { clientOf } from './session/host.ts'
 export { keyOf } from './session/settings.ts'
 export { BY_VARIABLE, SETTINGS, variableOf } from './session/settings-table.ts'

@@ -1,9 +1,18 @@
 /**
- * Library entry point of the published package: the client and an embedded node. libp2p loads with the first
- * node, so programs that only use the client never pay for it.
+ * Library entry point of the published package: the client, backups and an embedded node. libp2p loads with
+ * the first node, so programs that only use the client never pay for it.
  */
+import type { Backups } from '@cairn/backup'
 import type { CairnNode, NodeOptions } from '@cairn/node/api'
 
+export type {
+  BackupEvent,
+  BackupOptions,
+  BackupResult,
+  Backups,
+  RestoreOptions,
+  RestoreResult
+} from '@cairn/backup'
 export * from '@cairn/client'
 export type { CairnNode, NodeOptions }
 
@@ -49,4 +58,29 @@ export async function serveNode(node: CairnNode, options: ServeNodeOptions = {})
   const onStop = (): void => void close().finally(() => node.stop())
   const { url, close } = await serve(node, { ...options, onStop })
   return { url, close }
+}
+
+export interface OpenBackupsOptions {
+  /** The data directory. Default: `CAIRN_HOME`, or else `~/.cairn`. */
+  home?: string
+  /** The URLs of nodes, as for `--node`. Default: the node that runs in the data directory. */
+  nodes?: readonly string[]
+  /** The name of a signing key, as for `--key`. */
+  key?: string
+}
+
+/** The backups that `cairn backup` makes with this data directory: the same keys, settings and caches. */
+export async function openBackups({ nodes, ...options }: OpenBackupsOptions = {}): Promise<Backups> {
+  const [{ createBackups }, { openHost }] = await Promise.all([
+    import('@cairn/backup'),
+    import('./session/host.ts')
+  ])
+  const host = await openHost({ ...options, ...(nodes && { node: [...nodes] }) })
+  return createBackups({
+    ...host,
+    client(link) {
+      host.forgetTargets() // a program outlives restarts of its node, which may change the port
+      return host.client(link)
+    }
+  })
 }

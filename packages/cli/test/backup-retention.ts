@@ -2,12 +2,12 @@
 // limit: 300 s
 import { chmod, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { writeRecord } from '@cairn/backup/internal'
 import { createClient } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { watchNode } from '../src/local/alert-monitor.ts'
-import { writeRecord } from '../src/local/backup-schedule.ts'
 import { runScheduler } from '../src/local/backup-scheduler.ts'
 import { until } from '../src/local/processes.ts'
 import { jsonLines, type RunOptions, cairn as spawnCairn } from './support/run.ts'

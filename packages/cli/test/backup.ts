@@ -2,12 +2,11 @@
 // limit: 240 s
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { delayAfter, nextStateMs, readRecords, titleAt } from '@cairn/backup/internal'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { leftOf, parseEvery, parseTimeOfDay } from '../src/commands/backup.ts'
-import { delayAfter, readRecords } from '../src/local/backup-schedule.ts'
 import { until } from '../src/local/processes.ts'
-import { nextStateMs, titleAt } from '../src/trees/backup-states.ts'
 import { cairn, inTempFolder, jsonLines } from './support/run.ts'
 
 const backup = suite('backup')

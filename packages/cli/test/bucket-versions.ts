@@ -3,11 +3,11 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as nextTick } from 'node:timers/promises'
+import { titleAt } from '@cairn/backup/internal'
 import { createClient, type RefState } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { secretsOf } from '../src/session/secret.ts'
-import { titleAt } from '../src/trees/backup-states.ts'
 import { jsonLines } from './support/run.ts'
 import { inScope } from './support/scope.ts'
 

@@ -1,9 +1,9 @@
 // limit: 120 s
 import { chmod, chown, mkdir, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { targetOf } from '@cairn/backup/internal'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { targetOf } from '../src/commands/get.ts'
 import { inTempFolder } from './support/run.ts'
 import { inScope } from './support/scope.ts'
 

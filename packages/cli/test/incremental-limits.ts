@@ -3,13 +3,17 @@
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { fileURLToPath } from 'node:url'
+import {
+  type IncrementalLimits,
+  sourcesOf,
+  trackLimits,
+  type UploadOptions,
+  uploadSources
+} from '@cairn/backup/internal'
 import { Command } from 'commander'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type PutFlags, putSources } from '../src/commands/put.ts'
-import { type IncrementalLimits, trackLimits } from '../src/local/incremental-limits.ts'
 import { act, type Program } from '../src/session/session.ts'
-import { sourcesOf } from '../src/trees/sources.ts'
 import type { Scope } from './support/scope.ts'
 import { inSettledScope } from './support/settled.ts'
 
@@ -20,12 +24,11 @@ async function put({ folder, url, node }: Scope, encrypt: boolean, max: Partial<
   const stderr = new PassThrough().setEncoding('utf8')
   const streams = { stdout: new PassThrough().resume(), stderr } as unknown as Program['streams']
   const program = { streams, exit: 0 }
-  const flags: PutFlags = { name: 'tree', ack: 'all', encrypt }
+  const options: UploadOptions = { name: 'tree', ack: 'all', encrypt }
   let root = ''
   const action = act(program, async (session) => {
-    const { exit, result } = await putSources(session, sourcesOf([FOLDER]), flags, trackLimits(max))
+    const { result } = await uploadSources(session, sourcesOf([FOLDER]), options, trackLimits(max))
     root = `${result.cid}`
-    return exit
   })
   process.env.CAIRN_TOKEN = node.token
   await action(new Command().setOptionValue('home', join(folder, 'home')).setOptionValue('node', [url]))

@@ -12,6 +12,7 @@ export {
   STORED_TIME_TRUST_MS
 } from './base/clock.ts'
 export { ASLEEP_MARK } from './base/errors.ts'
+export { operand, quoted, safe, safeProse } from './base/escape.ts'
 export { durationText } from './base/format.ts'
 export { hasOneOwner, isPersonal, type NetworkKind, networkKind } from './base/network-kind.ts'
 export { bypassedEntries } from './buckets/log/bypassed.ts'

@@ -4,6 +4,7 @@ import { copyFile, mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/
 import { userInfo } from 'node:os'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
+import { ifExists } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { type AutostartPlan, type AutostartRequest, autostartPlan } from '../local/autostart.ts'
@@ -15,7 +16,6 @@ import { stableNode } from '../local/stable-node.ts'
 import { EXIT } from '../output/failure.ts'
 import { findTargets, readRunning } from '../session/home.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { ifExists } from '../session/text-file.ts'
 import { stopNode } from './stop.ts'
 
 /** Timeout for each call to the init system, ms. */

@@ -1,7 +1,7 @@
 /** Backup problems for `cairn status`: incomplete backups, and this machine's overdue schedules. */
+
+import { incompleteText, overdueBackups, overdueText } from '@cairn/backup/internal'
 import { BACKUP_REPORT, incompleteBackups } from '@cairn/core'
-import { overdueBackups } from '../local/backup-schedule.ts'
-import { incompleteText, overdueText } from '../output/backups.ts'
 import { operand, safe } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
 

@@ -1,29 +1,34 @@
-/** `cairn backup schedule|unschedule|publish`: the work that a node does for backups in the background. */
+/** `cairn backup schedule|unschedule`: the backups that a node runs in the background. */
 
 import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { putFacts } from '@cairn/client'
+import {
+  type BackupSettings,
+  backupRef,
+  checkNotOwn,
+  encryptionFor,
+  firstRunMs,
+  machineTimeZone,
+  readBackupRecord,
+  removeRecord,
+  type Sources,
+  scheduleText,
+  selectFiles,
+  settingsOf,
+  settingsText,
+  sourcesOf,
+  walkSources,
+  writeRecord
+} from '@cairn/backup/internal'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
-import { firstRunMs, readRecord, removeRecord, writeRecord } from '../local/backup-schedule.ts'
-import { type BackupSettings, settingsOf, settingsText } from '../local/backup-settings.ts'
-import { isInFuture } from '../local/retention.ts'
-import { machineTimeZone } from '../local/time-zone.ts'
-import { scheduleText } from '../output/backups.ts'
 import { duration, safe } from '../output/format.ts'
-import { encryptionFor } from '../session/encryption-choice.ts'
 import { hasNode, readRunning } from '../session/home.ts'
 import { readSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 import { keyOf } from '../session/settings.ts'
-import { backupRef, readBackupRecord, withBackupRecord } from '../trees/backup-record.ts'
-import { latestState, statesOf } from '../trees/backup-states.ts'
-import { selectFiles } from '../trees/file-selection.ts'
-import { checkNotOwn } from '../trees/own-directories.ts'
-import { isForeignPlainName, nameTakenError } from '../trees/plain-backup-name.ts'
-import { type Sources, sourcesOf, walkSources } from '../trees/sources.ts'
 import { confirmPhrase } from './backup-phrase.ts'
-import { type BackupFlags, flagsOf } from './backup-plan.ts'
+import { type BackupFlags, flagsOf } from './backup-run.ts'
 
 /** The most entries that a new schedule searches for hidden ones, so that it returns at once. */
 const PREVIEW_ENTRIES_MAX = 10_000
@@ -111,35 +116,4 @@ export async function unschedule({ home, out }: Session, name: string): Promise<
   }
   await removeRecord(home, 'runs', name)
   out.result({ name, scheduled: false }, () => `unscheduled ${safe(name)}; its states are kept`)
-}
-
-/** Points a name to its pending state, unless a later backup or put has superseded that. */
-export async function publish(session: Session, name: string): Promise<void> {
-  const { home, signal } = session
-  const pending = await readRecord(home, 'pending', name)
-  if (pending === undefined) return
-  const client = await session.client()
-  const latest = latestState(await statesOf(client, name, signal), Date.now())
-  const ref = await client.refs.get(name, { latest: true, signal }).catch((error: unknown) => {
-    if (!CairnError.is(error, 'NOT_FOUND')) throw error
-    return undefined
-  })
-  const putMs = (ref && putFacts(ref)?.putMs) ?? 0
-  const isDue = latest?.name === pending.title && (putMs <= pending.savedMs || isInFuture(putMs, Date.now()))
-  const isHidden = isDue && latest.hiddenAs !== undefined
-  if (isHidden && (await isForeignPlainName(session, { ref, paths: pending.run?.sources }))) {
-    session.out.warn(`the name was not updated to ${safe(pending.title)}: ${nameTakenError(name).message}`)
-  } else if (isDue) {
-    const { root, replicas } = latest
-    const { run } = pending
-    const encrypt = await client.isEncrypted(root, { signal })
-    const previous = ref?.root && ref.metadata
-    const secret = await readSecret(home)
-    const metadata = run && (await withBackupRecord(previous ?? {}, { previous, root, encrypt, secret, run }))
-    const options = { keep: 0, hide: encrypt, replicas, ifSequence: ref?.sequence ?? 0, signal }
-    await client.refs.set(name, root, { ...options, ...(metadata && { metadata }) })
-  }
-  // A newer pending state may have been recorded meanwhile.
-  const isSame = (await readRecord(home, 'pending', name))?.title === pending.title
-  if (isSame) await removeRecord(home, 'pending', name)
 }

@@ -1,26 +1,29 @@
 /** `cairn backup`: subcommands, options, and the foreground loop of `--every`. */
+
 import { existsSync } from 'node:fs'
 import { setTimeout as wait } from 'node:timers/promises'
+import {
+  delayAfter,
+  parseTimeZone,
+  publish,
+  RETAINED_DEFAULT,
+  RETAINED_MAX,
+  redate
+} from '@cairn/backup/internal'
 import { CairnError, LIFETIME_MAX_MS } from '@cairn/core'
 import type { Command } from 'commander'
-import { delayAfter } from '../local/backup-schedule.ts'
-import { parseTimeZone } from '../local/time-zone.ts'
 import { BACKUP_COMMAND_HINTS } from '../output/command-hints.ts'
 import { SAVED } from '../output/failure.ts'
-import { duration } from '../output/format.ts'
+import { duration, safe } from '../output/format.ts'
+import { confirm } from '../session/confirm.ts'
 import { collect, parseCount, parseDuration, parseName } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { dryRun } from './backup-dry-run.ts'
-import { diffStates, listBackups, listStates, listVersions, removeBackup } from './backup-list.ts'
-import { flagsOf, planRun, RETAINED_DEFAULT } from './backup-plan.ts'
-import { redate } from './backup-prune.ts'
-import { backUp } from './backup-run.ts'
-import { publish, schedule, unschedule } from './backup-schedule.ts'
+import { diffStates, printBackups, printStates, printVersions, remove } from './backup-list.ts'
+import { flagsOf, runBackup, runDry } from './backup-run.ts'
+import { schedule, unschedule } from './backup-schedule.ts'
 import { replicasOption } from './options.ts'
 import { addRestore } from './restore.ts'
 
-/** The most states per retention rule. Each is one row in `cairn backup ls NAME`. */
-const RETAINED_MAX = 1_000
 const EVERY_MIN_MS = 1_000
 /** The interval between checks for a due backup, ms. A machine that slept catches up within this time. */
 const POLL_MS = 60_000
@@ -83,14 +86,14 @@ export function addBackup(root: Command, program: Program): void {
     .summary('list all backups, or the states of one')
     .action(
       act(program, (session, name: string | undefined) =>
-        name === undefined ? listBackups(session) : listStates(session, name)
+        name === undefined ? printBackups(session) : printStates(session, name)
       )
     )
   backup
     .command('versions')
     .argument('<NAME/PATH>')
     .summary('list the versions of one file')
-    .action(act(program, listVersions))
+    .action(act(program, printVersions))
   backup
     .command('diff')
     .argument('<NAME[@TIME]>')
@@ -103,13 +106,13 @@ export function addBackup(root: Command, program: Program): void {
     .argument('<NAME>', '', parseName)
     .summary('remove a backup and all its states')
     .option('--permanent', 'do not put it in the trash of a private network')
-    .action(act(program, removeBackup))
+    .action(act(program, remove))
   backup
     .command('redate')
     .argument('<NAME>', '', parseName)
     .summary('correct dates from a wrong clock, and resume retention')
     .option('--yes', 'do not ask for confirmation')
-    .action(act(program, redate))
+    .action(act(program, redateStates))
 }
 
 function backupFlags(command: Command): Command {
@@ -179,11 +182,11 @@ export function parseTimeOfDay(text: string): number {
 async function run(session: Session, paths: string[], command: Command): Promise<number> {
   const { out, signal } = session
   const { every, ...flags } = flagsOf(command)
-  if (flags.dryRun === true) return dryRun(session, await planRun(session, paths, flags))
-  if (every === undefined) return backUp(session, paths, flags)
+  if (flags.dryRun === true) return runDry(session, paths, flags)
+  if (every === undefined) return runBackup(session, paths, flags)
   for (let failures = 0; ; ) {
     const started = now()
-    failures = SAVED.includes(await backUp(session.renewed(), paths, flags)) ? 0 : failures + 1
+    failures = SAVED.includes(await runBackup(session.renewed(), paths, flags)) ? 0 : failures + 1
     const since = failures === 0 ? started : now()
     const nextMs = delayAfter(failures, every)
     out.info(`${failures === 0 ? 'next backup' : 'retrying'} in ${duration(leftOf(nextMs, since, now()))}`)
@@ -192,6 +195,14 @@ async function run(session: Session, paths: string[], command: Command): Promise
       await wait(Math.min(leftMs, POLL_MS), undefined, { signal })
     }
   }
+}
+
+function redateStates(session: Session, name: string, command: Command): Promise<void> {
+  return redate(session, name, {
+    confirm: async (cost) => (command.opts().yes === true ? undefined : await confirm(session, cost)),
+    onRedated: (change) =>
+      session.out.result(change, () => `${safe(change.previous)} is now ${safe(change.title)}`)
+  })
 }
 
 /** Readings of the wall clock and the monotonic clock. */

@@ -1,12 +1,12 @@
 /** `cairn car export|import`: DAGs as CAR files, for archives and other IPFS tools. */
 import { open } from 'node:fs/promises'
+import { resolveState } from '@cairn/backup/internal'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { writeAtomically } from '../local/atomic-write.ts'
 import { EXIT } from '../output/failure.ts'
 import { size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { resolveState } from '../trees/backup-states.ts'
 
 export function addCar(root: Command, program: Program): void {
   const car = root.command('car').summary('export and import CAR files').helpCommand(false)

@@ -1,12 +1,12 @@
 /** `cairn cat`: print a file to stdout, verifying every block. */
+
+import { blocksOf, find, resolveSource, withRoot } from '@cairn/backup/internal'
 import { readFile, stat } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { operand } from '../output/format.ts'
 import { type ByteRange, parseRange } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { resolveSource } from '../session/source.ts'
-import { blocksOf, find, withRoot } from '../trees/dag.ts'
 
 export function addCat(root: Command, program: Program): void {
   root

@@ -1,4 +1,6 @@
 /** `cairn cid`: compute the CID that a put would produce, without a node. */
+
+import { checkNotOwn, type SelectionOptions, selectFiles, sourcesOf } from '@cairn/backup/internal'
 import { createCdc, fileBlocks, treeBlocks } from '@cairn/blocks'
 import { walkPath } from '@cairn/blocks/fs'
 import { omitUndefined } from '@cairn/core'
@@ -6,12 +8,9 @@ import type { Command } from 'commander'
 import { plural, size } from '../output/format.ts'
 import { type parseChunker, parseHash } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { type SelectionFlags, selectFiles } from '../trees/file-selection.ts'
-import { checkNotOwn } from '../trees/own-directories.ts'
-import { sourcesOf } from '../trees/sources.ts'
 import { chunkerOption, treeFlags } from './options.ts'
 
-interface CidFlags extends SelectionFlags {
+interface CidFlags extends SelectionOptions {
   chunker?: ReturnType<typeof parseChunker>
   hash?: ReturnType<typeof parseHash>
 }

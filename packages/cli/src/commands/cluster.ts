@@ -20,9 +20,10 @@ import { EXIT } from '../output/failure.ts'
 import { duration, plural, safe, table } from '../output/format.ts'
 import { during } from '../output/progress.ts'
 import { clusterHomes } from '../session/home.ts'
+import { clientOf } from '../session/host.ts'
 import { parseCount, parseDuration, parseHost, parsePort } from '../session/parse.ts'
 import { servingPlan } from '../session/serving.ts'
-import { act, clientOf, type Program, type Session, setting } from '../session/session.ts'
+import { act, type Program, type Session, setting } from '../session/session.ts'
 import { replicasOption, servingFlagsOf, tlsFlags } from './options.ts'
 
 const NODES_DEFAULT = 5

@@ -1,6 +1,7 @@
 /** `cairn config init|show`: write a sample `cairn.toml`; show each effective setting and its source. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { ifExists, readText } from '@cairn/blocks/internal/node'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { parse } from 'smol-toml'
@@ -11,7 +12,6 @@ import { readServing } from '../session/serving.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { keyOf, SETTINGS_FILE, type Settings } from '../session/settings.ts'
 import { BY_VARIABLE, SETTINGS, sampleSettings, variableOf } from '../session/settings-table.ts'
-import { ifExists, readText } from '../session/text-file.ts'
 
 export function addConfig(root: Command, program: Program): void {
   const config = root.command('config').summary('manage settings: init, show').helpCommand(false)

@@ -1,15 +1,16 @@
 /** `cairn import`: has the node copy a bucket from another S3 server, and reports what it could not copy. */
+
+import { encrypts, meter } from '@cairn/backup/internal'
 import type { ImportFinding, ImportProgress } from '@cairn/client'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { count, duration, plural, rate, safe, size } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
-import { bar, meter } from '../output/progress.ts'
+import { bar } from '../output/progress.ts'
 import { type SourceFlags, sourceOf } from '../session/aws-config.ts'
-import { encrypts } from '../session/encryption-choice.ts'
 import { readHidden } from '../session/hidden-input.ts'
-import { act, type Program, type Session } from '../session/session.ts'
+import { act, type Program, type Session, setting } from '../session/session.ts'
 
 /** Interval of the progress lines in a log, ms. */
 const LOG_INTERVAL_MS = 30_000
@@ -67,7 +68,7 @@ async function importBucket(session: Session, url: string, target: string | unde
     ...flags,
     ...omitUndefined({ accessKeyId, secretAccessKey: secret })
   })
-  const encrypt = await encrypts(session, command)
+  const encrypt = await encrypts(session, setting(session, command, 'encrypt'))
   out.info(`Importing s3://${bucket} from ${safe(source.endpoint ?? 'AWS')} into ${safe(name)}`)
   const { phase: _, ...result } = await client
     .importBucket(name, {

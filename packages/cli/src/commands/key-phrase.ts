@@ -2,11 +2,11 @@
 import { createInterface } from 'node:readline'
 import { buffer } from 'node:stream/consumers'
 import { decodeText } from '@cairn/blocks'
+import { readText } from '@cairn/blocks/internal/node'
 import type { Command } from 'commander'
 import { keyNames, readSeed } from '../session/keys.ts'
 import { markPhraseSeen, ownSecret, writeSecret } from '../session/secret.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { readText } from '../session/text-file.ts'
 import { depositKey, renewAfterRecovery } from './key-leases.ts'
 
 const WORDS = 24

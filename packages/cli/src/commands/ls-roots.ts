@@ -1,11 +1,11 @@
 /** `cairn ls` without an argument: the user's names and pins, each labelled as other commands accept it. */
+
+import { leaseStatus, lostRootTest, parseTitle, withFileBytes } from '@cairn/backup/internal'
 import { type Client, type Pin, putFacts, type Ref } from '@cairn/client'
 import { BUCKET_CREATED, CairnError, DEDUP_KEY, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { duration, fitted, plural, safe, size } from '../output/format.ts'
 import { keyIds } from '../session/keys.ts'
 import type { Session } from '../session/session.ts'
-import { parseTitle, withFileBytes } from '../trees/backup-states.ts'
-import { leaseStatus, lostRootTest } from '../trees/losses.ts'
 import { lockedLines } from './ls-locked.ts'
 import { isHidden } from './rm-locked.ts'
 

@@ -1,11 +1,11 @@
 /** `cairn ls`: list a directory, or all names and pins. */
+
+import { blocksOf, cidText, find, resolveSource } from '@cairn/backup/internal'
 import { type Entry, type GetBlock, readDirectory, stat } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { resolveSource } from '../session/source.ts'
-import { blocksOf, cidText, find } from '../trees/dag.ts'
 import { listRoots } from './ls-roots.ts'
 
 export function addLs(root: Command, program: Program): void {

@@ -1,16 +1,13 @@
-/** The result, warnings and exit code of a put. */
+/** The result and warnings of a put. */
+
 import { basename, resolve } from 'node:path'
-import type { PutResult, RefWithReceipts } from '@cairn/client'
+import { type MetadataOptions, metadataOptions, type Sources, type Uploaded } from '@cairn/backup/internal'
+import type { PutResult } from '@cairn/client'
 import { EXCLUDED_MARK, omitUndefined } from '@cairn/core'
-import type { StatCache } from '../local/stat-cache.ts'
-import { EXIT } from '../output/failure.ts'
 import { duration, plural, quoted, rate, safe, size } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
 import type { parseAck } from '../session/parse.ts'
-import type { FileSelection } from '../trees/file-selection.ts'
-import { type MetadataFlags, metadataOptions } from '../trees/posix-metadata.ts'
-import type { Sources } from '../trees/sources.ts'
 
 /** The most distinct reasons printed for under-replicated blocks. */
 const REASONS_MAX = 3
@@ -18,7 +15,7 @@ const REASONS_MAX = 3
 const WAITING = 'waiting for a member'
 const CATCH_UP = 'The missing copies are made automatically once more nodes are available; see cairn status.'
 
-export interface ReportFlags extends MetadataFlags {
+export interface ReportFlags extends MetadataOptions {
   ack: ReturnType<typeof parseAck>
   isBackup?: boolean
   keep?: number
@@ -27,20 +24,10 @@ export interface ReportFlags extends MetadataFlags {
   verbose?: boolean
 }
 
-interface Report {
-  sources: Sources
-  name: string | undefined
-  result: PutResult
-  elapsedMs: number
-  /** The updated ref. */
-  named: RefWithReceipts | undefined
-  cache: StatCache | undefined
-  selection: FileSelection
-}
-
-export function report(out: Output, flags: ReportFlags, options: Report): number {
+export function report(out: Output, flags: ReportFlags, sources: Sources, uploaded: Uploaded): void {
   const { ack, onlyCid, lifetime, keep } = flags
-  const { sources, name, result, elapsedMs, named, cache, selection } = options
+  const { name, result, elapsedMs, unchanged, selection } = uploaded
+  const named = result.ref
   const cid = result.cid.toString()
   const { replicas, wanted, holders, blocks, size: bytes, short, replaced } = result
   const value = {
@@ -55,17 +42,16 @@ export function report(out: Output, flags: ReportFlags, options: Report): number
     digests: result.digests,
     ...(named === undefined ? {} : { ref: named }),
     ...(replaced === undefined ? {} : { replaced }),
-    ...(cache === undefined ? {} : { unchanged: cache.unchanged }),
+    ...(unchanged === undefined ? {} : { unchanged }),
     ...(selection.unread.length === 0 ? {} : { unread: selection.unread }),
     tookMs: Math.round(elapsedMs)
   }
   out.result(value, () => (onlyCid === true ? cid : resultLine(out, result, name)))
   if (named !== undefined && replaced !== undefined) out.warn(replacedText(named.name, replaced))
   if (named === undefined && flags.isBackup !== true) warnOfNames(out, cid, omitUndefined({ lifetime, keep }))
-  const isShort = replicas < wanted
-  if (isShort) out.warn(shortText(result, ack))
+  if (replicas < wanted) out.warn(shortText(result, ack))
   if (flags.verbose === true) {
-    const same = cache?.unchanged ?? { files: 0, bytes: 0 }
+    const same = unchanged ?? { files: 0, bytes: 0 }
     const perSecond = (1_000 * (bytes - same.bytes)) / elapsedMs
     const rateText = `${plural(blocks, 'block')} in ${duration(elapsedMs)}, ${rate(perSecond)}`
     if (blocks > 0) out.info(out.prose('dim', rateText))
@@ -73,16 +59,13 @@ export function report(out: Output, flags: ReportFlags, options: Report): number
     if (named !== undefined) out.info(`${refLine(named)}\n${acknowledgedBy(named.receipts)}`)
     out.info(restoreHint({ name: named && name, root: result.cid }, sources, flags))
   }
-  if (selection.unread.length > 0) return EXIT.incomplete
-  // With --ack quorum or one, missing replicas are expected and are not a failure.
-  return isShort && ack === 'all' ? EXIT.underReplicated : EXIT.ok
 }
 
 /** The target differs from the source, so that the command does not write into it. */
 export function restoreHint(
   { name, root }: { name: string | undefined; root: PutResult['cid'] },
   sources: Sources,
-  flags: ReportFlags
+  flags: Omit<ReportFlags, 'ack'>
 ): string {
   // Fall back to the CID: a leading dash looks like an option, and some shells cannot quote a newline.
   const what = name === undefined || /^-|\p{Cc}/u.test(name) ? `${root}` : quoted(name)

@@ -2,12 +2,12 @@
  * The last step of a recovery: a name of which nothing can be read is set back to its newest earlier state.
  * The client does that, because only it can read encrypted folders, and sign with the user's own key.
  */
+
+import { blocksOf, find, statesOf } from '@cairn/backup/internal'
 import { parseCid, stat } from '@cairn/blocks'
 import { type Client, type Damage, rootsKept } from '@cairn/client'
 import { CairnError, isUnreadable } from '@cairn/core'
 import { SET_BACK_MARK, setBackMarkOf } from '@cairn/core/internal'
-import { statesOf } from '../trees/backup-states.ts'
-import { blocksOf, find } from '../trees/dag.ts'
 import { digestsFor } from './ref-history.ts'
 
 export interface FallbackJob {

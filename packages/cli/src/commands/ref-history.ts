@@ -1,15 +1,15 @@
 /** `cairn ref log|diff|rollback`: the history of a name. */
+
+import { blocksOf, diffTrees, find, parseNameAtState, parseTitle, resolveState } from '@cairn/backup/internal'
 import { type Client, type Pin, type RefState, rootsKept, splitOwner, type TrashEntry } from '@cairn/client'
 import { CairnError, DEDUP_KEY, isReplacedVersion, lastEdit } from '@cairn/core'
 import { parseForkLabel } from '@cairn/core/internal'
 import type { Command } from 'commander'
+import { printChanges } from '../output/changes.ts'
 import { operand, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, untilText } from '../output/refs.ts'
 import { parseCount } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { parseNameAtState, parseTitle, resolveState } from '../trees/backup-states.ts'
-import { blocksOf, find } from '../trees/dag.ts'
-import { diffTrees, printChanges } from '../trees/tree-diff.ts'
 import { restoreFromTrash } from './trash.ts'
 
 export function addRefHistory(ref: Command, program: Program): void {

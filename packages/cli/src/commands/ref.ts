@@ -1,5 +1,6 @@
 /** `cairn ref`: read and update names, which are mutable pointers to content. */
 
+import { warnOfNameCollisions } from '@cairn/backup/internal'
 import { type Client, type RefSetOptions, type RefState, splitOwner } from '@cairn/client'
 import { CairnError, isTrashName, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
@@ -7,7 +8,6 @@ import { duration, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
 import { parseCount, parseName, parseReplicas } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { warnOfNameCollisions } from './name-collisions.ts'
 import { keepOption, lifetimeOption } from './options.ts'
 import { ACCEPT_FLAG, DISCARD_FLAG, recoverRef } from './recover.ts'
 import { addRefHistory } from './ref-history.ts'
@@ -126,7 +126,7 @@ async function setRef(
   out.result(set, () => refLine(set))
   if (set.replaced !== undefined) out.warn(replacedText(set.name, set.replaced))
   out.info(acknowledgedBy(set.receipts))
-  await warnOfNameCollisions(client, set, out)
+  await warnOfNameCollisions(client, set, session.reporter)
 }
 
 async function getRef({ out, signal, ...session }: Session, typed: string, command: Command): Promise<void> {

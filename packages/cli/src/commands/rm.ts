@@ -1,5 +1,6 @@
 /** `cairn rm`: remove a name, a path within it, or a pin, by the label that `cairn ls` shows. */
 
+import { statesOf } from '@cairn/backup/internal'
 import { encryptedRoot } from '@cairn/blocks'
 import type { Client, Meant, Pin, Ref } from '@cairn/client'
 import { CairnError, RULES_MARK, TRASH_LIFETIME_MS_MAX } from '@cairn/core'
@@ -9,7 +10,6 @@ import { GC_DELAY_NOTICE } from '../output/refs.ts'
 import { confirm } from '../session/confirm.ts'
 import { parseDuration } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { statesOf } from '../trees/backup-states.ts'
 import { type RemovalFlags, removalFlags } from './pin.ts'
 import { checkUnlocked, isHidden, selectedPins, trashLocked } from './rm-locked.ts'
 import {

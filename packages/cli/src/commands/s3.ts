@@ -3,15 +3,15 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { encrypts } from '@cairn/backup/internal'
 import type { S3Key } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { untilOrphan } from '../local/run-node.ts'
 import { runS3 } from '../local/run-s3.ts'
 import { safe } from '../output/format.ts'
-import { encrypts } from '../session/encryption-choice.ts'
 import { parsePort } from '../session/parse.ts'
-import { act, type Program, type Session } from '../session/session.ts'
+import { act, type Program, type Session, setting } from '../session/session.ts'
 import { addS3Keys } from './s3-keys.ts'
 import { addS3Quota } from './s3-quota.ts'
 
@@ -44,7 +44,7 @@ export function addS3(root: Command, program: Program): void {
 
 async function addBucket(session: Session, name: string, command: Command): Promise<void> {
   const { out, signal } = session
-  const encrypt = await encrypts(session, command)
+  const encrypt = await encrypts(session, setting(session, command, 'encrypt'))
   const created = await (await session.client()).bucket(name).create({ encrypt, signal })
   if (!created) {
     throw new CairnError('BAD_REQUEST', `the bucket ${safe(name)} already exists`, {

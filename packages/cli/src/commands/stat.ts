@@ -1,10 +1,10 @@
 /** `cairn stat`: type, size, stored digests and replica count of a CID. */
+
+import { cidText, resolveState } from '@cairn/backup/internal'
 import { DIGEST_NAMES } from '@cairn/blocks'
 import type { Command } from 'commander'
 import { count, safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { resolveState } from '../trees/backup-states.ts'
-import { cidText } from '../trees/dag.ts'
 
 export function addStat(root: Command, program: Program): void {
   root

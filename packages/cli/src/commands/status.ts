@@ -1,9 +1,9 @@
 /** `cairn status`: health verdict, reason and figures for the network or for one CID. */
 
+import { describePart, resolveState } from '@cairn/backup/internal'
 import type { DiskStatus, Forecast, NodeStatus, Safety, Usage } from '@cairn/client'
 import { quotaText, seatText } from '@cairn/core'
 import type { Command } from 'commander'
-import { describePart } from '../output/damage.ts'
 import { forecastText } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
 import { count, duration, plural, safe, size, table } from '../output/format.ts'
@@ -11,9 +11,8 @@ import type { Output } from '../output/output.ts'
 import { peopleLines } from '../output/people.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { settledStatus } from '../session/settled-status.ts'
-import { resolveState } from '../trees/backup-states.ts'
-import { type LostFiles, lostFilesAmong, lostFilesOf } from '../trees/lost-files.ts'
 import { backupProblems } from './backup-problems.ts'
+import { type LostFiles, lostFilesAmong, lostFilesOf } from './lost-files.ts'
 import { scrubText } from './scrub.ts'
 import { reportReadiness } from './status-ready.ts'
 

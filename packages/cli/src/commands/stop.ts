@@ -5,7 +5,8 @@ import { untilGone } from '../local/processes.ts'
 import { safe } from '../output/format.ts'
 import { during } from '../output/progress.ts'
 import { readRunning, type Target } from '../session/home.ts'
-import { act, clientOf, type Program, type Session } from '../session/session.ts'
+import { clientOf } from '../session/host.ts'
+import { act, type Program, type Session } from '../session/session.ts'
 
 /** Shutdown timeout, ms. Longer than the node's own, so that the node gives up first. */
 const STOP_WAIT_MS = 20_000

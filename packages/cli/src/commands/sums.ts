@@ -1,4 +1,6 @@
 /** `cairn sums`: the stored digests of a tree, in the format of `sha256sum -c` and similar tools. */
+
+import { parseDagPath, resolveState } from '@cairn/backup/internal'
 import {
   CODECS,
   type DigestName,
@@ -12,9 +14,7 @@ import type { Client, WithDigests } from '@cairn/client'
 import { CairnError, toHex } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { operand, plural } from '../output/format.ts'
-import { parseDagPath } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { resolveState } from '../trees/backup-states.ts'
 
 interface SumsFlags {
   algorithm: DigestName[]

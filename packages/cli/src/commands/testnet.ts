@@ -18,8 +18,9 @@ import { announceTestnet, testnetName } from '../local/testnet-beacon.ts'
 import { runWorker } from '../local/testnet-worker.ts'
 import { duration, plural, size } from '../output/format.ts'
 import { makeHome } from '../session/home.ts'
+import { clientOf } from '../session/host.ts'
 import { parseCount, parseDuration, parseSize } from '../session/parse.ts'
-import { act, clientOf, type Program, type Session } from '../session/session.ts'
+import { act, type Program, type Session } from '../session/session.ts'
 
 /** Startup timeout of the first node, ms. The others start after it. */
 const FIRST_MS = 60_000

@@ -2,16 +2,21 @@
  * `cairn verify`: compare a local path with a CID, fetching only tree nodes; or, with `--remote`, challenge
  * every holder to prove that it stores the blocks.
  */
+
+import {
+  blocksOf,
+  type CompareOptions,
+  compare,
+  describePart,
+  find,
+  resolveState
+} from '@cairn/backup/internal'
 import type { ProofResult } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
-import { describePart } from '../output/damage.ts'
 import { EXIT } from '../output/failure.ts'
 import { count, plural, safe, size, table } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { resolveState } from '../trees/backup-states.ts'
-import { type CompareOptions, compare } from '../trees/compare.ts'
-import { blocksOf, find } from '../trees/dag.ts'
 
 export function addVerify(root: Command, program: Program): void {
   root

@@ -2,6 +2,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
+import { overdueBackups } from '@cairn/backup/internal'
 import { openName } from '@cairn/blocks'
 import { diskSpace } from '@cairn/blocks/internal/node'
 import { fromRefName, incompleteBackups } from '@cairn/core'
@@ -11,7 +12,6 @@ import type { Output } from '../output/output.ts'
 import { readSecret } from '../session/secret.ts'
 import { type AddressedNotice, deliveries, type Receivers } from './alert-delivery.ts'
 import { type ActiveAlerts, noticesDue } from './alert-rules.ts'
-import { overdueBackups } from './backup-schedule.ts'
 
 const EVERY_MS = 60_000
 /** Undelivered alerts queued per receiver. Each poll retries them; the oldest are dropped first. */

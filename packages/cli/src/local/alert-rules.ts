@@ -2,8 +2,9 @@
  * Alert rules: data at risk or lost, a lost quorum or fork, a node offline for a day, a failing or nearly
  * full disk. Each condition is reported once when it starts and once when it ends, across restarts.
  */
+
+import { incompleteText, overdueText } from '@cairn/backup/internal'
 import type { NodeStatus, PeerInfo } from '@cairn/client'
-import { incompleteText, overdueText } from '../output/backups.ts'
 import { plural, size } from '../output/format.ts'
 
 /** Delay before at-risk data is reported, ms. A single copy is normal for seconds during a repair. */

@@ -1,8 +1,7 @@
 /** Atomic file write by rename: the target never holds partial content. */
 import { open, realpath, rm, stat } from 'node:fs/promises'
-import { renameWithRetry } from '@cairn/blocks/internal/node'
+import { ifExists, renameWithRetry } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
-import { ifExists } from '../session/text-file.ts'
 
 /**
  * A symlink is kept and its target replaced. A pipe or device is written directly, because replacing it would

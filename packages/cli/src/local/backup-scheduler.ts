@@ -5,25 +5,28 @@
  */
 import type { Readable } from 'node:stream'
 import { setTimeout as wait } from 'node:timers/promises'
-import { createLru } from '@cairn/core'
-import type { NodeClock } from '@cairn/node'
-import { hiddenText, prunedText } from '../output/backups.ts'
-import { EXIT, SAVED } from '../output/failure.ts'
-import { safe, safeProse } from '../output/format.ts'
-import type { Output } from '../output/output.ts'
+import type { RetentionRules } from '@cairn/backup/internal'
 import {
+  hiddenText,
   isDue,
+  isSettingArg,
   type OnDamaged,
   pathsOf,
+  prunedText,
   type Runs,
   readRecord,
   readRecords,
   type Schedule,
+  type Skipped,
+  settingsText,
   writeRecord
-} from './backup-schedule.ts'
-import { isSettingArg, type Skipped, settingsText } from './backup-settings.ts'
+} from '@cairn/backup/internal'
+import { createLru } from '@cairn/core'
+import type { NodeClock } from '@cairn/node'
+import { EXIT, SAVED } from '../output/failure.ts'
+import { safe, safeProse } from '../output/format.ts'
+import type { Output } from '../output/output.ts'
 import { ownCommand } from './own-command.ts'
-import type { RetentionRules } from './retention.ts'
 
 /** The interval between reads of the schedules, ms. */
 const POLL_MS = 5_000

@@ -9,8 +9,8 @@ import { stat } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
+import { ifExists, readText } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
-import { ifExists, readText } from '../session/text-file.ts'
 
 /** Interval between checks of the file and the seeds, ms. */
 const AGAIN_MS = 1_000

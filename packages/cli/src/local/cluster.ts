@@ -8,11 +8,11 @@
 import { readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
+import { ifExists } from '@cairn/blocks/internal/node'
 import { CairnError, omitUndefined } from '@cairn/core'
 import { CLUSTER_FOLDER, clusterHomes, localTarget, makeHome, type Target } from '../session/home.ts'
+import { clientOf } from '../session/host.ts'
 import { mergeServing, readServing, type ServingSettings } from '../session/serving.ts'
-import { clientOf } from '../session/session.ts'
-import { ifExists } from '../session/text-file.ts'
 import {
   type ClusterNode,
   type ClusterOptions,

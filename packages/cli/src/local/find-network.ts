@@ -7,11 +7,11 @@ import { Resolver } from 'node:dns/promises'
 import { stat } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
+import { ifExists, readText } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
 import type { NodeOptions } from '@cairn/node/api'
 import { multiaddrOf, parseJoin } from '../session/parse.ts'
 import { ID, type KnownPeers, MEMBERS_MAX, parsePeers } from '../session/peers-file.ts'
-import { ifExists, readText } from '../session/text-file.ts'
 import { findTestnet, testnetName } from './testnet-beacon.ts'
 
 /** Stands for the network of `cairn testnet`, unless there is a peers file of that name. */

@@ -4,8 +4,8 @@
  */
 import { chown, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { ifExists } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
-import { ifExists } from '../session/text-file.ts'
 
 const ROOT = 0
 

@@ -4,9 +4,9 @@
  * be offline.
  */
 import { readdir, rm } from 'node:fs/promises'
+import { ifExists } from '@cairn/blocks/internal/node'
 import { type Client, createClient, type Mirror, type RefWithReceipts } from '@cairn/client'
 import { CairnError } from '@cairn/core'
-import { ifExists } from '../session/text-file.ts'
 
 export interface Split {
   network: string

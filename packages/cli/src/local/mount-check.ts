@@ -6,8 +6,8 @@
 import { mkdir, readFile, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
+import { replaceFile } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
-import { replaceFile } from '../session/replace-file.ts'
 
 /** The most data directories recorded. The oldest record is evicted first. */
 const HOMES_MAX = 100

@@ -1,6 +1,8 @@
 /** The servers of a running node: HTTP API and web UI, files, links and S3. They share one certificate. */
+
 import { isIP } from 'node:net'
 import { inspect } from 'node:util'
+import { needSecret } from '@cairn/backup/internal'
 import { CairnError, omitUndefined } from '@cairn/core'
 import { isPersonal } from '@cairn/core/internal'
 import type { Listening, ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
@@ -8,7 +10,7 @@ import type { CairnNode } from '@cairn/node'
 import { safeProse } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import type { S3Variables } from '../session/s3-variables.ts'
-import { needSecret } from '../session/secret.ts'
+import { createSecret } from '../session/secret.ts'
 import type { ServingPlan } from '../session/serving.ts'
 import { openAccessLog } from './access-log.ts'
 import { type RunningS3, runS3 } from './run-s3.ts'
@@ -88,7 +90,8 @@ export async function runServers(
       track(await (await import('@cairn/gateway/internal')).serveLinks(node, { ...common, ...plan.links }))
     if (plan.s3 !== true) return { api, files, links, tls, close }
     const { s3Domain = [], s3Port, accessLog } = plan
-    const createKey = async () => (encrypt ? await needSecret(home, out) : undefined)
+    const createKey = async () =>
+      encrypt ? await needSecret({ createSecret: () => createSecret(home), reporter: out }) : undefined
     // A replacement machine must stay without a key until `cairn key recover`.
     if (!isPersonal(node.network) || provisioning !== undefined) await createKey()
     const log = accessLog === undefined ? undefined : await openAccessLog(accessLog, out)

@@ -1,9 +1,10 @@
 /** The state of a node's backup schedules, for its metrics and the web UI. */
+
+import { isOverdue, readRecords } from '@cairn/backup/internal'
 import { hideName } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { ScheduleStatus } from '@cairn/gateway'
 import { readSecret } from '../session/secret.ts'
-import { isOverdue, readRecords } from './backup-schedule.ts'
 
 /** Undefined if a file is damaged or unreadable. The scheduler logs which. */
 export async function scheduleStatuses(home: string): Promise<ScheduleStatus[] | undefined> {

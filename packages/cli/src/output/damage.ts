@@ -1,5 +1,5 @@
 /** Text of a damage report: one line for each loss. */
-import { type Damage, describeKeys, type UnreadablePart } from '@cairn/blocks'
+import { type Damage, describeKeys } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { momentText, operand, plural, safe } from './format.ts'
 
@@ -69,10 +69,4 @@ export function dataLost(
       hint: `store the lost data again, delete it, or add --accept-losses${hasRanges ? discard : ''}`
     }
   )
-}
-
-/** A path, or a phrase such as `the keys before "b" of photos`. */
-export function describePart({ path, partly, keys }: UnreadablePart): string {
-  const what = keys ? `${describeKeys(keys)} of ` : partly ? 'some entries of ' : ''
-  return what + (path || '.')
 }

@@ -4,9 +4,9 @@
  */
 import { homedir } from 'node:os'
 import { join } from 'node:path'
+import { ifExists, readText } from '@cairn/blocks/internal/node'
 import type { ImportSource } from '@cairn/client'
 import { CairnError, omitUndefined } from '@cairn/core'
-import { ifExists, readText } from './text-file.ts'
 
 export interface SourceFlags {
   endpoint?: string

@@ -2,9 +2,9 @@
 import { stat } from 'node:fs/promises'
 import { basename, relative, resolve } from 'node:path'
 import { parseDigest, parseSums, type Sum } from '@cairn/blocks'
+import { ifExists, readText } from '@cairn/blocks/internal/node'
 import type { Expect } from '@cairn/client'
 import { CairnError } from '@cairn/core'
-import { ifExists, readText } from './text-file.ts'
 
 /**
  * Accepts a digest, a tool's output for one file (whatever its name there), or `@FILE`. That file may be

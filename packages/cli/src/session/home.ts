@@ -11,9 +11,9 @@ import { mkdir, readdir, readFile, readlink, rm } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { isSea } from 'node:sea'
+import { replaceFile } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
 import { isPortClosed } from './closed-port.ts'
-import { replaceFile } from './replace-file.ts'
 import type { Settings } from './settings.ts'
 
 export interface Running {

@@ -6,11 +6,10 @@ import { createHash } from 'node:crypto'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setMode } from '@cairn/blocks/fs'
+import { ifExists, replaceFile } from '@cairn/blocks/internal/node'
 import type { RefMemory } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { makeHome } from './home.ts'
-import { replaceFile } from './replace-file.ts'
-import { ifExists } from './text-file.ts'
 
 const NAME = /^[\w.-]{1,64}$/
 const ENDING = '.key'

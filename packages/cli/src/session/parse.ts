@@ -302,20 +302,6 @@ export function parseJoin(text: string): string {
   return bare.slice(begin < 0 ? bare.indexOf('/') : begin).replace(/[.,:]+$/, '')
 }
 
-export interface DagPath {
-  cid: string
-  /** Names below the root; empty for the root itself. */
-  path: string[]
-}
-
-/** `CID`, `CID/a/b`, `/ipfs/CID/a`, `ipfs://CID/a`. The CID itself is not validated here. */
-export function parseDagPath(text: string): DagPath {
-  const bare = text.replace(/^ipfs:\/\//, '').replace(/^\/ipfs\//, '')
-  const [cid = '', ...path] = bare.split('/')
-  if (cid === '') throw refuse('a CID', text, 'write it as CID or CID/path/in/it')
-  return { cid, path: path.filter((name) => name !== '') }
-}
-
 export function collect(value: string, previous: string[] | false | undefined): string[] {
   return [...(previous || []), value]
 }

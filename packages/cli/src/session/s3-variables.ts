@@ -1,6 +1,7 @@
 /** The S3 key and buckets that the environment requests. No message contains a key's id or secret. */
+
+import { readText } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
-import { readText } from './text-file.ts'
 
 export const ACCESS_KEY = 'CAIRN_S3_ACCESS_KEY'
 export const SECRET_KEY = 'CAIRN_S3_SECRET_KEY'

@@ -6,11 +6,10 @@ import { randomBytes } from 'node:crypto'
 import { open, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { SECRET_BYTES } from '@cairn/blocks'
+import { ifExists } from '@cairn/blocks/internal/node'
 import { CairnError, equalBytes } from '@cairn/core'
-import type { Output } from '../output/output.ts'
 import { CLUSTER_FOLDER } from './home.ts'
 import { makeKeysFolder } from './keys.ts'
-import { ifExists } from './text-file.ts'
 
 const secretFile = (home: string): string => join(home, 'keys', 'secret')
 /** An empty file that exists from the creation of the key until the user has seen its phrase. */
@@ -106,12 +105,7 @@ export async function markPhraseSeen(home: string): Promise<void> {
   await rm(unseenFile(home), { force: true })
 }
 
-/** Creates the key on first use, and warns before anything is encrypted that its loss is final. */
-export async function needSecret(home: string, out: Output): Promise<void> {
-  const { isNew } = await ownSecret(home)
-  if (!isNew) return
-  out.warn(
-    'created a new encryption key. Write down its 24-word recovery phrase: cairn key phrase\n' +
-      '  If you lose it, your encrypted data is lost too.'
-  )
+/** Resolves with whether the key is new. */
+export async function createSecret(home: string): Promise<boolean> {
+  return (await ownSecret(home)).isNew
 }

@@ -5,10 +5,9 @@
 import { readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { ifExists, replaceFile } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
-import { replaceFile } from './replace-file.ts'
 import type { Settings } from './settings.ts'
-import { ifExists } from './text-file.ts'
 
 const FILE = 'serving.json'
 const VERSION = 1

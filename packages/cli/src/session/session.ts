@@ -2,48 +2,31 @@
  * Context of one command: global options and settings, output, the abort signal for Ctrl-C and `--timeout`,
  * and the client.
  */
-import { availableParallelism } from 'node:os'
+
 import { inspect } from 'node:util'
-import type { Client, ClientOptions, Link, RefKey, WorkProgress } from '@cairn/client'
+import type { Context } from '@cairn/backup/internal'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { withSelection } from '../output/advice.ts'
+import { reporterOf } from '../output/backup-events.ts'
 import { EXIT, reportFailure } from '../output/failure.ts'
 import { type LogFile, openLogFile } from '../output/log-file.ts'
 import { createOutput, type Output, type Streams } from '../output/output.ts'
 import { workLine } from '../output/work-progress.ts'
-import { findTargets, homePath, type Target } from './home.ts'
-import { readSeed, refMemory } from './keys.ts'
-import { readSecret } from './secret.ts'
-import { readSettings, type Settings } from './settings.ts'
-import { readTrusted } from './trust.ts'
+import { type Host, type HostOptions, openHost } from './host.ts'
+import type { Settings } from './settings.ts'
 
-export interface GlobalOptions {
-  home?: string
-  node?: string[]
-  trust?: string[]
-  key?: string
+export interface GlobalOptions extends HostOptions {
   json?: boolean
   quiet?: boolean
   timeout?: number
-  direct?: boolean
   color?: boolean
 }
 
-export interface Session {
-  readonly home: string
+export interface Session extends Host, Pick<Context, 'reporter'> {
   readonly out: Output
-  readonly settings: Settings
   /** Aborted by Ctrl-C, SIGTERM and --timeout, with the reason. */
   readonly signal: AbortSignal
-  /** @throws CairnError UNREACHABLE if no local node is running and none was named */
-  targets(): Promise<Target[]>
-  /** The certificates and fingerprints to trust. Empty for the public authorities. */
-  trust(): Promise<string[]>
-  /** With a share link, the client can also read its target and needs no local node. */
-  client(link?: Pick<Link, 'server'> & Partial<Pick<Link, 'secret'>>): Promise<Client>
-  /** A client of only the first node, for per-node state. */
-  firstClient(): Promise<Client>
   /** The same session, but it looks for its nodes again: they may have restarted on other ports. */
   renewed(): Session
 }
@@ -152,92 +135,21 @@ function interruptible(): { signal: AbortSignal; release(): void } {
 }
 
 async function openSession(globals: GlobalOptions, out: Output, stopped: AbortSignal): Promise<Session> {
-  const home = homePath(globals.home)
-  const settings = await readSettings(home)
-  const timeoutMs = globals.timeout ?? settings.timeout
-  const signal =
-    timeoutMs === undefined ? stopped : AbortSignal.any([stopped, AbortSignal.timeout(timeoutMs)])
-  const named = globals.node ?? namedByEnvironment() ?? settings.node ?? []
-  let targets: Promise<Target[]> | undefined
+  const host = await openHost(globals, (progress, elapsedMs) =>
+    out.live.show(() => workLine(progress, elapsedMs), { isFallback: true })
+  )
+  const timeoutMs = globals.timeout ?? host.settings.timeout
   const session: Session = {
-    home,
+    ...host,
     out,
-    settings,
-    signal,
-    targets() {
-      targets ??= findTargets(home, named)
-      return targets
-    },
-    trust: () => readTrusted({ flags: globals.trust, settings, home }),
+    reporter: reporterOf(out),
+    signal: timeoutMs === undefined ? stopped : AbortSignal.any([stopped, AbortSignal.timeout(timeoutMs)]),
     renewed() {
-      targets = undefined
+      host.forgetTargets()
       return session
-    },
-    firstClient: async () =>
-      clientOf((await session.targets()).slice(0, 1), { trust: await session.trust() }),
-    async client(link) {
-      const name = globals.key ?? (process.env.CAIRN_KEY || undefined)
-      const key = name === undefined ? undefined : await keyOf(home, name)
-      const direct = globals.direct !== false && process.env.CAIRN_DIRECT !== '0'
-      const sinceMs = performance.now()
-      const onProgress = (progress: WorkProgress): void =>
-        out.live.show(() => workLine(progress, performance.now() - sinceMs), { isFallback: true })
-      const secret = await readSecret(home)
-      const secrets = [secret, link?.secret].filter((one) => one !== undefined)
-      const targets = await session.targets().catch((error: unknown) => {
-        if (link !== undefined && CairnError.is(error, 'UNREACHABLE')) return []
-        throw error
-      })
-      return clientOf(targets, {
-        key,
-        direct,
-        onProgress,
-        secrets,
-        files: link?.server,
-        trust: await session.trust()
-      })
     }
   }
   return session
-}
-
-function namedByEnvironment(): string[] | undefined {
-  const names = (process.env.CAIRN_NODE ?? '').split(/[\s,]+/).filter((name) => name !== '')
-  return names.length === 0 ? undefined : names
-}
-
-async function keyOf(home: string, name: string): Promise<RefKey> {
-  const { refKey } = await import('@cairn/client')
-  return { ...(await refKey(await readSeed(home, name))), memory: refMemory(home) }
-}
-
-/** A client with failover across several nodes, each with its own token. */
-export async function clientOf(
-  targets: readonly Target[],
-  {
-    key,
-    direct,
-    onProgress,
-    secrets = [],
-    trust = [],
-    files
-  }: Pick<ClientOptions, 'direct' | 'onProgress' | 'secrets' | 'trust'> & {
-    key?: RefKey | undefined
-    files?: string | undefined
-  } = {}
-): Promise<Client> {
-  const { createClient } = await import('@cairn/client')
-  const urls = targets.map(({ url, token }) => (token === undefined ? url : { url, token }))
-  const clientOptions = {
-    secrets,
-    trust,
-    // With only two CPUs, the sending nodes need the second one.
-    sharedMemory: availableParallelism() > 2,
-    ...(files && { files }),
-    ...(direct === undefined ? {} : { direct }),
-    ...(onProgress && { onProgress })
-  }
-  return createClient({ urls, ...clientOptions, ...(key === undefined ? {} : { key }) })
 }
 
 /** A flag, else its environment variable (commander reads both), else `cairn.toml`. */

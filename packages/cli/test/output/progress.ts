@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { width } from '../../src/output/format.ts'
-import { bar, during, fit, getLine, liveLine, meter, putLine } from '../../src/output/progress.ts'
+import { bar, during, fit, getLine, liveLine, putLine } from '../../src/output/progress.ts'
 
 const progress = suite('progress')
 
@@ -24,27 +24,10 @@ progress('put of unknown length has no bar and no ETA', () => {
   assert.is(putLine(state), 'stored 5.0 MB in 5.0 s · 1.0 MB/s')
 })
 
-progress('the rate is steady when a block takes half a minute', () => {
-  const speed = meter()
-  for (let second = 0; second < 600; second++) {
-    speed.add(Math.floor(second / 30) * 900_000, second * 1_000)
-    assert.is(speed.perSecond(), second < 30 ? 0 : 30_000)
-  }
-})
-
 progress('get shows the position at which it resumed', () => {
   const state = { done: 61e6, total: 100e6, resumed: 61e6, perSecond: 0 }
   assert.is(getLine(state), 'resumed at 61 % ██████░░░░ 61.0 MB/100 MB')
   assert.match(getLine({ ...state, resumed: 0, perSecond: 39e6 }), /^getting .* · 39.0 MB\/s · ETA 1.0 s$/)
-})
-
-progress('the rate covers the last few seconds, so a stall is visible', () => {
-  const speed = meter()
-  assert.is(speed.perSecond(), 0)
-  for (let second = 0; second <= 10; second++) speed.add(second * 100, second * 1_000)
-  assert.is(speed.perSecond(), 100)
-  for (let second = 11; second <= 17; second++) speed.add(1_000, second * 1_000)
-  assert.is(speed.perSecond(), 0)
 })
 
 progress('a line never wraps', () => {

@@ -1,3 +1,4 @@
+import { parseDagPath } from '@cairn/backup/internal'
 import { CairnError } from '@cairn/core'
 import fc from 'fast-check'
 import { suite } from 'uvu'
@@ -7,7 +8,6 @@ import {
   parseAck,
   parseAdvertise,
   parseCount,
-  parseDagPath,
   parseDuration,
   parseFilesAddress,
   parseHash,

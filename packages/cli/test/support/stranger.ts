@@ -1,8 +1,8 @@
 /** Fixture: a second owner in an open network, who uses the same names and titles for other content. */
 import { setTimeout as delay } from 'node:timers/promises'
+import { parseTitle, titleAt } from '@cairn/backup/internal'
 import { type CairnNode, createNode } from '@cairn/node'
 import * as assert from 'uvu/assert'
-import { parseTitle, titleAt } from '../../src/trees/backup-states.ts'
 import { inScope, type Scope } from './scope.ts'
 
 const POLL_MS = 20

@@ -15,12 +15,12 @@ import {
 } from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import { join } from 'node:path'
+import { titleAt } from '@cairn/backup/internal'
 import { cidOf } from '@cairn/blocks'
 import { createClient } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { titleAt } from '../../src/trees/backup-states.ts'
 import { jsonLines } from '../support/run.ts'
 import { FILES, inProcess, inScope, type Scope } from '../support/scope.ts'
 

@@ -2,11 +2,11 @@
 // limit: 120 s
 import { link, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { titleAt } from '@cairn/backup/internal'
 import { createClient } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ownSecret } from '../../src/session/secret.ts'
-import { titleAt } from '../../src/trees/backup-states.ts'
 import { inScope } from '../support/scope.ts'
 
 const test = suite('own directories')

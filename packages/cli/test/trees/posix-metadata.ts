@@ -3,10 +3,10 @@
 // limit: 180 s
 import { chmod, chown, link, mkdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { applyMetadata, METADATA_FILE } from '@cairn/backup/internal'
 import { getAttribute, setAttribute } from '@napi-rs/xattr'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { applyMetadata, METADATA_FILE } from '../../src/trees/posix-metadata.ts'
 import { inTempFolder } from '../support/run.ts'
 import { inScope } from '../support/scope.ts'
 

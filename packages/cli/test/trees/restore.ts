@@ -3,10 +3,10 @@
 import { execFile } from 'node:child_process'
 import { chmod, link, mkdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { METADATA_FILE } from '@cairn/backup/internal'
 import { createClient } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { METADATA_FILE } from '../../src/trees/posix-metadata.ts'
 import { cairn as spawnCairn } from '../support/run.ts'
 import { inScope, type Scope } from '../support/scope.ts'
 

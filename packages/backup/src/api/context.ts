@@ -1,0 +1,37 @@
+/** What the package needs from the program that uses it. */
+import type { Client, Link } from '@cairn/client'
+import type { BackupEvent } from './events.ts'
+
+/** A data directory, with its keys and its nodes. */
+export interface BackupHost {
+  /** The data directory. It has the caches and schedules, and is left out of every backup. */
+  readonly home: string
+  /** They apply where neither a call nor the backup decides. */
+  readonly defaults: { readonly encrypt?: boolean | undefined; readonly replicas?: number | undefined }
+  /** The name of the signing key with which the client updates names, if it is not the node's. */
+  readonly signingKey: string | undefined
+  /** A client with the current encryption key. With a share link, it can also read the link's target. */
+  client(link?: Pick<Link, 'server'> & Partial<Pick<Link, 'secret'>>): Promise<Client>
+  /** The encryption key. Undefined if there is none yet. */
+  secret(): Promise<Uint8Array | undefined>
+  /** Creates the encryption key unless it exists. Resolves with whether it is new. */
+  createSecret(): Promise<boolean>
+  /** The ids of all signing keys. */
+  signingKeyIds(): Promise<string[]>
+  /** Whether a node runs in the data directory, now or at times. Only that can update a name later. */
+  hasNode(): Promise<boolean>
+}
+
+export interface Reporter {
+  info(message: string): void
+  warn(message: string): void
+  emit(event: Exclude<BackupEvent, { message: string }>): void
+  /** Whether the total of an upload is worth a second walk of its folder. */
+  readonly showsProgress: boolean
+}
+
+/** One call. */
+export interface Context extends BackupHost {
+  readonly signal: AbortSignal
+  readonly reporter: Reporter
+}

@@ -1,0 +1,74 @@
+/**
+ * Ignore rules from `--exclude` and `.cairnignore` files, with git's semantics: the last matching pattern
+ * wins, deeper files override shallower ones, and the command line overrides all.
+ */
+import { statSync } from 'node:fs'
+import { join } from 'node:path'
+import type { WalkPathOptions } from '@cairn/blocks/fs'
+import { ifExists, readText } from '@cairn/blocks/internal/node'
+import type { Ignore, Options } from 'ignore'
+import { gitignoreLine } from './exclude-patterns.ts'
+
+export const IGNORE_FILE = '.cairnignore'
+
+/** Patterns, and the depth of the directory that they are relative to. */
+interface Rules {
+  readonly depth: number
+  readonly patterns: Ignore
+}
+
+/**
+ * The ignore test for one walk, which must visit directories depth first.
+ * @param unmatched ends up with the arguments that excluded nothing, and the files' lines that never can
+ */
+export function ignoring(
+  exclude: readonly string[],
+  unmatched = new Set<string>()
+): NonNullable<WalkPathOptions['ignores']> {
+  let above: Rules[] = []
+  let lines: string[] = []
+  for (const argument of exclude) if (!argument.startsWith('!')) unmatched.add(argument)
+  return async (path, onDisk) => {
+    const file = join(onDisk, IGNORE_FILE)
+    // Few directories have one, and a failed open costs a trip to the thread pool and an error.
+    const text = statSync(file, { throwIfNoEntry: false }) && (await ifExists(readText(file)))
+    above = above.filter(({ depth }) => depth < path.length)
+    if (text === undefined && above.length + exclude.length === 0) return () => false
+    const { default: ignore } = await import('ignore') // lazy: most commands do not need it
+    if (text !== undefined) above.push({ depth: path.length, patterns: patternsOf(ignore, linesOf(text)) })
+    for (const line of text?.match(/^\.\.?\/.*/gm) ?? []) unmatched.add(line)
+    if (path.length === 0) lines = exclude.map((argument) => gitignoreLine(argument, onDisk))
+    const rulesOf = (some: string[]) =>
+      some.length === 0 ? [] : [{ depth: 0, patterns: patternsOf(ignore, some) }]
+    const rules = [...above, ...rulesOf(lines)].reverse()
+    const single: Rules[][] = []
+    return (name, isDirectory) => {
+      const entry = [...path, name]
+      if (!isIgnored(rules, entry, isDirectory)) return false
+      for (const [i, argument] of exclude.entries()) {
+        if (!unmatched.has(argument)) continue
+        single[i] ??= rulesOf(lines.slice(i, i + 1))
+        if (isIgnored(single[i], entry, isDirectory)) unmatched.delete(argument)
+      }
+      return true
+    }
+  }
+}
+
+/** A lone CR ends a line only in a file without LF, because macOS has files called `Icon\r`. */
+const linesOf = (text: string): string[] => text.split(text.includes('\n') ? /\r?\n/ : '\r')
+
+/** Patterns and names are compared in NFC, because macOS decomposes accents in file names. */
+function patternsOf(ignore: (options: Options) => Ignore, lines: readonly string[]): Ignore {
+  const composed = lines.map((line) => line.normalize('NFC'))
+  return ignore({ ignorecase: false, allowRelativePaths: true }).add(composed)
+}
+
+function isIgnored(rules: readonly Rules[], path: readonly string[], isDirectory: boolean): boolean {
+  for (const { depth, patterns } of rules) {
+    const below = path.slice(depth).join('/').normalize('NFC')
+    const { ignored, unignored } = patterns.test(below + (isDirectory ? '/' : ''))
+    if (ignored || unignored) return ignored
+  }
+  return false
+}

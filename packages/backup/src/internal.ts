@@ -1,0 +1,75 @@
+/** Exports for Cairn's own packages, scripts and tests. They may change in any release. */
+
+export type { Context, Reporter } from './api/context.ts'
+export type { MetadataOptions, RetentionRules } from './api/options.ts'
+export type { SavedState, Skipped } from './api/results.ts'
+export { type IncrementalLimits, trackLimits } from './caches/incremental-limits.ts'
+export { settlingTimeMs } from './caches/settling-time.ts'
+export { type CompareOptions, compare } from './files/compare.ts'
+export { type SelectionOptions, selectFiles } from './files/file-selection.ts'
+export { checkNotOwn } from './files/own-directories.ts'
+export { applyMetadata, METADATA_FILE, metadataOptions } from './files/posix-metadata.ts'
+export { type Sources, sourcesOf, walkSources } from './files/sources.ts'
+export { hiddenText, incompleteText, overdueText, prunedText, scheduleText } from './policy/messages.ts'
+export { isInFuture } from './policy/retention.ts'
+export {
+  delayAfter,
+  firstRunMs,
+  isDue,
+  isOverdue,
+  type OnDamaged,
+  overdueBackups,
+  pathsOf,
+  type Runs,
+  readRecord,
+  readRecords,
+  removeRecord,
+  type Schedule,
+  writeRecord
+} from './policy/schedules.ts'
+export {
+  type BackupSettings,
+  isSettingArg,
+  type SettingFlags,
+  settingsOf,
+  settingsText
+} from './policy/settings.ts'
+export { machineTimeZone, parseTimeZone } from './policy/time-zone.ts'
+export { meter } from './progress/meter.ts'
+export { download, targetOf } from './restore/download.ts'
+export { restore } from './restore/restore.ts'
+export { resolveSource } from './restore/source.ts'
+export { warnOfState } from './restore/state-warnings.ts'
+export { describePart } from './restore/unreadable-parts.ts'
+export { dryRun } from './run/dry-run.ts'
+export { type BackupDetails, listBackups, listStates, listVersions } from './run/listing.ts'
+export { RETAINED_MAX } from './run/options.ts'
+export { RETAINED_DEFAULT } from './run/plan.ts'
+export { plainStatesText } from './run/prune.ts'
+export { publish } from './run/publish.ts'
+export { redate } from './run/redate.ts'
+export { removeBackup } from './run/removal.ts'
+export { backUp } from './run/run.ts'
+export { summaryText } from './run/summary.ts'
+export { blocksOf, cidText, find, withRoot } from './states/dag.ts'
+export { parseDagPath } from './states/dag-path.ts'
+export { retainedStates, warnOfExposedKeys } from './states/exposed-keys.ts'
+export { leaseStatus, lostRootTest } from './states/losses.ts'
+export { backupRef, readBackupRecord } from './states/record.ts'
+export { rivalText } from './states/rivals.ts'
+export {
+  latestState,
+  nextStateMs,
+  parseNameAtState,
+  parseTitle,
+  resolveState,
+  statesOf,
+  statesToRead,
+  titleAt,
+  withFileBytes
+} from './states/states.ts'
+export { timeSpellingError } from './states/time-suffix.ts'
+export { type Change, diffTrees } from './states/tree-diff.ts'
+export { encryptionFor, encrypts, needSecret } from './upload/encryption-choice.ts'
+export { warnOfNameCollisions } from './upload/name-collisions.ts'
+export { type Uploaded, type UploadOptions, uploadSources } from './upload/upload.ts'

@@ -1,0 +1,51 @@
+/** Messages about backups that several commands, the log and the alerts share. */
+import { counted, sized } from '@cairn/core'
+import { durationText, safe } from '@cairn/core/internal'
+
+interface Entries {
+  count: number
+  paths?: readonly string[]
+}
+
+export function incompleteText(name: string, unread: Entries): string {
+  const entries = counted(unread.count, 'entry', 'entries')
+  return `the backup ${safe(name)} is incomplete: ${entries} could not be read${pathsText(unread)}`
+}
+
+export function overdueText(name: string, error: string | undefined): string {
+  return `the backup ${safe(name)} is overdue${error === undefined ? '' : `: ${safe(error)}`}`
+}
+
+export function hiddenText(name: string, hidden: Entries): string {
+  const entries = counted(hidden.count, 'hidden entry', 'hidden entries')
+  return `the backup ${safe(name)} left out ${entries}${pathsText(hidden)}; --hidden includes hidden files`
+}
+
+export function shrunkText(bytes: number, larger: { name: string; bytes: number }): string {
+  return (
+    `this backup is much smaller than before (${sized(bytes)}, down from ${sized(larger.bytes)} in ` +
+    `${safe(larger.name)}).\n  Larger states do not expire until you confirm the change with --allow-shrink.`
+  )
+}
+
+/** `every 2 d`, or `every day at 03:00 Europe/Berlin`. */
+export function scheduleText(schedule: {
+  everyMs: number
+  at?: { minutes: number; timeZone: string } | undefined
+}): string {
+  const { everyMs, at } = schedule
+  if (at === undefined) return `every ${durationText(everyMs)}`
+  const days = everyMs / 86_400_000
+  const time = new Date(at.minutes * 60_000).toISOString().slice(11, 16)
+  return `every ${days === 1 ? 'day' : `${days} days`} at ${time} ${safe(at.timeZone)}`
+}
+
+/** @param rules the retention, as flags */
+export function prunedText(title: string, rules: string): string {
+  return `removed ${safe(title)}, which expired under ${rules}`
+}
+
+function pathsText({ count, paths = [] }: Entries): string {
+  if (paths.length === 0) return ''
+  return ` (${paths.map(safe).join(', ')}${count > paths.length ? `, and ${count - paths.length} more` : ''})`
+}

@@ -1,0 +1,89 @@
+/**
+ * The settings that belong to a backup rather than to one run: retention and file selection. Flags and
+ * schedules only change them. The retention flags replace the whole policy, and `--exclude` the whole list.
+ */
+import { omitUndefined } from '@cairn/core'
+import { quoted, safe } from '@cairn/core/internal'
+import type { RememberedOptions, RetentionRules } from '../api/options.ts'
+import type { Skipped } from '../api/results.ts'
+
+export interface BackupSettings extends RememberedOptions {
+  /** The `createdMs` of the schedule whose options were applied. They apply once, so later flags stay. */
+  scheduleMs?: number
+  /** An implausible time between two runs. It pauses retention until `cairn backup redate` removes it. */
+  gapMs?: number | undefined
+}
+
+/** The settings as the command line and a schedule's arguments have them. */
+export interface SettingFlags extends Omit<RememberedOptions, 'exclude' | 'retention'> {
+  /** False after `--no-exclude`. */
+  exclude?: string[] | false
+  keep?: number
+  keepLast?: number
+  keepDaily?: number
+  keepWeekly?: number
+  keepMonthly?: number
+  keepYearly?: number
+}
+
+/** What one run adds to the record of its backup. */
+export interface BackupRun {
+  changes: BackupSettings
+  /** Applies if neither the record nor the changes have a retention. */
+  defaultRetention?: RetentionRules | undefined
+  skipped: Skipped
+  /** The absolute paths. Undefined for stdin. */
+  sources?: string[] | undefined
+  /** The mount points in the tree. If this or the next field is absent, the record's value stays. */
+  mounts?: string[] | undefined
+  /** True if no earlier state has a version of an unreadable entry that this state lacks. */
+  hasLastVersions?: boolean | undefined
+  allowShrink: boolean
+  atMs: number
+}
+
+const SETTING_ARG =
+  /^--(no-)?(keep(?:-\w+)?|time-zone|hidden|exclude|preserve|hard-links|owners|xattrs)(?:=(.*))?$/s
+
+export const isSettingArg = (arg: string): boolean => SETTING_ARG.test(arg)
+
+/** The settings that these flags change. */
+export function settingsOf(flags: SettingFlags): RememberedOptions {
+  const { timeZone, hidden, preserve, hardLinks, owners, xattrs } = flags
+  const { keepDaily: daily, keepWeekly: weekly, keepMonthly: monthly, keepYearly: yearly } = flags
+  const rules = omitUndefined({ last: flags.keepLast ?? flags.keep, daily, weekly, monthly, yearly })
+  const retention = Object.keys(rules).length > 0 ? rules : undefined
+  const exclude = flags.exclude === false ? [] : flags.exclude
+  return omitUndefined({ retention, timeZone, hidden, exclude, preserve, hardLinks, owners, xattrs })
+}
+
+/** The settings that a schedule's arguments change. */
+export function settingsOfArgs(args: readonly string[]): BackupSettings {
+  const flags: Record<string, unknown> = {}
+  for (const arg of args) {
+    const [, negated, key, value] = SETTING_ARG.exec(arg) ?? []
+    if (key === undefined) continue
+    const field = key.replace(/-(\w)/, (_, letter: string) => letter.toUpperCase())
+    if (value === undefined) flags[field] = negated === undefined
+    else if (field === 'exclude') flags.exclude = [...((flags.exclude || []) as string[]), value]
+    else flags[field] = field === 'timeZone' ? value : Number(value)
+  }
+  return settingsOf(flags)
+}
+
+/** The settings as flags, without those that have their default. */
+export function settingsText({
+  retention = {},
+  timeZone,
+  exclude = [],
+  ...selection
+}: BackupSettings): string {
+  const { hidden, preserve, hardLinks, owners, xattrs } = selection
+  const switches = { hidden, 'no-preserve': preserve === false, 'hard-links': hardLinks, owners, xattrs }
+  return [
+    ...Object.entries(retention).map(([rule, count]) => `--keep-${rule} ${count}`),
+    ...(timeZone === undefined ? [] : [`--time-zone ${safe(timeZone)}`]),
+    ...Object.entries(switches).flatMap(([flag, isSet]) => (isSet === true ? [`--${flag}`] : [])),
+    ...exclude.map((pattern) => `--exclude ${safe(quoted(pattern))}`)
+  ].join(' ')
+}

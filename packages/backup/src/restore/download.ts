@@ -1,0 +1,160 @@
+/** Resumable, verified download of a file or directory, for a restore and for `cairn get`. */
+
+import { lstat, realpath, stat as statOf } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
+import { folderOf, type GetBlock, stat } from '@cairn/blocks'
+import { type WriteProgress, type Written, writeTree } from '@cairn/blocks/fs'
+import type { Client } from '@cairn/client'
+import { CairnError } from '@cairn/core'
+import { quoted, sleepingBlockOf } from '@cairn/core/internal'
+import type { Context } from '../api/context.ts'
+import type { RestoreOptions } from '../api/options.ts'
+import type { RestoreResult } from '../api/results.ts'
+import { metadataRestore } from '../files/posix-metadata.ts'
+import { meter } from '../progress/meter.ts'
+import { blocksOf, find, withRetainedNodes, withRoot } from '../states/dag.ts'
+import { checkFiles } from './check.ts'
+import { existingTarget } from './existing-target.ts'
+import { type SleeperWait, sleeperWait } from './sleeper-wait.ts'
+import { createSleepers, type Sleepers } from './sleepers.ts'
+import { resolveSource } from './source.ts'
+import { unreadableParts } from './unreadable-parts.ts'
+
+/** Without a target, the content goes into the current folder. `wait` is absent for `cairn get`. */
+export type DownloadOptions = Omit<RestoreOptions, 'target'> & { target?: string | undefined }
+
+interface Job {
+  client: Client
+  /** The name or CID with its path. */
+  what: string
+  options: DownloadOptions
+  sleepers: Sleepers
+  /** Set with `--wait`. */
+  waiting: SleeperWait | undefined
+}
+
+type Top = Awaited<ReturnType<typeof readTop>>
+
+export async function download(
+  context: Context,
+  text: string,
+  options: DownloadOptions
+): Promise<RestoreResult> {
+  const { signal } = context
+  const startedMs = performance.now()
+  const { client, what, name: called } = await resolveSource(context, text)
+  const sleepers = createSleepers()
+  const waiting = options.wait
+    ? sleeperWait(context, sleepers, (cid) => client.getBlock(cid, { signal }))
+    : undefined
+  const until = waiting?.until ?? ((task) => task())
+  const job = { client, what, options, sleepers, waiting }
+  const retaining = waiting === undefined ? client : withRetainedNodes(client)
+  const top = await until(() => readTop(context, { ...job, client: retaining }))
+  const target = await targetOf(options.target, called ?? top.name, top.type)
+  const written = await until(() => writeAll(context, job, top, target))
+  const elapsedMs = performance.now() - startedMs
+  const checked = options.check ? await checkFiles(context, client, { what, target }) : undefined
+  return { cid: top.cid, path: target, ...written, ...checked, tookMs: Math.round(elapsedMs) }
+}
+
+/** Reads the top file or folder, without which nothing can be written. */
+async function readTop({ signal }: Context, { client, what, options }: Job) {
+  const { cid, name } = await find(what, client, signal)
+  if (options.check === true && folderOf(cid)?.past !== undefined) {
+    throw new CairnError('BAD_REQUEST', '--check cannot be used with an earlier state of a bucket', {
+      hint: 'omit it: every block is verified anyway'
+    })
+  }
+  const getTop = withRoot(cid, blocksOf(client, signal, what))
+  const { dagSize, type } = await stat(cid, getTop)
+  return { cid, name, getTop, dagSize, type }
+}
+
+/** Writes all that can be read, and then fails if anything could not. */
+async function writeAll(context: Context, job: Job, top: Top, target: string): Promise<Written> {
+  const { reporter, signal } = context
+  const { client, what, options, sleepers, waiting } = job
+  const { cid, type, getTop } = top
+  const getBelow = blocksOf(client, signal, what)
+  // A file reports only its first error, but its other blocks may be on other machines.
+  const getBlock: GetBlock = (of) =>
+    (of.equals(cid) ? getTop : getBelow)(of).catch((error: unknown) => {
+      sleepers.add(error)
+      throw error
+    })
+  const metadata = metadataRestore(target, options)
+  const unreadable = unreadableParts(
+    reporter,
+    sleepers,
+    `run the command again${options.wait === false ? ', or add --wait' : ''}`
+  )
+  const showProgress = progressOf(context, top.dagSize)
+  const existing = await existingTarget(
+    target,
+    type === 'symlink' || (type === 'file' && options.force === true),
+    reporter
+  )
+  const written = await writeTree(cid, getBlock, target, {
+    ...metadata.options,
+    ...existing,
+    ...(waiting && { retry: (errors) => waiting.round(errors, errors.length) }),
+    overwrite: options.force === true,
+    atOnce: true,
+    done: client.done,
+    onProgress(progress) {
+      metadata.record(progress)
+      showProgress(progress)
+    },
+    onUnreadable: unreadable.add
+  }).catch((error: unknown) => {
+    throw sleepingBlockOf(error) === undefined ? error : unreadable.ofSingleFile(target, error)
+  })
+  const isResumed = existing.targetAttributes !== undefined
+  await metadata.finish(reporter).finally(() => unreadable.check({ target, files: written.files, isResumed }))
+  return written
+}
+
+/**
+ * Resolves the target path. As with `cp`, a file goes into an existing directory; a directory becomes the
+ * target itself. A link to a folder is followed only if the user named it.
+ * @throws CairnError NOT_FOUND if the parent folder does not exist
+ */
+export async function targetOf(output: string | undefined, name: string, type: string): Promise<string> {
+  if (output === undefined) return resolve(name)
+  const isInto = type !== 'directory' && (/\/$/.test(output) || (await isDirectoryAt(output)))
+  const target = isInto ? resolve(output, name) : resolve(output)
+  if (!isInto && (await isDirectoryAt(target)) && (await lstat(target)).isSymbolicLink())
+    return realpath(target)
+  const folder = dirname(target)
+  if (await isDirectoryAt(folder)) return target
+  throw new CairnError('NOT_FOUND', `there is no folder ${folder} to write to`, {
+    hint: `create it first: mkdir -p ${quoted(folder)}`
+  })
+}
+
+async function isDirectoryAt(path: string): Promise<boolean> {
+  try {
+    return (await statOf(path)).isDirectory()
+  } catch {
+    return false // any other error shows when the file is written
+  }
+}
+
+function progressOf({ reporter }: Context, total: number): (progress: WriteProgress) => void {
+  const speed = meter()
+  let done = 0
+  let resumed = 0
+  return ({ bytes, kept }) => {
+    done += bytes
+    resumed += kept
+    speed.add(done - resumed, performance.now())
+    reporter.emit({
+      type: 'downloading',
+      doneBytes: done,
+      resumedBytes: resumed,
+      totalBytes: total,
+      bytesPerSecond: speed.perSecond()
+    })
+  }
+}

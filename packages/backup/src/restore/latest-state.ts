@@ -1,0 +1,105 @@
+/**
+ * Choice of the state that `cairn restore NAME` restores. A backup without a quorum saves its state and
+ * leaves the name behind, so the states decide. They are pins, which any machine of their owner can list.
+ */
+import { type Client, putFacts, type Ref } from '@cairn/client'
+import { backupReportOf, CairnError } from '@cairn/core'
+import { safe } from '@cairn/core/internal'
+import type { Context } from '../api/context.ts'
+import { isInFuture } from '../policy/retention.ts'
+import { backupRef, lastRunOf } from '../states/record.ts'
+import { allBackups, type BackupState, isDecrypted, latestState, parseNameAtState } from '../states/states.ts'
+
+/** A title has whole seconds. */
+const TITLE_RESOLUTION_MS = 1_000
+
+/** Replaces the name of a backup by the title of its latest state, if the name is behind. */
+export async function withLatestState(context: Context, what: string): Promise<string> {
+  if (/^\s*https?:/i.test(what) || parseNameAtState(what) !== undefined) return what
+  const { reporter, signal } = context
+  const client = await context.client()
+  const backups = await allBackups(client, signal)
+  const name = await backupNameIn(client, what, [...backups.keys()], signal)
+  if (name === undefined) return what
+  // A pin with a lifetime is a version that a put has replaced.
+  const states = (backups.get(name) ?? []).filter(({ lifetimeMs }) => lifetimeMs === 0)
+  const latest = latestState(states, Date.now())
+  if (latest === undefined) return what
+  const { ref, hasQuorum } = await readName(client, name, signal)
+  const isBehind = isBehindState(ref, latest, states)
+  if (!hasQuorum) {
+    const chosen = isBehind || latest.root.equals(ref?.root) ? latest.name : name
+    reporter.warn(
+      `restoring ${safe(chosen)}, the latest state that the online nodes know.\n` +
+        `  The name ${safe(name)} has no quorum, so an offline node may have a later one.`
+    )
+  } else if (isBehind)
+    reporter.info(`Restoring ${safe(latest.name)}: the name does not point to this latest state yet.`)
+  return isBehind ? latest.name + what.slice(name.length) : what
+}
+
+/** As in other commands, an exact match wins, and otherwise the shortest name that is a prefix. */
+async function backupNameIn(
+  client: Client,
+  what: string,
+  names: readonly string[],
+  signal: AbortSignal
+): Promise<string | undefined> {
+  const prefixes = names
+    .filter((name) => `${what}/`.startsWith(`${name}/`))
+    .sort((a, b) => a.length - b.length)
+  const name = prefixes.includes(what) ? what : prefixes[0]
+  if (name === undefined || name === what) return name
+  const resolved = await client.meant(what, { signal }).catch((error: unknown) => {
+    if (!CairnError.is(error, 'NOT_FOUND') && !CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
+  })
+  const found = resolved?.ref?.name ?? name
+  return prefixes.includes(found) ? found : undefined
+}
+
+async function readName(
+  client: Client,
+  name: string,
+  signal: AbortSignal
+): Promise<{ ref: Ref | undefined; hasQuorum: boolean }> {
+  try {
+    return { ref: await client.refs.get(name, { latest: true, signal }), hasQuorum: true }
+  } catch (error) {
+    if (CairnError.is(error, 'NOT_FOUND')) return { ref: undefined, hasQuorum: true }
+    if (!CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
+    return { ref: await backupRef(client, name, signal), hasQuorum: false }
+  }
+}
+
+/** A name is behind if it was written before the latest state was saved. */
+function isBehindState(ref: Ref | undefined, latest: BackupState, states: readonly BackupState[]): boolean {
+  if (ref?.root === undefined) return true
+  if (isDecrypted(ref) && !isDecrypted(latest)) return false // another person's backup
+  if (latest.root.equals(ref.root)) return false
+  const isState = states.some(({ root }) => root.equals(ref.root))
+  const reportMs = backupReportOf(ref)?.atMs
+  // Titles increase whatever the clocks of the machines say, so two states are compared by them.
+  if (isState && reportMs !== undefined) return precedes(reportMs, latest.atMs + TITLE_RESOLUTION_MS)
+  const writtenMs = reportMs ?? putFacts(ref)?.putMs
+  if (writtenMs !== undefined) return precedes(writtenMs, savedMsOf(latest))
+  return isState && followsRollback(latest, ref)
+}
+
+/**
+ * For a name that a user or a recovery has set back, whether a later run has saved this state. A rollback
+ * keeps the report of the run that it undoes. Only a run without a quorum saves a state by an upload.
+ */
+function followsRollback(state: BackupState, ref: Ref): boolean {
+  const undone = lastRunOf(ref)
+  const isUpload = state.upload !== ''
+  if (undone === undefined) return isUpload
+  const mayBeLater = isUpload || `${state.root}` !== undone.root
+  return mayBeLater && precedes(undone.atMs, savedMsOf(state))
+}
+
+const savedMsOf = ({ createdMs, atMs }: BackupState): number =>
+  Math.min(createdMs, atMs + TITLE_RESOLUTION_MS)
+
+/** A time in the future comes from a wrong clock, and must not hide later states. */
+const precedes = (writtenMs: number, savedMs: number): boolean =>
+  writtenMs < savedMs || isInFuture(writtenMs, Date.now())

@@ -1,0 +1,81 @@
+/** Warnings after a backup state was read: it is incomplete, or its name is behind the latest state. */
+import type { Ref } from '@cairn/client'
+import { BACKUP_REPORT, CairnError } from '@cairn/core'
+import { operand, safe } from '@cairn/core/internal'
+import type { Context } from '../api/context.ts'
+import { incompleteText } from '../policy/messages.ts'
+import { backupRef, isIncomplete, readBackupRecord, skippedOf } from '../states/record.ts'
+import {
+  allBackups,
+  type BackupState,
+  findState,
+  latestState,
+  parseNameAtState,
+  parseTitle
+} from '../states/states.ts'
+
+/** The content has been written, so a failure is only a warning. */
+export async function warnOfState(context: Context, what: string, { isBackup = false } = {}): Promise<void> {
+  if (/^\s*https?:/i.test(what)) return
+  try {
+    if (isBackup || (await mayBeBackup(context, what))) await checkState(context, what)
+  } catch (error) {
+    if (!CairnError.is(error)) throw error
+    context.reporter.warn(
+      `restored, but could not check whether the state is complete and the latest: ${safe(error.message)}`
+    )
+  }
+}
+
+/** Spares other content the listing of all pins. */
+async function mayBeBackup({ signal, ...context }: Context, what: string): Promise<boolean> {
+  if (parseNameAtState(what) !== undefined) return true
+  const client = await context.client()
+  const { ref } = await client.meant(what, { signal })
+  return (
+    ref !== undefined &&
+    BACKUP_REPORT in (await client.refs.get(ref.name, { owner: ref.owner, signal })).metadata
+  )
+}
+
+async function checkState(context: Context, what: string): Promise<void> {
+  const { reporter, signal } = context
+  const client = await context.client()
+  const dated = (await findState(what, client, signal))?.state
+  if (dated !== undefined) {
+    const name = parseTitle(dated.name)?.name ?? dated.name
+    return await warnIfIncomplete(context, dated, await backupRef(client, name, signal))
+  }
+  for (const [name, states] of await allBackups(client, signal)) {
+    if (!`${what}/`.startsWith(`${name}/`)) continue
+    const [latest, ref] = [latestState(states, Date.now()), await backupRef(client, name, signal)]
+    const restored = states.find(({ root }) => root.equals(ref?.root))
+    if (restored !== undefined) await warnIfIncomplete(context, restored, ref)
+    // A backup without a quorum saves its state, and leaves the name at the previous one.
+    if (latest === undefined || restored === undefined || restored.atMs >= latest.atMs) continue
+    const newer = operand(latest.name + what.slice(name.length))
+    reporter.warn(
+      `restored ${safe(restored.name)}, but ${safe(name)} has a newer state, ${safe(latest.name)}.\n` +
+        `  To restore that one, run: cairn restore --target PATH ${newer}`
+    )
+  }
+}
+
+/** Only the last run's record has the paths. */
+async function warnIfIncomplete(
+  { secret, reporter }: Context,
+  state: BackupState,
+  ref: Ref | undefined
+): Promise<void> {
+  if (ref === undefined || !isIncomplete(state.root, ref.metadata)) return
+  const record = await readBackupRecord(ref.metadata, await secret())
+  const unread = state.root.equals(ref.root) ? skippedOf(ref, record)?.unread : undefined
+  const text =
+    unread === undefined
+      ? `the backup ${safe(state.name)} is incomplete: some entries could not be read`
+      : incompleteText(state.name, unread)
+  reporter.warn(
+    `restored, but ${text}.\n  Those entries are in an older version, or are missing. ` +
+      `To list the versions of one, run: cairn backup versions ${operand(`${ref.name}/PATH`)}`
+  )
+}

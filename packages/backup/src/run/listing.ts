@@ -1,0 +1,153 @@
+/** Listings of backups, of the states of one, and of the versions of a file. */
+import { dirname } from 'node:path'
+import { stat } from '@cairn/blocks'
+import { putFacts, type Ref, splitOwner } from '@cairn/client'
+import { backupReportOf, CairnError } from '@cairn/core'
+import { safe } from '@cairn/core/internal'
+import type { Context } from '../api/context.ts'
+import { commonParent } from '../files/sources.ts'
+import { incompleteText, shrunkText } from '../policy/messages.ts'
+import { isInFuture, shrunkFrom } from '../policy/retention.ts'
+import { isOverdue, pathsOf, readRecord, readRecords } from '../policy/schedules.ts'
+import { blocksOf, find } from '../states/dag.ts'
+import { leaseStatus, lostRootTest } from '../states/losses.ts'
+import { backupRef, isIncomplete, readBackupRecord, skippedOf } from '../states/record.ts'
+import {
+  allBackups,
+  type BackupState,
+  latestState,
+  readableAs,
+  statesToRead,
+  withFileBytes
+} from '../states/states.ts'
+import { gapText, misdatedText } from './prune.ts'
+
+export type BackupDetails = Awaited<ReturnType<typeof detailsOf>>
+
+const lostText = (name: string): string =>
+  `${safe(name)} has lost data. Run the backup again, which heals the states whose files you still have. ` +
+  'Then list the states again, and remove those that are still marked with cairn rm STATE'
+
+/** The check that follows an expired lease may take longer than a listing waits, so its state is shown. */
+async function lostStateTest({ reporter, signal, ...context }: Context) {
+  const client = await context.client()
+  const status = await leaseStatus(client)
+  if (status?.verdict === 'at-risk') reporter.warn(`data may be missing: ${safe(status.reason)}`)
+  return await lostRootTest(client, signal, status)
+}
+
+/** The settings of a backup, and what its last run left out or warned of. */
+async function detailsOf(
+  { home, ...context }: Context,
+  name: string,
+  states: readonly BackupState[],
+  ref: Ref | undefined
+) {
+  const nowMs = Date.now()
+  const record = await readBackupRecord(ref?.metadata, await context.secret())
+  const damaged: string[] = []
+  const pending = (await readRecord(home, 'pending', name, (text) => damaged.push(text)))?.run
+  const skipped = pending?.skipped ?? (ref && skippedOf(ref, record))
+  const dated = states.filter(({ atMs }) => !isInFuture(atMs, nowMs))
+  const larger =
+    (pending ?? (ref && backupReportOf(ref)))?.allowShrink === true ? undefined : shrunkFrom(dated)
+  const incomplete = skipped !== undefined && skipped.unread.count > 0
+  const warnings = [
+    ...damaged,
+    record.settings.gapMs === undefined ? undefined : gapText(name, record.settings.gapMs),
+    incomplete ? incompleteText(name, skipped.unread) : undefined,
+    larger && `${safe(name)}: ${shrunkText(dated[0]?.bytes ?? 0, larger)}`,
+    misdatedText(name, states, nowMs)
+  ].filter((warning) => warning !== undefined)
+  const { scheduleMs: _, gapMs: __, ...settings } = record.settings
+  return { settings, incomplete, skipped, warnings }
+}
+
+/** The backups that have a state or a schedule, by name. */
+export async function listBackups(context: Context) {
+  const { home, reporter, signal } = context
+  const client = await context.client()
+  const refs = Map.groupBy(await client.refs.list({ signal }), ({ name }) => name)
+  const stored = await allBackups(client, signal)
+  const [schedules, runs] = [
+    await readRecords(home, 'schedule', reporter.warn),
+    await readRecords(home, 'runs', reporter.warn)
+  ]
+  const isLost = await lostStateTest(context)
+  const backups = []
+  for (const name of [...new Set([...stored.keys(), ...schedules.keys()])].sort()) {
+    const states = await withFileBytes(context, stored.get(name) ?? [])
+    const latest = latestState(states, Date.now()) ?? states[0]
+    // A run that finds no change adds no state, but it renews the time of the name's last put.
+    const current = refs.get(name)?.find(({ root }) => root?.equals(latest?.root))
+    const lastSuccessMs = latest && Math.max(latest.createdMs, (current && putFacts(current)?.putMs) ?? 0)
+    const schedule = schedules.get(name)
+    const plan = schedule && {
+      path: schedule.path,
+      paths: pathsOf(schedule),
+      everyMs: schedule.everyMs,
+      at: schedule.at,
+      overdue: isOverdue(schedule, runs.get(name), Date.now()),
+      error: runs.get(name)?.error
+    }
+    const details = await detailsOf(context, name, states, current ?? refs.get(name)?.[0])
+    const summary = { states: states.length, bytes: latest?.bytes, lastSuccessMs, latest: latest?.name }
+    const lost = latest !== undefined && (await isLost(latest.root))
+    if (lost) details.warnings.push(lostText(name))
+    backups.push({ name, ...summary, schedule: plan, ...details, lost })
+  }
+  return backups
+}
+
+/** The states of a backup, newest first. It has no details if it has no state. */
+export async function listStates(context: Context, name: string) {
+  const { home, signal } = context
+  const client = await context.client()
+  const [pins, ref] = await Promise.all([statesToRead(client, name, signal), backupRef(client, name, signal)])
+  const sized = await withFileBytes(context, pins)
+  const isLost = await lostStateTest(context)
+  const states = []
+  for (const state of sized)
+    states.push({
+      ...state,
+      incomplete: isIncomplete(state.root, ref?.metadata),
+      lost: await isLost(state.root)
+    })
+  if (states.length === 0) return { states }
+  const details = await detailsOf(context, name, states, ref)
+  if (states.some(({ lost }) => lost)) details.warnings.push(lostText(name))
+  const { sources = [] } = await readBackupRecord(ref?.metadata, await context.secret())
+  // Old releases recorded no single path, and then the likely one is the folder above the data directory.
+  return { states, details, folder: sources.length > 0 ? commonParent(sources) : dirname(home) }
+}
+
+/** Lists each distinct version of a path once, with the newest state that contains it. */
+export async function listVersions(context: Context, typed: string) {
+  const { owner, name: where } = splitOwner(typed)
+  const { signal } = context
+  const client = await context.client()
+  const backups = await allBackups(client, signal, owner)
+  const [name] = [...backups.keys()]
+    .filter((one) => where.startsWith(`${one}/`))
+    .sort((a, b) => b.length - a.length)
+  const versions = new Map<string, { path: string; size: number; states: number }>()
+  for (const state of readableAs(owner, backups.get(name ?? '') ?? [])) {
+    const path = state.name + where.slice(name?.length)
+    const found = await find(`${state.root}${where.slice(name?.length)}`, client, signal).catch((error) => {
+      if (!CairnError.is(error, 'NOT_FOUND')) throw error
+    })
+    if (found === undefined) continue
+    const seen = versions.get(`${found.cid}`)
+    if (seen !== undefined) seen.states++
+    else {
+      const { size = 0 } = await stat(found.cid, blocksOf(client, signal))
+      versions.set(`${found.cid}`, { path, size, states: 1 })
+    }
+  }
+  if (versions.size === 0) {
+    throw new CairnError('NOT_FOUND', `no backup contains ${typed}`, {
+      hint: 'give NAME/PATH; cairn backup ls lists the names'
+    })
+  }
+  return [...versions.values()]
+}

@@ -1,0 +1,183 @@
+/** The plan of one backup run: its paths, and the settings that result from options, schedule and record. */
+
+import { existsSync } from 'node:fs'
+import { walkPath } from '@cairn/blocks/fs'
+import type { Ref } from '@cairn/client'
+import { backupReportOf, CairnError, omitUndefined } from '@cairn/core'
+import { safe } from '@cairn/core/internal'
+import type { Context } from '../api/context.ts'
+import type { BackupOptions } from '../api/options.ts'
+import { selectFiles } from '../files/file-selection.ts'
+import { type LastVersions, lastVersions } from '../files/last-versions.ts'
+import { systemMounts } from '../files/mount-tables.ts'
+import { checkNotOwn } from '../files/own-directories.ts'
+import { commonParent, includesPath, type Sources, sourcesOf } from '../files/sources.ts'
+import { implausibleGapMs } from '../policy/retention.ts'
+import { readRecord } from '../policy/schedules.ts'
+import { type BackupSettings, settingsOfArgs } from '../policy/settings.ts'
+import { blocksOf } from '../states/dag.ts'
+import { absolutePaths, hasEncryptedStates, isNameTaken, nameTakenError } from '../states/plain-name.ts'
+import { type BackupRecord, backupRef, isIncomplete, readBackupRecord } from '../states/record.ts'
+import { rivalBackup, rivalError } from '../states/rivals.ts'
+import { type BackupState, latestState, statesOf } from '../states/states.ts'
+import type { UploadOptions } from '../upload/upload.ts'
+import { changesOf } from './options.ts'
+
+/** States kept when no retention option was ever given: a month of daily backups. */
+export const RETAINED_DEFAULT = 30
+
+/** One run, before it stores anything. */
+export interface Plan {
+  sources: Sources
+  options: BackupOptions
+  /** The name as it was at the start. */
+  ref: Ref | undefined
+  record: BackupRecord
+  /** The settings in effect, and those of them that this run changes. */
+  settings: BackupSettings
+  changes: BackupSettings
+  put: UploadOptions
+}
+
+/** The options come first, then those of a schedule that has not run yet, then the remembered settings. */
+export async function planRun(
+  context: Context,
+  paths: readonly string[],
+  options: BackupOptions
+): Promise<Plan> {
+  const { home, reporter, signal } = context
+  const { name, cache } = options
+  const requested = changesOf(options)
+  if (paths.length === 0) throw new CairnError('BAD_REQUEST', 'a backup needs at least one path')
+  const sources = sourcesOf(paths)
+  await checkNotOwn(sources, home)
+  const ref = await backupRef(await context.client(), name, signal)
+  // A backup stays encrypted after the removal of its name.
+  const isContinued = ref === undefined && options.encrypt === undefined
+  const encrypt = isContinued && (await hasEncryptedStates(context, name)) ? true : options.encrypt
+  const intended = { name, ref, paths: absolutePaths(sources), encrypt: encrypt ?? context.defaults.encrypt }
+  if (await isNameTaken(context, intended)) throw nameTakenError(name)
+  if (ref === undefined) await checkNoRival(context, name)
+  const replicas = options.replicas ?? context.defaults.replicas ?? (await replicasOf(context, ref))
+  const record = await readBackupRecord(ref?.metadata, await context.secret())
+  const { settings: remembered, isUnreadable } = record
+  const omitted = record.sources?.filter((path) => !includesPath(sources, path)) ?? []
+  // The only path is elsewhere now, as on a replacement machine.
+  const hasMoved = record.sources?.length === 1 && !omitted.some(existsSync)
+  if (omitted.length > 0 && !hasMoved) {
+    reporter.warn(
+      `the previous run of ${safe(name)} also had ${safe(omitted.join(', '))}, which this one leaves out.\n` +
+        '  A state has only the paths of its own run. If you forgot one, run the backup again with all paths.'
+    )
+  }
+  if (isUnreadable === true) {
+    reporter.warn(
+      `the settings of ${safe(name)} need another encryption key or a newer version, and are not used`
+    )
+  }
+  const schedule = await readRecord(home, 'schedule', name)
+  const isNew = schedule !== undefined && schedule.createdMs !== remembered.scheduleMs
+  const scheduled = isNew && { ...settingsOfArgs(schedule.args), scheduleMs: schedule.createdMs }
+  const previous = (ref && backupReportOf(ref)) ?? (await statesOf(await context.client(), name, signal))[0]
+  const gapMs = previous && implausibleGapMs(previous.atMs, Date.now())
+  const changes = { ...scheduled, ...requested, ...omitUndefined({ gapMs }) }
+  const settings = { ...remembered, ...changes }
+  const { retention, scheduleMs, timeZone, gapMs: _, ...selection } = settings
+  const put = {
+    preserve: true,
+    chunker: 'cdc',
+    ...selection,
+    ...omitUndefined({ encrypt, replicas, cache }),
+    ack: 'all',
+    isBackup: true
+  } as const
+  return { sources, options, ref, record, settings, changes, put }
+}
+
+/** @throws CairnError BAD_REQUEST if a new backup would share its states with that of another key */
+async function checkNoRival(context: Context, name: string): Promise<void> {
+  const rival = await rivalBackup(context, name, await statesOf(await context.client(), name, context.signal))
+  if (rival !== undefined) throw rivalError(rival, 'choose another --name')
+}
+
+/** The record of the last run, if it was saved without a quorum and the name has no later state. */
+async function unpublishedRun({ home }: Context, { options, ref }: Plan) {
+  const pending = await readRecord(home, 'pending', options.name, () => {})
+  const publishedMs = (ref && backupReportOf(ref))?.atMs ?? 0
+  return pending !== undefined && pending.savedMs > publishedMs ? pending : undefined
+}
+
+/** The state of that run, unless it was removed. */
+export async function unpublishedState(context: Context, plan: Plan): Promise<BackupState | undefined> {
+  const run = await unpublishedRun(context, plan)
+  if (run === undefined) return undefined
+  const states = await statesOf(await context.client(), plan.options.name, context.signal)
+  return states.find(({ name }) => name === run.title)
+}
+
+/** For one walk. The latest state has every last version, unless its run could not or did not store them. */
+export async function lastVersionsFor(context: Context, plan: Plan): Promise<LastVersions> {
+  const { sources, options, ref } = plan
+  const client = await context.client()
+  const unpublished = await unpublishedRun(context, plan)
+  const { sources: paths = [], mounts, hasLastVersions = false } = unpublished?.run ?? plan.record
+  const mayLackEntries = ({ name, root }: BackupState): boolean =>
+    !hasLastVersions && (name === unpublished?.title || isIncomplete(root, ref?.metadata))
+  const roots = async () => {
+    const all = await statesOf(client, options.name, context.signal)
+    const latest = latestState(all, Date.now())
+    const states = latest === undefined ? all : all.slice(all.indexOf(latest))
+    const last = states.findIndex((state) => !mayLackEntries(state))
+    return (last === -1 ? states : states.slice(0, last + 1)).map(({ root }) => root)
+  }
+  // If no path is as before, the folder itself has moved, as a snapshot does.
+  const folder = paths.some((path) => includesPath(sources, path)) ? commonParent(paths) : sources.root
+  const system = await systemMounts(sources, mounts !== undefined)
+  const [recorded, absent] = options.allowShrink === true ? [[], []] : [mounts ?? [], system.absent]
+  const earlier = { roots, folder, mounts: recorded }
+  return lastVersions({ ...sources, ...system, absent }, earlier, blocksOf(client, context.signal))
+}
+
+/** A backup has the network's replication factor, or a higher one that it was given. */
+async function replicasOf(context: Context, ref: Ref | undefined): Promise<number | undefined> {
+  if (ref?.root === undefined) return undefined
+  return Math.max(ref.replicas, (await (await context.client()).node()).network.replicas)
+}
+
+/** More states than the default keeps were made with a retention that version 0.2.0 did not record. */
+export async function defaultRetention(context: Context, plan: Plan): Promise<BackupSettings['retention']> {
+  if (plan.settings.retention !== undefined) return undefined
+  const states = await statesOf(await context.client(), plan.options.name, context.signal)
+  return states.length <= RETAINED_DEFAULT ? { last: RETAINED_DEFAULT } : undefined
+}
+
+/** A path without files is usually an unmounted drive. @throws CairnError NOT_FOUND */
+export async function checkHasFiles({ home }: Context, { sources, put, options }: Plan): Promise<void> {
+  if (options.allowShrink === true || sources.root === '-') return
+  for (const { onDisk } of sources.paths) {
+    if (await hasFiles(onDisk, put, home)) continue
+    throw new CairnError('NOT_FOUND', `${safe(onDisk)} contains no files`, {
+      hint: 'check the exclusions and that the drive is mounted; for an empty folder, add --allow-shrink'
+    })
+  }
+}
+
+/** Empty input usually comes from a program that has failed. @throws CairnError NOT_FOUND at its end */
+export async function* nonEmpty(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
+  let isEmpty = true
+  for await (const piece of input) {
+    isEmpty &&= piece.length === 0
+    yield piece
+  }
+  if (!isEmpty) return
+  throw new CairnError('NOT_FOUND', 'the input is empty', {
+    hint: 'check the program that writes it; to store empty input, add --allow-shrink'
+  })
+}
+
+async function hasFiles(path: string, put: UploadOptions, home: string): Promise<boolean> {
+  for await (const { type } of walkPath(path, selectFiles(put, { home }).how)) {
+    if (type !== 'directory') return true
+  }
+  return false
+}

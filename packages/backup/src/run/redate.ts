@@ -1,0 +1,69 @@
+/** Correction of the dates that a wrong clock gave to states. Retention is paused until then. */
+import { backupReportOf, CairnError, counted } from '@cairn/core'
+import { safe } from '@cairn/core/internal'
+import type { Context } from '../api/context.ts'
+import { isMisdated } from '../policy/retention.ts'
+import { backupRef, readBackupRecord, skippedOf, withBackupRecord } from '../states/record.ts'
+import { type BackupState, removeState, statesOf, titleAt } from '../states/states.ts'
+import { minuteText } from './prune.ts'
+
+interface RedateHooks {
+  /** Rejects to leave the states as they are. */
+  confirm(consequence: string): Promise<void>
+  onRedated(change: { title: string; previous: string; root: BackupState['root'] }): void
+}
+
+/** Gives each misdated state the time at which a node stored it, or else the present, and accepts a gap. */
+export async function redate(
+  context: Context,
+  name: string,
+  { confirm, onRedated }: RedateHooks
+): Promise<void> {
+  const { reporter, signal } = context
+  const client = await context.client()
+  const states = await statesOf(client, name, signal)
+  if (states.length === 0) {
+    throw new CairnError('NOT_FOUND', `there is no backup of ${name}`, { hint: 'cairn backup ls' })
+  }
+  const nowMs = Date.now()
+  if (isMisdated(nowMs, nowMs)) {
+    throw new CairnError('BAD_REQUEST', `this machine's clock shows ${minuteText(nowMs)}`, {
+      hint: 'correct it first'
+    })
+  }
+  const misdated = states.filter(({ atMs }) => isMisdated(atMs, nowMs))
+  if (misdated.length === 0) reporter.info(`Every state of ${safe(name)} has a plausible date.`)
+  const affected = counted(misdated.length, 'state')
+  const cost = `${affected} will be redated, assuming it is ${minuteText(nowMs)} UTC.`
+  if (misdated.length > 0) await confirm(cost)
+  const titles = new Set(states.map((state) => state.name))
+  for (const { name: previous, root, replicas, createdMs, hiddenAs } of misdated) {
+    let atMs = isMisdated(createdMs, nowMs) ? nowMs : createdMs
+    while (titles.has(titleAt(name, atMs))) atMs -= 1_000
+    const title = titleAt(name, atMs)
+    titles.add(title)
+    await client.pins.add(root, { name: title, hide: hiddenAs !== undefined, replicas, signal })
+    await removeState(client, { root, name: previous })
+    onRedated({ title, previous, root })
+  }
+  await acceptGap(context, name)
+}
+
+async function acceptGap({ reporter, signal, ...context }: Context, name: string): Promise<void> {
+  const [client, secret] = [await context.client(), await context.secret()]
+  const ref = await backupRef(client, name, signal)
+  const record = await readBackupRecord(ref?.metadata, secret)
+  if (ref?.root === undefined || record.settings.gapMs === undefined) return
+  const { root, metadata: previous, sequence: ifSequence } = ref
+  const none = { count: 0, paths: [] }
+  const run = {
+    changes: { gapMs: undefined },
+    skipped: skippedOf(ref, record) ?? { unread: none, hidden: none },
+    sources: record.sources,
+    ...(backupReportOf(ref) ?? { atMs: Date.now(), allowShrink: false })
+  }
+  const encrypt = await client.isEncrypted(root, { signal })
+  const metadata = await withBackupRecord(previous, { previous, root, encrypt, secret, run })
+  await client.refs.set(name, root, { metadata, hide: ref.hiddenAs !== undefined, ifSequence, signal })
+  reporter.info('Retention resumes with the next backup.')
+}

@@ -1,0 +1,45 @@
+/** Removal of a whole backup: its name, its states and its schedule. */
+import { CairnError } from '@cairn/core'
+import type { Context } from '../api/context.ts'
+import { removeRecord } from '../policy/schedules.ts'
+import { rivalBackup, rivalError } from '../states/rivals.ts'
+import { backupToRemove, removeState } from '../states/states.ts'
+
+interface RemovalOptions {
+  /** Bypasses the trash of a private network. */
+  isPermanent: boolean
+  onProgress(removed: number, total: number): void
+}
+
+/** `left` counts the states that may be another person's. With a `rival`, all states stay. */
+export async function removeBackup(
+  context: Context,
+  name: string,
+  { isPermanent, onProgress }: RemovalOptions
+) {
+  const { signal } = context
+  const client = await context.client()
+  const { names, states: found, left } = await backupToRemove(context, name)
+  if (found.length === 0) {
+    throw new CairnError('NOT_FOUND', `there is no backup of ${name}`, {
+      hint: 'list backups with cairn backup ls; remove other data with cairn rm NAME'
+    })
+  }
+  const rival = await rivalBackup(context, name, found)
+  if (rival !== undefined && names.length === 0)
+    throw rivalError(rival, 'remove single states with cairn rm TITLE')
+  const states = rival === undefined ? found : []
+  const { owner } = (await client.node()).network
+  const isTrashed = !isPermanent && owner !== undefined && names.every((ref) => ref.owner === owner)
+  const entry = isTrashed ? await client.trash.remove({ names, pins: states }, { signal }) : undefined
+  for (const kind of ['schedule', 'runs', 'pending'] as const) await removeRecord(context.home, kind, name)
+  if (entry === undefined) {
+    // The states go last: as long as one is left, an interrupted removal can be repeated.
+    if (names.length > 0) await client.refs.rm(name, { signal })
+    for (const [done, state] of states.entries()) {
+      onProgress(done, states.length)
+      await removeState(client, state)
+    }
+  }
+  return { removed: states.length, left, rival, trashEntry: entry }
+}

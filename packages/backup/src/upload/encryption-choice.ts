@@ -1,0 +1,72 @@
+/**
+ * Encryption choice for a write. Precedence: the flag, the current state of the name, `cairn.toml`, then the
+ * kind of network. A name with encrypted content is never downgraded without `--no-encrypt`.
+ */
+import { HIDDEN_PREFIX } from '@cairn/blocks'
+import { BACKUP_SETTINGS, backupReportOf, CairnError } from '@cairn/core'
+import { isPersonal, safe } from '@cairn/core/internal'
+import type { Context, Reporter } from '../api/context.ts'
+
+/** Creates the key on first use, and warns before anything is encrypted that its loss is final. */
+export async function needSecret({
+  createSecret,
+  reporter
+}: Pick<Context, 'createSecret'> & { reporter: Pick<Reporter, 'warn'> }): Promise<void> {
+  if (!(await createSecret())) return
+  reporter.warn(
+    'created a new encryption key. Write down its 24-word recovery phrase: cairn key phrase\n' +
+      '  If you lose it, your encrypted data is lost too.'
+  )
+}
+
+/** Whether new content is encrypted. If so, the key exists afterwards. */
+export async function encrypts(context: Context, requested: boolean | undefined): Promise<boolean> {
+  const isNeeded = requested ?? isPersonal((await (await context.client()).node()).network)
+  if (isNeeded) await needSecret(context)
+  return isNeeded
+}
+
+export interface EncryptionChoice {
+  encrypt: boolean
+  /** True if this write is the first encrypted one under a name that has plain content. */
+  isNewlyEncrypted: boolean
+}
+
+/** @throws CairnError WRONG_SECRET if the name is encrypted and this data directory has no key */
+export async function encryptionFor(
+  context: Context,
+  { name, encrypt: flag }: { name?: string | undefined; encrypt?: boolean | undefined }
+): Promise<EncryptionChoice> {
+  const before = name === undefined || flag === false ? undefined : await isNameEncrypted(context, name, flag)
+  if (before !== true || flag !== undefined) {
+    const encrypt = await encrypts(context, flag ?? context.defaults.encrypt)
+    return { encrypt, isNewlyEncrypted: encrypt && before === false }
+  }
+  if ((await context.secret()) !== undefined) return { encrypt: true, isNewlyEncrypted: false }
+  throw new CairnError('WRONG_SECRET', `${safe(name ?? '')} is encrypted, and this machine has no key`, {
+    hint: 'restore the key with cairn key recover, or add --no-encrypt to store it unencrypted'
+  })
+}
+
+async function isNameEncrypted(
+  context: Context,
+  name: string,
+  flag: true | undefined
+): Promise<boolean | undefined> {
+  const client = await context.client()
+  try {
+    return (await client.nameState(name, { signal: context.signal }))?.encrypted
+  } catch (error) {
+    if (!CairnError.is(error, 'NO_PROVIDER')) throw error
+    if (flag) return undefined // content that is lost must not prevent a new put
+    const ref = await client.refs.get(name, { signal: context.signal })
+    // A backup's settings are encrypted exactly if its files are.
+    const settings = ref.metadata[`${BACKUP_SETTINGS}0`]
+    if (ref.hiddenAs !== undefined || settings?.startsWith(HIDDEN_PREFIX)) return true
+    if (settings !== undefined && backupReportOf(ref) !== undefined) return undefined
+    throw new CairnError('NO_PROVIDER', `cannot tell whether ${safe(name)} is encrypted: ${error.message}`, {
+      cause: error,
+      hint: 'add --encrypt or --no-encrypt'
+    })
+  }
+}

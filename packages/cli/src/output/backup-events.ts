@@ -1,0 +1,51 @@
+/** Output of the events of uploads, downloads and backups. */
+import { prunedText, type Reporter, settingsText } from '@cairn/backup/internal'
+import { plural } from './format.ts'
+import type { Output } from './output.ts'
+import { getLine, putLine } from './progress.ts'
+
+export function reporterOf(out: Output): Reporter {
+  return {
+    info: out.info,
+    warn: out.warn,
+    emit: (event) => print(out, event),
+    showsProgress: out.live.enabled
+  }
+}
+
+function print(out: Output, event: Parameters<Reporter['emit']>[0]): void {
+  const printJson = (value: object): void => {
+    if (out.json) out.result(value, () => '')
+  }
+  switch (event.type) {
+    case 'uploading': {
+      const { storedBytes: stored, totalBytes: total, bytesPerSecond: perSecond, elapsedMs } = event
+      out.live.show(() => putLine({ stored, total, perSecond, elapsedMs }))
+      return
+    }
+    case 'downloading': {
+      const { doneBytes: done, totalBytes: total, resumedBytes: resumed, bytesPerSecond: perSecond } = event
+      out.live.show(() => getLine({ done, total, resumed, perSecond }))
+      return
+    }
+    case 'checking':
+      out.live.show(() => `checking: ${plural(event.files, 'file')}`)
+      return
+    case 'pruned': {
+      const { title: pruned, root, retention } = event
+      if (retention === undefined) printJson({ pruned, root })
+      else out.result({ pruned, root, retention }, () => prunedText(pruned, settingsText({ retention })))
+      return
+    }
+    case 'waiting':
+      printJson({ waiting: { entries: event.entries, ...event.machines } })
+      return
+    case 'missing': {
+      const { path, restoredFiles: files, entries, paths, machines } = event
+      printJson({ path, files, missing: { entries, paths, ...machines } })
+      return
+    }
+    case 'saved':
+      return // `cairn backup` prints it, with the command that restores it
+  }
+}
