@@ -38,9 +38,6 @@ importers:
       '@napi-rs/xattr':
         specifier: 1.0.3
         version: 1.0.3
-      ignore:
-        specifier: 7.0.5
-        version: 7.0.5
     devDependencies:
       fast-check:
         specifier: 4.10.2
@@ -1463,10 +1460,6 @@ packages:
 
   ieee754@1.2.1:
     resolution: {integrity: sha512-dcyqhDvX1C46lXZcVqCpK+FtMRQVdIMN6/Df5js2zouUsqG7I6sFxitIC+7KYK29KdXOLHdu9zL4sFnoVQnqaA==}
-
-  ignore@7.0.5:
-    resolution: {integrity: sha512-Hs59xBNfUIunMFgWAbGX5cq6893IbWg4KnrjbYwX3tx0ztorVgTDA6B2sxf8ejHJ4wz8BqGUMYlnzNBer5NvGg==}
-    engines: {node: '>= 4'}
 
   image-meta@0.3.0:
     resolution: {integrity: sha512-IDxPcgtP9oUwUhcUMBfAQo27JTx9j96jFV9kpfavkANF6LvcTWEm1IouSbgMDV3G5Y5jx2SEdnHtecxV2OjGBA==}
@@ -3058,8 +3051,6 @@ snapshots:
   hookified@3.3.0: {}
 
   ieee754@1.2.1: {}
-
-  ignore@7.0.5: {}
 
   image-meta@0.3.0: {}
 

@@ -2,19 +2,20 @@
  * Ignore rules from `--exclude` and `.cairnignore` files, with git's semantics: the last matching pattern
  * wins, deeper files override shallower ones, and the command line overrides all.
  */
+
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
 import { ifExists, readText } from '@cairn/blocks/internal/node'
-import type { Ignore, Options } from 'ignore'
 import { gitignoreLine } from './exclude-patterns.ts'
+import { bytesOf, type Pattern, parsePattern } from './glob.ts'
 
 export const IGNORE_FILE = '.cairnignore'
 
 /** Patterns, and the depth of the directory that they are relative to. */
 interface Rules {
   readonly depth: number
-  readonly patterns: Ignore
+  readonly patterns: readonly Pattern[]
 }
 
 /**
@@ -34,16 +35,15 @@ export function ignoring(
     const text = statSync(file, { throwIfNoEntry: false }) && (await ifExists(readText(file)))
     above = above.filter(({ depth }) => depth < path.length)
     if (text === undefined && above.length + exclude.length === 0) return () => false
-    const { default: ignore } = await import('ignore') // lazy: most commands do not need it
-    if (text !== undefined) above.push({ depth: path.length, patterns: patternsOf(ignore, linesOf(text)) })
+    if (text !== undefined) above.push({ depth: path.length, patterns: patternsOf(linesOf(text)) })
     for (const line of text?.match(/^\.\.?\/.*/gm) ?? []) unmatched.add(line)
     if (path.length === 0) lines = exclude.map((argument) => gitignoreLine(argument, onDisk))
-    const rulesOf = (some: string[]) =>
-      some.length === 0 ? [] : [{ depth: 0, patterns: patternsOf(ignore, some) }]
+    const rulesOf = (some: string[]) => (some.length === 0 ? [] : [{ depth: 0, patterns: patternsOf(some) }])
     const rules = [...above, ...rulesOf(lines)].reverse()
     const single: Rules[][] = []
+    const directory = path.map(bytesOf)
     return (name, isDirectory) => {
-      const entry = [...path, name]
+      const entry = [...directory, bytesOf(name)]
       if (!isIgnored(rules, entry, isDirectory)) return false
       for (const [i, argument] of exclude.entries()) {
         if (!unmatched.has(argument)) continue
@@ -58,17 +58,14 @@ export function ignoring(
 /** A lone CR ends a line only in a file without LF, because macOS has files called `Icon\r`. */
 const linesOf = (text: string): string[] => text.split(text.includes('\n') ? /\r?\n/ : '\r')
 
-/** Patterns and names are compared in NFC, because macOS decomposes accents in file names. */
-function patternsOf(ignore: (options: Options) => Ignore, lines: readonly string[]): Ignore {
-  const composed = lines.map((line) => line.normalize('NFC'))
-  return ignore({ ignorecase: false, allowRelativePaths: true }).add(composed)
-}
+const patternsOf = (lines: readonly string[]): Pattern[] => lines.flatMap((line) => parsePattern(line) ?? [])
 
+/** The directories above the entry are not tested, because the walk has entered them. */
 function isIgnored(rules: readonly Rules[], path: readonly string[], isDirectory: boolean): boolean {
   for (const { depth, patterns } of rules) {
-    const below = path.slice(depth).join('/').normalize('NFC')
-    const { ignored, unignored } = patterns.test(below + (isDirectory ? '/' : ''))
-    if (ignored || unignored) return ignored
+    const below = path.slice(depth)
+    const last = patterns.findLast((pattern) => pattern.matches(below, isDirectory))
+    if (last !== undefined) return !last.isNegated
   }
   return false
 }

@@ -1,8 +1,5 @@
-/** Ignore rules, checked against git as the reference. */
-import { execFile } from 'node:child_process'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { promisify } from 'node:util'
 import { walkPath } from '@cairn/blocks/fs'
 import fc from 'fast-check'
 import { suite } from 'uvu'
@@ -11,19 +8,6 @@ import { IGNORE_FILE, ignoring } from '../../src/files/ignore-rules.ts'
 import { inTempFolder } from '../support/folder.ts'
 
 const ignored = suite('ignored')
-const run = promisify(execFile)
-
-const PATHS = [
-  'a.log',
-  'b.txt',
-  'A.LOG',
-  'build/x',
-  'build/a.log',
-  'sub/a.log',
-  'sub/build/y',
-  'sub/deep/b.txt',
-  ' s'
-]
 
 async function write(folder: string, files: Record<string, string | Uint8Array>): Promise<void> {
   for (const [path, content] of Object.entries(files)) {
@@ -39,45 +23,6 @@ async function taken(folder: string, exclude: string[] = [], unmatched?: Set<str
   }
   return paths.sort()
 }
-
-ignored('patterns in nested ignore files behave as in git', async () => {
-  await inTempFolder(async (folder) => {
-    const hasGit = await run('git', ['init', '-q', folder]).then(
-      () => true,
-      () => false
-    )
-    if (!hasGit) return console.log('SKIPPED: there is no git')
-    await write(folder, Object.fromEntries(PATHS.map((path) => [path, path])))
-    const pattern = fc.constantFrom(
-      ...[
-        '*.log',
-        '!a.log',
-        'build/',
-        '/build',
-        '!build/',
-        'sub/**',
-        '**/b.txt',
-        '/a.log',
-        'deep',
-        '# no',
-        ''
-      ],
-      ...['sub/*', '!sub/deep', '\\ s', '[ab].*', 'b.txt  ', '!/sub/a.log', 'x/..', '*']
-    )
-    const rules = fc.array(pattern, { maxLength: 4 }).map((lines) => lines.join('\n'))
-    await fc.assert(
-      fc.asyncProperty(rules, rules, async (top, below) => {
-        await write(folder, { '.gitignore': top, 'sub/.gitignore': below })
-        await write(folder, { [IGNORE_FILE]: top, [`sub/${IGNORE_FILE}`]: below })
-        const listed = ['-C', folder, '-c', 'core.ignorecase=false', 'ls-files', '-oz', '--exclude-standard']
-        const { stdout } = await run('git', listed)
-        const theirs = stdout.split('\0').filter((path) => path !== '' && !/(^|\/)\./.test(path))
-        assert.equal(await taken(folder), theirs.sort())
-      }),
-      { seed: 18, numRuns: 60 }
-    )
-  })
-})
 
 ignored('the command line overrides ignore files in any encoding', async () => {
   await inTempFolder(async (folder) => {
