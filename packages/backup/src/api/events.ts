@@ -33,6 +33,8 @@ export type BackupEvent =
       totalBytes: number
       bytesPerSecond: number
     }
+  /** A restore has deleted this path, which is relative to its target. */
+  | { type: 'deleted'; path: string }
   | { type: 'checking'; files: number }
   /** A restore waits for machines. `entries` is the number still missing, if it is known. */
   | { type: 'waiting'; entries: number | undefined; machines: MachinesToSwitchOn }

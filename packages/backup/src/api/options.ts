@@ -30,6 +30,12 @@ export interface RememberedOptions extends MetadataOptions {
   exclude?: string[]
   /** Whether modes and modification times are stored. Default: true. */
   preserve?: boolean
+  /** Stores the mount points of other file systems as empty folders. */
+  oneFileSystem?: boolean
+  /** Leaves out the content of folders with a `CACHEDIR.TAG`. */
+  excludeCaches?: boolean
+  /** Takes a file for unchanged by its size and modification time alone. */
+  ignoreInode?: boolean
 }
 
 export interface BackupOptions extends RememberedOptions {
@@ -48,6 +54,8 @@ export interface RestoreOptions extends MetadataOptions {
   target: string
   /** Overwrites existing files that differ. */
   force?: boolean
+  /** Like `force`, and then deletes what the state lacks, except for entries that the backup leaves out. */
+  delete?: boolean
   /** Reads the written files back, and compares them with their stored digests. */
   check?: boolean
   /** Waits for machines that are asleep, instead of failing once the rest is restored. */

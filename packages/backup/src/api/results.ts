@@ -51,6 +51,8 @@ export interface RestoreResult {
   bytes: number
   /** The bytes that were already present and correct. */
   kept: number
+  /** With `delete`: the entries that were deleted. */
+  deleted?: number
   /** With `check`: the files that were compared, and those that have no stored digest. */
   checked?: number
   unchecked?: number

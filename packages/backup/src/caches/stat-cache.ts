@@ -1,6 +1,7 @@
 /**
  * Stat cache for incremental puts, like git's index: a file is not read again while its size, times and inode
- * are unchanged. Files modified too recently for their timestamps to reveal another change are not cached
+ * are unchanged. Its device and the folder's path do not count, because each snapshot has new ones.
+ * Files modified too recently for their timestamps to reveal another change are not cached
  * (`settling-time.ts`). An entry is used only if the name still retains that file's blocks.
  * The body has a line of JSON for each file. It stays in buffers, because it can exceed V8's longest string.
  */
@@ -48,16 +49,25 @@ export interface StatCacheId {
   name: string
   /** The options that affect a file's blocks and digests. A change of them empties the cache. */
   settings: object
+  /** Compares only the size and the modification time, for file systems without stable inodes. */
+  ignoreInode?: boolean | undefined
 }
 
 export async function openStatCache(
   home: string,
-  { path, name, settings }: StatCacheId,
+  { path, name, settings, ignoreInode = false }: StatCacheId,
   limits = trackLimits()
 ): Promise<StatCache> {
-  const key = JSON.stringify([VERSION, resolve(path), name])
-  const file = openCacheFile(home, { key, extension: 'files', settings: JSON.stringify(settings) }, limits)
-  const body = await file.read()
+  const fileFor = (...key: string[]) => {
+    const id = { key: JSON.stringify([VERSION, ...key]), extension: 'files' }
+    return openCacheFile(home, { ...id, settings: JSON.stringify(settings) }, limits)
+  }
+  // Without inodes, a file of another folder could pass for the same.
+  const [byName, byPath] = [fileFor(name), fileFor(resolve(path), name)]
+  const [file, other] = ignoreInode ? [byPath, byName] : [byName, byPath]
+  const own = await file.read()
+  // Version 0.5.1 always included the path.
+  const body = own.length > 0 || ignoreInode ? own : await other.read()
   const settling = createSettling(await settlingTimeMs())
   const offsets = indexLines(body)
   const next = createBodyWriter(body)
@@ -81,7 +91,7 @@ export async function openStatCache(
     unchanged,
     known(parts, stats) {
       const line = lineOf(parts)
-      return line !== undefined && line.stats === statsOf(stats) ? fileOf(line) : undefined
+      return line?.stats.startsWith(comparedStats(stats, ignoreInode)) ? fileOf(line) : undefined
     },
     inherited(parts, cid) {
       const line = lineOf(parts)
@@ -108,7 +118,10 @@ export async function openStatCache(
       const isUnchanged = body.toString('latin1', start, end).includes(`"cid":"${text}"`)
       if (isUnchanged && reserve(end - start)) next.reuse(start, end)
     },
-    save: () => file.write(next.parts())
+    async save() {
+      await other.write([])
+      await file.write(next.parts())
+    }
   }
 }
 
@@ -140,6 +153,11 @@ function fileOf({ cid, size, dagSize, digests }: Line): KnownFile {
 
 function statsOf({ size, mtimeNs, ctimeNs, ino, dev }: BigIntStats): string {
   return `${size} ${mtimeNs} ${ctimeNs} ${ino} ${dev}`
+}
+
+/** The start of `statsOf` that must be equal. */
+function comparedStats({ size, mtimeNs, ctimeNs, ino }: BigIntStats, ignoreInode: boolean): string {
+  return ignoreInode ? `${size} ${mtimeNs} ` : `${size} ${mtimeNs} ${ctimeNs} ${ino} `
 }
 
 function lineEnd(body: Buffer, start: number): number {

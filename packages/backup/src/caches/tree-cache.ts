@@ -1,8 +1,7 @@
 /**
- * Local copy of the interior blocks of a folder's last put, like restic's cache of trees. The next put learns
+ * Local copy of the interior blocks of a name's last put, like restic's cache of trees. The next put learns
  * from them what its name retains, without reading the whole tree from the nodes.
  */
-import { resolve } from 'node:path'
 import type { Block } from '@cairn/blocks'
 import type { TreeCache } from '@cairn/client'
 import { openCacheFile } from './cache-file.ts'
@@ -15,15 +14,10 @@ const HEADER_BYTES = 5
 /** `save` stores the blocks that were read or added since the cache was opened. */
 export async function openTreeCache(
   home: string,
-  path: string,
   name: string,
   limits = trackLimits()
 ): Promise<TreeCache & { save(): Promise<void> }> {
-  const file = openCacheFile(
-    home,
-    { key: JSON.stringify([VERSION, resolve(path), name]), extension: 'trees' },
-    limits
-  )
+  const file = openCacheFile(home, { key: JSON.stringify([VERSION, name]), extension: 'trees' }, limits)
   const { max, exceeded } = limits
   const body = await file.read()
   // Offsets of records in `body` and in `next`. A view for each block would double the use of the heap.

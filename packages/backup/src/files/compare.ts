@@ -1,4 +1,5 @@
 /** Comparison of a local path with a stored tree, entry by entry. It fetches tree nodes, never file data. */
+
 import { lstat, readlink, realpath } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
@@ -14,6 +15,7 @@ import { diskPath, sameContent, type WalkPathOptions, walkPath } from '@cairn/bl
 import { type CairnError, isUnreadable } from '@cairn/core'
 import { ignoring } from './ignore-rules.ts'
 import { ownDirectories } from './own-directories.ts'
+import { METADATA_FILE } from './posix-metadata.ts'
 
 type Cid = WalkEntry['cid']
 
@@ -29,6 +31,8 @@ export interface CompareOptions {
   home: string
   /** Hidden files that are only on disk count too. */
   hidden: boolean
+  /** The entries that are not stored on purpose. By default, those that `.cairnignore` files exclude. */
+  ignores?: WalkPathOptions['ignores']
   onFile: (files: number) => void
   /** Called for each stored entry that cannot be read, and is therefore not compared. */
   onUnreadable: (part: UnreadablePart, error: CairnError) => void
@@ -40,7 +44,7 @@ export interface CompareOptions {
 export async function* compare(
   path: string,
   cid: Cid,
-  { getBlock, signal, home, hidden, onFile, onUnreadable }: CompareOptions
+  { getBlock, signal, home, hidden, ignores: ignored = ignoring([]), onFile, onUnreadable }: CompareOptions
 ): AsyncGenerator<Difference, number> {
   const remote = new Map<string, WalkEntry>()
   const unreadable = new Set<string>()
@@ -55,7 +59,6 @@ export async function* compare(
   const real = await realpath(path) // a symlink given as the argument is followed
   let same = 0
   let files = 0
-  const ignored = ignoring([])
   const { kindOf, isKey } = ownDirectories(home)
   const enters: WalkPathOptions['enters'] = async ({ path, onDisk, names, stats }) =>
     remote.has(path.join('/')) || (await kindOf(onDisk, names, stats)) === undefined
@@ -87,6 +90,7 @@ export async function* compare(
     }
     if (entry.type === 'file') onFile(++files)
   }
+  remote.delete(METADATA_FILE) // a backup adds it to the folder's own files
   for (const name of remote.keys()) yield { path: name, what: 'missing here' }
   return same
 }

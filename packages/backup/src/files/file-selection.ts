@@ -7,17 +7,15 @@ import type { LeftOut, WalkPathOptions } from '@cairn/blocks/fs'
 import { counted } from '@cairn/core'
 import { quoted, safe } from '@cairn/core/internal'
 import type { Reporter } from '../api/context.ts'
-import type { MetadataOptions } from '../api/options.ts'
+import type { RememberedOptions } from '../api/options.ts'
 import type { Skipped } from '../api/results.ts'
+import { type Boundary, boundaryTest, CACHE_TAG } from './boundaries.ts'
 import { IGNORE_FILE, ignoring } from './ignore-rules.ts'
 import { type OwnKind, ownDirectories } from './own-directories.ts'
 import { METADATA_FILE } from './posix-metadata.ts'
 import { losesXattrs } from './xattrs.ts'
 
-export interface SelectionOptions extends MetadataOptions {
-  hidden?: boolean
-  exclude?: string[]
-  preserve?: boolean
+export interface SelectionOptions extends Omit<RememberedOptions, 'retention' | 'timeZone'> {
   strict?: boolean
 }
 
@@ -64,6 +62,8 @@ export function selectFiles(
   const own: { path: string; why: OwnKind }[] = []
   const { kindOf, isKey } = ownDirectories(home)
   const rulesOf = ignoring(exclude, unmatched)
+  const boundaryAt = boundaryTest(recorded)
+  const boundaries: { path: string; why: Boundary }[] = []
   let files = 0
   let modes = 0
   let specialBits = 0
@@ -81,6 +81,11 @@ export function selectFiles(
       hidden,
       preserve,
       async ignores(path, onDisk) {
+        const why = boundaryAt(path, onDisk)
+        if (why !== undefined) {
+          boundaries.push({ path: onDisk, why })
+          return (name) => why !== 'a cache' || name !== CACHE_TAG
+        }
         const isIgnored = await rulesOf(path, onDisk)
         if (isKey === undefined) return isIgnored
         return (name, isDirectory) => {
@@ -129,6 +134,8 @@ export function selectFiles(
     report(reporter) {
       reportExcluded(reporter, leftOut)
       if (own.length > 0) reporter.info(listText("left out Cairn's own keys and blocks:", own, OWN_NAMED_MAX))
+      if (boundaries.length > 0)
+        reporter.info(listText('left out the content of these folders:', boundaries, OWN_NAMED_MAX))
       reportUnmatched(reporter, [...unmatched])
       if (modes > 0 && !preserve) {
         reporter.info(

@@ -44,9 +44,9 @@ export function bytesOf(text: string): string {
 export function parsePattern(line: string): Pattern | undefined {
   if (line.startsWith('#')) return undefined
   const isNegated = line.startsWith('!')
-  const whole = withoutTrailingSpaces(bytesOf(line)).slice(isNegated ? 1 : 0)
-  const needsDirectory = whole.endsWith('/')
-  const text = needsDirectory ? whole.slice(0, -1) : whole
+  const body = withoutTrailingSpaces(bytesOf(line)).slice(isNegated ? 1 : 0)
+  const needsDirectory = body.endsWith('/')
+  const text = needsDirectory ? body.slice(0, -1) : body
   const names = text === '' ? undefined : tokenize(text.replace(/^\//, ''))
   if (names === undefined) return undefined
   const segments = text.includes('/') ? segmentsOf(names) : undefined

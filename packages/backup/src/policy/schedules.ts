@@ -29,6 +29,7 @@ export interface Schedule {
   name: string
   /** The first of `paths`. Version 0.2.0 wrote only this. */
   path: string
+  /** With `--stdin-from-command` among the arguments: the command. */
   paths?: string[]
   /** A multiple of a day if there is a time of day. */
   everyMs: number

@@ -42,19 +42,40 @@ export interface BackupRun {
   atMs: number
 }
 
-const SETTING_ARG =
-  /^--(no-)?(keep(?:-\w+)?|time-zone|hidden|exclude|preserve|hard-links|owners|xattrs)(?:=(.*))?$/s
+/** The settings that are on or off, with their flags. */
+const SWITCHES = {
+  hidden: 'hidden',
+  preserve: 'preserve',
+  hardLinks: 'hard-links',
+  owners: 'owners',
+  xattrs: 'xattrs',
+  oneFileSystem: 'one-file-system',
+  excludeCaches: 'exclude-caches',
+  ignoreInode: 'ignore-inode'
+} as const
+
+type Switches = Pick<RememberedOptions, keyof typeof SWITCHES>
+
+/** The switches that have a value. */
+export function switchesOf(options: Switches): Switches {
+  const fields = Object.keys(SWITCHES) as (keyof Switches)[]
+  return omitUndefined(Object.fromEntries(fields.map((field) => [field, options[field]])))
+}
+
+const SETTING_ARG = new RegExp(
+  `^--(no-)?(keep(?:-\\w+)?|time-zone|exclude|${Object.values(SWITCHES).join('|')})(?:=(.*))?$`,
+  's'
+)
 
 export const isSettingArg = (arg: string): boolean => SETTING_ARG.test(arg)
 
 /** The settings that these flags change. */
 export function settingsOf(flags: SettingFlags): RememberedOptions {
-  const { timeZone, hidden, preserve, hardLinks, owners, xattrs } = flags
   const { keepDaily: daily, keepWeekly: weekly, keepMonthly: monthly, keepYearly: yearly } = flags
   const rules = omitUndefined({ last: flags.keepLast ?? flags.keep, daily, weekly, monthly, yearly })
   const retention = Object.keys(rules).length > 0 ? rules : undefined
   const exclude = flags.exclude === false ? [] : flags.exclude
-  return omitUndefined({ retention, timeZone, hidden, exclude, preserve, hardLinks, owners, xattrs })
+  return { ...omitUndefined({ retention, timeZone: flags.timeZone, exclude }), ...switchesOf(flags) }
 }
 
 /** The settings that a schedule's arguments change. */
@@ -63,7 +84,7 @@ export function settingsOfArgs(args: readonly string[]): BackupSettings {
   for (const arg of args) {
     const [, negated, key, value] = SETTING_ARG.exec(arg) ?? []
     if (key === undefined) continue
-    const field = key.replace(/-(\w)/, (_, letter: string) => letter.toUpperCase())
+    const field = key.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase())
     if (value === undefined) flags[field] = negated === undefined
     else if (field === 'exclude') flags.exclude = [...((flags.exclude || []) as string[]), value]
     else flags[field] = field === 'timeZone' ? value : Number(value)
@@ -78,12 +99,15 @@ export function settingsText({
   exclude = [],
   ...selection
 }: BackupSettings): string {
-  const { hidden, preserve, hardLinks, owners, xattrs } = selection
-  const switches = { hidden, 'no-preserve': preserve === false, 'hard-links': hardLinks, owners, xattrs }
+  const switches = Object.entries(SWITCHES).flatMap(([field, flag]) => {
+    const value = selection[field as keyof Switches]
+    if (field === 'preserve') return value === false ? `--no-${flag}` : []
+    return value === true ? `--${flag}` : []
+  })
   return [
     ...Object.entries(retention).map(([rule, count]) => `--keep-${rule} ${count}`),
     ...(timeZone === undefined ? [] : [`--time-zone ${safe(timeZone)}`]),
-    ...Object.entries(switches).flatMap(([flag, isSet]) => (isSet === true ? [`--${flag}`] : [])),
+    ...switches,
     ...exclude.map((pattern) => `--exclude ${safe(quoted(pattern))}`)
   ].join(' ')
 }

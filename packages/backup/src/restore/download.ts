@@ -3,7 +3,7 @@
 import { lstat, realpath, stat as statOf } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { folderOf, type GetBlock, stat } from '@cairn/blocks'
-import { type WriteProgress, type Written, writeTree } from '@cairn/blocks/fs'
+import { type WriteProgress, type WriteTreeOptions, type Written, writeTree } from '@cairn/blocks/fs'
 import type { Client } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { quoted, sleepingBlockOf } from '@cairn/core/internal'
@@ -12,9 +12,13 @@ import type { RestoreOptions } from '../api/options.ts'
 import type { RestoreResult } from '../api/results.ts'
 import { metadataRestore } from '../files/posix-metadata.ts'
 import { meter } from '../progress/meter.ts'
+import { coverageOf } from '../states/coverage.ts'
 import { blocksOf, find, withRetainedNodes, withRoot } from '../states/dag.ts'
 import { checkFiles } from './check.ts'
 import { existingTarget } from './existing-target.ts'
+import { checkMayDelete } from './extra-entries.ts'
+import { obstacles } from './obstacles.ts'
+import { warnOfExtraEntries, writeExactly } from './overwrite.ts'
 import { type SleeperWait, sleeperWait } from './sleeper-wait.ts'
 import { createSleepers, type Sleepers } from './sleepers.ts'
 import { resolveSource } from './source.ts'
@@ -33,6 +37,7 @@ interface Job {
   waiting: SleeperWait | undefined
 }
 
+type OnUnwritable = NonNullable<WriteTreeOptions['onUnwritable']>
 type Top = Awaited<ReturnType<typeof readTop>>
 
 export async function download(
@@ -52,7 +57,16 @@ export async function download(
   const retaining = waiting === undefined ? client : withRetainedNodes(client)
   const top = await until(() => readTop(context, { ...job, client: retaining }))
   const target = await targetOf(options.target, called ?? top.name, top.type)
-  const written = await until(() => writeAll(context, job, top, target))
+  const failed = obstacles(context.reporter)
+  const write = (onUnwritable: OnUnwritable) =>
+    until(() => writeAll(context, job, top, { target, onUnwritable }))
+  const comparison = await comparisonOf(context, job, top, target)
+  const written =
+    comparison !== undefined && options.delete === true
+      ? await writeExactly(context, comparison, write, failed)
+      : await write((_, error) => failed.add(error))
+  if (comparison !== undefined && options.delete !== true) await warnOfExtraEntries(context, comparison)
+  failed.check(target, written.files)
   const elapsedMs = performance.now() - startedMs
   const checked = options.check ? await checkFiles(context, client, { what, target }) : undefined
   return { cid: top.cid, path: target, ...written, ...checked, tookMs: Math.round(elapsedMs) }
@@ -60,7 +74,8 @@ export async function download(
 
 /** Reads the top file or folder, without which nothing can be written. */
 async function readTop({ signal }: Context, { client, what, options }: Job) {
-  const { cid, name } = await find(what, client, signal)
+  const found = await find(what, client, signal)
+  const { cid } = found
   if (options.check === true && folderOf(cid)?.past !== undefined) {
     throw new CairnError('BAD_REQUEST', '--check cannot be used with an earlier state of a bucket', {
       hint: 'omit it: every block is verified anyway'
@@ -68,14 +83,30 @@ async function readTop({ signal }: Context, { client, what, options }: Job) {
   }
   const getTop = withRoot(cid, blocksOf(client, signal, what))
   const { dagSize, type } = await stat(cid, getTop)
-  return { cid, name, getTop, dagSize, type }
+  return { ...found, getTop, dagSize, type }
+}
+
+/** Set if a restore overwrites an existing folder with a backup. @throws CairnError BAD_REQUEST */
+async function comparisonOf(context: Context, { client, what, options }: Job, top: Top, target: string) {
+  const isRestore = options.wait !== undefined
+  if (!isRestore || top.type !== 'directory' || !(options.force || options.delete)) return undefined
+  const getBlock = blocksOf(client, context.signal, what)
+  const coverage = await coverageOf(context, what, top)
+  if (options.delete === true) await checkMayDelete(coverage, { root: top.root, getBlock })
+  return coverage && (await isDirectoryAt(target)) ? { cid: top.cid, getBlock, target, coverage } : undefined
 }
 
 /** Writes all that can be read, and then fails if anything could not. */
-async function writeAll(context: Context, job: Job, top: Top, target: string): Promise<Written> {
+async function writeAll(
+  context: Context,
+  job: Job,
+  top: Top,
+  { target, onUnwritable }: { target: string; onUnwritable: OnUnwritable }
+): Promise<Written> {
   const { reporter, signal } = context
   const { client, what, options, sleepers, waiting } = job
   const { cid, type, getTop } = top
+  const overwrite = options.force === true || options.delete === true
   const getBelow = blocksOf(client, signal, what)
   // A file reports only its first error, but its other blocks may be on other machines.
   const getBlock: GetBlock = (of) =>
@@ -92,21 +123,22 @@ async function writeAll(context: Context, job: Job, top: Top, target: string): P
   const showProgress = progressOf(context, top.dagSize)
   const existing = await existingTarget(
     target,
-    type === 'symlink' || (type === 'file' && options.force === true),
+    type === 'symlink' || (type === 'file' && overwrite),
     reporter
   )
   const written = await writeTree(cid, getBlock, target, {
     ...metadata.options,
     ...existing,
     ...(waiting && { retry: (errors) => waiting.round(errors, errors.length) }),
-    overwrite: options.force === true,
+    overwrite,
     atOnce: true,
     done: client.done,
     onProgress(progress) {
       metadata.record(progress)
       showProgress(progress)
     },
-    onUnreadable: unreadable.add
+    onUnreadable: unreadable.add,
+    onUnwritable
   }).catch((error: unknown) => {
     throw sleepingBlockOf(error) === undefined ? error : unreadable.ofSingleFile(target, error)
   })

@@ -2,7 +2,7 @@
 import { CairnError, omitUndefined } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
 import type { BackupOptions, RetentionRules } from '../api/options.ts'
-import type { BackupSettings } from '../policy/settings.ts'
+import { type BackupSettings, switchesOf } from '../policy/settings.ts'
 import { isTimeZone } from '../policy/time-zone.ts'
 
 /** The most states per retention rule. Each is one row in `cairn backup ls NAME`. */
@@ -11,16 +11,16 @@ const RULES: readonly (keyof RetentionRules)[] = ['last', 'daily', 'weekly', 'mo
 
 /** The remembered settings that these options change. @throws CairnError BAD_REQUEST */
 export function changesOf(options: BackupOptions): BackupSettings {
-  const { name, timeZone, hidden, exclude, preserve, hardLinks, owners, xattrs } = options
+  const { name, timeZone, exclude } = options
   if (typeof name !== 'string') throw refusal('a backup needs a name')
   if (timeZone !== undefined && !isTimeZone(timeZone)) throw refusal(`${safe(timeZone)} is not a time zone`)
   if (exclude !== undefined && !(Array.isArray(exclude) && exclude.every(isPattern)))
     throw refusal('exclude must be a list of patterns, none of them empty')
-  const switches = omitUndefined({ hidden, preserve, hardLinks, owners, xattrs })
+  const switches = switchesOf(options)
   for (const [option, value] of Object.entries(switches))
     if (typeof value !== 'boolean') throw refusal(`${option} must be true or false`)
   const retention = options.retention === undefined ? undefined : checkedRules(options.retention)
-  return omitUndefined({ retention, timeZone, hidden, exclude, preserve, hardLinks, owners, xattrs })
+  return { ...omitUndefined({ retention, timeZone, exclude }), ...switches }
 }
 
 function checkedRules(retention: RetentionRules): RetentionRules {

@@ -21,7 +21,6 @@ import { knownIn, openStatCache, retainedFile, type StatCache } from '../caches/
 import { openTreeCache } from '../caches/tree-cache.ts'
 import type { Reuse } from '../files/earlier-tree.ts'
 import { type FileSelection, type SelectionOptions, selectFiles } from '../files/file-selection.ts'
-import { ignoring } from '../files/ignore-rules.ts'
 import type { LastVersions } from '../files/last-versions.ts'
 import { wantsMetadata, withMetadata } from '../files/posix-metadata.ts'
 import { type Sources, walkSources } from '../files/sources.ts'
@@ -195,8 +194,7 @@ async function begin({
     sources,
     limits
   )
-  const trees =
-    cacheName === undefined ? undefined : await openTreeCache(context.home, path, cacheName, limits)
+  const trees = cacheName === undefined ? undefined : await openTreeCache(context.home, cacheName, limits)
   const retained = await reusableContent({ client, context, options, limits }, trees)
   const files = retained?.encrypted
   const known = putOptions.encrypt
@@ -224,10 +222,10 @@ async function begin({
     ? withMetadata(counted, path, options, reporter.warn, lastVersions?.metadata)
     : counted
   const update = omitUndefined({ onFile: cache?.onFile, kept: retained, cache: trees })
-  const { hidden = false, exclude = [] } = options
+  const { hidden = false, ignores } = selectFiles(options, { home: context.home }).how
   // Runs concurrently: measuring a large tree is slow, and only the progress events need it.
   const total = reporter.showsProgress
-    ? measureAll(sources, { hidden, ignores: ignoring(exclude), signal }).catch(() => undefined)
+    ? measureAll(sources, { hidden, ignores, signal }).catch(() => undefined)
     : Promise.resolve(undefined)
   const preview = () =>
     walkSources(sources, {
@@ -289,7 +287,11 @@ async function cacheFor(
   const { digests = 'all', hash = 'sha2-256', preserve = false, chunker = 'fixed' } = options
   if (name === undefined || expect !== undefined) return undefined
   const settings = { hash, digests, preserve, chunker, encrypt }
-  return openStatCache(context.home, { path: sources.root, name, settings }, limits)
+  return openStatCache(
+    context.home,
+    { path: sources.root, name, settings, ignoreInode: options.ignoreInode },
+    limits
+  )
 }
 
 async function follow(upload: Put, reporter: Reporter, measured: Promise<number | undefined>): Promise<void> {

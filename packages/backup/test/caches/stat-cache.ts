@@ -6,7 +6,7 @@ import { cidOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { settlingTimeMs } from '../../src/caches/settling-time.ts'
-import { knownIn, openStatCache } from '../../src/caches/stat-cache.ts'
+import { knownIn, openStatCache, type StatCache } from '../../src/caches/stat-cache.ts'
 
 const caches = suite('stat cache')
 const open = (home: string, hash = 'sha2-256', name = 'docs') =>
@@ -49,6 +49,28 @@ caches('a file is cached by size, times and inode, while the name retains it', (
     assert.is(next.known(['a'], await statsOf(path)), undefined)
     assert.is((await open(home, 'blake3')).known(['a'], was), undefined)
     assert.is((await open(home, 'sha2-256', 'other')).known(['a'], was), undefined)
+  })
+)
+
+caches('a snapshot has another device and path, and only --ignore-inode accepts other inodes', () =>
+  inFolder(async (home) => {
+    const was = await statsOf(home)
+    const openAt = (path: string, ignoreInode = false) =>
+      openStatCache(home, { path, name: 'docs', settings: {}, ignoreInode })
+    const fill = async (cache: StatCache) => {
+      cache.onRead(['a'], was, long())
+      cache.onFile(['a'], root('one'), digests)
+      await cache.save()
+    }
+    const remounted = { ...was, ino: was.ino + 1n, ctimeNs: 1n }
+    await fill(await openAt('monday'))
+    assert.ok((await openAt('tuesday')).known(['a'], { ...was, dev: was.dev + 1n }))
+    assert.not((await openAt('monday')).known(['a'], remounted))
+    await fill(await openAt('monday', true))
+    assert.ok((await openAt('monday', true)).known(['a'], remounted))
+    assert.not((await openAt('monday', true)).known(['a'], { ...remounted, mtimeNs: 1n }))
+    assert.not((await openAt('tuesday', true)).known(['a'], remounted))
+    assert.ok((await openAt('monday')).known(['a'], was), 'version 0.5.1 also included the path in the key')
   })
 )
 
@@ -118,7 +140,7 @@ caches('the file has one line for each path after additions, changes and deletio
       })
       await cache.save()
       cached = new Set(paths)
-      const text = [`${JSON.stringify([2, home, 'docs'])}{"hash":"sha2-256"}`, ...lines].join('\n')
+      const text = [`${JSON.stringify([2, 'docs'])}{"hash":"sha2-256"}`, ...lines].join('\n')
       const [name = ''] = await readdir(join(home, 'cache'))
       const sum = createHash('sha256').update(text).digest('hex')
       assert.ok((await readFile(join(home, 'cache', name), 'utf8')) === `${sum}\n${text}`)

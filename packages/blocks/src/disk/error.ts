@@ -46,6 +46,14 @@ export function diskError(cause: unknown, path: string): unknown {
   return new CairnError(code, `${path}: ${why}`, { cause, hint })
 }
 
+/** Whether a write has failed for one path only. On a full disk, the next one would fail too. */
+export function isEntryError(error: unknown): error is CairnError {
+  if (!CairnError.is(error)) return false
+  if (error.code === 'FILE_EXISTS' || error.code === 'UNSAFE_PATH') return true
+  const isLocal = isError(error.cause) && 'syscall' in error.cause
+  return isLocal && ['FORBIDDEN', 'READ_ONLY', 'DISK_FAILED', 'NOT_FOUND'].includes(error.code)
+}
+
 /** Runs `action`, and turns what the filesystem throws into an error about `path`. */
 export async function onDisk<T>(path: string, action: () => Promise<T>): Promise<T> {
   try {

@@ -8,6 +8,7 @@
  * identical; otherwise it is FILE_EXISTS, unless `overwrite` is set. With `retry`, the entries that no node
  * provides are postponed, and written in later rounds.
  */
+
 import { type FileHandle, readdir, readlink, symlink, unlink } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { CairnError, isUnreadable } from '@cairn/core'
@@ -24,8 +25,9 @@ import {
   type WalkEntry,
   type WalkOptions
 } from '../tree/walk.ts'
+import { type DeferredEntries, type DeferredEntry, deferredEntries } from './deferred.ts'
 import { type DirectoryCalls, directoryCalls } from './directory-calls.ts'
-import { diskError, onDisk } from './error.ts'
+import { diskError, isEntryError, onDisk } from './error.ts'
 import { partName, unsafeName } from './file-names.ts'
 import { diskPath } from './path.ts'
 import {
@@ -52,8 +54,6 @@ const CONCURRENT_BYTES = 32 * 1024 * 1024
 const FILE_BYTES_COUNTED = 16 * 1024 * 1024
 /** The limit for small files written synchronously, which hold no descriptor while they wait. */
 const CONCURRENT_SMALL_FILES = 512
-/** Memory limit for deferred symlinks and directory attributes: about 500,000 of them. */
-const DEFERRED_BYTES_MAX = 64 * 1024 * 1024
 /** Postponed steps that one walk resumes, and its read-ahead, which batches their requests. Estimates. */
 const RESUMED_STEPS_MAX = 4_096
 const RESUMED_READ_AHEAD = 64
@@ -85,6 +85,11 @@ export interface WriteTreeOptions extends WalkOptions {
    */
   atOnce?: boolean
   onProgress?: (progress: WriteProgress) => void
+  /**
+   * Called for each entry below the target that cannot be written, because another is in the way or the file
+   * system refuses it. The extraction then continues without it. By default such an entry ends it.
+   */
+  onUnwritable?: (path: string, error: CairnError) => void
   /** Called with each chunk that is no longer needed, as in `ReadOptions`. */
   done?: (bytes: Uint8Array) => void
   /**
@@ -122,7 +127,12 @@ export async function writeTree(
     throw error
   }
   // the deepest first: a change inside a directory changes its time, and its mode may forbid changes
-  for (const { path, attributes } of job.deferred.reverse()) await setAttributes(path, attributes, job.calls)
+  for (const { path, attributes } of job.deferred.reversed()) {
+    if (job.failedLinks.has(path)) continue
+    await setAttributes(path, attributes, job.calls).catch((error: unknown) =>
+      skipUnwritable(job, path, error)
+    )
+  }
   job.skipped.check()
   return job.written
 }
@@ -132,8 +142,13 @@ async function writeEntries(job: Job, cid: CID): Promise<void> {
   while (job.postponed.length > 0 && (await job.options.retry?.(job.postponed.map(({ error }) => error))))
     await finishRound(job, startPostponed(job, cid))
   for (const postponed of job.postponed) reportUnreadable(job, postponed)
-  for (const deferred of job.deferred)
-    if (deferred.target !== undefined) await makeSymlink(job, deferred.path, deferred.target)
+  for (const { path, target } of job.deferred.inOrder()) {
+    if (target === undefined) continue
+    await makeSymlink(job, path, Buffer.from(target, 'latin1')).catch((error: unknown) => {
+      skipUnwritable(job, path, error)
+      job.failedLinks.add(path)
+    })
+  }
 }
 
 async function finishRound(job: Job, started: Promise<void>): Promise<void> {
@@ -159,7 +174,7 @@ async function startWalk(job: Job, cid: CID, resumed?: ResumableWalkOptions): Pr
   for await (const entry of resumableWalk(cid, job.getBlock, options)) {
     job.entriesLeft--
     if (skipped?.every((name, i) => entry.path[i] === name)) continue
-    if (!(await startUnlessMisnamed(job, entry, startEntry(job, entry)))) skipped = entry.path
+    if (!(await startOrSkip(job, entry, startEntry(job, entry)))) skipped = entry.path
   }
 }
 
@@ -168,7 +183,7 @@ async function startPostponed(job: Job, cid: CID): Promise<void> {
   job.isAlias = aliasTest()
   for (const { file } of all.filter((one) => one.type === 'file')) {
     const started = targetPathOf(job, file.entry).then(() => startFile(job, file))
-    await startUnlessMisnamed(job, file.entry, started)
+    await startOrSkip(job, file.entry, started)
   }
   const steps = all.flatMap((one) => (one.type === 'step' ? one.step : []))
   for (let at = 0; at < steps.length; at += RESUMED_STEPS_MAX) {
@@ -177,16 +192,23 @@ async function startPostponed(job: Job, cid: CID): Promise<void> {
   }
 }
 
-/** Returns false if the entry is left out, because its name cannot be written. */
-async function startUnlessMisnamed(job: Job, entry: WalkEntry, started: Promise<void>): Promise<boolean> {
+/** Returns false if the entry is left out. */
+async function startOrSkip(job: Job, entry: WalkEntry, started: Promise<void>): Promise<boolean> {
   try {
     await started
     return true
   } catch (error) {
-    if (entry.path.length === 0 || !CairnError.is(error, 'BAD_NAME')) throw error
-    leaveOut(job, entry, error)
+    if (entry.path.length === 0 || error === job.failure?.error) throw error
+    if (CairnError.is(error, 'BAD_NAME')) leaveOut(job, entry, error)
+    else skipUnwritable(job, join(job.target, ...entry.path), error)
     return false
   }
+}
+
+/** @throws the error unless it concerns only this entry, and the caller takes such reports */
+function skipUnwritable({ options, target }: Job, path: string, error: unknown): void {
+  if (options.onUnwritable === undefined || path === target || !isEntryError(error)) throw error
+  options.onUnwritable(path, error)
 }
 
 function postpone(job: Job, postponed: Postponed): void {
@@ -224,13 +246,6 @@ function leaveOut({ skipped }: Job, { path }: WalkEntry, why: Error): void {
   skipped.add(path.join('/'), why.message)
 }
 
-/** Work deferred until all files are written: a symlink, or a directory's attributes. */
-interface DeferredEntry {
-  readonly path: string
-  readonly target?: Uint8Array
-  readonly attributes?: Attributes | undefined
-}
-
 type FileEntry = FileWrite['entry']
 
 interface Job {
@@ -244,8 +259,9 @@ interface Job {
   runningBytes: number
   /** Called when a running write ends. */
   onWriteEnd: () => void
-  readonly deferred: DeferredEntry[]
-  deferredBytes: number
+  readonly deferred: DeferredEntries
+  /** The symlinks that were not made. Whatever is in their place keeps its attributes. */
+  readonly failedLinks: Set<string>
   /** Existing read-only directories with their original modes, which a failure must leave unchanged. */
   readonly unlocked: DeferredEntry[]
   readonly claimInode: ReturnType<typeof inodeClaims>
@@ -272,8 +288,8 @@ function startJob(getBlock: GetBlock, target: string, options: WriteTreeOptions)
     runningLarge: 0,
     runningBytes: 0,
     onWriteEnd() {},
-    deferred: [],
-    deferredBytes: 0,
+    deferred: deferredEntries(),
+    failedLinks: new Set(),
     unlocked: [],
     claimInode: inodeClaims(options.separateLinks === true),
     names: [],
@@ -340,7 +356,7 @@ async function makeDirectory(job: Job, path: string, stored: Attributes | undefi
       attributes = { mode, ...attributes }
     }
   }
-  if (attributes !== undefined) deferEntry(job, { path, attributes })
+  if (attributes !== undefined) job.deferred.add({ path, attributes })
   job.written.directories++
   job.options.onProgress?.({ path, type: 'directory', bytes: 0, kept: 0, done: true })
 }
@@ -376,7 +392,7 @@ async function startFile(job: Job, file: FileWrite): Promise<void> {
       if (entry.path.length > 0 && CairnError.is(cause, 'BAD_NAME')) leaveOut(job, entry, cause)
       else if (isUnreadable(cause))
         postpone(job, { type: 'file', part: { path: entry.path.join('/') }, error: cause, file })
-      else throw cause
+      else skipUnwritable(job, file.path, cause)
     })
     .catch((error: unknown) => {
       job.failure ??= { error }
@@ -494,25 +510,14 @@ async function fill(job: Job, write: FileWrite, file: FileHandle): Promise<numbe
   return end
 }
 
-function deferEntry(job: Job, deferred: DeferredEntry): void {
-  job.deferredBytes += 2 * deferred.path.length + (deferred.target?.length ?? 0)
-  if (job.deferredBytes > DEFERRED_BYTES_MAX) {
-    throw new CairnError('BAD_DAG', 'too many symlinks and directories in one tree', {
-      hint: 'get its directories one by one'
-    })
-  }
-  job.deferred.push(deferred)
-}
-
 function deferSymlink(job: Job, path: string, { target, attributes }: WalkEntry & { type: 'symlink' }): void {
   if (target.length === 0 || target.includes(0)) {
     throw new CairnError('UNSAFE_PATH', `${path}: the symlink's target is empty or contains a NUL`)
   }
-  // a copy, since a view would keep its whole block in memory
-  deferEntry(job, { path, target: target.slice(), attributes })
+  job.deferred.add({ path, target: Buffer.from(target).toString('latin1'), attributes })
 }
 
-async function makeSymlink(job: Job, path: string, target: Uint8Array): Promise<void> {
+async function makeSymlink(job: Job, path: string, target: Buffer): Promise<void> {
   const existing = await statOf(path)
   const same =
     existing?.isSymbolicLink() &&
@@ -523,7 +528,7 @@ async function makeSymlink(job: Job, path: string, target: Uint8Array): Promise<
       throw conflictError('FILE_EXISTS', path, 'another file')
     await onDisk(path, async () => {
       if (existing !== undefined) await unlink(diskPath(path))
-      await symlink(Buffer.from(target), diskPath(path))
+      await symlink(target, diskPath(path))
     })
   }
   job.written.symlinks++

@@ -1,4 +1,5 @@
 /** `cairn backup PATH`: the output and the exit code of one run, or of a dry run. */
+
 import type { BackupOptions } from '@cairn/backup'
 import {
   backUp,
@@ -14,6 +15,7 @@ import {
 } from '@cairn/backup/internal'
 import { omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
+import { outputOfCommand } from '../local/command-input.ts'
 import { printChange } from '../output/changes.ts'
 import { describeFailure, EXIT, printFailure, SAVED } from '../output/failure.ts'
 import { safe } from '../output/format.ts'
@@ -26,6 +28,8 @@ export interface BackupFlags
   extends SettingFlags,
     Pick<BackupOptions, 'name' | 'encrypt' | 'replicas' | 'allowShrink' | 'cache'> {
   dryRun?: boolean
+  /** The operands are a command, not paths. */
+  stdinFromCommand?: boolean
   /** The signing key, from the global option. */
   key?: string
 }
@@ -37,6 +41,9 @@ export function flagsOf(command: Command): BackupFlags & { every?: number; at?: 
   return { ...flags, ...(cache === false ? { cache } : {}), ...(key ? { key } : {}) }
 }
 
+const pathsIn = (operands: readonly string[], flags: BackupFlags): readonly string[] =>
+  flags.stdinFromCommand === true ? ['-'] : operands
+
 function optionsOf(flags: BackupFlags): BackupOptions {
   const { name, encrypt, replicas, allowShrink, cache } = flags
   return { name, ...settingsOf(flags), ...omitUndefined({ encrypt, replicas, allowShrink, cache }) }
@@ -45,19 +52,22 @@ function optionsOf(flags: BackupFlags): BackupOptions {
 /** Prints the outcome, failures included. Exit codes 0, 6 and 10 always mean that the state was saved. */
 export async function runBackup(
   session: Session,
-  paths: readonly string[],
+  operands: readonly string[],
   flags: BackupFlags
 ): Promise<number> {
-  const { out } = session
+  const { out, signal } = session
   try {
+    const paths = pathsIn(operands, flags)
     const sources = sourcesOf(paths)
+    const stdin = () =>
+      flags.stdinFromCommand === true ? outputOfCommand(operands, signal) : out.streams.stdin
     const emit: Reporter['emit'] = (event) =>
       event.type === 'saved'
         ? printSaved(out, flags.name, sources, event.state)
         : session.reporter.emit(event)
     const context = { ...session, reporter: { ...session.reporter, emit } }
     const result = await backUp(context, paths, optionsOf(flags), {
-      input: sources.root === '-' ? out.streams.stdin : undefined,
+      input: sources.root === '-' ? stdin() : undefined,
       onStart: () => remindOfPhrase(session),
       onEncrypt: () => confirmPhrase(session),
       onStored: (uploaded) => report(out, { ack: 'all', isBackup: true }, sources, uploaded)
@@ -65,7 +75,7 @@ export async function runBackup(
     if (result.retentionError === undefined) return exitOf(result)
     return fail(out, 'backup saved, but old states were not removed', result.retentionError)
   } catch (error) {
-    session.signal.throwIfAborted()
+    signal.throwIfAborted()
     return fail(out, 'backup NOT saved', error)
   }
 }
@@ -100,8 +110,11 @@ export async function runDry(
   flags: BackupFlags
 ): Promise<number> {
   const { out } = session
-  const { expiring, retention, skipped, summary } = await dryRun(session, paths, optionsOf(flags), (change) =>
-    printChange(out, change)
+  const { expiring, retention, skipped, summary } = await dryRun(
+    session,
+    pathsIn(paths, flags),
+    optionsOf(flags),
+    (change) => printChange(out, change)
   )
   const rules = settingsText({ ...(retention && { retention }) })
   for (const title of expiring)

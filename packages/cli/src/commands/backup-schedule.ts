@@ -43,10 +43,9 @@ export async function schedule(session: Session, inputs: string[], command: Comm
       hint: "start one with cairn start, or give a node's data directory with --home"
     })
   }
-  const paths = inputs.map((input) => resolve(input))
-  const sources = sourcesOf(paths)
-  for (const path of paths) await stat(path)
-  await checkNotOwn(sources, home)
+  const isCommand = flags.stdinFromCommand === true
+  const paths = isCommand ? inputs : inputs.map((input) => resolve(input))
+  const sources = isCommand ? undefined : await checkedSources(paths, home)
   // Create the key now, while the user can see the warning about its recovery phrase.
   const isRunning = (await readRunning(home)) !== undefined
   const encrypt = flags.encrypt ?? session.settings.encrypt
@@ -65,11 +64,11 @@ export async function schedule(session: Session, inputs: string[], command: Comm
   const plan = { name, path: paths[0] as string, paths, everyMs, at }
   const record = { ...plan, args: argsOf(flags), createdMs: Date.now() }
   await writeRecord(home, 'schedule', record)
-  const what = `${paths.map(safe).join(', ')} ${scheduleText(plan)}`
+  const what = `${paths.map(safe).join(isCommand ? ' ' : ', ')} ${scheduleText(plan)}`
   out.result({ ...plan, hidden }, () => `scheduled ${safe(name)}: ${what}`)
   if (settingsText(settings) !== '') out.info(`It uses: ${settingsText(settings)}`)
   if (flags.cache === false) out.info('Each scheduled run reads all files (--no-cache).')
-  if (settings.hidden !== true) {
+  if (settings.hidden !== true && !isCommand) {
     const examples = hidden.length === 0 ? '' : `, such as ${hidden.map(safe).join(', ')}`
     out[hidden.length === 0 ? 'info' : 'warn'](`hidden files are left out${examples}; --hidden includes them`)
   }
@@ -79,6 +78,13 @@ export async function schedule(session: Session, inputs: string[], command: Comm
     `The first backup begins ${start}; see cairn backup ls.\n` +
       'Backups run only while the node does. To start it at boot: cairn service install'
   )
+}
+
+async function checkedSources(paths: readonly string[], home: string): Promise<Sources> {
+  const sources = sourcesOf(paths)
+  for (const path of paths) await stat(path)
+  await checkNotOwn(sources, home)
+  return sources
 }
 
 /** @throws CairnError BAD_REQUEST */
@@ -94,7 +100,12 @@ function intervalOf(everyMs: number | undefined, hasTimeOfDay: boolean): number 
 }
 
 /** The first hidden entries that a backup with these settings leaves out. */
-async function previewHidden(sources: Sources, settings: BackupSettings, home: string): Promise<string[]> {
+async function previewHidden(
+  sources: Sources | undefined,
+  settings: BackupSettings,
+  home: string
+): Promise<string[]> {
+  if (sources === undefined) return []
   const selection = selectFiles({ ...settings, preserve: false }, { home, root: sources.root })
   let entries = 0
   for await (const _ of walkSources(sources, selection.how)) if (++entries >= PREVIEW_ENTRIES_MAX) break

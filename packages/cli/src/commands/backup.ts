@@ -138,6 +138,7 @@ function backupFlags(command: Command): Command {
       '--allow-shrink',
       'accept empty input, a much smaller folder or an absent disk, and let larger states expire'
     )
+    .option('--stdin-from-command', 'run the arguments as a command, and save its output if it exits with 0')
     .option('--no-cache', 'also read files that look unchanged')
     .option('--encrypt', 'encrypt on this machine; later backups stay encrypted')
     .option('--no-encrypt', 'store unencrypted, even if the last backup was encrypted')
@@ -149,6 +150,12 @@ function backupFlags(command: Command): Command {
       collectPattern
     )
     .option('--no-exclude', 'forget the remembered patterns')
+    .option('-x, --one-file-system', 'store the mount points of other file systems as empty folders')
+    .option('--no-one-file-system', 'include other file systems (default)')
+    .option('--exclude-caches', 'leave out the content of folders that have a CACHEDIR.TAG')
+    .option('--no-exclude-caches', 'include such folders (default)')
+    .option('--ignore-inode', 'take a file for unchanged by its size and modification time alone')
+    .option('--no-ignore-inode', 'also compare its inode and change time (default)')
     .option('--preserve', 'store modes and modification times (default)')
     .option('--no-preserve', 'store file contents only')
     .option('--hard-links', 'record hard links, for cairn get --hard-links')

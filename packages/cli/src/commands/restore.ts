@@ -1,8 +1,10 @@
 /** `cairn restore`: `cairn get` with a target that must be named, as other backup tools have it. */
+
 import type { RestoreOptions } from '@cairn/backup'
-import { restore } from '@cairn/backup/internal'
+import { restore, restoreChanges } from '@cairn/backup/internal'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
+import { printChanges } from '../output/changes.ts'
 import { operand } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { printWritten, writeFlags } from './get.ts'
@@ -17,16 +19,20 @@ export function addRestore(parent: Command, program: Program): void {
         'then. Every block is verified. Run the command again to resume.'
     )
     .option('-o, --target <PATH>', 'where to restore it (required)')
+    .option('--delete', 'like --force, and delete what the state lacks, unless the backup leaves it out')
+    .option('-n, --dry-run', 'list what would be added, changed and removed, and write nothing')
     .option('--wait', 'wait for machines that are asleep, and continue as each comes online')
   writeFlags(command).action(act(program, run, { again: 'run the same command again to resume' }))
 }
 
 async function run(session: Session, what: string, command: Command): Promise<void> {
-  const { target, ...flags } = command.opts<Partial<RestoreOptions>>()
+  const { target, dryRun, ...flags } = command.opts<Partial<RestoreOptions> & { dryRun?: boolean }>()
   if (target === undefined || target === '-') {
     throw new CairnError('BAD_REQUEST', 'cairn restore needs a path to write to', {
       hint: `cairn restore --target PATH ${operand(what)}; cairn get writes to the current folder or stdout`
     })
   }
-  await restore(session, what, { ...flags, target }, (result) => printWritten(session.out, result))
+  const options = { ...flags, target }
+  if (dryRun === true) return await printChanges(session.out, restoreChanges(session, what, options))
+  await restore(session, what, options, (result) => printWritten(session.out, result))
 }

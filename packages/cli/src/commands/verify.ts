@@ -7,9 +7,11 @@ import {
   blocksOf,
   type CompareOptions,
   compare,
+  coverageOf,
   describePart,
   find,
-  resolveState
+  resolveState,
+  uncoveredEntries
 } from '@cairn/backup/internal'
 import type { ProofResult } from '@cairn/client'
 import { CairnError } from '@cairn/core'
@@ -49,14 +51,18 @@ async function verify(session: Session, args: string[], command: Command): Promi
 }
 
 async function verifyPath(
-  { home, out, signal, ...session }: Session,
+  session: Session,
   command: Command,
   [path = '', what = '']: readonly string[]
 ): Promise<number> {
-  const { hidden = false } = command.opts<{ hidden?: boolean }>()
+  const { home, out, signal } = session
   const client = await session.client()
   const getBlock = blocksOf(client, signal)
-  const { cid } = await find(what, client, signal)
+  const found = await find(what, client, signal)
+  const { cid } = found
+  const coverage = await coverageOf(session, what, found)
+  const ignores = coverage && uncoveredEntries(coverage, home)
+  const hidden = command.opts<{ hidden?: boolean }>().hidden ?? coverage?.settings.hidden ?? false
   const onFile = (files: number): void => out.live.show(() => `verifying: ${plural(files, 'file')}`)
   let failure: CairnError | undefined
   let unreadable = 0
@@ -65,7 +71,7 @@ async function verifyPath(
     failure ??= error
     unreadable++
   }
-  const differences = compare(path, cid, { getBlock, signal, home, hidden, onFile, onUnreadable })
+  const differences = compare(path, cid, { getBlock, signal, home, hidden, ignores, onFile, onUnreadable })
   let differ = 0
   let next = await differences.next()
   for (; next.done !== true; next = await differences.next()) {

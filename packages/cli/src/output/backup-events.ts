@@ -1,5 +1,7 @@
 /** Output of the events of uploads, downloads and backups. */
+
 import { prunedText, type Reporter, settingsText } from '@cairn/backup/internal'
+import { printChange } from './changes.ts'
 import { plural } from './format.ts'
 import type { Output } from './output.ts'
 import { getLine, putLine } from './progress.ts'
@@ -28,6 +30,9 @@ function print(out: Output, event: Parameters<Reporter['emit']>[0]): void {
       out.live.show(() => getLine({ done, total, resumed, perSecond }))
       return
     }
+    case 'deleted':
+      printChange(out, { path: event.path, what: 'removed' })
+      return
     case 'checking':
       out.live.show(() => `checking: ${plural(event.files, 'file')}`)
       return

@@ -1,0 +1,53 @@
+/** A dry run finds what a restore would write and delete. It reads no file data from the nodes. */
+import { lstat } from 'node:fs/promises'
+import { stat } from '@cairn/blocks'
+import { diskPath } from '@cairn/blocks/fs'
+import { ifExists } from '@cairn/blocks/internal/node'
+import { CairnError } from '@cairn/core'
+import { safe } from '@cairn/core/internal'
+import type { Context } from '../api/context.ts'
+import type { RestoreOptions } from '../api/options.ts'
+import { compare } from '../files/compare.ts'
+import { coverageOf } from '../states/coverage.ts'
+import { blocksOf, find } from '../states/dag.ts'
+import type { Change } from '../states/tree-diff.ts'
+import { targetOf } from './download.ts'
+import { checkMayDelete, extraEntries } from './extra-entries.ts'
+import { withLatestState } from './latest-state.ts'
+import { describePart } from './unreadable-parts.ts'
+
+/** Paths are relative to the target. A target that does not exist is one change, with an empty path. */
+export async function* restoreChanges(
+  context: Context,
+  typed: string,
+  options: RestoreOptions
+): AsyncGenerator<Change, void> {
+  const { home, signal, reporter } = context
+  const client = await context.client()
+  const what = await withLatestState(context, typed)
+  const found = await find(what, client, signal)
+  const [cid, getBlock] = [found.cid, blocksOf(client, signal, what)]
+  const { type } = await stat(cid, getBlock)
+  const target = await targetOf(options.target, found.name, type)
+  const deletes = options.delete === true && type === 'directory'
+  const coverage = deletes ? await coverageOf(context, what, found) : undefined
+  if (deletes) await checkMayDelete(coverage, { root: found.root, getBlock })
+  if ((await ifExists(lstat(diskPath(target)))) === undefined) return yield { path: '', what: 'added' }
+  const differences = compare(target, cid, {
+    getBlock,
+    signal,
+    home,
+    hidden: false,
+    ignores: async () => () => true, // only what the state has
+    onFile: (files) => reporter.emit({ type: 'checking', files }),
+    onUnreadable(part, cause) {
+      throw new CairnError(cause.code, `cannot compare ${describePart(part)}: ${cause.message}`, { cause })
+    }
+  })
+  for await (const { path, what: how } of differences)
+    yield { path, what: how === 'missing here' ? 'added' : 'changed' }
+  if (coverage === undefined) return
+  const onUnread = (_: string, error: CairnError) => reporter.warn(`cannot list ${safe(error.message)}`)
+  for await (const { path } of extraEntries(context, { cid, getBlock, target, coverage }, onUnread))
+    yield { path: path.join('/'), what: 'removed' }
+}

@@ -1,0 +1,119 @@
+/** A restore over an existing folder: obstacles, entries that the state lacks, and `--delete`. */
+// limit: 180 s
+import { mkdir, readdir, readFile, rm, stat, symlink, utimes, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { inScope } from '../support/scope.ts'
+
+const test = suite('restore in place')
+
+async function write(folder: string, files: Readonly<Record<string, string>>): Promise<void> {
+  for (const [path, text] of Object.entries(files)) {
+    await mkdir(dirname(join(folder, path)), { recursive: true })
+    await writeFile(join(folder, path), text)
+  }
+}
+
+async function filesIn(folder: string): Promise<Record<string, string>> {
+  const entries = await readdir(folder, { recursive: true, withFileTypes: true })
+  const paths = entries.filter((one) => !one.isDirectory()).map((one) => join(one.parentPath, one.name))
+  const read = async (path: string) => [path.slice(folder.length + 1), await readFile(path, 'utf8')] as const
+  return Object.fromEntries(await Promise.all(paths.map(read)))
+}
+
+const SAVED = { a: 'old', 'dir/b': 'b', file: 'f', 'photos/1': '1', 'photos/2': '2' }
+
+test('every obstacle is listed, and all other entries are restored', () =>
+  inScope(async ({ cairn, folder }) => {
+    const at = join(folder, 'in')
+    await write(at, SAVED)
+    await symlink('a', join(at, 'link'))
+    await cairn('backup', at, '--name', 'b')
+    await rm(at, { recursive: true })
+    const inTheWay = { a: 'edited', dir: 'a file', 'file/x': 'a folder', link: 'no link' }
+    await write(at, inTheWay)
+    await utimes(join(at, 'link'), 1_000, 1_000)
+    const { exit, stderr } = await cairn('restore', 'b', '--target', at)
+    assert.not.ok([0, 6, 10].includes(exit))
+    for (const name of ['a', 'dir', 'file', 'link']) assert.match(stderr, `not restored: ${join(at, name)}`)
+    assert.match(stderr, /2 files restored to .*, but 4 entries failed/)
+    assert.equal(await filesIn(at), { ...inTheWay, 'photos/1': '1', 'photos/2': '2' })
+    assert.is((await stat(join(at, 'link'))).mtimeMs, 1_000_000)
+  }))
+
+test('--force names what the state lacks, and --delete removes it unless the backup leaves it out', () =>
+  inScope(async ({ cairn, folder }) => {
+    const at = join(folder, 'in')
+    await write(at, SAVED)
+    await utimes(join(at, 'photos'), 1_000, 1_000)
+    await cairn('backup', at, '--name', 'b', '--encrypt', '--exclude', '*.tmp', '--exclude', '/photos/raw')
+    const leftOut = { '.ssh/key': 'k', 'new/c.tmp': 't', 'photos/raw/r': 'r' }
+    await write(at, { ...leftOut, a: 'edited', 'a-wal': 'w', 'new/c': 'c', 'photos/later/3': '3' })
+    const forced = await cairn('restore', 'b', '--target', at, '--force')
+    assert.is(forced.exit, 0, forced.stderr)
+    assert.match(forced.stderr, /3 entries that the state lacks:\s+a-wal\s+new\s+photos\/later\s+To delete/)
+
+    for (const name of ['dir', 'file']) await rm(join(at, name), { recursive: true })
+    await write(at, { dir: 'a file', 'file/x': 'a folder' })
+    const before = await filesIn(at)
+    const dry = await cairn('restore', 'b', '--target', at, '--delete', '--dry-run')
+    const lines = ['changed  dir', 'added    dir/b', 'changed  file', 'removed  file/x', 'removed  a-wal']
+    for (const line of lines) assert.ok(dry.stdout.split('\n').includes(line), `${line}\n${dry.stdout}`)
+    assert.equal(await filesIn(at), before)
+
+    const part = await cairn('restore', 'b/photos', '--target', join(at, 'photos'), '--delete')
+    assert.match(part.stdout, /^removed {2}later\/3\nremoved {2}later\n/, part.stderr)
+    assert.is((await stat(join(at, 'photos'))).mtimeMs, 1_000_000)
+    const whole = await cairn('restore', 'b', '--target', at, '--delete', '--check')
+    assert.is(whole.exit, 0, whole.stderr)
+    assert.equal(await filesIn(at), { ...SAVED, ...leftOut })
+  }))
+
+test('--delete stays within the paths of the backup, and spares the data directory', () =>
+  inScope(async ({ cairn, folder }) => {
+    await write(folder, { 'etc/a': 'a', 'srv/www/b': 'b', 'srv/other': 'o' })
+    await cairn('backup', join(folder, 'etc'), join(folder, 'srv/www'), '--name', 'host')
+    await write(folder, { 'etc/new': 'n', 'usr/c': 'c' })
+    const { stdout, stderr } = await cairn('restore', 'host', '--target', folder, '--delete')
+    assert.equal(stdout.match(/^removed.*/gm), ['removed  etc/new'], stderr)
+
+    const [, title = ''] = /^(host@\S+)/m.exec((await cairn('backup', 'ls', 'host')).stdout) ?? []
+    await cairn('backup', folder, '--name', 'host', '--hidden')
+    const earlier = await cairn('restore', title, '--target', folder, '--delete')
+    assert.match(earlier.stderr, 'the state has other paths or settings')
+    const latest = await cairn('restore', 'host', '--target', folder, '--delete')
+    assert.equal([latest.exit, latest.stdout.match(/^removed.*/gm)], [0, null], latest.stderr)
+  }))
+
+test('--delete is refused for what is no backup', () =>
+  inScope(async ({ cairn, folder, put }) => {
+    const tree = join(folder, 'tree')
+    const cid = await put(tree, '--name', 'plain')
+    await write(tree, { extra: 'e' })
+    for (const what of [cid, 'plain']) {
+      const { exit, stderr } = await cairn('restore', what, '--target', tree, '--delete')
+      assert.equal([exit, /nothing was restored or deleted/.test(stderr)], [2, true], stderr)
+    }
+    assert.is(await readFile(join(tree, 'extra'), 'utf8'), 'e')
+  }))
+
+test("verify applies a backup's settings, and --exclude-caches is remembered", () =>
+  inScope(async ({ cairn, folder }) => {
+    const at = join(folder, 'in')
+    const tag = 'Signature: 8a477f597d28d172789f06886806bc55\n'
+    await write(at, { doc: 'd', 'junk/j': 'j', 'cache/CACHEDIR.TAG': tag, 'cache/c': 'c' })
+    await write(at, { 'real/CACHEDIR.TAG': 'no signature', 'real/r': 'r' })
+    await cairn('backup', at, '--name', 'b', '--exclude', '/junk', '--owners', '--exclude-caches')
+    await write(at, { 'cache/d': 'd' })
+    const again = await cairn('backup', at, '--name', 'b')
+    assert.match(again.stderr, `${join(at, 'cache')} (a cache)`)
+    assert.is((await cairn('cat', 'b/cache/CACHEDIR.TAG')).stdout, tag)
+    assert.is((await cairn('cat', 'b/cache/c')).exit, 4)
+    assert.is((await cairn('cat', 'b/real/r')).stdout, 'r')
+    assert.is((await cairn('verify', at, 'b')).exit, 0)
+    await write(at, { new: 'n' })
+    assert.is((await cairn('verify', at, 'b')).stdout, 'new: only here\n')
+  }))
+
+test.run()
