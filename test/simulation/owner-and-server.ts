@@ -11,7 +11,7 @@ import * as assert from 'uvu/assert'
 import { compile } from './machine/bundle.ts'
 import type { Files, Host } from './scenario/host.ts'
 import { formFriendsNetwork, join, randomFiles, untilConnected, untilOffline } from './scenario/network.ts'
-import { simulate } from './scenario/simulate.ts'
+import { MINUTE, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const FLAGS = '--capacity 64MiB'
@@ -111,6 +111,52 @@ test('the owner and the server back up alone, and a replacement restores the lat
     await untilConnected(sim, [server, spare, bob, cat])
     await assertRestores(spare, '/third', third.files, /^(?!.*no quorum)/s)
     assert.not((await backUp(spare, 'letters', [0, 6])).isPending, 'the server and a friend are a quorum')
+  }))
+
+test('a replacement takes over although it is never online with the third voter', () =>
+  simulate(SEED, async (sim) => {
+    const home = (name: string) => sim.host(name, { router: sim.router() })
+    const [server, ann, bob, cat] = [sim.host('server'), home('ann'), home('bob'), home('cat')]
+    const backUp = (host: Host) => {
+      host.writeFiles('/letters', randomFiles(sim, 'letter', 2, 2_000))
+      return host.cairn('backup /letters --name letters --keep-last 1', { exit: [0, 6] })
+    }
+    await formFriendsNetwork(
+      sim,
+      [server, ann, bob, cat].map((host) => [host, FLAGS])
+    )
+    await backUp(ann)
+    const { stdout: phrase } = await ann.cairn('key phrase')
+    ann.cutPower()
+    await Promise.all([bob.shutDown(), cat.shutDown()])
+    await untilOffline(sim, server, [ann, bob, cat])
+
+    const laptop = home('laptop')
+    await join(laptop, server, FLAGS)
+    await untilConnected(sim, [server, laptop])
+    await laptop.cairn('key recover', { stdin: phrase, exit: 1, prints: /Key restored/ })
+    await server.cairn('expel ann --yes', { exit: 'any' })
+    assert.match((await backUp(laptop)).stderr, 'has no quorum')
+
+    const takeTurn = async (host: Host): Promise<void> => {
+      await host.start('start')
+      await untilConnected(sim, [server, host])
+      await sim.sleep(MINUTE)
+      await host.shutDown()
+      await untilOffline(sim, server, [host])
+    }
+    await laptop.shutDown()
+    for (const host of [bob, cat, laptop, bob, cat]) await takeTurn(host)
+    await laptop.start('start')
+    await untilConnected(sim, [server, laptop])
+    const { stdout, stderr } = await backUp(laptop)
+    assert.not.match(stderr, 'has no quorum')
+    assert.match(`${stdout}${stderr}`, /removed/i)
+    const states = (await laptop.cairn('backup ls letters --json')).stdout.trim().split('\n')
+    assert.ok(
+      states.length <= 2,
+      `only the latest state and one with all its copies stay:\n${states.join('\n')}`
+    )
   }))
 
 test.run()

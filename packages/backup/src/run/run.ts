@@ -267,9 +267,19 @@ async function planPendingState(context: Context, plan: Plan): Promise<PendingSt
   const states = await statesOf(client, name, signal)
   const latest = latestState(states, Date.now()) ?? states[0]
   // The name may be unreadable without a quorum, so an encrypted latest state decides too.
-  const wasEncrypted = latest !== undefined && (await client.isEncrypted(latest.root, { signal }))
-  const encrypt = plan.put.encrypt ?? (wasEncrypted || undefined)
+  const encrypt = plan.put.encrypt ?? ((latest && (await isKnownEncrypted(context, latest))) || undefined)
   return { title: titleAt(name, nextStateMs(states, Date.now())), states, latest, encrypt }
+}
+
+/** False also if the state's root is only on sleeping machines, which must not prevent a new backup. */
+async function isKnownEncrypted(context: Context, { hiddenAs, root }: BackupState): Promise<boolean> {
+  if (hiddenAs !== undefined) return true
+  try {
+    return await (await context.client()).isEncrypted(root, { signal: context.signal })
+  } catch (error) {
+    if (!CairnError.is(error, 'NO_PROVIDER')) throw error
+    return false
+  }
 }
 
 /** Reads and pins the folder, after a put under the name has failed before it could pin a root. */

@@ -67,7 +67,8 @@ export async function renewAfterRecovery(session: Session): Promise<number> {
   if (renewal === undefined) return EXIT.ok
   const none = 'No names or pins of another node with this key were found.'
   const hasLeases = (await (await session.firstClient()).node()).network.rules !== undefined
-  session.out.info(renewedText(renewal, hasLeases ? 'renewed' : 'recovered') || none)
+  const text = renewedText(renewal, hasLeases ? 'renewed' : 'recovered')
+  if (text !== '' || renewal.failed.length === 0) session.out.info(text || none)
   warnOfOrphans(session, renewal)
   return await warnOfFailures(session, renewal)
 }

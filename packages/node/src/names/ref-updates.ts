@@ -262,10 +262,20 @@ export async function claimAndPropose(
   return await ask<'ref-updated'>(state, { type: 'ref-propose', record })
 }
 
-export function renewRef(state: State, { owner, name }: RefName): Promise<RefResult> {
+/** @param handover another owner's proposal, which this node can only send again */
+export async function renewRef(
+  state: State,
+  { owner, name, handover }: RefName & { handover?: RefRecord }
+): Promise<RefResult> {
+  if (handover !== undefined) {
+    const { outcome } = await ask<'ref-updated'>(state, { type: 'ref-propose', record: handover })
+    return outcome.type === 'refused' ? { type: 'conflict', rivals: [handover] } : outcome
+  }
   const shell = state.shell()
   const { crypto } = owner === shell.id ? shell : shell.claimer
-  return update(state, reconfigurationOf(shell.core.refs, { owner, name }, shell.core.holders), { crypto })
+  return await update(state, reconfigurationOf(shell.core.refs, { owner, name }, shell.core.holders), {
+    crypto
+  })
 }
 
 export function wantOf(owner: PeerId, name: string, request: RefRequest): RefWant {
