@@ -23,6 +23,15 @@ export function allowSleep(holders: Holders, members: readonly SleepingMember[])
   }
 }
 
+/** Whether a member stands in for a holder of the slot whenever enough others are asleep. */
+export function mayStandIn(
+  { maySleep, placement }: Holders,
+  id: PeerId,
+  { slot, replicas }: { slot: number; replicas: number }
+): boolean {
+  return maySleep.size > 0 && placement.order(slot, replicas + maySleep.size).includes(id)
+}
+
 /** Withdraws a member's permission to sleep. */
 export function endSleep(holders: Holders, id: PeerId): void {
   holders.maySleep.delete(id)

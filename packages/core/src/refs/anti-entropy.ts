@@ -6,6 +6,7 @@
 import type { PeerId } from '../base/block.ts'
 import { IDLE_COMPARE_FACTOR } from '../membership/idle.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
+import { mayStandIn } from '../placement/sleepers.ts'
 import {
   type ComparisonContext,
   type ComparisonMessage,
@@ -18,7 +19,8 @@ import { type ListAction, type ListContext, type Listings, listingsTick, onListe
 import { createListingIndex } from './listing-index.ts'
 import type { RefMessage } from './messages.ts'
 import { writeEntry } from './rules/entry.ts'
-import { dropRef, isStoredBy, type LocalRef, onlineLearners, type RefTable } from './table.ts'
+import { refSlot } from './rules/record.ts'
+import { dropRef, isStoredBy, type LocalRef, onlineLearners, type RefTable, replicasOf } from './table.ts'
 import { createRefWorklist, type RefWorklist, refsToVisit } from './worklist.ts'
 
 /** Interval between anti-entropy rounds, ms. */
@@ -160,10 +162,14 @@ function handOver(
   return actions
 }
 
-/** Whether this node must store a ref: by placement, as a voter, or to remember its own vote. */
+/**
+ * Whether this node must store a ref: by placement, as a voter, or to remember its own vote. A stand-in for
+ * sleepers keeps it too, or it would receive every ref each night, and hand it back each morning.
+ */
 function mustStore(table: RefTable, holders: Holders, { entry, ballot }: LocalRef): boolean {
   if (ballot.vote !== undefined || ballot.floor > 0) return true
-  return isStoredBy(table, holders, entry.id, table.self)
+  const partition = { slot: refSlot(entry.id), replicas: replicasOf(table, entry) }
+  return isStoredBy(table, holders, entry.id, table.self) || mayStandIn(holders, table.self, partition)
 }
 
 export function onAntiEntropyMessage(

@@ -2,6 +2,7 @@ import type { PeerId, RefRecord } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DATA_LIMITS } from '../../src/base/limits.ts'
+import { allowSleep } from '../../src/placement/sleepers.ts'
 import {
   type AntiEntropyAction,
   antiEntropyDeadline,
@@ -21,7 +22,7 @@ import {
   onlineLearners,
   type RefTable
 } from '../../src/refs/table.ts'
-import { holdersOf, peer } from '../support/data.ts'
+import { holdersOf, member as memberOf, peer } from '../support/data.ts'
 import { cryptoOf, NETWORK, record, voted } from '../support/refs.ts'
 
 const spreading = suite('ref anti-entropy')
@@ -175,6 +176,19 @@ spreading('a misplaced ref is dropped once all its learners have confirmed it', 
   const dropped = learners.flatMap(taken)
   assert.equal(dropped, [{ type: 'drop-ref', id: one.id }])
   assert.is(stray.table.stored.size, 0)
+})
+
+spreading('a stand-in for sleepers keeps a ref by day, so that it need not get it again each night', () => {
+  const far = holdersOf(8)
+  allowSleep(
+    far,
+    [0, 1, 2, 3, 4].map((n) => memberOf(n))
+  )
+  const [one] = made('astray') as [RefRecord]
+  const learners = onlineLearners(member(99).table, far, one.id)
+  const standIn = member([...Array(8).keys()].find((n) => !learners.includes(peer(n))) as number, one)
+  const round = antiEntropyTick(standIn.spread, standIn.table, contextAt(REF_COMPARE_MS, far))
+  assert.is(sends(round).filter(({ message }) => message.type === 'ref-push').length, 0)
 })
 
 spreading('a voter never drops its vote, regardless of placement', () => {
