@@ -21,6 +21,8 @@ export type BackupEvent =
       bytesPerSecond: number
       elapsedMs: number
     }
+  /** A long run has saved the files so far under this name. The next run continues from there. */
+  | { type: 'partial'; title: string; root: Pin['root'] }
   /** From now on the state stays, even if the call is cancelled. */
   | { type: 'saved'; state: SavedState }
   /** A state was removed: under these rules, or without any because it only repeated an earlier one. */

@@ -41,7 +41,8 @@ export interface StatCache {
   onFile(path: readonly string[], file: Root, digests: KnownFile['digests']): void
   /** The files that were skipped as unchanged. */
   readonly unchanged: { files: number; bytes: number }
-  save(): Promise<void>
+  /** @param options `keepsUnvisited`: the walk has ended early, so the files that it has not met may still exist */
+  save(options?: { keepsUnvisited: boolean }): Promise<void>
 }
 
 export interface StatCacheId {
@@ -83,6 +84,8 @@ export async function openStatCache(
   }
   const readFiles = new Map<string, string>()
   const unchanged = { files: 0, bytes: 0 }
+  /** The offset of the last line that the walk has met. The lines are in the order of a walk. */
+  let visitedUpTo = -1
   const lineOf = (parts: readonly string[]): Line | undefined => {
     const start = offsets.get(JSON.stringify(parts.join('/')))
     return start === undefined ? undefined : JSON.parse(body.toString('utf8', start, lineEnd(body, start)))
@@ -105,20 +108,23 @@ export async function openStatCache(
     },
     onFile(parts, { cid, size, dagSize }, digests) {
       const [key, text] = [parts.join('/'), textOfCid(cid.bytes)]
-      const stats = readFiles.get(key)
+      const [stats, start] = [readFiles.get(key), offsets.get(JSON.stringify(key))]
+      if (start !== undefined) visitedUpTo = Math.max(visitedUpTo, start)
       if (stats !== undefined) {
         readFiles.delete(key)
         const line = JSON.stringify({ path: key, stats, cid: text, size, dagSize, digests } satisfies Line)
         if (reserve(Buffer.byteLength(line))) next.add(line)
         return
       }
-      const start = offsets.get(JSON.stringify(key))
       if (start === undefined) return
       const end = lineEnd(body, start)
       const isUnchanged = body.toString('latin1', start, end).includes(`"cid":"${text}"`)
       if (isUnchanged && reserve(end - start)) next.reuse(start, end)
     },
-    async save() {
+    async save({ keepsUnvisited } = { keepsUnvisited: false }) {
+      const rest = visitedUpTo === -1 ? 0 : lineEnd(body, visitedUpTo) + 1
+      for (let at = rest; keepsUnvisited && at < body.length; at = lineEnd(body, at) + 1)
+        if (reserve(lineEnd(body, at) - at)) next.reuse(at, lineEnd(body, at))
       await other.write([])
       await file.write(next.parts())
     }

@@ -64,6 +64,7 @@ export function lastVersions(
   let replaced = 0
 
   async function* walk(options: WalkPathOptions, reuse?: Reuse): AsyncGenerator<InheritedEntry, void> {
+    replaced = 0
     const unread: Path[] = []
     const absentDisks = new Set<string>()
     let listed: (ListedDirectory & { absent: string | undefined }) | undefined

@@ -4,9 +4,10 @@
  */
 import { type Client, putFacts, type Ref } from '@cairn/client'
 import { backupReportOf, CairnError } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { operand, safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { isInFuture } from '../policy/retention.ts'
+import { partialNameOf, partialOf } from '../states/partial.ts'
 import { backupRef, lastRunOf } from '../states/record.ts'
 import { allBackups, type BackupState, isDecrypted, latestState, parseNameAtState } from '../states/states.ts'
 
@@ -20,7 +21,7 @@ export async function withLatestState(context: Context, what: string): Promise<s
   const client = await context.client()
   const backups = await allBackups(client, signal)
   const name = await backupNameIn(client, what, [...backups.keys()], signal)
-  if (name === undefined) return what
+  if (name === undefined) return await unlessOnlyPartial(context, what)
   // A pin with a lifetime is a version that a put has replaced.
   const states = (backups.get(name) ?? []).filter(({ lifetimeMs }) => lifetimeMs === 0)
   const latest = latestState(states, Date.now())
@@ -36,6 +37,16 @@ export async function withLatestState(context: Context, what: string): Promise<s
   } else if (isBehind)
     reporter.info(`Restoring ${safe(latest.name)}: the name does not point to this latest state yet.`)
   return isBehind ? latest.name + what.slice(name.length) : what
+}
+
+/** A script that restores a backup must not get a part of it instead. @throws CairnError NOT_FOUND */
+async function unlessOnlyPartial({ signal, ...context }: Context, name: string): Promise<string> {
+  const client = await context.client()
+  if ((await partialOf(client, name, signal)) === undefined) return name
+  if ((await backupRef(client, name, signal))?.root !== undefined) return name
+  throw new CairnError('NOT_FOUND', `the first run of ${safe(name)} has not finished`, {
+    hint: `to restore the files that it has saved: cairn restore --target PATH ${operand(partialNameOf(name))}`
+  })
 }
 
 /** As in other commands, an exact match wins, and otherwise the shortest name that is a prefix. */

@@ -4,6 +4,7 @@ import { BACKUP_REPORT, CairnError } from '@cairn/core'
 import { operand, safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { incompleteText } from '../policy/messages.ts'
+import { backupOfPartialPath, partialOf } from '../states/partial.ts'
 import { backupRef, isIncomplete, readBackupRecord, skippedOf } from '../states/record.ts'
 import {
   allBackups,
@@ -18,13 +19,20 @@ import {
 export async function warnOfState(context: Context, what: string, { isBackup = false } = {}): Promise<void> {
   if (/^\s*https?:/i.test(what)) return
   try {
-    if (isBackup || (await mayBeBackup(context, what))) await checkState(context, what)
+    if (await isPartial(context, what))
+      context.reporter.warn('restored a partial state: it lacks the files that its run has not reached')
+    else if (isBackup || (await mayBeBackup(context, what))) await checkState(context, what)
   } catch (error) {
     if (!CairnError.is(error)) throw error
     context.reporter.warn(
       `restored, but could not check whether the state is complete and the latest: ${safe(error.message)}`
     )
   }
+}
+
+async function isPartial({ signal, ...context }: Context, what: string): Promise<boolean> {
+  const name = backupOfPartialPath(what)
+  return name !== undefined && (await partialOf(await context.client(), name, signal)) !== undefined
 }
 
 /** Spares other content the listing of all pins. */

@@ -11,6 +11,7 @@ import { isInFuture, shrunkFrom } from '../policy/retention.ts'
 import { isOverdue, pathsOf, readRecord, readRecords } from '../policy/schedules.ts'
 import { blocksOf, find } from '../states/dag.ts'
 import { leaseStatus, lostRootTest } from '../states/losses.ts'
+import { backupOfPartial, partialOf, partialText } from '../states/partial.ts'
 import { backupRef, isIncomplete, readBackupRecord, skippedOf } from '../states/record.ts'
 import {
   allBackups,
@@ -75,7 +76,8 @@ export async function listBackups(context: Context) {
   ]
   const isLost = await lostStateTest(context)
   const backups = []
-  for (const name of [...new Set([...stored.keys(), ...schedules.keys()])].sort()) {
+  const partials = new Set([...refs.values()].flat().flatMap((ref) => backupOfPartial(ref) ?? []))
+  for (const name of [...new Set([...stored.keys(), ...schedules.keys(), ...partials])].sort()) {
     const states = await withFileBytes(context, stored.get(name) ?? [])
     const latest = latestState(states, Date.now()) ?? states[0]
     // A run that finds no change adds no state, but it renews the time of the name's last put.
@@ -94,7 +96,9 @@ export async function listBackups(context: Context) {
     const summary = { states: states.length, bytes: latest?.bytes, lastSuccessMs, latest: latest?.name }
     const lost = latest !== undefined && (await isLost(latest.root))
     if (lost) details.warnings.push(lostText(name))
-    backups.push({ name, ...summary, schedule: plan, ...details, lost })
+    const hasPartial = partials.has(name)
+    if (hasPartial) details.warnings.push(partialText(name))
+    backups.push({ name, ...summary, schedule: plan, ...details, lost, hasPartial })
   }
   return backups
 }
@@ -113,6 +117,7 @@ export async function listStates(context: Context, name: string) {
       incomplete: isIncomplete(state.root, ref?.metadata),
       lost: await isLost(state.root)
     })
+  if ((await partialOf(client, name, signal)) !== undefined) context.reporter.warn(partialText(name))
   if (states.length === 0) return { states }
   const details = await detailsOf(context, name, states, ref)
   if (states.some(({ lost }) => lost)) details.warnings.push(lostText(name))

@@ -16,6 +16,7 @@ import { implausibleGapMs } from '../policy/retention.ts'
 import { readRecord } from '../policy/schedules.ts'
 import { type BackupSettings, settingsOfArgs } from '../policy/settings.ts'
 import { blocksOf } from '../states/dag.ts'
+import { partialOf } from '../states/partial.ts'
 import { absolutePaths, hasEncryptedStates, isNameTaken, nameTakenError } from '../states/plain-name.ts'
 import { type BackupRecord, backupRef, isIncomplete, readBackupRecord } from '../states/record.ts'
 import { rivalBackup, rivalError } from '../states/rivals.ts'
@@ -32,6 +33,8 @@ export interface Plan {
   options: BackupOptions
   /** The name as it was at the start. */
   ref: Ref | undefined
+  /** The partial state of an earlier run. */
+  partial: Ref | undefined
   record: BackupRecord
   /** The settings in effect, and those of them that this run changes. */
   settings: BackupSettings
@@ -51,10 +54,13 @@ export async function planRun(
   if (paths.length === 0) throw new CairnError('BAD_REQUEST', 'a backup needs at least one path')
   const sources = sourcesOf(paths)
   await checkNotOwn(sources, home)
-  const ref = await backupRef(await context.client(), name, signal)
+  const client = await context.client()
+  const [ref, partial] = await Promise.all([backupRef(client, name, signal), partialOf(client, name, signal)])
   // A backup stays encrypted after the removal of its name.
   const isContinued = ref === undefined && options.encrypt === undefined
-  const encrypt = isContinued && (await hasEncryptedStates(context, name)) ? true : options.encrypt
+  const wasEncrypted = async () =>
+    partial?.hiddenAs !== undefined || (await hasEncryptedStates(context, name))
+  const encrypt = isContinued && (await wasEncrypted()) ? true : options.encrypt
   const intended = { name, ref, paths: absolutePaths(sources), encrypt: encrypt ?? context.defaults.encrypt }
   if (await isNameTaken(context, intended)) throw nameTakenError(name)
   if (ref === undefined) await checkNoRival(context, name)
@@ -78,7 +84,7 @@ export async function planRun(
   const schedule = await readRecord(home, 'schedule', name)
   const isNew = schedule !== undefined && schedule.createdMs !== remembered.scheduleMs
   const scheduled = isNew && { ...settingsOfArgs(schedule.args), scheduleMs: schedule.createdMs }
-  const previous = (ref && backupReportOf(ref)) ?? (await statesOf(await context.client(), name, signal))[0]
+  const previous = (ref && backupReportOf(ref)) ?? (await statesOf(client, name, signal))[0]
   const gapMs = previous && implausibleGapMs(previous.atMs, Date.now())
   const changes = { ...scheduled, ...requested, ...omitUndefined({ gapMs }) }
   const settings = { ...remembered, ...changes }
@@ -91,7 +97,7 @@ export async function planRun(
     ack: 'all',
     isBackup: true
   } as const
-  return { sources, options, ref, record, settings, changes, put }
+  return { sources, options, ref, partial, record, settings, changes, put }
 }
 
 /** @throws CairnError BAD_REQUEST if a new backup would share its states with that of another key */

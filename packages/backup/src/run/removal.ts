@@ -2,8 +2,9 @@
 import { CairnError } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { removeRecord } from '../policy/schedules.ts'
+import { partialOf, removePartial } from '../states/partial.ts'
 import { rivalBackup, rivalError } from '../states/rivals.ts'
-import { backupToRemove, removeState } from '../states/states.ts'
+import { backupToRemove, isDecrypted, removeState } from '../states/states.ts'
 
 interface RemovalOptions {
   /** Bypasses the trash of a private network. */
@@ -20,7 +21,10 @@ export async function removeBackup(
   const { signal } = context
   const client = await context.client()
   const { names, states: found, left } = await backupToRemove(context, name)
-  if (found.length === 0) {
+  const partial = await partialOf(client, name, signal)
+  // A plain one beside an encrypted backup may be another person's.
+  const hasPartial = partial !== undefined && (isDecrypted(partial) || !found.some(isDecrypted))
+  if (found.length === 0 && !hasPartial) {
     throw new CairnError('NOT_FOUND', `there is no backup of ${name}`, {
       hint: 'list backups with cairn backup ls; remove other data with cairn rm NAME'
     })
@@ -30,10 +34,12 @@ export async function removeBackup(
     throw rivalError(rival, 'remove single states with cairn rm TITLE')
   const states = rival === undefined ? found : []
   const { owner } = (await client.node()).network
-  const isTrashed = !isPermanent && owner !== undefined && names.every((ref) => ref.owner === owner)
+  const isTrashed =
+    !isPermanent && found.length > 0 && owner !== undefined && names.every((ref) => ref.owner === owner)
   const entry = isTrashed ? await client.trash.remove({ names, pins: states }, { signal }) : undefined
   for (const kind of ['schedule', 'runs', 'pending'] as const) await removeRecord(context.home, kind, name)
-  if (entry === undefined) {
+  if (hasPartial) await removePartial(client, name, signal)
+  if (entry === undefined && found.length > 0) {
     // The states go last: as long as one is left, an interrupted removal can be repeated.
     if (names.length > 0) await client.refs.rm(name, { signal })
     for (const [done, state] of states.entries()) {

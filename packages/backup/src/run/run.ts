@@ -15,11 +15,13 @@ import { writeRecord } from '../policy/schedules.ts'
 import { type BackupRun, type BackupSettings, settingsText } from '../policy/settings.ts'
 import { blocksOf } from '../states/dag.ts'
 import { warnOfExposedKeys } from '../states/exposed-keys.ts'
+import { partialOf, removePartial } from '../states/partial.ts'
 import { absolutePaths, isForeignPlainName, nameTakenError } from '../states/plain-name.ts'
 import { readBackupRecord, withBackupRecord } from '../states/record.ts'
 import {
   addState,
   type BackupState,
+  isShared,
   latestState,
   nextStateMs,
   originalOf,
@@ -27,6 +29,7 @@ import {
   titleAt
 } from '../states/states.ts'
 import { encryptionFor } from '../upload/encryption-choice.ts'
+import { PASS_MS } from '../upload/passes.ts'
 import { type Uploaded, type UploadOptions, uploadSources } from '../upload/upload.ts'
 import { checkClock } from './clock.ts'
 import {
@@ -42,7 +45,7 @@ import { type Pruning, prune, pruneRepetition } from './prune.ts'
 import { countChanges, summaryOf, summaryText } from './summary.ts'
 
 /** What a command adds to a run. */
-export interface RunHooks extends Pick<UploadOptions, 'input' | 'onEncrypt' | 'onStored'> {
+export interface RunHooks extends Pick<UploadOptions, 'input' | 'onEncrypt' | 'onStored' | 'passMs'> {
   /** Called once the run is known to have something to save. */
   onStart?(): Promise<void>
 }
@@ -52,7 +55,7 @@ export async function backUp(
   context: Context,
   paths: readonly string[],
   options: BackupOptions,
-  { onStart, input, ...hooks }: RunHooks = {}
+  { onStart, input, passMs = PASS_MS, ...hooks }: RunHooks = {}
 ): Promise<BackupResult> {
   await checkClock(context)
   const plan = await planRun(context, paths, options)
@@ -61,6 +64,8 @@ export async function backUp(
   const put = {
     ...plan.put,
     ...hooks,
+    // Without the cache, each pass would read all files again.
+    passMs: plan.sources.root === '-' || options.cache === false ? undefined : passMs,
     input: input && (options.allowShrink === true ? input : nonEmpty(input))
   }
   const { state, pruning, pruned = [] } = await save(context, { ...plan, put })
@@ -162,6 +167,7 @@ async function save(context: Context, plan: Plan): Promise<Saved> {
   const summary = await summarize(context, put, latest)
   const state = { ...savedFields(plan, put), title, isNew: !isUnchanged, isPending: false, summary }
   reporter.emit({ type: 'saved', state })
+  if (put.hasPartial) await removeObsoletePartial(context, name, terms.hide)
   if (isUnchanged) reporter.info(`nothing has changed since ${safe(title)}: ${summaryText(summary)} added`)
   await warnOfExposedKeys(context, states, { root: sources.root, found: selection.dataDirectories() })
   if (!lastVersions.hasAll()) return { state }
@@ -174,6 +180,23 @@ async function save(context: Context, plan: Plan): Promise<Saved> {
   return {
     state,
     pruning: { name, states, added, shortage, receipts, retention, timeZone, gapMs, allowShrink }
+  }
+}
+
+/** In a private network, a plain partial state beside an encrypted backup may be another person's. */
+async function removeObsoletePartial(context: Context, name: string, isEncrypted: boolean): Promise<void> {
+  const { reporter, signal } = context
+  try {
+    const client = await context.client()
+    const partial = await partialOf(client, name, signal)
+    if (partial === undefined) return
+    if (isEncrypted && partial.hiddenAs === undefined && (await isShared(client))) return
+    await removePartial(client, name, signal)
+  } catch (error) {
+    if (!CairnError.is(error)) throw error
+    reporter.warn(
+      `the next run removes the partial state, because this one could not: ${safe(error.message)}`
+    )
   }
 }
 
@@ -235,6 +258,7 @@ async function putWithRecord(
     ...plan.put,
     name,
     pendingState: await unpublishedState(context, plan),
+    hasPartial: plan.partial !== undefined,
     keep: 0,
     amend,
     fallbackTitle,
@@ -297,6 +321,7 @@ async function putWithoutName(
     ...plan.put,
     lastVersions,
     encrypt,
+    passMs: undefined,
     title,
     pendingName: plan.options.name,
     pendingState: await unpublishedState(context, plan),

@@ -7,10 +7,10 @@ import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { textOfCid } from '@cairn/blocks'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
-import type { Client, Kept, Pin, Put, PutOptions, PutResult, Ref, RefUpdate, TreeCache } from '@cairn/client'
+import type { Client, Put, PutOptions, PutResult, Ref, RefUpdate } from '@cairn/client'
 import { CairnError, omitUndefined } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
-import type { Context, Reporter } from '../api/context.ts'
+import type { Context } from '../api/context.ts'
 import {
   type LimitTracker,
   limitWarnings,
@@ -25,44 +25,38 @@ import type { LastVersions } from '../files/last-versions.ts'
 import { wantsMetadata, withMetadata } from '../files/posix-metadata.ts'
 import { type Sources, walkSources } from '../files/sources.ts'
 import { measure } from '../files/tree-size.ts'
-import { meter } from '../progress/meter.ts'
+import { type PartialTree, partialNameOf, partialText, savePartial } from '../states/partial.ts'
 import { encryptionFor } from './encryption-choice.ts'
 import { warnOfNameCollisions } from './name-collisions.ts'
+import { type Pass, startPass } from './passes.ts'
+import { type FollowPut, trackProgress } from './progress.ts'
 import { warnOfReadableStates } from './readable-states.ts'
+import { type ReuseOptions, retainedContent } from './retained.ts'
 
-/** The longest interval between progress events, ms. Confirmations are far apart on a slow line. */
-const PROGRESS_MS = 1_000
-
+type RefHooks = Pick<NonNullable<PutOptions['ref']>, 'amend' | 'fallbackTitle'>
 type Passed = Pick<PutOptions, 'chunker' | 'digests' | 'expect' | 'hash' | 'onReceipt'>
 
-export interface UploadOptions extends SelectionOptions, Passed {
+export interface UploadOptions extends SelectionOptions, ReuseOptions, Passed {
   ack: Exclude<PutOptions['ack'], 'strict' | undefined>
   isBackup?: boolean
   /** With a name: the earlier roots that it retains, and its lifetime in ms. */
   keep?: number
   lifetime?: number
-  cache?: boolean
   encrypt?: boolean
-  name?: string
+  /** With a name: the time between partial states. Without it, there are none. */
+  passMs?: number | undefined
   /** Without a name: the earlier root whose fixed chunks are reused. */
   parent?: PutResult['cid'] | undefined
-  replicas?: number
   /** Without a name: the pin's label, instead of the file name. */
   title?: string
   /** Replaces the entries that cannot be read. */
   lastVersions?: LastVersions
-  /** Without a name: the name whose caches are used, because the pin is a state that it will get. */
-  pendingName?: string
-  /** A state that is later than the name's, and whose files need not be read again. */
-  pendingState?: Pin | undefined
   /** The content, if the path is `-`. */
   input?: AsyncIterable<Uint8Array> | undefined
   /** Called before anything is sent, if the content will be encrypted. */
   onEncrypt?: (() => Promise<void>) | undefined
   /** Called once the content is stored, before the warnings about earlier states. */
   onStored?: ((uploaded: Uploaded) => void | Promise<void>) | undefined
-  /** With a name: called if its previous state lacks blocks, which this put then sends again. */
-  onMissingBlocks?(): void
   /** With a name: the title under which the root is pinned if the name has no quorum. */
   fallbackTitle?: (content: Pick<RefUpdate, 'root' | 'encrypted'>) => Promise<string | undefined>
   /** With a name: returns its final metadata, once the content is stored. */
@@ -79,6 +73,28 @@ export interface Uploaded {
   selection: FileSelection
   /** The number of files and symlinks. */
   files: number
+  /** Whether the name has a partial state, which is now obsolete. */
+  hasPartial: boolean
+}
+
+/** Ends a put before it updates the name, because its walk has ended early. */
+class EndOfPass extends Error {
+  /** Undefined if the name has no quorum. */
+  readonly tree: (PartialTree & { sentBytes: number }) | undefined
+
+  constructor(tree?: EndOfPass['tree']) {
+    super('the pass has ended before the last entry')
+    this.tree = tree
+  }
+}
+
+interface Job {
+  context: Context
+  sources: Sources
+  options: UploadOptions
+  encrypt: boolean
+  limits: LimitTracker
+  follow: FollowPut
 }
 
 /** Resolves only once the content is stored and its name is set. */
@@ -88,59 +104,115 @@ export async function uploadSources(
   requested: UploadOptions,
   limits = trackLimits()
 ): Promise<Uploaded> {
-  const { home, reporter } = context
+  const { reporter } = context
   const options = { ...omitUndefined({ replicas: context.defaults.replicas }), ...requested }
   const { encrypt, isNewlyEncrypted } = await encryptionFor(context, options)
   if (encrypt) await options.onEncrypt?.()
-  const client = await context.client()
   const startedMs = performance.now()
-  const selection = selectFiles(options, { home, root: sources.root })
-  let title: string | undefined
-  const fallbackTitle: UploadOptions['fallbackTitle'] = async (content) => {
-    title = await options.fallbackTitle?.(content)
-    return title
-  }
-  const { name, upload, total, cache, trees } = await begin({
-    client,
-    context,
-    options: { ...options, fallbackTitle },
-    sources,
-    selection,
-    encrypt,
-    limits
-  })
-  const following = follow(upload, reporter, total)
-  const result = await upload
-  await following
-  await cache?.save()
-  await trees?.save()
+  const follow = trackProgress(reporter, measureAll(context, sources, options))
+  const stored = await storeInPasses({ context, sources, options, encrypt, limits, follow })
+  const { result, selection } = stored
+  const client = await context.client()
   selection.report(reporter)
   options.lastVersions?.report(reporter)
   for (const warning of limitWarnings(limits)) reporter.warn(warning)
   if (result.ref !== undefined) await warnOfNameCollisions(client, result.ref, reporter)
-  const elapsedMs = performance.now() - startedMs
   const files = sources.root === '-' ? 1 : selection.files()
-  const uploaded = { result, name: title ?? name, elapsedMs, unchanged: cache?.unchanged, selection, files }
+  const uploaded = { ...stored, elapsedMs: performance.now() - startedMs, files }
   await options.onStored?.(uploaded)
   if (isNewlyEncrypted && result.ref !== undefined) await warnOfReadableStates(context, client, result.ref)
   return uploaded
 }
 
-interface Begin {
-  encrypt: boolean
+type Stored = Omit<Uploaded, 'elapsedMs' | 'files'>
+
+async function storeInPasses(job: Job): Promise<Stored> {
+  const { context, options } = job
+  const { name = '' } = options
+  let { passMs, hasPartial = false } = options
+  let [startsAt, sentBytes] = [0, 0]
+  for (;;) {
+    const pass = passMs === undefined ? undefined : startPass({ interrupt: context.signal, passMs, startsAt })
+    const signal = pass?.signal ?? context.signal
+    try {
+      const ended = await store(
+        { ...job, context: { ...context, signal }, options: { ...options, hasPartial } },
+        pass
+      )
+      if (!(ended instanceof EndOfPass)) {
+        const result = { ...ended.result, sentBytes: sentBytes + ended.result.sentBytes }
+        return { ...ended, result, hasPartial }
+      }
+      sentBytes += ended.tree?.sentBytes ?? 0
+      startsAt = pass?.endedAt() ?? 0
+      if (await saveTree({ ...context, signal }, name, ended.tree)) hasPartial = true
+      else passMs = undefined
+    } finally {
+      pass?.close()
+    }
+    if (hasPartial && context.signal.aborted) context.reporter.warn(partialText(name))
+    context.signal.throwIfAborted()
+  }
+}
+
+/** A backup is not lost for the lack of a partial state, so a failure only ends the passes. */
+async function saveTree(context: Context, name: string, tree: PartialTree | undefined): Promise<boolean> {
+  const { reporter, signal } = context
+  try {
+    if (tree === undefined) throw new CairnError('TOO_FEW_REPLICAS', `${safe(name)} has no quorum`)
+    await savePartial(await context.client(), name, tree, signal)
+    reporter.emit({ type: 'partial', title: partialNameOf(name), root: tree.root })
+    return true
+  } catch (error) {
+    if (!CairnError.is(error)) throw error
+    reporter.warn(`this run saves no partial states: ${safe(error.message)}`)
+    return false
+  }
+}
+
+/** One put. It updates the name only if its walk reaches the last entry. */
+async function store(job: Job, pass: Pass | undefined): Promise<Omit<Stored, 'hasPartial'> | EndOfPass> {
+  const { context, sources, options, follow } = job
+  const isLast = (): boolean => pass?.endedAt() === undefined
+  const selection = selectFiles(options, { home: context.home, root: sources.root })
+  let title: string | undefined
+  const hooks: RefHooks = {
+    async amend(metadata, update) {
+      if (isLast()) return (await options.amend?.(metadata, update, selection)) ?? metadata
+      const { root, encrypted: isEncrypted, sentBytes = 0 } = update
+      throw new EndOfPass({ root, metadata, isEncrypted, replicas: options.replicas, sentBytes })
+    },
+    async fallbackTitle(content) {
+      if (!isLast()) throw new EndOfPass()
+      title = await options.fallbackTitle?.(content)
+      return title
+    }
+  }
+  const client = await context.client()
+  const { name, upload, cache, trees } = await begin({ ...job, client, selection, hooks, pass })
+  const following = follow(upload, isLast)
+  const result = await upload.catch((error: unknown) => {
+    if (!(error instanceof EndOfPass)) throw error
+    return error
+  })
+  await following
+  await cache?.save({ keepsUnvisited: !isLast() })
+  await trees?.save()
+  if (result instanceof EndOfPass) return result
+  return { result, name: title ?? name, unchanged: cache?.unchanged, selection }
+}
+
+interface Begin extends Job {
   client: Client
-  context: Context
-  options: UploadOptions
-  sources: Sources
   selection: FileSelection
-  limits: LimitTracker
+  hooks: RefHooks
+  pass: Pass | undefined
 }
 
 interface StartedPut {
   /** The pin's label. A directory's ends with a slash. */
   name: string | undefined
   upload: Put
-  total: Promise<number | undefined>
   /** Only for an update of a name. */
   cache?: StatCache | undefined
   trees?: { save(): Promise<void> } | undefined
@@ -153,13 +225,14 @@ async function begin({
   sources,
   selection,
   encrypt,
-  limits
+  limits,
+  hooks,
+  pass
 }: Begin): Promise<StartedPut> {
   const { signal, reporter } = context
   const { ack, digests, hash, name: refName, expect, replicas, keep, lifetime, isBackup: backup } = options
   const path = sources.root
-  const { amend: hook, fallbackTitle, chunker, parent, onReceipt } = options
-  const amend = hook && ((metadata: Ref['metadata'], update: RefUpdate) => hook(metadata, update, selection))
+  const { chunker, parent, onReceipt } = options
   const putOptions = {
     ack,
     signal,
@@ -171,7 +244,8 @@ async function begin({
       : {
           ref: {
             name: refName,
-            ...omitUndefined({ replicas, keep, lifetimeMs: lifetime, amend, backup, fallbackTitle })
+            ...omitUndefined({ replicas, keep, lifetimeMs: lifetime, backup }),
+            ...hooks
           }
         }),
     ...(replicas === undefined ? {} : { replicas })
@@ -181,8 +255,7 @@ async function begin({
     const named = refName === undefined ? putOptions : { ...putOptions, name: refName }
     return {
       name: refName,
-      upload: client.put(options.input, named),
-      total: Promise.resolve(undefined)
+      upload: client.put(options.input, named)
     }
   }
   const isDirectory = (await stat(path)).isDirectory()
@@ -195,7 +268,7 @@ async function begin({
     limits
   )
   const trees = cacheName === undefined ? undefined : await openTreeCache(context.home, cacheName, limits)
-  const retained = await reusableContent({ client, context, options, limits }, trees)
+  const retained = await retainedContent({ client, context, options, limits }, trees)
   const files = retained?.encrypted
   const known = putOptions.encrypt
     ? files && { has: (cid: PutResult['cid']) => files.has(textOfCid(cid.bytes)) }
@@ -217,60 +290,37 @@ async function begin({
     return cached !== undefined && known?.has(cid) === true ? cached : undefined
   }
   const walk = lastVersions?.walk(how, reuse) ?? walkSources(sources, how)
-  const counted = selection.counting(walk)
+  const counted = selection.counting(pass?.limit(walk) ?? walk)
   const tree = wantsMetadata(options)
     ? withMetadata(counted, path, options, reporter.warn, lastVersions?.metadata)
     : counted
   const update = omitUndefined({ onFile: cache?.onFile, kept: retained, cache: trees })
-  const { hidden = false, ignores } = selectFiles(options, { home: context.home }).how
-  // Runs concurrently: measuring a large tree is slow, and only the progress events need it.
-  const total = reporter.showsProgress
-    ? measureAll(sources, { hidden, ignores, signal }).catch(() => undefined)
-    : Promise.resolve(undefined)
   const preview = () =>
     walkSources(sources, {
       ...selectFiles(options, { home: context.home }).how,
       atOnce: true,
       known: (...file) => cache && known && retainedFile(cache, known, ...file)
     })
-  const upload = client.putDir(tree, { ...putOptions, ...update, name, preview })
-  return { name, upload, total, cache, trees }
+  // An earlier pass has checked the quota, or an earlier run has used some of it for the same files.
+  const check = options.hasPartial === true ? {} : { preview }
+  return { name, upload: client.putDir(tree, { ...putOptions, ...update, ...check, name }), cache, trees }
 }
 
-/** What the put need not read or send, because its name retains it. */
-async function reusableContent(
-  { client, context, options, limits }: Pick<Begin, 'client' | 'context' | 'options' | 'limits'>,
-  cache: TreeCache | undefined
-): Promise<Kept | undefined> {
-  const { replicas = 0, pendingState } = options
-  const name = options.name ?? (pendingState && options.pendingName)
-  // A backup must learn of missing blocks even if it reuses nothing.
-  if (name === undefined || (options.cache === false && options.onMissingBlocks === undefined))
-    return undefined
-  const onTooLarge = () => limits.exceeded.add('entries')
-  const kept = await client.kept(name, {
-    signal: context.signal,
-    cache,
-    pin: pendingState,
-    entriesMax: limits.max.entries,
-    onTooLarge
-  })
-  if (kept?.copies?.isMissing === true) {
-    options.onMissingBlocks?.()
-    context.reporter.warn(
-      `the previous state of ${safe(name)} has lost blocks, or has them only on offline nodes.\n` +
-        '  The files that lack copies are read and sent again.'
-    )
+/** Runs beside the upload: measuring a large tree is slow, and only the progress events need it. */
+async function measureAll(
+  { home, reporter, signal }: Context,
+  { root, paths }: Sources,
+  options: UploadOptions
+): Promise<number | undefined> {
+  if (root === '-' || !reporter.showsProgress) return undefined
+  try {
+    const { hidden = false, ignores } = selectFiles(options, { home }).how
+    let bytes = 0
+    for (const { onDisk } of paths) bytes += await measure(onDisk, { hidden, ignores, signal })
+    return bytes
+  } catch {
+    return undefined // the upload reports what cannot be read
   }
-  if (options.cache === false) return undefined
-  // A higher replication factor needs a further copy of every block.
-  return replicas > (kept?.copies?.wanted ?? 0) ? undefined : kept
-}
-
-async function measureAll({ paths }: Sources, options: Parameters<typeof measure>[1]): Promise<number> {
-  let bytes = 0
-  for (const { onDisk } of paths) bytes += await measure(onDisk, options)
-  return bytes
 }
 
 /**
@@ -292,32 +342,4 @@ async function cacheFor(
     { path: sources.root, name, settings, ignoreInode: options.ignoreInode },
     limits
   )
-}
-
-async function follow(upload: Put, reporter: Reporter, measured: Promise<number | undefined>): Promise<void> {
-  const speed = meter()
-  const startedMs = performance.now()
-  let stored = 0
-  let total: number | undefined
-  measured.then((bytes) => {
-    total ??= bytes
-  })
-  const report = (): void => {
-    const nowMs = performance.now()
-    speed.add(stored, nowMs)
-    reporter.emit({
-      type: 'uploading',
-      storedBytes: stored,
-      totalBytes: total,
-      bytesPerSecond: speed.perSecond(),
-      elapsedMs: nowMs - startedMs
-    })
-  }
-  const timer = setInterval(report, PROGRESS_MS).unref()
-  for await (const progress of upload.progress()) {
-    stored = progress.storedBytes
-    total = progress.total ?? total // exact, without the files that were unchanged
-    report()
-  }
-  clearInterval(timer)
 }

@@ -50,6 +50,9 @@ function print(out: Output, event: Parameters<Reporter['emit']>[0]): void {
       printJson({ path, files, missing: { entries, paths, ...machines } })
       return
     }
+    case 'partial':
+      printJson({ partial: event.title, root: event.root })
+      return
     case 'saved':
       return // `cairn backup` prints it, with the command that restores it
   }

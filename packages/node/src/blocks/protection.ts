@@ -7,13 +7,17 @@ import { randomBytes } from 'node:crypto'
 import type { CID } from 'multiformats/cid'
 import type { UploadTarget } from '../api/files.ts'
 import type { Upload } from '../api/node.ts'
+import { isAmongFriends } from '../home/network.ts'
 import { background } from '../shell/background.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { OpenUpload } from '../shell/subsystems.ts'
 import { holdDownload } from './download-holds.ts'
 import { uploadIdleMsOf } from './uploads.ts'
 
-export type ProtectionDeps = Pick<Shell, 'core' | 'store' | 'uploads' | 'claims' | 'during' | 'log'>
+export type ProtectionDeps = Pick<
+  Shell,
+  'core' | 'network' | 'store' | 'uploads' | 'claims' | 'during' | 'log'
+>
 
 const UPLOAD_ID_BYTES = 16
 
@@ -52,7 +56,9 @@ export function protectionOf(shell: ProtectionDeps): Protection {
     hold: (root) => holdDownload(shell, root),
     async sweep() {
       background(shell, shell.claims.uploads.sweep())
-      for (const id of await shell.uploads.abandon(uploadIdleMsOf(shell)))
+      // Among friends any upload may be a backup. Its blocks count against its owner's quota alone.
+      const skipsTimeOff = isAmongFriends(shell.network)
+      for (const id of await shell.uploads.abandon(uploadIdleMsOf(shell), { skipsTimeOff }))
         shell.log('warn', `deleting the blocks of a put that never finished (upload ${id})`)
       await shell.uploads.sweep()
     }

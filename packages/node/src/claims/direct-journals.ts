@@ -6,6 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { type BlockKey, toUtf8 } from '@cairn/core'
 import type { UploadTarget } from '../api/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'
+import { sinceStart } from '../home/running-idle.ts'
 import type { SharedJournal } from '../home/shared-journal.ts'
 import { OPEN_SUFFIX } from '../home/upload-journal.ts'
 
@@ -58,6 +59,7 @@ export function openDirectJournals(
 ): DirectJournals {
   /** This run's journals that are not due, by file. */
   const active = new Map<string, 'open' | 'closed'>()
+  const whileRunning = sinceStart()
   const newStem = ({ id, sequence }: ClaimsOfRef) =>
     `${id}.${sequence}.${randomBytes(RANDOM_ID_BYTES).toString('hex')}`
 
@@ -116,8 +118,13 @@ export function openDirectJournals(
       const claimsOf = ({ id, sequence }: ClaimsOfRef) => `${id} ${sequence}`
       // Uploads of one sequence make the same claims, so ending those of one would undo the others.
       const inUse = new Set<string>()
-      for (const journal of journals.filter(({ kind }) => kind === 'resumable')) {
-        const ageMs = await stored().idleMs(journal.file)
+      const resumable = journals.filter(({ kind }) => kind === 'resumable')
+      const byUpload = Map.groupBy(resumable, ({ upload }) => upload)
+      for (const journal of resumable) {
+        const unusedMs = await stored().idleMs(journal.file)
+        // A backup claims for its name and its group. It cannot resume while this node is off.
+        const isBackup = (byUpload.get(journal.upload)?.length ?? 0) > 1
+        const ageMs = isBackup ? whileRunning(unusedMs) : unusedMs
         // After a restart, an upload continues under claims of its own.
         if (ageMs < idleMs || files.includes(journal.upload + OPEN_SUFFIX)) inUse.add(claimsOf(journal))
       }

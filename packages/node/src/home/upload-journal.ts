@@ -10,6 +10,7 @@ import { coalesce } from '../base/batcher.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { openAbandonedUploads } from './abandoned-uploads.ts'
 import { BATCH_KEYS } from './claim-journal.ts'
+import { sinceStart } from './running-idle.ts'
 import type { SharedJournal } from './shared-journal.ts'
 
 /** A sweep pauses after each full batch for as long as the batch took, up to this time, ms. An estimate. */
@@ -41,8 +42,11 @@ export interface UploadJournal {
    * Returns false if there is no refused upload whose claims may end.
    */
   releaseRefused(blocks: number): Promise<boolean>
-  /** Finishes uploads that have been idle for `idleMs`, regardless of wall-clock changes. */
-  abandon(idleMs: number): Promise<string[]>
+  /**
+   * Finishes uploads that have been idle for `idleMs`, regardless of wall-clock changes.
+   * @param options `skipsTimeOff`: for an open upload, only the time since this start counts
+   */
+  abandon(idleMs: number, options?: { skipsTimeOff: boolean }): Promise<string[]>
   /** Ends the claims of finished uploads. Failures are retried by the next call. */
   sweep(): Promise<void>
   /** The uploads that are open, or finished and not swept yet. */
@@ -80,6 +84,7 @@ export function openUploadJournal(
   ports: UploadJournalPorts
 ): UploadJournal {
   const abandoned = openAbandonedUploads(home)
+  const whileRunning = sinceStart()
   /** The start times of this run's open uploads. */
   const starts = new Map<string, number>()
   /** The open uploads that this run has begun. No pin can have adopted them. */
@@ -237,13 +242,14 @@ export function openUploadJournal(
       if (oldest !== undefined) await serial(oldest.upload, () => releaseLast(oldest, blocks))
       return oldest !== undefined
     },
-    async abandon(idleMs) {
+    async abandon(idleMs, { skipsTimeOff } = { skipsTimeOff: false }) {
       const finished: string[] = []
       for (const name of await journal.files()) {
         const upload = OPEN.exec(name)?.[1]
         if (upload === undefined) continue
         const isOver = await serial(upload, async () => {
-          if ((await journal.idleMs(name)) < idleMs) return false
+          const unusedMs = await journal.idleMs(name)
+          if ((skipsTimeOff ? whileRunning(unusedMs) : unusedMs) < idleMs) return false
           await discard(upload)
           return true
         })

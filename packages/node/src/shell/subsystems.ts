@@ -118,7 +118,7 @@ export interface Uploads {
   /** The claim ids of the uploads that are open, or whose claims have yet to end. */
   unswept(): Promise<string[]>
   /** Finishes uploads that have been idle for this long. Returns their ids. */
-  abandon(idleMs: number): Promise<string[]>
+  abandon(idleMs: number, options?: { skipsTimeOff: boolean }): Promise<string[]>
   send(action: CoreAction & { type: 'send-blocks' }): void
   settled(action: Settled): void
   over(action: CoreAction & { type: 'put-finished' }): void
