@@ -29,9 +29,10 @@ const test = suite('web console')
 const OBJECTS = Number(process.env.CAIRN_OBJECTS ?? 2_000)
 const DOCS = ['a.txt', 'b.txt', 'old/c.txt', 'old/deep/d.txt']
 const SECRET = new Uint8Array(32).fill(7)
+const OVERDUE = 'the backup server is overdue: backup NOT saved: /srv/<b>www</b> contains no files'
 const SCHEDULES = [
   { name: 'mail', everyMs: 86_400_000, failures: 0, isOverdue: false },
-  { name: 'server', everyMs: 3_600_000, failures: 3, isOverdue: true }
+  { name: 'server', everyMs: 3_600_000, failures: 3, isOverdue: true, problems: [OVERDUE] }
 ]
 
 const keysOf = async (client: Client, name: string) =>
@@ -268,6 +269,9 @@ for (const screen of ['desktop', 'phone'] as const) {
           await finish(page, 'Earlier states')
           await goTo(page, 'Files')
           await page.getByText('No files yet').waitFor() // neither the bucket nor the backup is listed here
+          await page.getByText('A backup needs attention').waitFor()
+          await page.getByText(OVERDUE).waitFor()
+          await review(page, 'failing-backup')
 
           await manageCredentials(page, client)
         }

@@ -10,15 +10,22 @@ export { type SelectionOptions, selectFiles } from './files/file-selection.ts'
 export { checkNotOwn } from './files/own-directories.ts'
 export { applyMetadata, METADATA_FILE, metadataOptions } from './files/posix-metadata.ts'
 export { type Sources, sourcesOf, walkSources } from './files/sources.ts'
-export { hiddenText, incompleteText, overdueText, prunedText, scheduleText } from './policy/messages.ts'
+export { hiddenText, incompleteText, prunedText, scheduleText } from './policy/messages.ts'
+export {
+  overdue,
+  problemsOf,
+  type ScheduleProblem,
+  scheduleProblems,
+  withoutRepetitions
+} from './policy/problems.ts'
 export { isInFuture } from './policy/retention.ts'
 export {
   delayAfter,
   firstRunMs,
   isDue,
   isOverdue,
+  isSampleDue,
   type OnDamaged,
-  overdueBackups,
   pathsOf,
   type Runs,
   readRecord,
@@ -42,6 +49,7 @@ export { restore } from './restore/restore.ts'
 export { resolveSource } from './restore/source.ts'
 export { warnOfState } from './restore/state-warnings.ts'
 export { describePart } from './restore/unreadable-parts.ts'
+export { isLatestSafe, restoreSample } from './run/checks.ts'
 export { dryRun } from './run/dry-run.ts'
 export { type BackupDetails, listBackups, listStates, listVersions } from './run/listing.ts'
 export { RETAINED_MAX } from './run/options.ts'

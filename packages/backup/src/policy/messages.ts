@@ -12,10 +12,6 @@ export function incompleteText(name: string, unread: Entries): string {
   return `the backup ${safe(name)} is incomplete: ${entries} could not be read${pathsText(unread)}`
 }
 
-export function overdueText(name: string, error: string | undefined): string {
-  return `the backup ${safe(name)} is overdue${error === undefined ? '' : `: ${safe(error)}`}`
-}
-
 export function hiddenText(name: string, hidden: Entries): string {
   const entries = counted(hidden.count, 'hidden entry', 'hidden entries')
   return `the backup ${safe(name)} left out ${entries}${pathsText(hidden)}; --hidden includes hidden files`

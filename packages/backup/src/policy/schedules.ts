@@ -19,6 +19,8 @@ const RETRY_MIN_MS = 30_000
 const RETRY_MAX_MS = 10 * 60_000
 /** The least time that a due backup gets to finish before it is overdue, ms. */
 const GRACE_MIN_MS = 3_600_000
+/** The interval between test restores, ms. */
+const SAMPLE_EVERY_MS = 30 * DAY_MS
 
 export interface TimeOfDay {
   minutes: number
@@ -37,13 +39,24 @@ export interface Schedule {
   /** The options of `cairn backup run`. Those that the backup remembers are applied once. */
   args: string[]
   createdMs: number
+  /** Shell commands that run around each backup. They exist only in this file, which no route writes. */
+  before?: string | undefined
+  after?: string | undefined
+  /** A URL that is requested after each success. */
+  ping?: string | undefined
 }
 
 export interface Runs {
   name: string
-  /** The start of the last successful backup, or the end of the last failed one. */
+  /** The start of the last saved backup, or the end of the last failed one. */
   attemptMs: number
+  /** The start of the last backup whose state would survive the loss of this machine. */
   successMs?: number | undefined
+  /** The start of a later backup, whose state was not yet on other machines. */
+  unconfirmedMs?: number | undefined
+  /** The time of the last conclusive test restore, and why it failed. */
+  sampledMs?: number | undefined
+  sampleError?: string | undefined
   /** Consecutive failures, and the message of the last. */
   failures: number
   error?: string | undefined
@@ -117,15 +130,17 @@ const isText = (value: unknown): boolean => typeof value === 'string'
 
 /** Each is false, or throws, for a record that lacks a field or has one of another type. */
 const IS_VALID: { [K in keyof Records]: (record: Records[K]) => boolean } = {
-  schedule: ({ name, path, paths = [], args, everyMs, createdMs, at }) =>
-    [name, path].every(isText) &&
+  schedule: ({ name, path, paths = [], args, everyMs, createdMs, at, before = '', after = '', ping = '' }) =>
+    [name, path, before, after, ping].every(isText) &&
     paths.every(isText) &&
     args.every(isText) &&
     [everyMs, createdMs].every(Number.isFinite) &&
     everyMs > 0 &&
     (at === undefined || (Number.isFinite(at.minutes) && isText(at.timeZone) && isTimeZone(at.timeZone))),
-  runs: ({ name, attemptMs, successMs = 0, failures, error = '' }) =>
-    [name, error].every(isText) && [attemptMs, successMs, failures].every(Number.isFinite),
+  runs: ({ name, attemptMs, failures, error = '', sampleError = '', ...times }) =>
+    [name, error, sampleError].every(isText) &&
+    [attemptMs, failures].every(Number.isFinite) &&
+    [times.successMs, times.unconfirmedMs, times.sampledMs].every((ms = 0) => Number.isFinite(ms)),
   pending: ({ name, title, savedMs }) => [name, title].every(isText) && Number.isFinite(savedMs)
 }
 
@@ -195,15 +210,13 @@ export function isOverdue(schedule: Schedule, runs: Runs | undefined, nowMs: num
   return nowMs - dueMs > Math.max(GRACE_MIN_MS, schedule.everyMs / 2)
 }
 
-export const pathsOf = ({ path, paths = [path] }: Schedule): string[] => paths
-
-/** The overdue backups of a data directory, each with its last error. A damaged file counts as one. */
-export async function overdueBackups(home: string, nowMs: number): Promise<Pick<Runs, 'name' | 'error'>[]> {
-  const damaged: Pick<Runs, 'name' | 'error'>[] = []
-  const onDamaged: OnDamaged = (error, name) => damaged.push({ name, error })
-  const runs = await readRecords(home, 'runs', onDamaged)
-  const overdue = [...(await readRecords(home, 'schedule', onDamaged)).values()]
-    .filter((schedule) => isOverdue(schedule, runs.get(schedule.name), nowMs))
-    .map(({ name }) => ({ name, error: runs.get(name)?.error }))
-  return [...overdue, ...damaged]
+/** A test restore that has failed is repeated after each backup. */
+export function isSampleDue(
+  { createdMs }: Schedule,
+  { sampledMs, sampleError }: Runs,
+  nowMs: number
+): boolean {
+  return sampleError !== undefined || Math.abs(nowMs - (sampledMs ?? createdMs)) >= SAMPLE_EVERY_MS
 }
+
+export const pathsOf = ({ path, paths = [path] }: Schedule): string[] => paths

@@ -21,6 +21,7 @@ import {
   statesToRead,
   withFileBytes
 } from '../states/states.ts'
+import { lastSurvivor } from '../states/survival.ts'
 import { gapText, misdatedText } from './prune.ts'
 
 export type BackupDetails = Awaited<ReturnType<typeof detailsOf>>
@@ -28,6 +29,10 @@ export type BackupDetails = Awaited<ReturnType<typeof detailsOf>>
 const lostText = (name: string): string =>
   `${safe(name)} has lost data. Run the backup again, which heals the states whose files you still have. ` +
   'Then list the states again, and remove those that are still marked with cairn rm STATE'
+
+const unsafeText = (latest: BackupState, survivor: BackupState | undefined): string =>
+  `${safe(latest.name)} is no success yet: some of its blocks are only on the machine that saved it.\n` +
+  `  They are copied when other machines are online.${survivor ? ` The last safe state is ${safe(survivor.name)}.` : ''}`
 
 /** The check that follows an expired lease may take longer than a listing waits, so its state is shown. */
 async function lostStateTest({ reporter, signal, ...context }: Context) {
@@ -82,7 +87,10 @@ export async function listBackups(context: Context) {
     const latest = latestState(states, Date.now()) ?? states[0]
     // A run that finds no change adds no state, but it renews the time of the name's last put.
     const current = refs.get(name)?.find(({ root }) => root?.equals(latest?.root))
-    const lastSuccessMs = latest && Math.max(latest.createdMs, (current && putFacts(current)?.putMs) ?? 0)
+    const dated = latest === undefined ? [] : states.slice(states.indexOf(latest))
+    const survivor = await lastSurvivor(client, { states: dated, ref: current }, signal)
+    const renewedMs = survivor === latest && current ? putFacts(current)?.putMs : undefined
+    const lastSuccessMs = survivor && Math.max(survivor.createdMs, renewedMs ?? 0)
     const schedule = schedules.get(name)
     const plan = schedule && {
       path: schedule.path,
@@ -90,12 +98,14 @@ export async function listBackups(context: Context) {
       everyMs: schedule.everyMs,
       at: schedule.at,
       overdue: isOverdue(schedule, runs.get(name), Date.now()),
-      error: runs.get(name)?.error
+      error: runs.get(name)?.error,
+      sampleError: runs.get(name)?.sampleError
     }
     const details = await detailsOf(context, name, states, current ?? refs.get(name)?.[0])
     const summary = { states: states.length, bytes: latest?.bytes, lastSuccessMs, latest: latest?.name }
     const lost = latest !== undefined && (await isLost(latest.root))
     if (lost) details.warnings.push(lostText(name))
+    else if (latest !== undefined && survivor !== latest) details.warnings.push(unsafeText(latest, survivor))
     const hasPartial = partials.has(name)
     if (hasPartial) details.warnings.push(partialText(name))
     backups.push({ name, ...summary, schedule: plan, ...details, lost, hasPartial })

@@ -1,7 +1,8 @@
 /** The rules for due and overdue backups, and the alert for an overdue one. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { isDue, isOverdue, overdueBackups, writeRecord } from '../../src/policy/schedules.ts'
+import { scheduleProblems } from '../../src/policy/problems.ts'
+import { isDue, isOverdue, writeRecord } from '../../src/policy/schedules.ts'
 import { inTempFolder } from '../support/folder.ts'
 
 const test = suite('backup schedule')
@@ -57,7 +58,14 @@ test('a backup is overdue half an interval after it was due', async () => {
   await inTempFolder(async (home) => {
     await writeRecord(home, 'schedule', schedule)
     await writeRecord(home, 'runs', { ...saved, failures: 3, error: 'no files' })
-    assert.equal(await overdueBackups(home, 48 * HOUR), [{ name: 'p', error: 'no files' }])
+    const messagesAt = async (hour: number) =>
+      (await scheduleProblems(home, hour * HOUR)).map(({ message }) => message)
+    assert.equal(await messagesAt(12), ['the backup p has failed: no files'])
+    assert.is((await messagesAt(48))[0], 'the backup p is overdue: no files')
+    await writeRecord(home, 'runs', { ...saved, attemptMs: 47 * HOUR, unconfirmedMs: 47 * HOUR })
+    assert.equal(await messagesAt(48), [
+      'the backup p is overdue: its latest state is not on another machine yet'
+    ])
   })
 })
 

@@ -58,6 +58,8 @@ export async function printBackups(session: Session): Promise<void> {
   )
   for (const { name, schedule, ...details } of backups) {
     if (schedule?.error !== undefined) out.warn(`${safe(name)}: ${safe(schedule.error)}`)
+    if (schedule?.sampleError !== undefined)
+      out.warn(`${safe(name)}: a test restore has failed: ${safe(schedule.sampleError)}`)
     printDetails(session, name, details)
   }
   if (backups.length === 0) out.info('No backups yet. Create one: cairn backup PATH --name NAME')

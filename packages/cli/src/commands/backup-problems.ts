@@ -1,6 +1,11 @@
-/** Backup problems for `cairn status`: incomplete backups, and this machine's overdue schedules. */
+/** Backup problems for `cairn status`: incomplete backups, and this machine's schedules that need attention. */
 
-import { incompleteText, overdueBackups, overdueText } from '@cairn/backup/internal'
+import {
+  incompleteText,
+  type ScheduleProblem,
+  scheduleProblems,
+  withoutRepetitions
+} from '@cairn/backup/internal'
 import { BACKUP_REPORT, incompleteBackups } from '@cairn/core'
 import { operand, safe } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
@@ -9,7 +14,7 @@ import type { Session } from '../session/session.ts'
 const LIST_MS = 10_000
 
 export interface BackupProblem {
-  problem: 'incomplete' | 'overdue' | 'unknown'
+  problem: ScheduleProblem['problem'] | 'incomplete' | 'unknown'
   name?: string
   message: string
 }
@@ -23,10 +28,7 @@ export async function backupProblems({ home, ...session }: Session): Promise<Bac
       const message = `${incompleteText(name, { count: unread })}; see cairn backup ls ${safe(operand(name))}`
       return { problem: 'incomplete', name, message }
     })
-    const overdue = (await overdueBackups(home, Date.now())).map(
-      ({ name, error }): BackupProblem => ({ problem: 'overdue', name, message: overdueText(name, error) })
-    )
-    return [...incomplete, ...overdue]
+    return [...incomplete, ...withoutRepetitions(await scheduleProblems(home, Date.now()))]
   } catch (error) {
     return [{ problem: 'unknown', message: `could not check the backups: ${safe((error as Error).message)}` }]
   }

@@ -34,7 +34,15 @@ export interface BackupFlags
   key?: string
 }
 
-export function flagsOf(command: Command): BackupFlags & { every?: number; at?: number } {
+interface ScheduleFlags {
+  every?: number
+  at?: number
+  before?: string
+  after?: string
+  ping?: string
+}
+
+export function flagsOf(command: Command): BackupFlags & ScheduleFlags {
   const key = command.optsWithGlobals<GlobalOptions>().key ?? process.env.CAIRN_KEY
   // Commander sets `cache` by default, but there is no `--cache` that a schedule could repeat.
   const { cache, ...flags } = command.opts<BackupFlags>()

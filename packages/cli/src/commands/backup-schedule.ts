@@ -36,7 +36,7 @@ const DAY_MS = 86_400_000
 
 export async function schedule(session: Session, inputs: string[], command: Command): Promise<void> {
   const { home, out } = session
-  const { every, at: minutes, ...flags } = flagsOf(command)
+  const { every, at: minutes, before, after, ping, ...flags } = flagsOf(command)
   const everyMs = intervalOf(every, minutes !== undefined)
   if (!(await hasNode(home))) {
     throw new CairnError('BAD_REQUEST', `a schedule needs a node, and ${home} has none`, {
@@ -45,7 +45,8 @@ export async function schedule(session: Session, inputs: string[], command: Comm
   }
   const isCommand = flags.stdinFromCommand === true
   const paths = isCommand ? inputs : inputs.map((input) => resolve(input))
-  const sources = isCommand ? undefined : await checkedSources(paths, home)
+  // The command before the backup may create its folder, such as a snapshot.
+  const sources = isCommand || before !== undefined ? undefined : await checkedSources(paths, home)
   // Create the key now, while the user can see the warning about its recovery phrase.
   const isRunning = (await readRunning(home)) !== undefined
   const encrypt = flags.encrypt ?? session.settings.encrypt
@@ -62,7 +63,7 @@ export async function schedule(session: Session, inputs: string[], command: Comm
   })
   const at = minutes === undefined ? undefined : { minutes, timeZone: settings.timeZone ?? machineTimeZone() }
   const plan = { name, path: paths[0] as string, paths, everyMs, at }
-  const record = { ...plan, args: argsOf(flags), createdMs: Date.now() }
+  const record = { ...plan, before, after, ping, args: argsOf(flags), createdMs: Date.now() }
   await writeRecord(home, 'schedule', record)
   const what = `${paths.map(safe).join(isCommand ? ' ' : ', ')} ${scheduleText(plan)}`
   out.result({ ...plan, hidden }, () => `scheduled ${safe(name)}: ${what}`)

@@ -4,17 +4,20 @@ import { existsSync } from 'node:fs'
 import { setTimeout as wait } from 'node:timers/promises'
 import {
   delayAfter,
+  isLatestSafe,
   parseTimeZone,
   publish,
   RETAINED_DEFAULT,
   RETAINED_MAX,
-  redate
+  redate,
+  restoreSample
 } from '@cairn/backup/internal'
 import { CairnError, LIFETIME_MAX_MS } from '@cairn/core'
 import type { Command } from 'commander'
+import { isWebhookUrl } from '../local/webhook.ts'
 import { BACKUP_COMMAND_HINTS } from '../output/command-hints.ts'
-import { SAVED } from '../output/failure.ts'
-import { duration, safe } from '../output/format.ts'
+import { EXIT, SAVED } from '../output/failure.ts'
+import { duration, plural, safe } from '../output/format.ts'
 import { confirm } from '../session/confirm.ts'
 import { collect, parseCount, parseDuration, parseName } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -68,11 +71,14 @@ export function addBackup(root: Command, program: Program): void {
     .summary('have the node back up a folder regularly')
     .description(
       'Have the node back up a folder at an interval, or at a time of day. The schedule survives ' +
-        'restarts, and a missed backup runs as soon as possible. An overdue backup triggers an alert ' +
+        'restarts, and a missed backup runs as soon as possible. A failed or overdue backup triggers an alert ' +
         '(see cairn config show).'
     )
     .option('--every <TIME>', 'interval between backups, e.g. 6h (default with --at: 1d)', parseEvery)
     .option('--at <HH:MM>', "time of day, in the backup's time zone or else this machine's", parseTimeOfDay)
+    .option('--before <COMMAND>', 'shell command to run first; if it fails, so does the backup')
+    .option('--after <COMMAND>', 'shell command to run afterwards, also after a failure')
+    .option('--ping <URL>', 'URL to request after each success', parsePing)
   backupFlags(scheduled).action(act(program, schedule))
   backup
     .command('unschedule')
@@ -80,6 +86,8 @@ export function addBackup(root: Command, program: Program): void {
     .summary('stop a scheduled backup, keeping its states')
     .action(act(program, unschedule))
   backup.command('publish', { hidden: true }).argument('<NAME>').action(act(program, publish))
+  backup.command('confirm', { hidden: true }).argument('<NAME>').action(act(program, confirmLatest))
+  backup.command('sample', { hidden: true }).argument('<NAME>').action(act(program, sample))
   backup
     .command('ls')
     .argument('[NAME]', '', parseName)
@@ -202,6 +210,25 @@ async function run(session: Session, paths: string[], command: Command): Promise
       await wait(Math.min(leftMs, POLL_MS), undefined, { signal })
     }
   }
+}
+
+function parsePing(text: string): string {
+  if (isWebhookUrl(text)) return text
+  throw new CairnError('BAD_REQUEST', 'the value of --ping is not a URL', {
+    hint: 'write it like https://example.org/ping'
+  })
+}
+
+/** For the scheduler. It exits with 6 while the latest state is only on this machine. */
+async function confirmLatest(session: Session, name: string): Promise<number> {
+  return (await isLatestSafe(session, name)) ? EXIT.ok : EXIT.underReplicated
+}
+
+/** For the scheduler. It exits with 6 if no file could be tested. */
+async function sample(session: Session, name: string): Promise<number> {
+  const files = await restoreSample(session, name)
+  session.out.result({ files }, () => `${plural(files, 'file')} restored and checked`)
+  return files > 0 ? EXIT.ok : EXIT.underReplicated
 }
 
 function redateStates(session: Session, name: string, command: Command): Promise<void> {

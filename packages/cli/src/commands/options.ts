@@ -3,6 +3,7 @@
 import { resolve } from 'node:path'
 import { LIFETIME_MAX_MS, omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
+import { hasDesktop } from '../local/desktop-notification.ts'
 import type { NodePlan } from '../local/run-node.ts'
 import { type DiskSpec, parseDisk, withHome } from '../session/disk-spec.ts'
 import {
@@ -256,8 +257,9 @@ export async function nodePlan(session: Session, command: Command): Promise<Node
   plan.repairDelayMs = setting(session, command, 'repairDelay')
   plan.repairBytesPerSecond = setting(session, command, 'repairRate')
   plan.flags = Object.fromEntries(typedFlags(command).filter(([key]) => UNREMEMBERED.includes(key)))
-  const { notifyUrl: url, notifyCommand, notifyMail: mail } = session.settings
-  const notify = omitUndefined({ url, command: notifyCommand, mail })
+  const { notifyUrl: url, notifyCommand, notifyMail: mail, notifyDesktop = true } = session.settings
+  const desktop = (notifyDesktop && hasDesktop()) || undefined
+  const notify = omitUndefined({ url, command: notifyCommand, mail, desktop })
   if (Object.keys(notify).length > 0) plan.notify = notify
   const { home, settings } = session
   const flags = servingIn(command.opts(), '.')

@@ -11,7 +11,7 @@ import type { Output } from '../output/output.ts'
 import { peopleLines } from '../output/people.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { settledStatus } from '../session/settled-status.ts'
-import { backupProblems } from './backup-problems.ts'
+import { type BackupProblem, backupProblems } from './backup-problems.ts'
 import { type LostFiles, lostFilesAmong, lostFilesOf } from './lost-files.ts'
 import { scrubText } from './scrub.ts'
 import { reportReadiness } from './status-ready.ts'
@@ -37,6 +37,7 @@ export function addStatus(root: Command, program: Program): void {
     .description(
       'Exits with 6 if copies or a quorum are missing or a name has forked, and with 7 if data is lost.'
     )
+    .option('--strict', 'also fail, with 1, if a backup has failed, is overdue or is incomplete')
     .option('--ready', 'only check that the local node can serve requests, as a health check')
     .action(act(program, status))
 }
@@ -50,11 +51,11 @@ async function status(session: Session, text: string | undefined, command: Comma
       settledStatus(() => client.status(), signal),
       backupProblems(session)
     ])
-    const lines = backups.map(({ message }) => `\n  ! ${message}`).join('')
     const lostFiles = await lostFilesAmong(client, seen.lostRoots ?? [], signal)
     const report = { ...seen, backupProblems: backups, ...(lostFiles.length > 0 && { lostFiles }) }
-    out.report(report, () => networkText(out, seen, lostFiles) + lines)
-    return EXITS[seen.verdict]
+    out.report(report, () => networkText(out, seen, { lostFiles, backups }))
+    const isFailure = command.opts().strict === true && backups.length > 0
+    return EXITS[seen.verdict] || (isFailure ? EXIT.failure : EXIT.ok)
   }
   const dag = await client.status(await resolveState(text, client, signal), { signal })
   if (dag.verdict === 'lost' && dag.holders.length > 0) {
@@ -82,12 +83,18 @@ function lostFileSummary(files: LostFiles): string[] {
 }
 
 /** `UNDER-REPLICATED  2 of 3 copies (1,204 blocks; 18 have 1)  repairing, ETA 40 s`, and why. */
-function safetyText(out: Pick<Output, 'style'>, safety: Safety): string {
+function safetyText(
+  out: Pick<Output, 'style'>,
+  safety: Safety,
+  backups: readonly BackupProblem[] = []
+): string {
   const { verdict, reason, blocks, bytes, wanted, repairing, etaSeconds } = safety
   // The size of a lost block is only known from its parent.
   const amount = bytes === 0 && verdict === 'lost' ? '' : ` (${size(bytes)})`
   const parts = [
     out.style(COLOURS[verdict], verdict.toUpperCase()),
+    // Scripts read the first word, which is about the stored data alone.
+    ...(backups.length === 0 ? [] : [out.style('red', 'BACKUPS NEED ATTENTION')]),
     `${plural(blocks, 'block')}${amount}, ${plural(wanted, 'copy', 'copies')} of each wanted`
   ]
   const below = belowText(safety)
@@ -101,9 +108,14 @@ function safetyText(out: Pick<Output, 'style'>, safety: Safety): string {
         : `repairing ${what}, ETA ${duration(1_000 * etaSeconds)}`
     )
   }
-  return [parts.join('  '), `  ${safe(reason)}`, ...nameProblemLines(safety), ...absenceLines(safety)].join(
-    '\n'
-  )
+  const problems = backups.map(({ message }) => `  ! ${message}`)
+  return [
+    parts.join('  '),
+    ...problems,
+    `  ${safe(reason)}`,
+    ...nameProblemLines(safety),
+    ...absenceLines(safety)
+  ].join('\n')
 }
 
 /** What cannot be read now, and who was last seen when. */
@@ -138,14 +150,19 @@ export function belowText({ byCopies, bytesByCopies, wanted }: Safety): string {
   return below.join(', ')
 }
 
-function networkText(out: Output, seen: NodeStatus, lostFiles: readonly LostFiles[]): string {
+interface Findings {
+  lostFiles: readonly LostFiles[]
+  backups: readonly BackupProblem[]
+}
+
+function networkText(out: Output, seen: NodeStatus, { lostFiles, backups }: Findings): string {
   const { usage } = seen
   const used =
     usage.capacity === 0 && !usage.readOnly
       ? 'offers no space'
       : `${size(usage.diskBytes)} of ${size(usage.capacity)}${stateText(usage)}`
   return [
-    safetyText(out, seen),
+    safetyText(out, seen, backups),
     ...lostFiles.flatMap(lostFileSummary),
     `  nodes    ${seen.alive} alive${seen.members > seen.alive ? ` of ${seen.members}` : ''}`,
     ...protocolLines(seen),

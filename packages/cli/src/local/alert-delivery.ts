@@ -1,18 +1,18 @@
 /**
- * Alert delivery by webhook, shell command or `sendmail`. The alert text is always passed as data, never as
+ * Alert delivery by webhook, shell command, `sendmail` or the desktop. The alert text is always passed as data, never as
  * part of a command line or header.
  */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { unescape as percentDecode } from 'node:querystring'
-import { CairnError } from '@cairn/core'
 import type { Notice } from './alert-rules.ts'
+import { notificationCommand } from './desktop-notification.ts'
+import { runProgram } from './run-program.ts'
+import { callWebhook } from './webhook.ts'
 
 export interface Receivers {
   url?: string
   command?: string
   mail?: string
+  desktop?: true
 }
 
 export interface AddressedNotice extends Notice {
@@ -27,32 +27,21 @@ const SENDMAIL = ['/usr/sbin/sendmail', '/usr/lib/sendmail']
 
 /** One function per receiver, so that a failing receiver does not block the others. */
 export function deliveries(
-  { url, command, mail }: Receivers,
+  { url, command, mail, desktop }: Receivers,
   mailers = SENDMAIL,
   limitMs = LIMIT_MS
 ): ((notice: AddressedNotice) => Promise<void>)[] {
   return [
     ...(url === undefined ? [] : [(notice: AddressedNotice) => post(url, notice)]),
     ...(command === undefined ? [] : [(notice: AddressedNotice) => give(command, notice, limitMs)]),
-    ...(mail === undefined ? [] : [(notice: AddressedNotice) => send(mail, notice, mailers)])
+    ...(mail === undefined ? [] : [(notice: AddressedNotice) => send(mail, notice, mailers)]),
+    ...(desktop === undefined ? [] : [show])
   ]
 }
 
-async function post(url: string, notice: AddressedNotice): Promise<void> {
-  // `fetch` refuses a URL with credentials, and would repeat the password in its error.
-  const target = new URL(url)
-  const credentials = Buffer.from(percentDecode(`${target.username}:${target.password}`))
-  const auth = credentials.length > 1 ? { authorization: `Basic ${credentials.toString('base64')}` } : {}
-  target.username = target.password = ''
-  const response = await fetch(target, {
-    method: 'POST',
-    headers: { 'content-type': 'application/json', ...auth },
-    body: JSON.stringify(notice),
-    redirect: 'error',
-    signal: AbortSignal.timeout(LIMIT_MS)
-  })
-  await response.body?.cancel()
-  if (!response.ok) throw new CairnError('UNREACHABLE', `${new URL(url).host} answered ${response.status}`)
+function post(url: string, notice: AddressedNotice): Promise<void> {
+  const headers = { 'content-type': 'application/json' }
+  return callWebhook(url, { method: 'POST', headers, body: JSON.stringify(notice) })
 }
 
 /** Runs the user's command in their shell, with the text on stdin and in environment variables. */
@@ -67,12 +56,17 @@ async function give(
     CAIRN_NOTICE_OVER: isOver ? '1' : '',
     CAIRN_NODE_NAME: node
   }
-  await run(command, [], `${text}\n`, { limitMs, shell: true, env: { ...process.env, ...env } })
+  await runProgram(command, [], { limitMs, input: `${text}\n`, shell: true, env })
 }
 
 async function send(mail: string, notice: AddressedNotice, mailers: readonly string[]): Promise<void> {
   const program = mailers.find((path) => existsSync(path)) ?? 'sendmail'
-  await run(program, ['-i', '--', mail], mailText(mail, notice))
+  await runProgram(program, ['-i', '--', mail], { limitMs: LIMIT_MS, input: mailText(mail, notice) })
+}
+
+async function show({ text }: AddressedNotice): Promise<void> {
+  const { program, args, env } = notificationCommand(text)
+  await runProgram(program, args, { limitMs: LIMIT_MS, env })
 }
 
 /** RFC 5322, its subject and text encoded so that names of any language arrive (RFC 2047). */
@@ -90,32 +84,4 @@ export function mailText(to: string, { node, text, atMs }: AddressedNotice): str
     ...(body.match(/.{1,76}/g) ?? []),
     ''
   ].join('\n')
-}
-
-async function run(
-  program: string,
-  args: string[],
-  input: string,
-  { limitMs = LIMIT_MS, ...options }: { limitMs?: number; shell?: boolean; env?: NodeJS.ProcessEnv } = {}
-): Promise<void> {
-  // In a process group of its own, so that the timeout stops every process of a pipeline.
-  const detached = process.platform !== 'win32'
-  const child = spawn(program, args, { ...options, detached, stdio: ['pipe', 'ignore', 'pipe'] })
-  let stderr = ''
-  child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    stderr = (stderr + text).slice(-500)
-  })
-  child.stdin.on('error', () => {}) // a child may exit without reading its input
-  child.stdin.end(input)
-  const timer = setTimeout(() => {
-    stderr = `no result within ${limitMs / 1_000} s`
-    child.stderr.destroy()
-    try {
-      process.kill(detached ? -(child.pid as number) : (child.pid as number), 'SIGKILL')
-    } catch {
-      // it has just exited
-    }
-  }, limitMs)
-  const [code, signal] = await once(child, 'close').finally(() => clearTimeout(timer))
-  if (code !== 0) throw new CairnError('INTERNAL', `${program} failed (${code ?? signal}): ${stderr.trim()}`)
 }

@@ -1,10 +1,10 @@
 /** Alert loop: polls the running node, applies the alert rules and retries failed deliveries. */
-import { readFile, writeFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import { overdueBackups } from '@cairn/backup/internal'
+import { overdue, scheduleProblems } from '@cairn/backup/internal'
 import { openName } from '@cairn/blocks'
-import { diskSpace } from '@cairn/blocks/internal/node'
+import { diskSpace, replaceFile } from '@cairn/blocks/internal/node'
 import { fromRefName, incompleteBackups } from '@cairn/core'
 import { hasOneOwner } from '@cairn/core/internal'
 import type { CairnNode } from '@cairn/node'
@@ -60,14 +60,15 @@ export async function watchNode(node: WatchedNode, options: WatchOptions) {
   const alerts = await readAlerts(path)
   // Durations are measured on the monotonic clock, anchored to the wall clock so that they survive a restart.
   const startMs = Date.now() - performance.now()
+  let saved = JSON.stringify(alerts)
   let incomplete: ReturnType<typeof incompleteBackups> = []
   while (!signal.aborted) {
     try {
       const atMs = Date.now()
       const { available } = await diskSpace(home)
       // An unreadable folder of schedules stops backups, and must not stop the other alerts.
-      const overdue = await overdueBackups(home, Date.now()).catch(({ message }: Error) => [
-        { name: 'schedule', error: message }
+      const schedules = await scheduleProblems(home, Date.now()).catch(({ message }: Error) => [
+        overdue('schedule', message)
       ])
       incomplete = await listIncomplete(node, home).catch(({ message }: Error) => {
         out.warn(`could not check for incomplete backups: ${message}`)
@@ -80,7 +81,7 @@ export async function watchNode(node: WatchedNode, options: WatchOptions) {
         status,
         peers: node.peers(),
         ...(isAtHome && { freeBytes: available }),
-        overdue,
+        schedules,
         incomplete
       }
       const due = noticesDue(alerts, seen, startMs + performance.now())
@@ -91,7 +92,10 @@ export async function watchNode(node: WatchedNode, options: WatchOptions) {
       const ends = await Promise.allSettled(lines.map(sendAll))
       const failed = ends.find((end) => end.status === 'rejected')
       if (failed !== undefined) throw failed.reason
-      if (due.length > 0) await writeFile(path, JSON.stringify(alerts), { mode: 0o600 })
+      // The start of a condition is saved too, or a laptop that is restarted daily would never report it.
+      const text = JSON.stringify(alerts)
+      if (text !== saved) await replaceFile(path, text)
+      saved = text
     } catch (error) {
       if (!signal.aborted) out.warn(`could not deliver an alert, and will retry: ${(error as Error).message}`)
     }

@@ -1,9 +1,10 @@
 /**
  * Alert rules: data at risk or lost, a lost quorum or fork, a node offline for a day, a failing or nearly
- * full disk. Each condition is reported once when it starts and once when it ends, across restarts.
+ * full disk or quota, a backup that needs attention.
+ * Each condition is reported once when it starts and once when it ends, across restarts.
  */
 
-import { incompleteText, overdueText } from '@cairn/backup/internal'
+import { incompleteText, type ScheduleProblem } from '@cairn/backup/internal'
 import type { NodeStatus, PeerInfo } from '@cairn/client'
 import { plural, size } from '../output/format.ts'
 
@@ -12,7 +13,7 @@ const RISK_DELAY_MS = 10 * 60_000
 /** A quorum is often missing for a moment while nodes restart. */
 const NAMES_LAST_MS = 2 * 60_000
 const OFFLINE_DELAY_MS = 24 * 3_600_000
-/** Share of the capacity at which the disk alert fires. It clears below the lower share (hysteresis). */
+/** Share of the capacity or quota at which its alert fires. It clears below the lower share (hysteresis). */
 const FULL_SHARE = 0.9
 const DISK_FULL_SHARE = 0.85
 /** Time for an overdue backup to catch up after a reboot or sleep before it is reported, ms. */
@@ -20,12 +21,13 @@ const OVERDUE_DELAY_MS = 10 * 60_000
 
 export interface NodeSnapshot {
   status: Pick<NodeStatus, 'verdict' | 'reason' | 'nameProblems'> &
-    Partial<Pick<NodeStatus, 'byCopies' | 'disks'>> & { usage: Omit<NodeStatus['usage'], 'bytes' | 'blocks'> }
+    Partial<Pick<NodeStatus, 'byCopies' | 'disks' | 'quota'>> & {
+      usage: Omit<NodeStatus['usage'], 'bytes' | 'blocks'>
+    }
   peers: readonly Pick<PeerInfo, 'id' | 'name' | 'state' | 'self' | 'asleep' | 'maxOfflineMs'>[]
   /** Free bytes on the file system, which other files may fill before the node reaches its capacity. */
   freeBytes?: number
-  /** Scheduled backups that are overdue, each with its last error. */
-  overdue?: readonly { name: string; error?: string | undefined }[]
+  schedules?: readonly ScheduleProblem[]
   /** Backups whose last run left out unreadable entries. */
   incomplete?: readonly { name: string; unread: number }[]
 }
@@ -71,7 +73,7 @@ export function noticesDue(active: ActiveAlerts, seen: NodeSnapshot, nowMs: numb
 }
 
 function conditionsIn(
-  { status, peers, freeBytes = Number.POSITIVE_INFINITY, overdue = [], incomplete = [] }: NodeSnapshot,
+  { status, peers, freeBytes = Number.POSITIVE_INFINITY, schedules = [], incomplete = [] }: NodeSnapshot,
   known: ActiveAlerts
 ): Condition[] {
   const { verdict, reason, usage } = status
@@ -119,9 +121,14 @@ function conditionsIn(
       who
     })
   }
-  for (const { name, error } of overdue) {
-    const text = overdueText(name, error)
-    found.push({ subject: `backup ${name}`, delayMs: OVERDUE_DELAY_MS, text, who: name })
+  const { usedBytes = 0, bytes: quota = 0 } = status.quota ?? {}
+  if (quota > 0 && usedBytes >= (known.quota === undefined ? FULL_SHARE : DISK_FULL_SHARE) * quota) {
+    const text = `your quota is nearly full: ${size(usedBytes)} of ${size(quota)}. Retain fewer states, or offer more space`
+    found.push({ subject: 'quota', delayMs: 0, text })
+  }
+  for (const { problem, name, message: text } of schedules) {
+    const subject = `${problem === 'overdue' ? 'backup' : problem} ${name}`
+    found.push({ subject, delayMs: problem === 'overdue' ? OVERDUE_DELAY_MS : 0, text, who: name })
   }
   for (const { name, unread } of incomplete) {
     found.push({
@@ -139,6 +146,9 @@ function resolvedText(subject: string, who: string | undefined, { status, peers 
   if (subject === 'names no-quorum') return 'all names and buckets have a quorum again'
   if (subject === 'names fork') return 'all forks are resolved'
   if (subject.startsWith('backup ')) return `the backup ${who} is no longer overdue`
+  if (subject.startsWith('failed ')) return `the backup ${who} no longer fails`
+  if (subject.startsWith('unrestorable ')) return `the test restore of ${who} no longer fails`
+  if (subject === 'quota') return 'your quota has free space again'
   if (subject.startsWith('incomplete ')) return `the backup ${who} is no longer incomplete`
   if (subject.startsWith('disk at ')) return `the problem with the disk ${who} is over`
   if (subject === 'disk fails') return 'the disk accepts writes again'

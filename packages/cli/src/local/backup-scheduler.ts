@@ -3,30 +3,14 @@
  * runs one backup at a time in a child process, so that a large tree does not use the node's memory.
  * A schedule that is damaged, fails or hangs does not stop the others.
  */
-import type { Readable } from 'node:stream'
 import { setTimeout as wait } from 'node:timers/promises'
-import type { RetentionRules } from '@cairn/backup/internal'
-import {
-  hiddenText,
-  isDue,
-  isSettingArg,
-  type OnDamaged,
-  pathsOf,
-  prunedText,
-  type Runs,
-  readRecord,
-  readRecords,
-  type Schedule,
-  type Skipped,
-  settingsText,
-  writeRecord
-} from '@cairn/backup/internal'
+import { isDue, type OnDamaged, readRecord, readRecords } from '@cairn/backup/internal'
 import { createLru } from '@cairn/core'
 import type { NodeClock } from '@cairn/node'
-import { EXIT, SAVED } from '../output/failure.ts'
+import { EXIT } from '../output/failure.ts'
 import { safe, safeProse } from '../output/format.ts'
-import type { Output } from '../output/output.ts'
-import { ownCommand } from './own-command.ts'
+import { type BackupRunner, runCommand } from './backup-child.ts'
+import { confirmState, runBackup } from './scheduled-run.ts'
 
 /** The interval between reads of the schedules, ms. */
 const POLL_MS = 5_000
@@ -38,23 +22,10 @@ const EXCLUSIVE_MS = 30 * 60_000
 const RUNNING_MAX = 4
 /** Damaged files that are remembered, so that each is logged once. */
 const REPORTED_MAX = 100
-/** Longer lines of a child process are skipped. Only a put's list of all unreadable entries is that long. */
-const LINE_CHARS_MAX = 256 * 1024
+/** The longest interval between two counts of a state that has not left this machine, ms. */
+const CONFIRM_MS_MAX = 10 * 60_000
 
-/** The fields of a command's JSON lines that the scheduler uses. */
-interface OutputLine {
-  error?: { message: string }
-  warning?: string
-  skipped?: Skipped
-  pruned?: string
-  retention?: RetentionRules
-}
-
-export interface SchedulerOptions {
-  home: string
-  url: string
-  out: Pick<Output, 'info' | 'warn'>
-  signal: AbortSignal
+export interface SchedulerOptions extends BackupRunner {
   /** A due backup waits while this clock is implausible. */
   clock?: Pick<NodeClock, 'problem'>
   exclusiveMs?: number
@@ -65,6 +36,8 @@ interface Scheduler extends SchedulerOptions {
   running: Map<string, Promise<unknown>>
   /** The monotonic times before which backups whose outcome could not be recorded are not repeated. */
   retryAtMs: Map<string, number>
+  /** The monotonic times before which the copies of an unconfirmed state are not counted again. */
+  confirmAtMs: Map<string, number>
   onDamaged: OnDamaged
 }
 
@@ -76,12 +49,19 @@ export async function runScheduler(options: SchedulerOptions): Promise<void> {
     if (!reported.get(file)) out.warn(message)
     reported.set(file, true)
   }
-  const scheduler: Scheduler = { ...options, running: new Map(), retryAtMs: new Map(), onDamaged }
+  const scheduler: Scheduler = {
+    ...options,
+    running: new Map(),
+    retryAtMs: new Map(),
+    confirmAtMs: new Map(),
+    onDamaged
+  }
   let publishAtMs = 0
   while (!signal.aborted) {
     let pauseMs = POLL_MS
     try {
       await runDue(scheduler)
+      await confirmStates(scheduler)
       if (performance.now() >= publishAtMs && (await publishPending(scheduler))) {
         publishAtMs = performance.now() + RETRY_MS
       }
@@ -118,43 +98,18 @@ async function runDue(scheduler: Scheduler): Promise<void> {
   }
 }
 
-async function runBackup(
-  options: SchedulerOptions,
-  schedule: Schedule,
-  before: Runs | undefined
-): Promise<void> {
-  const { home, out } = options
-  const { name } = schedule
-  const startedMs = Date.now()
-  // The run reads the settings from the schedule itself, unless its backup has them already.
-  const args = schedule.args.filter((arg) => !isSettingArg(arg))
-  const { exit, error } = await runCommand(options, name, [
-    'backup',
-    'run',
-    ...args,
-    '--',
-    ...pathsOf(schedule)
-  ])
-  if (SAVED.includes(exit) && error === undefined) {
-    await writeRecord(home, 'runs', { name, attemptMs: startedMs, successMs: startedMs, failures: 0 })
-    out.info(`backup ${safe(name)} saved${exit === EXIT.incomplete ? ', but incomplete' : ''}`)
-  } else {
-    const failed = { failures: (before?.failures ?? 0) + 1, error: error ?? `exit code ${exit}` }
-    await writeRecord(home, 'runs', {
-      name,
-      attemptMs: Date.now(),
-      successMs: before?.successMs,
-      ...failed
-    })
-    out.warn(`${safe(name)}: ${safeProse(failed.error)}`)
+/** The wait grows with the age of the state, because each count reads its folders. */
+async function confirmStates(scheduler: Scheduler): Promise<void> {
+  const { home, running, confirmAtMs, onDamaged } = scheduler
+  for (const runs of (await readRecords(home, 'runs', onDamaged)).values()) {
+    const { name, unconfirmedMs } = runs
+    if (unconfirmedMs === undefined || running.has(name)) continue
+    if (performance.now() < (confirmAtMs.get(name) ?? 0)) continue
+    const schedule = await readRecord(home, 'schedule', name, onDamaged)
+    if (schedule !== undefined) await confirmState(scheduler, schedule, runs)
+    const waitMs = Math.min(CONFIRM_MS_MAX, Math.max(RETRY_MS, Date.now() - unconfirmedMs))
+    confirmAtMs.set(name, performance.now() + waitMs)
   }
-}
-
-function log({ out }: SchedulerOptions, name: string, line: OutputLine): void {
-  const { warning, skipped, pruned, retention = {} } = line
-  if (warning !== undefined) out.warn(`backup ${safe(name)}: ${safeProse(warning)}`)
-  if (skipped !== undefined && skipped.hidden.count > 0) out.info(hiddenText(name, skipped.hidden))
-  if (pruned !== undefined) out.info(prunedText(pruned, settingsText({ retention })))
 }
 
 /** Returns true if there was a pending state. */
@@ -168,46 +123,4 @@ async function publishPending(options: Scheduler): Promise<boolean> {
     options.out.warn(`cannot update the name ${safe(name)}: ${safeProse(error ?? `exit code ${exit}`)}`)
   }
   return pending.size > 0
-}
-
-/** Runs a command for one backup, and logs its warnings, what it left out and what it removed. */
-async function runCommand(
-  options: SchedulerOptions,
-  name: string,
-  args: readonly string[]
-): Promise<{ exit: number; error: string | undefined }> {
-  const { home, url, signal } = options
-  const { spawn } = await import('node:child_process')
-  const own = ownCommand()
-  // The node's own variables, such as CAIRN_NAME or CAIRN_JOIN, are not meant for the child.
-  const env = Object.fromEntries(
-    Object.entries(process.env).filter(([key]) => !/^CAIRN_(?!CACHE$)/.test(key))
-  )
-  const child = spawn(own.command, [...own.args, '--home', home, '--node', url, '--json', ...args], {
-    stdio: ['ignore', 'pipe', 'pipe'],
-    env,
-    signal
-  })
-  let error: string | undefined
-  for (const stream of [child.stdout, child.stderr]) {
-    onJsonLines(stream, (line) => {
-      error ??= line.error?.message
-      log(options, name, line)
-    })
-  }
-  const exit = await new Promise<number | null>((resolve, reject) => {
-    child.once('error', reject).once('close', resolve)
-  })
-  return { exit: exit ?? EXIT.failure, error }
-}
-
-function onJsonLines(stream: Readable, onLine: (line: OutputLine) => void): void {
-  let partial = ''
-  stream.setEncoding('utf8').on('data', (text: string) => {
-    const lines = (partial + text).split('\n')
-    partial = (lines.pop() ?? '').slice(0, LINE_CHARS_MAX)
-    for (const line of lines) {
-      if (line.length < LINE_CHARS_MAX && line.startsWith('{"v":')) onLine(JSON.parse(line))
-    }
-  })
 }

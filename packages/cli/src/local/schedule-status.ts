@@ -1,6 +1,6 @@
 /** The state of a node's backup schedules, for its metrics and the web UI. */
 
-import { isOverdue, readRecords } from '@cairn/backup/internal'
+import { isOverdue, problemsOf, readRecords, withoutRepetitions } from '@cairn/backup/internal'
 import { hideName } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { ScheduleStatus } from '@cairn/gateway'
@@ -24,7 +24,8 @@ export async function scheduleStatuses(home: string): Promise<ScheduleStatus[] |
           everyMs: schedule.everyMs,
           successMs: last?.successMs,
           failures: last?.failures ?? 0,
-          isOverdue: isOverdue(schedule, last, Date.now())
+          isOverdue: isOverdue(schedule, last, Date.now()),
+          problems: withoutRepetitions(problemsOf(schedule, last, Date.now())).map(({ message }) => message)
         }
       })
     )

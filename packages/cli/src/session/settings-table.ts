@@ -205,6 +205,12 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
     about: 'Shell command run for each alert, with the text in CAIRN_NOTICE and on stdin',
     example: '\'notify-send Cairn "$CAIRN_NOTICE"\''
   },
+  notifyDesktop: {
+    type: 'boolean',
+    without: 'true',
+    about: 'Show alerts as notifications, if this machine has a desktop',
+    example: 'false'
+  },
   notifyMail: {
     type: 'e-mail address',
     without: 'none',

@@ -71,6 +71,7 @@ export interface Settings {
   notifyUrl?: string
   notifyCommand?: string
   notifyMail?: string
+  notifyDesktop?: boolean
 }
 
 export const SETTINGS_FILE = 'cairn.toml'
@@ -180,6 +181,7 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
       typeof value === 'string' && /^https?:/.test(value) && URL.canParse(value) ? value : undefined
   },
   notifyCommand: text,
+  notifyDesktop: flag,
   notifyMail: { kind: 'a mail address', read: (value) => (isMail(value) ? value : undefined) }
 }
 

@@ -3,12 +3,14 @@ import { chmod, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { overdue } from '@cairn/backup/internal'
 import type { PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { deliveries, mailText } from '../../src/local/alert-delivery.ts'
 import { watchNode } from '../../src/local/alert-monitor.ts'
 import { type ActiveAlerts, type NodeSnapshot, noticesDue } from '../../src/local/alert-rules.ts'
+import { hasDesktop, notificationCommand } from '../../src/local/desktop-notification.ts'
 import { until } from '../../src/local/processes.ts'
 import { inTempFolder } from '../support/run.ts'
 
@@ -168,12 +170,37 @@ notices('an overdue backup is reported once with its error, and again when it ha
   const troubles: ActiveAlerts = {}
   const reported = (what: NodeSnapshot, atMs: number) =>
     noticesDue(troubles, what, atMs).map(({ text }) => text)
-  const late = { ...seen(), overdue: [{ name: 'photos', error: 'no files' }] }
+  const late = { ...seen(), schedules: [overdue('photos', 'no files')] }
   assert.equal(reported(late, 0), [])
   assert.equal(reported(late, 11 * MINUTE), ['the backup photos is overdue: no files'])
   assert.equal(reported(late, HOUR), [])
   assert.equal(reported(seen(), 2 * HOUR), ['the backup photos is no longer overdue'])
 })
+
+notices('the first failure of a backup and a nearly full quota are reported at once', () => {
+  const troubles: ActiveAlerts = {}
+  const reported = (what: NodeSnapshot) => noticesDue(troubles, what, 0).map(({ text }) => text)
+  const using = (usedBytes: number) => seen({ quota: { usedBytes, bytes: 100, eventualBytes: 100 } })
+  const schedules = [{ problem: 'failed' as const, name: 'photos', message: 'it has failed' }]
+  assert.equal(reported({ ...using(89), schedules }), ['it has failed'])
+  assert.equal(reported(using(89)), ['the backup photos no longer fails'])
+  assert.match(reported(using(90))[0] ?? '', 'your quota is nearly full: 90 B of 100 B')
+  assert.equal([reported(using(86)), reported(using(84))], [[], ['your quota has free space again']])
+})
+
+notices('a desktop gets the text as data, and a server gets no notifications', () =>
+  inTempFolder(async (PATH) => {
+    assert.not(hasDesktop('linux', { DISPLAY: ':0', PATH }))
+    await writeFile(join(PATH, 'notify-send'), '')
+    assert.equal([hasDesktop('linux', { DISPLAY: ':0', PATH }), hasDesktop('linux', { PATH })], [true, false])
+    const text = '<b>"\'; $(id) \\n'
+    assert.is(notificationCommand(text, 'linux').args.at(-1), '&#60;b&#62;"\'; $(id) \\\\n')
+    for (const platform of ['darwin', 'win32']) {
+      const { args, env } = notificationCommand(text, platform)
+      assert.equal([args.join().includes('$(id)'), env.CAIRN_NOTICE], [false, text])
+    }
+  })
+)
 
 notices('a node that offers no space is full only when its file system is', () => {
   const relay = seen({ usage: { diskBytes: 10, capacity: 0, full: false, readOnly: false } })

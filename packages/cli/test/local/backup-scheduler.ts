@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
-import { overdueBackups, readRecord, writeRecord } from '@cairn/backup/internal'
+import { readRecord, scheduleProblems, writeRecord } from '@cairn/backup/internal'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { runScheduler } from '../../src/local/backup-scheduler.ts'
@@ -20,7 +20,7 @@ test('damaged files are reported, and a backup runs beside them and beside one t
     await writeRecord(home, 'runs', { name: 'next', attemptMs: Number.NaN, failures: 0 })
     await writeFile(join(folder, 'empty.schedule'), '')
     await writeFile(join(folder, 'bare.schedule'), '{"v":1,"name":"bare"}')
-    assert.is((await overdueBackups(home, schedule.createdMs)).length, 4)
+    assert.is((await scheduleProblems(home, schedule.createdMs)).length, 4)
 
     const silent = createServer((socket) => socket.resume()).listen(0, '127.0.0.1')
     await once(silent, 'listening')

@@ -17,6 +17,8 @@ export interface ScheduleStatus {
   /** Consecutive failed runs. */
   failures: number
   isOverdue: boolean
+  /** One sentence for each reason why it needs attention. */
+  problems?: string[]
 }
 
 export function backupMetrics(refs: readonly RefRecordView[], nowMs: number): Metric[] {

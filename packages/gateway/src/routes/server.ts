@@ -87,7 +87,8 @@ export const SERVER_ROUTES = [
           everyMs: number,
           successMs: number.optional(),
           failures: number,
-          isOverdue: flag
+          isOverdue: flag,
+          problems: z.array(text).optional()
         })
       )
     }),

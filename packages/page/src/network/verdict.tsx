@@ -1,16 +1,17 @@
 /** Health banner: verdict, reason, names that need attention, and repair progress. */
 import { isEmpty } from '../state/names.ts'
+import { backupProblems } from '../state/schedules.ts'
 import { connectionError, repairHistory, status } from '../state/state.ts'
 import { printable } from '../text/printable.ts'
 import { hashOfSection } from '../text/route.ts'
-import { summarize } from '../text/verdict.ts'
+import { sentence, summarize, withBackups } from '../text/verdict.ts'
 import { RepairChart } from './repair-chart.tsx'
 import { Stones } from './replica-stones.tsx'
 
 /** The verdict in the top bar, on the pages that have no banner. */
 export function VerdictLink() {
   if (status.value === undefined) return null
-  const { tone, title } = summarize(status.value, isEmpty.value)
+  const { tone, title } = withBackups(summarize(status.value, isEmpty.value), backupProblems.value)
   return (
     <a href={hashOfSection('Nodes')} class={`pill tone-${connectionError.value ? 'stale' : tone}`}>
       <span aria-live="polite">{title}</span>
@@ -27,7 +28,10 @@ export function Verdict() {
       </section>
     )
   }
-  const { tone, title, why, when, copies, wanted } = summarize(current, isEmpty.value)
+  const { tone, title, why, when, copies, wanted } = withBackups(
+    summarize(current, isEmpty.value),
+    backupProblems.value
+  )
   const isStale = connectionError.value !== undefined
   return (
     <section class={`verdict tone-${isStale ? 'stale' : tone}`}>
@@ -41,6 +45,9 @@ export function Verdict() {
           </p>
         </div>
         <ul class="problems">
+          {backupProblems.value.map((message) => (
+            <li key={message}>{printable(sentence(message))}</li>
+          ))}
           {current.nameProblems?.map(({ message, command }) => (
             <li key={message}>
               {printable(message.slice(0, -command.length))}

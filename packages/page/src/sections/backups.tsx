@@ -1,15 +1,13 @@
 /** The Backups section. Their states are pins, so every node lists the backups of all machines. */
 import { backupReportOf, counted, fromRefName } from '@cairn/core'
 import { Archive, CalendarClock } from 'lucide'
-import { useLoaded } from '../controls/action.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Empty, Heading } from '../controls/layout.tsx'
 import { RecordRow } from '../controls/records.tsx'
 import { NameTable } from '../names/name-table.tsx'
 import { nameCopies } from '../network/copies.tsx'
-import { api } from '../state/api.ts'
-import { backups, type NameEntry, names } from '../state/names.ts'
-import { isOwner, rights } from '../state/state.ts'
+import { backups, type NameEntry } from '../state/names.ts'
+import { schedules } from '../state/schedules.ts'
 import { ago, duration } from '../text/times.ts'
 import { unreadText } from '../text/versions.ts'
 
@@ -18,32 +16,22 @@ function outcomeOf({ name, ref }: NameEntry) {
   if (ref === undefined) return <small>A state of a removed backup</small>
   const { unread = 0, hidden = 0, atMs = backups.value.get(name)?.successMs } = backupReportOf(ref) ?? {}
   const parts = [
-    unread > 0 ? `Incomplete: ${unreadText(unread)}` : atMs && `Last success ${ago(Date.now() - atMs)}`,
+    unread > 0 ? `Incomplete: ${unreadText(unread)}` : atMs && `Saved ${ago(Date.now() - atMs)}`,
     hidden > 0 && `${counted(hidden, 'hidden entry', 'hidden entries')} left out`
   ]
   return <small class={unread > 0 ? 'warn' : ''}>{parts.filter(Boolean).join(' · ')}</small>
 }
 
-interface Schedule {
-  name: string
-  everyMs: number
-  successMs?: number
-  failures: number
-  isOverdue: boolean
-}
-
 /** A backup that has never succeeded is stored nowhere in the network, so only its node can list it. */
 function Schedules() {
-  const load = () => api<{ schedules: Schedule[] }>('GET', 'backup-schedules')
-  const { value, failure } = useLoaded(load, [names.value])
-  if (value === undefined || value.schedules.length === 0) return failure || null
+  if (schedules.value.length === 0) return null
   return (
     <section class="card" aria-label="Scheduled on this node">
       <div class="toolbar">
         <h2>Scheduled on this node</h2>
       </div>
       <ul class="records">
-        {value.schedules.map(({ name, everyMs, successMs, failures, isOverdue }) => (
+        {schedules.value.map(({ name, everyMs, successMs, failures, isOverdue }) => (
           <RecordRow
             key={name}
             icon={<Icon of={CalendarClock} />}
@@ -53,7 +41,7 @@ function Schedules() {
               `every ${duration(everyMs)}`,
               successMs !== undefined && `last success ${ago(Date.now() - successMs)}`,
               successMs === undefined && (failures > 0 ? 'never succeeded' : 'has not run yet'),
-              failures > 0 && `${counted(failures, 'failed run')}; cairn backup ls shows why`
+              failures > 0 && counted(failures, 'failed run')
             ]}
             actions={[]}
           />
@@ -83,7 +71,7 @@ export function Backups() {
         remarkOf={outcomeOf}
         empty={empty}
       />
-      {isOwner.value && !rights.value.issuedElsewhere && <Schedules />}
+      <Schedules />
     </>
   )
 }

@@ -7,6 +7,7 @@ import { isError } from '@cairn/core'
 import { lineOf } from '../text/activity.ts'
 import { loadLossImpact } from './loss-impact.ts'
 import { countCopies } from './names.ts'
+import { loadSchedules } from './schedules.ts'
 import { connectionError, logActivity, node, status, updatePeers, updateStatus } from './state.ts'
 
 /** Polling interval while the network is not healthy, ms. Each poll surveys all nodes. */
@@ -65,7 +66,8 @@ async function poll(client: Client, { signal, pause, onChange }: PollOptions): P
       if (signal.aborted) return
       node.value = info
       updatePeers(members, Date.now())
-      const safety = await client.status() // surveys all nodes, which is slow when one is offline
+      // Together, so that the verdict never says that all is safe before the backups are known.
+      const [safety] = await Promise.all([client.status(), loadSchedules()])
       if (signal.aborted) return
       if (connectionError.value !== undefined) onChange()
       connectionError.value = undefined

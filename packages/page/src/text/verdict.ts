@@ -48,6 +48,14 @@ export function summarize(status: StatusFields, isEmpty = status.blocks === 0): 
   return { ...details, tone: toneOf(status), title: titleOf(status), why: whyOf(status) }
 }
 
+/** A backup that has stopped comes first, unless stored data is unavailable. */
+export function withBackups(summary: HealthSummary, problems: readonly string[]): HealthSummary {
+  if (problems.length === 0 || summary.tone === 'bad') return summary
+  const why =
+    summary.tone === 'calm' ? 'Your latest changes may not be saved.' : `${summary.title}. ${summary.why}`
+  return { ...summary, tone: 'bad', title: 'A backup needs attention', why }
+}
+
 /** The lowest replica count of any block. Blocks not reported as short count as fully replicated. */
 function leastCopies({ byCopies, wanted, verdict }: StatusFields): number {
   const least = byCopies.findIndex((blocks) => blocks > 0)

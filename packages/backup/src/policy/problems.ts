@@ -1,0 +1,50 @@
+/** The scheduled backups that need attention, as `cairn status`, the web UI and the alerts report them. */
+import { safe } from '@cairn/core/internal'
+import { isOverdue, type OnDamaged, type Runs, readRecords, type Schedule } from './schedules.ts'
+
+export interface ScheduleProblem {
+  problem: 'overdue' | 'failed' | 'unrestorable'
+  name: string
+  message: string
+}
+
+const ONLY_HERE = 'its latest state is not on another machine yet'
+
+/** The problems of one schedule. A backup that is overdue because it fails has both. */
+export function problemsOf(schedule: Schedule, runs: Runs | undefined, nowMs: number): ScheduleProblem[] {
+  const { name } = schedule
+  const { error, unconfirmedMs, sampleError } = runs ?? {}
+  const problems: ScheduleProblem[] = []
+  if (isOverdue(schedule, runs, nowMs))
+    problems.push(overdue(name, error ?? (unconfirmedMs === undefined ? undefined : ONLY_HERE)))
+  if (error !== undefined)
+    problems.push({ problem: 'failed', name, message: `the backup ${safe(name)} has failed: ${safe(error)}` })
+  if (sampleError !== undefined) {
+    const message = `a test restore of the backup ${safe(name)} has failed: ${safe(sampleError)}`
+    problems.push({ problem: 'unrestorable', name, message })
+  }
+  return problems
+}
+
+export function overdue(name: string, reason: string | undefined): ScheduleProblem {
+  const message = `the backup ${safe(name)} is overdue${reason === undefined ? '' : `: ${safe(reason)}`}`
+  return { problem: 'overdue', name, message }
+}
+
+/** The problems of a data directory's schedules. A damaged file counts as an overdue backup. */
+export async function scheduleProblems(home: string, nowMs: number): Promise<ScheduleProblem[]> {
+  const damaged: ScheduleProblem[] = []
+  const onDamaged: OnDamaged = (error, file) => damaged.push(overdue(file, error))
+  const runs = await readRecords(home, 'runs', onDamaged)
+  const schedules = [...(await readRecords(home, 'schedule', onDamaged)).values()]
+  return [
+    ...schedules.flatMap((schedule) => problemsOf(schedule, runs.get(schedule.name), nowMs)),
+    ...damaged
+  ]
+}
+
+/** Leaves out a failure that the message of an overdue backup repeats. */
+export function withoutRepetitions(problems: readonly ScheduleProblem[]): ScheduleProblem[] {
+  const late = new Set(problems.filter(({ problem }) => problem === 'overdue').map(({ name }) => name))
+  return problems.filter(({ problem, name }) => problem !== 'failed' || !late.has(name))
+}

@@ -1,0 +1,86 @@
+// limit: 300 s
+// own process
+// beside others
+/** What counts as the success of a scheduled backup, and what an unfinished one retains. */
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { fileCallsOf } from './machine/file-calls.ts'
+import type { Host } from './scenario/host.ts'
+import { formFriendsNetwork, randomFiles, untilConnected, untilOffline } from './scenario/network.ts'
+import { DAY, MINUTE, type Simulation, simulate } from './scenario/simulate.ts'
+
+const SEED = Number(process.env.CAIRN_SEED ?? 1)
+const FLAGS = '--capacity 256MiB'
+
+const hasLogged = (host: Host, pattern: RegExp) => () => host.log.some((line) => pattern.test(line))
+
+/** A server that only relays, and three laptops. */
+async function formLaptops(sim: Simulation): Promise<[Host, Host, Host]> {
+  const server = sim.host('server')
+  const laptops = [sim.host('ann'), sim.host('bob'), sim.host('cat')] as [Host, Host, Host]
+  await formFriendsNetwork(sim, [
+    [server, '--capacity 0'],
+    ...laptops.map((host): [Host, string] => [host, FLAGS])
+  ])
+  return laptops
+}
+
+test('a state is a success once it has left the laptop, and is tested a month later', () =>
+  simulate(SEED, async (sim) => {
+    const [ann, bob, cat] = await formLaptops(sim)
+    await Promise.all([bob.shutDown(), cat.shutDown()])
+    await untilOffline(sim, ann, [bob, cat])
+    const letter = sim.random.bytes(30_000)
+    ann.writeFiles('/docs', { letter })
+    await ann.cairn('backup schedule /docs --name docs --every 1d')
+    await sim.until('it is saved', hasLogged(ann, /backup docs saved, but not on another machine yet/))
+    await ann.cairn('backup ls', { prints: /docs +1 .* never .*is no success yet/s })
+
+    await Promise.all([bob.start('start'), cat.start('start')])
+    await untilConnected(sim, sim.hosts)
+    const isConfirmed = async () => {
+      const { schedules } = await ann.api<{ schedules: { successMs?: number }[] }>('/v1/backup-schedules')
+      return schedules[0]?.successMs !== undefined
+    }
+    await sim.until('the friends have fetched it', isConfirmed, 5 * MINUTE)
+    await ann.cairn('backup ls', { prints: /^(?!.*(never|no success))/s })
+
+    sim.jump(31 * DAY)
+    await sim.until('a sample is restored', hasLogged(ann, /a test restore has passed/), 5 * MINUTE)
+    await ann.cairn('backup sample docs --json', { prints: /"files":1/ })
+    const calls = fileCallsOf(ann)
+    const { mtimeMs } = calls.stat('/docs/letter')
+    calls.writeFile('/docs/letter', sim.random.bytes(letter.length), { flush: true })
+    calls.utimes('/docs/letter', mtimeMs / 1_000, mtimeMs / 1_000)
+    await ann.cairn('backup sample docs', { exit: 7, prints: /differs from its backup/ })
+  }))
+
+test('after a month switched off, a first backup continues, also inside a large file', () =>
+  simulate(SEED, async (sim) => {
+    const [ann, bob] = await formLaptops(sim)
+    const files = { ...randomFiles(sim, 'a', 8, 1_000_000), video: sim.random.bytes(16_000_000) }
+    ann.writeFiles('/docs', files)
+    await sim.sleep(2 * MINUTE)
+    ann.setLine({ bitsPerSecond: 300_000 })
+    const storedBytes = async () => (await bob.api<{ usage: { bytes: number } }>('/v1/status')).usage.bytes
+    const running = ann.cairn('backup /docs --name docs', { exit: 'any' })
+    await sim.until('half of the video is stored', async () => (await storedBytes()) > 17e6, 30 * MINUTE)
+    ann.cutPower()
+    await running
+    sim.jump(30 * DAY)
+    ann.setLine({ bitsPerSecond: 100e6 })
+    await ann.start('start')
+    await untilConnected(sim, sim.hosts)
+    await ann.cairn('restore docs@partial --target /part')
+    assert.is(Object.keys(ann.readFiles('/part')).length, 8)
+    await sim.sleep(2 * MINUTE)
+    for (const host of sim.hosts) await host.cairn('gc --now')
+    const { stdout } = await ann.cairn('backup /docs --name docs --json')
+    const addedBytes = Number(/"addedBytes":(\d+)/.exec(stdout)?.[1])
+    assert.ok(addedBytes < 10e6, `it has sent ${addedBytes} bytes`)
+    assert.match(stdout, '"unchanged":{"files":8,')
+    await ann.cairn('restore docs --target /all')
+    assert.equal(ann.readFiles('/all'), files)
+  }))
+
+test.run()
