@@ -13,7 +13,7 @@ const READ_ONLY = [
     cid, car export, ref get, ref ls, ref watch, ref log, ref diff, mirror ls, key ls, key export, s3 keys ls,
     stat, find, sums, verify, receipts check, network show, network peers, peers, doctor, status, whatif,
     cluster status, disk ls, config show, service status, token ls, origin ls, usage, store export,
-    pin ls, version`),
+    pin ls, version, backup find, backup confirm, backup sample, store restore`),
   ...['route blocks', 'route prove', 'route check-quota', 'route count-copies', 'route cache-tree-blocks']
 ]
 

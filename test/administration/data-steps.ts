@@ -1,4 +1,5 @@
 /** Steps that store, name and remove data. Each has names of its own, or a prefix in a busy bucket. */
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { EXIT } from '../../packages/cli/test/support/internals.ts'
 import type { Steps } from './operator.ts'
@@ -43,6 +44,9 @@ export const DATA_STEPS: Steps = {
     await retry(`backup run ${second.path} --name docs`)
     second.expectAt('docs')
     await retry(`backup run ${first.path} --name old-docs`)
+    await writeFile(join(first.path, 'private'), 'private')
+    await retry(`backup run ${first.path} --name old-docs`)
+    await remove('backup rewrite old-docs --exclude private --yes')
     await remove('backup rm old-docs')
     await retry('backup redate docs --yes')
     await retry('backup publish docs')

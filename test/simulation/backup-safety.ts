@@ -83,4 +83,24 @@ test('after a month switched off, a first backup continues, also inside a large 
     assert.equal(ann.readFiles('/all'), files)
   }))
 
+test('expired states make way for a run that exceeds the quota, but the latest stays until it is saved', () =>
+  simulate(SEED, async (sim) => {
+    const hosts = [sim.host('server'), sim.host('ann'), sim.host('bob')] as const
+    await formFriendsNetwork(
+      sim,
+      hosts.map((host) => [host, '--capacity 60MB'])
+    )
+    const [, ann] = hosts
+    const backUp = (files: number, flags: string, exit: number) => {
+      ann.writeFiles('/docs', randomFiles(sim, 'photo', files, 950_000))
+      return ann.cairn(`backup /docs --name docs ${flags}`, { exit })
+    }
+    for (let day = 0; day < 3; day++) await backUp(6, '--keep-last 5', 0)
+    assert.match((await backUp(6, '--keep-last 2', 0)).stderr, 'the expired states are removed first')
+    const latest = ann.readFiles('/docs')
+    await backUp(20, '--keep-last 1', 9)
+    await ann.cairn('restore docs --target /back')
+    assert.equal(ann.readFiles('/back'), latest)
+  }))
+
 test.run()

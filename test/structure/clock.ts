@@ -96,6 +96,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'cli/commands/backup.ts',
     'cli/local/alert-monitor.ts',
     'cli/local/backup-scheduler.ts',
+    'cli/local/scheduled-run.ts',
     'cli/local/schedule-status.ts',
     'node/quota/recounts.ts',
     'gateway/routes/metrics.ts',
@@ -117,6 +118,8 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   ],
   'comparison with the clock of another machine or of the file system': [
     'blocks/disk/read-file.ts',
+    'backup/run/checks.ts',
+    'backup/run/make-way.ts',
     'backup/run/plan.ts',
     'backup/run/prune.ts',
     'backup/run/publish.ts',

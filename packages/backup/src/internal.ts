@@ -45,6 +45,7 @@ export { machineTimeZone, parseTimeZone } from './policy/time-zone.ts'
 export { meter } from './progress/meter.ts'
 export { download, targetOf } from './restore/download.ts'
 export { restoreChanges } from './restore/dry-run.ts'
+export { type FoundTree, findOnDisk, restoreFromDisk } from './restore/from-disk.ts'
 export { restore } from './restore/restore.ts'
 export { resolveSource } from './restore/source.ts'
 export { warnOfState } from './restore/state-warnings.ts'
@@ -53,12 +54,14 @@ export { isLatestSafe, restoreSample } from './run/checks.ts'
 export { dryRun } from './run/dry-run.ts'
 export { type BackupDetails, listBackups, listStates, listVersions } from './run/listing.ts'
 export { RETAINED_MAX } from './run/options.ts'
-export { RETAINED_DEFAULT } from './run/plan.ts'
+export { DEFAULT_RETENTION } from './run/plan.ts'
 export { plainStatesText } from './run/prune.ts'
 export { publish } from './run/publish.ts'
 export { redate } from './run/redate.ts'
 export { removeBackup } from './run/removal.ts'
+export { rewrite } from './run/rewrite.ts'
 export { backUp } from './run/run.ts'
+export { findFiles } from './run/search.ts'
 export { summaryText } from './run/summary.ts'
 export { coverageOf, uncoveredEntries } from './states/coverage.ts'
 export { blocksOf, cidText, find, withRoot } from './states/dag.ts'
@@ -73,6 +76,7 @@ export {
   parseNameAtState,
   parseTitle,
   resolveState,
+  savedMsOf,
   statesOf,
   statesToRead,
   titleAt,

@@ -146,6 +146,8 @@ export function helpArgumentsOf(args: readonly string[], root: Command): readonl
   return rest.toSpliced(optionAt < 0 ? rest.length : optionAt, 0, '--help')
 }
 
+const LATER_BACKUP_COMMANDS = ['diff', 'restore', 'redate', 'find', 'rewrite', 'confirm', 'sample']
+
 /**
  * In 0.2.0, `cairn backup diff --name NAME` backed up a folder called diff. The commands that were added
  * since have no `--name`, so that line keeps its meaning.
@@ -153,8 +155,7 @@ export function helpArgumentsOf(args: readonly string[], root: Command): readonl
 export function backupArgumentsOf(args: readonly string[], root: Command): readonly string[] {
   const at = args.findIndex((_, i) => firstPositional(args.slice(0, i + 1), root) !== undefined)
   const word = firstPositional(args.slice(at + 1), root) ?? ''
-  const isFolder =
-    ['diff', 'restore', 'redate'].includes(word) && args.some((arg) => /^--name(=|$)/.test(arg))
+  const isFolder = LATER_BACKUP_COMMANDS.includes(word) && args.some((arg) => /^--name(=|$)/.test(arg))
   return args[at] === 'backup' && isFolder ? args.toSpliced(at + 1, 0, 'run') : args
 }
 

@@ -52,7 +52,7 @@ async function run({ folder, url, node }: Scope, { passMs, stopsAt, ...options }
 const namesIn = async (folder: string) => (await readdir(folder)).sort()
 
 for (const encrypt of [false, true]) {
-  test(`a long ${encrypt ? 'encrypted' : 'plain'} run saves partial states, and the next continues them`, () =>
+  test(`a long ${encrypt ? 'encrypted' : 'plain'} run saves partial states for the next`, () =>
     inScope(async (scope) => {
       const { cairn, folder } = scope
       const at = (name: string) => join(folder, name)

@@ -73,7 +73,10 @@ test('every machine uses the remembered retention and selection, until flags cha
     assert.equal(await b.files(), ['new\nline', 'version', 'ä.tmp'])
     assert.is((await b.states()).length, 1)
     await scope.cairn('backup', 'rm', 'b')
-    assert.match((await b.run()).stderr, 'Later backups also use: --keep-last 30\n')
+    assert.match(
+      (await b.run()).stderr,
+      'Later backups also use: --keep-last 30 --keep-daily 30 --keep-weekly 13'
+    )
   }))
 
 test('nodes cannot read the settings of an encrypted backup, and too many patterns are reported', () =>

@@ -1,5 +1,6 @@
 /** Exports for Cairn's own packages, scripts and tests. They may change in any release. */
 
+export { openOffline } from '@cairn/store/internal'
 export { sharedBlocks, treeSize } from './claims/tree-diff.ts'
 export { replacedMsOf } from './names/replacement-time.ts'
 export { addObject, mayOnlyAdd } from './routes/add-only.ts'

@@ -1,5 +1,5 @@
 /**
- * Offline export of a store's blocks, uncompressed and verified. It only reads the segment files, so it works
+ * Offline reads of a store's blocks, uncompressed and verified. It only reads the segment files, so it works
  * on a read-only disk, and without the index or the store's identity.
  */
 import { open, readdir, readFile } from 'node:fs/promises'
@@ -24,6 +24,16 @@ interface Segment {
   number: number
 }
 
+interface Location {
+  segment: Segment
+  offset: number
+  size: number
+  uncompressedSize: number | undefined
+}
+
+/** Just below the limit of a Map, and 4 GB of memory. */
+const OFFLINE_BLOCKS_MAX = 16_000_000
+
 /**
  * Every intact block in the segments, including deleted ones that await compaction.
  * @param path a data directory, a disk, or a folder of segments
@@ -33,6 +43,48 @@ export async function* exportBlocks(
   path: string,
   options: ExportOptions
 ): AsyncGenerator<{ key: BlockKey; bytes: Uint8Array }> {
+  for await (const { key, segment, read } of scanBlocks(path, options)) {
+    const bytes = await read()
+    if (bytes === undefined) options.onDamage(`${segment.path}: block ${key} is corrupt`)
+    else yield { key, bytes }
+  }
+}
+
+export interface OfflineStore {
+  /** The keys of the blocks that take at most this many bytes on the disk. */
+  keysUpTo(bytes: number): BlockKey[]
+  /** Undefined if the block is absent or corrupt. */
+  get(key: BlockKey): Promise<Uint8Array | undefined>
+}
+
+/** Lists the same blocks in memory, at about 250 bytes each, and reads them on demand. */
+export async function openOffline(
+  path: string,
+  options: ExportOptions & { onProgress(blocks: number): void }
+): Promise<OfflineStore> {
+  // Compaction may have left an earlier copy, which helps if the later one is corrupt.
+  const index = new Map<BlockKey, Location & { earlier: Location | undefined }>()
+  for await (const { key, segment, offset, size, uncompressedSize } of scanBlocks(path, options)) {
+    if (index.size === OFFLINE_BLOCKS_MAX)
+      throw new CairnError('TOO_LARGE', `${path} has more than ${OFFLINE_BLOCKS_MAX} blocks`)
+    index.set(key, { segment, offset, size, uncompressedSize, earlier: index.get(key) })
+    options.onProgress(index.size)
+  }
+  const readAt = async (key: BlockKey, location: Location): Promise<Uint8Array | undefined> => {
+    const file = await openSegment(location.segment.path)
+    return await readBlock(file, key, location).finally(file.close)
+  }
+  return {
+    keysUpTo: (bytes) => [...index].flatMap(([key, { size }]) => (size <= bytes ? key : [])),
+    async get(key) {
+      const location = index.get(key)
+      if (location === undefined) return undefined
+      return (await readAt(key, location)) ?? (location.earlier && (await readAt(key, location.earlier)))
+    }
+  }
+}
+
+async function* scanBlocks(path: string, options: ExportOptions) {
   const stores = new Map<string, Segment[]>()
   for (const directory of await storeDirectories(path)) stores.set(directory, await segmentsIn(directory))
   if ([...stores.values()].every(({ length }) => length === 0)) {
@@ -107,7 +159,8 @@ async function openSegment(path: string) {
   }
 }
 
-async function* blocksOf({ path, number: segment }: Segment, nonce: Buffer, { onDamage }: ExportOptions) {
+async function* blocksOf(found: Segment, nonce: Buffer, { onDamage }: ExportOptions) {
+  const { path, number: segment } = found
   const files = await openSegment(path)
   const { size } = files
   let covered = ALIGN_BYTES
@@ -120,14 +173,21 @@ async function* blocksOf({ path, number: segment }: Segment, nonce: Buffer, { on
       covered = record.offset + record.length
       for (const block of record.blocks) {
         const key = record.keys[block.key] as BlockKey
-        const stored = await files.read(segment, record.offset + block.offset, block.size)
-        const bytes = await verifiedBlock(key, { bytes: stored, uncompressedSize: block.uncompressedSize })
-        if (bytes === undefined) onDamage(`${path}: block ${key} is corrupt`)
-        else yield { key, bytes }
+        const { size, uncompressedSize } = block
+        const location = { segment: found, offset: record.offset + block.offset, size, uncompressedSize }
+        yield { key, ...location, read: () => readBlock(files, key, location) }
       }
     }
     skipTo(size)
   } finally {
     await files.close()
   }
+}
+
+async function readBlock(
+  file: Awaited<ReturnType<typeof openSegment>>,
+  key: BlockKey,
+  { segment, offset, size, uncompressedSize }: Location
+): Promise<Uint8Array | undefined> {
+  return await verifiedBlock(key, { bytes: await file.read(segment.number, offset, size), uncompressedSize })
 }

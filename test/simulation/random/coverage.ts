@@ -83,7 +83,8 @@ export const DRAWN: Readonly<Record<string, Trait>> = {
 
 const RETENTION_RULES = 'keep-daily keep-weekly keep-monthly keep-yearly time-zone allow-shrink'
 const FILE_SELECTION = `hidden no-hidden exclude no-exclude preserve no-preserve hard-links no-hard-links
-  owners no-owners xattrs no-xattrs`
+  owners no-owners xattrs no-xattrs one-file-system no-one-file-system exclude-caches no-exclude-caches
+  ignore-inode no-ignore-inode stdin-from-command`
 
 /** These change what is retained, and are not drawn. */
 export const NOT_DRAWN: Readonly<Record<string, readonly string[]>> = {
@@ -119,6 +120,9 @@ export const NOT_DRAWN: Readonly<Record<string, readonly string[]>> = {
   'it needs a source that the simulation lacks: an S3 server, a CAR file or the data of an old release': [
     ...list('import, car import, key adopt')
   ],
+  'it changes the content of earlier states, which the oracle takes for fixed; see packages/cli/test': [
+    'backup rewrite'
+  ],
   'a simulated machine has one disk': list('disk add, disk drain'),
   'it only changes which versions a drawn deletion or rule may remove; see packages/gateway/test/s3': [
     ...list('PutObjectRetention, PutObjectLegalHold, DeleteBucketLifecycle')
@@ -139,7 +143,8 @@ export const NEUTRAL: readonly string[] = [
     trash purge --yes, expel --yes, share --at, gc --dry-run, leave --dry-run`),
   ...flags('put', 'digests expect receipts no-cache verbose only-cid strict hidden exclude preserve'),
   ...flags('backup run', `dry-run no-cache ${FILE_SELECTION}`),
-  ...flags('backup schedule', `no-cache ${FILE_SELECTION}`),
+  ...flags('backup schedule', `no-cache before after ping ${FILE_SELECTION}`),
+  ...list('backup find, backup confirm, backup sample, store restore'),
   ...list(`PutBucketAcl, PutBucketCors, DeleteBucketCors, PutBucketPolicy, DeleteBucketPolicy,
     PutPublicAccessBlock, DeletePublicAccessBlock, PutBucketTagging, DeleteBucketTagging, PutObjectAcl,
     PutObjectTagging, DeleteObjectTagging`)

@@ -20,7 +20,7 @@ export interface MetadataOptions {
 
 /** The options that a backup remembers. One that is absent stays as it was in the previous run. */
 export interface RememberedOptions extends MetadataOptions {
-  /** Replaces all earlier rules. A new backup keeps its last 30 states. */
+  /** Replaces all earlier rules. A new backup keeps 30 last, 30 daily, 13 weekly and 12 monthly states. */
   retention?: RetentionRules
   /** The time zone of the retention's days, weeks, months and years. Default: UTC. */
   timeZone?: string

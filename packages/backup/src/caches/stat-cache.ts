@@ -41,8 +41,11 @@ export interface StatCache {
   onFile(path: readonly string[], file: Root, digests: KnownFile['digests']): void
   /** The files that were skipped as unchanged. */
   readonly unchanged: { files: number; bytes: number }
-  /** @param options `keepsUnvisited`: the walk has ended early, so the files that it has not met may still exist */
-  save(options?: { keepsUnvisited: boolean }): Promise<void>
+  /**
+   * @param options `retainsUnvisited`: the walk has ended early, so the files that it has not met may still
+   * exist
+   */
+  save(options?: { retainsUnvisited: boolean }): Promise<void>
 }
 
 export interface StatCacheId {
@@ -121,9 +124,9 @@ export async function openStatCache(
       const isUnchanged = body.toString('latin1', start, end).includes(`"cid":"${text}"`)
       if (isUnchanged && reserve(end - start)) next.reuse(start, end)
     },
-    async save({ keepsUnvisited } = { keepsUnvisited: false }) {
+    async save({ retainsUnvisited } = { retainsUnvisited: false }) {
       const rest = visitedUpTo === -1 ? 0 : lineEnd(body, visitedUpTo) + 1
-      for (let at = rest; keepsUnvisited && at < body.length; at = lineEnd(body, at) + 1)
+      for (let at = rest; retainsUnvisited && at < body.length; at = lineEnd(body, at) + 1)
         if (reserve(lineEnd(body, at) - at)) next.reuse(at, lineEnd(body, at))
       await other.write([])
       await file.write(next.parts())

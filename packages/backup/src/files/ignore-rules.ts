@@ -55,6 +55,15 @@ export function ignoring(
   }
 }
 
+/** The same arguments as a test of stored paths. It is true also for all that is below an excluded folder. */
+export function excludingPaths(exclude: readonly string[], root: string) {
+  const rules = [{ depth: 0, patterns: patternsOf(exclude.map((argument) => gitignoreLine(argument, root))) }]
+  return (path: readonly string[], isDirectory: boolean): boolean => {
+    const names = path.map(bytesOf)
+    return names.some((_, i) => isIgnored(rules, names.slice(0, i + 1), isDirectory || i < names.length - 1))
+  }
+}
+
 /** A lone CR ends a line only in a file without LF, because macOS has files called `Icon\r`. */
 const linesOf = (text: string): string[] => text.split(text.includes('\n') ? /\r?\n/ : '\r')
 

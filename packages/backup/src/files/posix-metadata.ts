@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { lchown, link, lstat, lutimes, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import type { TreeEntry } from '@cairn/blocks'
 import {
   diskPath,
@@ -133,6 +134,28 @@ export async function* withMetadata(
   if (flags.xattrs === true) metadata.xattrs = Object.fromEntries(xattrs)
   const content = [Buffer.from(`${JSON.stringify(metadata)}\n`)]
   yield { type: 'file', path: [METADATA_FILE], content, attributes: PRIVATE }
+}
+
+/** A stored metadata file, without these paths. It does not say which of them are folders. */
+export async function metadataWithout(
+  content: AsyncIterable<Uint8Array>,
+  isRemoved: (path: readonly string[], isDirectory: boolean) => boolean
+): Promise<Uint8Array> {
+  const bytes = await buffer(content)
+  const before = parseMetadata(bytes.toString())
+  if (before === undefined) return bytes
+  const stays = (path: string): boolean => path === '' || !isRemoved(path.split('/'), true)
+  const metadata: Metadata = {
+    ...before,
+    links: before.links.map((group) => group.filter(stays)).filter((group) => group.length > 1),
+    owners: Object.fromEntries(
+      Object.entries(before.owners).map(([owner, paths]) => [owner, paths.filter(stays)])
+    ),
+    ...(before.xattrs && {
+      xattrs: Object.fromEntries(Object.entries(before.xattrs).filter(([path]) => stays(path)))
+    })
+  }
+  return Buffer.from(`${JSON.stringify(metadata)}\n`)
 }
 
 export interface MetadataRestore {

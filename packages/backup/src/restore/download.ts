@@ -173,7 +173,7 @@ async function isDirectoryAt(path: string): Promise<boolean> {
   }
 }
 
-function progressOf({ reporter }: Context, total: number): (progress: WriteProgress) => void {
+export function progressOf({ reporter }: Context, total: number): (progress: WriteProgress) => void {
   const speed = meter()
   let done = 0
   let resumed = 0

@@ -9,10 +9,15 @@ import type { Context } from '../api/context.ts'
 import { isInFuture } from '../policy/retention.ts'
 import { partialNameOf, partialOf } from '../states/partial.ts'
 import { backupRef, lastRunOf } from '../states/record.ts'
-import { allBackups, type BackupState, isDecrypted, latestState, parseNameAtState } from '../states/states.ts'
-
-/** A title has whole seconds. */
-const TITLE_RESOLUTION_MS = 1_000
+import {
+  allBackups,
+  type BackupState,
+  isDecrypted,
+  latestState,
+  parseNameAtState,
+  savedMsOf,
+  TITLE_RESOLUTION_MS
+} from '../states/states.ts'
 
 /** Replaces the name of a backup by the title of its latest state, if the name is behind. */
 export async function withLatestState(context: Context, what: string): Promise<string> {
@@ -45,7 +50,7 @@ async function unlessOnlyPartial({ signal, ...context }: Context, name: string):
   if ((await partialOf(client, name, signal)) === undefined) return name
   if ((await backupRef(client, name, signal))?.root !== undefined) return name
   throw new CairnError('NOT_FOUND', `the first run of ${safe(name)} has not finished`, {
-    hint: `to restore the files that it has saved: cairn restore --target PATH ${operand(partialNameOf(name))}`
+    hint: `to restore its files so far: cairn restore --target PATH ${operand(partialNameOf(name))}`
   })
 }
 
@@ -107,9 +112,6 @@ function followsRollback(state: BackupState, ref: Ref): boolean {
   const mayBeLater = isUpload || `${state.root}` !== undone.root
   return mayBeLater && precedes(undone.atMs, savedMsOf(state))
 }
-
-const savedMsOf = ({ createdMs, atMs }: BackupState): number =>
-  Math.min(createdMs, atMs + TITLE_RESOLUTION_MS)
 
 /** A time in the future comes from a wrong clock, and must not hide later states. */
 const precedes = (writtenMs: number, savedMs: number): boolean =>

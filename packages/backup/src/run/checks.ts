@@ -131,7 +131,9 @@ async function compareWithDisk(
   )
 }
 
-/** False if the other holders are silent. @throws CairnError DATA_LOST if they answer, and none has a block */
+/**
+ * False if the other holders are silent. @throws CairnError DATA_LOST if they answer, and none has a block
+ */
 async function areProvenElsewhere(
   client: Client,
   blocks: readonly Cid[],

@@ -18,6 +18,7 @@ import {
   type BackupState,
   latestState,
   readableAs,
+  savedMsOf,
   statesToRead,
   withFileBytes
 } from '../states/states.ts'
@@ -32,7 +33,8 @@ const lostText = (name: string): string =>
 
 const unsafeText = (latest: BackupState, survivor: BackupState | undefined): string =>
   `${safe(latest.name)} is no success yet: some of its blocks are only on the machine that saved it.\n` +
-  `  They are copied when other machines are online.${survivor ? ` The last safe state is ${safe(survivor.name)}.` : ''}`
+  '  They are copied when other machines are online.' +
+  (survivor === undefined ? '' : ` The last safe state is ${safe(survivor.name)}.`)
 
 /** The check that follows an expired lease may take longer than a listing waits, so its state is shown. */
 async function lostStateTest({ reporter, signal, ...context }: Context) {
@@ -89,8 +91,9 @@ export async function listBackups(context: Context) {
     const current = refs.get(name)?.find(({ root }) => root?.equals(latest?.root))
     const dated = latest === undefined ? [] : states.slice(states.indexOf(latest))
     const survivor = await lastSurvivor(client, { states: dated, ref: current }, signal)
-    const renewedMs = survivor === latest && current ? putFacts(current)?.putMs : undefined
-    const lastSuccessMs = survivor && Math.max(survivor.createdMs, renewedMs ?? 0)
+    const renewedMs =
+      survivor === latest && current ? (backupReportOf(current)?.atMs ?? putFacts(current)?.putMs) : 0
+    const lastSuccessMs = survivor && Math.max(savedMsOf(survivor), renewedMs ?? 0)
     const schedule = schedules.get(name)
     const plan = schedule && {
       path: schedule.path,

@@ -24,8 +24,8 @@ import { type BackupState, latestState, statesOf } from '../states/states.ts'
 import type { UploadOptions } from '../upload/upload.ts'
 import { changesOf } from './options.ts'
 
-/** States kept when no retention option was ever given: a month of daily backups. */
-export const RETAINED_DEFAULT = 30
+/** The retention when no rule was ever given: the last states, and fewer and fewer of them for a year. */
+export const DEFAULT_RETENTION = { last: 30, daily: 30, weekly: 13, monthly: 12 } as const
 
 /** One run, before it stores anything. */
 export interface Plan {
@@ -154,7 +154,7 @@ async function replicasOf(context: Context, ref: Ref | undefined): Promise<numbe
 export async function defaultRetention(context: Context, plan: Plan): Promise<BackupSettings['retention']> {
   if (plan.settings.retention !== undefined) return undefined
   const states = await statesOf(await context.client(), plan.options.name, context.signal)
-  return states.length <= RETAINED_DEFAULT ? { last: RETAINED_DEFAULT } : undefined
+  return states.length <= DEFAULT_RETENTION.last ? DEFAULT_RETENTION : undefined
 }
 
 /** A path without files is usually an unmounted drive. @throws CairnError NOT_FOUND */

@@ -1,6 +1,6 @@
 /**
  * One backup: put the folder under its name, pin the result as a dated state, then apply retention.
- * No state is removed before the new one is saved.
+ * No state is removed before the new one is saved, except expired ones that fill the quota.
  */
 
 import { provenRoot } from '@cairn/client/internal'
@@ -32,6 +32,7 @@ import { encryptionFor } from '../upload/encryption-choice.ts'
 import { PASS_MS } from '../upload/passes.ts'
 import { type Uploaded, type UploadOptions, uploadSources } from '../upload/upload.ts'
 import { checkClock } from './clock.ts'
+import { makeWay } from './make-way.ts'
 import {
   checkHasFiles,
   defaultRetention,
@@ -68,7 +69,7 @@ export async function backUp(
     passMs: plan.sources.root === '-' || options.cache === false ? undefined : passMs,
     input: input && (options.allowShrink === true ? input : nonEmpty(input))
   }
-  const { state, pruning, pruned = [] } = await save(context, { ...plan, put })
+  const { state, pruning, pruned = [] } = await saveWithinQuota(context, { ...plan, put })
   try {
     if (pruning !== undefined) await prune(context, pruning, pruned)
     return { ...state, pruned }
@@ -116,6 +117,18 @@ interface Attempt {
   hadMissingBlocks: boolean
   /** Set if the put has gone on to pin its root instead. */
   pending?: PendingState
+}
+
+/** Input that is not a file cannot be read again, so the run fails, and the next one finds the space. */
+async function saveWithinQuota(context: Context, plan: Plan): Promise<Saved> {
+  try {
+    return await save(context, plan)
+  } catch (error) {
+    const removed = CairnError.is(error, 'QUOTA_EXCEEDED') ? await makeWay(context, plan) : []
+    if (removed.length === 0 || plan.sources.root === '-') throw error
+    const saved = await save(context, plan)
+    return { ...saved, pruned: [...removed, ...(saved.pruned ?? [])] }
+  }
 }
 
 async function save(context: Context, plan: Plan): Promise<Saved> {

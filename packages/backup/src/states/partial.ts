@@ -1,7 +1,7 @@
 /**
  * The partial state of a run that has not finished: the name `NAME@partial`, which has the files up to where
- * the run has got. It is no pin and has no date, so neither retention nor a restore takes it for a state of the
- * backup. A name, unlike a pin, claims only what each update adds.
+ * the run has got. It is no pin and has no date, so neither retention nor a restore takes it for a state of
+ * the backup. A name, unlike a pin, claims only what each update adds.
  */
 import type { Client, Ref } from '@cairn/client'
 import { CairnError } from '@cairn/core'
@@ -13,6 +13,8 @@ const SUFFIX = '@partial'
 const MARK = 'backup.partial'
 /** The fields of a put's facts without its proof of copies, which only holds for the backup's own name. */
 const PUT_FIELDS = 4
+
+export const PARTIAL_METADATA = { [MARK]: '1' }
 
 export const partialNameOf = (name: string): string => name + SUFFIX
 
@@ -61,7 +63,7 @@ export async function savePartial(
     throw new CairnError('BAD_NAME', `the name ${safe(before.name)} is in use`)
   const [record] = isEncrypted ? [] : (digests?.split(' ') ?? [])
   const metadata = {
-    [MARK]: '1',
+    ...PARTIAL_METADATA,
     ...(put && { put: put.split(' ').slice(0, PUT_FIELDS).join(' ') }),
     ...(record && { digests: record })
   }
@@ -77,4 +79,4 @@ export async function removePartial(client: Client, name: string, signal: AbortS
 
 export const partialText = (name: string): string =>
   `a run of ${safe(name)} has not finished. The next run continues it.\n` +
-  `  To restore the files that it has saved so far: cairn restore --target PATH ${operand(partialNameOf(name))}`
+  `  To restore its files so far: cairn restore --target PATH ${operand(partialNameOf(name))}`

@@ -63,7 +63,14 @@ export function isIncomplete(root: Root, metadata: Metadata | undefined): boolea
   return metadata?.[INCOMPLETE]?.split(' ').includes(suffixOf(root)) === true
 }
 
-const suffixOf = (root: Root): string => `${root}`.slice(-SUFFIX_CHARS)
+/** Carries the marks of incomplete states over to the roots that replace them. */
+export function withRenamedRoots(metadata: Metadata, renamed: ReadonlyMap<string, Root>): Metadata {
+  const bySuffix = new Map([...renamed].map(([before, after]) => [suffixOf(before), suffixOf(after)]))
+  const marks = metadata[INCOMPLETE]?.split(' ').map((suffix) => bySuffix.get(suffix) ?? suffix)
+  return marks === undefined ? metadata : { ...metadata, [INCOMPLETE]: marks.join(' ') }
+}
+
+const suffixOf = (root: Root | string): string => `${root}`.slice(-SUFFIX_CHARS)
 
 /** What the run that set the name's root left out. Undefined for a put, or a backup by version 0.2.0. */
 export function skippedOf(ref: Ref, { paths }: BackupRecord): Skipped | undefined {

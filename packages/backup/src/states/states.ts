@@ -34,6 +34,13 @@ export function titleAt(name: string, atMs: number): string {
   return `${name}@${new Date(atMs).toISOString().slice(0, 19).replaceAll(':', '')}`
 }
 
+/** A title has whole seconds. */
+export const TITLE_RESOLUTION_MS = 1_000
+
+/** When a state was saved. Its pin is younger if the state was rewritten. */
+export const savedMsOf = ({ createdMs, atMs }: BackupState): number =>
+  Math.min(createdMs, atMs + TITLE_RESOLUTION_MS)
+
 /** The newest state, except for those with a date in the future. @param states newest first */
 export function latestState<T extends { atMs: number }>(states: readonly T[], nowMs: number): T | undefined {
   return states.find(({ atMs }) => !isInFuture(atMs, nowMs))

@@ -16,7 +16,7 @@ const READS_AT_ONCE = 32
 
 interface Pair {
   path: readonly string[]
-  before?: Cid
+  before?: Cid | undefined
   after?: Cid
 }
 
@@ -25,7 +25,8 @@ interface Side {
   isDirectory: boolean
 }
 
-export function diffTrees(before: Cid, after: Cid, getBlock: GetBlock): AsyncGenerator<Change> {
+/** Without `before`, all files are added. */
+export function diffTrees(before: Cid | undefined, after: Cid, getBlock: GetBlock): AsyncGenerator<Change> {
   return diffPairs([{ path: [], before, after }], getBlock)
 }
 

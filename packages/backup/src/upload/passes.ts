@@ -1,6 +1,6 @@
 /**
- * A long upload runs in passes. A pass ends its walk early, and the tree so far becomes the partial state. The
- * next pass walks from the start, but reads no file that the partial state has.
+ * A long upload runs in passes. A pass ends its walk early, and the tree so far becomes the partial state.
+ * The next pass walks from the start, but reads no file that the partial state has.
  *
  * A file is never split, because its digests cover all of it. The blocks of one that is interrupted keep the
  * claims of their upload, so the next run reads that file again, but sends only the rest.
@@ -26,7 +26,7 @@ export interface Pass {
   /** Yields the entries up to the end of the pass. */
   limit<Entry extends TreeEntry>(entries: AsyncIterable<Entry>): AsyncGenerator<Entry, void>
   /** The number of entries before the end. Undefined unless the walk was ended early. */
-  endedAt(): number | undefined
+  stoppedAt(): number | undefined
   close(): void
 }
 
@@ -34,7 +34,9 @@ export interface PassOptions {
   interrupt: AbortSignal
   /** `PASS_MS`, or less in a test. */
   passMs: number
-  /** The `endedAt` of the previous pass. This one gets further, even if it must read the same files again. */
+  /**
+   * The `stoppedAt` of the previous pass. This one gets further, even if it must read the same files again.
+   */
   startsAt: number
 }
 
@@ -46,14 +48,14 @@ export function startPass({ interrupt, passMs, startsAt }: PassOptions): Pass {
   let readingSinceMs: number | undefined
   let readBytes = 0
   let entries = 0
-  let endedAt: number | undefined
+  let stoppedAt: number | undefined
   let isWalking = true
 
   const readingMs = (): number => (readingSinceMs === undefined ? 0 : performance.now() - readingSinceMs)
   const abort = (): void => aborted.abort(interrupt.reason)
   const onInterrupt = (): void => {
     const isWorthSaving = readBytes >= WORTH_BYTES || (readBytes > 0 && readingMs() >= WORTH_MS)
-    if (endedAt !== undefined || (isWalking && isWorthSaving)) timer = setTimeout(abort, SAVE_MS)
+    if (stoppedAt !== undefined || (isWalking && isWorthSaving)) timer = setTimeout(abort, SAVE_MS)
     else abort()
   }
   const endsBefore = (bytes: number): boolean => {
@@ -65,7 +67,7 @@ export function startPass({ interrupt, passMs, startsAt }: PassOptions): Pass {
 
   async function* untilInterrupted(content: ByteSource, position: number): AsyncGenerator<Uint8Array, void> {
     for await (const piece of content) {
-      if (interrupt.aborted) endedAt = position
+      if (interrupt.aborted) stoppedAt = position
       interrupt.throwIfAborted()
       readBytes += piece.length
       yield piece
@@ -76,12 +78,12 @@ export function startPass({ interrupt, passMs, startsAt }: PassOptions): Pass {
     for await (const entry of all) {
       const position = entries++
       const isNew = entry.type === 'file' && entry.known === undefined && position >= startsAt
-      if (interrupt.aborted || (isNew && endsBefore(entry.size ?? 0))) endedAt ??= position
-      if (endedAt !== undefined) return
+      if (interrupt.aborted || (isNew && endsBefore(entry.size ?? 0))) stoppedAt ??= position
+      if (stoppedAt !== undefined) return
       if (isNew) readingSinceMs ??= performance.now()
       // A single file has no tree without it.
       if (isNew && entry.path.length > 0 && (entry.size ?? 0) >= LARGE_FILE_BYTES) {
-        const skip = (cause: unknown): boolean => endedAt !== undefined || entry.skip?.(cause) === true
+        const skip = (cause: unknown): boolean => stoppedAt !== undefined || entry.skip?.(cause) === true
         yield { ...entry, content: untilInterrupted(entry.content, position), skip }
         continue
       }
@@ -96,7 +98,7 @@ export function startPass({ interrupt, passMs, startsAt }: PassOptions): Pass {
   return {
     signal: aborted.signal,
     limit,
-    endedAt: () => endedAt,
+    stoppedAt: () => stoppedAt,
     close() {
       clearTimeout(timer)
       interrupt.removeEventListener('abort', onInterrupt)

@@ -135,17 +135,17 @@ async function storeInPasses(job: Job): Promise<Stored> {
     const pass = passMs === undefined ? undefined : startPass({ interrupt: context.signal, passMs, startsAt })
     const signal = pass?.signal ?? context.signal
     try {
-      const ended = await store(
+      const outcome = await store(
         { ...job, context: { ...context, signal }, options: { ...options, hasPartial } },
         pass
       )
-      if (!(ended instanceof EndOfPass)) {
-        const result = { ...ended.result, sentBytes: sentBytes + ended.result.sentBytes }
-        return { ...ended, result, hasPartial }
+      if (!(outcome instanceof EndOfPass)) {
+        const result = { ...outcome.result, sentBytes: sentBytes + outcome.result.sentBytes }
+        return { ...outcome, result, hasPartial }
       }
-      sentBytes += ended.tree?.sentBytes ?? 0
-      startsAt = pass?.endedAt() ?? 0
-      if (await saveTree({ ...context, signal }, name, ended.tree)) hasPartial = true
+      sentBytes += outcome.tree?.sentBytes ?? 0
+      startsAt = pass?.stoppedAt() ?? 0
+      if (await saveTree({ ...context, signal }, name, outcome.tree)) hasPartial = true
       else passMs = undefined
     } finally {
       pass?.close()
@@ -173,7 +173,7 @@ async function saveTree(context: Context, name: string, tree: PartialTree | unde
 /** One put. It updates the name only if its walk reaches the last entry. */
 async function store(job: Job, pass: Pass | undefined): Promise<Omit<Stored, 'hasPartial'> | EndOfPass> {
   const { context, sources, options, follow } = job
-  const isLast = (): boolean => pass?.endedAt() === undefined
+  const isLast = (): boolean => pass?.stoppedAt() === undefined
   const selection = selectFiles(options, { home: context.home, root: sources.root })
   let title: string | undefined
   const hooks: RefHooks = {
@@ -196,7 +196,7 @@ async function store(job: Job, pass: Pass | undefined): Promise<Omit<Stored, 'ha
     return error
   })
   await following
-  await cache?.save({ keepsUnvisited: !isLast() })
+  await cache?.save({ retainsUnvisited: !isLast() })
   await trees?.save()
   if (result instanceof EndOfPass) return result
   return { result, name: title ?? name, unchanged: cache?.unchanged, selection }

@@ -1,9 +1,10 @@
-/** `cairn backup ls|versions|diff|rm`: list backups, states, file versions or changes; remove a backup. */
+/** `cairn backup ls|versions|find|diff|rewrite|rm`: the commands that read or remove stored states. */
 import {
   type BackupDetails,
   blocksOf,
   diffTrees,
   find,
+  findFiles,
   hiddenText,
   isInFuture,
   latestState,
@@ -13,7 +14,9 @@ import {
   parseNameAtState,
   plainStatesText,
   removeBackup,
+  rewrite,
   rivalText,
+  savedMsOf,
   scheduleText,
   settingsText,
   statesToRead,
@@ -22,10 +25,11 @@ import {
 } from '@cairn/backup/internal'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
-import { printChanges } from '../output/changes.ts'
+import { printChange, printChanges } from '../output/changes.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, quoted, safe, size } from '../output/format.ts'
 import { GC_DELAY_NOTICE } from '../output/refs.ts'
+import { confirm } from '../session/confirm.ts'
 import type { Session } from '../session/session.ts'
 import { trashedText } from './rm-locked.ts'
 
@@ -70,7 +74,7 @@ export async function printStates(session: Session, name: string): Promise<numbe
   const { states, details, folder } = await listStates(session, name)
   const titles = ['STATE', '>SINCE', '>SIZE', ...(states.some(resultOf) ? ['RESULT'] : [])]
   await out.list(states, titles, (state) => {
-    const cells = [safe(state.name), ago(state.createdMs), size(state.bytes), resultOf(state) ?? '-']
+    const cells = [safe(state.name), ago(savedMsOf(state)), size(state.bytes), resultOf(state) ?? '-']
     return cells.slice(0, titles.length)
   })
   const latest = latestState(states, Date.now()) ?? states[0]
@@ -91,6 +95,35 @@ export async function printVersions(session: Session, typed: string): Promise<vo
   await session.out.list(await listVersions(session, typed), ['VERSION', '>SIZE', '>STATES'], (one) => {
     return [safe(one.path), size(one.size), `${one.states}`]
   })
+}
+
+export async function printMatches(
+  session: Session,
+  pattern: string,
+  name: string | undefined
+): Promise<void> {
+  for await (const file of findFiles(session, pattern, name))
+    session.out.result(file, () => `${size(file.size).padStart(8)}  ${safe(file.path)}`)
+}
+
+export async function rewriteStates(session: Session, name: string, command: Command): Promise<void> {
+  const { out } = session
+  const {
+    exclude,
+    dryRun = false,
+    yes = false
+  } = command.opts<{ exclude: string[]; dryRun?: boolean; yes?: boolean }>()
+  await rewrite(session, name, {
+    exclude,
+    onMatch: (path) => printChange(out, { path, what: 'removed' }),
+    async confirm(consequence) {
+      if (dryRun) out.info(`Dry run, nothing changed. Otherwise ${consequence}`)
+      else if (!yes) await confirm(session, consequence)
+      return !dryRun
+    },
+    onRewritten: (change) => out.result(change, () => `rewrote ${safe(change.title)}`)
+  })
+  if (!dryRun) out.info(`Later runs exclude these paths too. ${GC_DELAY_NOTICE}`)
 }
 
 /** Compares a state with another or with the latest. A name alone compares its last two states. */

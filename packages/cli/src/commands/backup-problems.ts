@@ -1,4 +1,6 @@
-/** Backup problems for `cairn status`: incomplete backups, and this machine's schedules that need attention. */
+/**
+ * Backup problems for `cairn status`: incomplete backups, and this machine's schedules that need attention.
+ */
 
 import {
   incompleteText,

@@ -3,14 +3,15 @@
 import { existsSync } from 'node:fs'
 import { setTimeout as wait } from 'node:timers/promises'
 import {
+  DEFAULT_RETENTION,
   delayAfter,
   isLatestSafe,
   parseTimeZone,
   publish,
-  RETAINED_DEFAULT,
   RETAINED_MAX,
   redate,
-  restoreSample
+  restoreSample,
+  settingsText
 } from '@cairn/backup/internal'
 import { CairnError, LIFETIME_MAX_MS } from '@cairn/core'
 import type { Command } from 'commander'
@@ -21,7 +22,15 @@ import { duration, plural, safe } from '../output/format.ts'
 import { confirm } from '../session/confirm.ts'
 import { collect, parseCount, parseDuration, parseName } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { diffStates, printBackups, printStates, printVersions, remove } from './backup-list.ts'
+import {
+  diffStates,
+  printBackups,
+  printMatches,
+  printStates,
+  printVersions,
+  remove,
+  rewriteStates
+} from './backup-list.ts'
 import { flagsOf, runBackup, runDry } from './backup-run.ts'
 import { schedule, unschedule } from './backup-schedule.ts'
 import { replicasOption } from './options.ts'
@@ -71,8 +80,8 @@ export function addBackup(root: Command, program: Program): void {
     .summary('have the node back up a folder regularly')
     .description(
       'Have the node back up a folder at an interval, or at a time of day. The schedule survives ' +
-        'restarts, and a missed backup runs as soon as possible. A failed or overdue backup triggers an alert ' +
-        '(see cairn config show).'
+        'restarts, and a missed backup runs as soon as possible. A failed or overdue backup ' +
+        'triggers an alert (see cairn config show).'
     )
     .option('--every <TIME>', 'interval between backups, e.g. 6h (default with --at: 1d)', parseEvery)
     .option('--at <HH:MM>', "time of day, in the backup's time zone or else this machine's", parseTimeOfDay)
@@ -103,6 +112,25 @@ export function addBackup(root: Command, program: Program): void {
     .summary('list the versions of one file')
     .action(act(program, printVersions))
   backup
+    .command('find')
+    .argument('<PATTERN>', 'a part of a path, or a pattern such as *.pdf; case is ignored')
+    .argument('[NAME]', 'the backup to search (default: all)', parseName)
+    .summary('find files by name in all states')
+    .description('List each version of the matching files, with the newest state that has it.')
+    .action(act(program, printMatches))
+  backup
+    .command('rewrite')
+    .argument('<NAME>', '', parseName)
+    .summary('remove files or folders from all states')
+    .requiredOption(
+      '--exclude <PATTERN>',
+      'what to remove, as a .gitignore pattern (repeatable)',
+      collectPattern
+    )
+    .option('-n, --dry-run', 'list the files that would be removed, and change nothing')
+    .option('--yes', 'do not ask for confirmation')
+    .action(act(program, rewriteStates))
+  backup
     .command('diff')
     .argument('<NAME[@TIME]>')
     .argument('[NAME@TIME]', 'state to compare with (default: the latest)')
@@ -129,7 +157,7 @@ function backupFlags(command: Command): Command {
     .requiredOption('--name <NAME>', 'name of the backup (required)', parseName)
     .option(
       '--keep <N>',
-      `keep the last N states (default: ${RETAINED_DEFAULT}, if the backup has no rule)`,
+      `keep the last N states (a new backup has ${settingsText({ retention: DEFAULT_RETENTION })})`,
       count
     )
     .option('--keep-last <N>', 'same as --keep', count)

@@ -6,11 +6,12 @@ import { plural, safe, size } from '../output/format.ts'
 import { bar } from '../output/progress.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { carOutput, isCarOnStdout } from './car.ts'
+import { addStoreRestore } from './store-restore.ts'
 
 export function addStore(root: Command, program: Program): void {
   const store = root
     .command('store')
-    .summary("repair or read a stopped node's store: rebuild, export")
+    .summary("repair or read a stopped node's store: rebuild, export, restore")
     .description("Offline maintenance of a stopped node's store.")
     .helpCommand(false)
   store
@@ -31,6 +32,7 @@ export function addStore(root: Command, program: Program): void {
     )
     .option('-o, --output <FILE>', 'output file (default: stdout)')
     .action(act(program, exportStore, { stdoutIsContent: isCarOnStdout }))
+  addStoreRestore(store, program)
 }
 
 async function exportStore(session: Session, path: string | undefined, command: Command): Promise<number> {

@@ -1,6 +1,6 @@
 /**
- * Alert delivery by webhook, shell command, `sendmail` or the desktop. The alert text is always passed as data, never as
- * part of a command line or header.
+ * Alert delivery by webhook, shell command, `sendmail` or the desktop. The alert text is always passed as
+ * data, never as part of a command line or header.
  */
 import { existsSync } from 'node:fs'
 import type { Notice } from './alert-rules.ts'

@@ -123,7 +123,8 @@ function conditionsIn(
   }
   const { usedBytes = 0, bytes: quota = 0 } = status.quota ?? {}
   if (quota > 0 && usedBytes >= (known.quota === undefined ? FULL_SHARE : DISK_FULL_SHARE) * quota) {
-    const text = `your quota is nearly full: ${size(usedBytes)} of ${size(quota)}. Retain fewer states, or offer more space`
+    const advice = 'Retain fewer states, or offer more space'
+    const text = `your quota is nearly full: ${size(usedBytes)} of ${size(quota)}. ${advice}`
     found.push({ subject: 'quota', delayMs: 0, text })
   }
   for (const { problem, name, message: text } of schedules) {

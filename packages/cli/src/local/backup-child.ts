@@ -1,4 +1,7 @@
-/** Runs `cairn backup` for the scheduler, in a child process, so that a large tree does not use the node's memory. */
+/**
+ * Runs `cairn backup` for the scheduler, in a child process, so that a large tree does not use the node's
+ * memory.
+ */
 import type { Readable } from 'node:stream'
 import {
   hiddenText,

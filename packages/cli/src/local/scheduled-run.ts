@@ -1,4 +1,6 @@
-/** One scheduled backup: the user's commands around it, its outcome, the ping, and the monthly test restore. */
+/**
+ * One scheduled backup: the user's commands around it, its outcome, the ping, and the monthly test restore.
+ */
 import {
   isSampleDue,
   isSettingArg,

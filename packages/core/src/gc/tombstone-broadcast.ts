@@ -1,14 +1,13 @@
 /**
  * Tombstone broadcast. The tombstones of collected blocks are sent to the slot's holders with exponential
  * backoff, and again whenever the holders change; a holder that missed one would otherwise resurrect the
- * block. The same pass finds expired tombstones.
- * Where members sleep, the holders change many times a day. There a member gets a tombstone again only once
- * its age has doubled, unless the preference lists have changed.
+ * block. The same pass finds expired tombstones. Where members sleep, the holders change many times a day,
+ * so only the tombstones of blocks that some inventory still lists are sent.
  */
 import { type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { type Holders, onlineMembers, reachableHolders } from '../placement/holders.ts'
+import { type Holders, reachableHolders } from '../placement/holders.ts'
 import { isTombstoneExpired, type SyncContext, type TombstonedCopy } from './tombstones.ts'
 
 /** Minimum number of intervals between full broadcasts under constant churn. An estimate. */
@@ -35,19 +34,12 @@ export interface Broadcast {
   /** Whether this pass also broadcasts old tombstones, and from when the next pass may. */
   includesOld: boolean
   oldDueMs: number
-  /** When this pass began, and the members that have been online since. */
-  pass: { atMs: number; online: readonly PeerId[] }
-  /** Per member, when the last pass began that sent it all due tombstones, under `placementVersion`. */
-  readonly sentAtMs: Record<'young' | 'old', Map<PeerId, number>>
-  placementVersion: number
 }
 
 export function createBroadcast(): Broadcast {
   const times = { nextMs: 0, broadcastMs: Number.NEGATIVE_INFINITY }
   const old = { lifetimeMs: 0, isHandingOver: false, includesOld: false, oldDueMs: Number.NEGATIVE_INFINITY }
-  const sentAtMs = { young: new Map(), old: new Map() }
-  const sent = { pass: { atMs: 0, online: [] }, sentAtMs, placementVersion: -1 }
-  return { listing: undefined, fromSlot: 0, queue: [], ...times, ...old, ...sent, viewVersion: -1, rounds: 0 }
+  return { listing: undefined, fromSlot: 0, queue: [], ...times, ...old, viewVersion: -1, rounds: 0 }
 }
 
 /** Whether to send the next tombstones or list the next page. */
@@ -94,31 +86,12 @@ interface PassContext extends SyncContext {
  * Decides what a pass does with old tombstones. A member that stood in for absent holders may have the only
  * ones, so it broadcasts them once more after the holders have returned.
  */
-function beginPass(broadcast: Broadcast, { config, holders, lifetimeMs, nowMs }: PassContext): void {
+function beginPass(broadcast: Broadcast, { config, lifetimeMs, nowMs }: PassContext): void {
   broadcast.isHandingOver = lifetimeMs < broadcast.lifetimeMs
   broadcast.lifetimeMs = lifetimeMs
   const isDue = isBroadcastRound(broadcast.rounds) && nowMs >= broadcast.oldDueMs
   broadcast.includesOld = isDue || broadcast.isHandingOver
   if (broadcast.includesOld) broadcast.oldDueMs = nowMs + config.keepEndedMs / OLD_BROADCASTS
-  const { maySleep, placement } = holders
-  if (maySleep.size === 0 || placement.version !== broadcast.placementVersion || broadcast.isHandingOver)
-    for (const times of Object.values(broadcast.sentAtMs)) times.clear()
-  broadcast.placementVersion = placement.version
-  broadcast.pass = { atMs: nowMs, online: isBroadcastRound(broadcast.rounds) ? onlineMembers(holders) : [] }
-}
-
-/** Whether the age of a tombstone has passed another power of two since the last pass to this member. */
-function isDueTo(
-  { pass, sentAtMs }: Broadcast,
-  id: PeerId,
-  { forMs }: TombstonedCopy,
-  { collectedTellMs, keepEndedMs }: DataConfig
-): boolean {
-  const thenMs = sentAtMs[forMs < keepEndedMs ? 'young' : 'old'].get(id) ?? Number.NEGATIVE_INFINITY
-  const ageThenMs = forMs - (pass.atMs - thenMs)
-  const doublings = (ageMs: number): number => Math.floor(Math.log2(1 + ageMs / collectedTellMs))
-  // A tombstone is listed only once its block is collected, so the last pass may have missed a young one.
-  return ageThenMs < collectedTellMs || doublings(forMs) > doublings(ageThenMs)
 }
 
 /** Applies one page of the listing. Returns the blocks whose tombstones can be dropped. */
@@ -142,7 +115,8 @@ export function recordCollected(
     const isDue =
       copy.forMs < deps.config.keepEndedMs ? isBroadcast : broadcast.includesOld || isHandedBack(copy)
     if (isExpired(copy)) expiredCopies.push(copy)
-    else if (isDue && copy.claims.length <= LIMITS.releaseClaims) broadcast.queue.push(copy)
+    else if (isDue && copy.isSettled !== true && copy.claims.length <= LIMITS.releaseClaims)
+      broadcast.queue.push(copy)
   }
   expiredCopies.push(...spent.filter(isExpired))
   return expiredCopies
@@ -157,19 +131,13 @@ export function nextBroadcast(
   const byPeer = new Map<PeerId, TombstonedCopy[]>()
   for (const copy of broadcast.queue.splice(0, LIMITS.collectPerMember)) {
     for (const id of reachableHolders(holders, slotOf(copy.key), copy.replicas)) {
-      if (id === self || !isDueTo(broadcast, id, copy, config)) continue
+      if (id === self) continue
       const batch = byPeer.get(id)
       if (batch === undefined) byPeer.set(id, [copy])
       else batch.push(copy)
     }
   }
-  const { pass } = broadcast
-  pass.online = pass.online.filter((id) => holders.standing.get(id)?.online === true)
   if (broadcast.fromSlot === 0 && broadcast.queue.length === 0) {
-    for (const id of pass.online) {
-      broadcast.sentAtMs.young.set(id, pass.atMs)
-      if (broadcast.includesOld) broadcast.sentAtMs.old.set(id, pass.atMs)
-    }
     broadcast.nextMs = nowMs + config.collectedTellMs
     broadcast.broadcastMs = nowMs
     broadcast.rounds++

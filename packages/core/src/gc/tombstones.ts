@@ -16,6 +16,8 @@ import type { Copy } from './release.ts'
 /** A block with tombstones, and the age of the youngest as known to this member. */
 export interface TombstonedCopy extends Copy {
   forMs: number
+  /** For a collected block: the inventories show that no member still has a live claim on it. */
+  isSettled?: boolean
 }
 
 export interface SyncContext {

@@ -25,9 +25,8 @@ import type { Copy } from '../../src/gc/release.ts'
 import { allUnclaimed } from '../../src/gc/sweep.ts'
 import type { TombstonedCopy } from '../../src/gc/tombstones.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
-import { allowSleep } from '../../src/placement/sleepers.ts'
 import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
-import { CONFIG, holdersOf, keyIn, member, peer, sha256 } from '../support/data.ts'
+import { CONFIG, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
 
 const N = 3
 const onCollectMessage = (state: Collector, from: PeerId, message: CollectMessage, nowMs = 0) =>
@@ -452,20 +451,14 @@ collect('broadcasts back off while holders are stable, but every pass expires to
   assert.equal(reported, [0, 1, 2, 4, 8])
 })
 
-collect('among sleepers, a tombstone is repeated as its age doubles, and not at each sleep and wake', () => {
-  const holders = holdersOf(5)
-  allowSleep(holders, [member(4)])
+collect('a tombstone is not broadcast once no inventory lists its block', () => {
   const state = createCollector(peer(0), RUN_ID, CONFIG)
-  const tombstoned = copy(keyIn(slotOfOthers, 0))
-  const sentAtHours: number[] = []
-  for (let hour = 1; hour < 100; hour++) {
-    holders.version++
-    const nowMs = hour * (collectedTellMs + collectIntervalMs)
-    const token = listing(collectTick(state, holders, nowMs), true)?.token ?? 0
-    const listed = { token, copies: [{ ...tombstoned, forMs: nowMs }], spent: [], next: undefined }
-    if (rpc(onUnclaimed(state, { ...AROUND, holders }, listed, nowMs)).length > 0) sentAtHours.push(hour)
-  }
-  assert.equal(sentAtHours, [1, 3, 7, 15, 31, 63])
+  const [listed, settled] = young([0, 1].map((i) => copy(keyIn(slotOfOthers, i))))
+  assert.ok(listed !== undefined && settled !== undefined)
+  const token = listing(collectTick(state, HOLDERS, collectIntervalMs), true)?.token ?? 0
+  const found = { token, copies: [listed, { ...settled, isSettled: true }], spent: [], next: undefined }
+  const sent = rpc(onUnclaimed(state, AROUND, found, 0)).flatMap(({ message }) => copiesIn(message.groups))
+  assert.equal([...new Set(sent.map(({ key }) => key))], [listed.key])
 })
 
 collect('old tombstones are broadcast daily while they wait, and once more before they expire', () => {

@@ -131,7 +131,12 @@ export async function listTombstoned(shell: GcDeps, action: ActionOf<'list-uncla
   }
   // A block that can't be read is not reported as gone.
   const { blocks, spent, ...rest } = found ?? { blocks: [], spent: [], slots: [], next: undefined }
-  const copies = blocks.map(copyWith)
+  const settled = await attempt(shell, 'cannot read the inventories', () =>
+    shell.sleep.unlistedBlocks(action.collected ? blocks.map(({ key }) => key) : [])
+  )
+  const copies = blocks
+    .map(copyWith)
+    .map((one) => (settled?.has(one.key) ? { ...one, isSettled: true } : one))
   const mayExpire = spent.length > 0 || copies.some(({ forMs }) => forMs >= shell.core.config.keepEndedMs)
   if (action.collected && action.fromSlot === 0 && mayExpire)
     await attempt(shell, 'cannot learn when other nodes were online', () => learnAttendance(shell))

@@ -66,7 +66,7 @@ export async function runSweep(
   history: SweepHistory,
   signal: AbortSignal
 ): Promise<SweepResult> {
-  const { names, unfolded } = await listRecords(shell)
+  const { names, unfolded } = await listRecords(shell, undefined, { currentOnly: true })
   const { reached, unreadable } = await walkAll(shell, names, signal)
   const result: SweepResult = {
     suspects: new Map(),
@@ -138,13 +138,20 @@ async function* unreachedClaims(
  */
 function claimantFinder(shell: SweepDeps, names: readonly Retention[], result: SweepResult) {
   const byId = new Map(names.map((name) => [name.record.id, name]))
-  const byUpload = new Map<string, Retention>()
-  for (const name of names) {
-    const { owner } = name.record
-    const { uploads, past } = adoptedUploads(name.record, owner)
-    for (const id of [...uploads, ...past]) byUpload.set(`${owner} ${id}`, name)
+  const byUpload = pinsByUpload(names)
+  let removedByUpload: Promise<Map<string, Retention>> | undefined
+  /** The records of removed pins accumulate for ever, so they are listed only if a claim may be theirs. */
+  const pinOfUpload = async (upload: string): Promise<Retention | undefined> => {
+    if (byUpload.has(upload)) return byUpload.get(upload)
+    removedByUpload ??= listRecords(shell).then(({ names: all }) =>
+      pinsByUpload(all.filter(({ trees }) => trees.length === 0))
+    )
+    return (await removedByUpload).get(upload)
   }
-  /** No node lists an expired name. One that exists has not been walked, so its claims cannot be judged. */
+  /**
+   * A removed or expired name is not listed. One that exists has not been walked, so its claims cannot be
+   * judged.
+   */
   const readUnlisted = async (id: string): Promise<Retention | undefined> => {
     const name = await readNameById(shell, id)
     if (name?.trees.length === 0) return name
@@ -155,7 +162,8 @@ function claimantFinder(shell: SweepDeps, names: readonly Retention[], result: S
     const proof = (await shell.store.known(key))?.claims.find((one) => one.claimant === claimant)?.proof
     if (proof === undefined) return undefined // the block has just been deleted
     const { kind, owner, id, sequence } = changeOf(shell, proof)
-    const name = kind === 'ref' ? (byId.get(id) ?? (await readUnlisted(id))) : byUpload.get(`${owner} ${id}`)
+    const name =
+      kind === 'ref' ? (byId.get(id) ?? (await readUnlisted(id))) : await pinOfUpload(`${owner} ${id}`)
     return name && { claim: { kind, owner, id, sequence }, name }
   }
   const known = createLru<string, Promise<Claimant | undefined>>({ max: SUSPECTS_MAX })
@@ -164,4 +172,15 @@ function claimantFinder(shell: SweepDeps, names: readonly Retention[], result: S
     known.set(claimant, found)
     return found
   }
+}
+
+/** By the owner and the id of each upload whose claims a pin has taken over. */
+function pinsByUpload(names: readonly Retention[]): Map<string, Retention> {
+  const pins = new Map<string, Retention>()
+  for (const name of names) {
+    const { owner } = name.record
+    const { uploads, past } = adoptedUploads(name.record, owner)
+    for (const id of [...uploads, ...past]) pins.set(`${owner} ${id}`, name)
+  }
+  return pins
 }

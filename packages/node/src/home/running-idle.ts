@@ -1,4 +1,6 @@
-/** The idle time of an upload that its client resumes once the machine runs again, as a scheduled backup does. */
+/**
+ * The idle time of an upload that its client resumes once the machine runs again, as a scheduled backup does.
+ */
 
 /** After this time, ms, even a node that never runs for long gives up: a month switched off, and a margin. */
 const OFF_MS_MAX = 45 * 86_400_000

@@ -46,6 +46,8 @@ export interface Sleep {
   sleepers(): Map<PeerId, string>
   /** The storing sleepers whose inventory has arrived only in part. They may have any block. */
   unlistedSleepers(): PeerId[]
+  /** The blocks that no node lists as claimed. Empty unless every storing node has a complete inventory. */
+  unlistedBlocks(keys: readonly BlockKey[]): Promise<Set<BlockKey>>
   /** Has no entry for a block that no sleeper has confirmed. */
   sleepingCopies(keys: readonly BlockKey[]): Promise<Map<BlockKey, ListedCopies>>
   /**

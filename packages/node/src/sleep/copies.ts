@@ -42,6 +42,19 @@ export async function listedCopies(
   return new Map(keys.map((key, i) => [key, copiesOf(key, stored[i] as SlotRows)]))
 }
 
+export async function unlistedBlocks(
+  { core: { holders } }: CopiesDeps,
+  table: InventoryTable,
+  keys: readonly BlockKey[]
+): Promise<Set<BlockKey>> {
+  const storing = [...onlineStoringMembers(holders), ...sleepingStoringMembers(holders)]
+  if (!storing.every((id) => table.sources().get(id)?.isComplete)) return new Set()
+  const stored = await table.readSlots(keys.map(slotOf))
+  const isListed = (key: BlockKey, rows: SlotRows): boolean =>
+    rows.some(({ parts }) => parts.some(({ ids }) => ids.includes(blockIdOf(key))))
+  return new Set(keys.filter((key, i) => !isListed(key, stored[i] as SlotRows)))
+}
+
 export interface CountPorts {
   /** Publishes this node's changes. */
   flush(): Promise<unknown>

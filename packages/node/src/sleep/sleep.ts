@@ -14,7 +14,7 @@ import {
 import { within } from '../base/within.ts'
 import { ownLossDigest } from '../health/loss-token.ts'
 import type { Sleep } from '../shell/sleep.ts'
-import { countCopies, listedCopies } from './copies.ts'
+import { countCopies, listedCopies, unlistedBlocks } from './copies.ts'
 import { openDeferredClaims } from './deferred-claims.ts'
 import { openInventoryTable } from './inventory-table.ts'
 import { createMissedTombstones } from './missed-tombstones.ts'
@@ -142,6 +142,8 @@ function sleepViews(state: State) {
       sleepingStoringMembers(shell().core.holders).filter(
         (id) => table.sources().get(id)?.isComplete !== true
       ),
+    unlistedBlocks: async (keys) =>
+      isActive(state) ? await unlistedBlocks(shell(), table, keys) : new Set(),
     async sleepingCopies(keys) {
       if (sleepingStoringMembers(shell().core.holders).length === 0) return new Map()
       const copies = await listedCopies(shell(), table, keys)

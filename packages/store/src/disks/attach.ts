@@ -160,7 +160,7 @@ export async function examine({ set, node, home }: AttachContext, spec: DiskSpec
   if (isForeign) {
     throw refuse(
       `${storeOn(path)} ${label ? 'belongs to another node' : 'exists and is not a disk of this node'}`,
-      'choose another folder, or remove that one if its data is no longer needed'
+      'choose another folder. To restore the backups on that one, run: cairn store restore DIR'
     )
   }
   for (const disk of set.disks) {

@@ -1,0 +1,52 @@
+/** Expired states make way for a run that does not fit its quota, as in Time Machine. */
+import { setTimeout as wait } from 'node:timers/promises'
+import type { Context } from '../api/context.ts'
+import { latestState, nextStateMs, removeState, statesOf, titleAt, withFileBytes } from '../states/states.ts'
+import { lastSurvivor } from '../states/survival.ts'
+import type { Plan } from './plan.ts'
+import { expiredStates } from './prune.ts'
+
+/** The wait for the quota to show the freed space, and the interval of its checks, ms. */
+const RELEASE_MS = 120_000
+const POLL_MS = 1_000
+/** The usage has settled once so many checks in a row find it unchanged. */
+const SETTLED_POLLS = 3
+
+/**
+ * Removes the states that would expire once this run is saved. The run may still fail, so the latest state
+ * stays, and so does the latest that would survive the loss of this machine.
+ * @returns their titles, once the quota shows their space
+ */
+export async function makeWay(context: Context, { options, settings, ref }: Plan): Promise<string[]> {
+  const { reporter, signal } = context
+  const { name, allowShrink = false } = options
+  const client = await context.client()
+  const states = await statesOf(client, name, signal)
+  const latest = latestState(states, Date.now())
+  const { retention, timeZone, gapMs } = settings
+  if (latest === undefined || retention === undefined) return []
+  const atMs = nextStateMs(states, Date.now())
+  const [{ bytes } = latest] = await withFileBytes(context, [latest])
+  const added = { name: titleAt(name, atMs), atMs, bytes }
+  const pruning = { name, states, added, receipts: [], retention, timeZone, gapMs, allowShrink }
+  const survivor = await lastSurvivor(client, { states, ref }, signal)
+  if (survivor === undefined) return []
+  const stays = [latest.name, survivor.name]
+  const expired = (await expiredStates(context, pruning)).filter((state) => !stays.includes(state.name))
+  if (expired.length === 0) return []
+
+  reporter.info('The quota is full, so the expired states are removed first.')
+  const usedBytes = async () => (await client.status()).quota?.usedBytes ?? 0
+  const before = await usedBytes()
+  for (const state of expired)
+    if (await removeState(client, state))
+      reporter.emit({ type: 'pruned', title: state.name, root: state.root, retention })
+  const untilMs = performance.now() + RELEASE_MS
+  for (let [last, polls] = [before, 0]; polls < SETTLED_POLLS && performance.now() < untilMs; ) {
+    await wait(POLL_MS, undefined, { signal })
+    const now = await usedBytes()
+    polls = now < before && now === last ? polls + 1 : 0
+    last = now
+  }
+  return expired.map((state) => state.name)
+}
