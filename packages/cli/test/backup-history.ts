@@ -49,6 +49,7 @@ for (const flag of ['--encrypt', '--no-encrypt']) {
       const rewrite = (...more: string[]) => cairn('backup', 'rewrite', 'b', '--exclude', '/private', ...more)
       assert.is((await rewrite('--dry-run')).stdout, 'removed  private/big\nremoved  private/key\n')
       assert.is((await rewrite()).exit, 2, 'it must be confirmed')
+      assert.is((await rewrite('--exclude', '*', '--yes')).exit, 2, 'no state may become empty')
       assert.is((await cairn('cat', 'b/private/key')).stdout, 'secret')
 
       const done = await rewrite('--yes')
@@ -75,7 +76,7 @@ for (const flag of ['--encrypt', '--no-encrypt']) {
       await scope.restart((old) => cp(join(old, 'store'), disk, { recursive: true }))
       const offline = (...args: string[]) => inProcess(['--home', home, 'store', 'restore', disk, ...args])
       if (flag === '--encrypt') {
-        assert.match((await offline()).stderr, 'need another encryption key')
+        assert.match((await offline()).stderr, 'another encryption key is needed')
         await cp(join(folder, 'home/keys'), join(home, 'keys'), { recursive: true })
       }
       const rows = (await offline('--json')).stdout
@@ -83,6 +84,7 @@ for (const flag of ['--encrypt', '--no-encrypt']) {
         .split('\n')
         .map((line) => JSON.parse(line))
       assert.equal(rows.map(({ files }) => files).sort(), [2, 4, 5])
+      assert.ok(rows.every(({ isComplete }) => isComplete))
       const target = join(folder, 'back')
       assert.is((await offline('--target', target)).exit, 2, 'it does not guess among states')
       const { root } = rows.find(({ files }) => files === 5)

@@ -55,6 +55,11 @@ test('after cairn backup, the name of a newer command is a folder if --name is g
     rewritten('--home backup backup -q redate --name a'),
     '--home backup backup run -q redate --name a'
   )
+  const dump = '--name run --stdin-from-command -- pg_dump -h db'
+  assert.equal(
+    [rewritten(`backup ${dump}`), rewritten(`backup schedule ${dump}`)],
+    [`backup run ${dump}`, `backup schedule ${dump}`]
+  )
   for (const line of ['backup diff a', 'backup schedule diff --name a', 'put backup diff --name a'])
     assert.is(rewritten(line), line)
 })

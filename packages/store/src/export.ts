@@ -53,6 +53,7 @@ export async function* exportBlocks(
 export interface OfflineStore {
   /** The keys of the blocks that take at most this many bytes on the disk. */
   keysUpTo(bytes: number): BlockKey[]
+  has(key: BlockKey): boolean
   /** Undefined if the block is absent or corrupt. */
   get(key: BlockKey): Promise<Uint8Array | undefined>
 }
@@ -76,6 +77,7 @@ export async function openOffline(
   }
   return {
     keysUpTo: (bytes) => [...index].flatMap(([key, { size }]) => (size <= bytes ? key : [])),
+    has: (key) => index.has(key),
     async get(key) {
       const location = index.get(key)
       if (location === undefined) return undefined

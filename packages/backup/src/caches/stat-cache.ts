@@ -55,11 +55,13 @@ export interface StatCacheId {
   settings: object
   /** Compares only the size and the modification time, for file systems without stable inodes. */
   ignoreInode?: boolean | undefined
+  /** The path is a single file, which has no name in the tree, and so a cache of its own. */
+  isFile?: boolean
 }
 
 export async function openStatCache(
   home: string,
-  { path, name, settings, ignoreInode = false }: StatCacheId,
+  { path, name, settings, ignoreInode = false, isFile = false }: StatCacheId,
   limits = trackLimits()
 ): Promise<StatCache> {
   const fileFor = (...key: string[]) => {
@@ -68,10 +70,11 @@ export async function openStatCache(
   }
   // Without inodes, a file of another folder could pass for the same.
   const [byName, byPath] = [fileFor(name), fileFor(resolve(path), name)]
-  const [file, other] = ignoreInode ? [byPath, byName] : [byName, byPath]
+  const isByPath = ignoreInode || isFile
+  const [file, other] = isByPath ? [byPath, byName] : [byName, byPath]
   const own = await file.read()
   // Version 0.5.1 always included the path.
-  const body = own.length > 0 || ignoreInode ? own : await other.read()
+  const body = own.length > 0 || isByPath ? own : await other.read()
   const settling = createSettling(await settlingTimeMs())
   const offsets = indexLines(body)
   const next = createBodyWriter(body)
@@ -128,7 +131,7 @@ export async function openStatCache(
       const rest = visitedUpTo === -1 ? 0 : lineEnd(body, visitedUpTo) + 1
       for (let at = rest; retainsUnvisited && at < body.length; at = lineEnd(body, at) + 1)
         if (reserve(lineEnd(body, at) - at)) next.reuse(at, lineEnd(body, at))
-      await other.write([])
+      if (!isFile) await other.write([])
       await file.write(next.parts())
     }
   }

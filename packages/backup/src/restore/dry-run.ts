@@ -12,7 +12,7 @@ import { coverageOf } from '../states/coverage.ts'
 import { blocksOf, find } from '../states/dag.ts'
 import type { Change } from '../states/tree-diff.ts'
 import { targetOf } from './download.ts'
-import { checkMayDelete, extraEntries } from './extra-entries.ts'
+import { checkMayDelete, deletableEntries } from './extra-entries.ts'
 import { withLatestState } from './latest-state.ts'
 import { describePart } from './unreadable-parts.ts'
 
@@ -48,6 +48,6 @@ export async function* restoreChanges(
     yield { path, what: how === 'missing here' ? 'added' : 'changed' }
   if (coverage === undefined) return
   const onUnread = (_: string, error: CairnError) => reporter.warn(`cannot list ${safe(error.message)}`)
-  for await (const { path } of extraEntries(context, { cid, getBlock, target, coverage }, onUnread))
-    yield { path: path.join('/'), what: 'removed' }
+  for await (const path of deletableEntries(context, { cid, getBlock, target, coverage }, onUnread))
+    yield { path, what: 'removed' }
 }

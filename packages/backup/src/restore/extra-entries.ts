@@ -3,7 +3,7 @@
  * covers count: a file that no run would store has no copy in any state.
  */
 import { lstatSync } from 'node:fs'
-import { lstat, rmdir, unlink, utimes } from 'node:fs/promises'
+import { lstat, readdir, rmdir, unlink, utimes } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { CODECS, type GetBlock, readDirectory, readNode, resolvePath } from '@cairn/blocks'
 import { diskError, diskPath, setMode, unlockDirectory, walkPath } from '@cairn/blocks/fs'
@@ -37,7 +37,7 @@ export async function checkMayDelete(
       hint: 'restore into an empty folder instead, or omit --delete'
     })
   if (coverage?.sources === undefined)
-    throw refusal('--delete needs a backup whose paths and settings are known')
+    throw refusal('--delete needs a complete state of a backup whose paths and settings are known')
   if (coverage.isIncomplete)
     throw refusal('the state is incomplete, so it may lack files that were never deleted')
   for (const source of coverage.sources) {
@@ -108,19 +108,42 @@ export async function deleteExtraEntries(
   onFailure: (path: string, error: CairnError) => void
 ): Promise<number> {
   let deleted = 0
-  const remove = async ({ path }: ExtraEntry): Promise<void> => {
-    if (!(await removeEntry(join(comparison.target, ...path), onFailure))) return
+  for await (const { path } of contentFirst(extraEntries(context, comparison, onFailure))) {
+    if (!(await removeEntry(join(comparison.target, ...path), onFailure))) continue
     deleted++
     context.reporter.emit({ type: 'deleted', path: path.join('/') })
   }
-  const folders: ExtraEntry[] = []
-  for await (const entry of extraEntries(context, comparison, onFailure)) {
-    while (!startsWith(entry.path, folders.at(-1)?.path ?? [])) await remove(folders.pop() as ExtraEntry)
-    if (entry.isDirectory) folders.push(entry)
-    else await remove(entry)
-  }
-  for (const folder of folders.reverse()) await remove(folder)
   return deleted
+}
+
+/** The paths that `deleteExtraEntries` would delete. */
+export async function* deletableEntries(
+  context: Context,
+  comparison: Comparison,
+  onUnread: (path: string, error: CairnError) => void
+): AsyncGenerator<string, void> {
+  /** The number of deletable entries in each folder that is not finished. */
+  const counts = new Map<string, number>()
+  for await (const { path, isDirectory } of contentFirst(extraEntries(context, comparison, onUnread))) {
+    const [own, parent] = [path.join('/'), path.slice(0, -1).join('/')]
+    const inside = counts.get(own) ?? 0
+    counts.delete(own)
+    const names = isDirectory ? await readdir(diskPath(join(comparison.target, ...path))) : []
+    if (names.length > inside) continue
+    counts.set(parent, (counts.get(parent) ?? 0) + 1)
+    yield own
+  }
+}
+
+/** Moves each folder behind its content. */
+async function* contentFirst(entries: AsyncIterable<ExtraEntry>): AsyncGenerator<ExtraEntry, void> {
+  const folders: ExtraEntry[] = []
+  for await (const entry of entries) {
+    while (!startsWith(entry.path, folders.at(-1)?.path ?? [])) yield folders.pop() as ExtraEntry
+    if (entry.isDirectory) folders.push(entry)
+    else yield entry
+  }
+  yield* folders.reverse()
 }
 
 /** Removes a file, a symlink or an empty folder, and leaves the mode and time of its parent as they are. */

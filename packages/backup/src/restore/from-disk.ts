@@ -10,6 +10,7 @@ import {
   encryptedRoot,
   type GetBlock,
   keyOf,
+  linksOf,
   parseCid,
   readDirectory,
   readNode,
@@ -33,6 +34,7 @@ type Cid = RestoreResult['cid']
 /** The blocks of a disk. */
 export interface Disk {
   keysUpTo(bytes: number): BlockKey[]
+  has(key: BlockKey): boolean
   get(key: BlockKey): Promise<Uint8Array | undefined>
 }
 
@@ -41,14 +43,14 @@ interface Summary {
   bytes: number
   /** The latest modification time in the tree, which stands for its date. */
   modifiedMs: number
-  /** False if a folder, or the root of a file, is not on the disk. */
-  isListable: boolean
 }
 
 export interface FoundTree extends Summary {
   root: Cid
   /** Its first few entries. */
   names: string[]
+  /** Whether all its blocks are on the disk. If not, its files and bytes may be too few. */
+  isComplete: boolean
 }
 
 /** An encrypted root, and that of a claim group, is a folder of two entries. */
@@ -78,6 +80,18 @@ export async function findOnDisk(
   for (const key of disk.keysUpTo(ROOT_BYTES_MAX))
     for (const root of await rootsAt(cidOfKey(key, 'dag-pb'), stored)) roots.set(`${root}`, root)
   const summaries = new Map<string, Summary>()
+  const complete = new Map<BlockKey, boolean>()
+  const isComplete = async (cid: Cid): Promise<boolean> => {
+    const key = keyOf(cid)
+    if (cid.code === CODECS.raw) return disk.has(key)
+    const known = complete.get(key)
+    if (known !== undefined) return known
+    const bytes = await disk.get(key)
+    let hasAll = bytes !== undefined
+    for (const link of bytes === undefined ? [] : linksOf(cid, bytes)) hasAll &&= await isComplete(link.cid)
+    complete.set(key, hasAll)
+    return hasAll
+  }
   const trees: FoundTree[] = []
   let locked = 0
   for (const root of roots.values()) {
@@ -86,7 +100,12 @@ export async function findOnDisk(
       if ((await stat(root, getBlock)).type === 'directory')
         for await (const { name } of readDirectory(root, getBlock))
           if (names.push(name) === NAMES_SHOWN) break
-      trees.push({ root, names, ...(await summarize(root, getBlock, summaries)) })
+      trees.push({
+        root,
+        names,
+        isComplete: await isComplete(root),
+        ...(await summarize(root, getBlock, summaries))
+      })
     } catch (error) {
       if (CairnError.is(error, 'WRONG_SECRET')) locked++
       else if (!isUnreadable(error)) throw error // without its top, nothing of a tree can be restored
@@ -113,7 +132,7 @@ async function rootsAt(cid: Cid, stored: GetBlock): Promise<Cid[]> {
 
 /** @param known the folders so far, most of which the states of a backup share */
 async function summarize(cid: Cid, getBlock: GetBlock, known: Map<string, Summary>): Promise<Summary> {
-  const summary = known.get(`${cid}`) ?? { files: 0, bytes: 0, modifiedMs: 0, isListable: true }
+  const summary = known.get(`${cid}`) ?? { files: 0, bytes: 0, modifiedMs: 0 }
   if (known.has(`${cid}`)) return summary
   try {
     const bytes = await getBlock(cid)
@@ -127,11 +146,9 @@ async function summarize(cid: Cid, getBlock: GetBlock, known: Map<string, Summar
       summary.files += below.files
       summary.bytes += below.bytes
       summary.modifiedMs = Math.max(summary.modifiedMs, below.modifiedMs)
-      summary.isListable &&= below.isListable
     }
   } catch (error) {
-    if (!isUnreadable(error)) throw error
-    summary.isListable = false
+    if (!isUnreadable(error)) throw error // `isComplete` reports it
   }
   known.set(`${cid}`, summary)
   return summary

@@ -130,8 +130,13 @@ export async function listStates(context: Context, name: string) {
       incomplete: isIncomplete(state.root, ref?.metadata),
       lost: await isLost(state.root)
     })
-  if ((await partialOf(client, name, signal)) !== undefined) context.reporter.warn(partialText(name))
-  if (states.length === 0) return { states }
+  const hasPartial = (await partialOf(client, name, signal)) !== undefined
+  if (hasPartial) context.reporter.warn(partialText(name))
+  if (states.length === 0)
+    return {
+      states,
+      isBegun: hasPartial || (await readRecord(home, 'schedule', name, () => {})) !== undefined
+    }
   const details = await detailsOf(context, name, states, ref)
   if (states.some(({ lost }) => lost)) details.warnings.push(lostText(name))
   const { sources = [] } = await readBackupRecord(ref?.metadata, await context.secret())

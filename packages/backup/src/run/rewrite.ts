@@ -51,7 +51,7 @@ export async function rewrite(context: Context, name: string, options: RewriteOp
   const ref = await backupRef(client, name, signal)
   const states = await statesUnderRetention(context, name, await statesOf(client, name, signal))
   if (ref?.root === undefined || states.length === 0)
-    throw new CairnError('NOT_FOUND', `there is no backup of ${safe(name)}`, { hint: 'cairn backup ls' })
+    throw new CairnError('NOT_FOUND', `${safe(name)} is no backup with a state`, { hint: 'cairn backup ls' })
   const rival = await rivalBackup(context, name, states)
   if (rival !== undefined) throw rivalError(rival, 'remove one of the two names first')
   const { sources } = await readBackupRecord(ref.metadata, await context.secret())
@@ -61,7 +61,7 @@ export async function rewrite(context: Context, name: string, options: RewriteOp
   const { affected, files } = await findAffected(job, states, options.onMatch)
   if (files === 0) {
     throw new CairnError('NOT_FOUND', `no state of ${safe(name)} has a file that matches`, {
-      hint: 'cairn backup find PATTERN shows the paths in the states'
+      hint: 'case matters here; cairn backup find PATTERN shows the paths in the states'
     })
   }
   const from = counted(affected.length, 'state')
@@ -91,15 +91,28 @@ async function findAffected(
 ) {
   const affected: BackupState[] = []
   const [all, current] = [new Set<string>(), new Set<string>()]
+  let files = 0
   for (const [i, state] of states.entries()) {
     for await (const { path, what } of diffTrees(states[i - 1]?.root, state.root, getBlock)) {
-      if (path === '' || path === METADATA_FILE || !isExcluded(path.split('/'), false)) continue
+      if (path === METADATA_FILE) continue
+      if (what !== 'changed') files += what === 'added' ? 1 : -1
+      if (path === '' || !isExcluded(path.split('/'), false)) continue
       if (what === 'removed') current.delete(path)
       else current.add(path)
       if (!all.has(path)) onMatch(path)
       all.add(path)
     }
-    if (current.size > 0) affected.push(state)
+    if (current.size === 0) continue
+    if (current.size === files) {
+      throw new CairnError(
+        'BAD_REQUEST',
+        `nothing was changed, because all files of ${safe(state.name)} match`,
+        {
+          hint: 'check the pattern; to remove a whole state, run cairn rm STATE'
+        }
+      )
+    }
+    affected.push(state)
   }
   return { affected, files: all.size }
 }

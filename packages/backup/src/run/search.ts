@@ -25,7 +25,8 @@ function matcherOf(text: string): (path: string) => boolean {
   if (text.trim() === '') throw new CairnError('BAD_REQUEST', 'the pattern is empty')
   const pattern = /[*?[]/.test(text) ? parsePattern(fold(text).replace(/^[#!]/, '\\$&')) : undefined
   return (path) =>
-    fold(path).includes(fold(text)) || pattern?.matches(fold(path).split('/').map(bytesOf), false) === true
+    fold(`/${path}`).includes(fold(text)) ||
+    pattern?.matches(fold(path).split('/').map(bytesOf), false) === true
 }
 
 /**
@@ -41,6 +42,8 @@ export async function* findFiles(
   const client = await context.client()
   const getBlock = blocksOf(client, signal)
   const backups = [...(await allBackups(client, signal))].filter(([one]) => one === (name ?? one))
+  if (name !== undefined && backups.length === 0)
+    throw new CairnError('NOT_FOUND', `${safe(name)} is no backup with a state`, { hint: 'cairn backup ls' })
   let [isFound, failure]: [boolean, CairnError | undefined] = [false, undefined]
   for (const [, states] of backups.sort(([a], [b]) => (a < b ? -1 : 1))) {
     let newer: BackupState | undefined

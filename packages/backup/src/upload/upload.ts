@@ -264,7 +264,7 @@ async function begin({
   const cache = await cacheFor(
     context,
     { ...options, ...omitUndefined({ name: cacheName }), encrypt },
-    sources,
+    { path, isFile: !isDirectory },
     limits
   )
   const trees = cacheName === undefined ? undefined : await openTreeCache(context.home, cacheName, limits)
@@ -330,16 +330,12 @@ async function measureAll(
 async function cacheFor(
   context: Context,
   options: UploadOptions,
-  sources: Sources,
+  source: { path: string; isFile: boolean },
   limits: LimitTracker
 ): Promise<StatCache | undefined> {
   const { name, expect, encrypt } = options
   const { digests = 'all', hash = 'sha2-256', preserve = false, chunker = 'fixed' } = options
   if (name === undefined || expect !== undefined) return undefined
   const settings = { hash, digests, preserve, chunker, encrypt }
-  return openStatCache(
-    context.home,
-    { path: sources.root, name, settings, ignoreInode: options.ignoreInode },
-    limits
-  )
+  return openStatCache(context.home, { ...source, name, settings, ignoreInode: options.ignoreInode }, limits)
 }

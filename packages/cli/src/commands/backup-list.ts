@@ -71,7 +71,7 @@ export async function printBackups(session: Session): Promise<void> {
 
 export async function printStates(session: Session, name: string): Promise<number> {
   const { out } = session
-  const { states, details, folder } = await listStates(session, name)
+  const { states, details, folder, isBegun } = await listStates(session, name)
   const titles = ['STATE', '>SINCE', '>SIZE', ...(states.some(resultOf) ? ['RESULT'] : [])]
   await out.list(states, titles, (state) => {
     const cells = [safe(state.name), ago(savedMsOf(state)), size(state.bytes), resultOf(state) ?? '-']
@@ -79,7 +79,9 @@ export async function printStates(session: Session, name: string): Promise<numbe
   })
   const latest = latestState(states, Date.now()) ?? states[0]
   if (latest === undefined || details === undefined) {
-    out.info(`there is no backup of ${safe(name)}: cairn backup PATH --name ${quoted(name)}`)
+    if (isBegun === true)
+      out.info(`${safe(name)} has no state yet; cairn backup ls shows its schedule and last error`)
+    else out.info(`there is no backup of ${safe(name)}: cairn backup PATH --name ${quoted(name)}`)
     return EXIT.notFound
   }
   printDetails(session, name, details)

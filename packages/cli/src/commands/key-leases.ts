@@ -1,7 +1,7 @@
 /** `cairn key renew|adopt`: leases of the names and pins that a user stored through other nodes. */
 import type { LeaseRenewal, LeaseRenewalRequest, RenewedOwner } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
-import { CairnError, fromRefName } from '@cairn/core'
+import { CairnError, fromRefName, isClaimGroupName } from '@cairn/core'
 import { isPersonal } from '@cairn/core/internal'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
@@ -144,7 +144,10 @@ async function warnOfFailures(session: Session, { failed }: Pick<LeaseRenewal, '
   const refs = await (await session.client()).refs.list({ all: true, signal })
   const plainNames = new Map(refs.map(({ hiddenAs, name }) => [hiddenAs, name]))
   for (const { name, reason } of failed.slice(0, FAILURES_MAX)) {
-    out.warn(`${safe(plainNames.get(name) ?? fromRefName(name))}: ${safe(reason)}`)
+    const title = isClaimGroupName(name)
+      ? 'the states of a backup'
+      : (plainNames.get(name) ?? fromRefName(name))
+    out.warn(`${safe(title)}: ${safe(reason)}`)
   }
   if (failed.length > FAILURES_MAX)
     out.warn(`and ${failed.length - FAILURES_MAX} more: cairn key renew --json`)

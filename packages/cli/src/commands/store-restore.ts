@@ -50,7 +50,8 @@ async function run(
   if (target !== undefined && root !== undefined)
     return printWritten(out, await restoreFromDisk(session, disk, root, { ...flags, target }))
   if (trees.length === 0) {
-    const others = locked === 0 ? '' : `; ${plural(locked, 'state')} on it need another encryption key`
+    const others =
+      locked === 0 ? '' : `; another encryption key is needed for ${plural(locked, 'state')} on it`
     throw new CairnError('NOT_FOUND', `found no backup that can be read in ${safe(path)}${others}`, {
       hint: locked === 0 ? 'try another disk of the network' : 'restore the key with cairn key recover'
     })
@@ -60,8 +61,8 @@ async function run(
   throw new CairnError('BAD_REQUEST', 'the disk has several states, so nothing was restored', { hint })
 }
 
-function rowOf({ root, modifiedMs, files, bytes, names, isListable }: FoundTree): string[] {
+function rowOf({ root, modifiedMs, files, bytes, names, isComplete }: FoundTree): string[] {
   const modified = modifiedMs === 0 ? '-' : new Date(modifiedMs).toISOString().slice(0, 19).replace('T', ' ')
-  const content = safe(names.join(', ')) + (isListable ? '' : ' (parts are on other disks)')
+  const content = safe(names.join(', ')) + (isComplete ? '' : ' (parts are on other disks)')
   return [`${root}`, modified, count(files), size(bytes), content]
 }

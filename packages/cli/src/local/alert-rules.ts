@@ -147,7 +147,7 @@ function resolvedText(subject: string, who: string | undefined, { status, peers 
   if (subject === 'names no-quorum') return 'all names and buckets have a quorum again'
   if (subject === 'names fork') return 'all forks are resolved'
   if (subject.startsWith('backup ')) return `the backup ${who} is no longer overdue`
-  if (subject.startsWith('failed ')) return `the backup ${who} no longer fails`
+  if (subject.startsWith('failed ')) return `the backup ${who} has been saved, or is no longer scheduled`
   if (subject.startsWith('unrestorable ')) return `the test restore of ${who} no longer fails`
   if (subject === 'quota') return 'your quota has free space again'
   if (subject.startsWith('incomplete ')) return `the backup ${who} is no longer incomplete`

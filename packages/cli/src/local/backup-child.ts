@@ -16,7 +16,7 @@ import type { Output } from '../output/output.ts'
 import { ownCommand } from './own-command.ts'
 
 /** The time that an interrupted backup has to save its partial state, before its node stops, ms. */
-const STOP_MS = 5_000
+const STOP_MS = 10_000
 /** Longer lines of a child process are skipped. Only a put's list of all unreadable entries is that long. */
 const LINE_CHARS_MAX = 256 * 1024
 
@@ -63,6 +63,7 @@ export async function runCommand(
   }
   let timer: NodeJS.Timeout | undefined
   const stop = (): void => {
+    options.out.info(`backup ${safe(name)}: interrupted; it continues when the node starts again`)
     child.kill()
     timer = setTimeout(() => child.kill('SIGKILL'), STOP_MS)
   }

@@ -112,7 +112,9 @@ async function runWithHooks(runner: BackupRunner, schedule: Schedule): Promise<O
     if (outcome.error === undefined)
       outcome = await runCommand(runner, name, ['backup', 'run', ...args, '--', ...pathsOf(schedule)])
   } finally {
-    const error = await errorOf('after', after, { CAIRN_BACKUP_EXIT: `${outcome.exit}` })
+    const error = await errorOf('after', after, {
+      CAIRN_BACKUP_EXIT: `${signal.aborted ? EXIT.terminated : outcome.exit}`
+    })
     outcome.error ??= error
   }
   signal.throwIfAborted() // an interrupted run has not failed, and is due again at the next start

@@ -183,7 +183,7 @@ notices('the first failure of a backup and a nearly full quota are reported at o
   const using = (usedBytes: number) => seen({ quota: { usedBytes, bytes: 100, eventualBytes: 100 } })
   const schedules = [{ problem: 'failed' as const, name: 'photos', message: 'it has failed' }]
   assert.equal(reported({ ...using(89), schedules }), ['it has failed'])
-  assert.equal(reported(using(89)), ['the backup photos no longer fails'])
+  assert.equal(reported(using(89)), ['the backup photos has been saved, or is no longer scheduled'])
   assert.match(reported(using(90))[0] ?? '', 'your quota is nearly full: 90 B of 100 B')
   assert.equal([reported(using(86)), reported(using(84))], [[], ['your quota has free space again']])
 })

@@ -60,6 +60,11 @@ test('--force names what the state lacks, and --delete removes it unless the bac
     const dry = await cairn('restore', 'b', '--target', at, '--delete', '--dry-run')
     const lines = ['changed  dir', 'added    dir/b', 'changed  file', 'removed  file/x', 'removed  a-wal']
     for (const line of lines) assert.ok(dry.stdout.split('\n').includes(line), `${line}\n${dry.stdout}`)
+    assert.equal(dry.stdout.match(/^removed {2}(new|photos).*/gm), [
+      'removed  new/c',
+      'removed  photos/later/3',
+      'removed  photos/later'
+    ])
     assert.equal(await filesIn(at), before)
 
     const part = await cairn('restore', 'b/photos', '--target', join(at, 'photos'), '--delete')

@@ -20,7 +20,7 @@ import {
   type SiblingContext,
   siblingRoundMs
 } from '@cairn/core'
-import { hasPinMark } from '@cairn/core/internal'
+import { hasPinMark, isAsleep } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { pinOf } from '../claims/pin-record.ts'
@@ -194,12 +194,19 @@ async function renewOne(
     return await setPinRef({ refs: shell.refs, claimer: by }, record.name, { root: 'same' })
   await shell.refs.set(record.name, { root: 'same', settle: true }, by).catch((cause: unknown) => {
     if (!CairnError.is(cause, 'TOO_FEW_REPLICAS')) throw cause
-    const state = context.isAmongFriends
-      ? 'it can be restored now, and updated once a second of its voters has been online'
-      : 'its lease is renewed, but it has no quorum'
+    if (context.isAmongFriends === true && willBeHandedOver(context, record)) return
     const remedy = 'if its offline voters are lost for good, run cairn recover'
-    throw new CairnError(cause.code, `${state}; ${remedy}`, { cause })
+    throw new CairnError(cause.code, `its lease is renewed, but it has no quorum; ${remedy}`, { cause })
   })
+}
+
+/** The server now has this node's proposal, and completes it with a voter that wakes (`handover.ts`). */
+function willBeHandedOver({ holders, self }: SiblingContext, { owner, electorate }: RefRecord): boolean {
+  const others = electorate.filter((peer) => peer !== owner && peer !== self)
+  return (
+    others.some((peer) => holders.standing.get(peer)?.online === true) &&
+    others.some((peer) => isAsleep(holders, peer))
+  )
 }
 
 /** Ends this node's claims on what another sibling has replaced or removed, and on what has expired. */
