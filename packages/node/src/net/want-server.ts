@@ -127,10 +127,11 @@ function startRead(session: Session, want: Want): void {
 
 async function appendRead(session: Session, want: Want): Promise<void> {
   const read = await (want.reads[0] as Promise<Read>)
+  const bytes = entryBytes(read.entry)
+  // The read stays listed meanwhile, so that its memory is returned if the requester has gone.
+  if (want.frame.length > 0 && want.frameBytes + bytes > BLOCKS_FRAME_BYTES) await flush(session, want)
   want.reads.shift()
   want.readingBytes -= read.bytes
-  const bytes = entryBytes(read.entry)
-  if (want.frame.length > 0 && want.frameBytes + bytes > BLOCKS_FRAME_BYTES) await flush(session, want)
   want.frame.push(read)
   want.frameBytes += bytes
 }
