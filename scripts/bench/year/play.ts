@@ -241,6 +241,10 @@ class Run {
     const cost = await costOf([person.host], () => running)
     const outcome = await running
     this.#backups.push({ ...outcome, person: person.name, hour, changedBytes: this.#setting.fileBytes, cost })
+    for (const { title, expiredAt = hour, removedAt = hour } of person.states) {
+      if (removedAt === hour && hour - expiredAt >= HOURS_PER_WEEK)
+        this.#setting.log(`${title} is late: it expired on day ${Math.floor(expiredAt / HOURS_PER_DAY)}`)
+    }
     if (cost.filesRead > 1) this.#setting.log(`the backup of ${person.name} has read ${cost.filesRead} files`)
     if (!outcome.isSaved)
       this.#setting.log(`the backup of ${person.name} exited with ${outcome.exit}: ${outcome.problems}`)
