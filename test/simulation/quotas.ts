@@ -18,9 +18,9 @@ const FILE_BYTES = 500_000
 const program = await compile([
   // With millions of blocks, a recount follows a change of the placement only after many minutes.
   {
-    file: 'node/src/quota/holder.ts',
-    find: 'const earliestMs = performance.now() +',
-    put: 'const earliestMs = performance.now() + 3_600_000 +'
+    file: 'node/src/quota/recounts.ts',
+    find: 'earliestMs = performance.now() +',
+    put: 'earliestMs = performance.now() + 3_600_000 +'
   },
   // The dry run of so large a put ends early, and then the put itself decides.
   { file: 'client/src/upload/quota-check.ts', find: 'BLOCKS_MAX = 500_000', put: 'BLOCKS_MAX = 1' }

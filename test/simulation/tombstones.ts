@@ -18,9 +18,9 @@ const program = await compile([
   { file: 'core/src/base/config.ts', find: 'collectedTellMs: 3_600_000', put: 'collectedTellMs: 4_000' },
   {
     file: 'node/src/blocks/gc.ts',
-    find: 'const copies = blocks.map(copyWith)',
-    put: `const copies = blocks.map(copyWith)
-      if (action.collected) shell.log('warn', 'tombstones: ' + copies.length)`
+    find: 'const mayExpire =',
+    put: `if (action.collected) shell.log('warn', 'tombstones: ' + copies.length)
+      const mayExpire =`
   }
 ])
 

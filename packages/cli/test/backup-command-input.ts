@@ -28,7 +28,7 @@ test('the output of a command becomes a state only if the command succeeds', () 
     for (const [command, message] of failures) {
       const { exit, stderr } = await run([], command)
       assert.match(stderr, message)
-      assert.not.ok([0, 6, 10].includes(exit))
+      assert.not.ok([0, 6, 10].includes(exit ?? 0))
     }
     assert.is((await cairn('cat', 'db')).stdout, 'whole')
     assert.is((await cairn('backup', 'ls', 'db')).stdout.match(/^db@/gm)?.length, 1)

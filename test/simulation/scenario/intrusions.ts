@@ -2,6 +2,7 @@
  * Every command of the CLI, as a member would use it against another person's backup. A new command needs an
  * entry here: its arguments, or the reason why it cannot be aimed at anybody.
  */
+import { DATA_DIRECTORY } from './host.ts'
 
 /** What any member can find out about a backup of another. */
 export interface Victim {
@@ -37,6 +38,7 @@ export function destructive({ owner, name, root }: Victim): Attempts {
     'pin rm': [`${root} --all --force`],
     rm: [`${theirs} --yes --permanent --force`, `${root} --all --force`],
     'backup rm': [`${theirs} --permanent`],
+    'backup rewrite': [`${theirs} --exclude diary --yes`],
     'ref rm': [`${theirs} --force`],
     'ref rollback': [theirs],
     'ref recover': [`${theirs} --yes --accept-losses`],
@@ -67,6 +69,9 @@ export function others({ owner, name, root }: Victim): Attempts {
     'backup restore': [`taxes --target ${LOOT}/backup`],
     'backup versions': [`${theirs}/diary`],
     'backup diff': [theirs],
+    'backup find': ['diary', `diary ${theirs}`],
+    'backup confirm': [theirs],
+    'backup sample': [theirs],
     'car export': [`${root} -o ${LOOT}/car`],
     share: [root],
     stat: [root],
@@ -116,4 +121,8 @@ export function others({ owner, name, root }: Victim): Attempts {
 }
 
 /** These read the intruder's disk, so its node must be stopped. */
-export const WHILE_STOPPED: Attempts = { 'store export': [`-o ${LOOT}/store`], 'store rebuild': [''] }
+export const WHILE_STOPPED: Attempts = {
+  'store export': [`-o ${LOOT}/store`],
+  'store rebuild': [''],
+  'store restore': [`${DATA_DIRECTORY} --target ${LOOT}/disk`]
+}

@@ -35,7 +35,7 @@ test('every obstacle is listed, and all other entries are restored', () =>
     await write(at, inTheWay)
     await utimes(join(at, 'link'), 1_000, 1_000)
     const { exit, stderr } = await cairn('restore', 'b', '--target', at)
-    assert.not.ok([0, 6, 10].includes(exit))
+    assert.not.ok([0, 6, 10].includes(exit ?? 0))
     for (const name of ['a', 'dir', 'file', 'link']) assert.match(stderr, `not restored: ${join(at, name)}`)
     assert.match(stderr, /2 files restored to .*, but 4 entries failed/)
     assert.equal(await filesIn(at), { ...inTheWay, 'photos/1': '1', 'photos/2': '2' })

@@ -194,9 +194,12 @@ async function renewOne(
     return await setPinRef({ refs: shell.refs, claimer: by }, record.name, { root: 'same' })
   await shell.refs.set(record.name, { root: 'same', settle: true }, by).catch((cause: unknown) => {
     if (!CairnError.is(cause, 'TOO_FEW_REPLICAS')) throw cause
-    if (context.isAmongFriends === true && willBeHandedOver(context, record)) return
+    const state =
+      context.isAmongFriends === true && willBeHandedOver(context, record)
+        ? 'it can be restored now, and updated once a sleeping voter has been online'
+        : 'its lease is renewed, but it has no quorum'
     const remedy = 'if its offline voters are lost for good, run cairn recover'
-    throw new CairnError(cause.code, `its lease is renewed, but it has no quorum; ${remedy}`, { cause })
+    throw new CairnError(cause.code, `${state}; ${remedy}`, { cause })
   })
 }
 
