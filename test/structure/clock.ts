@@ -75,6 +75,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/net/private-handshake.ts',
     'cli/local/certificate.ts',
     'cli/local/self-signed.ts',
+    'cli/session/local-sign-in.ts',
     'client/upload/link-pin.ts',
     'gateway/routes/credentials.ts',
     'gateway/serve.ts',

@@ -86,7 +86,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   client: ['nodes', 'download', 'encryption', 'names', 'upload'],
   page: ['text', 'state', 'controls', 'browser', 'network', 'names', 'sections'],
   backup: ['api', 'progress', 'policy', 'caches', 'files', 'states', 'upload', 'restore', 'run'],
-  cli: ['output', 'session', 'local', 'commands'],
+  cli: ['output', 'session', 'machine', 'local', 'commands'],
   simulator: ['engine', 'cluster', 'buckets', 'experiments', 'scenario', 'mutants']
 }
 

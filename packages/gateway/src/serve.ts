@@ -19,6 +19,7 @@ import {
   listen,
   rejectMalformedRequests
 } from './http/listen.ts'
+import type { LocalMachine } from './http/local-authority.ts'
 import { createReadiness, type Readiness } from './http/readiness.ts'
 import { readJson } from './http/request-body.ts'
 import { closeWhenRevoked } from './http/revocation.ts'
@@ -28,6 +29,7 @@ import { createBulk } from './routes/bulk.ts'
 import { pathToSignIn } from './routes/credentials.ts'
 import { createGuard, type Guard } from './routes/guard.ts'
 import { recordHistory } from './routes/history.ts'
+import { LOCAL_ROUTES } from './routes/local.ts'
 import { createMetrics, type MetricsOptions } from './routes/metrics.ts'
 import type { ApiServer, ServerContext } from './routes/route.ts'
 import { createContentLinks } from './routes/signed-links.ts'
@@ -50,6 +52,8 @@ const PREFLIGHT_MAX_AGE_S = 600
 /** Response headers exposed through CORS, beyond the safelisted ones. */
 const EXPOSED = 'allow, content-disposition, etag, retry-after, www-authenticate'
 
+const SERVED = [...DEFINITIONS, ...LOCAL_ROUTES]
+
 export interface ServeOptions extends ListenOptions, Pick<MetricsOptions, 'schedules'> {
   /** Whether reads need no token. By default only on loopback. */
   freeReads?: boolean
@@ -69,6 +73,8 @@ export interface ServeOptions extends ListenOptions, Pick<MetricsOptions, 'sched
   patience?: HeartbeatTiming
   /** Replaces the check behind `/readyz`. */
   ready?: Readiness
+  /** The files of this machine, for a browser with local authority. Only the `cairn` command sets it. */
+  local?: LocalMachine
 }
 
 export interface Serving extends Listening {
@@ -86,7 +92,10 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
   const { freeReads = LOOPBACK.includes(own) } = options
   const guardOptions = { node, freeReads, origins: origins.map(originOf), hosts: [...hosts, own] }
   const nowMs = (): number => performance.now()
-  const guard = createGuard({ ...guardOptions, anyAddress: isWildcard(host) }, nowMs)
+  const guard = createGuard(
+    { ...guardOptions, anyAddress: isWildcard(host), localKeys: options.local?.keys },
+    nowMs
+  )
   let requests = 0
   const thumbnails = createThumbnails(node)
   const api: ApiServer = {
@@ -97,6 +106,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
     ),
     keyRing: keyRingOf(node),
     links: createContentLinks(node, thumbnails, Date.now),
+    local: options.local,
     shareLinks: createShareLinks(node),
     thumbnails,
     wrappingKeys: createWrappingKeys(node),
@@ -156,7 +166,7 @@ async function dispatch(guard: Guard, context: ServerContext): Promise<void> {
   }
   guard.checkOrigin(req)
   const url = URL.parse(req.url ?? '/', 'http://node')
-  const match = matchRoute(DEFINITIONS, req.method ?? 'GET', url?.pathname ?? '')
+  const match = matchRoute(SERVED, req.method ?? 'GET', url?.pathname ?? '')
   if ('methods' in match) return noRoute(req, res, match.methods)
   const { route, params } = match
   const startedMs = performance.now()

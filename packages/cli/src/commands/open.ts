@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import type { Command } from 'commander'
 import { localTargets, publicLink } from '../session/home.ts'
+import { grantLocalAuthority } from '../session/local-sign-in.ts'
 import { readSecret } from '../session/secret.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
@@ -25,6 +26,7 @@ async function open(session: Session, command: Command): Promise<void> {
   const isLocal = (await localTargets(home)).some(({ url }) => url === targets[0]?.url)
   const secret = isLocal ? await readSecret(home) : undefined
   const url = publicLink(await (await session.firstClient()).page({ secret }), targets)
+  await grantLocalAuthority(home, url)
   out.result({ url }, () => url)
   if (new URL(url).hash.includes('&unlock='))
     out.info('For five minutes, this link also unlocks your encrypted files. Do not pass it on.')

@@ -7,8 +7,10 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import { isPersonal } from '@cairn/core/internal'
 import type { Listening, ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
+import { createCalls } from '../machine/calls.ts'
 import { safeProse } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
+import { openLocalKeys } from '../session/local-sign-in.ts'
 import type { S3Variables } from '../session/s3-variables.ts'
 import { createSecret } from '../session/secret.ts'
 import type { ServingPlan } from '../session/serving.ts'
@@ -75,7 +77,15 @@ export async function runServers(
         warn: out.warn
       })
     const ready = provisioning?.ready
-    const options = { ...common, onStop, schedules, encrypt, ...omitUndefined({ host, freeReads, ready }) }
+    const local = { keys: await openLocalKeys(home), calls: createCalls() }
+    const options = {
+      ...common,
+      onStop,
+      schedules,
+      encrypt,
+      local,
+      ...omitUndefined({ host, freeReads, ready })
+    }
     const api = track(
       await serveNode(node, { ...options, port: port ?? HTTP_PORT }).catch((error: unknown) => {
         if (port !== undefined || !CairnError.is(error, 'PORT_IN_USE')) throw error

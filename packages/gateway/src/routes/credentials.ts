@@ -3,6 +3,7 @@ import { parseCid } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { CREDENTIAL_FIELDS, checkIssuedHere, flag, LAST_USE, number, text } from '@cairn/node/routes'
 import * as z from 'zod'
+import { isFromLocalPage } from '../http/local-authority.ts'
 import { noSuchKey } from '../s3/access-keys.ts'
 import { jsonRoute, streamRoute } from './route.ts'
 
@@ -85,13 +86,22 @@ export const CREDENTIAL_ROUTES = [
     summary: 'Exchanges a sign-in code for a token with full access.',
     access: 'open',
     body: z.strictObject({ code: text.max(64) }),
-    response: z.object({ token: text, wrappingKey: text.optional() }),
+    response: z.object({
+      token: text,
+      wrappingKey: text.optional(),
+      localKey: text
+        .optional()
+        .describe("only for a link of `cairn open`, in a browser on the node's machine")
+    }),
     async run({ node, server, req, body }) {
       const token = await server.limitSignIns(req, () => node.credentials.signIn(body.code))
-      if (token !== undefined) return { token, wrappingKey: server.wrappingKeys.take(body.code) }
-      throw new CairnError('UNAUTHORIZED', 'this sign-in link was already used, or is older than an hour', {
-        hint: 'run cairn open for a new link'
-      })
+      if (token === undefined) {
+        throw new CairnError('UNAUTHORIZED', 'this sign-in link was already used, or is older than an hour', {
+          hint: 'run cairn open for a new link'
+        })
+      }
+      const localKey = isFromLocalPage(req) ? await server.local?.keys.issue(body.code, token) : undefined
+      return { token, wrappingKey: server.wrappingKeys.take(body.code), localKey }
     }
   }),
   jsonRoute('wrapping-key', 'POST /v1/wrapping-key', {

@@ -1,15 +1,22 @@
 /**
- * Access control that runs before every route: Host, Origin, token and content type. It defends against web
- * pages in the user's browser (DNS rebinding as in CVE-2018-5702, cross-site forms) and against token
- * guessing. The only state is the failure count, whose clock is injected.
+ * Access control that runs before every route: Host, Origin, token, local authority and content type. It
+ * defends against web pages in the user's browser (DNS rebinding as in CVE-2018-5702, cross-site forms) and
+ * against token guessing. The only state is the failure count, whose clock is injected.
  */
 import type { IncomingMessage } from 'node:http'
 import { COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
 import { CairnError, toRefName } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import type { Match, Principal, Route } from '@cairn/node/routes'
-import { createTokenCheck } from '../http/bearer-token.ts'
+import { createTokenCheck, tokenOf } from '../http/bearer-token.ts'
 import { hostName, isAddress, LOOPBACK, schemeOf } from '../http/host.ts'
+import {
+  isFromLocalPage,
+  LOCAL_PREFIX,
+  type LocalKeys,
+  localKeyOf,
+  noLocalAuthority
+} from '../http/local-authority.ts'
 import { CONTENT_TYPES, mediaTypeOf } from '../http/streams.ts'
 import { checkScope } from '../http/token-scopes.ts'
 
@@ -26,6 +33,8 @@ export interface GuardOptions {
   hosts: readonly string[]
   /** Whether every IP address is accepted as a host, as when the server listens on all of them. */
   anyAddress?: boolean
+  /** Without them, nobody has local authority. */
+  localKeys?: LocalKeys | undefined
 }
 
 export interface Guard {
@@ -65,10 +74,16 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
       const needsToken = access === 'token' || (access === 'read' && !options.freeReads)
       const principal = needsToken ? await checkToken(req) : undefined
       if (principal !== undefined) checkScope(principal, scopes, targetName(match))
+      if (match.route.path.startsWith(LOCAL_PREFIX)) await checkLocalAuthority(req, options.localKeys)
       checkContentType(req.headers['content-type'], match.route)
       return principal
     }
   }
+}
+
+async function checkLocalAuthority(req: IncomingMessage, keys: LocalKeys | undefined): Promise<void> {
+  if (isFromLocalPage(req) && (await keys?.isValid(localKeyOf(req), tokenOf(req) ?? ''))) return
+  throw noLocalAuthority()
 }
 
 /** The name that a route updates, in its stored form. File routes take the user-facing form. */

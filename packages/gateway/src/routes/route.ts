@@ -4,6 +4,7 @@ import type { CairnNode } from '@cairn/node'
 import { type NodeContext, type Route, type RouteDoc, routeBuilder } from '@cairn/node/routes'
 import type { FailureLimit } from '../http/bearer-token.ts'
 import type { HeartbeatSettings } from '../http/heartbeat.ts'
+import type { LocalMachine } from '../http/local-authority.ts'
 import type { Readiness } from '../http/readiness.ts'
 import type { KeyRing } from '../s3/access-keys.ts'
 import type { ShareLinks } from '../web/share-links.ts'
@@ -21,6 +22,8 @@ export interface ApiServer {
   keyRing: KeyRing
   links: ContentLinks
   shareLinks: ShareLinks
+  /** Absent if the program offers no local files, as with an embedded node. */
+  local: LocalMachine | undefined
   metrics: Metrics
   schedules: NonNullable<MetricsOptions['schedules']>
   encryptsUploads: boolean

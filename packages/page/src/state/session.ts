@@ -1,7 +1,8 @@
 /** Sign-in state: the node's token, a restricted token, or none. */
 import { unwrapSecret } from '@cairn/blocks/internal'
 import { CairnError, createClient } from '@cairn/client'
-import { parseRoute } from '../text/route.ts'
+import { hashOfSection, parseRoute } from '../text/route.ts'
+import { revokeLocalKey, setLocalKey } from './local.ts'
 import { loadNames } from './names.ts'
 import { startPolling } from './polling.ts'
 import {
@@ -39,7 +40,8 @@ export function startSession(): void {
 
 function onHash(): void {
   const [, code, wrapped] = CODE.exec(location.hash) ?? []
-  if (code !== undefined) history.replaceState(undefined, '', '/') // keeps it out of the browser history
+  const landing = location.search === '?backups' ? hashOfSection('Backups') : '' // after the first start
+  if (code !== undefined) history.replaceState(undefined, '', `/${landing}`) // no code stays in the history
   dismissDone()
   route.value = parseRoute(location.hash)
   if (code === undefined) return
@@ -55,14 +57,15 @@ function onHash(): void {
 interface SignInReply {
   token: string
   wrappingKey?: string | undefined
+  localKey?: string | undefined
 }
 
 async function useSignInLink(
-  { token, wrappingKey }: SignInReply,
+  { token, wrappingKey, localKey }: SignInReply,
   wrapped: string | undefined
 ): Promise<void> {
   try {
-    await signIn(token)
+    await signIn(token, localKey)
     if (wrapped === undefined) return
     const secret = wrappingKey === undefined ? undefined : await unwrapSecret(wrapped, wrappingKey)
     if (secret === undefined)
@@ -85,15 +88,18 @@ async function exchange(code: string): Promise<SignInReply> {
   const reply = (await response.json()) as Partial<SignInReply> & {
     error?: { message: string; hint?: string }
   }
-  if (reply.token !== undefined) return { token: reply.token, wrappingKey: reply.wrappingKey }
+  if (reply.token !== undefined) return { ...reply, token: reply.token }
   throw new CairnError('UNAUTHORIZED', [reply.error?.message, reply.error?.hint].filter(Boolean).join('; '))
 }
 
 /** @throws CairnError UNAUTHORIZED for another node's token; the session is then unchanged */
-export async function signIn(token: string): Promise<void> {
+export async function signIn(token: string, localKey?: string): Promise<void> {
   rights.value = await rightsOf(token)
   signInError.value = ''
-  if (token !== localStorage.getItem(TOKEN_STORAGE_KEY)) forgetStoredKey() // it opens only with the old token
+  // Both keys work only with the token that they came with.
+  const isOther = token !== localStorage.getItem(TOKEN_STORAGE_KEY)
+  if (isOther) forgetStoredKey()
+  if (isOther || localKey !== undefined) setLocalKey(localKey)
   localStorage.setItem(TOKEN_STORAGE_KEY, token)
   await applyToken(token)
 }
@@ -104,7 +110,7 @@ export async function signOut(): Promise<void> {
   localStorage.removeItem(TOKEN_STORAGE_KEY)
   lock()
   try {
-    if (isSignIn && id !== undefined) await client.value?.tokens.rm(id)
+    await revokeLocalKey().finally(() => isSignIn && id !== undefined && client.value?.tokens.rm(id))
   } finally {
     await applyToken(undefined)
   }

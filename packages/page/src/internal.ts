@@ -1,0 +1,3 @@
+/** Exports for Cairn's own packages, scripts and tests. They may change in any release. */
+
+export type * from './text/local-calls.ts'
