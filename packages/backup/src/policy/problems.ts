@@ -15,8 +15,9 @@ export function problemsOf(schedule: Schedule, runs: Runs | undefined, nowMs: nu
   const { name } = schedule
   const { error, unconfirmedMs, sampleError } = runs ?? {}
   const problems: ScheduleProblem[] = []
+  const reason = error ?? (unconfirmedMs === undefined ? undefined : ONLY_HERE)
   if (isOverdue(schedule, runs, nowMs))
-    problems.push(overdue(name, error ?? (unconfirmedMs === undefined ? undefined : ONLY_HERE)))
+    problems.push(overdue(name, schedule.isPaused === true ? 'it is paused' : reason))
   if (error !== undefined)
     problems.push({ problem: 'failed', name, message: `the backup ${safe(name)} has failed: ${safe(error)}` })
   if (sampleError !== undefined) {

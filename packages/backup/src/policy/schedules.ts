@@ -1,6 +1,7 @@
 /**
  * Backup schedules on disk, and the rules for when one is due or overdue. Each file in `HOME/backups` has one
  * writer and is replaced atomically: a command writes `ID.schedule` and `ID.pending`, the node `ID.runs`.
+ * The node also writes `ID.schedule` for a browser with local authority.
  * Times are wall-clock times, because they must survive reboots and include sleep.
  */
 import { createHash } from 'node:crypto'
@@ -39,11 +40,13 @@ export interface Schedule {
   /** The options of `cairn backup run`. Those that the backup remembers are applied once. */
   args: string[]
   createdMs: number
-  /** Shell commands that run around each backup. They exist only in this file, which no route writes. */
+  /** Shell commands that run around each backup. They exist only in this file, and no route sets them. */
   before?: string | undefined
   after?: string | undefined
   /** A URL that is requested after each success. */
   ping?: string | undefined
+  /** The node starts no run until the user resumes it. It still becomes overdue. */
+  isPaused?: boolean | undefined
 }
 
 export interface Runs {

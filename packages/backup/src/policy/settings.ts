@@ -26,6 +26,12 @@ export interface SettingFlags extends Omit<RememberedOptions, 'exclude' | 'reten
   keepYearly?: number
 }
 
+/** When a schedule runs. The backup's record has it, so that a replacement machine can offer it again. */
+export interface Interval {
+  everyMs: number
+  at?: { minutes: number; timeZone: string } | undefined
+}
+
 /** What one run adds to the record of its backup. */
 export interface BackupRun {
   changes: BackupSettings
@@ -38,6 +44,8 @@ export interface BackupRun {
   mounts?: string[] | undefined
   /** True if no earlier state has a version of an unreadable entry that this state lacks. */
   hasLastVersions?: boolean | undefined
+  /** Absent if this machine has no schedule for the backup. The record's value then stays. */
+  interval?: Interval | undefined
   allowShrink: boolean
   atMs: number
 }
