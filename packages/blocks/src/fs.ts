@@ -11,9 +11,5 @@ export { diskPath } from './disk/path.ts'
 export { sameContent } from './disk/resume.ts'
 export { unlockDirectory } from './disk/unlock.ts'
 export { type Ignores, type LeftOut, type WalkPathOptions, walkPath } from './disk/walk-path.ts'
-export {
-  type WriteProgress,
-  type WriteTreeOptions,
-  type Written,
-  writeTree
-} from './disk/write-tree.ts'
+export type { WriteProgress, WriteTreeOptions, Written } from './disk/write-job.ts'
+export { writeTree } from './disk/write-tree.ts'
