@@ -50,13 +50,13 @@ function isInstalled() {
 function run(command, args, { onOutput, ...options }) {
   const child = spawn(command, args, { cwd: root, ...options })
   if (onOutput !== undefined) for (const stream of [child.stdout, child.stderr]) stream.on('data', onOutput)
-  const forward = (signal) => child.kill(signal)
-  const ignore = () => {} // the terminal also sends SIGINT to the child, which decides when to exit
-  process.on('SIGINT', ignore).on('SIGTERM', forward).on('SIGHUP', forward)
+  // On Windows, Ctrl-C reaches the child by itself, and `kill` would end it at once.
+  const forward = (signal) => (signal === 'SIGINT' && process.platform === 'win32') || child.kill(signal)
+  process.on('SIGINT', forward).on('SIGTERM', forward).on('SIGHUP', forward)
   return new Promise((resolve, reject) => {
     child.once('error', reject)
     child.once(onOutput === undefined ? 'exit' : 'close', (code, signal) => {
-      process.off('SIGINT', ignore).off('SIGTERM', forward).off('SIGHUP', forward)
+      process.off('SIGINT', forward).off('SIGTERM', forward).off('SIGHUP', forward)
       resolve(code ?? 128 + constants.signals[signal])
     })
   })

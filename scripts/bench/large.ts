@@ -241,7 +241,7 @@ await withNodes(async (world) => {
     rmSync(world.folder, { recursive: true, force: true, maxRetries: 5 })
     process.exit(130)
   }
-  process.once('SIGINT', interrupted).once('SIGTERM', interrupted)
+  process.on('SIGINT', interrupted).on('SIGTERM', interrupted)
   const sampling = setInterval(() => sampleMemory(world.nodes()), POLL_MS)
   try {
     await measure(world)

@@ -97,7 +97,6 @@ function registryAnswers(): boolean {
 /** Reruns this command on another Node and exits with its exit code. */
 export function runOn(node: string): void {
   const child = spawn(node, process.argv.slice(1), { stdio: 'inherit' })
-  process.on('SIGINT', () => {}) // the terminal signals the child too, which decides when to exit
-  for (const signal of ['SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill(signal))
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill(signal))
   child.once('exit', (code, signal) => process.exit(code ?? 128 + constants.signals[signal ?? 'SIGKILL']))
 }

@@ -118,11 +118,16 @@ export function outputOf(
   })
 }
 
+/** A signal to a process group, such as Ctrl-C, arrives again from each launcher within this time, ms. */
+const FORWARDED_MS = 500
+
 /** The first signal aborts the command cleanly; a second exits immediately. */
 function interruptible(): { signal: AbortSignal; release(): void } {
   const controller = new AbortController()
+  let firstMs: number | undefined
   const stop = (exit: number): void => {
-    if (controller.signal.aborted) process.exit(exit)
+    firstMs ??= performance.now()
+    if (performance.now() - firstMs > FORWARDED_MS) process.exit(exit)
     controller.abort(new Interrupted(exit))
   }
   const onInt = (): void => stop(EXIT.interrupted)

@@ -17,7 +17,7 @@ import { join } from 'node:path'
 import { digestsOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { COMMAND, cleanEnv, jsonLines } from '../support/run.ts'
+import { cleanEnv, jsonLines, LAUNCHER } from '../support/run.ts'
 import { FILES, inScope } from '../support/scope.ts'
 
 const MIB = 1024 * 1024
@@ -63,21 +63,25 @@ taken('the holes of a sparse file take no space, stored or restored', async () =
   })
 })
 
-taken('Ctrl-C during a put explains how to resume', async () => {
-  await inScope(async ({ folder, url, node }) => {
-    const args = [COMMAND, 'put', '-', '--home', join(folder, 'home'), '--node', url]
-    const child = spawn(process.execPath, args, {
-      env: cleanEnv({ CAIRN_TOKEN: node.token }),
-      detached: true
-    })
-    const [output, closed] = [child.stderr.toArray(), once(child, 'close')]
-    // More than a pipe buffers, so the put has started once this write completes.
-    await new Promise((resolve) => child.stdin.write(Buffer.alloc(8 * MIB, 1), resolve))
-    process.kill(-(child.pid as number), 'SIGINT') // as a terminal does
-    assert.equal(await closed, [130, null])
-    assert.match((await output).join(''), 'stopped; run the same command again to resume')
-  })
-})
+for (const isGroup of [true, false])
+  taken(
+    `SIGINT to the ${isGroup ? 'process group' : 'launcher'} of a put explains how to resume`,
+    async () => {
+      await inScope(async ({ folder, url, node }) => {
+        const args = [LAUNCHER, 'put', '-', '--home', join(folder, 'home'), '--node', url]
+        const child = spawn(process.execPath, args, {
+          env: cleanEnv({ CAIRN_TOKEN: node.token }),
+          detached: true
+        })
+        const [output, closed] = [child.stderr.toArray(), once(child, 'close')]
+        // More than a pipe buffers, so the put has started once this write completes.
+        await new Promise((resolve) => child.stdin.write(Buffer.alloc(8 * MIB, 1), resolve))
+        process.kill((isGroup ? -1 : 1) * (child.pid as number), 'SIGINT') // a terminal signals the group
+        assert.equal(await closed, [130, null])
+        assert.match((await output).join(''), 'stopped; run the same command again to resume')
+      })
+    }
+  )
 
 taken('--preserve restores modes, and a put without it warns', async () => {
   await inScope(async ({ folder, cairn, put }) => {
