@@ -1,9 +1,11 @@
 /** Exports for Cairn's own packages, scripts and tests. They may change in any release. Browser-safe. */
 
 export { differingKeys } from './bucket/diff.ts'
+export { CLAIM_GROUP_ENTRIES } from './dag/names.ts'
 export { isPacked } from './encryption/access.ts'
 export { spanOf, UNRECORDED_BYTES_MAX } from './encryption/packed-access.ts'
 export { createPacker, PACKED_BYTES_LIMIT, type PackerOptions } from './encryption/packer.ts'
+export { ENCRYPTED_ROOT_BYTES_MAX } from './encryption/root.ts'
 export { unwrapSecret, wrapSecret } from './encryption/wrap.ts'
 export { isDamagedFile } from './salvage/damage.ts'
 export { droppedFiles } from './salvage/deleted-files.ts'

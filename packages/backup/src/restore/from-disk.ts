@@ -18,13 +18,13 @@ import {
   stat
 } from '@cairn/blocks'
 import { writeTree } from '@cairn/blocks/fs'
+import { CLAIM_GROUP_ENTRIES, ENCRYPTED_ROOT_BYTES_MAX } from '@cairn/blocks/internal'
 import { type BlockKey, CairnError, isUnreadable } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { RestoreOptions } from '../api/options.ts'
 import type { RestoreResult } from '../api/results.ts'
 import { metadataRestore } from '../files/posix-metadata.ts'
 import { parseDagPath } from '../states/dag-path.ts'
-import { UNPOOLED } from '../states/states.ts'
 import { progressOf, targetOf } from './download.ts'
 import { obstacles } from './obstacles.ts'
 import { describePart } from './unreadable-parts.ts'
@@ -53,10 +53,6 @@ export interface FoundTree extends Summary {
   isComplete: boolean
 }
 
-/** An encrypted root, and that of a claim group, is a folder of two entries. */
-const ROOT_BYTES_MAX = 256
-/** The entry of a claim group that lists its trees (docs/internals/on-disk-format.md). */
-const GROUP_ENTRIES = 'entries-1'
 const NAMES_SHOWN = 3
 
 async function readerOf({ secret, signal }: Context, disk: Disk) {
@@ -67,7 +63,7 @@ async function readerOf({ secret, signal }: Context, disk: Disk) {
     return bytes
   }
   const key = await secret()
-  return { stored, getBlock: createOpener(stored, key ? [key] : [], UNPOOLED).fetch as GetBlock }
+  return { stored, getBlock: createOpener(stored, key ? [key] : []).fetch as GetBlock }
 }
 
 /** The trees that this machine's key can read, newest first. `locked` counts those of other keys. */
@@ -77,7 +73,8 @@ export async function findOnDisk(
 ): Promise<{ trees: FoundTree[]; locked: number }> {
   const { stored, getBlock } = await readerOf(context, disk)
   const roots = new Map<string, Cid>()
-  for (const key of disk.keysUpTo(ROOT_BYTES_MAX))
+  // The root of a claim group is a folder of two entries too.
+  for (const key of disk.keysUpTo(ENCRYPTED_ROOT_BYTES_MAX))
     for (const root of await rootsAt(cidOfKey(key, 'dag-pb'), stored)) roots.set(`${root}`, root)
   const summaries = new Map<string, Summary>()
   const complete = new Map<BlockKey, boolean>()
@@ -120,7 +117,8 @@ async function rootsAt(cid: Cid, stored: GetBlock): Promise<Cid[]> {
     const bytes = await stored(cid)
     if (encryptedRoot(cid, bytes) !== undefined) return [cid]
     const node = readNode(cid, bytes)
-    const list = node.type === 'directory' ? node.links.find(({ name }) => name === GROUP_ENTRIES) : undefined
+    const list =
+      node.type === 'directory' ? node.links.find(({ name }) => name === CLAIM_GROUP_ENTRIES) : undefined
     if (list === undefined) return []
     const entries = readNode(cidOfLink(list), await stored(cidOfLink(list)))
     return entries.type === 'directory' ? entries.links.map(cidOfLink) : []

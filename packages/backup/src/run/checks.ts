@@ -20,7 +20,7 @@ import { safe, sleepingBlockOf } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { commonParent } from '../files/sources.ts'
 import { backupRef, readBackupRecord } from '../states/record.ts'
-import { type BackupState, latestState, statesOf, UNPOOLED } from '../states/states.ts'
+import { type BackupState, latestState, statesOf } from '../states/states.ts'
 import { lastSurvivor } from '../states/survival.ts'
 
 type Cid = WalkEntry['cid']
@@ -64,7 +64,7 @@ export async function restoreSample(context: Context, name: string): Promise<num
       stored.push(cid)
       return client.getBlock(cid, { signal })
     }
-    const getBlock = createOpener(fetch, secret ? [secret] : [], UNPOOLED).fetch
+    const getBlock = createOpener(fetch, secret ? [secret] : []).fetch
     try {
       const file = await randomFile(state.root, getBlock)
       const path = file?.path.join('/') ?? ''

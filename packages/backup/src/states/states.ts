@@ -18,9 +18,6 @@ const SIZES_AT_ONCE = 32
 /** Titles that a new state tries. Runs that collide choose different ones next, so two usually suffice. */
 const TITLES_MAX = 5
 
-/** Memory for a few decrypted blocks, which needs no pool. */
-export const UNPOOLED = { take: (length: number) => new Uint8Array(length), give() {}, has: () => false }
-
 export type BackupState = Pin & { name: string; atMs: number; hiddenAs?: string }
 
 /** Undefined for a title that is not a backup state's. */
@@ -216,7 +213,7 @@ export async function withFileBytes<T extends Sized>(
 ): Promise<T[]> {
   const [client, secret] = [await context.client(), await context.secret()]
   if (secret === undefined) return [...states]
-  const opener = createOpener((cid) => client.getBlock(cid, { signal }), [secret], UNPOOLED)
+  const opener = createOpener((cid) => client.getBlock(cid, { signal }), [secret])
   const resize = async (state: T): Promise<T> => {
     if (state.hiddenAs === undefined) return state
     const head = await opener.head(state.root).catch((error: unknown) => {

@@ -40,3 +40,6 @@ export function compareNames(a: string, b: string): number {
 function rank(unit: number): number {
   return unit >= 0xd800 && unit < 0xe000 ? unit + 0x10000 : unit
 }
+
+/** The entry of a claim group's tree that lists its trees. The last digit is the version of the format. */
+export const CLAIM_GROUP_ENTRIES = 'entries-1'

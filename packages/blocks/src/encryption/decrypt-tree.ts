@@ -18,6 +18,8 @@ import { type EncryptedRoot, encryptedRoot } from './root.ts'
 /** Size of the root cache. One command fetches the same root several times. */
 const ROOTS_MAX = 16
 
+const UNPOOLED: Memory = { take: (length) => new Uint8Array(length), give() {}, has: () => false }
+
 let loaded: typeof import('./decryption.ts') | undefined
 /** Remembers the module, because an `import` for each block would cost more than decrypting a small one. */
 async function decryption() {
@@ -102,11 +104,12 @@ export interface Opener<Options> {
 /**
  * @param fetch must return verified blocks: decryption does not check the tag
  * @param secrets the keys to try
+ * @param memory a pool of buffers. By default, each block gets a new one.
  */
 export function createOpener<Options>(
   fetch: Fetch<Options>,
   secrets: readonly Uint8Array[],
-  memory: Memory
+  memory: Memory = UNPOOLED
 ): Opener<Options> {
   const roots = createLru<string, Uint8Array>({ max: ROOTS_MAX })
   /** Roots that are partly read. Their three blocks may be on nodes that are never online together. */

@@ -14,7 +14,7 @@ const VERSIONS = [1, 2, 3] as const
 export type Version = (typeof VERSIONS)[number]
 const SET_NAME = 'blocks'
 /** A root has only two links, so a larger directory is not one. */
-const ROOT_BYTES_MAX = 256
+export const ENCRYPTED_ROOT_BYTES_MAX = 256
 
 /** @param set the root of the block set */
 export function rootBlock(set: Root, head: Block, version: Version): { block: Block; root: Root } {
@@ -36,7 +36,7 @@ export interface EncryptedRoot {
 
 /** Returns undefined if the block is not the root of an encrypted tree. @throws CairnError NEWER_VERSION */
 export function encryptedRoot(cid: CID, bytes: Uint8Array): EncryptedRoot | undefined {
-  if (cid.code !== CODECS['dag-pb'] || bytes.length > ROOT_BYTES_MAX) return undefined
+  if (cid.code !== CODECS['dag-pb'] || bytes.length > ENCRYPTED_ROOT_BYTES_MAX) return undefined
   const node = readNode(cid, bytes)
   if (node.type !== 'directory' || node.links.length !== 2) return undefined
   const [set, head] = node.links

@@ -15,12 +15,11 @@ import {
 } from '@cairn/backup/internal'
 import { CairnError, LIFETIME_MAX_MS } from '@cairn/core'
 import type { Command } from 'commander'
-import { isWebhookUrl } from '../local/webhook.ts'
 import { BACKUP_COMMAND_HINTS } from '../output/command-hints.ts'
 import { EXIT, SAVED } from '../output/failure.ts'
 import { duration, plural, safe } from '../output/format.ts'
 import { confirm } from '../session/confirm.ts'
-import { collect, parseCount, parseDuration, parseName } from '../session/parse.ts'
+import { collect, isWebhookUrl, parseCount, parseDuration, parseName } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import {
   diffStates,

@@ -10,8 +10,6 @@ interface WebhookRequest {
   body?: string
 }
 
-export const isWebhookUrl = (text: string): boolean => /^https?:/.test(text) && URL.canParse(text)
-
 /** A user and password in the URL are sent as Basic authentication. @throws unless the status is 2xx */
 export async function callWebhook(url: string, { headers, ...request }: WebhookRequest): Promise<void> {
   // `fetch` refuses a URL with credentials, and would repeat the password in its error.

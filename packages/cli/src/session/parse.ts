@@ -305,3 +305,5 @@ export function parseJoin(text: string): string {
 export function collect(value: string, previous: string[] | false | undefined): string[] {
   return [...(previous || []), value]
 }
+
+export const isWebhookUrl = (text: string): boolean => /^https?:/.test(text) && URL.canParse(text)

@@ -11,6 +11,7 @@ import {
   addEgressLimit,
   type EgressLimits,
   type FilesAddress,
+  isWebhookUrl,
   parseAdvertise,
   parseCount,
   parseDuration,
@@ -177,8 +178,7 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   repairRate: textKind('a rate such as "20MB/s"', parseRate),
   notifyUrl: {
     kind: 'an address such as "https://example.org/hook"',
-    read: (value) =>
-      typeof value === 'string' && /^https?:/.test(value) && URL.canParse(value) ? value : undefined
+    read: (value) => (typeof value === 'string' && isWebhookUrl(value) ? value : undefined)
   },
   notifyCommand: text,
   notifyDesktop: flag,

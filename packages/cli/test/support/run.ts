@@ -1,7 +1,5 @@
 /** Runs the CLI executable in a separate process with its own data directory. */
 import { spawn } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -56,14 +54,7 @@ export function cairn(
 }
 
 /** Provides a temporary directory and always removes it. */
-export async function inTempFolder(use: (path: string) => Promise<void>): Promise<void> {
-  const path = await mkdtemp(join(tmpdir(), 'cairn-cli-'))
-  try {
-    await use(path)
-  } finally {
-    await rm(path, { recursive: true, force: true })
-  }
-}
+export { inTempFolder } from '../../../backup/test/support/folder.ts'
 
 /** Parses newline-delimited JSON. */
 export function jsonLines(text: string): Record<string, unknown>[] {

@@ -38,9 +38,6 @@ export interface DecryptingReader {
   stored(target: CID | string, signal?: AbortSignal): Promise<CID>
 }
 
-/** Browsers always zero new memory, so a buffer pool saves nothing there. */
-const UNPOOLED = { take: (length: number) => new Uint8Array(length), give: () => {}, has: () => false }
-
 export function createDecryptingReader(
   fetchBlock: FetchBlock,
   secrets: readonly Uint8Array[]
@@ -48,7 +45,8 @@ export function createDecryptingReader(
   const opener = createOpener<FetchOptions>(
     fetchBlock,
     secrets,
-    globalThis.Buffer === undefined ? UNPOOLED : receiveBuffers
+    // Browsers always zero new memory, so a buffer pool saves nothing there.
+    globalThis.Buffer === undefined ? undefined : receiveBuffers
   )
   return {
     fetchBlock: opener.fetch,
