@@ -1,4 +1,4 @@
-/** The files of an extraction: a bounded number of concurrent writes, each resumable from its `.part` file. */
+/** The files of an extraction: a bounded number of concurrent writes, each resumable from its part. */
 
 import { type FileHandle, unlink } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'

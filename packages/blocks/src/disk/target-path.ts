@@ -1,4 +1,4 @@
-/** The path on disk of an extracted entry. Refuses unsafe names, and two names that the disk treats as one. */
+/** The path on disk of an extracted entry. Refuses unsafe names, and two that the disk treats as one. */
 
 import { readdir } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
