@@ -9,7 +9,8 @@ export { type CompareOptions, compare } from './files/compare.ts'
 export { type SelectionOptions, selectFiles } from './files/file-selection.ts'
 export { checkNotOwn } from './files/own-directories.ts'
 export { applyMetadata, METADATA_FILE, metadataOptions } from './files/posix-metadata.ts'
-export { type Sources, sourcesOf, walkSources } from './files/sources.ts'
+export { commonParent, pathBelow, type Sources, sourcesOf, walkSources } from './files/sources.ts'
+export { measure } from './files/tree-size.ts'
 export { hiddenText, incompleteText, prunedText, scheduleText } from './policy/messages.ts'
 export {
   overdue,
@@ -25,6 +26,7 @@ export {
   isDue,
   isOverdue,
   isSampleDue,
+  nextRunMs,
   type OnDamaged,
   pathsOf,
   type Runs,
@@ -39,6 +41,7 @@ export {
   isSettingArg,
   type SettingFlags,
   settingsOf,
+  settingsOfArgs,
   settingsText
 } from './policy/settings.ts'
 export { machineTimeZone, parseTimeZone } from './policy/time-zone.ts'
@@ -71,6 +74,7 @@ export { leaseStatus, lostRootTest } from './states/losses.ts'
 export { backupRef, readBackupRecord } from './states/record.ts'
 export { rivalText } from './states/rivals.ts'
 export {
+  allBackups,
   latestState,
   nextStateMs,
   parseNameAtState,

@@ -14,7 +14,7 @@ import { checkNotOwn } from '../files/own-directories.ts'
 import { commonParent, includesPath, type Sources, sourcesOf } from '../files/sources.ts'
 import { implausibleGapMs } from '../policy/retention.ts'
 import { readRecord } from '../policy/schedules.ts'
-import { type BackupSettings, settingsOfArgs } from '../policy/settings.ts'
+import { type BackupSettings, type Interval, settingsOfArgs } from '../policy/settings.ts'
 import { blocksOf } from '../states/dag.ts'
 import { partialOf } from '../states/partial.ts'
 import { absolutePaths, hasEncryptedStates, isNameTaken, nameTakenError } from '../states/plain-name.ts'
@@ -40,6 +40,8 @@ export interface Plan {
   settings: BackupSettings
   changes: BackupSettings
   put: UploadOptions
+  /** That of this machine's schedule, if there is one. */
+  interval: Interval | undefined
 }
 
 /** The options come first, then those of a schedule that has not run yet, then the remembered settings. */
@@ -97,7 +99,8 @@ export async function planRun(
     ack: 'all',
     isBackup: true
   } as const
-  return { sources, options, ref, partial, record, settings, changes, put }
+  const interval = schedule && { everyMs: schedule.everyMs, at: schedule.at }
+  return { sources, options, ref, partial, record, settings, changes, put, interval }
 }
 
 /** @throws CairnError BAD_REQUEST if a new backup would share its states with that of another key */

@@ -94,7 +94,7 @@ function savedFields({ settings: all }: Plan, { result, selection }: Uploaded) {
 }
 
 function runOf(
-  { changes, options, sources }: Plan,
+  { changes, options, sources, interval }: Plan,
   selection: FileSelection,
   lastVersions: LastVersions
 ): BackupRun {
@@ -106,6 +106,7 @@ function runOf(
     sources: absolutePaths(sources),
     mounts,
     hasLastVersions,
+    interval,
     allowShrink,
     atMs: Date.now()
   }

@@ -25,7 +25,7 @@ const INCOMPLETE_MAX = 64
 /** The ciphertext is bound to no root, because other updates of the name copy it. */
 const NO_ROOT = cidOf(new Uint8Array(0))
 
-export interface BackupRecord extends Pick<BackupRun, 'mounts' | 'hasLastVersions'> {
+export interface BackupRecord extends Pick<BackupRun, 'mounts' | 'hasLastVersions' | 'interval'> {
   settings: BackupSettings
   /** The first paths that the last run left out. */
   paths?: Record<keyof Skipped, string[]>
@@ -51,8 +51,8 @@ export async function readBackupRecord(
   if (text === '') return { settings: {} }
   if (secret !== undefined && text.startsWith(HIDDEN_PREFIX)) text = await openLabel(secret, NO_ROOT, text)
   try {
-    const { v, settings, paths, sources, mounts, hasLastVersions } = JSON.parse(text)
-    if (v === VERSION) return { settings: { ...settings }, paths, sources, mounts, hasLastVersions }
+    const { v, settings, paths, sources, mounts, hasLastVersions, interval } = JSON.parse(text)
+    if (v === VERSION) return { settings: { ...settings }, paths, sources, mounts, hasLastVersions, interval }
   } catch {
     // Still encrypted, or overwritten by hand. The caller reports it.
   }
@@ -124,11 +124,11 @@ export async function withBackupRecord(
   // Without its exclusions, a schedule does not count as applied, so each run takes them from it again.
   const { exclude: _, scheduleMs: __, ...shortest } = settings
   const paths = { unread: unread.paths, hidden: hidden.paths }
-  const { mounts = before.mounts, hasLastVersions = before.hasLastVersions } = run
+  const { mounts = before.mounts, hasLastVersions = before.hasLastVersions, interval = before.interval } = run
   const records = [
-    { settings, sources, hasLastVersions, mounts, paths },
-    { settings, sources, hasLastVersions, mounts },
-    { settings, sources },
+    { settings, sources, interval, hasLastVersions, mounts, paths },
+    { settings, sources, interval, hasLastVersions, mounts },
+    { settings, sources, interval },
     { settings },
     { settings: shortest }
   ]
