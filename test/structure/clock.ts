@@ -70,6 +70,8 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   ],
   'expiry dates of tokens, links, locks and certificates': [
     'blocks/encryption/decrypt-tree.ts',
+    'cli/commands/first-start.ts',
+    'page/network/invite.tsx',
     'node/names/bucket-guard.ts',
     'node/names/invites.ts',
     'node/net/private-handshake.ts',

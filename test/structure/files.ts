@@ -19,6 +19,7 @@ const UNTESTED: Record<string, string> = {
   'packages/page/test/state/': 'needs a browser: see test/web',
   'packages/page/test/controls/': 'needs a browser: see test/web',
   'packages/page/test/browser/': 'needs a browser: see test/web',
+  'packages/page/test/first-start/': 'needs a browser: see test/web',
   'packages/page/test/network/': 'needs a browser: see test/web',
   'packages/page/test/names/': 'needs a browser: see test/web',
   'packages/page/test/sections/': 'needs a browser: see test/web',

@@ -84,7 +84,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   ],
   gateway: ['http', 's3', 'import', 'web', 'routes'],
   client: ['nodes', 'download', 'encryption', 'names', 'upload'],
-  page: ['text', 'state', 'controls', 'browser', 'network', 'names', 'sections'],
+  page: ['text', 'state', 'controls', 'browser', 'first-start', 'network', 'names', 'sections'],
   backup: ['api', 'progress', 'policy', 'caches', 'files', 'states', 'upload', 'restore', 'run'],
   cli: ['output', 'session', 'machine', 'local', 'commands'],
   simulator: ['engine', 'cluster', 'buckets', 'experiments', 'scenario', 'mutants']

@@ -27,6 +27,8 @@ export interface Watched {
   page: Page
   errors: string[]
   requests: string[]
+  /** The origins that the page may contact. A test adds those that it goes on to. */
+  origins: string[]
 }
 
 /** Opens a URL in a new browser, and asserts that the page contacts only the node. */
@@ -45,7 +47,12 @@ export async function inBrowser(
     })
     const context = await browser.newContext({ acceptDownloads: true, ...SCREENS[screen] })
     context.setDefaultTimeout(SEEN_MS)
-    const watched: Watched = { page: await context.newPage(), errors: [], requests: [] }
+    const watched: Watched = {
+      page: await context.newPage(),
+      errors: [],
+      requests: [],
+      origins: [new URL(url).origin]
+    }
     context.on('request', (request) => watched.requests.push(request.url()))
     watched.page.on('pageerror', ({ message }) => watched.errors.push(message))
     watched.page.on('console', (output) => {
@@ -62,9 +69,8 @@ export async function inBrowser(
       throw error
     })
     assert.equal(watched.errors, [])
-    const { origin } = new URL(url)
     const foreign = watched.requests.filter(
-      (requested) => !requested.startsWith(origin) && !/^(blob|data):/.test(requested)
+      (requested) => !watched.origins.includes(new URL(requested).origin) && !/^(blob|data):/.test(requested)
     )
     assert.equal(foreign, [], 'requests to other hosts')
   } finally {

@@ -7,6 +7,12 @@ export { spanOf, UNRECORDED_BYTES_MAX } from './encryption/packed-access.ts'
 export { createPacker, PACKED_BYTES_LIMIT, type PackerOptions } from './encryption/packer.ts'
 export { ENCRYPTED_ROOT_BYTES_MAX } from './encryption/root.ts'
 export { unwrapSecret, wrapSecret } from './encryption/wrap.ts'
+export type {
+  FirstStartChoice,
+  FirstStartDefaults,
+  FirstStartState,
+  FirstStartWarning
+} from './first-start.ts'
 export { isDamagedFile } from './salvage/damage.ts'
 export { droppedFiles } from './salvage/deleted-files.ts'
 export { type CarSection, COMPRESSED_CAR_TYPE } from './tree/car.ts'

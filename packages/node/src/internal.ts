@@ -2,6 +2,7 @@
 
 export { openOffline } from '@cairn/store/internal'
 export { sharedBlocks, treeSize } from './claims/tree-diff.ts'
+export { defaultCapacity } from './home/options.ts'
 export { replacedMsOf } from './names/replacement-time.ts'
 export { addObject, mayOnlyAdd } from './routes/add-only.ts'
 export { uploadOutcome, withCompressionOffer } from './routes/uploads.ts'

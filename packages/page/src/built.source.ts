@@ -49,6 +49,9 @@ function build(): Promise<readonly PageFile[]> {
     asset('open.html', 'text/html', readSource('open.html')),
     asset('open.js', 'text/javascript', bundled('open.tsx', forPage('/open'))),
     asset('main.js', 'text/javascript', bundled('main.tsx', forPage('/page'))),
+    asset('first-start.html', 'text/html', readSource('first-start.html')),
+    asset('first-start.js', 'text/javascript', bundled('first-start.tsx', forPage('/page'))),
+    asset('first-start.css', 'text/css', bundled('first-start.css', [])),
     asset('zstd.js', 'text/javascript', bundled('zstd.ts', FOR_BROWSERS)),
     asset('main.css', 'text/css', bundled('main.css', [])),
     asset('thumbnail-worker.js', 'text/javascript', bundled('thumbnail-worker.ts', FOR_THREAD))

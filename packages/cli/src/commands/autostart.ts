@@ -1,6 +1,6 @@
 /** `cairn service install|remove|status`: start the node at boot with systemd, launchd or Task Scheduler. */
 import { execFile } from 'node:child_process'
-import { copyFile, mkdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { userInfo } from 'node:os'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
@@ -9,10 +9,8 @@ import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { type AutostartPlan, type AutostartRequest, autostartPlan } from '../local/autostart.ts'
 import { nodeLogPath } from '../local/background.ts'
-import { cacheFolder } from '../local/caches.ts'
 import { createHomeFor, refuseOtherUser, sudoOwner } from '../local/home-owner.ts'
-import { ownCommand } from '../local/own-command.ts'
-import { stableNode } from '../local/stable-node.ts'
+import { copyRuntime, lastingCommand, refuseTemporaryCopy } from '../local/lasting-command.ts'
 import { EXIT } from '../output/failure.ts'
 import { findTargets, readRunning } from '../session/home.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -21,6 +19,7 @@ import { stopNode } from './stop.ts'
 /** Timeout for each call to the init system, ms. */
 const ANSWER_MS = 60_000
 const ROOT = { name: 'root', id: 0, home: '/' }
+const DEFAULT_NAME = 'cairn'
 const run = promisify(execFile)
 
 interface Flags {
@@ -37,7 +36,7 @@ export function addAutostart(root: Command, program: Program): void {
     service
       .command(name)
       .summary(summary)
-      .option('--as <NAME>', 'service name, to run several nodes on one machine', 'cairn')
+      .option('--as <NAME>', 'service name, to run several nodes on one machine', DEFAULT_NAME)
   add('install', 'start the node now and at every boot')
     .description(
       'Install and start a systemd unit, launchd plist or Windows task that runs `cairn start` for this ' +
@@ -50,8 +49,6 @@ export function addAutostart(root: Command, program: Program): void {
   add('status', 'show whether the service is installed and running').action(act(program, status))
 }
 
-const nodeFor = (home: string) => stableNode(ownCommand().command, { home, cache: cacheFolder() })
-
 function bootOf(
   { home }: Session,
   { as: name }: Flags,
@@ -60,9 +57,8 @@ function bootOf(
   if (!/^[\w-]+$/.test(name)) {
     throw new CairnError('BAD_REQUEST', `--as takes letters, digits and dashes, not "${name}"`)
   }
-  const { args } = ownCommand()
   const { username, uid, homedir } = userInfo()
-  const argv = [nodeFor(home).path, ...args, 'start', '--home', home]
+  const argv = lastingCommand(home, ['start'])
   const user = { name: username, id: uid, home: homedir }
   const log = nodeLogPath(home)
   const found = autostartPlan({ platform: process.platform, name, command: argv, log, user, ...account })
@@ -89,20 +85,29 @@ function needsSudo({ path }: AutostartPlan): CairnError {
 async function install(session: Session, command: Command): Promise<void> {
   const { out, home } = session
   const flags = command.opts<Flags>()
-  const owner = await sudoOwner(home, process.env)
-  const boot = bootOf(session, flags, { runAs: owner?.name })
-  const steps = boot.install.map((argv) => argv.join(' '))
   if (flags.dryRun === true) {
+    const boot = bootOf(session, flags, { runAs: (await sudoOwner(home, process.env))?.name })
+    const steps = boot.install.map((argv) => argv.join(' '))
     out.result({ path: boot.path, text: boot.text, run: steps }, () =>
       [`# ${boot.path}`, boot.text, '# then', ...steps].join('\n')
     )
     return
   }
-  if (process.argv[1]?.includes('_npx') === true) {
-    throw new CairnError('BAD_REQUEST', 'cannot install a service from the temporary copy that npx made', {
-      hint: 'install Cairn with npm install --global, then run cairn service install'
-    })
-  }
+  const boot = await installAutostart(session, flags)
+  out.result({ installed: boot.path, log: boot.log }, () => `installed: ${boot.path}`)
+  out.info(`Log: ${boot.log}`)
+  if (boot.manualStep !== undefined) out.info(boot.manualStep)
+}
+
+/** Stops a running node, which the service then starts. After a failure it may be stopped. */
+export async function installAutostart(
+  session: Session,
+  flags: Flags = { as: DEFAULT_NAME }
+): Promise<AutostartPlan> {
+  const { out, home } = session
+  const owner = await sudoOwner(home, process.env)
+  const boot = bootOf(session, flags, { runAs: owner?.name })
+  refuseTemporaryCopy('a service', 'install Cairn with npm install --global, then run cairn service install')
   if (boot.needs !== undefined && !(await exists(boot.needs))) {
     throw new CairnError('BAD_REQUEST', 'systemd does not run on this machine', {
       hint: `configure your init system to run: ${boot.command.join(' ')}`
@@ -122,12 +127,7 @@ async function install(session: Session, command: Command): Promise<void> {
     out.info(`stopped ${await stopNode(session, ofHome)}; the service will restart it`)
   }
   await createHomeFor(home, owner) // launchd opens the log before the node runs
-  const node = nodeFor(home)
-  if (node.copyFrom !== undefined) {
-    await mkdir(dirname(node.path), { recursive: true })
-    await copyFile(node.copyFrom, `${node.path}.new`) // a running executable cannot be overwritten
-    await rename(`${node.path}.new`, node.path)
-  }
+  await copyRuntime(home)
   await mkdir(dirname(boot.path), { recursive: true })
   await writeFile(boot.path, boot.text, boot.encoding)
   if (boot.before !== undefined) await ask(boot.before).catch(() => {})
@@ -139,9 +139,7 @@ async function install(session: Session, command: Command): Promise<void> {
     else await writeFile(boot.path, earlier)
     throw error
   }
-  out.result({ installed: boot.path, log: boot.log }, () => `installed: ${boot.path}`)
-  out.info(`Log: ${boot.log}`)
-  if (boot.manualStep !== undefined) out.info(boot.manualStep)
+  return boot
 }
 
 async function remove(session: Session, command: Command): Promise<void> {

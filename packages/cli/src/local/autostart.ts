@@ -173,9 +173,7 @@ function taskScheduler(request: AutostartRequest): AutostartPlan {
   const command = withLogFile(request)
   const [program = '', ...rest] = command
   const path = win32.join(user.home, 'AppData', 'Local', 'cairn', `${name}.xml`)
-  const argv = rest.map((argument) =>
-    escaped(`"${argument.replace(/(\\*)"/g, '$1$1\\"').replace(/\\+$/, '$&$&')}"`)
-  )
+  const argv = rest.map((argument) => escaped(quoteForWindows(argument)))
   const text = `\uFEFF<?xml version="1.0" encoding="UTF-16"?>
 <Task version="1.2" xmlns="http://schemas.microsoft.com/windows/2004/02/mit/task">
   <Triggers><BootTrigger /></Triggers>
@@ -212,6 +210,11 @@ function taskScheduler(request: AutostartRequest): AutostartPlan {
     status: ['schtasks', '/Query', '/TN', name],
     manualStep: 'Creating a boot-time task requires an administrator prompt.'
   }
+}
+
+/** Quotes a word for CommandLineToArgvW. */
+export function quoteForWindows(argument: string): string {
+  return `"${argument.replace(/(\\*)"/g, '$1$1\\"').replace(/\\+$/, '$&$&')}"`
 }
 
 function escaped(text: string): string {

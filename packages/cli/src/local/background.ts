@@ -8,7 +8,7 @@ import { readLogSince } from '../output/log-file.ts'
 import { withoutTime } from '../output/log-time.ts'
 import { makeHome, type Running, readRunning } from '../session/home.ts'
 import { ownCommand } from './own-command.ts'
-import { until } from './processes.ts'
+import { type Limits, until } from './processes.ts'
 
 /** The log file of a node that runs in the background or as a service. */
 export const nodeLogPath = (home: string): string => join(home, 'node.log')
@@ -92,6 +92,21 @@ export async function startDetached(
   throw new CairnError('TIMEOUT', 'the node is not ready yet; it is still starting in the background', {
     hint: `tail -f ${path}`
   })
+}
+
+/** Undefined if no node runs within the limit. */
+export const untilRunning = (home: string, limits: Limits) => until(() => readRunning(home), limits)
+
+/** Starts the node of a data directory that has a network, unless it runs or is starting. */
+export async function ensureRunning(home: string, signal: AbortSignal): Promise<void> {
+  if ((await readRunning(home)) !== undefined) return
+  try {
+    await startDetached(home, ['start', '--home', home], { signal })
+  } catch (error) {
+    // Just after a login, the service is starting it.
+    const isStarting = CairnError.is(error, 'LOCKED')
+    if (!isStarting || (await untilRunning(home, { limitMs: READY_MS, signal })) === undefined) throw error
+  }
 }
 
 /** The node's own error, or else the end of its output, as after a crash. */

@@ -67,7 +67,7 @@ export async function bootstrap(options: BootstrapOptions): Promise<Bootstrap> {
   }
 }
 
-async function hasNetwork(home: string): Promise<boolean> {
+export async function hasNetwork(home: string): Promise<boolean> {
   return (await ifExists(stat(join(home, 'network.json')))) !== undefined
 }
 

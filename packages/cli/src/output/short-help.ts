@@ -9,7 +9,10 @@ const COMMON: Readonly<Record<string, readonly string[]>> = {
 /** Width of the column of names, characters. */
 const NAME_WIDTH = 9
 
-export const FIRST_STEPS = `First steps:
+export const FIRST_STEPS = `Back up with friends:
+  cairn open                 join or found a network of friends, in a browser
+
+First steps:
   cairn cluster start 5      start five nodes on this machine
   echo hi | cairn put -      store data on three of them
   cairn status               check the health of the network`

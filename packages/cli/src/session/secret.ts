@@ -78,6 +78,11 @@ async function syncDirectory(path: string): Promise<void> {
   }
 }
 
+export const newSecret = (): Uint8Array => new Uint8Array(randomBytes(SECRET_BYTES))
+
+/** Only for a key that has never been used. */
+export const removeSecret = (home: string): Promise<void> => rm(secretFile(home), { force: true })
+
 /** The latest call of `ownSecret`. Concurrent requests of one process must not create a key each. */
 let lastCall: Promise<unknown> = Promise.resolve()
 
@@ -91,7 +96,7 @@ export function ownSecret(home: string): Promise<{ secret: Uint8Array; isNew: bo
 async function readOrCreateSecret(home: string): ReturnType<typeof ownSecret> {
   const existing = await readSecret(home)
   if (existing !== undefined) return { secret: existing, isNew: false }
-  const secret = new Uint8Array(randomBytes(SECRET_BYTES))
+  const secret = newSecret()
   await writeSecret(home, secret)
   await writeFile(unseenFile(home), '', { mode: 0o600 })
   return { secret, isNew: true }

@@ -1,20 +1,43 @@
-/** Dialog for adding a node: the join command and its QR code. */
+/** Dialog with a new invite: a message for a friend, or else the join command and its QR code. */
 
+import { networkKind } from '@cairn/core/internal'
+import { Plus, UserPlus } from 'lucide'
 import encodeQR from 'qr'
 import { useLoaded } from '../controls/action.tsx'
 import { Copyable } from '../controls/copyable.tsx'
-import { Dialog } from '../controls/dialog.tsx'
+import { Dialog, openDialog } from '../controls/dialog.tsx'
+import type { Action } from '../controls/menu.tsx'
 import { node } from '../state/state.ts'
 import { connected } from '../state/unlock.ts'
+import { inviteMessage } from '../text/invite.ts'
+import { moment } from '../text/times.ts'
 
 /** Quiet zone around the QR code, in modules. Some cameras need it (ISO/IEC 18004, 9.1). */
 const QUIET_ZONE = 4
+/** Lifetime of an invite, ms. A friend may not get to it before the weekend. */
+const LIFETIME_MS = 7 * 86_400_000
 
-export function Invite() {
-  const { value: invite, failure } = useLoaded(() => connected().invite(), [])
+const isAmongFriends = (): boolean =>
+  node.value !== undefined && networkKind(node.value.network) === 'friends'
+
+export function inviteAction(): Action {
+  const [label, icon] = isAmongFriends() ? ['Invite a friend', UserPlus] : ['Add a node', Plus]
+  return { label, icon, run: () => openDialog(<Invite title={label} />) }
+}
+
+/** The invite of a network that anyone may join is only its address, and has no limits. */
+async function createInvite(): Promise<{ invite: string; untilMs?: number }> {
+  const client = connected()
+  if ((await client.node()).network.open) return { invite: await client.invite() }
+  const untilMs = Date.now() + LIFETIME_MS
+  return { invite: await client.invite({ once: true, lifetimeMs: LIFETIME_MS }), untilMs }
+}
+
+function Invite({ title }: { title: string }) {
+  const { value: { invite, untilMs } = {}, failure } = useLoaded(createInvite, [])
   const isLoopbackOnly = node.value?.addresses.every((address) => /^\/(ip4\/127\.|ip6\/::1\/)/.test(address))
   return (
-    <Dialog title="Add a node">
+    <Dialog title={title}>
       {isLoopbackOnly && (
         <p class="warn">
           Other machines can't reach this node yet: stop it, and start it with{' '}
@@ -24,10 +47,17 @@ export function Invite() {
       {failure}
       {invite !== undefined && (
         <>
-          <Copyable label="Run this on the new computer" rows={5} text={`cairn join '${invite}'`} />
-          <QrCode text={invite} />
+          {untilMs !== undefined && isAmongFriends() ? (
+            <Copyable label="Send this message" rows={12} text={inviteMessage(invite, untilMs)} />
+          ) : (
+            <>
+              <Copyable label="Run this on the new computer" rows={5} text={`cairn join '${invite}'`} />
+              <QrCode text={invite} />
+            </>
+          )}
           <p class="soft small">
-            Keep this invite secret. Anyone who has it can join, read all unencrypted data and invite others.
+            {untilMs !== undefined && `This invite admits one computer, until ${moment(untilMs)}. `}
+            Send it privately. Whoever uses it can read all unencrypted data, and invite others.
           </p>
         </>
       )}

@@ -1,11 +1,9 @@
 /** The Nodes section: the map of the network, each node's storage, graphs and the activity log. */
 
-import { Plus } from 'lucide'
-import { openDialog } from '../controls/dialog.tsx'
 import { Heading } from '../controls/layout.tsx'
 import { ActivityLog } from '../network/activity.tsx'
 import { Graphs } from '../network/graphs.tsx'
-import { Invite } from '../network/invite.tsx'
+import { inviteAction } from '../network/invite.tsx'
 import { NetworkMap } from '../network/map.tsx'
 import { People } from '../network/people.tsx'
 import { Standing } from '../network/standing.tsx'
@@ -16,7 +14,7 @@ export function Nodes() {
   const all = peers.value.length
   const online = peers.value.filter(({ state }) => state === 'alive').length
   const count = online === all ? `all ${online} online` : `${online} of ${all} online`
-  const add = { label: 'Add a node', icon: Plus, run: () => openDialog(<Invite />) }
+  const add = inviteAction()
   return (
     <>
       <Heading title="Nodes" badge={<span class="badge">{count}</span>} primary={isOwner.value && add} />

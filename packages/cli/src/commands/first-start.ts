@@ -1,0 +1,135 @@
+/**
+ * The first start, which `cairn open` offers in a browser. It takes the steps of `cairn join` or
+ * `cairn start --friends`, `cairn key phrase` or `cairn key recover`, and `cairn service install`.
+ *
+ * The encryption key is stored before the node starts. However the start is interrupted, a data directory
+ * that has a network therefore has the key whose phrase the person has on paper.
+ */
+import { hostname } from 'node:os'
+import type { FirstStartChoice, FirstStartDefaults, FirstStartWarning } from '@cairn/blocks/internal'
+import { diskSpace } from '@cairn/blocks/internal/node'
+import { phraseOf, secretOf } from '@cairn/client'
+import { CairnError } from '@cairn/core'
+import { assetOf, type FirstStartSteps } from '@cairn/gateway/internal'
+import { parseInvite } from '@cairn/node'
+import { defaultCapacity } from '@cairn/node/internal'
+import { ensureRunning, startDetached, untilRunning } from '../local/background.ts'
+import { hasNetwork } from '../local/bootstrap.ts'
+import { installDesktopEntry } from '../local/desktop-entry.ts'
+import { inviteIn } from '../local/find-network.ts'
+import { describeFailure, EXIT } from '../output/failure.ts'
+import { size } from '../output/format.ts'
+import { multiaddrOf, parseAdvertise } from '../session/parse.ts'
+import { markPhraseSeen, newSecret, readSecret, removeSecret, writeSecret } from '../session/secret.ts'
+import type { Session } from '../session/session.ts'
+import { installAutostart } from './autostart.ts'
+import { renewAfterRecovery } from './key-leases.ts'
+
+/** The port of an address that has none. The manual uses it throughout. */
+const NODE_PORT = '4001'
+/** The wait for a node that the init system starts, ms. A new node is up in seconds. */
+const AUTOSTART_MS = 30_000
+
+export async function firstStartSteps(session: Session): Promise<Omit<FirstStartSteps, 'link'>> {
+  const { home, settings } = session
+  const secret = (await readSecret(home)) ?? newSecret()
+  const defaults: FirstStartDefaults = {
+    name: settings.name ?? hostname().replace(/\..*/, ''),
+    capacityBytes: settings.capacity ?? (await defaultCapacity(home)),
+    freeBytes: (await diskSpace(home)).available,
+    phrase: phraseOf(secret)
+  }
+  const planOf = async (choice: FirstStartChoice): Promise<StartPlan> => {
+    const { available } = await diskSpace(home)
+    if (choice.capacityBytes > available)
+      throw new CairnError('BAD_REQUEST', `this disk has only ${size(available)} free; offer less`)
+    const command = await startCommandOf(choice)
+    return { ...command, secret: choice.type === 'replace' ? secretOf(choice.phrase) : secret }
+  }
+  return {
+    defaults,
+    check: async (choice) => void (await planOf(choice)),
+    async start(choice) {
+      await startNode(session, await planOf(choice))
+      return await optionalSteps(session, choice)
+    }
+  }
+}
+
+interface StartCommand {
+  args: string[]
+  /** Keeps the invite out of the process list. */
+  stdin?: string
+}
+
+type StartPlan = StartCommand & { secret: Uint8Array }
+
+/** @throws CairnError BAD_INVITE, BAD_REQUEST */
+export async function startCommandOf(choice: FirstStartChoice): Promise<StartCommand> {
+  const machine = [`--name=${choice.name}`, `--capacity=${choice.capacityBytes}B`]
+  if (choice.type !== 'found')
+    return { args: ['join', '-', ...machine], stdin: await inviteOf(choice.invite) }
+  const args = ['start', '--friends', ...machine]
+  if (choice.address === '') return { args }
+  const address = multiaddrOf(choice.address, NODE_PORT) ?? parseAdvertise(choice.address)
+  return { args: [...args, `--listen=${address.split('/').at(-1)}`, `--advertise=${address}`] }
+}
+
+/** Only an invite is accepted. `cairn join` would also read a file, or ask DNS. */
+async function inviteOf(message: string): Promise<string> {
+  const invite = await inviteIn(message)
+  const { network, key } = parseInvite(invite)
+  if (network === undefined) throw new CairnError('BAD_INVITE', 'not an invite: its end is missing')
+  const expiresS = key?.terms.expiresS
+  if (expiresS !== undefined && Date.now() >= 1_000 * expiresS)
+    throw new CairnError('WRONG_SECRET', 'the invite has expired')
+  return invite
+}
+
+async function startNode({ home, signal }: Session, { args, stdin, secret }: StartPlan): Promise<void> {
+  if (await hasNetwork(home)) {
+    throw new CairnError('LOCKED', 'Cairn has been set up on this computer meanwhile; open it again')
+  }
+  const hadSecret = (await readSecret(home)) !== undefined
+  await writeSecret(home, secret)
+  try {
+    await startDetached(home, [...args, '--home', home], { signal, stdin })
+  } catch (error) {
+    // The key has encrypted nothing, and would keep the person from trying another phrase. After a timeout
+    // the node is still starting.
+    const isUnused = !hadSecret && !CairnError.is(error, 'TIMEOUT') && !(await hasNetwork(home))
+    if (isUnused) await removeSecret(home)
+    throw error
+  }
+  await markPhraseSeen(home)
+}
+
+/** The node runs by now, so a failure is only a warning. */
+async function optionalSteps(session: Session, choice: FirstStartChoice): Promise<FirstStartWarning[]> {
+  const { home, signal } = session
+  const warnings: FirstStartWarning[] = []
+  const attempt = (step: FirstStartWarning['step'], run: () => Promise<void>) =>
+    run().catch((error: unknown) => {
+      signal.throwIfAborted()
+      warnings.push({ step, reason: describeFailure(error).message })
+    })
+  if (choice.addsDesktopEntry)
+    await attempt('desktop-entry', async () => installDesktopEntry(home, (await assetOf('icon.svg')).text))
+  if (choice.type === 'replace') await attempt('recovery', () => recover(session.renewed()))
+  if (choice.startsAtLogin) {
+    await attempt('login', async () => {
+      await installAutostart(session)
+      if ((await untilRunning(home, { limitMs: AUTOSTART_MS, signal })) === undefined)
+        throw new CairnError('TIMEOUT', 'the service was installed, but has not started the node')
+    })
+    await ensureRunning(home, signal)
+  }
+  return warnings
+}
+
+async function recover(session: Session): Promise<void> {
+  const reasons: string[] = []
+  const out = { ...session.out, warn: (text: string) => void reasons.push(text) }
+  if ((await renewAfterRecovery({ ...session, out })) !== EXIT.ok)
+    throw new CairnError('UNREACHABLE', reasons.join('\n'))
+}

@@ -1,0 +1,39 @@
+/** The commands that the answers of the first start lead to. */
+import { inviteText } from '@cairn/node'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { startCommandOf } from '../src/commands/first-start.ts'
+
+const MACHINE = { name: 'ann', capacityBytes: 5, startsAtLogin: false, addsDesktopEntry: false }
+const ADDRESS = '/ip4/192.0.2.1/tcp/4001/p2p/12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'
+
+function inviteUntil(expiresS: number): string {
+  const key = { key: 'A'.repeat(43), terms: { once: '00'.repeat(8), expiresS } }
+  return inviteText({ addresses: [ADDRESS], network: '00'.repeat(16), personal: true, key })
+}
+
+const joinWith = (invite: string) =>
+  startCommandOf({ ...MACHINE, type: 'join', invite }).catch(({ code }) => code)
+
+test('a founder listens on the port of the address that friends dial', async () => {
+  const flagsOf = async (address: string) =>
+    (await startCommandOf({ ...MACHINE, type: 'found', address })).args.slice(4)
+  assert.equal(await flagsOf(''), [])
+  assert.equal(await flagsOf('192.0.2.1'), ['--listen=4001', '--advertise=/ip4/192.0.2.1/tcp/4001'])
+  assert.equal(await flagsOf('nas.test:5000'), ['--listen=5000', '--advertise=/dns/nas.test/tcp/5000'])
+})
+
+test('the invite is taken out of its message, and is not an argument', async () => {
+  const invite = inviteUntil(2 ** 32)
+  assert.equal(await joinWith(`See https://example.org/cairn/ and join:\n${invite}\nBye`), {
+    args: ['join', '-', '--name=ann', '--capacity=5B'],
+    stdin: invite
+  })
+})
+
+test('a file, a DNS name, a bare address and an expired invite are refused', async () => {
+  for (const text of ['./invite.txt', 'nas.test', ADDRESS]) assert.is(await joinWith(text), 'BAD_INVITE')
+  assert.is(await joinWith(inviteUntil(1)), 'WRONG_SECRET')
+})
+
+test.run()
