@@ -33,8 +33,8 @@ export function explainRefusal({ code = '', message }: { code?: string; message:
 const BY_STEP: Readonly<Record<FirstStartWarning['step'], string>> = {
   recovery: 'Your key is restored. Some backups may appear only when more of your friends are online.',
   login:
-    'Cairn could not be set to start when you log in. After each restart of this computer, open Cairn once, ' +
-    'or no backups run.',
+    'Cairn could not be set to start when you log in. After each restart of this computer, ' +
+    'open Cairn once, or no backups run.',
   'desktop-entry': 'Cairn could not be added to your applications. Open it with "cairn open --start".'
 }
 
