@@ -63,7 +63,10 @@ async function returnAndTrim(sim: Simulation, away: Host): Promise<void> {
 test('during an absence repair leaves space for a put, and status says why it waits', () =>
   withAbsentNode(async (sim, { a, away }) => {
     await sim.sleep(MINUTE)
-    await a.cairn('status', { exit: 'any', prints: /to repair\n.*is kept for new data; offline: away/ })
+    await a.cairn('status', {
+      exit: 'any',
+      prints: /to repair\n.*\n {2}details .*is kept for new data; offline: away/
+    })
     await a.cairn('status photos', { exit: 'any', prints: /to repair\n.*is kept for new data/ })
     const diary = await put(sim, a, 'diary', 4)
 

@@ -57,6 +57,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'cli/commands/ls-roots.ts',
     'cli/commands/pin.ts',
     'cli/commands/scrub.ts',
+    'cli/commands/status-summary.ts',
     'cli/commands/status.ts',
     'cli/output/log-time.ts',
     'backup/states/states.ts',
@@ -66,6 +67,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'page/sections/backups.tsx',
     'page/state/names.ts',
     'page/state/polling.ts',
+    'page/state/summary.ts',
     'page/state/uploads.ts'
   ],
   'expiry dates of tokens, links, locks and certificates': [

@@ -83,7 +83,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'in-process'
   ],
   gateway: ['http', 's3', 'import', 'web', 'routes'],
-  client: ['nodes', 'download', 'encryption', 'names', 'upload'],
+  client: ['nodes', 'download', 'encryption', 'names', 'upload', 'summary'],
   page: ['text', 'state', 'controls', 'browser', 'first-start', 'network', 'names', 'sections'],
   backup: ['api', 'progress', 'policy', 'caches', 'files', 'states', 'upload', 'restore', 'run'],
   cli: ['output', 'session', 'machine', 'local', 'commands'],

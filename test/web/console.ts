@@ -210,10 +210,7 @@ for (const screen of ['desktop', 'phone'] as const) {
         })
         await client.refs.set('laptop', later, { metadata: { [BACKUP_REPORT]: report } })
         const flow = async (page: Page): Promise<void> => {
-          await page
-            .getByRole('list', { name: 'Warnings' })
-            .getByText('The backup laptop is incomplete')
-            .waitFor()
+          await page.getByText('A backup needs attention').first().waitFor()
           await goTo(page, 'Buckets')
           await button(page, 'New bucket').click()
           await page.getByLabel('Name', { exact: true }).fill('photos')
@@ -269,8 +266,11 @@ for (const screen of ['desktop', 'phone'] as const) {
           await finish(page, 'Earlier states')
           await goTo(page, 'Files')
           await page.getByText('No files yet').waitFor() // neither the bucket nor the backup is listed here
-          await page.getByText('A backup needs attention').waitFor()
+          await page.getByText('Your backup "server" has failed.').waitFor()
+          assert.not.ok(await page.getByText(OVERDUE).isVisible())
+          await page.getByText('Details', { exact: true }).press('Enter')
           await page.getByText(OVERDUE).waitFor()
+          await page.getByText('Your backup "laptop" lacks 2 entries').waitFor()
           await review(page, 'failing-backup')
 
           await manageCredentials(page, client)

@@ -99,7 +99,7 @@ page(
       await page.getByText(/Everything has 2 copies/).waitFor()
       await page.getByText('Everything is safe').waitFor()
       await page.getByRole('list', { name: 'Warnings' }).getByText(`Offline: ${victim.name}.`).waitFor()
-      assert.is(await page.locator('.verdict', { hasText: /offline/i }).count(), 0)
+      assert.is(await page.locator('.verdict [role=status]', { hasText: /offline/i }).count(), 0)
       await review(page, 'nodes')
       await page.getByRole('button', { name: 'Remove from list' }).click()
       await page.getByText('all 2 online').waitFor()

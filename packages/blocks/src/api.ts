@@ -299,6 +299,8 @@ export interface NodeStatus extends Safety {
   leaseMs?: number | undefined
   /** Present while the node's clock is provably behind. */
   clockProblem?: ClockProblem | undefined
+  /** Present if the other nodes refuse this one, because it was expelled or locked out. */
+  isExcluded?: true | undefined
   /** Why the node deletes no block at present, as after an upgrade. */
   collectionPause?: string | undefined
   /** Absent unless nodes join by invite, and up to release 0.3.0. */

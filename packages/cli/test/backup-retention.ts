@@ -196,7 +196,7 @@ test('an incomplete backup shows in the list, status, metrics and alerts until a
       over.abort()
       await watching
     }
-    assert.not.match((await cairn('status')).stdout, 'backup')
+    assert.not.match((await cairn('status')).stdout, /incomplete|lacks|ATTENTION/)
     assert.equal(
       (await b.list('backup', 'ls', 'b')).map(({ incomplete }) => incomplete),
       [false, true]

@@ -1,3 +1,7 @@
 /** Exports for Cairn's own packages, scripts and tests. They may change in any release. Browser-safe. */
 
 export { provenRoot, writerOf } from './names/put-metadata.ts'
+export { copiesByCount, copiesByNetwork, type Listing, latestBackups, leastCopies } from './summary/copies.ts'
+export { problemLines, withoutCiphertext } from './summary/diagnosis.ts'
+export { summarize } from './summary/summary.ts'
+export type * from './summary/types.ts'

@@ -379,8 +379,10 @@ function healthApi(shell: Shell, pins: Pins, lifecycle: Lifecycle, foldAll: Fold
         members: all.length,
         disks: disk.disks.list()
       }
+      const exclusion = ownExclusion(shell)
       return {
-        ...withLocalFaults(report, { ...local, exclusion: ownExclusion(shell), lockout: lockoutText(shell) }),
+        ...withLocalFaults(report, { ...local, exclusion, lockout: lockoutText(shell) }),
+        ...(exclusion && { isExcluded: true }),
         id: shell.id,
         name: shell.nameOf(shell.id),
         ...local,

@@ -5,7 +5,6 @@ import { render } from 'preact'
 import { Icon } from './controls/icon.tsx'
 import { Overlays } from './controls/layout.tsx'
 import { Verdict, VerdictLink } from './network/verdict.tsx'
-import { Warnings } from './network/warnings.tsx'
 import { Access } from './sections/access.tsx'
 import { Backups } from './sections/backups.tsx'
 import { Browse, sectionAt } from './sections/browse.tsx'
@@ -81,7 +80,6 @@ function Console() {
         <Trouble text={outage ?? namesError.value} />
         <Trouble text={signInError.value} />
         {hasBanner && <Verdict />}
-        {hasBanner && <Warnings hasAdvice={at === 'Nodes'} />}
         {typeof at === 'string' ? <View /> : <Browse key={hashOf({ ...at, path: [] })} at={at} />}
       </main>
     </div>

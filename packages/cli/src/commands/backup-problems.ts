@@ -8,7 +8,9 @@ import {
   scheduleProblems,
   withoutRepetitions
 } from '@cairn/backup/internal'
+import type { Listing } from '@cairn/client/internal'
 import { BACKUP_REPORT, incompleteBackups } from '@cairn/core'
+import { hasOneOwner } from '@cairn/core/internal'
 import { operand, safe } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
 
@@ -21,12 +23,25 @@ export interface BackupProblem {
   message: string
 }
 
-/** Never rejects: a failure is one of the problems, and must not hide the health of the network. */
-export async function backupProblems({ home, ...session }: Session): Promise<BackupProblem[]> {
+/** The user's backups, or why they could not be listed. That must not hide the health of the network. */
+export async function listBackups(session: Session): Promise<Listing | Error> {
   try {
     const signal = AbortSignal.any([session.signal, AbortSignal.timeout(LIST_MS)])
-    const refs = await (await session.client()).refs.list({ metadataKey: BACKUP_REPORT, signal })
-    const incomplete = incompleteBackups(refs).map(({ name, unread }): BackupProblem => {
+    const client = await session.client()
+    const refs = await client.refs.list({ metadataKey: BACKUP_REPORT, signal })
+    // A private network may have any number of pins, and no backup among them.
+    const mayHaveStates = refs.length > 0 || !hasOneOwner((await client.node()).network)
+    return { refs, pins: mayHaveStates ? await client.pins.list({ signal }) : [] }
+  } catch (error) {
+    return error as Error
+  }
+}
+
+/** Never rejects: a failure is one of the problems. */
+export async function backupProblems({ home }: Session, stored: Listing | Error): Promise<BackupProblem[]> {
+  try {
+    if (!('refs' in stored)) throw stored
+    const incomplete = incompleteBackups(stored.refs).map(({ name, unread }): BackupProblem => {
       const message = `${incompleteText(name, { count: unread })}; see cairn backup ls ${safe(operand(name))}`
       return { problem: 'incomplete', name, message }
     })

@@ -2,6 +2,7 @@
 
 import { describePart, resolveState } from '@cairn/backup/internal'
 import type { DiskStatus, Forecast, NodeStatus, Safety, Usage } from '@cairn/client'
+import { problemLines, type Summary, withoutCiphertext } from '@cairn/client/internal'
 import { quotaText, seatText } from '@cairn/core'
 import type { Command } from 'commander'
 import { forecastText } from '../output/event-log.ts'
@@ -11,10 +12,11 @@ import type { Output } from '../output/output.ts'
 import { peopleLines } from '../output/people.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { settledStatus } from '../session/settled-status.ts'
-import { type BackupProblem, backupProblems } from './backup-problems.ts'
+import { type BackupProblem, backupProblems, listBackups } from './backup-problems.ts'
 import { type LostFiles, lostFilesAmong, lostFilesOf } from './lost-files.ts'
 import { scrubText } from './scrub.ts'
 import { reportReadiness } from './status-ready.ts'
+import { summariesOf, summaryText } from './status-summary.ts'
 
 /** The exit codes, by verdict. */
 export const EXITS = {
@@ -47,13 +49,15 @@ async function status(session: Session, text: string | undefined, command: Comma
   const { out, signal } = session
   const client = await session.client()
   if (text === undefined) {
-    const [seen, backups] = await Promise.all([
-      settledStatus(() => client.status(), signal),
-      backupProblems(session)
-    ])
+    // A backup that is saved after the listing is not covered by the status.
+    const stored = await listBackups(session)
+    const backups = await backupProblems(session, stored)
+    const seen = await settledStatus(() => client.status(), signal)
+    const summaries = await summariesOf(session, seen, stored)
     const lostFiles = await lostFilesAmong(client, seen.lostRoots ?? [], signal)
-    const report = { ...seen, backupProblems: backups, ...(lostFiles.length > 0 && { lostFiles }) }
-    out.report(report, () => networkText(out, seen, { lostFiles, backups }))
+    const [summary] = summaries
+    const report = { ...seen, summary, backupProblems: backups, ...(lostFiles.length > 0 && { lostFiles }) }
+    out.report(report, () => networkText(out, seen, { lostFiles, backups, summaries }))
     const isFailure = command.opts().strict === true && backups.length > 0
     return EXITS[seen.verdict] || (isFailure ? EXIT.failure : EXIT.ok)
   }
@@ -86,13 +90,13 @@ function lostFileSummary(files: LostFiles): string[] {
 function safetyText(
   out: Pick<Output, 'style'>,
   safety: Safety,
-  backups: readonly BackupProblem[] = []
+  { backups = [], summaries = [] }: Partial<Findings> = {}
 ): string {
   const { verdict, reason, blocks, bytes, wanted, repairing, etaSeconds } = safety
   // The size of a lost block is only known from its parent.
   const amount = bytes === 0 && verdict === 'lost' ? '' : ` (${size(bytes)})`
   const parts = [
-    out.style(COLOURS[verdict], verdict.toUpperCase()),
+    out.style(colourOf(verdict, summaries[0]), verdict.toUpperCase()),
     // Scripts read the first word, which is about the stored data alone.
     ...(backups.length === 0 ? [] : [out.style('red', 'BACKUPS NEED ATTENTION')]),
     `${plural(blocks, 'block')}${amount}, ${plural(wanted, 'copy', 'copies')} of each wanted`
@@ -111,11 +115,19 @@ function safetyText(
   const problems = backups.map(({ message }) => `  ! ${message}`)
   return [
     parts.join('  '),
+    ...summaries.map((summary) => `  ${summaryText(out, summary)}`),
     ...problems,
-    `  ${safe(reason)}`,
+    `  ${summaries.length > 0 ? 'details  ' : ''}${safe(withoutCiphertext(reason))}`,
     ...nameProblemLines(safety),
     ...absenceLines(safety)
   ].join('\n')
+}
+
+/** Red means that the user must act. */
+function colourOf(verdict: Safety['verdict'], summary: Summary | undefined) {
+  return verdict === 'at-risk' && summary !== undefined && summary.tone !== 'bad'
+    ? 'yellow'
+    : COLOURS[verdict]
 }
 
 /** What cannot be read now, and who was last seen when. */
@@ -135,8 +147,8 @@ function absenceLines({ absent = [], unavailable }: Safety): string[] {
 }
 
 /** One indented line for each name or bucket without a quorum, with a fork or with lost data. */
-export function nameProblemLines({ nameProblems = [] }: Safety): string[] {
-  return nameProblems.map(({ message }) => `  ! ${safe(message)}`)
+function nameProblemLines({ nameProblems }: Safety): string[] {
+  return problemLines(nameProblems).map(({ text, command }) => `  ! ${safe(text + command)}`)
 }
 
 /** `18 have 1 (18.9 MB), 1,186 have 2 (1.2 GB)`: those below N, fewest copies first. */
@@ -153,17 +165,18 @@ export function belowText({ byCopies, bytesByCopies, wanted }: Safety): string {
 interface Findings {
   lostFiles: readonly LostFiles[]
   backups: readonly BackupProblem[]
+  summaries: readonly Summary[]
 }
 
-function networkText(out: Output, seen: NodeStatus, { lostFiles, backups }: Findings): string {
+function networkText(out: Output, seen: NodeStatus, findings: Findings): string {
   const { usage } = seen
   const used =
     usage.capacity === 0 && !usage.readOnly
       ? 'offers no space'
       : `${size(usage.diskBytes)} of ${size(usage.capacity)}${stateText(usage)}`
   return [
-    safetyText(out, seen, backups),
-    ...lostFiles.flatMap(lostFileSummary),
+    safetyText(out, seen, findings),
+    ...findings.lostFiles.flatMap(lostFileSummary),
     `  nodes    ${seen.alive} alive${seen.members > seen.alive ? ` of ${seen.members}` : ''}`,
     ...protocolLines(seen),
     `  here     ${safe(seen.name)}, ${plural(usage.blocks, 'block')}, ${used}`,

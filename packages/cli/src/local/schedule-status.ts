@@ -25,6 +25,7 @@ export async function scheduleStatuses(home: string): Promise<ScheduleStatus[] |
           successMs: last?.successMs,
           failures: last?.failures ?? 0,
           isOverdue: isOverdue(schedule, last, Date.now()),
+          hasFailedTestRestore: last?.sampleError !== undefined,
           problems: withoutRepetitions(problemsOf(schedule, last, Date.now())).map(({ message }) => message)
         }
       })

@@ -43,7 +43,7 @@ test('commands run around a backup, only a success pings, and a failure heads th
       const status = await cairn('status')
       assert.match(
         status.stdout,
-        /^HEALTHY {2}BACKUPS NEED ATTENTION .*\n {2}! the backup b has failed: .*no space/
+        /^HEALTHY {2}BACKUPS NEED ATTENTION .*\n.*"b" has failed.*\n {2}! the backup b has failed: .*no space/
       )
       assert.equal([status.exit, (await cairn('status', '--strict')).exit, pings], [0, 1, []])
 

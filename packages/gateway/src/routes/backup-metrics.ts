@@ -17,6 +17,7 @@ export interface ScheduleStatus {
   /** Consecutive failed runs. */
   failures: number
   isOverdue: boolean
+  hasFailedTestRestore?: boolean
   /** One sentence for each reason why it needs attention. */
   problems?: string[]
 }

@@ -124,6 +124,7 @@ const status = shapeOf<NodeStatus>()(
       .optional(),
     leaseMs: number.optional(),
     clockProblem: clockProblem.optional(),
+    isExcluded: z.literal(true).optional().describe('the other nodes refuse this one'),
     collectionPause: text.optional(),
     seat: z.object({ state: z.enum(SEAT_STATES), inMs: number.optional() }).optional(),
     quota: z.object({ bytes: number, usedBytes: number.optional(), eventualBytes: number }).optional(),

@@ -1,62 +1,115 @@
-/** Health banner: verdict, reason, names that need attention, and repair progress. */
-import { isEmpty } from '../state/names.ts'
+/** Health banner: whether the user's data is safe and what to do, with the diagnosis behind "Details". */
+import type { NodeStatus } from '@cairn/client'
+import {
+  type Action,
+  leastCopies,
+  problemLines,
+  type Summary,
+  withoutCiphertext
+} from '@cairn/client/internal'
+import { counted, sized } from '@cairn/core'
+import { namesError } from '../state/names.ts'
 import { backupProblems } from '../state/schedules.ts'
-import { connectionError, repairHistory, status } from '../state/state.ts'
+import { connectionError, repairHistory, route, status } from '../state/state.ts'
+import { countedBackups, summaries } from '../state/summary.ts'
 import { printable } from '../text/printable.ts'
 import { hashOfSection } from '../text/route.ts'
-import { sentence, summarize, withBackups } from '../text/verdict.ts'
+import { sentence } from '../text/verdict.ts'
 import { RepairChart } from './repair-chart.tsx'
 import { Stones } from './replica-stones.tsx'
 
+const SECTION_OF = { backups: 'Backups', machines: 'Nodes' } as const
+
+const UNREACHABLE: Summary = {
+  tone: 'unknown',
+  title: 'Not checked',
+  text: 'Cairn does not answer on this machine, so your data cannot be checked.'
+}
+
+/** What was true at the last poll may no longer be. */
+const current = () => summaries.value && (connectionError.value ? [UNREACHABLE] : summaries.value)
+
 /** The verdict in the top bar, on the pages that have no banner. */
 export function VerdictLink() {
-  if (status.value === undefined) return null
-  const { tone, title } = withBackups(summarize(status.value, isEmpty.value), backupProblems.value)
+  const [summary] = current() ?? []
+  if (summary === undefined) return null
   return (
-    <a href={hashOfSection('Nodes')} class={`pill tone-${connectionError.value ? 'stale' : tone}`}>
-      <span aria-live="polite">{title}</span>
+    <a href={hashOfSection('Nodes')} class={`pill tone-${summary.tone}`}>
+      <span aria-live="polite">{summary.title}</span>
     </a>
   )
 }
 
 export function Verdict() {
-  const current = status.value
-  if (current === undefined) {
+  const [summary, ...further] = current() ?? []
+  if (summary === undefined || status.value === undefined) {
     return (
       <section class="verdict" aria-busy="true">
-        <p class="soft">Checking all nodes…</p>
+        <p class="soft">Checking your data…</p>
       </section>
     )
   }
-  const { tone, title, why, when, copies, wanted } = withBackups(
-    summarize(current, isEmpty.value),
-    backupProblems.value
-  )
-  const isStale = connectionError.value !== undefined
   return (
-    <section class={`verdict tone-${isStale ? 'stale' : tone}`}>
-      <Stones copies={copies} wanted={wanted} />
+    <section class={`verdict tone-${summary.tone}`} aria-label="Safety of your data">
+      <Stones {...copiesShown(status.value)} />
       <div>
         {/* screen readers announce each change */}
         <div role="status">
-          <strong>{title}</strong>
-          <p class="why">
-            {why.replaceAll('`', '')} {when}
-          </p>
+          <strong>{summary.title}</strong>
+          <p>{summary.text}</p>
+          {summary.action && <Remedy action={summary.action} />}
         </div>
-        <ul class="problems">
-          {backupProblems.value.map((message) => (
-            <li key={message}>{printable(sentence(message))}</li>
-          ))}
-          {current.nameProblems?.map(({ message, command }) => (
-            <li key={message}>
-              {printable(message.slice(0, -command.length))}
-              <code>{printable(command)}</code>
-            </li>
-          ))}
-        </ul>
-        <RepairChart history={repairHistory.value} />
+        {further.length > 0 && (
+          <p class="further">{counted(further.length, 'more problem')}: see the details.</p>
+        )}
+        <details>
+          <summary>Details</summary>
+          <Diagnosis status={status.value} further={further} />
+          <RepairChart history={repairHistory.value} />
+        </details>
       </div>
     </section>
+  )
+}
+
+/** Among friends, the network's shortages may be other people's. */
+function copiesShown(status: NodeStatus): { copies: number; wanted: number } {
+  const backups = status.people === undefined ? [] : (countedBackups.value ?? [])
+  const [weakest] = backups.toSorted((a, b) => (a.copies?.total ?? 0) - (b.copies?.total ?? 0))
+  if (weakest?.copies === undefined) return { copies: leastCopies(status), wanted: status.wanted }
+  return { copies: weakest.copies.total, wanted: weakest.replicas }
+}
+
+function Remedy({ action: { text, subject } }: { action: Action }) {
+  const section = subject === 'details' ? undefined : SECTION_OF[subject]
+  return (
+    <p class="action">
+      {section === undefined || section === route.value ? text : <a href={hashOfSection(section)}>{text}</a>}
+    </p>
+  )
+}
+
+function Diagnosis({ status, further }: { status: NodeStatus; further: readonly Summary[] }) {
+  const { reason, bytes, blocks, disks = [], clockProblem, nameProblems } = status
+  const lines = [
+    ...further.map(({ title, text, action }) => `${title}. ${text} ${action?.text}`),
+    ...backupProblems.value,
+    namesError.value,
+    clockProblem && `${clockProblem.message}; ${clockProblem.hint}`,
+    ...disks.map(({ problem }) => problem),
+    `The network stores ${sized(bytes)} in ${counted(blocks, 'block')}: ${reason.replaceAll('`', '')}`
+  ].filter((line) => line !== undefined)
+  return (
+    <ul class="diagnosis">
+      {lines.map((line) => (
+        <li key={line}>{printable(sentence(withoutCiphertext(line)))}</li>
+      ))}
+      {problemLines(nameProblems).map(({ text, command }) => (
+        <li key={text + command}>
+          {printable(text)}
+          <code>{printable(command)}</code>
+        </li>
+      ))}
+    </ul>
   )
 }

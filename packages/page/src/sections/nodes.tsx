@@ -8,6 +8,7 @@ import { NetworkMap } from '../network/map.tsx'
 import { People } from '../network/people.tsx'
 import { Standing } from '../network/standing.tsx'
 import { Storage } from '../network/storage.tsx'
+import { Warnings } from '../network/warnings.tsx'
 import { isOwner, peers } from '../state/state.ts'
 
 export function Nodes() {
@@ -18,6 +19,7 @@ export function Nodes() {
   return (
     <>
       <Heading title="Nodes" badge={<span class="badge">{count}</span>} primary={isOwner.value && add} />
+      <Warnings />
       <NetworkMap />
       <Standing />
       <People />

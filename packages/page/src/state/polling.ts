@@ -2,17 +2,18 @@
  * Status polling: after each event, every second during a repair, and rarely while healthy. A hidden tab
  * makes no requests.
  */
-import { CairnError, type Client, type NodeEvent } from '@cairn/client'
+import { CairnError, type Client, type NodeEvent, type NodeStatus } from '@cairn/client'
 import { isError } from '@cairn/core'
 import { lineOf } from '../text/activity.ts'
 import { loadLossImpact } from './loss-impact.ts'
-import { countCopies } from './names.ts'
+import { countCopies, loadNames, names } from './names.ts'
 import { loadSchedules } from './schedules.ts'
-import { connectionError, logActivity, node, status, updatePeers, updateStatus } from './state.ts'
+import { connectionError, logActivity, node, updatePeers, updateStatus } from './state.ts'
+import { updateSummary } from './summary.ts'
 
-/** Polling interval while the network is not healthy, ms. Each poll surveys all nodes. */
+/** Polling interval during a repair, ms. Each poll surveys all nodes. */
 const REPAIR_POLL_MS = 1_000
-const HEALTHY_POLL_MS = 10_000
+const SETTLED_POLL_MS = 10_000
 /** Debounce delay after an event, ms. */
 const DEBOUNCE_MS = 200
 /** Retry delay after a failed request, ms. */
@@ -35,6 +36,9 @@ export function startPolling(
       setTimeout(resolve, ms)
       signal.addEventListener('abort', () => resolve(), { once: true })
     })
+  // The summary covers new or unlocked names only after the next poll.
+  const unsubscribe = names.subscribe(() => setTimeout(() => wake(), DEBOUNCE_MS))
+  signal.addEventListener('abort', unsubscribe, { once: true })
   void listen(client, { signal, onEvent })
   void poll(client, { signal, pause, onChange })
 }
@@ -61,17 +65,23 @@ async function listen(
 
 async function poll(client: Client, { signal, pause, onChange }: PollOptions): Promise<void> {
   while (!signal.aborted) {
+    let isSettled: boolean
     try {
       const [info, members] = await Promise.all([client.node(), client.peers()])
       if (signal.aborted) return
       node.value = info
       updatePeers(members, Date.now())
+      // A status says nothing of a backup that is listed after it.
+      if (names.value === undefined) await loadNames()
+      const listed = names.value
       // Together, so that the verdict never says that all is safe before the backups are known.
       const [safety] = await Promise.all([client.status(), loadSchedules()])
       if (signal.aborted) return
       if (connectionError.value !== undefined) onChange()
       connectionError.value = undefined
       updateStatus(safety, Date.now())
+      updateSummary(client, { status: safety, peers: members }, listed)
+      isSettled = listed === names.value && (safety.verdict === 'healthy' || waitsForSleepers(safety))
       void loadLossImpact()
       void countCopies()
     } catch (error) {
@@ -80,8 +90,13 @@ async function poll(client: Client, { signal, pause, onChange }: PollOptions): P
       await pause(RETRY_MS)
       continue
     }
-    await pause(status.value?.verdict === 'healthy' ? HEALTHY_POLL_MS : REPAIR_POLL_MS)
+    await pause(isSettled ? SETTLED_POLL_MS : REPAIR_POLL_MS)
   }
+}
+
+/** That lasts for hours, and an event announces its end. */
+function waitsForSleepers({ absent = [], etaSeconds }: NodeStatus): boolean {
+  return !etaSeconds && absent.some(({ state }) => state === 'asleep')
 }
 
 function reportError(error: unknown): void {

@@ -9,11 +9,12 @@ export interface Schedule {
   successMs?: number
   failures: number
   isOverdue: boolean
+  hasFailedTestRestore?: boolean
   problems?: string[]
 }
 
 export const schedules = signal<readonly Schedule[]>([])
-const loadError = signal<string | undefined>(undefined)
+export const loadError = signal<string | undefined>(undefined)
 
 /** A schedule that cannot be read does not run, so that is a problem too. */
 export const backupProblems = computed(() => [

@@ -2,34 +2,21 @@
 import type { NodeStatus } from '@cairn/client'
 import { sentence, splitReason } from './verdict.ts'
 
-export interface Warning {
-  text: string
-  /** It concerns how the network is built, and may last for years, so only the Nodes section shows it. */
-  isAdvice?: boolean
-}
+type StatusFields = Pick<NodeStatus, 'verdict' | 'reason' | 'connection'>
 
-type StatusFields = Pick<NodeStatus, 'verdict' | 'reason' | 'connection' | 'clockProblem'>
+/** Sleep is the normal state of a laptop. */
+const OF_SLEEPERS = /^asleep: |cannot be read until/
 
 /** @param isEmpty nothing is stored, and the verdict says how many nodes are missing */
-export function warningsOf(
-  { verdict, reason, connection, clockProblem }: StatusFields,
-  isEmpty = false
-): Warning[] {
+export function warningsOf({ verdict, reason, connection }: StatusFields, isEmpty = false): string[] {
   const { zones, others = [] } = verdict === 'healthy' && !isEmpty ? splitReason(reason) : {}
-  const warnings: Warning[] = others.map((clause) => ({ text: sentence(clause) }))
-  if (clockProblem)
-    warnings.push({ text: `${sentence(clockProblem.message)} ${sentence(clockProblem.hint)}` })
+  const warnings = others.filter((clause) => !OF_SLEEPERS.test(clause)).map(sentence)
   if (connection?.warning !== undefined) {
     const { warning, onlyRelay } = connection
     // The warning about a single relay begins with its name, whose case must stay.
-    warnings.push(
-      onlyRelay === undefined ? { text: sentence(warning) } : { text: `The node ${warning}.`, isAdvice: true }
-    )
+    warnings.push(onlyRelay === undefined ? sentence(warning) : `The node ${warning}.`)
   }
   if (zones !== undefined)
-    warnings.push({
-      text: `The copies are ${zones}, so one site's failure can take several of them.`,
-      isAdvice: true
-    })
+    warnings.push(`The copies are ${zones}, so one site's failure can take several of them.`)
   return warnings
 }

@@ -1,0 +1,93 @@
+/** The sentence that says whether the user's data is safe, and the counts of copies behind it. */
+import type { Client } from '@cairn/client'
+import {
+  type Copies,
+  copiesByCount,
+  copiesByNetwork,
+  type LatestBackup,
+  latestBackups,
+  type Network,
+  summarize
+} from '@cairn/client/internal'
+import { computed, signal } from '@preact/signals'
+import { isEmpty, type NameEntry } from './names.ts'
+import { loadError, schedules } from './schedules.ts'
+
+/** A count reads all folders of a state. The next one waits this many times as long as it took. */
+const REST_FACTOR = 10
+
+interface Count {
+  /** Undefined if the count has failed. */
+  copies: Copies | undefined
+  /** The verdict and the machines at the time. While they stay the same, no copy has been lost. */
+  presence: string
+  /** On the monotonic clock. */
+  repeatAtMs: number
+}
+
+const polled = signal<(Network & { backups: LatestBackup[] | undefined; nowMs: number }) | undefined>(
+  undefined
+)
+/** By root. Only the latest states have an entry. */
+const counts = signal<ReadonlyMap<string, Count>>(new Map())
+let isCounting = false
+
+const presenceOf = ({ status, peers }: Network): string =>
+  `${status.verdict} ${peers.map(({ id, state, asleep }) => `${id} ${state} ${asleep}`).sort()}`
+
+export const countedBackups = computed(() => {
+  const network = polled.value
+  return network?.backups?.map((backup) => {
+    const [known, count] = [copiesByNetwork(backup, network), counts.value.get(`${backup.root}`)]
+    const counted = count?.presence === presenceOf(network) ? count.copies : undefined
+    return { ...backup, copies: counted ?? known }
+  })
+})
+
+/** The summary, and the other things that the user must do. Undefined before the first poll. */
+export const summaries = computed(
+  () =>
+    polled.value &&
+    summarize({
+      ...polled.value,
+      backups: countedBackups.value,
+      schedules: loadError.value === undefined ? schedules.value : undefined,
+      isEmpty: isEmpty.value
+    })
+)
+
+/** @param names listed before the status was read. Undefined if they could not be. */
+export function updateSummary(
+  client: Client,
+  network: Network,
+  names: readonly NameEntry[] | undefined
+): void {
+  const nowMs = Date.now()
+  const listing = names && {
+    refs: names.flatMap(({ ref }) => ref ?? []),
+    pins: names.flatMap(({ pin }) => pin ?? [])
+  }
+  const backups = listing && latestBackups(listing, network, nowMs)
+  polled.value = { ...network, backups, nowMs }
+  if (isCounting) return
+  isCounting = true
+  void recount(client, network, backups ?? []).finally(() => {
+    isCounting = false
+  })
+}
+
+async function recount(client: Client, network: Network, backups: readonly LatestBackup[]): Promise<void> {
+  const presence = presenceOf(network)
+  const needed = network.status.verdict === 'healthy' ? [] : backups
+  const roots = new Set(needed.map(({ root }) => `${root}`))
+  counts.value = new Map([...counts.value].filter(([root]) => roots.has(root)))
+  for (const backup of needed) {
+    const [known, startMs] = [counts.value.get(`${backup.root}`), performance.now()]
+    if (known?.presence === presence && startMs < known.repeatAtMs) continue
+    // After a failure, the sentence says that the copies are not counted, and a later poll tries again.
+    const dag = await client.status(backup.root).catch(() => undefined)
+    const repeatAtMs = performance.now() + REST_FACTOR * (performance.now() - startMs)
+    const count = { copies: dag && copiesByCount(backup, dag), presence, repeatAtMs }
+    counts.value = new Map(counts.value).set(`${backup.root}`, count)
+  }
+}
