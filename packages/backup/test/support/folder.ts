@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
 export async function inTempFolder(use: (path: string) => Promise<void>): Promise<void> {
-  const path = await mkdtemp(join(tmpdir(), 'cairn-test-'))
+  const path = await mkdtemp(join(tmpdir(), 'cairn-backup-'))
   try {
     await use(path)
   } finally {

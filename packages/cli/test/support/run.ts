@@ -1,5 +1,7 @@
 /** Runs the CLI executable in a separate process with its own data directory. */
 import { spawn } from 'node:child_process'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -54,7 +56,14 @@ export function cairn(
 }
 
 /** Provides a temporary directory and always removes it. */
-export { inTempFolder } from '../../../backup/test/support/folder.ts'
+export async function inTempFolder(use: (path: string) => Promise<void>): Promise<void> {
+  const path = await mkdtemp(join(tmpdir(), 'cairn-cli-'))
+  try {
+    await use(path)
+  } finally {
+    await rm(path, { recursive: true, force: true })
+  }
+}
 
 /** Parses newline-delimited JSON. */
 export function jsonLines(text: string): Record<string, unknown>[] {
