@@ -133,7 +133,8 @@ export async function serveFirstStart(
 
   const server = createHttpServer({
     respond,
-    respondWithError: (cause, _, res) => sendError(res, toCairnError(cause, onBug)),
+    respondWithError: (cause, _, res) =>
+      sendError(res, signal.aborted ? cancelled() : toCairnError(cause, onBug)),
     onBug,
     keepAliveMs: KEEP_ALIVE_MS
   })
@@ -153,6 +154,8 @@ export async function serveFirstStart(
     }
   }
 }
+
+const cancelled = () => new CairnError('BAD_REQUEST', 'the setup was cancelled; open Cairn again')
 
 /** A single-use code, and the token that it is exchanged for. Other users can see a browser's arguments. */
 function createAccess() {

@@ -32,7 +32,11 @@ interface Served {
 
 async function withServer(
   use: (served: Served) => Promise<void>,
-  { start = async () => [], idleMs = 60_000 }: { start?: FirstStartSteps['start']; idleMs?: number } = {}
+  {
+    start = async () => [],
+    idleMs = 60_000,
+    signal = new AbortController().signal
+  }: { start?: FirstStartSteps['start']; idleMs?: number; signal?: AbortSignal } = {}
 ): Promise<void> {
   const calls: string[] = []
   const steps: FirstStartSteps = {
@@ -44,7 +48,6 @@ async function withServer(
     },
     link: async () => 'the link'
   }
-  const { signal } = new AbortController()
   const server = await serveFirstStart(steps, { signal, idleMs, onBug: (error) => calls.push(`${error}`) })
   const url = new URL(server.url)
   const code = url.hash.replace('#sign-in=', '')
@@ -135,6 +138,21 @@ test('one start runs at a time, a failed one can be repeated, and only then is t
       assert.equal([calls, await finished], [['start', 'start'], true])
     },
     { start }
+  )
+})
+
+test('Ctrl-C during a start ends the page, and is not reported as a bug', async () => {
+  const stop = new AbortController()
+  const start = async () => {
+    stop.abort()
+    throw stop.signal.reason
+  }
+  await withServer(
+    async ({ post, signIn, calls, finished }) => {
+      assert.match((await post('start', await signIn())).text, 'cancelled')
+      assert.equal([calls, await finished], [['start'], false])
+    },
+    { start, signal: stop.signal }
   )
 })
 

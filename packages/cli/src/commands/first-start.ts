@@ -95,10 +95,9 @@ async function startNode({ home, signal }: Session, { args, stdin, secret }: Sta
   try {
     await startDetached(home, [...args, '--home', home], { signal, stdin })
   } catch (error) {
-    // The key has encrypted nothing, and would keep the person from trying another phrase. After a timeout
-    // the node is still starting.
-    const isUnused = !hadSecret && !CairnError.is(error, 'TIMEOUT') && !(await hasNetwork(home))
-    if (isUnused) await removeSecret(home)
+    const mayStillJoin = signal.aborted || CairnError.is(error, 'TIMEOUT')
+    // The key has encrypted nothing, and would keep the person from trying another phrase.
+    if (!hadSecret && !mayStillJoin && !(await hasNetwork(home))) await removeSecret(home)
     throw error
   }
   await markPhraseSeen(home)

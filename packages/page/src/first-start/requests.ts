@@ -5,7 +5,7 @@ import type { FirstStartChoice, FirstStartState, FirstStartWarning } from '@cair
 const TOKEN_STORAGE_KEY = 'cairn-first-start'
 
 /** `code` is that of the server's error, or CLOSED if there is no server any more. */
-export type Refusal = Error & { code?: string }
+export type Refusal = Error & { code?: string; hint?: string }
 
 async function post<T>(route: string, body: object = {}): Promise<T> {
   const response = await fetch(`/first-start/${route}`, {
@@ -20,7 +20,7 @@ async function post<T>(route: string, body: object = {}): Promise<T> {
   })
   const reply = await response.json()
   if (response.ok) return reply
-  throw Object.assign(new Error(reply.error.message), { code: reply.error.code })
+  throw Object.assign(new Error(), reply.error)
 }
 
 /** Signs in with the code in the URL, if there is one. Waits for a start that is under way. */

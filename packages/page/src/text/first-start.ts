@@ -25,9 +25,18 @@ const BY_CODE: Readonly<Record<string, string>> = {
   BUSY: "The invite cannot be checked until more of your friends' computers are on. Try again then."
 }
 
-export function explainRefusal({ code = '', message }: { code?: string; message: string }): Explanation {
+export function explainRefusal({
+  code = '',
+  message,
+  hint
+}: {
+  code?: string
+  message: string
+  hint?: string
+}): Explanation {
   const text = BY_CODE[code]
-  return text === undefined ? { text: sentence(message) } : { text, details: sentence(message) }
+  if (text !== undefined) return { text, details: sentence(message) }
+  return { text: sentence(message), ...(hint !== undefined && { details: sentence(hint) }) }
 }
 
 const BY_STEP: Readonly<Record<FirstStartWarning['step'], string>> = {
