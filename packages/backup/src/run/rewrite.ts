@@ -12,7 +12,7 @@ import { excludingPaths } from '../files/ignore-rules.ts'
 import { METADATA_FILE, metadataWithout } from '../files/posix-metadata.ts'
 import { commonParent } from '../files/sources.ts'
 import { blocksOf } from '../states/dag.ts'
-import { PARTIAL_METADATA, partialNameOf, removePartial } from '../states/partial.ts'
+import { backupOfPartial, PARTIAL_METADATA, partialNameOf, removePartial } from '../states/partial.ts'
 import {
   backupRef,
   readBackupRecord,
@@ -21,7 +21,14 @@ import {
   withRenamedRoots
 } from '../states/record.ts'
 import { rivalBackup, rivalError } from '../states/rivals.ts'
-import { type BackupState, removeState, statesOf, statesUnderRetention } from '../states/states.ts'
+import {
+  type BackupState,
+  isDecrypted,
+  isShared,
+  removeState,
+  statesOf,
+  statesUnderRetention
+} from '../states/states.ts'
 import { diffTrees } from '../states/tree-diff.ts'
 
 type Cid = BackupState['root']
@@ -54,6 +61,7 @@ export async function rewrite(context: Context, name: string, options: RewriteOp
     throw new CairnError('NOT_FOUND', `${safe(name)} is no backup with a state`, { hint: 'cairn backup ls' })
   const rival = await rivalBackup(context, name, states)
   if (rival !== undefined) throw rivalError(rival, 'remove one of the two names first')
+  await checkPartialName(context, name, ref)
   const { sources } = await readBackupRecord(ref.metadata, await context.secret())
   const isExcluded = excludingPaths(options.exclude, sources ? commonParent(sources) : dirname(context.home))
   const job = { context, client, name, getBlock: blocksOf(client, signal), isExcluded }
@@ -82,6 +90,18 @@ export async function rewrite(context: Context, name: string, options: RewriteOp
     options.onRewritten({ title: state.name, root: renamed.get(`${state.root}`) as Cid })
   }
   await removePartial(client, name, signal)
+}
+
+/** The rewritten trees pass through the partial state, which is then removed. So it must be this backup's. */
+async function checkPartialName(context: Context, name: string, ref: Ref): Promise<void> {
+  const client = await context.client()
+  const other = await backupRef(client, partialNameOf(name), context.signal)
+  if (other?.root === undefined) return
+  const mayBeForeign = isDecrypted(ref) && !isDecrypted(other) && (await isShared(client))
+  if (backupOfPartial(other) !== undefined && !mayBeForeign) return
+  throw new CairnError('BAD_NAME', `nothing was changed, because the name ${safe(other.name)} is in use`, {
+    hint: 'a rewrite needs that name for a moment; give its content another name, or have its owner remove it'
+  })
 }
 
 async function findAffected(
