@@ -21,6 +21,9 @@ const READ_ONLY = [
 const PROCESSES = commands(`start, join, s3, cluster start, cluster stop, cluster kill, cluster add, testnet,
   testnet part, service install, service remove`)
 
+/** Only a network of friends has these. `test/simulation/locks.ts` runs them. */
+const AMONG_FRIENDS = [...commands('backup unlock, key replace'), 'route lift-locks']
+
 type Command = Awaited<ReturnType<typeof buildProgram>>
 
 /** A command with subcommands counts itself only if it has arguments or options. */
@@ -50,7 +53,7 @@ export function unclassified(used: ReadonlySet<string>): string[] {
     ...ROUTES.flatMap(({ name, method }) => (isRead(method) ? [] : `route ${name}`)),
     ...S3_OPERATIONS.flatMap(({ name, route }) => (isRead(route) ? [] : `s3 ${name}`))
   ]
-  const listed = [...READ_ONLY, ...PROCESSES]
+  const listed = [...READ_ONLY, ...PROCESSES, ...AMONG_FRIENDS]
   return [
     ...all.filter((one) => !used.has(one) && !listed.includes(one)),
     ...listed.filter((one) => !all.includes(one))

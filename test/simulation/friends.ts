@@ -18,6 +18,7 @@ import {
   type Attempts,
   DECOY,
   destructive,
+  EXPOSED_SHELL,
   LOOT,
   NOT_TRIED,
   others,
@@ -32,12 +33,6 @@ const FILE_BYTES = 20_000
 const DIARY = 'what nobody else may read'
 /** Its content, the name of a file, and the name of the backup. */
 const SECRETS = [DIARY, 'form11', 'taxes']
-/** A node whose owner reaches its internals. */
-const MODIFIED = {
-  file: 'node/src/cairn-node.ts',
-  find: '  return face\n',
-  put: '  return Object.assign(face, { shell })\n'
-}
 
 /** The internals that the modified node misuses. */
 interface Shell {
@@ -163,7 +158,7 @@ async function regroup(sim: Simulation, server: Host, homes: readonly Host[]): P
   await untilConnected(sim, [server, ...homes])
 }
 
-const modified = await compile([MODIFIED])
+const modified = await compile([EXPOSED_SHELL])
 const friends = suite('friends')
 
 friends('every command is tried, or cannot be aimed at another person', () => {

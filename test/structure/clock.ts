@@ -90,6 +90,10 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   ],
   'the plausibility of the wall clock itself': ['backup/run/clock.ts', 'node/health/wall-clock.ts'],
   'schedules and ages that span restarts or sleep': [
+    'node/locks/lock-file.ts',
+    'node/locks/locks.ts',
+    'node/locks/own-locks.ts',
+    'node/locks/state.ts',
     'node/claims/checked-names.ts',
     'node/fsck/sweep-schedule.ts',
     'node/sleep/presence-file.ts',

@@ -42,6 +42,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'buckets',
     'buckets/log',
     'audits',
+    'locks',
     'gc',
     'safety',
     'sleep'
@@ -76,6 +77,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'sleep',
     'claims',
     'names',
+    'locks',
     'fsck',
     'buckets',
     'access',

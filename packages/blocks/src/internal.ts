@@ -15,6 +15,7 @@ export type {
 } from './first-start.ts'
 export { isDamagedFile } from './salvage/damage.ts'
 export { droppedFiles } from './salvage/deleted-files.ts'
+export { parseStateTitle } from './text/state-title.ts'
 export { type CarSection, COMPRESSED_CAR_TYPE } from './tree/car.ts'
 export type { DirectoryLayout } from './tree/directory.ts'
 export { type LinkTerms, linkRootBlock, readLinkRoot } from './tree/link-root.ts'

@@ -5,6 +5,7 @@ import type { CID } from 'multiformats/cid'
 import type { Found, WithDigests } from './download/digest-lookup.ts'
 import type { GetOptions, Got } from './download/get.ts'
 import type { RefKey } from './names/keys.ts'
+import type { StateLocks } from './names/locks.ts'
 import type { Mirrors } from './names/mirrors.ts'
 import type { Pins } from './names/pins.ts'
 import type { Ref, Replaced } from './names/ref-types.ts'
@@ -222,6 +223,8 @@ export interface Client extends AdminCalls, AdmissionCalls {
   importBucket(name: string, options: ImportOptions): Promise<ImportProgress>
   /** Deletions and moves within a name that can be undone for seven days. */
   readonly trash: Trash
+  /** The backup states that a network of friends has locked. */
+  readonly locks: StateLocks
   /** Read replicas of names, on the first node. */
   readonly mirrors: Mirrors
   /**

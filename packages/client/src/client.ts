@@ -179,6 +179,8 @@ export function clientOver(
     pins: () => reader.records(() => retainedFor(target, signal), root, { signal })
   })
 
+  const loadLocks = async () => (await import('./lazy-calls.ts')).createStateLocks(nodes, encryption.secrets)
+
   function status(): Promise<NodeStatus>
   function status(cid: CID | string, options?: Signalled): Promise<DagStatus>
   async function status(cid?: CID | string, { signal }: Signalled = {}): Promise<NodeStatus | DagStatus> {
@@ -212,6 +214,10 @@ export function clientOver(
     refs: retainingRefs({ ...deps, refs }),
     bucket: (name) => withCheckedBucket(createBucket({ ...deps, refs: readable }, name)),
     trash: lazyTrash({ ...deps, refs: readable }),
+    locks: {
+      list: async (options) => (await loadLocks()).list(options),
+      lift: async (node, options) => (await loadLocks()).lift(node, options)
+    },
     mirrors: lazyMirrors(nodes, refs, { key, decryptName }),
     async kept(name, options = {}) {
       const { retainedContentOf } = await import('./lazy-calls.ts')

@@ -2,6 +2,7 @@
 
 export { blocksByUrl } from './download/by-url.ts'
 export { digestsByCid, findByDigest, withDigests } from './download/digest-lookup.ts'
+export { createStateLocks } from './names/locks.ts'
 export { createMirrors } from './names/mirrors.ts'
 export { withPlainNames } from './names/plain-status.ts'
 export { retainedContentOf } from './names/retained-content.ts'

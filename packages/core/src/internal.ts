@@ -44,6 +44,9 @@ export {
   withhold
 } from './gc/mark.ts'
 export { describeRetention, type Retention, treesOfRecord } from './gc/retention.ts'
+export * from './locks/owner.ts'
+export * from './locks/statements.ts'
+export * from './locks/table.ts'
 export {
   chooseLinkServer,
   type LinkServer,
@@ -79,7 +82,7 @@ export {
   withLostBlock
 } from './refs/rules/accepted-losses.ts'
 export { isAutomaticPin } from './refs/rules/automatic-pins.ts'
-export { mayLackEntries } from './refs/rules/claim-groups.ts'
+export { claimGroupHash, mayLackEntries } from './refs/rules/claim-groups.ts'
 export { droppedDigests, includesRoot, isDamageAccepted } from './refs/rules/claims.ts'
 export { hasMajorities } from './refs/rules/directory.ts'
 export {

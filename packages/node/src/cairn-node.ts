@@ -159,6 +159,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     ...pinsApi(shell, pins),
     refs: refsApi(shell, ownNames, siblings),
     buckets,
+    locks: { list: shell.locks.list, lift: shell.locks.lift },
     renewLeases: (request = {}) => renewLeases({ ...shell, refs: ownNames }, { ...lifecycle, pins }, request),
     mirrors: {
       add: shell.mirrors.add,
@@ -284,12 +285,14 @@ function pinsApi(shell: Shell, pins: Pins): ApiPart<'upload' | 'pins' | 'pin' | 
     async pin(root, request = {}, { onProgress } = {}) {
       shell.usable()
       const pin = await pins.pinStored(root, request, onProgress)
+      shell.locks.review()
       shell.events.emit({ type: 'pin', root, removed: false, atMs: Date.now() })
       return pin
     },
     async unpin(root, selector, { onProgress } = {}) {
       shell.usable()
       await pins.remove(root, selector, onProgress)
+      shell.locks.review()
       shell.events.emit({ type: 'pin', root, removed: true, atMs: Date.now() })
     },
     async usage(options) {

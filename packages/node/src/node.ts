@@ -35,6 +35,7 @@ import { measureClocks } from './health/clock-skew.ts'
 import { serveDeferredRepair } from './health/deferred-repair.ts'
 import { serveRoster } from './health/expel.ts'
 import { serveForget, shareForgotten } from './health/forget.ts'
+import { expelFormerIdentity } from './health/former-identity.ts'
 import { recordFirstContact } from './health/lease-watch.ts'
 import { serveLossReports } from './health/loss-token.ts'
 import { serveNameStatus } from './health/name-status.ts'
@@ -67,6 +68,7 @@ import {
   warnIfIgnored
 } from './home/startup-settings.ts'
 import { openUploadRate } from './home/upload-rate.ts'
+import { openLocks } from './locks/locks.ts'
 import { awaitHandover } from './names/join-handover.ts'
 import { createLeaseRenewer } from './names/lease-renewal.ts'
 import { followCopies } from './names/replication-factor.ts'
@@ -254,6 +256,7 @@ async function start(
         shareForgotten(shell, peer)
         shareSettings(shell, peer)
         shell.siblings.onPeerReached()
+        void shell.locks.sync([peer])
         if (shell.siblings.signers().length > 0) void shell.quotas?.exchangeSiblings([peer])
         void accessSync?.exchange([peer])
       }
@@ -315,6 +318,7 @@ async function start(
   })
   ending.add(() => withinLimit(sleep.close()))
 
+  const locks = await openLocks(getShell, { home, network, crypto, rpcHandlers, warn })
   const { latestLoss } = disk.losses.history
   const savedAccounts = network.personal ? await takeSavedAccounts(home.path, latestLoss, warn) : undefined
   const logged = withBacklog(store, backlog)
@@ -336,6 +340,7 @@ async function start(
     damage,
     losses: disk.losses,
     sleep,
+    locks,
     scrub,
     savedNames: new Map(members.map(({ id, name }) => [id, name])),
     savedAccounts,
@@ -431,6 +436,10 @@ async function startParticipating(shell: Shell, ending: Shutdown): Promise<void>
   shell.changed()
   shell.claims.start()
   shell.refs.start()
+  shell.locks.start()
+  ending.add(async () => shell.locks.stop())
+  const stopExpelling = await expelFormerIdentity(shell)
+  ending.add(async () => stopExpelling())
   const unfollow = followCopies(shell)
   ending.add(async () => unfollow())
   await shell.eventsProcessed() // otherwise a busy node would not know its own mirrors yet

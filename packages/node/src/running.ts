@@ -64,6 +64,7 @@ export interface ShellParts
     | 'wallClock'
     | 'losses'
     | 'sleep'
+    | 'locks'
   > {
   scrub: CairnNode['scrub']
   /** The names of the nodes that the last run knew. */

@@ -1,7 +1,7 @@
 /**
  * The oracle's own list of what was acknowledged and has not been removed or expired: pins, share links,
- * trash entries, backup states, and the states that a name retains. An entry may lack blocks only if a
- * destroyed disk had their last copy.
+ * trash entries, backup states, removed states that are locked, and the states that a name retains. An
+ * entry may lack blocks only if a destroyed disk had their last copy.
  */
 import type { Host } from '../scenario/host.ts'
 import { type Content, takeCensus } from './census.ts'
@@ -9,7 +9,7 @@ import { mayHavePassed } from './clocks.ts'
 import { Violation } from './violation.ts'
 
 export interface Retained {
-  readonly type: 'pin' | 'link' | 'trash entry' | 'backup state' | 'name state'
+  readonly type: 'pin' | 'link' | 'trash entry' | 'backup state' | 'locked state' | 'name state'
   /** The step that stored it, for messages. */
   readonly label: string
   /** The name of a state. */
@@ -40,6 +40,9 @@ export type Selector = (entry: Entry) => boolean
 export function describe({ type, title, name, label }: Retained): string {
   return `the ${type} ${title ?? name ?? 'without a title'} (${label})`
 }
+
+/** Whether it is a pin or a trash entry, which the network lists. */
+const hasRecord: Selector = ({ type }) => type !== 'name state' && type !== 'locked state'
 
 export class Ledger {
   readonly #hosts: readonly Host[]
@@ -92,7 +95,7 @@ export class Ledger {
     destroy()
     const after = takeCensus(this.#hosts)
     for (const entry of intact) entry.isDestroyed ||= !after.isIntact(entry.content)
-    this.doubt(({ type, isRecordReplicated }) => type !== 'name state' && !isRecordReplicated)
+    this.doubt((entry) => hasRecord(entry) && !entry.isRecordReplicated)
   }
 
   /** All copies of everything may be gone. */
@@ -102,7 +105,7 @@ export class Ledger {
 
   /** Call it while all nodes are connected. Their lists of pins and of the trash decide every doubt. */
   reconcile(isListed: Selector): void {
-    const isUnlisted: Selector = (entry) => entry.type !== 'name state' && !isListed(entry)
+    const isUnlisted: Selector = (entry) => hasRecord(entry) && !isListed(entry)
     const missing = this.owed.find(isUnlisted)
     if (missing !== undefined) throw new Violation('durable', `${describe(missing)} is not listed`)
     this.release(isUnlisted)

@@ -123,6 +123,7 @@ export const NOT_DRAWN: Readonly<Record<string, readonly string[]>> = {
   'it changes the content of earlier states, which the oracle takes for fixed; see packages/cli/test': [
     'backup rewrite'
   ],
+  'it ends the locks or the keys that the oracle relies on; see locks.ts': list('backup unlock, key replace'),
   'a simulated machine has one disk': list('disk add, disk drain'),
   'it only changes which versions a drawn deletion or rule may remove; see packages/gateway/test/s3': [
     ...list('PutObjectRetention, PutObjectLegalHold, DeleteBucketLifecycle')

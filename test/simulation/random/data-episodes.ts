@@ -92,7 +92,7 @@ export const secondThoughts: Episode = ({ random: { pick }, network, work }) => 
     { type: 'trash', key },
     { type: 'trash-for-long', key }
   ]
-  if (network.kind === 'private') removals.push({ type: 'trash-backup' })
+  if (network.kind !== 'public') removals.push({ type: 'trash-backup' })
   const ending = doWork({ type: pick(['untrash', 'untrash-into', 'purge']) }, 'any')
   return [doWork(pick(removals), 'any'), ...work('any', 0, 2), ...COLLECTION, ...pick([[], [ending]])]
 }

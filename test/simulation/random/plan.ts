@@ -49,7 +49,7 @@ const ANY_NETWORK_WORK: Weighted<DrawWork> = [
   [2, ({ pick }) => ({ type: pick(['rollback', 'rollback', 'ref-set']), name: pick(FOLDERS) })],
   [2, () => ({ type: 'share', name: FOLDERS[0]! })],
   [2, ({ pick }) => pick<Work>([{ type: 'put-expiring' }, { type: 'pin-expiring', name: FOLDERS[0]! }])],
-  [1, () => ({ type: 'schedule' })],
+  [1.5, ({ pick }) => ({ type: pick(['schedule', 'schedule', 'interrupted-backup']) })],
   [1, () => ({ type: 'remove-backup' })],
   [0.2, ({ pick }) => ({ type: 'put', name: pick(FOLDERS), change: 'large' })],
   [2, ({ pick }) => ({ type: pick(['gc', 'gc', 'scrub']) })]
@@ -81,7 +81,11 @@ const SECOND_MACHINE_WORK: Weighted<DrawWork> = [
 
 const WORK_BY_KIND: Record<NetworkPlan['kind'], Weighted<DrawWork>> = {
   private: [...ANY_NETWORK_WORK, ...SECOND_MACHINE_WORK, ...PRIVATE_NETWORK_WORK],
-  friends: [...ANY_NETWORK_WORK, ...SECOND_MACHINE_WORK, [3, () => ({ type: 'meddle' })]],
+  friends: [
+    ...ANY_NETWORK_WORK,
+    ...SECOND_MACHINE_WORK,
+    [4, ({ pick }) => ({ type: pick(['meddle', 'meddle', 'remove-backup', 'trash-backup']) })]
+  ],
   public: ANY_NETWORK_WORK
 }
 

@@ -16,7 +16,7 @@ export async function removeEverything(run: Run, host: Host): Promise<void> {
   const { ledger, histories } = run.oracle
   for (const [name, machine] of run.schedules)
     if (membersOf(run).includes(machine)) await machine.cairn(`backup unschedule ${name}`, MAY_BE_ABSENT)
-  for (const name of namesOf(run)) await removeName(run, host, name)
+  for (const name of new Set([...namesOf(run), ...run.otherBackups])) await removeName(run, host, name)
   histories.clear()
   ledger.release(({ type, owner }) => type !== 'pin' && type !== 'link' && owner === undefined)
   if (ledger.owed.length > 0) await checkRetained(run, host)
@@ -30,7 +30,7 @@ async function removeName(run: Run, host: Host, name: string): Promise<void> {
       await host.s3('DELETE', `/${target}`, deletionOf(run, target))
     return void (await host.s3('DELETE', `/${name}`, { status: 204 }))
   }
-  const isBackup = name === BACKUP || run.schedules.has(name)
+  const isBackup = name === BACKUP || run.schedules.has(name) || run.otherBackups.has(name)
   const { exit } = await host.cairn(
     isBackup ? `backup rm ${name} --permanent` : `rm ${name} --yes`,
     MAY_BE_ABSENT

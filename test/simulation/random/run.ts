@@ -38,6 +38,8 @@ export interface Run {
   readonly buckets: Set<string>
   /** The names with a lifetime. */
   readonly expiringNames: Set<string>
+  /** The backups that one step has begun under a name of its own. */
+  readonly otherBackups: Set<string>
   /** The machine on which each backup was scheduled, by name. */
   readonly schedules: Map<string, Host>
   /** By the id of the entry. */
@@ -114,6 +116,7 @@ export async function startRun(sim: Simulation, network: NetworkPlan): Promise<R
     buckets: new Set(),
     expiringNames: new Set(),
     schedules: new Map(),
+    otherBackups: new Set(),
     trash: new Map(),
     lockedVersions: new Set(),
     fillers: [],

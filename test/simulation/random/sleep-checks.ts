@@ -10,6 +10,7 @@ import { peersOf } from '../scenario/network.ts'
 import { MINUTE, SECOND } from '../scenario/simulate.ts'
 import { EXIT } from './exit-codes.ts'
 import { rowsOf } from './json-rows.ts'
+import { locksOf } from './locks.ts'
 import { isSound, membersOf, type Run } from './run.ts'
 import { BACKUP, type Fault, hasSleepers, type Step } from './steps.ts'
 
@@ -112,10 +113,13 @@ export function mustHaveQuorum(run: Run, host: Host): boolean {
   return mustBackUp(run, host) && (server!.capacity === '0' || friends.every(({ router }) => router))
 }
 
-/** Beside the states that `--keep-last` retains, only the last one with all its copies may stay. */
+/** Beside the states that `--keep-last` retains, only locked ones and the last complete one may stay. */
 export async function checkPruned({ backupStates }: Run, host: Host): Promise<void> {
   const { stdout } = await host.cairn(`backup ls ${BACKUP} --json`)
-  const states = rowsOf<{ name: string; root?: string }>(stdout).filter(({ root }) => root !== undefined)
+  const locked = (await locksOf(host)).map(({ root }) => root)
+  const states = rowsOf<{ name: string; root?: string }>(stdout).filter(
+    ({ root }) => root !== undefined && !locked.includes(root)
+  )
   if (states.length > backupStates.keepLast + 1)
     throw new Violation('the owner and a server suffice', `${states.map(({ name }) => name)} are retained`)
 }

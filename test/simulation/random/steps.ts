@@ -130,6 +130,7 @@ export type Work =
   | TrashWork
   | OneOffWork
   | Administration
+  | { type: 'interrupted-backup' }
   | { type: 'other-person' | 'fill-quota' | 'free-quota' | 'await-space' }
 
 export type Departure = 'shut-down' | 'power-cut'

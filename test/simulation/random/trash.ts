@@ -8,6 +8,7 @@ import { Violation } from '../oracle/violation.ts'
 import type { Host } from '../scenario/host.ts'
 import { DAY } from '../scenario/simulate.ts'
 import { tryCommand } from './commands.ts'
+import { expectLocks, LOCK_DAYS } from './locks.ts'
 import { readObject } from './objects.ts'
 import { isEverybodyOn, sideOf, type Trashed } from './run.ts'
 import { BACKUP, BUCKET, type TrashWork } from './steps.ts'
@@ -91,14 +92,16 @@ async function removeBackup(writer: Writer, { isPermanent = false }): Promise<vo
   // The command takes the states that it can list. While nodes are away, those may not be all.
   const states = isEverybodyOn(run) ? oracle.ledger.owed.filter(backupStates.includes) : []
   const all = oracle.ledger.entries.filter(backupStates.includes).map(({ content }) => content)
-  const record = expectEntry(writer, all)
+  const isAmongFriends = run.network.kind === 'friends'
+  const record = expectEntry(writer, all, isAmongFriends ? LOCK_DAYS : DEFAULT_DAYS)
+  if (isAmongFriends) await expectLocks(writer, states)
   let id: string | undefined
   oracle.ledger.doubt(backupStates.includes)
   await write(writer, BACKUP, undefined, async () => {
     const { exit, stderr } = await tryCommand(host, `backup rm ${BACKUP}${isPermanent ? ' --permanent' : ''}`)
     if (exit !== 0) return undefined
     oracle.ledger.release(backupStates.includes)
-    id = /cairn trash restore (\w+)/.exec(stderr)?.[1]
+    id = /To undo: cairn trash restore (\w+)/.exec(stderr)?.[1]
     if (id === undefined && !isPermanent)
       throw new Violation('retained data stays', `${BACKUP} is not in the trash`)
     return 0

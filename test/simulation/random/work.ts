@@ -1,7 +1,9 @@
 /** The work of users in a random run. */
+
 import { playAdministration } from './administration.ts'
 import { awaitSpace } from './ballast.ts'
 import { playFolderWork } from './folders.ts'
+import { interruptBackup } from './interrupted-backup.ts'
 import { playObjectWork } from './objects.ts'
 import { playOneOffWork } from './one-offs.ts'
 import { backUpAsOtherPerson } from './other-person.ts'
@@ -68,6 +70,8 @@ export function playWork(writer: Writer, work: Work): Promise<void> {
     case 's3-expiring':
     case 'schedule':
       return playOneOffWork(writer, work)
+    case 'interrupted-backup':
+      return interruptBackup(writer)
     case 'other-person':
       return backUpAsOtherPerson(writer)
     case 'fill-quota':

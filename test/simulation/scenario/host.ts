@@ -42,6 +42,8 @@ export interface CommandOptions {
   /** Must match stdout or stderr. */
   prints?: RegExp
   stdin?: SpawnOptions['stdin']
+  /** The command gets SIGINT when this resolves. */
+  interruption?: Promise<void>
 }
 
 export interface CommandResult {
@@ -104,11 +106,16 @@ export class Host {
   }
 
   /** Runs a command as a process of its own. Words are separated by spaces; there is no quoting. */
-  async cairn(line: string, { exit = 0, prints, stdin }: CommandOptions = {}): Promise<CommandResult> {
+  async cairn(
+    line: string,
+    { exit = 0, prints, stdin, interruption }: CommandOptions = {}
+  ): Promise<CommandResult> {
     this.#record(`cairn ${line}`)
     const output = { stdout: [] as Buffer[], stderr: [] as Buffer[] }
     const onOutput: SpawnOptions['onOutput'] = (stream, bytes) => output[stream].push(bytes)
-    const code = await this.#spawnCli({ args: line.split(' '), stdin, onOutput }).exited
+    const command = this.#spawnCli({ args: line.split(' '), stdin, onOutput })
+    void interruption?.then(() => sendSignal(command.process, 'SIGINT'))
+    const code = await command.exited
     const stdout = `${Buffer.concat(output.stdout)}`.trimEnd()
     const stderr = `${Buffer.concat(output.stderr)}`.trimEnd()
     const printed = `${stdout}\n${stderr}`.trim()

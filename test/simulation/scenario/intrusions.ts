@@ -4,6 +4,13 @@
  */
 import { DATA_DIRECTORY } from './host.ts'
 
+/** Lets the owner of a node reach its internals. */
+export const EXPOSED_SHELL = {
+  file: 'node/src/cairn-node.ts',
+  find: '  return face\n',
+  put: '  return Object.assign(face, { shell })\n'
+}
+
 /** What any member can find out about a backup of another. */
 export interface Victim {
   owner: string
@@ -23,7 +30,7 @@ export const LOOT = '/loot'
 export const NOT_TRIED = {
   'starts or ends processes of its own machine': `start, join, s3, stop, leave, cluster start, cluster stop,
     cluster kill, cluster add, cluster status, testnet, testnet part, service install, service remove,
-    service status`,
+    service status, key replace`,
   'reads another S3 server': 'import',
   'streams a local file, which the simulation cannot': 'car import, receipts check',
   'repeats ref get until it is interrupted': 'ref watch',
@@ -38,6 +45,7 @@ export function destructive({ owner, name, root }: Victim): Attempts {
     'pin rm': [`${root} --all --force`],
     rm: [`${theirs} --yes --permanent --force`, `${root} --all --force`],
     'backup rm': [`${theirs} --permanent`],
+    'backup unlock': [`${owner} --yes`],
     'backup rewrite': [`${theirs} --exclude diary --yes`],
     'ref rm': [`${theirs} --force`],
     'ref rollback': [theirs],

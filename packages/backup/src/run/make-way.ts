@@ -1,10 +1,12 @@
 /** Expired states make way for a run that does not fit its quota, as in Time Machine. */
 import { setTimeout as wait } from 'node:timers/promises'
+import { counted } from '@cairn/core'
+import { operand } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
-import { latestState, nextStateMs, removeState, statesOf, titleAt, withFileBytes } from '../states/states.ts'
+import { latestState, nextStateMs, statesOf, titleAt, withFileBytes } from '../states/states.ts'
 import { lastSurvivor } from '../states/survival.ts'
 import type { Plan } from './plan.ts'
-import { expiredStates } from './prune.ts'
+import { expiredStates, removeUnlocked } from './prune.ts'
 
 /** The wait for the quota to show the freed space, and the interval of its checks, ms. */
 const RELEASE_MS = 120_000
@@ -38,9 +40,16 @@ export async function makeWay(context: Context, { options, settings, ref }: Plan
   reporter.info('The quota is full, so the expired states are removed first.')
   const usedBytes = async () => (await client.status()).quota?.usedBytes ?? 0
   const before = await usedBytes()
-  for (const state of expired)
-    if (await removeState(client, state))
-      reporter.emit({ type: 'pruned', title: state.name, root: state.root, retention })
+  const pruned: string[] = []
+  const locked = await removeUnlocked(context, expired, { retention, pruned })
+  if (locked > 0) {
+    reporter.info(
+      `Keeping ${counted(locked, 'expired state')} that friends have locked.\n` +
+        '  If you need that space now, ask a friend to run on their machine: ' +
+        `cairn backup unlock ${operand((await client.node()).name)}`
+    )
+  }
+  if (pruned.length === 0) return []
   const untilMs = performance.now() + RELEASE_MS
   for (let [last, polls] = [before, 0]; polls < SETTLED_POLLS && performance.now() < untilMs; ) {
     await wait(POLL_MS, undefined, { signal })
@@ -48,5 +57,5 @@ export async function makeWay(context: Context, { options, settings, ref }: Plan
     polls = now < before && now === last ? polls + 1 : 0
     last = now
   }
-  return expired.map((state) => state.name)
+  return pruned
 }

@@ -10,6 +10,7 @@ import type { Context } from '../api/context.ts'
 import type { RetentionRules } from '../api/options.ts'
 import { shrunkText } from '../policy/messages.ts'
 import { applyRetention, type DatedState, isMisdated, shrunkFrom } from '../policy/retention.ts'
+import { isLocked, ownLocks } from '../states/locks.ts'
 import { rivalBackup, rivalPauseText } from '../states/rivals.ts'
 import {
   type BackupState,
@@ -50,14 +51,28 @@ interface Shortage {
 
 /** @param pruned receives the title of each removed state, also if a later removal fails */
 export async function prune(context: Context, pruning: Pruning, pruned: string[]): Promise<void> {
-  const { retention = {} } = pruning
+  const expired = await withoutSafest(context, pruning, await expiredStates(context, pruning))
+  const locked = await removeUnlocked(context, expired, { retention: pruning.retention ?? {}, pruned })
+  if (locked > 0)
+    context.reporter.info(`Keeping ${counted(locked, 'expired state')} that friends have locked.`)
+}
+
+/** Returns the number of states that stay, because they are locked. */
+export async function removeUnlocked(
+  context: Context,
+  expired: readonly BackupState[],
+  { retention, pruned }: { retention: RetentionRules; pruned: string[] }
+): Promise<number> {
+  if (expired.length === 0) return 0
   const client = await context.client()
-  const expired = await expiredStates(context, pruning)
-  for (const { root, name: title } of await withoutSafest(context, pruning, expired)) {
+  const locks = await ownLocks(client, context.signal)
+  const unlocked = expired.filter((state) => !isLocked(state, locks))
+  for (const { root, name: title } of unlocked) {
     if (!(await removeState(client, { root, name: title }))) continue
     pruned.push(title)
     context.reporter.emit({ type: 'pruned', title, root, retention })
   }
+  return expired.length - unlocked.length
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Removal of a whole backup: its name, its states and its schedule. */
 import { CairnError } from '@cairn/core'
+import { LOCK_MS } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { removeRecord } from '../policy/schedules.ts'
 import { partialOf, removePartial } from '../states/partial.ts'
@@ -7,7 +8,7 @@ import { rivalBackup, rivalError } from '../states/rivals.ts'
 import { backupToRemove, isDecrypted, removeState } from '../states/states.ts'
 
 interface RemovalOptions {
-  /** Bypasses the trash of a private network. */
+  /** Bypasses the trash. A public network has none for backups. */
   isPermanent: boolean
   onProgress(removed: number, total: number): void
 }
@@ -32,11 +33,15 @@ export async function removeBackup(
   const rival = await rivalBackup(context, name, found)
   if (rival !== undefined && names.length === 0)
     throw rivalError(rival, 'remove single states with cairn rm TITLE')
-  const states = rival === undefined ? found : []
-  const { owner } = (await client.node()).network
+  const states = rival === undefined ? found.toReversed() : [] // an interruption leaves the newest
+  const { id, network } = await client.node()
+  const isAmongFriends = network.personal === true && network.rules === undefined
+  const owners = isAmongFriends ? [id, ...(network.siblings ?? [])] : network.owner ? [network.owner] : []
   const isTrashed =
-    !isPermanent && found.length > 0 && owner !== undefined && names.every((ref) => ref.owner === owner)
-  const entry = isTrashed ? await client.trash.remove({ names, pins: states }, { signal }) : undefined
+    !isPermanent && found.length > 0 && owners.length > 0 && names.every((ref) => owners.includes(ref.owner))
+  // Among friends the locks retain the blocks for that long anyway.
+  const terms = { signal, ...(isAmongFriends && { lifetimeMs: LOCK_MS }) }
+  const entry = isTrashed ? await client.trash.remove({ names, pins: states }, terms) : undefined
   for (const kind of ['schedule', 'runs', 'pending'] as const) await removeRecord(context.home, kind, name)
   if (hasPartial) await removePartial(client, name, signal)
   if (entry === undefined && found.length > 0) {

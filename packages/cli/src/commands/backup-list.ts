@@ -31,6 +31,7 @@ import { duration, plural, quoted, safe, size } from '../output/format.ts'
 import { GC_DELAY_NOTICE } from '../output/refs.ts'
 import { confirm } from '../session/confirm.ts'
 import type { Session } from '../session/session.ts'
+import { reportRemovedStates } from './backup-locks.ts'
 import { trashedText } from './rm-locked.ts'
 
 const ago = (ms: number): string => `${duration(Math.max(0, Date.now() - ms))} ago`
@@ -66,7 +67,8 @@ export async function printBackups(session: Session): Promise<void> {
       out.warn(`${safe(name)}: a test restore has failed: ${safe(schedule.sampleError)}`)
     printDetails(session, name, details)
   }
-  if (backups.length === 0) out.info('No backups yet. Create one: cairn backup PATH --name NAME')
+  const removed = await reportRemovedStates(session)
+  if (backups.length + removed === 0) out.info('No backups yet. Create one: cairn backup PATH --name NAME')
 }
 
 export async function printStates(session: Session, name: string): Promise<number> {
@@ -77,6 +79,7 @@ export async function printStates(session: Session, name: string): Promise<numbe
     const cells = [safe(state.name), ago(savedMsOf(state)), size(state.bytes), resultOf(state) ?? '-']
     return cells.slice(0, titles.length)
   })
+  await reportRemovedStates(session, (one) => one === name)
   const latest = latestState(states, Date.now()) ?? states[0]
   if (latest === undefined || details === undefined) {
     if (isBegun === true)
@@ -125,7 +128,9 @@ export async function rewriteStates(session: Session, name: string, command: Com
     },
     onRewritten: (change) => out.result(change, () => `rewrote ${safe(change.title)}`)
   })
-  if (!dryRun) out.info(`Later runs exclude these paths too. ${GC_DELAY_NOTICE}`)
+  if (dryRun) return
+  out.info(`Later runs exclude these paths too. ${GC_DELAY_NOTICE}`)
+  await reportRemovedStates(session, (one) => one === name)
 }
 
 /** Compares a state with another or with the latest. A name alone compares its last two states. */
@@ -164,5 +169,6 @@ export async function remove(session: Session, name: string, command: Command): 
   if (rival !== undefined)
     out.warn(`no states were removed: ${rivalText(rival)}.\n  To remove a state: cairn rm TITLE`)
   if (left > 0) out.info(plainStatesText(name, left))
-  out.info(trashEntry === undefined ? GC_DELAY_NOTICE : trashedText(trashEntry))
+  if (trashEntry !== undefined) out.info(trashedText(trashEntry))
+  else if ((await reportRemovedStates(session, (one) => one === name)) === 0) out.info(GC_DELAY_NOTICE)
 }

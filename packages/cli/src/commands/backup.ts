@@ -30,6 +30,7 @@ import {
   remove,
   rewriteStates
 } from './backup-list.ts'
+import { unlock } from './backup-locks.ts'
 import { flagsOf, runBackup, runDry } from './backup-run.ts'
 import { schedule, unschedule } from './backup-schedule.ts'
 import { replicasOption } from './options.ts'
@@ -140,8 +141,18 @@ export function addBackup(root: Command, program: Program): void {
     .command('rm')
     .argument('<NAME>', '', parseName)
     .summary('remove a backup and all its states')
-    .option('--permanent', 'do not put it in the trash of a private network')
+    .option('--permanent', 'do not put it in the trash')
     .action(act(program, remove))
+  backup
+    .command('unlock')
+    .argument('<NODE>', "one of that person's machines")
+    .summary("lift the locks on a friend's backups, so that their space can be freed")
+    .description(
+      'Among friends, about one state a day is locked for 14 days, so that a thief or ransomware cannot ' +
+        'delete it. Only another person can lift those locks.'
+    )
+    .option('--yes', 'do not ask for confirmation')
+    .action(act(program, unlock))
   backup
     .command('redate')
     .argument('<NAME>', '', parseName)

@@ -73,10 +73,15 @@ async function foreignKeys(home: string, secret: Uint8Array): Promise<string[]> 
 async function recover(session: Session, from: string): Promise<number> {
   const { home, out } = session
   const { secretOf } = await import('@cairn/client')
-  await writeSecret(home, secretOf(from === '-' ? await typed(out) : await readText(from)))
+  await writeSecret(home, secretOf(await readPhrase(out, from)))
   out.result({ recovered: true }, () => 'Key restored.')
   out.info('List your data with cairn ls. Restore each signing key with cairn key new NAME.')
   return await renewAfterRecovery(session)
+}
+
+/** @param from a file, or `-` for stdin */
+export function readPhrase(out: Session['out'], from: string): Promise<string> {
+  return from === '-' ? typed(out) : readText(from)
 }
 
 /** Reads a phrase. At a terminal it stops after 24 words, so the user need not send end-of-file. */

@@ -8,6 +8,7 @@ import { ownSecret } from '../session/secret.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { addLeases, renewKey } from './key-leases.ts'
 import { addPhrase } from './key-phrase.ts'
+import { addReplace } from './key-replace.ts'
 
 export function addKey(root: Command, program: Program): void {
   const key = root.command('key').summary('manage signing keys and the encryption key').helpCommand(false)
@@ -25,6 +26,7 @@ export function addKey(root: Command, program: Program): void {
     .summary('import a signing key')
     .action(act(program, importOne))
   addPhrase(key, program)
+  addReplace(key, program)
   addLeases(key, program)
 }
 

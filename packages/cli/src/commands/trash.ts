@@ -7,6 +7,7 @@ import { count, momentText, operand, plural, safe, size } from '../output/format
 import { retainedNotice } from '../output/refs.ts'
 import { confirm } from '../session/confirm.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { reportRemovedStates, restoreRemovedStates } from './backup-locks.ts'
 import { forceOption, isHidden } from './rm-locked.ts'
 
 export function addTrash(root: Command, program: Program): void {
@@ -14,8 +15,8 @@ export function addTrash(root: Command, program: Program): void {
     .command('trash')
     .summary('undo deletions: ls, restore, purge')
     .description(
-      'Files that cairn rm or the web UI deletes or moves, and removed backups, stay for seven days. ' +
-        'Deleted files use space until then, unless they are purged.'
+      'Files that cairn rm or the web UI deletes or moves, and removed backups, stay for seven days; ' +
+        'among friends, backups stay for 14. Deleted files use space until then, unless they are purged.'
     )
     .helpCommand(false)
   trash
@@ -49,10 +50,20 @@ const nounOf = ({ action }: TrashEntry): string => (action === 'remove' ? 'item'
 
 const nameOf = (entry: TrashEntry): string => (isHidden(entry) ? '(encrypted)' : safe(entry.name))
 
-async function list({ out, signal, ...session }: Session, name: string | undefined): Promise<void> {
+async function list(session: Session, name: string | undefined): Promise<void> {
+  const { out, signal } = session
   const all = await (await session.client()).trash.list({ signal })
   const entries = all.filter((entry) => name === undefined || isOf(entry, name))
-  if (entries.length === 0) return out.info(`The trash has nothing${name ? ` of ${safe(name)}` : ''}.`)
+  const lacksEntry = (backup: string) =>
+    !all.some((entry) => entry.action === 'remove' && isOf(entry, backup))
+  const locked = await reportRemovedStates(
+    session,
+    (backup) => (name ?? backup) === backup && lacksEntry(backup)
+  )
+  if (entries.length === 0) {
+    if (locked === 0) out.info(`The trash has nothing${name ? ` of ${safe(name)}` : ''}.`)
+    return
+  }
   await out.list(entries, ['ID', 'NAME', 'WHAT', '>FILES', '>SIZE', 'UNTIL'], (entry) => [
     entry.id,
     nameOf(entry),
@@ -74,15 +85,24 @@ function select(all: readonly TrashEntry[], selector: string): [TrashEntry, ...T
   const byId = all.filter(({ id }) => id === selector)
   const [first, ...rest] = byId.length > 0 ? byId : all.filter((entry) => isOf(entry, selector))
   if (first !== undefined) return [first, ...rest]
-  throw new CairnError('NOT_FOUND', `no online node knows a trash entry for ${safe(selector)}`, {
+  throw noEntry(selector)
+}
+
+function noEntry(selector: string): CairnError {
+  return new CairnError('NOT_FOUND', `no online node knows a trash entry for ${safe(selector)}`, {
     hint: 'it may have been restored or purged, or have expired; list the trash: cairn trash ls'
   })
 }
 
 async function restore(session: Session, selector: string, command: Command): Promise<void> {
   const client = await session.client()
-  const [entry] = select(await client.trash.list({ signal: session.signal }), selector)
-  await restoreFromTrash(session, client, entry, command.opts<{ into?: string }>().into)
+  const { into } = command.opts<{ into?: string }>()
+  const all = await client.trash.list({ signal: session.signal })
+  const hasEntry = all.some((entry) => entry.id === selector || isOf(entry, selector))
+  if (hasEntry) await restoreFromTrash(session, client, select(all, selector)[0], into)
+  // A thief may have bypassed the trash, or left an entry that lacks the locked states.
+  const states = into === undefined ? await restoreRemovedStates(session, selector) : 0
+  if (!hasEntry && states === 0) throw noEntry(selector)
 }
 
 /** @throws CairnError PRECONDITION_FAILED, after restoring the rest, if a file had to be skipped */
@@ -168,4 +188,5 @@ async function purge(session: Session, selector: string | undefined, command: Co
       entries.every((entry) => entry.action !== 'remove' && isOf(entry, first.name)) ? first.name : undefined
     )
   )
+  await reportRemovedStates(session, (backup) => entries.some((entry) => isOf(entry, backup)))
 }

@@ -33,7 +33,7 @@ export interface Candidate {
   /** Its tombstones before the mark began. */
   readonly claims: readonly Register[]
   verdict: Verdict
-  /** Whether they are older than `SLEEPING_FOLDER_WAIT_MS`. */
+  /** Whether they are older than `SLEEPING_FOLDER_WAIT_MS`, or among friends than a lock. */
   isOverdue?: boolean
 }
 

@@ -59,6 +59,7 @@ interface Releasing extends Copy {
   queried: readonly PeerId[]
   /** The promises that it needs. */
   needed: number
+  guardians: readonly PeerId[] | undefined
   promised: Set<PeerId>
   going: boolean
 }
@@ -100,6 +101,8 @@ export interface ReleaseRequest {
   others: readonly PeerId[]
   /** The sleeping holders that have confirmed a copy. Each replaces a promise, but one is always needed. */
   asleep?: number
+  /** Set if the block's owner has locked states. One of these nodes must be among those that promise. */
+  guardians?: readonly PeerId[] | undefined
 }
 
 /** Opens one attempt for all replicas that are not in one yet and have enough other holders. */
@@ -110,12 +113,12 @@ export function openAttempt(
 ): ReleaseAction[] {
   const attempt = state.nextAttempt++
   const byPeer = new Map<PeerId, Copy[]>()
-  for (const { copy, others, asleep = 0 } of asking) {
+  for (const { copy, others, asleep = 0, guardians } of asking) {
     const distinct = [...new Set(others)].filter((peer) => peer !== state.self)
     if (state.copies.has(copy.key) || copy.claims.length > LIMITS.releaseClaims) continue
     const needed = Math.max(1, copy.replicas - asleep)
     if (distinct.length < needed) continue
-    const progress = { needed, promised: new Set<PeerId>(), going: false }
+    const progress = { needed, guardians, promised: new Set<PeerId>(), going: false }
     state.copies.set(copy.key, { ...copy, attempt, queried: distinct, ...progress })
     unverify(state, copy.key)
     for (const peer of distinct) byPeer.set(peer, [...(byPeer.get(peer) ?? []), copy])
@@ -228,7 +231,8 @@ export function onPromise(state: Releases, from: PeerId, message: MessageOf<'pro
     if (own === undefined || own.going || own.attempt !== message.attempt || !own.queried.includes(from))
       continue
     own.promised.add(from)
-    if (own.promised.size < own.needed) continue
+    const isGuarded = own.guardians?.some((peer) => own.promised.has(peer)) ?? true
+    if (own.promised.size < own.needed || !isGuarded) continue
     own.going = true
     const { replicas, claims, promised } = own
     copies.push({ key, replicas, claims, promised: [...promised] })

@@ -186,6 +186,8 @@ export interface ListedCopies {
   copies: readonly Copy[]
   /** The sleepers that have confirmed each block. */
   sleepers?: ReadonlyMap<BlockKey, readonly PeerId[]> | undefined
+  /** The guardians of each block whose owner has locked states. */
+  guardians?: ReadonlyMap<BlockKey, readonly PeerId[]> | undefined
 }
 
 /** Opens an attempt for the releasable replicas. */
@@ -214,7 +216,10 @@ export function onCopies(
     const confirmed = listed.sleepers?.get(copy.key) ?? []
     const sleeping = sleepingHolders(deps.holders, slotOf(copy.key), copy.replicas)
     const asleep = sleeping.filter((id) => confirmed.includes(id)).length
-    if (others.length >= Math.max(1, copy.replicas - asleep)) asking.push({ copy, others, asleep })
+    const guardians = listed.guardians?.get(copy.key)
+    const hasGuardian = guardians?.some((id) => others.includes(id)) ?? true
+    if (hasGuardian && others.length >= Math.max(1, copy.replicas - asleep))
+      asking.push({ copy, others, asleep, guardians })
     else postponePartition(state, partition, nowMs)
   }
   return openAttempt(state.releases, asking, nowMs)

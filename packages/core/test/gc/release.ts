@@ -53,6 +53,19 @@ const request = (copies: readonly Copy[]): ReleaseMessage & { type: 'release' } 
 const holding = (...copies: Copy[]) =>
   new Map(copies.map(({ key, ...rest }) => [key, { ...rest, held: true }]))
 
+const guarded = suite('replicas of an owner with locks')
+
+guarded('the promises of the holders do not suffice until a guardian has given one', () => {
+  const state = releases()
+  const guardian = others[2]!
+  const { key } = copy(1)
+  openAttempt(state, [{ copy: copy(1), others, guardians: [guardian] }], 0)
+  for (const holder of others.slice(0, 2)) assert.equal(gone(onPromise(state, holder, promise(1, [key]))), [])
+  assert.equal(gone(onPromise(state, guardian, promise(1, [key]))), [key])
+})
+
+guarded.run()
+
 const every = suite('every interleaving')
 
 every('three members at N = 2: any attempts, restarts and fetches leave two copies', () => {

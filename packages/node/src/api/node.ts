@@ -37,6 +37,7 @@ import type { Counters } from './counters.ts'
 import type { NodeDisks } from './disks.ts'
 import type { Files } from './files.ts'
 import type { Flow } from './flow.ts'
+import type { StateLocks } from './locks.ts'
 import type { MirrorRequest, PromoteRequest, Promotion } from './mirrors.ts'
 import type {
   BroughtBlocks,
@@ -237,6 +238,8 @@ export interface CairnNode {
   unseal(bytes: Uint8Array): Uint8Array
   /** Like `seal` and `unseal`, but with each of this node's encryption keys, which other nodes lack. */
   ownerSealers?(): Promise<Pick<CairnNode, 'seal' | 'unseal'>[]>
+  /** The backup states that a network of friends has locked. */
+  readonly locks?: StateLocks
   /** The pins of one owner. By default those of a private network, or else of this node and its siblings. */
   pins(owner?: PeerId): Promise<Pin[]>
   /** Pins content that is already stored, or changes its pin. @throws NO_PROVIDER, TOO_FEW_REPLICAS */

@@ -15,9 +15,11 @@ import {
   type TakeOutcome,
   type TombstonedCopy
 } from '@cairn/core'
+import { LOCK_MS } from '@cairn/core/internal'
 import type { ClaimHead, Entry, KnownCopy } from '@cairn/store'
 import { asCairnError, attempt } from '../base/errors.ts'
 import { PROOFS_MAX } from '../channels/frame.ts'
+import { isAmongFriends } from '../home/network.ts'
 import type { FetchedBlock } from '../net/bulk.ts'
 import type { QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -98,8 +100,10 @@ async function storeClaims(
       const merged = mergeClaims<ClaimHead>(known?.claims ?? [], claims)
       const accepted = known?.held ? claims : claims.filter(({ live }) => !live)
       const mayStore = claims.length > 0 && (known?.held === true || isUnclaimed(merged))
-      if (mayStore && accepted.length > 0)
-        fresh.push({ key, claims: accepted, endedForMs: tombstoneAgeMs.get(key) ?? 0 })
+      // A thief could report any age, and an old tombstone no longer waits for the folders of a locked state.
+      const isAgeTrusted = known?.held !== true || !isAmongFriends(shell.network)
+      const endedForMs = isAgeTrusted ? (tombstoneAgeMs.get(key) ?? 0) : 0
+      if (mayStore && accepted.length > 0) fresh.push({ key, claims: accepted, endedForMs })
       const some = fetched.proofs.length < PROOFS_MAX ? 'taken' : 'partly'
       const outcome = mayStore ? some : claims.length === 0 || known === undefined ? 'failed' : 'revived'
       const digest = exhausted.has(key) ? { merged: claimsDigest(claims, shell.crypto.sha256) } : {}
@@ -123,8 +127,10 @@ export async function lookUpClaims(shell: GcDeps, action: ActionOf<'look-up-clai
 
 export async function listTombstoned(shell: GcDeps, action: ActionOf<'list-unclaimed'>): Promise<void> {
   const { token, ...options } = action
+  // The owner's tombstone ties a block to its locks, even if another key has claimed it since.
+  const spentAfterMs = Math.max(shell.core.config.keepEndedMs, isAmongFriends(shell.network) ? LOCK_MS : 0)
   const found = await attempt(shell, 'cannot list unclaimed blocks', () =>
-    shell.store.ended({ ...options, spentAfterMs: shell.core.config.keepEndedMs })
+    shell.store.ended({ ...options, spentAfterMs })
   )
   const copyWith = ({ key, replicas, claims, forMs }: TombstonedCopy): TombstonedCopy => {
     return { key, replicas, claims: registersOf(claims), forMs }

@@ -9,13 +9,15 @@ import {
   type CoreAction,
   isUnclaimed,
   type KnownClaims,
+  type PeerId,
   type Register
 } from '@cairn/core'
 import type { Identity } from '@cairn/store'
 import { attempt } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
+import { ownerOf } from './owners.ts'
 
-type SurplusReplicasDeps = Pick<Shell, 'store' | 'dispatch' | 'changed' | 'log' | 'sleep'>
+type SurplusReplicasDeps = Pick<Shell, 'store' | 'dispatch' | 'changed' | 'log' | 'sleep' | 'locks'>
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 
@@ -46,7 +48,36 @@ export async function listCopies(shell: SurplusReplicasDeps, action: ActionOf<'l
     shell.sleep.sleepingCopies(listed.map(({ key }) => key))
   )
   const sleepers = new Map([...(confirmed ?? [])].map(([key, { asleep }]) => [key, asleep]))
-  shell.dispatch({ type: 'copies', token, copies: listed, sleepers })
+  const guardians = await attempt(shell, 'cannot read the owners of surplus replicas', () =>
+    guardiansOf(shell, listed)
+  )
+  shell.dispatch({
+    type: 'copies',
+    token,
+    copies: guardians === undefined ? [] : listed,
+    sleepers,
+    guardians
+  })
+}
+
+/** Ended claims count too, because a thief may have replaced the owner's by those of another key. */
+async function guardiansOf(
+  { store, locks }: SurplusReplicasDeps,
+  copies: readonly Copy[]
+): Promise<Map<BlockKey, readonly PeerId[]>> {
+  const guardians = new Map<BlockKey, readonly PeerId[]>()
+  if (locks.list().length === 0) return guardians
+  const ownersOf = new Map<string, PeerId | undefined>()
+  const byOwners = new Map<string, readonly PeerId[] | undefined>()
+  for (const { key, claims } of copies) {
+    for (const { claimant } of claims)
+      ownersOf.set(claimant, ownersOf.get(claimant) ?? (await ownerOf(store, claimant, key)))
+    const owners = [...new Set(claims.flatMap(({ claimant }) => ownersOf.get(claimant) ?? []))]
+    if (!byOwners.has(owners.join())) byOwners.set(owners.join(), locks.guardiansOf(owners))
+    const nodes = byOwners.get(owners.join())
+    if (nodes !== undefined) guardians.set(key, nodes)
+  }
+  return guardians
 }
 
 /** Verifies local replicas of blocks that a peer wants to delete. An unreadable one is not promised. */

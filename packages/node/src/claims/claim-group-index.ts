@@ -1,11 +1,10 @@
 /** The tree of a claim group, which links to the trees of its pins. See docs/internals/on-disk-format.md. */
 import { type Block, cidOf, cidOfLink, encodeDirectory, type Link, readNode } from '@cairn/blocks'
+import { CLAIM_GROUP_ENTRIES } from '@cairn/blocks/internal'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { TreeSize } from './tree-diff.ts'
 
-/** The last digit is the version of the format. */
-const ENTRIES_NAME = 'entries-1'
 /**
  * A second link to the newest tree, one level above the others. A comparison of two indexes then pairs the
  * newest trees, which differ least, although the second index still contains the older of them.
@@ -35,7 +34,7 @@ export function encodeIndex(entries: readonly GroupEntry[]): { root: CID; blocks
       linkTo(tree, [`${i}`.padStart(POSITION_DIGITS, '0'), pin, after, size.blocks, size.bytes].join(' '))
     )
   )
-  const root = directoryOf([linkTo(list.cid, ENTRIES_NAME), linkTo(newest.tree, NEWEST_NAME)])
+  const root = directoryOf([linkTo(list.cid, CLAIM_GROUP_ENTRIES), linkTo(newest.tree, NEWEST_NAME)])
   return { root: root.cid, blocks: [list, root] }
 }
 
@@ -45,7 +44,7 @@ export async function readIndex(root: CID, get: (cid: CID) => Promise<Uint8Array
     const node = readNode(cid, await get(cid))
     return node.type === 'directory' ? node.links : unknownFormat(root)
   }
-  const list = (await linksIn(root)).find(({ name }) => name === ENTRIES_NAME) ?? unknownFormat(root)
+  const list = (await linksIn(root)).find(({ name }) => name === CLAIM_GROUP_ENTRIES) ?? unknownFormat(root)
   return (await linksIn(cidOfLink(list))).map((link) => {
     const [, pin = '', after, blocks, bytes] = ENTRY.exec(link.name) ?? unknownFormat(root)
     const size = { blocks: Number(blocks), bytes: Number(bytes) }

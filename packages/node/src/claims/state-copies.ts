@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { canName, keyOf } from '@cairn/blocks'
 import { type BlockKey, distancesOf, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
+import { cidSet } from '../base/cid-set.ts'
 import { NOTHING } from '../blocks/dag.ts'
 import { lookUpReplicas, type ReplicaLookupDeps } from '../blocks/replica-lookup.ts'
 import { INQUIRY_KEYS } from '../shell/queries.ts'
@@ -30,7 +31,7 @@ export interface CopyCount {
 /** Whether each block below `root` that is not below `base` has the needed copies. */
 export async function hasCopies(
   shell: StateCopiesDeps,
-  { root, base }: { root: CID; base: CID },
+  { root, base }: { root: CID; base: CID | undefined },
   count: CopyCount
 ): Promise<boolean> {
   const delays = count.waits ? [...RETRY_DELAYS_MS] : []
@@ -44,7 +45,8 @@ export async function hasCopies(
   }
   const get = readerOfRemains(shell)
   const batch: BlockKey[] = []
-  for await (const cid of blocksBelow(shell, root, await sharedBlocks(get, [root], [base]), get)) {
+  const shared = base === undefined ? cidSet() : await sharedBlocks(get, [root], [base])
+  for await (const cid of blocksBelow(shell, root, shared, get)) {
     if (canName(cid)) batch.push(keyOf(cid))
     if (batch.length === INQUIRY_KEYS && !(await areCopied(batch.splice(0)))) return false
   }

@@ -5,16 +5,22 @@
  */
 import { claimantOf, type PeerId, type RefRecord } from '@cairn/core'
 import type { Candidates, Retention } from '@cairn/core/internal'
+import type { StateLock } from '../api/locks.ts'
 import { ownerOf } from '../blocks/owners.ts'
 import type { Shell } from '../shell/shell.ts'
 
-export type MarkScopesDeps = Pick<Shell, 'store' | 'claimer' | 'crypto' | 'quotas' | 'privateNetwork'>
+export type MarkScopesDeps = Pick<
+  Shell,
+  'store' | 'claimer' | 'crypto' | 'quotas' | 'privateNetwork' | 'locks'
+>
 
 export interface MarkScope {
   /** The keys that sign the claims of these records. Among friends, they are the nodes of one person. */
   readonly signers: readonly PeerId[]
   readonly candidates: Candidates
   readonly names: readonly Retention[]
+  /** The states that the person's keys cannot release, even if all of them are expelled. */
+  readonly locks: readonly StateLock[]
 }
 
 export async function scopesOf(
@@ -23,10 +29,10 @@ export async function scopesOf(
   names: readonly Retention[]
 ): Promise<MarkScope[]> {
   const { claimer, crypto, quotas } = shell
-  if (claimer.shared) return [{ signers: [claimer.id], candidates, names }]
+  if (claimer.shared) return [{ signers: [claimer.id], candidates, names, locks: [] }]
 
   const signerOf = new Map<string, PeerId>()
-  const persons = new Map<string, Omit<MarkScope, 'names'>>()
+  const persons = new Map<string, Pick<MarkScope, 'signers' | 'candidates'>>()
   for (const [key, candidate] of candidates) {
     for (const { claimant } of candidate.claims) {
       const signer = signerOf.get(claimant) ?? (await ownerOf(shell.store, claimant, key))
@@ -42,12 +48,16 @@ export async function scopesOf(
   const belongsTo = ({ id, owner }: RefRecord, signer: PeerId): boolean =>
     owner === signer || signerOf.has(claimantOf({ kind: 'ref', owner: signer, id }, crypto.sha256))
   const expelled = expelledNodes(shell)
-  return [...persons.values()]
-    .filter(({ signers }) => signers.some((signer) => !expelled.has(signer)))
-    .map((person) => ({
-      ...person,
-      names: names.filter(({ record }) => person.signers.some((signer) => belongsTo(record, signer)))
-    }))
+  return [...persons.values()].map(({ signers, candidates }) => {
+    const isExpelled = signers.every((signer) => expelled.has(signer))
+    const isOwn = ({ record }: Retention) => signers.some((signer) => belongsTo(record, signer))
+    return {
+      signers,
+      candidates,
+      names: isExpelled ? [] : names.filter(isOwn),
+      locks: shell.locks.of(signers)
+    }
+  })
 }
 
 function expelledNodes({ privateNetwork }: MarkScopesDeps): Set<PeerId | undefined> {

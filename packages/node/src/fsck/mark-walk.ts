@@ -42,17 +42,25 @@ export interface ScopeResult {
   readonly underclaimed: RefRecord[]
   /** Why a block that was reached is only `doubtful`. */
   doubt: string | undefined
+  /** Whether some unreadable folder does not stop all deletion, as after an accepted loss. */
+  hasExcusedFolders: boolean
 }
 
 /** What the trees of one name contain. */
-interface Findings {
+export interface Findings {
   readonly reached: Map<Candidate, Reach>
   readonly unreadable: { cid: CID; reach: Reach; error: CairnError }[]
 }
 
 /** Withholds the candidates that the records of the scope reach. */
 export async function markScope(walk: MarkWalk, scope: MarkScope): Promise<ScopeResult> {
-  const result: ScopeResult = { gaps: [], hidden: [], underclaimed: [], doubt: undefined }
+  const result: ScopeResult = {
+    gaps: [],
+    hidden: [],
+    underclaimed: [],
+    doubt: undefined,
+    hasExcusedFolders: false
+  }
   walk.generation++
   // A claim group only repeats the trees of its pins, so it comes last, when little is left to read.
   const { groups = [], names = [] } = Object.groupBy(scope.names, ({ kind }) =>
@@ -91,6 +99,7 @@ async function markName(walk: MarkWalk, scope: MarkScope, listed: Retention, res
   }
   if (findings.reached.size > 0) result.underclaimed.push(record)
   const gap = await gapBelow(walk, scope, latest, findings)
+  if (findings.unreadable.length > 0 && gap?.isLimited !== false) result.hasExcusedFolders = true
   if (gap === undefined) return
   result.gaps.push(gap)
   for (const { cid, reach } of findings.unreadable) if (reach !== 'fork') result.hidden?.push(cid)
@@ -103,64 +112,71 @@ function doubtOf({ name, lifetimeMs }: RefRecord, isFinal: boolean): string | un
   return lifetimeMs > 0 ? `${titleOf(name)} needs them until it has expired on every node` : undefined
 }
 
-async function findCandidates(walk: MarkWalk, { candidates }: MarkScope, name: Retention): Promise<Findings> {
-  const { shell, signal, visited } = walk
+async function findCandidates(walk: MarkWalk, scope: MarkScope, name: Retention): Promise<Findings> {
   const findings: Findings = { reached: new Map(), unreadable: [] }
-  let missing = 0
-  for (const [reach, roots] of rootsByReach(name)) {
-    const reachOf = reachesBelow(reach, roots)
-    // A fork may lack blocks, so other names must not rely on its walk.
-    const prefix = hex(walk.generation, 8) + hex(reach === 'fork' ? 1 : 0)
-    for await (const blocks of walkTrees({ reads: shell.reads.uncached }, roots, {
-      visited,
-      prefix,
-      signal
-    })) {
-      for (const { cid, readError } of blocks) {
-        if (readError !== undefined) {
-          if (sleepingBlockOf(readError) === undefined && ++missing > UNREADABLE_MAX) throw readError
-          if (findings.unreadable.length >= SLEEPING_MAX) throw readError
-          findings.unreadable.push({ cid, reach: reachOf(keyOf(cid)), error: readError })
-        }
-        const candidate = candidates.get(keyOf(cid))
-        if (candidate !== undefined && !findings.reached.has(candidate))
-          findings.reached.set(candidate, reach)
-      }
-    }
-  }
+  for (const [reach, roots] of rootsByReach(name)) await findBelow(walk, scope, { reach, roots }, findings)
   return findings
 }
 
-/** An unreadable folder hides the blocks below it, unless it is lost for good. Nobody can reach them then. */
+/** Adds the candidates and the unreadable folders below these roots to the findings. */
+export async function findBelow(
+  walk: MarkWalk,
+  { candidates }: MarkScope,
+  { reach, roots }: { reach: Reach; roots: readonly CID[] },
+  findings: Findings
+): Promise<void> {
+  const { shell, signal, visited } = walk
+  const reachOf = reachesBelow(reach, roots)
+  let missing = 0
+  // A fork may lack blocks, so other names must not rely on its walk.
+  const prefix = hex(walk.generation, 8) + hex(reach === 'fork' ? 1 : 0)
+  for await (const blocks of walkTrees({ reads: shell.reads.uncached }, roots, { visited, prefix, signal })) {
+    for (const { cid, readError } of blocks) {
+      if (readError !== undefined) {
+        if (sleepingBlockOf(readError) === undefined && ++missing > UNREADABLE_MAX) throw readError
+        if (findings.unreadable.length >= SLEEPING_MAX) throw readError
+        findings.unreadable.push({ cid, reach: reachOf(keyOf(cid)), error: readError })
+      }
+      const candidate = candidates.get(keyOf(cid))
+      if (candidate !== undefined && !findings.reached.has(candidate)) findings.reached.set(candidate, reach)
+    }
+  }
+}
+
 async function gapBelow(
   walk: MarkWalk,
   scope: MarkScope,
   { record, kind, damage }: Retention,
   { unreadable }: Findings
 ): Promise<MarkGap | undefined> {
-  const { shell } = walk
   const needed = unreadable.filter(({ reach }) => reach !== 'fork')
   if (needed.length === 0 || damage === 'accepted' || kind === 'claim-group') return undefined
+  const obstacle = await obstacleAmong(walk, needed)
+  if (obstacle === undefined) return undefined
   // The root of an earlier state may have been collected before `keep` was raised.
   const isLimited = needed.every(({ reach }) => reach === 'earlier')
-  const sleeping = needed.map(({ error }) => sleepingBlockOf(error))
+  return { ...gapOf(walk, scope, record, obstacle.problem), isLimited, isAsleep: obstacle.isAsleep }
+}
+
+/** An unreadable folder hides the blocks below it, unless it is lost for good. Nobody can reach them then. */
+export async function obstacleAmong(
+  { shell }: MarkWalk,
+  unreadable: Findings['unreadable']
+): Promise<{ problem: string; isAsleep: boolean } | undefined> {
+  const sleeping = unreadable.map(({ error }) => sleepingBlockOf(error))
   if (sleeping.every((block) => block !== undefined)) {
     const machines = [...new Set(sleeping.flatMap((block) => block.machines))].join(', ')
-    return {
-      ...gapOf(walk, scope, record, `has folders that are asleep on ${machines}`),
-      isLimited,
-      isAsleep: true
-    }
+    return { problem: `has folders that are asleep on ${machines}`, isAsleep: true }
   }
-  const cids = needed.map(({ cid }) => cid)
+  const cids = unreadable.map(({ cid }) => cid)
   try {
     const lost = await lostAmong(shell, cids, [], allPeers(shell))
     if (lost.length === new Set(cids.map(keyOf)).size) return undefined
-    return { ...gapOf(walk, scope, record, 'has a folder that no node has delivered'), isLimited }
+    return { problem: 'has a folder that no node has delivered', isAsleep: false }
   } catch (error) {
     if (!CairnError.is(error)) throw error
     const advice = error.hint === undefined ? '' : ` (${error.hint})`
-    return { ...gapOf(walk, scope, record, `could not be read: ${error.message}${advice}`), isLimited }
+    return { problem: `could not be read: ${error.message}${advice}`, isAsleep: false }
   }
 }
 

@@ -9,6 +9,7 @@ import {
   type Candidate,
   type Candidates,
   isShortOfSpace,
+  LOCK_MS,
   MARK_CANDIDATES_MAX,
   type MarkGap,
   SLEEPING_FOLDER_WAIT_MS
@@ -16,9 +17,11 @@ import {
 import type { KnownCopy } from '@cairn/store'
 import { registersOf } from '../blocks/surplus-replicas.ts'
 import { allPeers } from '../health/all-peers.ts'
+import { isAmongFriends } from '../home/network.ts'
 import { withScratchSet } from '../home/scratch.ts'
 import { listRecords, type RecordListing, type RecordListingDeps } from '../names/record-listing.ts'
 import { namesOf } from '../shell/peer-names.ts'
+import { markLocks } from './mark-locks.ts'
 import { isComplete, type PartialMark, resumeMark } from './mark-resume.ts'
 import { type MarkScope, type MarkScopesDeps, scopesOf } from './mark-scopes.ts'
 import { type MarkWalk, type MarkWalkDeps, markScope } from './mark-walk.ts'
@@ -50,7 +53,10 @@ export async function runMark(
   { earlier, signal }: { earlier: Mark['partial']; signal: AbortSignal }
 ): Promise<Mark> {
   const candidates = await listCandidates(shell, due)
-  const listing = await listRecords(shell, undefined, { currentOnly: true })
+  const [listing] = await Promise.all([
+    listRecords(shell, undefined, { currentOnly: true }),
+    shell.locks.sync()
+  ])
   const names = listing.names.filter(({ trees }) => trees.length > 0)
   const absent = absentNodes(shell, listing)
   const listingGaps = gapsOfListing(shell, absent, listing)
@@ -59,8 +65,10 @@ export async function runMark(
 
   const judgeScope = async (walk: MarkWalk, scope: MarkScope): Promise<void> => {
     const { signers } = scope
-    const { hidden, underclaimed, doubt, ...found } = await markScope(walk, scope)
-    const gaps = [...listingGaps, ...found.gaps]
+    const result = await markScope(walk, scope)
+    await markLocks(walk, scope, { result, isShort, nameOf: shell.nameOf })
+    const { hidden, underclaimed, doubt } = result
+    const gaps = [...listingGaps, ...result.gaps]
     let confirmed: Candidates = new Map()
     if (gaps.length > 0 && hidden !== undefined && listing.unfolded.length === 0) {
       const missed = { absent, hidden, candidates: scope.candidates }
@@ -82,7 +90,8 @@ export async function runMark(
 }
 
 /** The collector goes through the slots in order, so the blocks that follow `due` are needed next. */
-async function listCandidates({ store }: MarkDeps, due: readonly KnownCopy[]): Promise<Candidates> {
+async function listCandidates({ store, network }: MarkDeps, due: readonly KnownCopy[]): Promise<Candidates> {
+  const waitMs = isAmongFriends(network) ? LOCK_MS : SLEEPING_FOLDER_WAIT_MS
   const candidates: Candidates = new Map()
   let shared: readonly Register[] = []
   const add = ({ key, claims }: KnownCopy): Candidate => {
@@ -98,8 +107,7 @@ async function listCandidates({ store }: MarkDeps, due: readonly KnownCopy[]): P
       const { blocks, next } = await store.ended({ collected: false, fromSlot, limit: PAGE_BLOCKS })
       for (const block of blocks) {
         const candidate = add(block)
-        if (block.forMs > SLEEPING_FOLDER_WAIT_MS && isUnchanged(candidate.claims, block.claims))
-          candidate.isOverdue = true
+        if (block.forMs > waitMs && isUnchanged(candidate.claims, block.claims)) candidate.isOverdue = true
       }
       fromSlot = next
     }

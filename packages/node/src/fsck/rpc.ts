@@ -17,6 +17,7 @@ import {
   text,
   varint
 } from '@cairn/core'
+import { SIBLINGS_MAX } from '@cairn/core/internal'
 import { CLAIMS_PER_BLOCK_MAX, type Store } from '@cairn/store'
 import { within } from '../base/within.ts'
 import { ownerOf } from '../blocks/owners.ts'
@@ -25,7 +26,6 @@ import { isAmongFriends } from '../home/network.ts'
 import { ownKey, ownKeyIds } from '../shell/own-keys.ts'
 import { type RpcQuery, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import { SIBLINGS_MAX } from '../shell/subsystems.ts'
 
 export type RpcDeps = Pick<
   Shell,

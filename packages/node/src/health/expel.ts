@@ -26,7 +26,7 @@ import type { PrivateNetwork, Shell } from '../shell/shell.ts'
 import { allNodes } from './forget.ts'
 import { selectNodes } from './node-selectors.ts'
 
-type ExpelDeps = QueryDeps & Pick<Shell, 'home' | 'privateNetwork' | 'eventsProcessed'>
+export type ExpelDeps = QueryDeps & Pick<Shell, 'home' | 'privateNetwork' | 'eventsProcessed'>
 
 /** A confirmation may take a new connection and a sync of the ledger to disk. */
 const CONFIRMATION = { subject: 'revocation', workMs: 7_000 }
@@ -88,7 +88,7 @@ function remainingNodes({ core }: Pick<Shell, 'core'>, without: PeerId | undefin
   })
 }
 
-async function replaceSecret(
+export async function replaceSecret(
   shell: ExpelDeps,
   target: PeerId | undefined,
   { force }: RevocationOptions

@@ -34,10 +34,13 @@ function inZone(zone: string, all: readonly Member[]): Member[] {
   return matches
 }
 
+/** Whether the text is the node's name, or the beginning of its id. */
+export function isCalled({ id, name }: Pick<Member, 'id' | 'name'>, text: string): boolean {
+  return name === text || (text.length >= ID_CHARS_MIN && id.startsWith(text))
+}
+
 function named(name: string, all: readonly Member[]): Member {
-  const matches = all.filter((member) => {
-    return member.name === name || (name.length >= ID_CHARS_MIN && member.id.startsWith(name))
-  })
+  const matches = all.filter((member) => isCalled(member, name))
   const [one] = matches
   if (one === undefined) throw unknown(`no node is called ${name}`)
   if (matches.length > 1) {

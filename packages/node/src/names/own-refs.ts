@@ -23,6 +23,18 @@ export async function ownRefs(shell: OwnRefsDeps, siblings: Signers): Promise<Re
   return (await Promise.all([shell, ...siblings].map(({ id }) => shell.refs.list(id)))).flat()
 }
 
+/** An owner stores its own refs. A listing would ask every node of a public network. */
+export function storedRefsOf(
+  { core, refs }: Pick<Shell, 'core' | 'refs'>,
+  owners: readonly PeerId[]
+): RefRecordView[] {
+  return [...core.refs.table.stored.values()].flatMap(({ entry: { best } }) =>
+    best?.record.root !== undefined && owners.includes(best.record.owner)
+      ? (refs.local(best.record) ?? [])
+      : []
+  )
+}
+
 /**
  * The user's records that retain blocks. They include the names of signing keys that this node has stored or
  * renewed, which use its quota and its lease.

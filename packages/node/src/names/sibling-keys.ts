@@ -8,12 +8,13 @@
  * name. That finds a sibling which is never online at the same time.
  */
 import type { PeerId } from '@cairn/core'
+import { SIBLINGS_MAX } from '@cairn/core/internal'
 import { serialQueue } from '../base/serial-queue.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import { cryptoOf, type Identity } from '../home/identity.ts'
 import { isAmongFriends } from '../home/network.ts'
 import type { Shell } from '../shell/shell.ts'
-import { SIBLINGS_MAX, type Siblings } from '../shell/subsystems.ts'
+import type { Siblings } from '../shell/subsystems.ts'
 import { escrowOf, readSiblings, saveSibling } from './key-escrow.ts'
 
 type SiblingsDeps = Pick<

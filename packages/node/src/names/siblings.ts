@@ -31,6 +31,8 @@ export function withSiblingNames(shell: SiblingNamesDeps, siblings: Siblings): N
     }
     return own
   }
+  const removedBySibling = (name: string): PeerId | undefined =>
+    siblings.signers().find((one) => refs.local({ owner: one.id, name }) !== undefined)?.id
   /** A search asks every node, which a public network cannot afford for each new name. */
   const searchBeforeCreating = async (name: string): Promise<void> => {
     if (!isAmongFriends(shell.network) || name === KEYS_BUCKET) return
@@ -46,7 +48,10 @@ export function withSiblingNames(shell: SiblingNamesDeps, siblings: Siblings): N
       if (!isShared(by?.id ?? id, name)) return await refs.set(name, request, by, updateOptions)
       const isRecovery = request.recover === true && request.root === 'same'
       const blocked = isRecovery ? await ownerWithoutQuorum(shell, siblings, name) : undefined
-      const owner = blocked ?? (await find(name))?.owner
+      const found = blocked === undefined ? await find(name) : undefined
+      // A caller that has read the removal of a sibling's name continues that name.
+      const continued = found === undefined && request.ifSequence ? removedBySibling(name) : undefined
+      const owner = blocked ?? found?.owner ?? continued
       return await refs.set(
         name,
         request,

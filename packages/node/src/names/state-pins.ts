@@ -26,6 +26,7 @@ import { pinOf } from '../claims/pin-record.ts'
 import { rootsOfView } from '../claims/trees.ts'
 import { background } from '../shell/background.ts'
 import type { Shell } from '../shell/shell.ts'
+import { storedRefsOf } from './own-refs.ts'
 import type { LocatedPin } from './pin-lookup.ts'
 import { change, type PinsState } from './pin-updates.ts'
 
@@ -155,16 +156,9 @@ export function createStateSweeper(state: PinsState, intervalMs: number): () => 
   }
 }
 
-/** An owner stores its own refs. A listing would ask every node of a public network. */
-function storedRefs({ core, refs, claimer }: StatePinsDeps): RefRecordView[] {
-  return [...core.refs.table.stored.values()].flatMap(({ entry: { best } }) =>
-    best?.record.owner === claimer.id && best.record.root !== undefined ? (refs.local(best.record) ?? []) : []
-  )
-}
-
 async function sweep(state: PinsState): Promise<void> {
   const { shell } = state
-  const all = shell.claimer.shared ? await listRefs(shell) : storedRefs(shell)
+  const all = shell.claimer.shared ? await listRefs(shell) : storedRefsOf(shell, [shell.claimer.id])
   const refs = all.filter(({ owner }) => owner === shell.claimer.id)
   const attempt = (what: string, work: Promise<void>) =>
     work.catch((error: unknown) => {

@@ -1,10 +1,10 @@
 /** The exchange of proofs from which holders learn the nodes of each person (core's `seats/persons.ts`). */
 import { type Decoded, fixed, list, type PeerId, peerIdCodec, SIGNATURE_BYTES, struct } from '@cairn/core'
-import { linkSiblings, type Persons, siblingStatement } from '@cairn/core/internal'
+import { linkSiblings, type Persons, SIBLINGS_MAX, siblingStatement } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import { type Quotas, SIBLINGS_MAX } from '../shell/subsystems.ts'
+import type { Quotas } from '../shell/subsystems.ts'
 
 export type PersonsDeps = QueryDeps & Pick<Shell, 'network' | 'crypto' | 'siblings'>
 

@@ -1,6 +1,7 @@
 /** The routes that need only a node, and the parts from which the gateway defines its own. */
 import { ACCESS_ROUTES } from './access.ts'
 import { BUCKET_ROUTES } from './buckets.ts'
+import { LOCK_ROUTES } from './locks.ts'
 import { MIRROR_ROUTES } from './mirrors.ts'
 import { NAME_ROUTES } from './names.ts'
 import { NODE_ROUTES } from './node.ts'
@@ -57,5 +58,6 @@ export const SHARED_ROUTES = [
   ...BUCKET_ROUTES,
   OBJECTS_ROUTE,
   ...TRASH_ROUTES,
+  ...LOCK_ROUTES,
   ...ACCESS_ROUTES
 ]

@@ -20,6 +20,7 @@ import type { RpcResponder } from '../net/rpc.ts'
 import type { Send } from '../net/send.ts'
 import type { Transport } from '../net/transport-types.ts'
 import type { NodeClaims } from './claims.ts'
+import type { Locks } from './locks.ts'
 import type { Sleep } from './sleep.ts'
 import type {
   Clocks,
@@ -76,6 +77,7 @@ export interface Shell {
   readonly scrubs: NetworkScrubs
   readonly refs: NodeRefs
   readonly claims: NodeClaims
+  readonly locks: Locks
   readonly marks: Marks
   readonly mirrors: NodeMirrors
   readonly events: Broadcast<NodeEvent>

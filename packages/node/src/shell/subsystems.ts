@@ -128,9 +128,6 @@ export interface Uploads {
   held(): { puts: number; bytes: number }
 }
 
-/** Each sibling costs one more read for a name that this node does not own. */
-export const SIBLINGS_MAX = 32
-
 /** The other nodes that have this node's encryption key. */
 export interface Siblings {
   /** Their keys, in order of precedence. */

@@ -23,8 +23,13 @@ export function claimGroupName(backup: string, replicas: number, sha256: Crypto[
   return CLAIM_GROUP_NAME_PREFIX + toHex(sha256(toUtf8(`${replicas} ${backup}`)).subarray(0, HASH_BYTES))
 }
 
+/** The hash in a group's name, which also identifies the backup in its locks. */
+export function claimGroupHash(name: string): string {
+  return name.slice(CLAIM_GROUP_NAME_PREFIX.length)
+}
+
 export function claimGroupId(name: string): string {
-  return ID_PREFIX + name.slice(CLAIM_GROUP_NAME_PREFIX.length)
+  return ID_PREFIX + claimGroupHash(name)
 }
 
 /** The name of the group with this id. Undefined for the id of an upload. */

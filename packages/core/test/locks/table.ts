@@ -1,0 +1,165 @@
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import type { PeerId } from '../../src/base/block.ts'
+import { CairnError } from '../../src/base/errors.ts'
+import { pick, seeded } from '../../src/base/random.ts'
+import { LOCK_INTERVAL_MS, lockCandidates, nextSerial, openChains } from '../../src/locks/owner.ts'
+import { type Lock, readLockStatement, signLock, signUnlock } from '../../src/locks/statements.ts'
+import {
+  activeLocks,
+  advanceLockTable,
+  CHAIN_LOCKS_MAX,
+  createLockTable,
+  expiredLocks,
+  LOCK_MS,
+  type LockTable,
+  learnStatement,
+  statementsOf
+} from '../../src/locks/table.ts'
+import { cryptoOf, NETWORK, OWNER } from '../support/refs.ts'
+
+const DAY_MS = 86_400_000
+const START_MS = 1_800_000_000_000
+const BACKUP = 'ab'.repeat(24)
+const [HOLDER, FRIEND, SIBLING, INVITED] = ['holder', 'friend', 'sibling', 'invited'] as PeerId[] as [
+  PeerId,
+  PeerId,
+  PeerId,
+  PeerId
+]
+const alone = (node: PeerId) => [node]
+
+const stateOf = (number: number) => ({
+  root: Uint8Array.of(number),
+  title: `s${number}`,
+  bytes: 1,
+  replicas: 3
+})
+
+function lockOf(serial: number, changes: Partial<Lock> = {}): Lock {
+  const body = { owner: OWNER, backup: BACKUP, serial, siblings: [SIBLING], state: stateOf(serial) }
+  return signLock({ ...body, ...changes }, NETWORK, cryptoOf(OWNER))
+}
+
+const unlockOf = (signer: PeerId, belowSerial: number) =>
+  signUnlock({ owner: OWNER, backup: BACKUP, signer, belowSerial }, NETWORK, cryptoOf(signer))
+
+/** Does what a node does before each use of its table. */
+function pass(table: LockTable, ms: number, members: PeerId[] = []): void {
+  advanceLockTable(table, table.wallMs + ms, members)
+  for (const { signer, belowSerial } of expiredLocks(table))
+    learnStatement(table, unlockOf(signer, belowSerial), alone)
+}
+
+function tableWith(...serials: number[]): LockTable {
+  const table = createLockTable(HOLDER, START_MS)
+  pass(table, 0, [OWNER, FRIEND, SIBLING])
+  for (const serial of serials) {
+    pass(table, DAY_MS)
+    learnStatement(table, lockOf(serial), alone)
+  }
+  return table
+}
+
+const titlesIn = (table: LockTable) => activeLocks(table).map(({ state }) => state.title)
+
+const locks = suite('locks')
+
+locks('the newest lock never ends, and any other 14 days after its successor', () => {
+  const table = tableWith(1, 2)
+  pass(table, LOCK_MS - 1)
+  assert.equal(titlesIn(table), ['s1', 's2'])
+  pass(table, 1)
+  assert.equal(titlesIn(table), ['s2'])
+  pass(table, 80 * DAY_MS)
+  learnStatement(table, lockOf(3, { state: undefined }), alone)
+  pass(table, LOCK_MS - 1)
+  assert.equal(titlesIn(table), ['s2'])
+  pass(table, 1)
+  assert.equal(titlesIn(table), [])
+})
+
+locks('nothing that a thief signs or invites ends the last honest lock within 14 days', () => {
+  for (let seed = 1; seed <= 40; seed++) {
+    const random = seeded(seed)
+    const table = tableWith(10, 20, 30)
+    pass(table, pick(random, 60) * DAY_MS)
+    const theftMs = table.nowMs
+    for (let stepMs = 1; table.nowMs + stepMs < theftMs + LOCK_MS; stepMs = pick(random, DAY_MS / 4)) {
+      pass(table, stepMs, [INVITED])
+      const serial = pick(random, 200)
+      const signer = [OWNER, SIBLING, INVITED][pick(random, 3)] as PeerId
+      const forged = lockOf(serial, { siblings: [], state: pick(random, 2) === 0 ? undefined : stateOf(0) })
+      learnStatement(table, pick(random, 2) === 0 ? forged : unlockOf(signer, serial), alone)
+      assert.ok(titlesIn(table).includes('s30'), `seed ${seed}`)
+    }
+  }
+})
+
+locks('a flood of locks is refused, and displaces none', () => {
+  const table = tableWith(1)
+  for (let serial = 2; serial <= CHAIN_LOCKS_MAX; serial++) learnStatement(table, lockOf(serial), alone)
+  assert.is(learnStatement(table, lockOf(200), alone), 'full')
+  assert.is(titlesIn(table)[0], 's1')
+})
+
+locks('a guardian lifts the present locks, but no future one', () => {
+  const table = tableWith(1, 2)
+  assert.is(learnStatement(table, unlockOf(FRIEND, 4), alone), 'ignored')
+  assert.is(
+    learnStatement(table, unlockOf(FRIEND, 3), () => [OWNER, FRIEND]),
+    'ignored'
+  )
+  assert.is(learnStatement(table, unlockOf(FRIEND, 3), alone), 'learned')
+  assert.equal(titlesIn(table), [])
+  learnStatement(table, lockOf(3), alone)
+  assert.equal(titlesIn(table), ['s3'])
+})
+
+locks('a node that has slept drops its outdated locks, and does not bring them back', () => {
+  const [sleeper, server] = [tableWith(1), { ...tableWith(1, 2, 3), self: FRIEND }]
+  for (const table of [sleeper, server]) pass(table, 20 * DAY_MS)
+  for (const statement of statementsOf(sleeper)) learnStatement(server, statement, alone)
+  for (const statement of statementsOf(server)) learnStatement(sleeper, statement, alone)
+  assert.equal([titlesIn(sleeper), titlesIn(server)], [['s3'], ['s3']])
+})
+
+locks('the correction of a wrong clock ends no lock', () => {
+  const table = tableWith(1, 2)
+  for (const stepMs of [-START_MS, START_MS, 365 * DAY_MS]) pass(table, stepMs)
+  assert.equal(titlesIn(table), ['s1', 's2'])
+})
+
+locks('the owner locks a newer state after the interval, and the same again for a new sibling', () => {
+  const table = tableWith(1)
+  const chains = [...table.chains.values()]
+  const due = (numbers: number[], keys = [OWNER, SIBLING]) => {
+    const states = numbers.map((number) => ({ ...stateOf(number), owner: OWNER }))
+    return lockCandidates(table, { states, chains, keys }).map(({ title }) => title)
+  }
+  assert.equal(due([2, 1, 0]), [])
+  assert.equal(due([1, 0], [OWNER, SIBLING, FRIEND]), ['s1'])
+  pass(table, LOCK_INTERVAL_MS)
+  assert.equal([due([2, 1, 0]), due([1, 0])], [['s2'], []])
+  assert.ok(nextSerial({ ...table, wallMs: 0 }, chains) > 1)
+  learnStatement(table, unlockOf(FRIEND, 2), alone)
+  assert.equal([openChains(chains), due([1, 0])], [[], ['s1', 's0']])
+})
+
+locks('a statement is read as it was signed, and refused if any byte has changed', () => {
+  const random = seeded(1)
+  const crypto = cryptoOf(HOLDER)
+  for (let i = 0; i < 300; i++) {
+    const serial = pick(random, 200)
+    const statement = pick(random, 2) === 0 ? lockOf(serial) : unlockOf(FRIEND, serial)
+    assert.equal(readLockStatement(statement.bytes, NETWORK, crypto), statement)
+    const changed = statement.bytes.slice()
+    changed[pick(random, changed.length)]! ^= 1 + pick(random, 255)
+    assert.throws(
+      () => readLockStatement(changed, NETWORK, crypto),
+      (error: unknown) => CairnError.is(error)
+    )
+  }
+})
+
+locks.run()

@@ -1,0 +1,104 @@
+/**
+ * Replication of lock statements. A new one is pushed to the online nodes. Otherwise a node pulls: it sends a
+ * digest of its table, gets the ids of the peer's statements if those differ, and fetches the ones it lacks.
+ */
+import { bool, bytes, decode, encode, hex, list, type PeerId, toHex, toUtf8 } from '@cairn/core'
+import {
+  type LockStatement,
+  readLockStatement,
+  STATEMENT_BYTES_MAX,
+  STATEMENT_ID_BYTES,
+  statementsOf
+} from '@cairn/core/internal'
+import {
+  callNodes,
+  onlineNodes,
+  type QueryDeps,
+  queryNodes,
+  type RpcQuery,
+  serveQuery
+} from '../shell/queries.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { LockState } from './state.ts'
+
+export type LockExchangeDeps = QueryDeps & Pick<Shell, 'network' | 'crypto'>
+
+/** The ids in one response, which fit the 1 MiB of a message. */
+const IDS_MAX = 65_536
+/** The statements in one message. */
+const PAGE_STATEMENTS = 128
+
+const id = hex(STATEMENT_ID_BYTES)
+const page = list(bytes(STATEMENT_BYTES_MAX), PAGE_STATEMENTS)
+const COMPARE = { subject: 'lock-ids', request: id, response: list(id, IDS_MAX) }
+const FETCH = { subject: 'lock-fetch', request: list(id, PAGE_STATEMENTS), response: page }
+/** The response says whether the receiver now has all these statements. */
+const PUSH = { subject: 'lock-push', request: page, response: bool }
+
+export interface LockExchange {
+  pull(peers?: readonly PeerId[]): Promise<void>
+  /** Returns the online nodes that have not accepted all of them. */
+  push(statements: readonly LockStatement[]): Promise<PeerId[]>
+}
+
+export function createLockExchange(
+  shell: () => LockExchangeDeps,
+  parts: Pick<Shell, 'rpcHandlers'>,
+  state: LockState
+): LockExchange {
+  const known = () => new Map(statementsOf(state.table()).map((statement) => [statement.id, statement]))
+  const digestOf = (ids: Iterable<string>): string =>
+    toHex(
+      shell()
+        .crypto.sha256(toUtf8([...ids].sort().join()))
+        .subarray(0, STATEMENT_ID_BYTES)
+    )
+  const read = (encoded: readonly Uint8Array[]): LockStatement[] =>
+    encoded.map((one) => readLockStatement(one, shell().network.id, shell().crypto))
+  const onlinePeers = () => onlineNodes(shell()).filter((peer) => peer !== shell().id)
+
+  serveQuery(parts, COMPARE, (digest) => {
+    const ids = [...known().keys()]
+    return digestOf(ids) === digest ? [] : ids.slice(0, IDS_MAX)
+  })
+  serveQuery(parts, FETCH, (ids) => {
+    const statements = known()
+    return ids.flatMap((one) => statements.get(one)?.bytes ?? [])
+  })
+  serveQuery(parts, PUSH, async (encoded) => {
+    const statements = read(encoded)
+    await state.learn(statements)
+    const now = known()
+    return statements.every((statement) => now.has(statement.id))
+  })
+
+  /** A node of an earlier release has no statements. */
+  const ask = async <Request, Item>(peer: PeerId, query: RpcQuery<Request, Item[]>, request: Request) => {
+    const answer = await shell().transport.ask(peer, query.subject, encode(query.request, request))
+    return answer === undefined ? [] : decode(query.response, answer)
+  }
+  const pullFrom = async (peer: PeerId): Promise<void> => {
+    const theirs = await ask(peer, COMPARE, digestOf(known().keys()))
+    const ours = known()
+    const missing = theirs.filter((one) => !ours.has(one))
+    for (const ids of inPages(missing)) await state.learn(read(await ask(peer, FETCH, ids)))
+  }
+  return {
+    async pull(peers = onlinePeers()) {
+      await callNodes(shell(), COMPARE, peers, pullFrom)
+    },
+    async push(statements) {
+      const refusing = new Set<PeerId>()
+      for (const some of inPages(statements)) {
+        const encoded = some.map((statement) => statement.bytes)
+        const { answers } = await queryNodes(shell(), PUSH, encoded, onlinePeers())
+        for (const [peer, hasAll] of answers) if (!hasAll) refusing.add(peer)
+      }
+      return [...refusing]
+    }
+  }
+}
+
+function* inPages<T>(items: readonly T[]): Generator<T[]> {
+  for (let at = 0; at < items.length; at += PAGE_STATEMENTS) yield items.slice(at, at + PAGE_STATEMENTS)
+}

@@ -1,0 +1,115 @@
+/** Locked backup states among friends, by the rules in `core/src/locks`. Other networks have none. */
+import { CairnError, type PeerId } from '@cairn/core'
+import { type ActiveLock, activeLocks, isGuardian } from '@cairn/core/internal'
+import { CID } from 'multiformats/cid'
+import type { StateLock } from '../api/locks.ts'
+import { asCairnError } from '../base/errors.ts'
+import { isAmongFriends } from '../home/network.ts'
+import { background } from '../shell/background.ts'
+import type { Locks } from '../shell/locks.ts'
+import { ownKey } from '../shell/own-keys.ts'
+import type { Shell } from '../shell/shell.ts'
+import { createLockExchange, type LockExchangeDeps } from './exchange.ts'
+import { type LiftDeps, liftLocks } from './lift.ts'
+import { openLockFile } from './lock-file.ts'
+import { lockOwnStates, type OwnLocksDeps } from './own-locks.ts'
+import { createLockState, type LockStateDeps } from './state.ts'
+
+type LocksDeps = LockStateDeps & LockExchangeDeps & OwnLocksDeps & LiftDeps
+
+/** The first review after a start, and the interval of the later ones, ms. */
+const FIRST_REVIEW_MS = 60_000
+const REVIEW_MS = 600_000
+
+const NO_LOCKS: Locks = {
+  list: () => [],
+  of: () => [],
+  guardiansOf: () => undefined,
+  async lift() {
+    throw new CairnError('BAD_REQUEST', 'only a network of friends locks backups', {
+      hint: 'in this network a backup can be removed at any time'
+    })
+  },
+  async sync() {},
+  review() {},
+  start() {},
+  stop() {}
+}
+
+export async function openLocks(
+  shell: () => LocksDeps,
+  parts: Pick<Shell, 'home' | 'network' | 'crypto' | 'rpcHandlers'> & { warn(text: string): void }
+): Promise<Locks> {
+  const { home, network, crypto, warn } = parts
+  if (!isAmongFriends(network)) return NO_LOCKS
+  const file = await openLockFile({
+    home: home.path,
+    self: home.identity.id,
+    network: network.id,
+    crypto,
+    warn
+  })
+  const state = createLockState(shell, file)
+  const exchange = createLockExchange(shell, parts, state)
+  const viewOf = ({ chain: { owner }, state: { root, ...locked }, remainingMs }: ActiveLock): StateLock => ({
+    ...locked,
+    owner,
+    isOwn: ownKey(shell(), owner) !== undefined,
+    root: CID.decode(root),
+    endsMs: remainingMs === undefined ? undefined : Date.now() + remainingMs
+  })
+  const activeOf = (owners: readonly PeerId[]): ActiveLock[] =>
+    activeLocks(state.table()).filter(({ chain }) => owners.includes(chain.owner))
+
+  let timer: NodeJS.Timeout | undefined
+  let isRequested = false
+  let isRunning = false
+  const reviewWhileRequested = async (): Promise<void> => {
+    isRunning = true
+    try {
+      while (isRequested) {
+        isRequested = false
+        for await (const lock of lockOwnStates(shell(), state)) await exchange.push([lock])
+      }
+    } finally {
+      isRunning = false
+    }
+  }
+  const review = (): void => {
+    isRequested = true
+    if (!isRunning) background(shell(), reviewWhileRequested())
+  }
+  const reviewAfter = (delayMs: number): void => {
+    timer = setTimeout(() => {
+      review()
+      reviewAfter(REVIEW_MS)
+    }, delayMs).unref()
+  }
+  const sync: Locks['sync'] = (peers) =>
+    exchange.pull(peers).catch((error: unknown) => {
+      const { code, message } = asCairnError(error)
+      if (code !== 'UNREACHABLE') shell().log('warn', `could not exchange the locks of backups: ${message}`)
+    })
+
+  return {
+    list: () => activeLocks(state.table()).map(viewOf),
+    of: (owners) => activeOf(owners).map(viewOf),
+    guardiansOf(owners) {
+      const table = state.table()
+      const others = activeOf(owners).filter(({ chain }) => ownKey(shell(), chain.owner) === undefined)
+      const chains = [...new Set(others.map(({ chain }) => chain))]
+      if (chains.length === 0) return undefined
+      return [...table.memberSinceMs.keys()].filter((id) =>
+        chains.every((chain) => isGuardian(table, chain, id, state.nodesOfPerson))
+      )
+    },
+    lift: (node) => liftLocks(shell(), { state, exchange }, node),
+    sync,
+    review,
+    start() {
+      reviewAfter(FIRST_REVIEW_MS)
+      void sync(shell().transport.connectedPeers())
+    },
+    stop: () => clearTimeout(timer)
+  }
+}

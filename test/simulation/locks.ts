@@ -1,0 +1,239 @@
+// limit: 600 s
+// own process
+// beside others
+/** Among friends, a thief has a laptop with all its keys, and modifies its node. */
+
+import type { NodeStatus } from '@cairn/client'
+import { type BlockKey, changeOfClaim, type PeerId, SLOTS } from '@cairn/core'
+import type { Store } from '@cairn/store'
+import { suite } from 'uvu'
+import * as assert from 'uvu/assert'
+import { compile } from './machine/bundle.ts'
+import { locksOf } from './random/locks.ts'
+import { DATA_DIRECTORY, type Files, type Host } from './scenario/host.ts'
+import { EXPOSED_SHELL } from './scenario/intrusions.ts'
+import { formFriendsNetwork, join, randomFiles, untilConnected, untilHealthy } from './scenario/network.ts'
+import { DAY, HOUR, type Simulation, simulate } from './scenario/simulate.ts'
+
+const SEED = Number(process.env.CAIRN_SEED ?? 1)
+const FLAGS = '--capacity 64MiB'
+const FILES = 8
+const FILE_BYTES = 20_000
+const SAVED = [0, 6]
+
+/** The internals that the modified node misuses. */
+interface Shell {
+  id: PeerId
+  crypto: object
+  store: Pick<Store, 'lists' | 'knownMany'>
+  uploads: { claim(upload: string, keys: readonly BlockKey[], options: object): Promise<unknown> }
+}
+
+const modified = await compile([EXPOSED_SHELL])
+const locks = suite('locks')
+
+const statusOf = (host: Host) => host.api<NodeStatus>('/v1/status')
+const storedBytes = async (host: Host) => (await statusOf(host)).usage.bytes
+const statesOf = async (host: Host) =>
+  (await host.cairn('backup ls docs --json', { exit: [0, 4] })).stdout.split('\n').filter(Boolean)
+const hex = (files: Files) =>
+  Object.entries(files)
+    .map(([path, bytes]) => `${path} ${bytes.toString('hex')}`)
+    .sort()
+
+async function backUp(sim: Simulation, host: Host, flags = ''): Promise<Files> {
+  const files = randomFiles(sim, 'letter', FILES, FILE_BYTES)
+  host.writeFiles('/docs', files)
+  await host.cairn(`backup /docs --name docs ${flags}`.trim(), { exit: SAVED })
+  return files
+}
+
+async function untilLocked(sim: Simulation, hosts: readonly Host[], count: number): Promise<void> {
+  for (const host of hosts)
+    await sim.until(`${host.name} knows ${count} locks`, async () => (await locksOf(host)).length === count)
+}
+
+async function passTime(sim: Simulation, hosts: readonly Host[], ms: number): Promise<void> {
+  sim.jump(ms)
+  await untilConnected(sim, hosts)
+}
+
+async function collect(hosts: readonly Host[]): Promise<void> {
+  for (const host of [...hosts, ...hosts]) await host.cairn('gc --now', { exit: 'any' })
+}
+
+async function assertRestores(host: Host, files: Files): Promise<void> {
+  host.writeFiles('/restored', {})
+  await host.cairn('restore docs --target /restored')
+  assert.equal(hex(host.readFiles('/restored')), hex(files))
+}
+
+/** Replaces each claim on the laptop's blocks, at a sequence that no honest node will ever reach. */
+async function forgeClaims(sim: Simulation, laptop: Host, terms: { live: boolean; sequence: number }) {
+  const shipped = sim.program
+  await laptop.shutDown()
+  laptop.machine.isOn = true
+  Object.assign(sim, { program: modified })
+  const done = laptop.withLibrary('a modified node', async ({ createNode }) => {
+    const node = await createNode({ home: DATA_DIRECTORY })
+    const { shell } = node as unknown as { shell: Shell }
+    await sim.until('it sees all', () => node.peers().every(({ state }) => state === 'alive'))
+    const slots = Array.from({ length: SLOTS }, (_, slot) => slot)
+    const keys = [...(await shell.store.lists(slots, 64)).values()].flat().map(({ key }) => key)
+    const claims = (await shell.store.knownMany(keys)).flatMap((known) => known?.claims ?? [])
+    const changes = new Map(claims.map(({ claimant, proof }) => [claimant, changeOfClaim(proof)]))
+    for (const { kind, id } of changes.values()) {
+      const claim = { kind, id, ...terms, by: shell }
+      await shell.uploads.claim(id.slice(0, 32), keys, { replicas: terms.live ? 1 : 3, claim })
+    }
+    await sim.sleep(30_000) // anti-entropy takes the claims to all holders
+    await node.stop()
+  })
+  Object.assign(sim, { program: shipped })
+  await done
+  await laptop.start('start')
+}
+
+async function formThreeFriends(sim: Simulation, laptopFlags = FLAGS) {
+  const [server, bob, laptop] = [sim.host('server'), sim.host('bob'), sim.host('laptop')]
+  await formFriendsNetwork(sim, [
+    [server, FLAGS],
+    [bob, FLAGS],
+    [laptop, laptopFlags]
+  ])
+  return { server, bob, laptop, all: [server, bob, laptop] }
+}
+
+locks('the last daily state outlives all that a thief does, and its space returns after 14 days', () =>
+  simulate(SEED, async (sim) => {
+    const { server, bob, laptop, all } = await formThreeFriends(sim)
+    await backUp(sim, laptop)
+    await untilLocked(sim, all, 1)
+    await passTime(sim, all, 20 * DAY)
+    const files = await backUp(sim, laptop)
+    const { stdout: phrase } = await laptop.cairn('key phrase')
+    await untilLocked(sim, all, 2)
+    await untilHealthy(sim, laptop)
+    await passTime(sim, all, 15 * DAY) // the newest lock does not age
+    await untilLocked(sim, all, 1)
+
+    // With one copy, the laptop and its accomplice become the only holders of some blocks.
+    const accomplice = sim.host('accomplice')
+    await join(accomplice, laptop, '--capacity 1GiB')
+    await untilConnected(sim, [...all, accomplice])
+    await forgeClaims(sim, laptop, { live: true, sequence: 2 ** 40 })
+    await collect([server, bob])
+    await laptop.cairn('backup unlock laptop --yes', { exit: 8, prints: /cannot lift your own locks/ })
+    await laptop.cairn('backup rm docs --permanent', { prints: /still have 1 removed state of docs/ })
+    await forgeClaims(sim, laptop, { live: false, sequence: 2 ** 50 })
+    await accomplice.cairn('backup unlock laptop --yes', { exit: 1, prints: /locks still hold on .*server/ })
+    for (const thief of [laptop, accomplice]) {
+      await server.cairn(`expel ${thief.name} --yes`)
+      thief.replaceDisk()
+    }
+    await passTime(sim, [server, bob], 13 * DAY)
+    await bob.shutDown()
+    await bob.start('start')
+    await untilConnected(sim, [server, bob])
+    await collect([server, bob])
+    await server.cairn('gc --now', { prints: /locked backup of laptop/ })
+
+    const replacement = sim.host('replacement')
+    await join(replacement, server, FLAGS)
+    const rest = [server, bob, replacement]
+    await untilConnected(sim, rest)
+    await replacement.cairn('key recover', { stdin: phrase, exit: 'any' })
+    await replacement.cairn('backup ls', { prints: /cairn trash restore docs/ })
+    await replacement.cairn('trash restore docs', { prints: /restored: docs@/ })
+    await assertRestores(replacement, files)
+
+    await passTime(sim, rest, 2 * DAY)
+    await collect(rest)
+    await assertRestores(replacement, files)
+    await replacement.cairn('backup rm docs --permanent')
+    await sim.sleep(5_000)
+    await passTime(sim, rest, 14 * DAY + HOUR)
+    await untilLocked(sim, rest, 0)
+    await sim.until('the blocks are freed', async () => {
+      await collect(rest)
+      return (await storedBytes(server)) + (await storedBytes(bob)) < FILE_BYTES
+    })
+  })
+)
+
+locks('retention keeps one state a day, and a friend lifts the locks that fill a quota', () =>
+  simulate(SEED, async (sim) => {
+    const { bob, laptop, all } = await formThreeFriends(sim, '--capacity 33MiB')
+    const fill = (flags = '', exit = SAVED) => {
+      laptop.writeFiles('/docs', randomFiles(sim, 'film', 1, 3.3e6))
+      return laptop.cairn(`backup /docs --name docs ${flags}`.trim(), { exit })
+    }
+    await fill('--keep-last 1')
+    await untilLocked(sim, all, 1)
+    await fill()
+    assert.match((await fill()).stderr, /Keeping 1 expired state that friends have locked/)
+    assert.is((await statesOf(laptop)).length, 2, 'the second state was not locked')
+    await passTime(sim, all, DAY)
+    await untilLocked(sim, all, 2)
+    await fill()
+    await passTime(sim, all, DAY)
+    assert.match(
+      (await fill('', [9])).stderr,
+      /ask a friend to run on their machine: cairn backup unlock laptop/
+    )
+
+    await bob.cairn('backup unlock laptop', { exit: 2, prints: /not a thief/ })
+    await bob.cairn('backup unlock laptop --yes', { prints: /unlocked \d states of laptop/ })
+    await fill()
+    await untilLocked(sim, all, 1)
+  })
+)
+
+locks('a removed backup is in the trash, and replaced keys leave a thief no right over new backups', () =>
+  simulate(SEED, async (sim) => {
+    const { server, bob, laptop, all } = await formThreeFriends(sim)
+    const old = await backUp(sim, laptop)
+    const { stdout: phrase } = await laptop.cairn('key phrase')
+    const desktop = sim.host('desktop')
+    await join(desktop, server, FLAGS)
+    await untilConnected(sim, [...all, desktop])
+    await desktop.cairn('key recover', { stdin: phrase })
+    await laptop.cairn('backup rm docs', { prints: /stays in the trash/ })
+    await desktop.cairn('trash restore docs')
+    await assertRestores(desktop, old)
+
+    const { id: formerId } = await statusOf(desktop)
+    await desktop.cairn('expel laptop --yes')
+    await desktop.shutDown()
+    desktop.machine.isOn = true
+    await desktop.cairn('key replace - --yes', { stdin: phrase, exit: 2, prints: /nothing was changed/ })
+    const { stdout: newPhrase } = await desktop.cairn('key replace --yes')
+    assert.is.not(newPhrase, phrase)
+    await desktop.start('start')
+    const rest = [server, bob, desktop]
+    await sim.until('the former identity is expelled', async () => {
+      const { stdout } = await server.cairn('peers --json')
+      return !stdout.split('\n').some((line) => line.includes(formerId) && !line.includes('"left"'))
+    })
+    await untilConnected(sim, rest)
+    const files = await backUp(sim, desktop)
+
+    // The thief gets another invite, and has the former keys of both machines.
+    await laptop.shutDown()
+    await join(laptop, server, FLAGS)
+    await untilConnected(sim, [...rest, laptop])
+    await laptop.cairn('key renew', { exit: 'any' })
+    const { id } = await statusOf(desktop)
+    const { refs } = await laptop.api<{ refs: { name: string; root: string }[] }>(`/v1/refs?owner=${id}`)
+    assert.ok(refs.length > 0)
+    for (const { name, root } of refs) {
+      for (const target of [name, `${id}/${name}`, root])
+        assert.is.not((await laptop.cairn(`rm ${target} --force --permanent`, { exit: 'any' })).exit, 0)
+    }
+    assert.is((await statesOf(desktop)).length, 1)
+    await assertRestores(desktop, files)
+    await assertRestores(laptop, old)
+  })
+)
+
+locks.run()
