@@ -10,6 +10,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { compile } from './machine/bundle.ts'
 import { locksOf } from './random/locks.ts'
+import { listTrash } from './random/trash.ts'
 import { DATA_DIRECTORY, type Files, type Host } from './scenario/host.ts'
 import { EXPOSED_SHELL } from './scenario/intrusions.ts'
 import { formFriendsNetwork, join, randomFiles, untilConnected, untilHealthy } from './scenario/network.ts'
@@ -233,6 +234,11 @@ locks('a removed backup is in the trash, and replaced keys leave a thief no righ
     assert.is((await statesOf(desktop)).length, 1)
     await assertRestores(desktop, files)
     await assertRestores(laptop, old)
+
+    // The trash expires although the machine was off on that day.
+    await desktop.cairn('backup rm docs')
+    await passTime(sim, rest, 17 * DAY)
+    await sim.until('the trash is empty', async () => (await listTrash(desktop)).length === 0)
   })
 )
 

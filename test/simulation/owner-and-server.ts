@@ -154,8 +154,8 @@ test('a replacement takes over although it is never online with the third voter'
     assert.match(`${stdout}${stderr}`, /removed/i)
     const states = (await laptop.cairn('backup ls letters --json')).stdout.trim().split('\n')
     assert.ok(
-      states.length <= 2,
-      `only the latest state and one with all its copies stay:\n${states.join('\n')}`
+      states.length <= 3,
+      `only the latest state, the locked first one and one with all its copies stay:\n${states.join('\n')}`
     )
   }))
 

@@ -90,6 +90,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   ],
   'the plausibility of the wall clock itself': ['backup/run/clock.ts', 'node/health/wall-clock.ts'],
   'schedules and ages that span restarts or sleep': [
+    'node/buckets/trash-sweep.ts',
     'node/locks/lock-file.ts',
     'node/locks/locks.ts',
     'node/locks/own-locks.ts',

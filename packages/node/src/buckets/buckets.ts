@@ -27,6 +27,7 @@ import { coalesce } from '../base/batcher.ts'
 import { serveClaimedNodes } from '../blocks/claimed-nodes.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import { createFiles } from '../files/files.ts'
+import { isAmongFriends } from '../home/network.ts'
 import { replacedMsOf } from '../names/replacement-time.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { ClientUploads } from '../shell/subsystems.ts'
@@ -46,7 +47,7 @@ import { type SalvageDeps, salvage } from './salvage.ts'
 import { type SettingsDeps, updateSettings } from './settings.ts'
 import { createTrash } from './trash.ts'
 import { createTrashRefs } from './trash-refs.ts'
-import { startTrashSweeps } from './trash-sweep.ts'
+import { startTrashSweeps, timeAmongFriends } from './trash-sweep.ts'
 import { type BucketRef, createBucketTrees, sinceOf, timesOf } from './trees.ts'
 import { countedUsage, createUsageCounter } from './usage.ts'
 
@@ -213,7 +214,10 @@ export function createBuckets(
   }
   startLifecycleSweeps(lifecycle, (work) => shell.during(work))
   const entries = createTrashRefs(shell, bucketRefs)
-  startTrashSweeps({ ...lifecycle, entries }, (work) => shell.during(work))
+  startTrashSweeps(
+    { ...lifecycle, ...(isAmongFriends(shell.network) && timeAmongFriends(clocks)), entries },
+    (work) => shell.during(work)
+  )
   const trash = createTrash({ buckets, bucketRefs, trees, entries, clocks })
   return { buckets: Object.assign(buckets, { trash }), foldAll }
 }

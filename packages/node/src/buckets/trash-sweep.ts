@@ -3,6 +3,7 @@ import { type AgreedTime, counted, sized, trashVerdict } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import { hasStopped } from './flatten.ts'
+import type { PeerClocks } from './peer-clocks.ts'
 import type { TrashRefs } from './trash-refs.ts'
 
 /** Interval between sweeps, ms. Each lists all names. */
@@ -13,6 +14,22 @@ export interface TrashSweepDeps extends Pick<Shell, 'usable' | 'log'> {
   /** @throws CairnError CLOCK_UNCONFIRMED */
   agreedTime(): Promise<AgreedTime>
   hasTrustedPeers(): boolean
+}
+
+/**
+ * A laptop that is off on the day of an expiry must not restart the lifetime, so its friends confirm the
+ * date. Their clocks can only delay an expiry.
+ */
+export function timeAmongFriends(
+  clocks: Pick<PeerClocks, 'agreedTime' | 'hasPeers'>
+): Pick<TrashSweepDeps, 'agreedTime' | 'hasTrustedPeers'> {
+  return {
+    hasTrustedPeers: clocks.hasPeers,
+    async agreedTime() {
+      const { earliestMs, latestMs } = await clocks.agreedTime()
+      return { earliestMs: Math.min(earliestMs, Date.now()), latestMs }
+    }
+  }
 }
 
 export function startTrashSweeps(deps: TrashSweepDeps, during: Shell['during']): void {
