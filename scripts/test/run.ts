@@ -70,7 +70,7 @@ const SETTLE_STEP_MS = 25
 /** The compile cache shared with `scripts/caching-loader.mjs`. It cuts each start time by a sixth. */
 const CODE = 'node_modules/.cache/cairn'
 /** Variables that replay or extend a test run. All other `CAIRN_` variables are user settings. */
-const FOR_TESTS = /^CAIRN_(?:RELEASE|SEEDS?|ROUNDS|PLACES|UPDATES|AUDITS|LIARS|POWER_CUTS)$/
+const FOR_TESTS = /^CAIRN_(?:RELEASE|SEEDS?|ROUNDS|PLACES|UPDATES|AUDITS|LIARS|POWER_CUTS|SCREENSHOTS)$/
 const WORKER = 'scripts/test/worker.ts'
 /** Seeds the property tests. It is in core, where fast-check can be imported. */
 const SEEDED = 'packages/core/test/seeded.ts'

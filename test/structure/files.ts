@@ -18,6 +18,7 @@ const UNTESTED: Record<string, string> = {
   'packages/client/test/names/': 'needs nodes: see test/client and test/names',
   'packages/page/test/state/': 'needs a browser: see test/web',
   'packages/page/test/controls/': 'needs a browser: see test/web',
+  'packages/page/test/backups/': 'needs a browser: see test/web',
   'packages/page/test/browser/': 'needs a browser: see test/web',
   'packages/page/test/first-start/': 'needs a browser: see test/web',
   'packages/page/test/network/': 'needs a browser: see test/web',

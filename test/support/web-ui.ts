@@ -107,6 +107,7 @@ export const link = (scope: Scope, name: string) => scope.getByRole('link', { na
 export const button = (scope: Scope, name: string) => scope.getByRole('button', { name, exact: true })
 export const heading = (scope: Scope, name: string) => scope.getByRole('heading', { name, exact: true })
 export const dialog = (page: Page, name: string | RegExp) => page.getByRole('dialog', { name })
+export const region = (page: Page, name: string | RegExp) => page.getByRole('region', { name, exact: true })
 export const gone = (locator: Locator) => locator.waitFor({ state: 'detached' })
 
 export function goTo(page: Page, section: string): Promise<void> {
@@ -123,6 +124,30 @@ export async function choose(page: Page, action: string, entry?: string): Promis
 export async function finish(page: Page, title: string | RegExp, action = 'Close'): Promise<void> {
   await button(dialog(page, title), action).click()
   await gone(dialog(page, title))
+}
+
+/** Reaches a control with the Tab key, and activates it with Enter. */
+export async function press(control: Locator): Promise<void> {
+  const { keyboard } = control.page()
+  for (let tabs = 0; !(await control.evaluate((element) => element === document.activeElement)); tabs++) {
+    assert.ok(tabs < 100, `the keyboard does not reach ${control}`)
+    await keyboard.press('Tab')
+  }
+  await keyboard.press('Enter')
+}
+
+export async function submitByKeyboard(page: Page, title: string | RegExp, action: string): Promise<void> {
+  await press(button(dialog(page, title), action))
+  await gone(dialog(page, title))
+}
+
+/** Reviews the view at both sizes, in a browser that was opened as a desktop. */
+export async function reviewBoth(page: Page, name: string): Promise<void> {
+  for (const { viewport, colorScheme } of [SCREENS.phone, SCREENS.desktop]) {
+    await page.setViewportSize(viewport)
+    await page.emulateMedia({ colorScheme })
+    await review(page, name)
+  }
 }
 
 export async function pickFile(

@@ -1,9 +1,9 @@
 /** Root view of the web UI: the top bar, the navigation, and the section or content that the route names. */
 
 import { Archive, Database, Folder, KeyRound, Server } from 'lucide'
-import { render } from 'preact'
+import { h, render } from 'preact'
 import { Icon } from './controls/icon.tsx'
-import { Overlays } from './controls/layout.tsx'
+import { Loading, Overlays } from './controls/layout.tsx'
 import { Verdict, VerdictLink } from './network/verdict.tsx'
 import { Access } from './sections/access.tsx'
 import { Backups } from './sections/backups.tsx'
@@ -11,11 +11,12 @@ import { Browse, sectionAt } from './sections/browse.tsx'
 import { Buckets } from './sections/buckets.tsx'
 import { Files, UploadOnlyPage } from './sections/files.tsx'
 import { Nodes } from './sections/nodes.tsx'
+import { Restore } from './sections/restore.tsx'
 import { SignIn, SignInPage } from './sections/sign-in.tsx'
 import { namesError } from './state/names.ts'
 import { startSession } from './state/session.ts'
 import { client, connectionError, mayPut, node, route, signInError } from './state/state.ts'
-import { hashOf, hashOfSection, SECTIONS } from './text/route.ts'
+import { hashOf, hashOfSection, SECTIONS, type Section, type View } from './text/route.ts'
 import { clock } from './text/times.ts'
 import { sentence } from './text/verdict.ts'
 
@@ -58,11 +59,22 @@ function Trouble({ text }: { text: string | undefined }) {
   ) : null
 }
 
+function sectionOf(at: View): Section | undefined {
+  if (typeof at === 'string') return at === 'Front' ? undefined : at
+  return at.at === 'restore' ? 'Backups' : sectionAt(at)
+}
+
+function Content({ at }: { at: View }) {
+  if (at === 'Front') return <Loading />
+  if (typeof at === 'string') return h(VIEWS[at], {})
+  if (at.at === 'restore') return <Restore key={at.name} at={at} />
+  return <Browse key={hashOf({ ...at, path: [] })} at={at} />
+}
+
 function Console() {
   const at = route.value
-  const section = typeof at === 'string' ? at : sectionAt(at)
-  const View = VIEWS[section]
-  const hasBanner = at === 'Files' || at === 'Nodes'
+  const section = sectionOf(at)
+  const hasBanner = at === 'Front' || at === 'Files' || at === 'Backups' || at === 'Nodes'
   const since = connectionError.value && clock(connectionError.value.sinceMs)
   const outage = since && `This node has not responded since ${since}, so this may be out of date. Retrying.`
   return (
@@ -80,7 +92,7 @@ function Console() {
         <Trouble text={outage ?? namesError.value} />
         <Trouble text={signInError.value} />
         {hasBanner && <Verdict />}
-        {typeof at === 'string' ? <View /> : <Browse key={hashOf({ ...at, path: [] })} at={at} />}
+        <Content at={at} />
       </main>
     </div>
   )

@@ -1,5 +1,5 @@
 /**
- * Runs `cairn backup` for the scheduler, in a child process, so that a large tree does not use the node's
+ * Runs a backup or a restore for the node, in a child process, so that a large tree does not use the node's
  * memory.
  */
 import type { Readable } from 'node:stream'
@@ -10,6 +10,8 @@ import {
   type Skipped,
   settingsText
 } from '@cairn/backup/internal'
+import type { TransferLine } from '../machine/restores.ts'
+import { PROGRESS_VARIABLE } from '../output/backup-events.ts'
 import { EXIT } from '../output/failure.ts'
 import { safe, safeProse } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
@@ -21,7 +23,7 @@ const STOP_MS = 10_000
 const LINE_CHARS_MAX = 256 * 1024
 
 /** The fields of a command's JSON lines that the scheduler uses. */
-interface OutputLine {
+interface OutputLine extends TransferLine {
   error?: { message: string }
   warning?: string
   skipped?: Skipped
@@ -34,6 +36,8 @@ export interface BackupRunner {
   url: string
   out: Pick<Output, 'info' | 'warn'>
   signal: AbortSignal
+  /** With it, the command also prints its progress. */
+  onLine?(line: TransferLine): void
 }
 
 /** Runs a command for one backup, and logs its warnings, what it left out and what it removed. */
@@ -52,18 +56,18 @@ export async function runCommand(
   )
   const child = spawn(own.command, [...own.args, '--home', home, '--node', url, '--json', ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
-    env
+    env: { ...env, ...(options.onLine && { [PROGRESS_VARIABLE]: '1' }) }
   })
   let error: string | undefined
   for (const stream of [child.stdout, child.stderr]) {
     onJsonLines(stream, (line) => {
       error ??= line.error?.message
       log(options, name, line)
+      options.onLine?.(line)
     })
   }
   let timer: NodeJS.Timeout | undefined
   const stop = (): void => {
-    options.out.info(`backup ${safe(name)}: interrupted; it continues when the node starts again`)
     child.kill()
     timer = setTimeout(() => child.kill('SIGKILL'), STOP_MS)
   }

@@ -3,10 +3,18 @@
  * runs one backup at a time in a child process, so that a large tree does not use the node's memory.
  * A schedule that is damaged, fails or hangs does not stop the others.
  */
-import { setTimeout as wait } from 'node:timers/promises'
-import { isDue, type OnDamaged, readRecord, readRecords } from '@cairn/backup/internal'
+import {
+  isDue,
+  type OnDamaged,
+  type Runs,
+  readRecord,
+  readRecords,
+  type Schedule,
+  writeRecord
+} from '@cairn/backup/internal'
 import { createLru } from '@cairn/core'
 import type { NodeClock } from '@cairn/node'
+import { createRunControl, type RunControl } from '../machine/run-control.ts'
 import { EXIT } from '../output/failure.ts'
 import { safe, safeProse } from '../output/format.ts'
 import { type BackupRunner, runCommand } from './backup-child.ts'
@@ -29,9 +37,12 @@ export interface SchedulerOptions extends BackupRunner {
   /** A due backup waits while this clock is implausible. */
   clock?: Pick<NodeClock, 'problem'>
   exclusiveMs?: number
+  /** The web UI's requests, and its view of the runs. */
+  control?: RunControl
 }
 
 interface Scheduler extends SchedulerOptions {
+  control: RunControl
   /** The backups in progress, by name. None rejects. */
   running: Map<string, Promise<unknown>>
   /** The monotonic times before which backups whose outcome could not be recorded are not repeated. */
@@ -43,7 +54,7 @@ interface Scheduler extends SchedulerOptions {
 
 /** Runs until the signal, which also stops a backup in progress. Never rejects. */
 export async function runScheduler(options: SchedulerOptions): Promise<void> {
-  const { out, signal } = options
+  const { out, signal, control = createRunControl() } = options
   const reported = createLru<string, true>({ max: REPORTED_MAX })
   const onDamaged: OnDamaged = (message, file) => {
     if (!reported.get(file)) out.warn(message)
@@ -51,6 +62,7 @@ export async function runScheduler(options: SchedulerOptions): Promise<void> {
   }
   const scheduler: Scheduler = {
     ...options,
+    control,
     running: new Map(),
     retryAtMs: new Map(),
     confirmAtMs: new Map(),
@@ -59,6 +71,7 @@ export async function runScheduler(options: SchedulerOptions): Promise<void> {
   let publishAtMs = 0
   while (!signal.aborted) {
     let pauseMs = POLL_MS
+    const requested = control.nextRequest()
     try {
       await runDue(scheduler)
       await confirmStates(scheduler)
@@ -69,32 +82,74 @@ export async function runScheduler(options: SchedulerOptions): Promise<void> {
       if (!signal.aborted) out.warn(`cannot run scheduled backups: ${(error as Error).message}`)
       pauseMs = RETRY_MS
     }
-    await wait(pauseMs, undefined, { signal, ref: false }).catch(() => {}) // the abort ends the loop
+    await pause(pauseMs, [signal, requested])
   }
   await Promise.all(scheduler.running.values())
 }
 
+/** Ends early if a signal aborts. */
+async function pause(ms: number, signals: readonly AbortSignal[]): Promise<void> {
+  if (signals.some(({ aborted }) => aborted)) return
+  const { promise, resolve } = Promise.withResolvers<void>()
+  const end = (): void => resolve()
+  const timer = setTimeout(end, ms).unref()
+  for (const signal of signals) signal.addEventListener('abort', end)
+  await promise
+  clearTimeout(timer)
+  for (const signal of signals) signal.removeEventListener('abort', end)
+}
+
+/** A run that the user requests does not wait for another. */
 async function runDue(scheduler: Scheduler): Promise<void> {
-  const { home, out, signal, running, retryAtMs, onDamaged, exclusiveMs = EXCLUSIVE_MS } = scheduler
+  const { home, signal, control, running, retryAtMs, onDamaged, exclusiveMs = EXCLUSIVE_MS } = scheduler
+  const requested = control.nextRequest()
   for (const name of (await readRecords(home, 'schedule', onDamaged)).keys()) {
     if (running.size >= RUNNING_MAX) await Promise.race(running.values())
     if (running.has(name) || performance.now() < (retryAtMs.get(name) ?? 0)) continue
     // Read again: it may have been changed or removed while an earlier backup ran.
     const schedule = await readRecord(home, 'schedule', name, onDamaged)
     const before = await readRecord(home, 'runs', name, onDamaged)
-    if (signal.aborted || schedule === undefined || !isDue(schedule, before, Date.now())) continue
+    if (signal.aborted || schedule === undefined || schedule.isPaused === true) continue
+    if (!control.isRequested(name) && !isDue(schedule, before, Date.now())) continue
     if ((await scheduler.clock?.problem()) !== undefined) return // the node has logged it
-    const next = Promise.withResolvers<void>()
-    const timer = setTimeout(next.resolve, exclusiveMs)
-    const run = runBackup(scheduler, schedule, before)
-      .catch(({ message }: Error) => {
-        retryAtMs.set(name, performance.now() + RETRY_MS)
-        if (!signal.aborted) out.warn(`cannot run the backup ${safe(name)}: ${message}`)
-      })
-      .finally(() => running.delete(name))
-    running.set(name, run)
-    await Promise.race([run, next.promise])
-    clearTimeout(timer)
+    const finished = new AbortController()
+    running.set(
+      name,
+      runOne(scheduler, schedule, before).finally(() => finished.abort())
+    )
+    await pause(exclusiveMs, [finished.signal, requested])
+  }
+}
+
+/** Never rejects. */
+async function runOne(scheduler: Scheduler, schedule: Schedule, before: Runs | undefined): Promise<void> {
+  const { home, out, control, running, retryAtMs, onDamaged } = scheduler
+  const { name } = schedule
+  const run = control.begin(name)
+  const signal = AbortSignal.any([scheduler.signal, run.signal])
+  const onLine: BackupRunner['onLine'] = ({ progress = run.progress }) => {
+    run.progress = progress
+  }
+  const onStopped = async (): Promise<void> => {
+    const how = run.signal.aborted
+      ? run.signal.reason
+      : 'interrupted; it continues when the node starts again'
+    out.info(`backup ${safe(name)}: ${how}`)
+    if (run.signal.reason !== 'cancelled') return
+    const runs = await readRecord(home, 'runs', name, onDamaged)
+    await writeRecord(home, 'runs', { failures: 0, ...runs, name, attemptMs: Date.now() })
+  }
+  try {
+    await runBackup({ ...scheduler, signal, onLine }, schedule, before).catch((error: unknown) => {
+      if (!signal.aborted) throw error
+      return onStopped()
+    })
+  } catch (error) {
+    retryAtMs.set(name, performance.now() + RETRY_MS)
+    out.warn(`cannot run the backup ${safe(name)}: ${(error as Error).message}`)
+  } finally {
+    running.delete(name)
+    run.end()
   }
 }
 

@@ -129,6 +129,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
         home,
         url: api.localUrl,
         clock: node.clock,
+        control: servers.runs,
         out: log,
         signal: finished.signal
       })

@@ -7,14 +7,14 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import { isPersonal } from '@cairn/core/internal'
 import type { Listening, ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
-import { createCalls } from '../machine/calls.ts'
+import { createRunControl, type RunControl } from '../machine/run-control.ts'
 import { safeProse } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
-import { openLocalKeys } from '../session/local-sign-in.ts'
 import type { S3Variables } from '../session/s3-variables.ts'
 import { createSecret } from '../session/secret.ts'
 import type { ServingPlan } from '../session/serving.ts'
 import { openAccessLog } from './access-log.ts'
+import { openLocalMachine } from './local-machine.ts'
 import { type RunningS3, runS3 } from './run-s3.ts'
 import { scheduleStatuses } from './schedule-status.ts'
 
@@ -35,6 +35,8 @@ export interface ServersPlan extends ServingPlan {
 
 export interface Servers {
   api: Serving
+  /** Connects the web UI to the scheduler. */
+  runs: RunControl
   files?: ServingFiles | undefined
   links?: Listening | undefined
   s3?: RunningS3 | undefined
@@ -68,7 +70,8 @@ export async function runServers(
     const common = { ...secure, hosts: [...own, ...names], origins, onBug }
     // A host name on a loopback address means a proxy, whose clients are not local.
     const { freeReads = common.hosts.length > 0 ? false : undefined } = plan
-    const schedules = () => scheduleStatuses(home)
+    const runs = createRunControl()
+    const schedules = () => scheduleStatuses(home, runs)
     const { encrypt = isPersonal(node.network), s3Variables } = plan
     const provisioning =
       s3Variables &&
@@ -77,7 +80,7 @@ export async function runServers(
         warn: out.warn
       })
     const ready = provisioning?.ready
-    const local = { keys: await openLocalKeys(home), calls: createCalls() }
+    const local = track(await openLocalMachine({ home, runs, out, url: (): string => api.localUrl }))
     const options = {
       ...common,
       onStop,
@@ -98,7 +101,7 @@ export async function runServers(
     const links =
       plan.links &&
       track(await (await import('@cairn/gateway/internal')).serveLinks(node, { ...common, ...plan.links }))
-    if (plan.s3 !== true) return { api, files, links, tls, close }
+    if (plan.s3 !== true) return { api, runs, files, links, tls, close }
     const { s3Domain = [], s3Port, accessLog } = plan
     const createKey = async () =>
       encrypt ? await needSecret({ createSecret: () => createSecret(home), reporter: out }) : undefined
@@ -119,7 +122,7 @@ export async function runServers(
     const staleReads = plan.s3StaleReads === true
     const s3 = await runS3(node, { ...secure, ...details, encrypt, domains, staleReads }, provisioning)
     track({ close: () => s3.close().then(log?.flush) })
-    return { api, files, links, s3, tls, close }
+    return { api, runs, files, links, s3, tls, close }
   } catch (error) {
     await close()
     throw error

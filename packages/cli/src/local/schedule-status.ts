@@ -4,10 +4,14 @@ import { isOverdue, problemsOf, readRecords, withoutRepetitions } from '@cairn/b
 import { hideName } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { ScheduleStatus } from '@cairn/gateway'
+import type { RunControl } from '../machine/run-control.ts'
 import { readSecret } from '../session/secret.ts'
 
 /** Undefined if a file is damaged or unreadable. The scheduler logs which. */
-export async function scheduleStatuses(home: string): Promise<ScheduleStatus[] | undefined> {
+export async function scheduleStatuses(
+  home: string,
+  control?: Pick<RunControl, 'active'>
+): Promise<ScheduleStatus[] | undefined> {
   try {
     const damaged = new Set<string>()
     const schedules = [...(await readRecords(home, 'schedule', (text) => damaged.add(text))).values()]
@@ -24,6 +28,8 @@ export async function scheduleStatuses(home: string): Promise<ScheduleStatus[] |
           everyMs: schedule.everyMs,
           successMs: last?.successMs,
           failures: last?.failures ?? 0,
+          isPaused: schedule.isPaused === true,
+          ...(control && { isRunning: control.active(schedule.name) !== undefined }),
           isOverdue: isOverdue(schedule, last, Date.now()),
           hasFailedTestRestore: last?.sampleError !== undefined,
           problems: withoutRepetitions(problemsOf(schedule, last, Date.now())).map(({ message }) => message)

@@ -1,20 +1,69 @@
 /** The calls that a browser with local authority makes to this machine. */
-import { CairnError } from '@cairn/core'
-import type { LocalMachine } from '@cairn/gateway/internal/local'
-import { describeFailure } from '../output/failure.ts'
+import type { Context } from '@cairn/backup/internal'
+import { phraseOf } from '@cairn/client'
+import type { LocalCallTable } from '@cairn/gateway/internal/local'
+import { openHost } from '../session/host.ts'
+import { isPhraseUnseen, markPhraseSeen, ownSecret } from '../session/secret.ts'
+import { defaultDestination } from './destination.ts'
 import { listFolders } from './folders.ts'
+import { openRestores, type Restoring } from './restores.ts'
+import {
+  listSchedules,
+  measurePlan,
+  pause,
+  runNow,
+  type Scheduling,
+  saveSchedule,
+  unschedule
+} from './schedules.ts'
+import { browse, listStored, search, versionsOf } from './states.ts'
 
-export function createCalls(): LocalMachine['calls'] {
-  return {
-    folders: explained(({ path }, signal) => listFolders(path, signal))
-  }
+export interface MachineOptions extends Scheduling, Restoring {
+  /** That of the node's HTTP API. */
+  url: string
 }
 
-/** A folder that is absent or unreadable is the user's concern, and no bug of the server. */
-function explained<Request, Response>(call: (request: Request, signal: AbortSignal) => Promise<Response>) {
-  return (request: Request, signal: AbortSignal): Promise<Response> =>
-    call(request, signal).catch((cause: NodeJS.ErrnoException) => {
-      if (CairnError.is(cause) || cause.syscall === undefined) throw cause
-      throw new CairnError('BAD_REQUEST', describeFailure(cause).message, { cause })
-    })
+export interface Machine {
+  calls: LocalCallTable
+  /** Resolves once the signal has stopped all restores. */
+  finished(): Promise<unknown>
+}
+
+/** The responses carry the outcomes, so a listing's remarks for a terminal are not needed. */
+const SILENT: Context['reporter'] = { info() {}, warn() {}, emit() {}, showsProgress: false }
+
+export async function openMachine(options: MachineOptions): Promise<Machine> {
+  const { home, url, runs } = options
+  const restores = await openRestores(options)
+  const contextOf = async (signal: AbortSignal): Promise<Context> => ({
+    ...(await openHost({ home, node: [url] })),
+    signal,
+    reporter: SILENT
+  })
+  const calls: LocalCallTable = {
+    folders: ({ path }, signal) => listFolders(path, signal),
+    measure: async (plan, signal) => ({ bytes: await measurePlan(home, plan, signal) }),
+    async phrase() {
+      const { secret } = await ownSecret(home)
+      return (await isPhraseUnseen(home)) ? { phrase: phraseOf(secret) } : {}
+    },
+    'confirm-phrase': () => markPhraseSeen(home),
+    activity: async () => ({ ...(await listSchedules(options)), restores: restores.list() }),
+    schedule: (plan) => saveSchedule(options, plan),
+    unschedule: ({ name }) => unschedule(options, name),
+    run: ({ name }) => runNow(options, name),
+    pause: ({ name }) => pause(options, name),
+    cancel: ({ name }) => runs.stop(name, 'cancelled'),
+    stored: async (_, signal) => ({ backups: await listStored(await contextOf(signal)) }),
+    browse: async (request, signal) => browse(await contextOf(signal), request),
+    search: async (request, signal) => search(await contextOf(signal), request),
+    versions: async ({ name, path }, signal) => ({
+      versions: await versionsOf(await contextOf(signal), name, path)
+    }),
+    destination: async (source, signal) => defaultDestination(await contextOf(signal), source),
+    restore: async (request, signal) => restores.start(await contextOf(signal), request),
+    'stop-restore': ({ id }) => restores.stop(id),
+    'dismiss-restore': ({ id }) => restores.dismiss(id)
+  }
+  return { calls, finished: restores.finished }
 }

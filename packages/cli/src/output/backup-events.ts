@@ -6,16 +6,39 @@ import { plural } from './format.ts'
 import type { Output } from './output.ts'
 import { getLine, putLine } from './progress.ts'
 
-export function reporterOf(out: Output): Reporter {
-  return {
-    info: out.info,
-    warn: out.warn,
-    emit: (event) => print(out, event),
-    showsProgress: out.live.enabled
+/** Set by a node for its child processes. With `--json` they then print their progress too. */
+export const PROGRESS_VARIABLE = 'CAIRN_CHILD_PROGRESS'
+/** The shortest interval between those lines, ms. */
+const PROGRESS_MS = 250
+
+type Event = Parameters<Reporter['emit']>[0]
+
+function progressLines(out: Output): (event: Event) => void {
+  let nextMs = 0
+  return (event) => {
+    if (event.type === 'waiting') nextMs = 0
+    if ((event.type !== 'uploading' && event.type !== 'downloading') || performance.now() < nextMs) return
+    nextMs = performance.now() + PROGRESS_MS
+    const { totalBytes, bytesPerSecond } = event
+    const doneBytes = event.type === 'uploading' ? event.storedBytes : event.doneBytes
+    out.result({ progress: { doneBytes, totalBytes, bytesPerSecond } }, () => '')
   }
 }
 
-function print(out: Output, event: Parameters<Reporter['emit']>[0]): void {
+export function reporterOf(out: Output): Reporter {
+  const printProgress = out.json && process.env[PROGRESS_VARIABLE] === '1' ? progressLines(out) : undefined
+  return {
+    info: out.info,
+    warn: out.warn,
+    emit(event) {
+      printProgress?.(event)
+      print(out, event)
+    },
+    showsProgress: out.live.enabled || printProgress !== undefined
+  }
+}
+
+function print(out: Output, event: Event): void {
   const printJson = (value: object): void => {
     if (out.json) out.result(value, () => '')
   }

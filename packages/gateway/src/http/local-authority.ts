@@ -22,15 +22,21 @@ export interface LocalKeys {
   revoke(key: string, token: string): Promise<void>
 }
 
+export type LocalCallTable = {
+  [Name in keyof LocalCalls]: (
+    request: LocalCalls[Name]['request'],
+    signal: AbortSignal
+  ) => Promise<LocalCalls[Name]['response']>
+}
+
 /** What the program that runs a node offers to a browser on its machine. */
 export interface LocalMachine {
   keys: LocalKeys
-  calls: {
-    [Name in keyof LocalCalls]: (
-      request: LocalCalls[Name]['request'],
-      signal: AbortSignal
-    ) => Promise<LocalCalls[Name]['response']>
-  }
+  call<Name extends keyof LocalCalls>(
+    name: Name,
+    request: LocalCalls[Name]['request'],
+    signal: AbortSignal
+  ): Promise<LocalCalls[Name]['response']>
 }
 
 /** Whether the web UI sent the request, in a browser on this machine. Allowed origins do not count. */

@@ -18,6 +18,9 @@ export interface ScheduleStatus {
   failures: number
   isOverdue: boolean
   hasFailedTestRestore?: boolean
+  isPaused?: boolean
+  /** Only the node knows it. */
+  isRunning?: boolean
   /** One sentence for each reason why it needs attention. */
   problems?: string[]
 }

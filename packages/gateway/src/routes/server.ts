@@ -88,6 +88,8 @@ export const SERVER_ROUTES = [
           successMs: number.optional(),
           failures: number,
           isOverdue: flag,
+          isPaused: flag.optional(),
+          isRunning: flag.optional(),
           problems: z.array(text).optional()
         })
       )

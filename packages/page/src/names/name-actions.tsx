@@ -9,6 +9,7 @@ import { loadNames, type NameEntry } from '../state/names.ts'
 import { isOwner, node, route } from '../state/state.ts'
 import { connected, reader } from '../state/unlock.ts'
 import { chooseFiles, put } from '../state/uploads.ts'
+import { hashOfSection } from '../text/route.ts'
 import type { Dropped } from '../text/upload-names.ts'
 import { BucketSettingsDialog } from './bucket-settings.tsx'
 import { described } from './edit.tsx'
@@ -94,7 +95,7 @@ function Remove({ entries }: { entries: readonly NameEntry[] }) {
           await connected().trash.remove({ names: ref ? [ref] : [], pins: pin ? [pin] : [] })
         else await removeEntry(entry)
       }
-      if (typeof route.value !== 'string') location.hash = '#/'
+      if (typeof route.value !== 'string') location.hash = hashOfSection('Files')
       return undefined
     } finally {
       await loadNames()

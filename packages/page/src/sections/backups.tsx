@@ -1,13 +1,26 @@
-/** The Backups section. Their states are pins, so every node lists the backups of all machines. */
+/**
+ * The Backups section. With local authority it runs this machine's backups. Without, it lists the stored
+ * ones, whose states are pins that every node knows.
+ */
 import { backupReportOf, counted, fromRefName } from '@cairn/core'
-import { Archive, CalendarClock } from 'lucide'
+import { Archive, CalendarClock, Plus } from 'lucide'
+import { useState } from 'preact/hooks'
+import { BackupCard } from '../backups/backup-card.tsx'
+import { PlanDialog } from '../backups/plan-dialog.tsx'
+import { RestoreCards } from '../backups/restore-cards.tsx'
+import { useLoaded } from '../controls/action.tsx'
+import { openDialog } from '../controls/dialog.tsx'
 import { Icon } from '../controls/icon.tsx'
-import { Empty, Heading } from '../controls/layout.tsx'
+import { Empty, Heading, Loading } from '../controls/layout.tsx'
 import { RecordRow } from '../controls/records.tsx'
 import { NameTable } from '../names/name-table.tsx'
 import { nameCopies } from '../network/copies.tsx'
-import { backups, type NameEntry } from '../state/names.ts'
+import { isLocal, local } from '../state/local.ts'
+import { machine, machineError, outcomes, useActivity } from '../state/machine.ts'
+import { backups, lockedByWriter, type NameEntry, names } from '../state/names.ts'
 import { schedules } from '../state/schedules.ts'
+import { connectionError } from '../state/state.ts'
+import { printable } from '../text/printable.ts'
 import { ago, duration } from '../text/times.ts'
 import { unreadText } from '../text/versions.ts'
 
@@ -51,27 +64,91 @@ function Schedules() {
   )
 }
 
-export function Backups() {
+/** The table of the stored backups, where they are shared, downloaded and removed. */
+function Stored() {
   const columns = {
     States: ({ name }: NameEntry) => backups.value.get(name)?.states ?? '–',
     Copies: nameCopies
   }
-  const empty = (
-    <Empty icon={Archive} title="No backups yet">
-      To back up a folder, run <code>cairn backup FOLDER --name NAME</code>
-    </Empty>
+  const empty = <Empty icon={Archive} title="No backups yet" />
+  return (
+    <NameTable
+      section="Backups"
+      columns={columns}
+      dateHeading="Last run"
+      remarkOf={outcomeOf}
+      empty={empty}
+    />
   )
+}
+
+export function NotLocal() {
+  return (
+    <p class="banner">
+      To back up or restore folders, open Cairn on the machine that has them: from its applications menu, or
+      with the command cairn open.
+    </p>
+  )
+}
+
+const NEW_BACKUP = { label: 'New backup', icon: Plus, run: () => openDialog(<PlanDialog isNew />) }
+
+function LocalBackups() {
+  useActivity()
+  const [isListed, setListed] = useState(false)
+  const { value, failure } = useLoaded(
+    (signal) => local('stored', {}, signal),
+    [outcomes(), names.value?.length]
+  )
+  const { schedules: own = [], damaged = [] } = machine.value ?? {}
+  const stored = value?.backups ?? []
+  const all = [...new Set([...own, ...stored].map(({ name }) => name))]
+  const isLoaded = machine.value !== undefined && value !== undefined
+  // The page reports a node that does not answer at all.
+  const troubles = [damaged, connectionError.value ? [] : (machineError.value ?? [])].flat()
+  return (
+    <>
+      <Heading title="Backups" primary={NEW_BACKUP} />
+      {troubles.map((text) => (
+        <p key={text} class="trouble" role="alert">
+          {printable(text)}
+        </p>
+      ))}
+      <RestoreCards />
+      {all.map((name) => (
+        <BackupCard
+          key={name}
+          name={name}
+          schedule={own.find((one) => one.name === name)}
+          stored={stored.find((one) => one.name === name)}
+        />
+      ))}
+      {failure || (all.length === 0 && !isLoaded && <Loading />)}
+      {all.length === 0 && isLoaded && (
+        <div class="card">
+          <Empty icon={Archive} title="No backups yet">
+            Choose New backup, and the folders that you do not want to lose.
+          </Empty>
+        </div>
+      )}
+      {(stored.length > 0 || lockedByWriter.value.size > 0) && (
+        <details class="stored" onToggle={({ currentTarget }) => setListed(currentTarget.open)}>
+          <summary>Copies, sharing and removal</summary>
+          <div class="stack">{isListed && <Stored />}</div>
+        </details>
+      )}
+    </>
+  )
+}
+
+export function Backups() {
+  if (isLocal.value) return <LocalBackups />
   return (
     <>
       <Heading title="Backups" />
-      <NameTable
-        section="Backups"
-        columns={columns}
-        dateHeading="Last run"
-        remarkOf={outcomeOf}
-        empty={empty}
-      />
+      <Stored />
       <Schedules />
+      <NotLocal />
     </>
   )
 }

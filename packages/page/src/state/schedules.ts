@@ -10,6 +10,8 @@ export interface Schedule {
   failures: number
   isOverdue: boolean
   hasFailedTestRestore?: boolean
+  isPaused?: boolean
+  isRunning?: boolean
   problems?: string[]
 }
 

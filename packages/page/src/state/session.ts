@@ -2,6 +2,7 @@
 import { unwrapSecret } from '@cairn/blocks/internal'
 import { CairnError, createClient } from '@cairn/client'
 import { hashOfSection, parseRoute } from '../text/route.ts'
+import { chooseFrontPage } from './front-page.ts'
 import { revokeLocalKey, setLocalKey } from './local.ts'
 import { loadNames } from './names.ts'
 import { startPolling } from './polling.ts'
@@ -23,13 +24,15 @@ const TOKEN_STORAGE_KEY = 'cairn-token'
 const RETRY_MS = 5_000
 
 let polling: AbortController | undefined
+/** Resolves once the stored token or the link's code has been applied. */
+let started = Promise.resolve()
 
 /** The single-use sign-in code that `cairn open` and `cairn start` put into the URL, and the wrapped key. */
 const CODE = /^#sign-in=([\w-]+)(?:&unlock=(.*))?$/
 
 /** Starts with the stored token. A hidden tab makes no requests. */
 export function startSession(): void {
-  if (!CODE.test(location.hash)) void applyToken(localStorage.getItem(TOKEN_STORAGE_KEY) ?? undefined)
+  if (!CODE.test(location.hash)) started = useStoredToken()
   onHash()
   addEventListener('hashchange', onHash)
   document.addEventListener('visibilitychange', () => {
@@ -44,15 +47,19 @@ function onHash(): void {
   if (code !== undefined) history.replaceState(undefined, '', `/${landing}`) // no code stays in the history
   dismissDone()
   route.value = parseRoute(location.hash)
-  if (code === undefined) return
-  exchange(code).then(
-    (reply) => useSignInLink(reply, wrapped),
-    (error: Error) => {
-      signInError.value = error.message
-      void applyToken(localStorage.getItem(TOKEN_STORAGE_KEY) ?? undefined)
-    }
-  )
+  if (code !== undefined) {
+    started = exchange(code).then(
+      (reply) => useSignInLink(reply, wrapped),
+      (error: Error) => {
+        signInError.value = error.message
+        return useStoredToken()
+      }
+    )
+  }
+  void started.then(chooseFrontPage)
 }
+
+const useStoredToken = (): Promise<void> => applyToken(localStorage.getItem(TOKEN_STORAGE_KEY) ?? undefined)
 
 interface SignInReply {
   token: string

@@ -5,7 +5,7 @@ import { type Activity, memberLines, noLossLine, transitionOf, withLine } from '
 import type { MapNode } from '../text/network-map.ts'
 import { printable } from '../text/printable.ts'
 import { type Point, withPoint } from '../text/repair-history.ts'
-import type { Route, Section } from '../text/route.ts'
+import type { View } from '../text/route.ts'
 
 /** Permissions of the token: `all`, `read`, `put`, `name:NAME`. Empty without a token. */
 export interface Rights {
@@ -19,7 +19,7 @@ export interface Rights {
 
 export type Peer = PeerInfo & MapNode
 
-export const route = signal<Route | Section>('Files')
+export const route = signal<View>('Front')
 export const client = signal<Client | undefined>(undefined)
 export const token = signal<string | undefined>(undefined)
 /** From `cairn open` or the recovery phrase. It is never stored in the clear. */

@@ -1,7 +1,6 @@
-/** The calls from the web UI to the machine of its node. Each needs local authority. */
+/** The calls from the web UI to the machine of its node. Each needs local authority. Paths are absolute. */
 
 export interface FolderListing {
-  /** Absolute. */
   path: string
   /** Absent at the top of the file system. */
   parent?: string | undefined
@@ -10,12 +9,145 @@ export interface FolderListing {
   isTruncated: boolean
 }
 
-interface Call<Request, Response = object> {
+export interface Timing {
+  everyMs: number
+  /** The time of day, for an interval of whole days. */
+  at?: { minutes: number; timeZone: string } | undefined
+}
+
+/** All that a browser may set of a schedule. */
+export interface BackupPlan extends Timing {
+  name: string
+  paths: string[]
+  /** If absent, the backup's remembered patterns stay. */
+  exclude?: string[] | undefined
+}
+
+export interface Progress {
+  doneBytes: number
+  /** Absent while the files are being counted. */
+  totalBytes?: number | undefined
+  bytesPerSecond: number
+}
+
+export interface ScheduledBackup extends BackupPlan {
+  /** It saves the output of a command, so it has no paths, and only the CLI changes it. */
+  isCommand: boolean
+  isPaused: boolean
+  isOverdue: boolean
+  /** `queued` waits for another backup, or for the clock to be corrected. */
+  run?: { type: 'queued' } | { type: 'running'; progress?: Progress | undefined } | undefined
+  nextMs: number
+  /** The start of the last saved run, and whether its state is on this machine only. */
+  savedMs?: number | undefined
+  isOnlyHere: boolean
+  /** Why the last run failed, and why the last test restore did. */
+  error?: string | undefined
+  sampleError?: string | undefined
+}
+
+/** A backup that has a state in the network, whichever machine has made it. */
+export interface StoredBackup {
+  name: string
+  /** Newest first. */
+  states: { title: string; atMs: number }[]
+  /** The size of the latest state. */
+  bytes: number
+  /** The next four describe the last run, on the machine that made it. */
+  paths: string[]
+  exclude: string[]
+  timing?: Timing | undefined
+  unread: { count: number; paths: string[] }
+}
+
+/** A file or folder in one state. */
+export interface Source {
+  /** The state's title. */
+  state: string
+  path: string[]
+}
+
+/** Without a leaf, the source's entries go directly into the folder. */
+export interface Destination {
+  folder: string
+  leaf?: string | undefined
+}
+
+export interface StoredEntry {
+  name: string
+  type: 'file' | 'directory' | 'symlink'
+  size?: number | undefined
+  modifiedMs?: number | undefined
+}
+
+export interface Version extends Source {
+  atMs: number
+  size: number
+}
+
+export type RestoreStatus =
+  | { type: 'running'; progress?: Progress | undefined; waitingFor?: string[] | undefined }
+  | { type: 'done'; files: number; bytes: number }
+  | { type: 'failed'; error: string }
+  | { type: 'stopped' }
+
+export interface Restore extends Source, Destination {
+  id: string
+  name: string
+  atMs: number
+  target: string
+  status: RestoreStatus
+  /** After the restore of a whole state: the backup's former schedule, with the restored folders. */
+  formerPlan?: BackupPlan | undefined
+}
+
+/** Existing files that differ from those of the state. */
+export interface Conflicts {
+  /** The first few. */
+  paths: string[]
+  hasMore: boolean
+  /** An unused name in the same folder. */
+  freeLeaf: string
+}
+
+interface Call<Request, Response = void> {
   request: Request
   response: Response
 }
 
+type Named = { name: string }
+
 export interface LocalCalls {
   /** The folders in one folder, by default in the user's home folder. */
   folders: Call<{ path?: string | undefined }, FolderListing>
+  /** The bytes that a backup of these paths would read. */
+  measure: Call<Pick<BackupPlan, 'paths' | 'exclude'>, { bytes: number }>
+  /** The recovery phrase, unless the user has confirmed it. Creates the encryption key if there is none. */
+  phrase: Call<object, { phrase?: string | undefined }>
+  'confirm-phrase': Call<object>
+
+  /** Asks no other node, so it suits polling. `damaged` describes unreadable schedule files. */
+  activity: Call<object, { schedules: ScheduledBackup[]; restores: Restore[]; damaged: string[] }>
+  /** Creates or changes a schedule, and starts a run. */
+  schedule: Call<BackupPlan & { isNew: boolean }>
+  unschedule: Call<Named>
+  /** Starts a run now, and ends a pause. */
+  run: Call<Named>
+  /** Stops the run, and starts no other until `run`. */
+  pause: Call<Named>
+  /** Stops the run. The next one is at its usual time. */
+  cancel: Call<Named>
+
+  stored: Call<object, { backups: StoredBackup[] }>
+  browse: Call<Source & { limit: number }, StoredEntry & { entries: readonly StoredEntry[]; more: boolean }>
+  /** Each version of the matching files. `warning` says why some states were not searched. */
+  search: Call<Named & { text: string }, { versions: Version[]; more: boolean; warning?: string | undefined }>
+  versions: Call<Named & { path: string[] }, { versions: Version[] }>
+
+  /** Where the source was, if that folder exists on this machine. Otherwise the user's home folder. */
+  destination: Call<Source, Destination>
+  /** Starts a restore, unless it would overwrite files and `replace` is false. */
+  restore: Call<Source & Destination & { replace: boolean }, { conflicts?: Conflicts | undefined }>
+  'stop-restore': Call<{ id: string }>
+  'dismiss-restore': Call<{ id: string }>
 }

@@ -1,0 +1,59 @@
+/** The runs of a node's scheduler as a browser sees and directs them. This state is only in memory. */
+import type { Progress } from '@cairn/gateway/internal/local'
+
+/** `cancelled` counts as an attempt, so the next run is at its usual time. `suspended` leaves the run due. */
+export type StopReason = 'cancelled' | 'suspended'
+
+export interface ActiveRun {
+  /** Aborts with a `StopReason`. */
+  readonly signal: AbortSignal
+  progress?: Progress | undefined
+  end(): void
+}
+
+export interface RunControl {
+  /** Has the scheduler run a backup that is not due. It does nothing for one that is running. */
+  request(name: string): void
+  isRequested(name: string): boolean
+  /** Aborts at the next request, to end the scheduler's waits. */
+  nextRequest(): AbortSignal
+  /** For the scheduler. It fulfils the request. */
+  begin(name: string): ActiveRun
+  active(name: string): ActiveRun | undefined
+  /** Withdraws the request, and resolves once the run has finished. */
+  stop(name: string, reason: StopReason): Promise<void>
+}
+
+export function createRunControl(): RunControl {
+  const requested = new Set<string>()
+  const runs = new Map<string, { run: ActiveRun; stop: AbortController; finished: Promise<void> }>()
+  let next = new AbortController()
+  return {
+    request(name) {
+      if (runs.has(name)) return
+      requested.add(name)
+      next.abort()
+      next = new AbortController()
+    },
+    isRequested: (name) => requested.has(name),
+    nextRequest: () => next.signal,
+    begin(name) {
+      const stop = new AbortController()
+      const { promise: finished, resolve } = Promise.withResolvers<void>()
+      const end = (): void => {
+        runs.delete(name)
+        resolve()
+      }
+      const run = { signal: stop.signal, end }
+      requested.delete(name)
+      runs.set(name, { run, stop, finished })
+      return run
+    },
+    active: (name) => runs.get(name)?.run,
+    async stop(name, reason) {
+      requested.delete(name)
+      runs.get(name)?.stop.abort(reason)
+      await runs.get(name)?.finished
+    }
+  }
+}

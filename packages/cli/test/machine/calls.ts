@@ -1,0 +1,130 @@
+// limit: 120 s
+/** What a browser with local authority still cannot do: set a command, or write into the data directory. */
+import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { readRecord, writeRecord } from '@cairn/backup/internal'
+import { LOCAL_ROUTES } from '@cairn/gateway/internal/local'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { openMachine } from '../../src/machine/calls.ts'
+import { createRunControl } from '../../src/machine/run-control.ts'
+import { writeRunning } from '../../src/session/home.ts'
+import { jsonLines } from '../support/run.ts'
+import { inProcess, inScope, type Scope } from '../support/scope.ts'
+
+const HOUR_MS = 3_600_000
+
+/** Calls pass the validation of their routes. Commands run in this process. */
+async function machineOf({ folder, url, node }: Scope) {
+  const home = join(folder, 'home')
+  const { signal } = new AbortController()
+  await writeRunning(home, { pid: process.pid, url, addresses: [] })
+  const { calls, finished } = await openMachine({
+    home,
+    url,
+    runs: createRunControl(),
+    signal,
+    warn: (text) => assert.unreachable(text),
+    async runCommand(_, args) {
+      const { exit, stderr } = await inProcess(['--home', home, '--node', url, ...args], node.token)
+      return { exit: exit ?? 1, error: stderr }
+    }
+  })
+  const call = (name: keyof typeof calls, body: object): Promise<object> => {
+    const route = LOCAL_ROUTES.find(({ path }) => path.endsWith(`/${name}`))
+    const context = {
+      server: { local: { call: (_: string, valid: never) => calls[name](valid, signal) } },
+      work: {}
+    }
+    assert.ok(route)
+    return route.run(
+      { params: {}, query: new URLSearchParams(), readJson: async () => body },
+      context as never
+    )
+  }
+  const refusal = (...args: Parameters<typeof call>): Promise<string> =>
+    call(...args).then(
+      () => 'accepted',
+      (error: Error) => error.message
+    )
+  return { home, call, refusal, finished, activity: () => calls.activity({}, signal) }
+}
+
+test('no request sets a command, and a change keeps those of the CLI', () =>
+  inScope(async (scope) => {
+    const { home, call, refusal } = await machineOf(scope)
+    const tree = join(scope.folder, 'tree')
+    const plan = { name: 'docs', paths: [tree], everyMs: HOUR_MS, isNew: true }
+    for (const field of ['before', 'after', 'ping', 'args', 'stdinFromCommand'])
+      assert.match(await refusal('schedule', { ...plan, [field]: 'true' }), /Unrecognized key/)
+    assert.match(await refusal('schedule', { ...plan, paths: ['--stdin-from-command'] }), /not a full path/)
+    assert.match(await refusal('schedule', { ...plan, paths: [home] }), /data directory/)
+    assert.match(
+      await refusal('schedule', { ...plan, at: { minutes: 0, timeZone: 'UTC' } }),
+      /one or more days/
+    )
+    const option = '--stdin-from-command'
+    await call('schedule', { ...plan, name: option, exclude: [option] })
+    const { args } = (await readRecord(home, 'schedule', option)) ?? {}
+    assert.equal(args, [`--name=${option}`, '--encrypt', '--hidden', `--exclude=${option}`])
+    assert.match(await refusal('schedule', { ...plan, name: option }), /choose another name/)
+
+    const base = { everyMs: HOUR_MS, createdMs: 1 }
+    await writeRecord(home, 'schedule', { ...base, name: 'dump', path: 'pg_dump', args: [option] })
+    assert.match(
+      await refusal('schedule', { ...plan, name: 'dump', isNew: false }),
+      /only the CLI changes it/
+    )
+    assert.is((await readRecord(home, 'schedule', 'dump'))?.path, 'pg_dump')
+
+    const hooks = { before: 'mount /mnt', after: 'umount /mnt' }
+    const flags = ['--name=docs', '--key=work', '--keep=3', '--exclude=a']
+    await writeRecord(home, 'schedule', { ...base, ...hooks, name: 'docs', path: '/old', args: flags })
+    await writeRecord(home, 'runs', { name: 'docs', attemptMs: 2, successMs: 2, failures: 0 })
+    await call('schedule', { ...plan, isNew: false, exclude: ['b'] })
+    const changed = await readRecord(home, 'schedule', 'docs')
+    assert.equal(
+      [changed?.before, changed?.after, changed?.paths, changed?.args],
+      [hooks.before, hooks.after, [tree], ['--name=docs', '--key=work', '--exclude=b']]
+    )
+  }))
+
+test('a restore neither writes into the data directory nor overwrites unasked', () =>
+  inScope(async (scope) => {
+    const { folder } = scope
+    const { home, call, refusal, finished, activity } = await machineOf(scope)
+    const tree = join(folder, 'tree')
+    await mkdir(join(tree, 'home', 'backups'), { recursive: true })
+    await writeFile(join(tree, 'home', 'backups', 'x.schedule'), '{}')
+    await symlink(home, join(folder, 'link'))
+    const backUp = async (name: string, ...paths: string[]): Promise<string> => {
+      const { stdout } = await scope.cairn('--json', 'backup', ...paths, '--name', name, '--hidden')
+      return `${jsonLines(stdout).findLast(({ title }) => title !== undefined)?.title}`
+    }
+    const state = await backUp('docs', tree)
+    const request = { state, path: [], replace: true }
+    for (const target of [folder, home, join(home, 'new'), join(folder, 'link', 'new', 'deeper')])
+      assert.match(await refusal('restore', { ...request, folder: target }), /would write into/, target)
+    for (const bad of [{ leaf: '..' }, { leaf: 'a/b' }, { path: ['..'] }])
+      assert.match(await refusal('restore', { ...request, folder: tree, ...bad }), /name of one entry/)
+    for (const bad of ['docs', `http://127.0.0.1/${state}`])
+      assert.match(await refusal('restore', { ...request, folder: tree, state: bad }), /not a state/)
+
+    // A backup of the folder around the data directory can be restored in its place.
+    const around = { state: await backUp('all', folder), path: [], replace: false }
+    const destination = await call('destination', { state: around.state, path: [] })
+    await writeFile(join(tree, 'a.txt'), 'edited')
+    const { conflicts } = (await call('restore', { ...around, ...destination })) as {
+      conflicts: { paths: string[] }
+    }
+    assert.equal([conflicts.paths, (await activity()).restores], [[join(tree, 'a.txt')], []])
+    await call('restore', { ...around, ...destination, replace: true })
+    await finished()
+    assert.is((await activity()).restores[0]?.status.type, 'done')
+    assert.is(await readFile(join(tree, 'a.txt'), 'utf8'), 'a')
+
+    const several = { state: await backUp('two', join(tree, 'sub'), join(tree, 'home')), path: [] }
+    assert.equal(await call('destination', several), { folder: tree, leaf: undefined })
+  }))
+
+test.run()

@@ -1,0 +1,98 @@
+/** The dialogs of a restore: where to, and what to do with files that differ. */
+import { useEffect, useMemo, useState } from 'preact/hooks'
+import type { Fields } from '../controls/action.tsx'
+import { Dialog, openDialog } from '../controls/dialog.tsx'
+import { local } from '../state/local.ts'
+import { change } from '../state/machine.ts'
+import type { Report } from '../state/tasks.ts'
+import type { Conflicts, Destination, Source } from '../text/local-calls.ts'
+import { printable } from '../text/printable.ts'
+import { moment } from '../text/times.ts'
+import { FolderPicker } from './folder-picker.tsx'
+import { task } from './transfer.tsx'
+
+type Choice = 'both' | 'replace'
+
+function ConflictDialog({ conflicts, onChosen }: { conflicts: Conflicts; onChosen(choice: Choice): void }) {
+  const [choice, setChoice] = useState<Choice>('both')
+  const option = (value: Choice, label: string) => (
+    <label class="choice">
+      <input type="radio" name="choice" checked={choice === value} onChange={() => setChoice(value)} />
+      {label}
+    </label>
+  )
+  return (
+    <Dialog
+      title="Some files exist already"
+      action={choice === 'both' ? 'Keep both' : 'Replace'}
+      isDanger={choice === 'replace'}
+      submit={() => onChosen(choice)}
+    >
+      <p>These files differ from those in the backup:</p>
+      <ul class="small soft">
+        {conflicts.paths.map((path) => (
+          <li key={path}>{printable(path)}</li>
+        ))}
+        {conflicts.hasMore && <li>and others</li>}
+      </ul>
+      {option('both', `Keep both: restore as ${printable(conflicts.freeLeaf)}`)}
+      {option('replace', 'Replace them. Their present content is lost; other files stay.')}
+    </Dialog>
+  )
+}
+
+/** Asks before anything is overwritten. Resolves with false if the user has declined. */
+export async function startRestore(request: Source & Destination, abort?: AbortSignal): Promise<boolean> {
+  const { state, path, folder, leaf } = request
+  const { conflicts } = await change('restore', { state, path, folder, leaf, replace: false }, abort)
+  if (conflicts === undefined) return true
+  let choice: Choice | undefined
+  const onChosen = (chosen: Choice): void => {
+    choice = chosen
+  }
+  await openDialog(<ConflictDialog conflicts={conflicts} onChosen={onChosen} />)
+  if (choice === undefined) return false
+  if (choice === 'both') return await startRestore({ ...request, leaf: conflicts.freeLeaf }, abort)
+  await change('restore', { state, path, folder, leaf, replace: true }, abort)
+  return true
+}
+
+interface Restorable extends Source {
+  /** What the user calls it. */
+  title: string
+  atMs: number
+}
+
+function RestoreDialog({ item, initial }: { item: Restorable; initial: Destination }) {
+  const { title, atMs, state, path } = item
+  const { leaf } = initial
+  const [folder, setFolder] = useState(initial.folder)
+  // Closing the dialog ends the comparison, so that no restore starts afterwards.
+  const closed = useMemo(() => new AbortController(), [])
+  useEffect(() => () => closed.abort(), [])
+  const submit = async (_: Fields, report: Report) => {
+    report('Comparing with the files that are there…')
+    try {
+      if (!(await startRestore({ state, path, folder, leaf }, closed.signal))) return 'stay'
+    } catch (error) {
+      if (!closed.signal.aborted) throw error
+    }
+    return scrollTo(0, 0) // the progress is at the top
+  }
+  const what = leaf === undefined ? "The backup's folders go" : `${printable(leaf)} goes`
+  return (
+    <Dialog title={`Restore ${title}`} action="Restore" submit={submit}>
+      <p>
+        {what} into this folder, as of {moment(atMs)}. You are asked before a file is replaced.
+      </p>
+      <FolderPicker path={folder} onChange={setFolder} absentText="This folder will be created." />
+    </Dialog>
+  )
+}
+
+export function askToRestore(item: Restorable): Promise<void> {
+  return task('Preparing the restore', async () => {
+    const initial = await local('destination', { state: item.state, path: item.path })
+    void openDialog(<RestoreDialog item={item} initial={initial} />)
+  })()
+}

@@ -1,0 +1,26 @@
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { exclusionOf, progressText } from '../../src/text/backups.ts'
+import { hashOfRestore, parseRoute } from '../../src/text/route.ts'
+
+test('progress names a time only while it has a total and a rate', () => {
+  const progress = { doneBytes: 100e9, totalBytes: 500e9, bytesPerSecond: 1.25e6 }
+  assert.is(progressText(progress), '100 GB of 500 GB · 1.3 MB/s · about 4 days left')
+  assert.match(progressText(progress, true), 'up to 4 days left')
+  assert.is(progressText({ ...progress, bytesPerSecond: 0 }), '100 GB of 500 GB')
+  assert.is(progressText({ ...progress, totalBytes: undefined }), '100 GB · 1.3 MB/s')
+})
+
+test('an excluded folder matches nothing else', () => {
+  assert.is(exclusionOf('/data/a/*[1]', ['/data/a']), '/\\*\\[1]/')
+  assert.is(exclusionOf('/data/a/tmp', ['/data/a', '/srv']), '/data/a/tmp/')
+  assert.is(exclusionOf('C:\\Users\\a\\tmp', ['C:\\Users\\a']), '/tmp/')
+  for (const outside of ['/data/a', '/data/ab/x']) assert.is(exclusionOf(outside, ['/data/a']), undefined)
+})
+
+test('the address of a place in a backup keeps any name', () => {
+  const place = { name: 'a/b #1', state: 'a/b #1@2026-01-31T120000', path: ['50%', '?'] }
+  assert.equal(parseRoute(hashOfRestore(place)), { at: 'restore', ...place })
+})
+
+test.run()
