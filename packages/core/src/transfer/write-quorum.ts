@@ -20,7 +20,8 @@ export interface BlockWrite {
   /** One map per block rather than a set per state: thousands of small blocks are in flight at once. */
   attempts: Map<PeerId, AttemptState>
   failures: string[]
-  absent: boolean
+  /** The members that were sent only the claim, and lack the block. */
+  absences: number
   /** Whether the bytes are sent with the claim. If so, `absent` is not a valid reply. */
   bytes: boolean
   /** The bytes to send for each copy; 0 if there are none, or their number is unknown. */
@@ -74,14 +75,33 @@ export function neededFor(holders: Holders, put: PutMode, block: BlockWrite): nu
   return Math.max(put.minimum, Math.min(required, targets))
 }
 
+/**
+ * Whether the caller must send the bytes of a claimed block, whatever the other members reply. Where nodes
+ * sleep, a holder that has just woken lacks blocks that a stand-in has, and is already fetching them. So the
+ * claim goes on to the next members, unless the block seems to be new.
+ */
+export function needsBytes(holders: Holders, put: PutMode, block: BlockWrite): boolean {
+  if (put.ends || block.absences === 0) return false
+  if (holders.maySleep.size === 0) return true
+  return countOf(block, 'held') === 0 && (block.absences > 1 || countOf(block, 'pending') === 0)
+}
+
+/** Whether a settled put reports the block as absent. */
+export function isAbsent(holders: Holders, put: PutMode, block: BlockWrite): boolean {
+  if (block.absences === 0) return false
+  // An unreachable member may still have the claim that the tombstone is to end.
+  if (put.ends) return countOf(block, 'broken') === 0
+  return holders.maySleep.size === 0 || countOf(block, 'held') < neededFor(holders, put, block)
+}
+
 /** `done`: there are enough receipts, or no more are possible. `resend`: only a retry can help. */
 export function verdict(holders: Holders, put: PutMode, block: BlockWrite): 'done' | 'wait' | 'resend' {
-  const { wanted, absent, attempts } = block
+  const { wanted, attempts } = block
   const receipts = countOf(block, 'held')
   if (receipts >= wanted) return 'done'
   // A member that has just joined a public network is still learning the seats.
   if (holders.everyone.size === 0 && holders.seating !== undefined) return 'wait'
-  if (absent && !put.ends) return 'done' // the bytes must be sent, whatever the others reply
+  if (needsBytes(holders, put, block)) return 'done'
   const isPending = countOf(block, 'pending') > 0
   if (isPending && put.ack === 'all') return 'wait'
   if (receipts >= neededFor(holders, put, block)) return 'done'

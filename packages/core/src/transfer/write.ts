@@ -12,7 +12,9 @@ import {
   type BlockWrite,
   countOf,
   failureOf,
+  isAbsent,
   neededFor,
+  needsBytes,
   shortfallReason,
   verdict,
   writeTargets
@@ -73,7 +75,7 @@ export function startPut(
     if (bytes) writes.interrupted.delete(key)
     totalBytes += size
     const wanted = Math.max(replicas, blocks.get(key)?.wanted ?? 1)
-    const none = { attempts: new Map(), failures: [], absent: false, targets: [], targetsVersion: -1 }
+    const none = { attempts: new Map(), failures: [], absences: 0, targets: [], targetsVersion: -1 }
     blocks.set(key, { key, wanted, bytes, size, isDirect: false, ...none })
   }
   const put: Put = {
@@ -141,7 +143,7 @@ export function onAnswered(
       continue
     }
     block.attempts.set(transfer.to, outcome === 'held' || outcome === 'full' ? outcome : 'failed')
-    if (outcome === 'absent' && !block.bytes) block.absent = true
+    if (outcome === 'absent' && !block.bytes) block.absences++
     else if (outcome !== 'held') block.failures.push(failureOf(transfer.to, reason ?? outcome))
     touched.push(block)
   }
@@ -352,7 +354,9 @@ function nextTargets(
   holders: Holders,
   { put, block, nowMs }: { put: Put; block: BlockWrite; nowMs: number }
 ): PeerId[] {
-  if (block.absent && !put.ends) return [] // the caller must send the bytes first
+  if (needsBytes(holders, put, block)) return []
+  // Until some member has the block, it is probably new.
+  if (block.absences > 0 && !put.ends && countOf(block, 'held') === 0) return []
   let expected = 0
   for (const [peer, state] of block.attempts) {
     if (state === 'held' || (state === 'pending' && !isSilent(writes, put, peer, block.key))) expected++
@@ -387,8 +391,7 @@ function settle(writes: Writes, holders: Holders, put: Put, late: number[], expi
       receipts: [...block.attempts.keys()].filter((peer) => block.attempts.get(peer) === 'held'),
       wanted: block.wanted,
       needed: neededFor(holders, put, block),
-      // An unreachable member may still have the claim that the tombstone is to end.
-      absent: block.absent && !(put.ends && countOf(block, 'broken') > 0),
+      absent: isAbsent(holders, put, block),
       reason: countOf(block, 'held') >= block.wanted ? undefined : shortfallReason(holders, block)
     }))
     actions.push({ type: 'put-settled', put: put.id, blocks })

@@ -3,6 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { slotOf } from '../../src/base/block.ts'
 import { actingHolders, writeOrder } from '../../src/placement/holders.ts'
+import { allowSleep } from '../../src/placement/sleepers.ts'
 import {
   cancelPut,
   createWrites,
@@ -17,7 +18,7 @@ import {
 } from '../../src/transfer/write.ts'
 import { type Ack, FULL_MARK } from '../../src/transfer/write-quorum.ts'
 import { isCopyUnderWay } from '../../src/transfer/write-state.ts'
-import { become, CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
+import { become, CONFIG, holdersOf, keyIn, member, peer } from '../support/data.ts'
 
 type Send = WriteAction & { type: 'send-blocks' }
 
@@ -350,6 +351,27 @@ writing('an empty put ends at once', () => {
     ['put-settled', 'put-finished']
   )
 })
+
+writing(
+  'among sleepers, a claim passes a holder that lacks the block, and needs no bytes if others have it',
+  () => {
+    const claimWith = (ack: Ack, ...outcomes: SendOutcome[]) => {
+      const claim = script(4, { ack, bytes: false })
+      allowSleep(claim.holders, [member(0)])
+      for (const [to, outcome] of outcomes.entries()) claim.answer(to, outcome)
+      const { absent, receipts } = claim.block() ?? {}
+      return { absent, receipts: receipts?.length, asked: claim.sent.length }
+    }
+    assert.equal(claimWith('all', 'absent', 'held', 'held', 'held'), { absent: false, receipts: 3, asked: 4 })
+    assert.equal(claimWith('quorum', 'absent', 'held', 'held'), { absent: false, receipts: 2, asked: 4 })
+    assert.equal(claimWith('all', 'absent', 'held', 'held', 'absent'), {
+      absent: true,
+      receipts: 2,
+      asked: 4
+    })
+    assert.equal(claimWith('all', 'absent', 'absent'), { absent: true, receipts: 0, asked: 3 }, 'a new block')
+  }
+)
 
 writing('an absent block is reported for a claim-only put, and is a failure if bytes were sent', () => {
   const claim = script(6, { bytes: false })
