@@ -136,6 +136,34 @@ test('copies that arrive later count, although the laptops never meet', () =>
     assert.is(await states(), 1)
   }))
 
+test('a lost copy does not wait for a holder that sleeps, and a claim does not send it again', () =>
+  simulate(SEED, async (sim) => {
+    const homes = ['ann', 'bob', 'cat', 'dan', 'eve'].map((name) => sim.host(name))
+    const [ann, bob, cat, dan, eve] = homes as [Host, Host, Host, Host, Host]
+    await formFriends(sim, [ann, FLAGS], [bob, cat, dan, eve])
+    const files = randomFiles(sim, 'file', 60, 3_000)
+    ann.writeFiles('/docs', files)
+    const { stdout: root } = await ann.cairn('put /docs --name docs --no-encrypt --only-cid')
+    await untilHealthy(sim, ann)
+    await dan.shutDown()
+    eve.replaceDisk()
+    await untilAsleep(sim, [ann, bob, cat], [dan, eve])
+    await ann.cairn('forget eve')
+    const copies = () => {
+      const { storesWith } = takeCensus([ann, bob, cat, dan])
+      return Object.values(files).map((bytes) => storesWith(keyOfBytes(bytes)).length)
+    }
+    await sim.until('every file has three copies', () => copies().every((count) => count >= 3), MINUTE)
+    await untilHealthy(sim, ann)
+    assert.equal(new Set(copies()), new Set([3]))
+
+    const [before] = blocksOn([dan]) as [number]
+    await dan.start('start --repair-rate 1B/s')
+    await untilConnected(sim, [ann, bob, cat, dan])
+    await ann.cairn(`ref set copy ${root}`)
+    assert.ok(blocksOn([dan])[0]! <= before + 2, 'only its own repair brings the holder its blocks')
+  }))
+
 test('a claim on blocks that only sleepers have is delivered when they wake', () =>
   simulate(SEED, async (sim) => {
     const server = sim.host('server')

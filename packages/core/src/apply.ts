@@ -25,7 +25,7 @@ import { onMirrorEvent, recheckMirrors } from './mirrors/mirrors.ts'
 import { partitionOf } from './placement/partition.ts'
 import { receive } from './receive.ts'
 import { onRefEvent } from './refs/refs.ts'
-import { limitRepair, repairLost } from './repair.ts'
+import { limitRepair, repairLost, repairShortages } from './repair.ts'
 import { onRpcSettled } from './safety/fan-out.ts'
 import { onRecountListed } from './safety/recount.ts'
 import { startSurvey } from './safety/survey.ts'
@@ -151,6 +151,9 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
       return []
     case 'may-sleep':
       admitSleepers(core, event.members)
+      return []
+    case 'shortages':
+      repairShortages(core, event.blocks, dataMs)
       return []
     case 'admit-only':
       if (core.roster !== undefined) restrictRoster(core.roster, event)

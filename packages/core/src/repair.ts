@@ -5,7 +5,8 @@
  * > have promised to keep theirs.
  * Writes, recovery from a loss, filling a new node and draining a leaving one all apply this rule to the
  * current state. Anti-entropy reports a missing block again and again until it is stored, so a lost event
- * cannot lose a repair.
+ * cannot lose a repair. Where nodes sleep, the inventories also report the blocks that have too few copies.
+ * Those go first, and a member fetches them in the place of a sleeping holder.
  */
 
 import { setNearlyFull } from './anti-entropy/headroom.ts'
@@ -14,6 +15,7 @@ import type { Reconciler } from './anti-entropy/state.ts'
 import { type BlockKey, type PeerId, slotOf } from './base/block.ts'
 import { DATA_LIMITS as LIMITS } from './base/limits.ts'
 import { type Holders, mayFetch } from './placement/holders.ts'
+import type { Shortage } from './sleep/shortages.ts'
 import {
   cancelQueuedRepairs,
   type FetchAction,
@@ -23,6 +25,7 @@ import {
 } from './transfer/fetch.ts'
 import { isLineBound } from './transfer/fetch-progress.ts'
 import { isBusy } from './transfer/repair-throttle.ts'
+import { queueWant } from './transfer/want-list.ts'
 
 /** Blocks that another member has and that are missing here. */
 export interface Missing {
@@ -56,6 +59,40 @@ export function repairMissing(fetches: Fetches, holders: Holders, missing: Missi
   const notBeforeMs = urgent ? nowMs : nowMs + fetches.config.settleMs
   for (const { key, size } of entries) {
     want(fetches, { key, purpose: 'repair', replicas, source: from, size, notBeforeMs }, nowMs)
+  }
+}
+
+/** A shortage whose block a source has identified. */
+export type ShortBlock = Pick<Shortage, 'replicas' | 'copies' | 'sources'> & {
+  key: BlockKey
+  size: number
+  /** The sources that are asked only if the others fail. */
+  overloaded: readonly PeerId[]
+}
+
+/**
+ * Replaces the shortages that this member is to repair, in the order given. A block that is no longer among
+ * them stays queued only if this member is its holder.
+ */
+export function repairShortages(
+  { reconciler, fetches }: { reconciler: Pick<Reconciler, 'isNearlyFull'>; fetches: Fetches },
+  blocks: readonly ShortBlock[],
+  nowMs: number
+): void {
+  const { wants } = fetches
+  for (const earlier of wants.shortages) {
+    earlier.shortage = undefined
+    queueWant(wants, earlier, nowMs)
+  }
+  wants.shortages.clear()
+  for (const { key, size, replicas, copies, sources, overloaded } of reconciler.isNearlyFull ? [] : blocks) {
+    for (const source of sources)
+      want(fetches, { key, purpose: 'repair', replicas, source, size, notBeforeMs: nowMs }, nowMs)
+    const queued = wants.byKey.get(key)
+    if (queued === undefined) continue
+    queued.shortage = { copies, overloaded }
+    wants.shortages.add(queued)
+    queueWant(wants, queued, nowMs)
   }
 }
 

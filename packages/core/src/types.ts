@@ -19,6 +19,7 @@ import type { SleepingMember } from './placement/sleepers.ts'
 import type { RefOptions } from './refs/refs.ts'
 import type { NodeRoster } from './refs/roster.ts'
 import type { RefAction, RefEvent, Refs } from './refs/state.ts'
+import type { ShortBlock } from './repair.ts'
 import type { Tally } from './safety/replica-count.ts'
 import type { ScrubAction } from './safety/scrub.ts'
 import type { RpcEvent, SurveyAction, SurveyEvent, Surveys } from './safety/survey.ts'
@@ -82,6 +83,8 @@ export type CoreEvent =
   | { type: 'ref-forget-nodes'; ids: readonly PeerId[] }
   /** The peers that keep their places while they are offline (`sleep/README.md`). */
   | { type: 'may-sleep'; members: readonly SleepingMember[] }
+  /** All blocks with too few copies that this member is to fetch now (`sleep/shortages.ts`). */
+  | { type: 'shortages'; blocks: readonly ShortBlock[] }
   | SurveyEvent
   | RpcEvent
   | SeatEvent

@@ -29,6 +29,7 @@ friends(
       'fsck-proof',
       'fsck-scan-owned',
       'inventory-batches',
+      'inventory-keys',
       'inventory-positions',
       'inventory-push',
       'release-now',

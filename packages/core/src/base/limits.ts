@@ -25,6 +25,8 @@ export const DATA_LIMITS = {
   busyWindowBytes: 1024 * 1024,
   /** Repairs that one scheduler pass may skip because their sources are busy. */
   repairsPassed: 64,
+  /** The same where nodes sleep, so that a busy source's blocks do not hide those of an idle one. */
+  repairsPassedWithSleepers: 1_024,
   /** Queued missing blocks. Anti-entropy finds the rest again. */
   repairQueue: 8_192,
   /** Share of the repair queue per reporting member, so that invented blocks cannot crowd out others. */

@@ -4,7 +4,7 @@
  */
 import { type PeerId, slotOf } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { type Holders, mayFetch, sleepingHolders } from '../placement/holders.ts'
+import { type Holders, isWriteTarget, mayFetch, sleepingHolders } from '../placement/holders.ts'
 import { isLineBound, lastProgressMs } from './fetch-progress.ts'
 import { backOff, endRead, endWant, timeOutRead } from './fetch-requests.ts'
 import type { FetchAction, Fetches } from './fetch-state.ts'
@@ -55,6 +55,7 @@ function assignRepairs(fetches: Fetches, holders: Holders, pass: AssignmentPass)
   if (fetches.repairing > LIMITS.repairWindow - LIMITS.fetchKeys) return
   if (fetches.repairingBytes > (LIMITS.repairWindowBytes * 3) / 4) return
   const { throttle } = fetches
+  const skippedMax = holders.maySleep.size === 0 ? LIMITS.repairsPassed : LIMITS.repairsPassedWithSleepers
   let skipped = 0
   for (const sameRank of fetches.wants.ready) {
     for (const want of sameRank) {
@@ -76,7 +77,7 @@ function assignRepairs(fetches: Fetches, holders: Holders, pass: AssignmentPass)
       if (fetches.repairing === 0) throttle.replicas = replicas
       assign(fetches, holders, want, pass)
       // All its sources are busy. After too many such blocks, wait for the next reply.
-      if (want.rank !== undefined && ++skipped === LIMITS.repairsPassed) return
+      if (want.rank !== undefined && ++skipped === skippedMax) return
     }
   }
 }
@@ -94,7 +95,8 @@ function windowWithinHeadroom({ self }: Fetches, { standing }: Holders): number 
  * report, but probably has a replica. Without it, every night's repair would compete with reads and backups.
  */
 function knownReplicasOf({ config, self }: Fetches, holders: Holders, want: Want, nowMs: number): number {
-  const { sources, sinceMs, key, replicas } = want
+  const { sources, sinceMs, key, replicas, shortage } = want
+  if (shortage !== undefined && shortage.copies > 1) return shortage.copies
   if (sources.size !== 1) return Math.max(2, sources.size)
   if (sleepingHolders(holders, slotOf(key), replicas).length > 0) return 2
   const isOnline = (id: PeerId) => id !== self && holders.standing.get(id)?.online === true
@@ -105,7 +107,8 @@ function knownReplicasOf({ config, self }: Fetches, holders: Holders, want: Want
 function assign(fetches: Fetches, holders: Holders, want: Want, pass: AssignmentPass): void {
   const { key, read, repair, replicas, pending, requestedFrom } = want
   if (pending.size > 0 && (read ? !want.isOutpaced && !allSilent(want) : isInFlight(want))) return
-  if (!read && !mayFetch(holders, fetches.self, slotOf(key), replicas)) {
+  const mayStandIn = want.shortage !== undefined && isWriteTarget(holders, fetches.self)
+  if (!read && !mayStandIn && !mayFetch(holders, fetches.self, slotOf(key), replicas)) {
     pass.actions.push(...endWant(fetches, want, false)) // another holder came back, or this member is full
     return
   }

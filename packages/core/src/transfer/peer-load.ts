@@ -4,13 +4,15 @@
  */
 import type { PeerId } from '../base/block.ts'
 import type { Lines } from '../uplink/uplink.ts'
-import { createMeter, type Meter } from './throughput.ts'
+import { createMeter, type Meter, rateOf } from './throughput.ts'
 
 export interface Load {
   /** Outstanding blocks. */
   pending: number
   /** Of these, the blocks that only a read waits for. */
   reading: number
+  /** The bytes of its repairs that occupy the window. */
+  repairingBytes: number
   /** The newest read that it has begun to answer. Later ones are still in its queue. */
   answeredRead: number
   /** The time of its last reply, or of the request that ended its idle period. */
@@ -24,7 +26,7 @@ export interface Load {
   latencyMs: number | undefined
   /** Queued repairs that it reported, counted against its share of the repair queue. */
   reported: number
-  /** The repairs that it delivers. They are only reported, and decide nothing. */
+  /** The repairs that it delivers. */
   readonly repaired: Meter
 }
 
@@ -33,7 +35,14 @@ export type Loads = Map<PeerId, Load>
 export function loadOf(loads: Loads, peer: PeerId): Load {
   let load = loads.get(peer)
   if (load === undefined) {
-    const none = { pending: 0, reading: 0, lastReplyMs: 0, latencyMs: undefined, reported: 0 }
+    const none = {
+      pending: 0,
+      reading: 0,
+      repairingBytes: 0,
+      lastReplyMs: 0,
+      latencyMs: undefined,
+      reported: 0
+    }
     load = { ...none, aliveMs: Number.NEGATIVE_INFINITY, answeredRead: 0, repaired: createMeter() }
     loads.set(peer, load)
   }
@@ -75,6 +84,24 @@ export function slowRateOf(
   const load = loads.get(peer)
   const isRecent = load?.arrival !== undefined && nowMs < load.arrival.lastMs + RATE_LIFETIME_MS
   return isRecent && !lines.uplink.isLocal(peer) ? load.bytesPerMs : undefined
+}
+
+/** The repairs that a source is asked for in advance: this much of its time, or a small request. */
+const SOURCE_WINDOW = { ms: 2_000, bytesMin: 256 * 1024 }
+
+/**
+ * Whether a source has enough repairs to keep its line busy. A request cannot be reordered, so any more would
+ * delay a block that turns out to be more urgent, and would take the window of a source that has just woken.
+ */
+export function hasEnoughRepairs(
+  { loads, lines }: { loads: Loads; lines: Lines },
+  peer: PeerId,
+  nowMs: number
+): boolean {
+  const load = loads.get(peer)
+  if (load === undefined || lines.uplink.isLocal(peer)) return false
+  const bytesPerMs = Math.max(load.bytesPerMs ?? 0, rateOf(load.repaired, nowMs) / 1_000)
+  return load.repairingBytes >= Math.max(SOURCE_WINDOW.bytesMin, SOURCE_WINDOW.ms * bytesPerMs)
 }
 
 /** Discards the statistics of a member that died or left. */

@@ -8,7 +8,7 @@ import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { actingHolders, type Holders, readOrder } from '../placement/holders.ts'
 import { distanceAllowanceMs, type Lines } from '../uplink/uplink.ts'
-import { type Loads, latencyScore, slowRateOf } from './peer-load.ts'
+import { hasEnoughRepairs, type Loads, latencyScore, slowRateOf } from './peer-load.ts'
 import { isForwarded, type Want } from './want-list.ts'
 
 /** Among members whose backlogs differ by less than this factor, latency decides. */
@@ -46,10 +46,22 @@ export function selectReplica(requester: Requester, holders: Holders, want: Want
     want.read && busyUntilMs === undefined ? fallbackMembers(requester, holders, want, preferred) : []
   const nearestOf = (peers: readonly PeerId[]) =>
     nearestFree(requester, want, withoutBacklogged(requester, withoutDetours(requester, peers, nowMs), nowMs))
+  const forRepair = () =>
+    holders.maySleep.size === 0
+      ? (nearestOf(sources) ?? nearestOf(acting))
+      : nearestOf(
+          nextSources(want, sources, acting).filter((peer) => !hasEnoughRepairs(requester, peer, nowMs))
+        )
   const from =
-    (want.read ? nearestOf(preferred) : (nearestOf(sources) ?? nearestOf(acting))) ??
+    (want.read ? nearestOf(preferred) : forRepair()) ??
     fallbacks.find((peer) => hasWindow(requester, peer, want))
   return { from, busyUntilMs, isExhausted: preferred.length + fallbacks.length === 0 }
+}
+
+/** Where nodes sleep, a repair waits for these members even if they are busy, and asks no others. */
+function nextSources({ shortage }: Want, sources: readonly PeerId[], acting: readonly PeerId[]) {
+  const preferred = sources.filter((peer) => !shortage?.overloaded.includes(peer))
+  return [preferred, sources].find(({ length }) => length > 0) ?? acting
 }
 
 /** The candidates not yet asked: members that reported the block, and its other holders. */

@@ -50,10 +50,13 @@ export function reserveWindow(
   if (load.pending === 0) load.lastReplyMs = nowMs
   load.pending++
   if (purpose === 'read') load.reading++
-  else {
-    state.repairing++
-    state.repairingBytes += bytes
-  }
+  else chargeRepair(state, from, 1, bytes)
+}
+
+function chargeRepair(state: Transfers, from: PeerId, blocks: number, bytes: number): void {
+  state.repairing += blocks
+  state.repairingBytes += bytes
+  loadOf(state.loads, from).repairingBytes += bytes
 }
 
 /** Starts a transfer of blocks whose window space is reserved. */
@@ -76,10 +79,7 @@ export function releaseWindow(state: Transfers, transfer: Transfer, key: BlockKe
   const load = loadOf(state.loads, transfer.from)
   load.pending--
   if (transfer.purpose === 'read') load.reading--
-  else if (!transfer.late) {
-    state.repairing--
-    state.repairingBytes -= bytes
-  }
+  else if (!transfer.late) chargeRepair(state, transfer.from, -1, -bytes)
   if (transfer.keys.size === 0) state.transfers.delete(transfer.id)
 }
 
@@ -87,8 +87,7 @@ export function releaseWindow(state: Transfers, transfer: Transfer, key: BlockKe
 export function leaveWindow(state: Transfers, transfer: Transfer): void {
   if (transfer.purpose === 'read' || transfer.late) return
   transfer.late = true
-  state.repairing -= transfer.keys.size
-  for (const bytes of transfer.keys.values()) state.repairingBytes -= bytes
+  for (const bytes of transfer.keys.values()) chargeRepair(state, transfer.from, -1, -bytes)
 }
 
 /** Drops a transfer that no want needs, releasing its window space. */

@@ -5,7 +5,11 @@
  */
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { createQueue, dequeue, enqueue, nextMs, type Queue } from '../base/timer-queue.ts'
+import { REPLICAS_MAX } from '../claims/claim.ts'
 import type { Transfer } from './transfers.ts'
+
+/** The first ranks of ready repairs are for blocks that are known to have too few copies. */
+export const SHORTAGE_RANKS = REPLICAS_MAX
 
 /** The result of requesting a block from one member. `corrupt`: the bytes failed verification. */
 export type FetchOutcome = 'held' | 'absent' | 'corrupt' | 'failed'
@@ -32,6 +36,11 @@ export interface Want {
   size: number
   /** Members that reported it: its known replicas. */
   sources: Set<PeerId>
+  /**
+   * Set while the inventories show too few copies: their number on all nodes, awake or asleep, and the
+   * sources that are asked last.
+   */
+  shortage?: { copies: number; overloaded: readonly PeerId[] } | undefined
   /** The only member to ask, while the block is read for a forwarded write alone. */
   forwarder?: PeerId | undefined
   /** When it was first wanted. */
@@ -51,7 +60,7 @@ export interface Want {
   resting: boolean
   deadlineMs: number
   attempts: number
-  /** Its known replica count when it became ready. Undefined while it is not ready. */
+  /** Its place in `Wants.ready`. Undefined while it is not ready. */
   rank: number | undefined
   /** The time of its valid entry in the timer queue. */
   dueMs: number | undefined
@@ -60,14 +69,16 @@ export interface Want {
 export interface Wants {
   readonly byKey: Map<BlockKey, Want>
   readonly reads: Set<Want>
-  /** Ready repairs by known replica count, first in first out within each count. */
+  /** Ready repairs, first in first out within a rank: shortages by copies, then others by sources. */
   readonly ready: Set<Want>[]
+  /** The repairs that have a `shortage`. */
+  readonly shortages: Set<Want>
   /** Delayed repairs. An entry is valid only if its time equals the want's `dueMs`. */
   readonly delayed: Queue<{ atMs: number; known: Want }>
 }
 
 export function createWants(): Wants {
-  return { byKey: new Map(), reads: new Set(), ready: [], delayed: createQueue() }
+  return { byKey: new Map(), reads: new Set(), shortages: new Set(), ready: [], delayed: createQueue() }
 }
 
 /** Re-indexes a want after any change of its state. */
@@ -88,7 +99,7 @@ export function queueWant(wants: Wants, want: Want, nowMs: number): void {
     want.resting = false
     want.requestedFrom.clear()
   }
-  const rank = want.sources.size
+  const rank = want.shortage?.copies ?? SHORTAGE_RANKS + want.sources.size
   for (let i = wants.ready.length; i <= rank; i++) wants.ready[i] = new Set()
   want.rank = rank
   wants.ready[rank]?.add(want)
@@ -113,6 +124,7 @@ export function removeFromReady(wants: Wants, want: Want): void {
 export function dropWant(wants: Wants, want: Want): void {
   removeFromReady(wants, want)
   wants.reads.delete(want)
+  wants.shortages.delete(want)
   wants.byKey.delete(want.key)
 }
 

@@ -72,6 +72,10 @@ export function adds(fetches: Fetches): void {
   }
   assert.is(fetches.repairing, repairing)
   assert.is(fetches.repairingBytes, repairingBytes)
+  assert.is(
+    [...fetches.loads.values()].reduce((sum, load) => sum + load.repairingBytes, 0),
+    repairingBytes
+  )
   for (const [id, load] of fetches.loads) {
     const { pending, reported } = load
     assert.is(load.reading, reading.get(id) ?? 0, `blocks read from ${id}`)

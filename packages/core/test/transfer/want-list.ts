@@ -5,6 +5,7 @@ import {
   createWants,
   dropWant,
   queueWant,
+  SHORTAGE_RANKS,
   type Want,
   wakeWants,
   wantsDeadline
@@ -32,6 +33,8 @@ function wantOf(i: number, notBeforeMs: number): Want {
     dueMs: undefined
   }
 }
+
+const [ONE_SOURCE, TWO_SOURCES] = [SHORTAGE_RANKS + 1, SHORTAGE_RANKS + 2]
 
 const wants = suite('wants')
 
@@ -65,13 +68,13 @@ wants('ignores the stale timer of a rescheduled or dropped want', () => {
   queueWant(all, sooner, 0)
   dropWant(all, gone)
   wakeWants(all, 60)
-  assert.equal([sooner.rank, all.ready[1]?.size], [1, 1])
+  assert.equal([sooner.rank, all.ready[ONE_SOURCE]?.size], [ONE_SOURCE, 1])
   sooner.notBeforeMs = 200
   queueWant(all, sooner, 60)
   wakeWants(all, 100)
   assert.equal([sooner.rank, gone.rank], [undefined, undefined])
   wakeWants(all, 200)
-  assert.is(sooner.rank, 1)
+  assert.is(sooner.rank, ONE_SOURCE)
 })
 
 wants('another known replica lowers the priority; after a backoff all sources are tried again', () => {
@@ -81,13 +84,13 @@ wants('another known replica lowers the priority; after a backoff all sources ar
   queueWant(all, known, 0)
   known.sources.add(peer(2))
   queueWant(all, known, 0)
-  assert.equal([all.ready[1]?.size, all.ready[2]?.size], [0, 1])
+  assert.equal([all.ready[ONE_SOURCE]?.size, all.ready[TWO_SOURCES]?.size], [0, 1])
   known.resting = true
   known.notBeforeMs = 10
   queueWant(all, known, 0)
   assert.equal([known.rank, known.requestedFrom.size], [undefined, 1])
   wakeWants(all, 10)
-  assert.equal([known.rank, known.requestedFrom.size, known.resting], [2, 0, false])
+  assert.equal([known.rank, known.requestedFrom.size, known.resting], [TWO_SOURCES, 0, false])
 })
 
 wants.run()

@@ -82,6 +82,9 @@ export interface InventoryTable {
   readonly watchers: Set<BlockSet>
   /** Receives the slots in which a new row names a block as unclaimed that another source lists. */
   readonly disputedSlots: Set<number>
+  /** Receives the slots whose rows a batch has replaced. */
+  readonly changedSlots: Set<number>
+  census(): Census
   censusWithout(blocks: BlockSet): Promise<Census>
   close(): Promise<void>
 }
@@ -101,6 +104,7 @@ interface State {
   readonly marks: Uint32Array
   readonly watchers: Set<BlockSet>
   readonly disputedSlots: Set<number>
+  readonly changedSlots: Set<number>
 }
 
 /** Creates no file before the first batch. A damaged table is deleted, and peers supply it again. */
@@ -116,7 +120,8 @@ export async function openInventoryTable(
     head: EMPTY,
     marks: new Uint32Array(SLOTS),
     watchers: new Set(),
-    disputedSlots: new Set()
+    disputedSlots: new Set(),
+    changedSlots: new Set()
   }
   const serial = serialQueue()
   let isClosed = false
@@ -147,6 +152,8 @@ export async function openInventoryTable(
     marks: state.marks,
     watchers: state.watchers,
     disputedSlots: state.disputedSlots,
+    changedSlots: state.changedSlots,
+    census: () => state.head.census,
     apply: (batch, signed, own) => use(() => apply(state, { batch, signed, own })),
     saveProgress: (own) => use(() => commit(state, state.head, new Map(), own)),
     remove: (origin) => use(() => remove(state, origin)),
@@ -224,6 +231,7 @@ async function apply(
   const nextSource = Math.max(head.nextSource, source.number + 1)
   await commit(state, { ...head, nextSource, sources, census }, changes, own)
   for (const slot of disputed) state.disputedSlots.add(slot)
+  for (const { slot } of rows) state.changedSlots.add(slot)
   return true
 }
 

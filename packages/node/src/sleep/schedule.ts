@@ -79,6 +79,18 @@ export function tick(state: State): void {
   const { minMs, maxMs, msPerBlock } = DELIVERY_INTERVAL
   const intervalMs = Math.min(maxMs, minMs + msPerBlock * state.deferred.count())
   if (presence.nowMs >= state.deliveredMs + intervalMs) deliverClaims(state)
+  repairShortages(state)
+}
+
+/** While a pull is due or running, the inventories may lack copies that were made long ago. */
+function repairShortages(state: State): void {
+  if (state.exchange === undefined || state.pulling.size > 0) return
+  const { inContact } = now(state)
+  const peers = onlinePeers(state)
+  if (peers.length === 0 || peers.some((peer) => !inContact.has(peer))) return
+  state.shortages
+    .review()
+    .catch((error: unknown) => report(state, 'could not look for blocks with too few copies', error))
 }
 
 /** Gives the core the members that may sleep. */
@@ -143,11 +155,13 @@ async function pull(state: State, peer: PeerId, options?: PullOptions): Promise<
   const { exchange, unsynced, pulling } = state
   if (exchange === undefined) return
   const unserved = unsynced.get(peer) ?? 0
+  const isFirst = !now(state).inContact.has(peer)
   unsynced.delete(peer)
   pulling.add(peer)
   try {
     if ((await exchange.pull(peer, options)) === undefined) unsynced.set(peer, unserved + 1)
     else {
+      if (isFirst) state.shortages.onCaughtUp()
       deliverClaims(state)
       fetchTombstones(state, 'retry')
     }
@@ -157,6 +171,7 @@ async function pull(state: State, peer: PeerId, options?: PullOptions): Promise<
   } finally {
     pulling.delete(peer)
   }
+  repairShortages(state)
 }
 
 function deliverClaims(state: State): void {
@@ -185,7 +200,9 @@ export function publishSoon(state: State): void {
 }
 
 async function publish(state: State): Promise<void> {
-  if (await state.publisher.publish()) pushToAll(state)
+  if (!(await state.publisher.publish())) return
+  pushToAll(state)
+  repairShortages(state)
 }
 
 export async function flush(state: State): Promise<void> {

@@ -21,6 +21,7 @@ import { createMissedTombstones } from './missed-tombstones.ts'
 import { openPresenceFile } from './presence-file.ts'
 import { createPublisher } from './publisher.ts'
 import { flush, onOffline, publishSoon, pushLastBatches, save, startExchange, tick } from './schedule.ts'
+import { createShortageRepair } from './shortage-repair.ts'
 import { isActive, now, onlinePeers, report, type SleepDeps, type State } from './state.ts'
 
 /** How long a stopping node tries to deliver its last batches, ms. */
@@ -60,6 +61,7 @@ export async function openSleep(
     publisher: createPublisher(shell, table, { announce, continuesLog: isIntact }),
     deferred: await openDeferredClaims(shell, home, { copiesOf, warn }),
     missedTombstones: createMissedTombstones(shell, table),
+    shortages: createShortageRepair(shell, table),
     exchange: undefined,
     unsynced: new Map(),
     pulling: new Set(),
@@ -84,6 +86,7 @@ export async function openSleep(
     start() {
       if (shell().core.roster === undefined) return // strangers cannot delay repair
       state.exchange = startExchange(state)
+      state.shortages.serve()
       for (const peer of onlinePeers(state)) state.unsynced.set(peer, 0)
       if (now(state).returnsMs.length > 0) save(state)
       tick(state)

@@ -11,11 +11,13 @@ import type { InventoryTable } from './inventory-table.ts'
 import type { MissedTombstones, MissedTombstonesDeps } from './missed-tombstones.ts'
 import type { PresenceFile } from './presence-file.ts'
 import type { Publisher, PublisherDeps } from './publisher.ts'
+import type { ShortageRepair, ShortageRepairDeps } from './shortage-repair.ts'
 
 export type SleepDeps = ExchangeDeps &
   PublisherDeps &
   DeferredClaimsDeps &
   MissedTombstonesDeps &
+  ShortageRepairDeps &
   LossTokenDeps &
   Pick<Shell, 'home' | 'privateNetwork'>
 
@@ -27,6 +29,7 @@ export interface State {
   readonly publisher: Publisher
   readonly deferred: DeferredClaims
   readonly missedTombstones: MissedTombstones
+  readonly shortages: ShortageRepair
   /** Set while the node runs. */
   exchange: Exchange | undefined
   /** Online peers that may have news, or lack ours, with the number of pulls that they have not served. */
