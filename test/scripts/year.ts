@@ -54,7 +54,7 @@ test('each requirement holds up to its limit', () => {
     judgeTraffic({ story, backups, weekBytes: [bytes], idleWeekBytes: 50 })?.holds
   assert.equal([traffic(500), traffic(501)], [true, false])
   const retention = (expiredAt: number) =>
-    judgeRetention({ story, states: [{ title: 'a', root: '', expiredAt }] }).holds
+    judgeRetention({ story, states: [{ title: 'a', root: '', savedAt: 0, expiredAt }] }).holds
   assert.equal([retention(1), retention(0)], [true, false])
   const growth = (rowsRead: number) => judgeGrowth([cost], [{ ...cost, rowsRead }]).holds
   assert.equal([growth(20), growth(21)], [true, false])

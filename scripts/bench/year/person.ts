@@ -5,6 +5,10 @@ import type { Host } from '../../../test/simulation/scenario/host.ts'
 import { FOLDER } from './meter.ts'
 
 export const STATES_KEPT = 7
+/** A state is locked until 14 days after the next lock, which follows it by at least 20 hours. */
+const LOCK_HOURS = { duration: 14 * 24, interval: 20 }
+/** The states that daily backups retain: those of the lock's days, the one before them, and the newest. */
+export const STATES_RETAINED = 16
 const FILES_PER_FOLDER = 50
 /** Files are dated back, because a backup reads those of the last minute again the next time. */
 const FILE_AGE_MS = 3_600_000
@@ -14,7 +18,8 @@ const SAVED = [0, 6]
 export interface State {
   readonly title: string
   readonly root: string
-  /** The hour at which enough newer states were saved. */
+  readonly savedAt: number
+  /** The hour from which it has enough newer states, and no lock. */
   expiredAt?: number
   removedAt?: number
 }
@@ -58,10 +63,13 @@ export class Person {
     const { exit, stdout, stderr } = await this.host.cairn(line, { exit: 'any' })
     for (const text of stdout.split('\n').filter((one) => one !== '')) {
       const { title, root, pruned }: { title?: string; root: string; pruned?: string } = JSON.parse(text)
-      if (title !== undefined) this.states.push({ title, root })
+      if (title !== undefined) this.states.push({ title, root, savedAt: hour })
       for (const state of this.states) if (state.title === pruned) state.removedAt = hour
     }
-    for (const state of this.states.slice(0, -STATES_KEPT)) state.expiredAt ??= hour
+    for (const [i, state] of this.states.slice(0, -STATES_KEPT).entries()) {
+      const nextLockAt = Math.max(this.states[i + 1]!.savedAt, state.savedAt + LOCK_HOURS.interval)
+      state.expiredAt ??= Math.max(hour, nextLockAt + LOCK_HOURS.duration)
+    }
     const problems = `${stdout}\n${stderr}`.split('\n').filter((one) => /"(error|warning)":/.test(one))
     return { exit, isSaved: SAVED.includes(exit), problems: problems.join(' ') }
   }

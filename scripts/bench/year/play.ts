@@ -25,7 +25,7 @@ import { Clock } from './clock.ts'
 import { COPIES, fullnessOf, retainedBlocks, type Usage, usageOf, usageText } from './disks.ts'
 import { type Repair, RepairWatch } from './loss.ts'
 import { bytesBetween, type Cost, costOf, FOLDER } from './meter.ts'
-import { type Outcome, Person, STATES_KEPT, type State } from './person.ts'
+import { type Outcome, Person, STATES_RETAINED, type State } from './person.ts'
 import type { Rule } from './rules.ts'
 
 /** 500 GB at 20 Mbit/s. */
@@ -95,7 +95,7 @@ class Run {
     const { members, files, fileBytes, rule } = setting
     this.#sim = sim
     this.#setting = setting
-    const retainedBytes = (files + STATES_KEPT - 1) * fileBytes
+    const retainedBytes = (files + STATES_RETAINED - 1) * fileBytes
     this.#capacity = Math.round((COPIES * retainedBytes) / QUOTA_SHARE)
     this.#bytesPerHour = (files * fileBytes) / SENDING_HOURS
     this.#flags = `--capacity ${this.#capacity} ${rule.flags}`.trim()

@@ -82,14 +82,23 @@ const COUNTS: Readonly<Record<keyof Cost, string>> = {
   rowsRead: 'index rows'
 }
 
-/** Compares the medians of two samples. A count of zero is taken for one. */
+/**
+ * Compares the medians of two samples. A count of zero is taken for one. On most days a mark, a scrub or a
+ * peer reads more blocks than the backup meanwhile, so the backup's own reads are the least of a sample.
+ */
 export function judgeGrowth(before: readonly Cost[], after: readonly Cost[]): Finding {
-  const counts = Object.entries(COUNTS).map(([key, unit]) => {
-    const of = (costs: readonly Cost[]) => Math.round(median(costs.map((cost) => cost[key as keyof Cost])))
-    return { unit, from: of(before), to: of(after) }
-  })
+  const compare = (key: keyof Cost, typical: (values: number[]) => number) => {
+    const of = (costs: readonly Cost[]) => Math.round(typical(costs.map((cost) => cost[key])))
+    return { from: of(before), to: of(after) }
+  }
+  const counts = Object.entries(COUNTS).map(([key, unit]) => ({
+    unit,
+    ...compare(key as keyof Cost, key === 'blockReads' ? (values) => Math.min(...values) : median)
+  }))
+  const all = compare('blockReads', median)
+  const note = before.length > 1 ? `; the median of all block reads is ${all.from} → ${all.to}` : ''
   return {
-    text: counts.map(({ unit, from, to }) => `${from} → ${to} ${unit}`).join(', '),
+    text: counts.map(({ unit, from, to }) => `${from} → ${to} ${unit}`).join(', ') + note,
     holds: counts.every(({ from, to }) => to <= GROWTH_MAX * Math.max(1, from))
   }
 }
@@ -122,7 +131,11 @@ export const YEAR_ROWS: readonly Row<Year>[] = [
   },
   { title: 'backups that fail', required: 'none', judge: judgeBackups },
   { title: 'backups that read unchanged files', required: "only the replacement's first", judge: judgeReads },
-  { title: 'states that stay a week beyond their retention', required: 'none', judge: judgeRetention },
+  {
+    title: 'states that stay a week beyond their retention and lock',
+    required: 'none',
+    judge: judgeRetention
+  },
   {
     title: 'copies on disk, a week after the holiday',
     required: `at most ${COPIES_MAX}, if a disk is over ${100 * SPACE_NEEDED_ABOVE} % full`,

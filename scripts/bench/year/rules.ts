@@ -16,7 +16,39 @@ export const RULES = {
  * The core's clock for data timeouts leaves out suspensions, but a jump stands for hours in which the node
  * ran. Without this edit, ten minutes of grace for garbage would last a week, and never end on a laptop.
  */
-const COUNT_JUMPS: Edit = { file: 'core/src/core.ts', find: 'core.stalledMs += lateMs', put: 'void lateMs' }
+const COUNT_JUMPS: Edit = {
+  file: 'core/src/core.ts',
+  find: 'core.stalledMs += lateMs',
+  // The shipped clock lets no fetch time out in a jump, and neither may this edit.
+  put: `{
+    for (const load of core.fetches.loads.values()) load.aliveMs = load.lastReplyMs = nowMs
+    for (const transfer of core.fetches.transfers.values()) {
+      transfer.startedMs += lateMs
+      transfer.progressMs = nowMs
+    }
+  }`
+}
+
+/**
+ * The lines carry nothing in a jump, which the transport would take for a stall. A block takes an hour at
+ * this scale, so each jump would discard hours of every line. Only a jump makes a wait of half an hour.
+ */
+const SURVIVE_JUMPS: readonly Edit[] = [
+  {
+    file: 'node/src/channels/read-ahead.ts',
+    find: 'if (quietMs >= stallMs) stalled()',
+    put: `if (quietMs > 1_800_000) {
+      this.#receivedMs = performance.now()
+      this.#arm(stallMs)
+    } else if (quietMs >= stallMs) stalled()`
+  },
+  {
+    file: 'node/src/net/lane.ts',
+    find: 'const quietMs = pending.busy ?',
+    put: `if (now - pending.lastMessageMs > 1_800_000) pending.lastMessageMs = now
+      const quietMs = pending.busy ?`
+  }
+]
 
 /**
  * A store reserves a segment, its write buffers and a ballast. At their largest they take 0.02 % of a disk
@@ -28,4 +60,4 @@ const SCALE_RESERVE: readonly Edit[] = [
   ['BALLAST_BYTES_MAX = 8 * MiB', 'BALLAST_BYTES_MAX = MiB / 2']
 ].map(([find = '', put = '']) => ({ file: 'store/src/segments/free-space.ts', find, put }))
 
-export const SCALE_EDITS: readonly Edit[] = [COUNT_JUMPS, ...SCALE_RESERVE]
+export const SCALE_EDITS: readonly Edit[] = [COUNT_JUMPS, ...SURVIVE_JUMPS, ...SCALE_RESERVE]
