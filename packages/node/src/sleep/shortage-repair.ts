@@ -73,6 +73,7 @@ export interface ShortageRepair {
 interface State {
   readonly shell: ShortageRepairDeps
   readonly table: InventoryTable
+  republish(slots: readonly number[]): void
   readonly due: Map<number, Shortage[]>
   /** To be read when the queue has space. */
   readonly backlog: Set<number>
@@ -88,12 +89,18 @@ interface State {
   identities: Map<string, Identity>
 }
 
-export function createShortageRepair(shell: () => ShortageRepairDeps, table: InventoryTable): ShortageRepair {
+/** @param republish has this node's inventory list these slots again */
+export function createShortageRepair(
+  shell: () => ShortageRepairDeps,
+  table: InventoryTable,
+  republish: State['republish']
+): ShortageRepair {
   const state: State = {
     get shell() {
       return shell()
     },
     table,
+    republish,
     due: new Map(),
     backlog: new Set(),
     waiting: new Set(),
@@ -213,6 +220,9 @@ async function queue(
     return identity === undefined ? [] : { ...shortage, ...identity }
   })
   const heads = identified.length === 0 ? [] : await shell.store.knownHeads(identified.map(({ key }) => key))
+  // This node's row may date from before the others listed such a block, and then does not name it.
+  const garbage = identified.filter((_, i) => heads[i]?.held === true && isUnclaimed(heads[i].claims))
+  if (garbage.length > 0) state.republish(garbage.map(({ slot }) => slot))
   const blocks = identified.filter((_, i) => heads[i] === undefined)
   if (blocks.length + shell.core.fetches.wants.shortages.size > 0)
     shell.dispatch({ type: 'shortages', blocks })

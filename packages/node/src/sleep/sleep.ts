@@ -61,7 +61,9 @@ export async function openSleep(
     publisher: createPublisher(shell, table, { announce, continuesLog: isIntact }),
     deferred: await openDeferredClaims(shell, home, { copiesOf, warn }),
     missedTombstones: createMissedTombstones(shell, table),
-    shortages: createShortageRepair(shell, table),
+    shortages: createShortageRepair(shell, table, (slots) =>
+      ifActive(() => state.publisher.markChanged(slots))
+    ),
     exchange: undefined,
     unsynced: new Map(),
     pulling: new Set(),
