@@ -23,8 +23,8 @@ const UNRELEASED: Readonly<Record<string, readonly string[]>> = {
   '@cairn/blocks': ['AbsentNode'],
   '@cairn/blocks/api': ['AbsentNode'],
   '@cairn/client': ['AbsentNode'],
-  '@cairn/node': ['AbsentNode'],
-  '@cairn/node/api': ['AbsentNode']
+  '@cairn/node': ['AbsentNode', 'UptimeReport'],
+  '@cairn/node/api': ['AbsentNode', 'UptimeReport']
 }
 
 function label(entryPoint: string, name: string): string {

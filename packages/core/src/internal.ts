@@ -160,6 +160,7 @@ export * from './sleep/own-rows.ts'
 export * from './sleep/presence.ts'
 export * from './sleep/shortages.ts'
 export * from './sleep/source.ts'
+export * from './sleep/uptime.ts'
 export { copyShortage, type MinCopies, minimumCopies, payloadHolders } from './transfer/min-copies.ts'
 export { repairSources } from './transfer/repair-sources.ts'
 export {

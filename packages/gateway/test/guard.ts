@@ -77,6 +77,7 @@ guard('only these routes answer without the token, and none of them changes anyt
     '/v1/buckets',
     '/v1/buckets/:name/objects',
     '/v1/trash',
+    '/v1/nodes/uptime',
     '/v1/nodes/usage',
     '/v1/nodes/traffic',
     '/v1/thumbnails/:cid',

@@ -191,6 +191,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     peers: () => peersOf(shell),
     stored: () => store.usage(),
     nodeUsages: () => nodeUsages(shell),
+    uptime: () => shell.sleep.uptime(),
     traffic: (from) => trafficOf(shell, from),
     ...quotaApi(shell),
     lending() {

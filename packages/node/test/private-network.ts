@@ -33,7 +33,8 @@ friends(
       'inventory-positions',
       'inventory-push',
       'release-now',
-      'roster'
+      'roster',
+      'uptime'
     ])
   })
 )

@@ -86,6 +86,7 @@ const SAMPLES: Samples = (reported) => ({
   },
   buckets: {},
   'node-usage': {},
+  uptime: {},
   history: {},
   'backup-schedules': {},
   traffic: { query: { from: 'unknown' } },

@@ -164,6 +164,7 @@ export function loneNode({
     treeCache: { isEnabled: () => false, addEncrypted: async () => {} },
     checkQuota: async () => ({ neededBytes: 0, overheadBytes: 0 }),
     nodeUsages: async () => [],
+    uptime: async () => ({ startMs: 0, nodes: [] }),
     linkServers: { announce: () => () => {}, find: async () => ({ servers: [] }) },
     traffic: async () => ({ repairs: [] }),
     refused: { list: () => [], add: async () => {}, remove: async () => {} },

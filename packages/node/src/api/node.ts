@@ -344,6 +344,8 @@ export interface CairnNode {
   stored(): Usage
   /** Storage usage of this node and, in a private network, of the other online nodes. */
   nodeUsages(): Promise<NodeUsage[]>
+  /** When each node was on in the last two weeks. Empty unless some node may sleep. */
+  uptime(): Promise<UptimeReport>
   /** The paths from one node, by default this one, and the repair that all nodes are receiving. */
   traffic(from?: PeerId): Promise<Traffic>
   /** How other nodes connect to this one. It asks nobody. */
@@ -495,3 +497,10 @@ export type {
   RefUpdate,
   RefView
 } from './refs.ts'
+
+export interface UptimeReport {
+  /** The start of the first hour, ms since 1970. */
+  startMs: number
+  /** One character for each hour: `1` if the node was seen, `0` if it was off or out of reach, else `?`. */
+  nodes: { id: PeerId; hours: string }[]
+}

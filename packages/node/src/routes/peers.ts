@@ -74,6 +74,20 @@ export const PEER_ROUTES = [
     }),
     run: async ({ node }) => ({ nodes: await node.nodeUsages() })
   }),
+  route('uptime', 'GET /v1/nodes/uptime', {
+    summary: 'Reports when each node was on in the last two weeks, in networks whose nodes sleep.',
+    access: 'read',
+    response: z.object({
+      startMs: number.describe('the start of the first hour'),
+      nodes: z.array(
+        z.object({
+          id: peer,
+          hours: text.describe('for each hour: 1 seen, 0 off or out of reach, ? unknown')
+        })
+      )
+    }),
+    run: ({ node }) => node.uptime()
+  }),
   route('traffic', 'GET /v1/nodes/traffic', {
     summary: "Reports one node's connections, and the repair that each node is receiving.",
     access: 'read',

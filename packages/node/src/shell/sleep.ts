@@ -1,6 +1,7 @@
 /** The interface of `../sleep`: which nodes are asleep, and the copies that they have confirmed. */
 import type { BlockKey, Member, PeerId } from '@cairn/core'
 import type { DurableCount } from '@cairn/core/internal'
+import type { UptimeReport } from '../api/node.ts'
 import type { Claimant } from './subsystems.ts'
 
 /** What the inventories say of one block. */
@@ -42,6 +43,7 @@ export interface Sleep {
   isOftenOff(): boolean
   /** Undefined for a node that has announced nothing. */
   presenceOf(id: PeerId): NodePresence | undefined
+  uptime(): Promise<UptimeReport>
   /** The sleepers, each with its share of the loss token. */
   sleepers(): Map<PeerId, string>
   /** The storing sleepers whose inventory has arrived only in part. They may have any block. */

@@ -23,6 +23,7 @@ import { createPublisher } from './publisher.ts'
 import { flush, onOffline, publishSoon, pushLastBatches, save, startExchange, tick } from './schedule.ts'
 import { createShortageRepair } from './shortage-repair.ts'
 import { isActive, now, onlinePeers, report, type SleepDeps, type State } from './state.ts'
+import { openUptime } from './uptime.ts'
 
 /** How long a stopping node tries to deliver its last batches, ms. */
 const FAREWELL_MS = 2_000
@@ -73,6 +74,11 @@ export async function openSleep(
     savedMs: 0,
     deliveredMs: 0
   }
+  const uptime = await openUptime(shell, home, warn)
+  const tickAll = (): void => {
+    tick(state)
+    if (isActive(state)) uptime.observe(now(state).inContact)
+  }
   let ticker: NodeJS.Timeout | undefined
   const ifActive = (change: () => void): void => {
     if (!isActive(state) || state.exchange === undefined) return
@@ -81,6 +87,10 @@ export async function openSleep(
   }
   return {
     ...sleepViews(state),
+    uptime() {
+      if (state.exchange !== undefined) tickAll()
+      return uptime.report()
+    },
     deferClaims: state.deferred.defer,
     async deferTombstones(request) {
       if (isActive(state)) await state.deferred.deferTombstones(request)
@@ -89,11 +99,12 @@ export async function openSleep(
       if (shell().core.roster === undefined) return // strangers cannot delay repair
       state.exchange = startExchange(state)
       state.shortages.serve()
+      uptime.serve()
       for (const peer of onlinePeers(state)) state.unsynced.set(peer, 0)
       if (now(state).returnsMs.length > 0) save(state)
       tick(state)
       publishSoon(state)
-      ticker = setInterval(() => tick(state), PRESENCE_TICK_MS).unref()
+      ticker = setInterval(tickAll, PRESENCE_TICK_MS).unref()
     },
     onMember({ id, state: memberState }, was) {
       if (state.exchange === undefined) return
@@ -118,7 +129,7 @@ export async function openSleep(
       now(state)
       state.exchange = undefined
       clearTimeout(state.publishTimer)
-      await state.presenceFile.save()
+      await Promise.all([state.presenceFile.save(), uptime.saved()])
     },
     close: () => table.close()
   }

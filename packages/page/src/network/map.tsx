@@ -10,6 +10,7 @@ import {
   CircleHelp,
   House,
   type IconNode,
+  Moon,
   Server,
   ServerOff,
   Waypoints
@@ -114,12 +115,12 @@ function NodeBox({
     <li>
       <button
         type="button"
-        class={`node ${state} ${mark === undefined ? '' : 'marked'}`}
+        class={`node ${node.asleep ? 'asleep' : state} ${mark === undefined ? '' : 'marked'}`}
         data-node={id}
         aria-pressed={id === origin.id}
         onClick={() => select(id)}
       >
-        <Icon of={ICONS[state] ?? (isRelay ? Waypoints : Server)} />
+        <Icon of={node.asleep ? Moon : (ICONS[state] ?? (isRelay ? Waypoints : Server))} />
         <span class="title">
           <strong>{nameOf(node)}</strong>
           {self && <span class="badge">this node</span>}

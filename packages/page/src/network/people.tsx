@@ -1,32 +1,97 @@
-/** The space that each person offers and uses in a network of friends. */
+/** The people of a network of friends: their space, their last contact, and when their machines were on. */
 import { quotaText } from '@cairn/core'
-import { personName, personUsageText } from '@cairn/core/internal'
-import { status } from '../state/state.ts'
+import { type PersonUsage, personName, personUsageText } from '@cairn/core/internal'
+import { useLoaded } from '../controls/action.tsx'
+import { api } from '../state/api.ts'
+import { type Peer, peers, status } from '../state/state.ts'
+import { stateText } from '../text/network-map.ts'
+import { printable } from '../text/printable.ts'
+import { ago } from '../text/times.ts'
+import { UptimeLegend, UptimeStrip } from './uptime-strip.tsx'
+
+/** The answer of `GET /v1/nodes/uptime`. */
+interface Uptime {
+  startMs: number
+  nodes: { id: string; hours: string }[]
+}
+
+/** The strips gain one mark an hour, so they are loaded this rarely, ms, and when a machine comes or goes. */
+const RELOAD_MS = 10 * 60_000
+
+const isOnline = ({ state }: Peer): boolean => state !== 'dead' && state !== 'left'
 
 export function People() {
   const { people, quota } = status.value ?? {}
+  const round = Math.floor(performance.now() / RELOAD_MS)
+  const connections = peers.value.map(({ state, connected }) => `${state} ${connected}`).join()
+  const { value: uptime, failure } = useLoaded(
+    async () => people && (await api<Uptime>('GET', 'nodes/uptime')),
+    [round, connections, people === undefined]
+  )
   if (people === undefined || quota === undefined) return null
+  const rank = (person: PersonUsage) => `${person.isSelf ? 0 : 1} ${personName(person)}`
   return (
     <section class="card" aria-labelledby="people">
       <div class="toolbar">
         <h2 id="people">People</h2>
-        <span class="soft small">Your quota: {quotaText(quota)}</span>
+        <span class="soft small quota">Your quota: {quotaText(quota)}</span>
       </div>
-      <ul class="machines">
-        {people.map((person) => (
-          <li key={person.nodes[0]?.id}>
-            <strong>{personName(person)}</strong>
-            <div>
-              <progress
-                aria-label={`Space used by ${personName(person)}`}
-                value={person.usedBytes ?? 0}
-                max={person.offeredBytes}
-              />
-              <p class="soft small">{personUsageText(person)}</p>
-            </div>
-          </li>
-        ))}
+      {failure}
+      <ul>
+        {people
+          .toSorted((a, b) => rank(a).localeCompare(rank(b)))
+          .map((person) => (
+            <Person key={person.nodes[0]?.id} person={person} uptime={uptime} />
+          ))}
       </ul>
+      {(uptime?.nodes.length ?? 0) > 0 && <UptimeLegend />}
     </section>
+  )
+}
+
+function contactText(machines: readonly Peer[], { offeredBytes }: PersonUsage): string {
+  if (machines.some(isOnline)) return 'Online now'
+  const agoMs = Math.min(...machines.map(({ goneMs = Number.POSITIVE_INFINITY }) => goneMs))
+  if (Number.isFinite(agoMs)) return `Last contact ${ago(agoMs)}`
+  return machines.length === 0 && offeredBytes === 0 ? 'No longer in the network' : 'No recent contact'
+}
+
+function Person({ person, uptime }: { person: PersonUsage; uptime: Uptime | undefined }) {
+  const name = printable(personName(person))
+  const machines = person.nodes.flatMap(({ id }) => peers.value.find((peer) => peer.id === id) ?? [])
+  return (
+    <li class="person" aria-label={name}>
+      <header>
+        <h3>{name}</h3>
+        <span class="soft small">{contactText(machines, person)}</span>
+      </header>
+      <div class="person-row">
+        <p class="soft small">{personUsageText(person)}</p>
+        {person.offeredBytes > 0 && (
+          <progress
+            aria-label={`Space used by ${name}`}
+            value={person.usedBytes ?? 0}
+            max={person.offeredBytes}
+          />
+        )}
+      </div>
+      <ul>
+        {person.nodes.map(({ id, name }) => {
+          const machine = machines.find((peer) => peer.id === id)
+          const hours = uptime?.nodes.find((node) => node.id === id)?.hours
+          return (
+            <li key={id} class="person-row">
+              <p class="small">
+                {printable(name)}{' '}
+                <span class="soft">{machine ? stateText(machine, Date.now()) : 'gone'}</span>
+              </p>
+              {uptime && hours && (
+                <UptimeStrip name={printable(name)} startMs={uptime.startMs} hours={hours} />
+              )}
+            </li>
+          )
+        })}
+      </ul>
+    </li>
   )
 }

@@ -19,10 +19,10 @@ export function Nodes() {
   return (
     <>
       <Heading title="Nodes" badge={<span class="badge">{count}</span>} primary={isOwner.value && add} />
+      <People />
       <Warnings />
       <NetworkMap />
       <Standing />
-      <People />
       <Storage />
       <div class="columns">
         <Graphs />

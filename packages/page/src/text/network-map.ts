@@ -6,7 +6,7 @@ import { recentMoment } from './times.ts'
 
 type Id = PeerInfo['id']
 
-export interface MapNode extends Pick<PeerInfo, 'id' | 'name' | 'state' | 'zone' | 'self'> {
+export interface MapNode extends Pick<PeerInfo, 'id' | 'name' | 'state' | 'zone' | 'self' | 'asleep'> {
   /** When it went offline, by the browser's clock. */
   goneAtMs?: number | undefined
 }
@@ -97,6 +97,7 @@ const STATES: Record<MapNode['state'], string> = {
 }
 
 /** `offline since 14:03`. */
-export function stateText({ state, goneAtMs }: MapNode, nowMs: number): string {
-  return goneAtMs === undefined ? STATES[state] : `${STATES[state]} since ${recentMoment(goneAtMs, nowMs)}`
+export function stateText({ state, asleep, goneAtMs }: MapNode, nowMs: number): string {
+  const text = asleep ? 'asleep' : STATES[state]
+  return goneAtMs === undefined ? text : `${text} since ${recentMoment(goneAtMs, nowMs)}`
 }
