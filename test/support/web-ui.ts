@@ -43,7 +43,7 @@ export async function inBrowser(
   try {
     browser = await chromium.launch({
       executablePath: path,
-      args: [`--host-resolver-rules=MAP ${HOST} 127.0.0.1`, '--no-proxy-server']
+      args: [`--host-resolver-rules=MAP ${HOST} 127.0.0.1`, '--no-proxy-server', '--disable-audio-output']
     })
     const context = await browser.newContext({ acceptDownloads: true, ...SCREENS[screen] })
     context.setDefaultTimeout(SEEN_MS)

@@ -5,6 +5,7 @@ import { resolvePath } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { SELF_LIMITED, sendBytes } from '../http/download.ts'
+import { playerHeaders } from '../http/sandbox.ts'
 import { headerBytes, STORED_HEADERS } from '../http/stored-headers.ts'
 import { createLimiter } from './admission.ts'
 import { carBytes, carTag, carType, parseCarRequest } from './car.ts'
@@ -208,6 +209,7 @@ async function sendFile(request: FileRequest, file: File, version: CID): Promise
   const { site, signal, address } = request
   const { cid, size, attributes } = file
   const isNamed = 'name' in address.root
+  const type = await typeOfFile(request, file)
   return sendContent(request, {
     size,
     etag: (isNamed ? attributes?.etag : undefined) ?? version.toString(),
@@ -216,7 +218,8 @@ async function sendFile(request: FileRequest, file: File, version: CID): Promise
       : { modifiedMs: attributes.modifiedMs, restoredMs: attributes.restoredMs ?? 0 }),
     headers: {
       ...cacheHeaders(request),
-      'content-type': await typeOfFile(request, file),
+      'content-type': type,
+      ...playerHeaders(type),
       ...storedHeaders(file, isNamed),
       ...fileDisposition(request)
     },

@@ -1,6 +1,6 @@
 /** File preview for images, video, audio and text, with links to the neighbouring photos. */
 import { sized } from '@cairn/core'
-import { ChevronLeft, ChevronRight, EyeOff, FileSymlink } from 'lucide'
+import { ChevronLeft, ChevronRight, EyeOff, FileSymlink, Play } from 'lucide'
 import { useState } from 'preact/hooks'
 import { useKeys, useLoaded, useObjectUrl } from '../controls/action.tsx'
 import { Icon } from '../controls/icon.tsx'
@@ -12,7 +12,7 @@ import { printable } from '../text/printable.ts'
 import { moment } from '../text/times.ts'
 
 const TEXT_BYTES_MAX = 100_000
-/** Encrypted media cannot be streamed, so it is decrypted completely before it is shown. */
+/** Encrypted media cannot be streamed. Above this size, it is decrypted only on request. */
 const DECRYPTED_BYTES_MAX = 200_000_000
 /** Entries of the folder that are searched for photos. */
 const NEIGHBOURS_MAX = 2_000
@@ -43,7 +43,20 @@ function Preview(props: Props) {
   if (type === 'symlink') return <Empty icon={FileSymlink} title={`Symbolic link to ${printable(target)}`} />
   if (kind === 'text' || kind === 'code') return <Text {...props} />
   const isMedia = kind === 'image' || kind === 'video' || kind === 'audio'
-  return isMedia && (props.source.link || size <= DECRYPTED_BYTES_MAX) ? <Media {...props} /> : <NoPreview />
+  if (!isMedia) return <NoPreview />
+  return props.source.link || size <= DECRYPTED_BYTES_MAX ? <Media {...props} /> : <LargeMedia {...props} />
+}
+
+function LargeMedia(props: Props) {
+  const [isWanted, setWanted] = useState(false)
+  if (isWanted) return <Media {...props} />
+  return (
+    <Empty icon={Play} title="This file must be decrypted completely first">
+      <button type="button" onClick={() => setWanted(true)}>
+        Decrypt and open
+      </button>
+    </Empty>
+  )
 }
 
 function NoPreview({ error }: { error?: Error | undefined }) {
@@ -56,14 +69,22 @@ function NoPreview({ error }: { error?: Error | undefined }) {
 
 function Media({ source, file }: Props) {
   const [hasFailed, setFailed] = useState(false)
+  const [doneBytes, onBytes] = useState(0)
   const { value, error } = useLoaded<string | Blob>(
-    (signal) => source.link?.(file) ?? source.read(file, { signal }),
+    (signal) => source.link?.(file) ?? source.read(file, { signal, onBytes }),
     [`${file.cid}`]
   )
   const decrypted = useObjectUrl(typeof value === 'string' ? undefined : value)
   const src = typeof value === 'string' ? value : decrypted
   if (hasFailed || error) return <NoPreview error={error} />
-  if (src === undefined) return <Loading />
+  if (src === undefined && doneBytes === 0) return <Loading />
+  if (src === undefined) {
+    return (
+      <div class="empty">
+        <progress aria-label="Decrypted so far" value={doneBytes} max={file.size} />
+      </div>
+    )
+  }
   const Player = kindOf(file.name) === 'video' ? 'video' : 'audio'
   const onError = (): void => setFailed(true)
   return (

@@ -1,16 +1,26 @@
-/** Downloads. The browser streams plain content itself; encrypted content is decrypted into a blob first. */
+/**
+ * Downloads. The browser streams plain content itself. Encrypted content is decrypted into a blob first, or,
+ * if the browser has no space for that, into a file that the user picks.
+ */
 import { sized } from '@cairn/core'
+import { NoBlobSpaceError } from './blobs.ts'
 import type { Item, Source } from './source.ts'
-import { runTask } from './tasks.ts'
+import { dismiss, type Report, runTask, tasks } from './tasks.ts'
 
 /** Lifetime of a download's object URL, ms. A browser has begun to save by then. */
 const SAVING_MS = 60_000
 
+/** Only Chromium has it, and only in a secure context. */
+declare const showSaveFilePicker:
+  | ((options: { suggestedName: string }) => Promise<FileSystemFileHandle>)
+  | undefined
+
+const nameOf = ({ type, name }: Item): string => (type === 'directory' ? `${name}.zip` : name)
+
 export function download(source: Source, items: readonly Item[]): Promise<void> {
   return runTask('Downloading', async (report) => {
-    for (const item of items) {
-      const { size } = item
-      const name = item.type === 'directory' ? `${item.name}.zip` : item.name
+    for (const [index, item] of items.entries()) {
+      const name = nameOf(item)
       if (source.link !== undefined) {
         // A browser does not show why a download has failed, for example which machines are asleep.
         if (item.type === 'file') await source.read(item, { bytesMax: 1 })
@@ -19,11 +29,10 @@ export function download(source: Source, items: readonly Item[]): Promise<void> 
         save(`${await source.link(item)}?${query}`, name)
         continue
       }
-      const onBytes = (done: number) =>
-        size === undefined
-          ? report(`Decrypting ${name}: ${sized(done)}`)
-          : report(`Decrypting ${name}: ${sized(done)} of ${sized(size)}`, done / size)
-      const url = URL.createObjectURL(await source.read(item, { onBytes }))
+      const blob = await whileOpen(source.read(item, progressOf(item, report))).catch((error: unknown) => {
+        throw error instanceof NoBlobSpaceError ? withAlternative(error, source, items.slice(index)) : error
+      })
+      const url = URL.createObjectURL(blob)
       save(url, name)
       setTimeout(() => URL.revokeObjectURL(url), SAVING_MS)
     }
@@ -31,6 +40,58 @@ export function download(source: Source, items: readonly Item[]): Promise<void> 
   })
 }
 
+function progressOf(item: Item, report: Report): { onBytes(done: number): void } {
+  const { size } = item
+  const lead = `Decrypting ${nameOf(item)}`
+  return {
+    onBytes: (done) =>
+      size === undefined
+        ? report(`${lead}: ${sized(done)}`)
+        : report(`${lead}: ${sized(done)} of ${sized(size)}`, done / size)
+  }
+}
+
+/** This page does the work, so the browser asks before it is closed or reloaded. */
+async function whileOpen<T>(work: Promise<T>): Promise<T> {
+  const ask = (event: Event): void => event.preventDefault()
+  addEventListener('beforeunload', ask)
+  return await work.finally(() => removeEventListener('beforeunload', ask))
+}
+
 function save(href: string, name: string): void {
   Object.assign(document.createElement('a'), { href, download: name }).click()
+}
+
+/** A picker needs a click of its own, so it is only offered. @param left begins with the item that failed */
+function withAlternative(error: Error, source: Source, left: readonly Item[]): Error {
+  const [item, ...others] = left as [Item, ...Item[]]
+  if (typeof showSaveFilePicker === 'undefined') return error
+  const run = () =>
+    runTask('Saving', async (report) => {
+      const file = await showSaveFilePicker({ suggestedName: nameOf(item) }).catch(unlessCancelled)
+      if (file === undefined || source.pieces === undefined) return undefined
+      for (const task of tasks.value) if (task.offer === offer) dismiss(task.id)
+      await whileOpen(writeFile(file, source.pieces(item, progressOf(item, report))))
+      if (others.length > 0) void download(source, others)
+      return `Saved ${nameOf(item)}.`
+    })
+  const offer = { label: 'Save to disk', run }
+  return Object.assign(new Error(`This browser window has no space for ${nameOf(item)}.`), { offer })
+}
+
+function unlessCancelled(error: Error): undefined {
+  if (error.name !== 'AbortError') throw error
+  return undefined
+}
+
+/** The file gets its content only once all has arrived. */
+async function writeFile(file: FileSystemFileHandle, pieces: AsyncIterable<Uint8Array>): Promise<void> {
+  const writable = await file.createWritable()
+  try {
+    for await (const piece of pieces) await writable.write(piece as BufferSource)
+  } catch (error) {
+    await writable.abort()
+    throw error
+  }
+  await writable.close()
 }

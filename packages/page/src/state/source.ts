@@ -6,6 +6,7 @@ import { type GetBlock, openLabel, sealLabel } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { createLru } from '@cairn/core'
 import { api, authorization, base64Of, jsonOf } from './api.ts'
+import { assemble, OPAQUE } from './blobs.ts'
 import { linkTo } from './links.ts'
 import { type Cid, type Entry, type Listing, type ListOptions, listPath } from './listing.ts'
 import { zipOf } from './zip.ts'
@@ -26,6 +27,8 @@ export interface Source {
   list(path: readonly string[], options: ListOptions, signal: AbortSignal): Promise<Listing>
   /** A source without `link` also reads a folder, as a zip. */
   read(file: Item, options: ReadOptions): Promise<Blob>
+  /** The same bytes without a limit on their size. Present if there is no `link`. */
+  pieces?(file: Item, options: ReadOptions): AsyncIterable<Uint8Array>
   /** A URL from which the browser streams a file, or a folder as a zip. Absent for encrypted content. */
   link?(item: Item): Promise<string>
   /** Undefined if the node has none. */
@@ -36,14 +39,24 @@ export interface Source {
 
 /** Size of the cache of folder blocks, which every search and every step into a folder reads again. */
 const CACHED_BYTES = 32 * 1024 * 1024
-/** Size of the parts of an assembled file, bytes. A browser may move such parts to disk. */
-const PART_BYTES = 32 * 1024 * 1024
-/** A browser never displays a blob of this type as a page, but still plays and draws it. */
-const OPAQUE = { type: 'application/octet-stream' }
 
 /** A tree that only the client library reads, with its keys. */
 export function treeSource(client: Client, root: Cid): Source {
   const blocks = createLru<string, Uint8Array>({ max: CACHED_BYTES, weigh: ({ length }) => length })
+  async function* pieces({ cid = root, type, path, size }: Item, { signal, bytesMax, onBytes }: ReadOptions) {
+    if (type !== 'directory' && size === 0) return
+    const range = bytesMax === undefined ? {} : { range: { start: 0, end: bytesMax - 1 } }
+    const content =
+      type === 'directory'
+        ? zipOf(client, [root, ...path].join('/'))
+        : await client.get(cid, { signal, ...range })
+    let done = 0
+    for await (const piece of content) {
+      done += piece.length
+      onBytes?.(done)
+      yield piece
+    }
+  }
   return {
     list(path, options, signal) {
       const getBlock: GetBlock = async (cid) => {
@@ -53,12 +66,8 @@ export function treeSource(client: Client, root: Cid): Source {
       }
       return listPath(root, path, getBlock, options)
     },
-    async read({ cid = root, type, path, size }, { signal, bytesMax, onBytes }) {
-      if (type === 'directory') return await assemble(zipOf(client, [root, ...path].join('/')), onBytes)
-      if (size === 0) return new Blob([], OPAQUE)
-      const range = bytesMax === undefined ? {} : { range: { start: 0, end: bytesMax - 1 } }
-      return await assemble(await client.get(cid, { signal, ...range }), onBytes)
-    }
+    read: (item, options) => assemble(pieces(item, options)),
+    pieces
   }
 }
 
@@ -113,19 +122,4 @@ async function thumbnailAt(url: string, init: RequestInit): Promise<Blob | undef
   const response = await fetch(url, init)
   if (response.status === 400) return undefined
   return response.ok ? await response.blob() : await jsonOf<never>(response)
-}
-
-async function assemble(file: AsyncIterable<Uint8Array>, onBytes: ReadOptions['onBytes']): Promise<Blob> {
-  const parts: Blob[] = []
-  const pieces: BlobPart[] = []
-  let [done, flushed] = [0, 0]
-  for await (const piece of file) {
-    pieces.push(piece as BlobPart)
-    done += piece.length
-    onBytes?.(done)
-    if (done - flushed < PART_BYTES) continue
-    parts.push(new Blob(pieces.splice(0)))
-    flushed = done
-  }
-  return new Blob([...parts, ...pieces], OPAQUE)
 }

@@ -32,6 +32,7 @@ export function dismissDone(): void {
   tasks.value = tasks.value.filter(({ state }) => state !== 'done')
 }
 
+/** @param work may reject with an error that has an `offer` */
 export async function runTask(title: string, work: (report: Report) => Promise<Result>): Promise<void> {
   const id = nextId++
   const update = (next: Omit<Task, 'id'>): void => {
@@ -44,7 +45,8 @@ export async function runTask(title: string, work: (report: Report) => Promise<R
     dismiss(id)
     notify(result)
   } catch (error) {
-    update({ state: 'failed', text: `${title} failed. ${sentence((error as Error).message)}` })
+    const { message, offer } = error as Error & Pick<Task, 'offer'>
+    update({ state: 'failed', text: `${title} failed. ${sentence(message)}`, offer })
   }
 }
 
