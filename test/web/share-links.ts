@@ -66,7 +66,13 @@ test('a link server opens a link until it is revoked or expires, and nothing els
     )
     assert.is(await (await get(`${open.url}/${encodeURIComponent('ä #1.txt')}`)).text(), 'by train')
     assert.match(await (await get(open.url)).text(), /^PK.*by train/s)
+    for (const rest of ['', '/film', '/film?format=raw', '?format=tar', '?format=car', '?view=entries']) {
+      const { status, headers } = await get(open.url + rest, { method: 'HEAD' })
+      assert.match(`${status} ${headers.get('cache-control')}`, /^200 (private, no-cache|no-store)$/, rest)
+    }
     assert.is((await read(keyed.url, 'film')).length, 2_500_000)
+
+    assert.is(await codeOf(client.link('plain/trip', { server: `https://${HOST}/cairn` })), 'BAD_REQUEST')
 
     const diary = await client.locate('plain/diary.txt')
     const others = [plain, sealed, diary].flatMap((cid) => [

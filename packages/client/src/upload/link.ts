@@ -96,7 +96,14 @@ async function serverFor(
   { server, signal }: LinkOptions
 ): Promise<LinkServerChoice> {
   if (server !== undefined) {
-    if (isHttp(server)) return { url: new URL(server).origin, warning: undefined }
+    if (isHttp(server)) {
+      const { origin, href } = new URL(server)
+      if (href === `${origin}/`) return { url: origin, warning: undefined }
+      // The page of a link loads its parts from the root.
+      throw new CairnError('BAD_REQUEST', 'the URL of a link server can have only a host and a port', {
+        hint: `write it as ${origin}, or give the link server a host name of its own`
+      })
+    }
     throw new CairnError('BAD_REQUEST', `${JSON.stringify(server)} is not the URL of a link server`, {
       hint: 'write it as https://links.example or http://192.0.2.1:7491'
     })

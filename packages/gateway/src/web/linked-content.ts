@@ -61,6 +61,7 @@ export async function sendLinked(
   request: LinkRequest
 ): Promise<void> {
   request.res.setHeader('content-security-policy', POLICY)
+  request.res.setHeader('cache-control', 'no-store')
   try {
     await serve(site, link, rest, request)
   } catch (error) {
@@ -110,5 +111,5 @@ async function serve(site: Site, link: LinkedContent, rest: string, request: Lin
   if (link.hidesRoot && format !== undefined && format !== 'zip')
     throw new HttpError(400, `this link cannot be downloaded as ${format}`)
   const wanted = { format, parameters: new Map() }
-  await respond({ site, address, wanted, req, res, getBlock, signal }, found)
+  await respond({ site, address, wanted, req, res, getBlock, signal, isLink: true }, found)
 }

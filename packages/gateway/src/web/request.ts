@@ -17,6 +17,8 @@ export interface FileRequest {
   address: Address
   /** When the content of the address's name was last replaced as a whole. */
   replacedMs?: number
+  /** The URL is a link, which may expire or be revoked. */
+  isLink?: boolean
   wanted: RequestedFormat
   req: IncomingMessage
   res: ServerResponse

@@ -58,8 +58,9 @@ export async function respond(request: FileRequest, found: Found): Promise<void>
   })
 }
 
-/** A name can change at any time, so clients must revalidate. */
-function cacheHeaders({ address }: FileRequest, immutablePolicy = FOREVER): OutgoingHttpHeaders {
+/** A name can change and a link can end at any time, so clients must revalidate. */
+function cacheHeaders({ address, isLink }: FileRequest, immutablePolicy = FOREVER): OutgoingHttpHeaders {
+  if (isLink) return { 'cache-control': 'private, no-cache' }
   return { 'cache-control': 'cid' in address.root ? immutablePolicy : 'no-cache' }
 }
 

@@ -42,6 +42,7 @@ links('a link opens only its own content, in a sandbox', async () => {
     assert.equal([page.status, await page.text()], [200, '<script>alert(1)</script>'])
     const rules = page.headers.get('content-security-policy') ?? ''
     assert.match(rules, /default-src 'none'.*; sandbox$/)
+    assert.is(page.headers.get('cache-control'), 'private, no-cache')
     const part = await fetch(`${serving.url}${path}/a.txt`, { headers: { range: 'bytes=1-' } })
     assert.equal([part.status, await part.text()], [206, 'i'])
     const zip = await fetch(`${serving.url}${path}?filename=Photos.zip`)
