@@ -48,12 +48,16 @@ function readRetention(root: XmlElement): NonNullable<Amendment['retention']> {
     : 'none'
 }
 
+const child = (parent: XmlElement, name: string) => parent.children.find((one) => one.name === name) ?? parent
+
+/** Undefined if a server without ACLs has made this one up. */
+export const aclOwnerOf = (root: XmlElement): string | undefined =>
+  childText(child(root, 'Owner'), 'ID') || undefined
+
 /** @throws S3Error if the ACL has a grant that Cairn cannot store */
 export function isPublicAcl(root: XmlElement): boolean {
-  const child = (parent: XmlElement, name: string) =>
-    parent.children.find((one) => one.name === name) ?? parent
-  const ownerId = childText(child(root, 'Owner'), 'ID')
-  if (!ownerId) return false // a server without ACLs has made it up
+  const ownerId = aclOwnerOf(root)
+  if (ownerId === undefined) return false
   const grants = child(root, 'AccessControlList').children.filter(
     (grant) => childText(child(grant, 'Grantee'), 'ID') !== ownerId
   )

@@ -6,12 +6,14 @@ import { escapeBucketName } from '../s3/address.ts'
 import { readObjectLock } from '../s3/bucket-versioning.ts'
 import { readCors } from '../s3/cors-rules.ts'
 import { checkLifecycle, readLifecycle } from '../s3/lifecycle-rules.ts'
+import { WEBSITE_ALTERNATIVE } from '../s3/refused-operations.ts'
 import { readBlock } from '../s3/setting-operations.ts'
 import { changeSettings } from '../s3/settings-change.ts'
 import { BUCKET_TAGS_MAX, readTags } from '../s3/tags.ts'
 import { childText, readXml, type XmlElement } from '../s3/xml.ts'
-import { isPublicAcl } from './attributes.ts'
+import { aclOwnerOf, isPublicAcl } from './attributes.ts'
 import { findingOf, type Job } from './job.ts'
+import { listTarget } from './target.ts'
 
 export type Protection = Pick<BucketSettings, 'versioning' | 'objectLock'>
 
@@ -21,8 +23,10 @@ const UNSUPPORTED = {
   logging: { kind: 'omitted', message: "logging: use the node's access log" },
   notification: { kind: 'omitted', message: 'notification: Cairn sends none' },
   replication: { kind: 'omitted', message: 'replication: Cairn replicates only within its network' },
-  website: { kind: 'omitted', message: 'website: serve the files with cairn start --files' }
+  website: { kind: 'omitted', message: `website: Cairn hosts none. ${WEBSITE_ALTERNATIVE}` }
 } as const
+
+const NO_BLOCK = { blockPublicAcls: false, blockPublicPolicy: false, restrictPublicBuckets: false }
 
 /** They decide what is listed and copied, so a failure to read them ends the import. */
 export async function readProtection({
@@ -55,7 +59,7 @@ export async function importFirstSettings(job: Job, { versioning, objectLock }: 
   const isLockNew = objectLock !== undefined && (await snapshot.settings()).objectLock === undefined
   if (versioning !== undefined)
     await changeSettings(buckets, bucket, { versioning: 'enabled', ...(isLockNew && { objectLock: {} }) })
-  await importSetting(job, 'publicAccessBlock', 'publicAccessBlock', (body) => readBlock(readXml(body)))
+  await importPublicAccessBlock(job)
   await importSetting(job, 'policy', 'policy', (body) => renamedPolicy(job, body.toString()))
   await importSetting(job, 'acl', 'acl', (body) => (isPublicAcl(readXml(body)) ? PUBLIC_READ : undefined))
   await importSetting(job, 'cors', 'cors', (body) => readCors(readXml(body)))
@@ -71,6 +75,39 @@ export async function importFirstSettings(job: Job, { versioning, objectLock }: 
         message: `${subresource} was not checked: ${findingOf(error).message}`
       })
     }
+  }
+}
+
+/**
+ * MinIO and Garage accept `public-read` and ignore it, so applications send it for private objects. Cairn
+ * would obey it. A bucket that is in use already keeps its behaviour, and gets a warning.
+ */
+async function importPublicAccessBlock(job: Job): Promise<void> {
+  const { buckets, bucket, report } = job
+  if (!(await lacksAcls(job)))
+    return await importSetting(job, 'publicAccessBlock', 'publicAccessBlock', (body) =>
+      readBlock(readXml(body))
+    )
+  const { publicAccessBlock: current } = await (await buckets.snapshot(bucket)).settings()
+  if (current?.ignorePublicAcls) return
+  const lead = 'acl: the source ignores public-read on an upload'
+  if ((await listTarget(job).next()).done !== true) {
+    const message = `${lead}, but this bucket makes such an object public. To stop that, set IgnorePublicAcls`
+    return await report({ kind: 'notice', message })
+  }
+  const publicAccessBlock = { ...NO_BLOCK, ...current, ignorePublicAcls: true }
+  await changeSettings(buckets, bucket, { publicAccessBlock })
+  await report({ kind: 'notice', message: `${lead}, so this bucket does too (IgnorePublicAcls)` })
+}
+
+/** A server without ACLs has none for the bucket, or makes one up. */
+async function lacksAcls({ connection }: Job): Promise<boolean> {
+  try {
+    const body = await connection.readOptional('acl')
+    return body === undefined || aclOwnerOf(readXml(body)) === undefined
+  } catch (error) {
+    findingOf(error) // the import of the ACL reports it
+    return false
   }
 }
 

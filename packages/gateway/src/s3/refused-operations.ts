@@ -1,5 +1,9 @@
 /** S3 operations that Cairn refuses with NotImplemented, grouped by the alternative that the error names. */
 
+/** The file server is no alternative, because it serves every unencrypted bucket without a key. */
+export const WEBSITE_ALTERNATIVE =
+  'Make the bucket public with a bucket policy, and let a reverse proxy add the index and error pages.'
+
 export interface RefusedS3Operation {
   name: string
   /** As in `S3Operation`. */
@@ -43,7 +47,7 @@ const GROUPS: readonly { alternative: string; routes: Readonly<Record<string, st
     }
   },
   {
-    alternative: 'Serve files with `cairn start --files`.',
+    alternative: WEBSITE_ALTERNATIVE,
     routes: { DeleteBucketWebsite: 'DELETE /bucket?website', PutBucketWebsite: 'PUT /bucket?website' }
   },
   {

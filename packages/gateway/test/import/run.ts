@@ -361,6 +361,25 @@ test(
 )
 
 test(
+  'public-read stays without effect if the source has no ACLs',
+  withPair(async (pair) => {
+    const { source, target } = pair
+    await put(source.owner, 'a')
+    pair.fault = (url, body, res) => (url.includes('?acl') ? refuse(res, 501, 'NotImplemented') : body)
+    assert.match(`${(await pair.run()).findings}`, /^notice -: acl: .* so this bucket does too \(\w+\)$/)
+    assert.equal((await pair.run()).findings, [])
+    await target.owner.putObject({ Bucket, Key: 'invoice', Body: 'x', ACL: 'public-read' })
+    const statusWithoutKey = async () =>
+      (await fetch(`${target.serving.url}/${Bucket}/invoice`, { method: 'HEAD' })).status
+    assert.is(await statusWithoutKey(), 403)
+
+    await target.owner.deletePublicAccessBlock({ Bucket })
+    assert.match(`${(await pair.run()).findings}`, 'but this bucket makes such an object public')
+    assert.is(await statusWithoutKey(), 200, "the owner's choice stays")
+  })
+)
+
+test(
   'an unrelated bucket, a reserved key and a page that is no listing are refused',
   withPair(async (pair) => {
     await Promise.all([put(pair.source.owner, 'a'), put(pair.target.owner, 'ours')])
