@@ -8,8 +8,19 @@ import { readRecord } from '@cairn/backup/internal'
 import type { Locator, Page } from 'playwright-core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { ownSecret } from '../../packages/cli/test/support/internals.ts'
+import { eventually, SLOW_POLL_MS } from '../support/eventually.ts'
 import { run as execute, inside, limitRate, type Space, spaces, WHY_NO_SPACES } from '../support/netns.ts'
-import { cairn, lastJson, type Node, stop, type World, withNodes } from '../support/nodes.ts'
+import {
+  cairn,
+  clientOf,
+  lastJson,
+  MEET_MS,
+  type Node,
+  stop,
+  type World,
+  withNodes
+} from '../support/nodes.ts'
 import {
   button,
   choose,
@@ -114,6 +125,25 @@ async function failAndRecover(page: Page, documents: string): Promise<void> {
   await reviewBoth(page, 'backups-local')
 }
 
+/** Whoever has the laptop can remove a state, but the server retains it. */
+async function bringBack(page: Page, laptop: Node): Promise<void> {
+  const client = clientOf([laptop], { secrets: [(await ownSecret(laptop.home)).secret] })
+  const lock = await eventually(
+    'a state is locked',
+    MEET_MS,
+    async () => (await client.locks.list())[0],
+    SLOW_POLL_MS
+  )
+  await client.pins.rm(lock.root)
+  await page.getByText('still have 1 removed state of Documents').waitFor()
+  await reviewBoth(page, 'removed-state')
+  await press(button(page, 'Bring back'))
+  await gone(button(page, 'Bring back'))
+  await region(page, 'Documents')
+    .getByText(/2 states$/)
+    .waitFor()
+}
+
 async function restoreVersions(page: Page, documents: string): Promise<void> {
   const letters = join(documents, 'letters')
   await press(link(region(page, 'Documents'), 'Restore'))
@@ -201,6 +231,7 @@ async function play(world: World, space: Space): Promise<void> {
     await createBackup(page, user)
     await directRun(page, laptop, space)
     await failAndRecover(page, documents)
+    await bringBack(page, laptop)
     await restoreVersions(page, documents)
   })
   const { phrase } = await run(laptop, 'key', 'phrase')

@@ -74,7 +74,7 @@ async function signInLink(session: Session): Promise<string> {
   const isLocal = (await localTargets(home)).some(({ url }) => url === targets[0]?.url)
   const secret = isLocal ? await readSecret(home) : undefined
   const url = publicLink(await (await session.firstClient()).page({ secret }), targets)
-  await grantLocalAuthority(home, url)
+  await grantLocalAuthority(home, url, session.out.warn)
   return url
 }
 

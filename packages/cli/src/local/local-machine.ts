@@ -30,7 +30,7 @@ export async function openLocalMachine(options: Options): Promise<LocalMachine &
       runCommand: (name, args, watching) => runCommand({ home, url, out, ...watching }, name, args)
     })
   return {
-    keys: await openLocalKeys(home),
+    keys: await openLocalKeys(home, out.warn),
     async call(name, request, signal) {
       machine ??= open(options.url())
       return await (await machine).calls[name](request, signal).catch(explain)

@@ -16,7 +16,7 @@ import {
   saveSchedule,
   unschedule
 } from './schedules.ts'
-import { browse, listStored, search, versionsOf } from './states.ts'
+import { bringBack, browse, listRemoved, listStored, search, versionsOf } from './states.ts'
 
 export interface MachineOptions extends Scheduling, Restoring {
   /** That of the node's HTTP API. */
@@ -55,6 +55,8 @@ export async function openMachine(options: MachineOptions): Promise<Machine> {
     pause: ({ name }) => pause(options, name),
     cancel: ({ name }) => runs.stop(name, 'cancelled'),
     stored: async (_, signal) => ({ backups: await listStored(await contextOf(signal)) }),
+    removed: async (_, signal) => ({ backups: await listRemoved(await contextOf(signal)) }),
+    'bring-back': async ({ name }, signal) => bringBack(await contextOf(signal), name),
     browse: async (request, signal) => browse(await contextOf(signal), request),
     search: async (request, signal) => search(await contextOf(signal), request),
     versions: async ({ name, path }, signal) => ({

@@ -5,9 +5,11 @@ import type { Progress } from '@cairn/gateway/internal/local'
 export type StopReason = 'cancelled' | 'suspended'
 
 export interface ActiveRun {
-  /** Aborts with a `StopReason`. */
+  /** Aborts with a `StopReason`, and otherwise at the end. */
   readonly signal: AbortSignal
   progress?: Progress | undefined
+  /** The size of all its files, which stands for the total until the run knows that. */
+  estimate?: { bytes?: number }
   end(): void
 }
 
@@ -42,6 +44,7 @@ export function createRunControl(): RunControl {
       const { promise: finished, resolve } = Promise.withResolvers<void>()
       const end = (): void => {
         runs.delete(name)
+        stop.abort()
         resolve()
       }
       const run = { signal: stop.signal, end }

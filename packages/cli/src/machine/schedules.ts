@@ -22,10 +22,10 @@ import {
   writeRecord
 } from '@cairn/backup/internal'
 import { CairnError, toRefName } from '@cairn/core'
-import type { BackupPlan, ScheduledBackup } from '@cairn/gateway/internal/local'
+import type { BackupPlan, Progress, ScheduledBackup } from '@cairn/gateway/internal/local'
 import { parseName } from '../session/parse.ts'
 import { absolutePath } from './folders.ts'
-import type { RunControl } from './run-control.ts'
+import type { ActiveRun, RunControl } from './run-control.ts'
 
 export interface Scheduling {
   home: string
@@ -55,7 +55,7 @@ export async function listSchedules({ home, runs: control }: Scheduling) {
       isCommand: isCommand(schedule),
       isPaused: schedule.isPaused === true,
       isOverdue: isOverdue(schedule, runs, Date.now()),
-      run: active === undefined ? queued : { type: 'running', progress: active.progress },
+      run: active === undefined ? queued : { type: 'running', progress: progressOf(home, schedule, active) },
       nextMs: nextRunMs(schedule, runs?.attemptMs ?? createdMs),
       savedMs: runs?.unconfirmedMs ?? runs?.successMs,
       isOnlyHere: runs?.unconfirmedMs !== undefined,
@@ -64,6 +64,20 @@ export async function listSchedules({ home, runs: control }: Scheduling) {
     }
   })
   return { schedules: schedules.sort((a, b) => a.name.localeCompare(b.name)), damaged }
+}
+
+/** A total costs a second walk of the folders, so it is counted only once a browser asks for the progress. */
+function progressOf(home: string, schedule: Schedule, run: ActiveRun): Progress | undefined {
+  if (run.progress === undefined || run.progress.totalBytes !== undefined) return run.progress
+  if (run.estimate === undefined && !isCommand(schedule)) {
+    const plan = { paths: pathsOf(schedule), exclude: settingsOfArgs(schedule.args).exclude }
+    run.estimate = {}
+    measurePlan(home, plan, run.signal).then(
+      (bytes) => Object.assign(run, { estimate: { bytes } }),
+      () => {} // the run has finished, or reports the same error
+    )
+  }
+  return { ...run.progress, totalBytes: run.estimate?.bytes }
 }
 
 /** @throws CairnError BAD_REQUEST, or a system error, unless the paths exist and can form one backup */

@@ -10,6 +10,8 @@ import {
   listVersions,
   parseTitle,
   readBackupRecord,
+  removedLockedStates,
+  restoreLockedState,
   withFileBytes
 } from '@cairn/backup/internal'
 import type { Ref } from '@cairn/client'
@@ -49,6 +51,17 @@ export async function listStored(context: Context): Promise<StoredBackup[]> {
     })
   }
   return backups.sort((a, b) => a.name.localeCompare(b.name))
+}
+
+export async function listRemoved({ client, signal }: Context): Promise<{ name: string; states: number }[]> {
+  const removed = await removedLockedStates(await client(), signal)
+  return [...removed].map(([name, states]) => ({ name, states: states.length }))
+}
+
+export async function bringBack({ signal, ...context }: Context, name: string): Promise<void> {
+  const client = await context.client()
+  for (const state of (await removedLockedStates(client, signal)).get(name) ?? [])
+    await restoreLockedState(client, state, signal)
 }
 
 /** Only a state can be a source, and so neither a link nor an option. @throws CairnError BAD_REQUEST */

@@ -34,7 +34,7 @@ export function reporterOf(out: Output): Reporter {
       printProgress?.(event)
       print(out, event)
     },
-    showsProgress: out.live.enabled || printProgress !== undefined
+    showsProgress: out.live.enabled
   }
 }
 

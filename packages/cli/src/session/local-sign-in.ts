@@ -22,31 +22,40 @@ const markOf = (home: string, code: string): string => join(folderOf(home), `${h
 const keyFileOf = (home: string, key: string, token: string): string =>
   join(folderOf(home), `${hashOf(key, token)}.key`)
 
+type Warn = (text: string) => void
+
+/** The operator needs the web UI most when the disk is full or read-only, so the sign-in itself succeeds. */
+function withoutAuthority(warn: Warn): (error: Error) => undefined {
+  return ({ message }) => void warn(`this sign-in cannot back up or restore folders: ${message}`)
+}
+
 /**
  * Lets a sign-in link confer local authority, if it leads to a node of this data directory. The code of any
  * other node stays unmarked.
  */
-export async function grantLocalAuthority(home: string, link: string): Promise<void> {
+export async function grantLocalAuthority(home: string, link: string, warn: Warn): Promise<void> {
   const { origin, hash } = new URL(link)
   const code = new URLSearchParams(hash.slice(1)).get('sign-in')
   if (code === null) throw new RangeError('this is not a sign-in link')
   for (const candidate of [home, ...(await clusterHomes(home)).map((node) => node.home)]) {
     const { url, localUrl } = (await readRunning(candidate)) ?? {}
-    if (url === origin || localUrl === origin) return await add(candidate, markOf(candidate, code))
+    if (url === origin || localUrl === origin)
+      return await add(candidate, markOf(candidate, code)).catch(withoutAuthority(warn))
   }
 }
 
 /** The node creates the folder, so that it still owns it after root has run `cairn open`. */
-export async function openLocalKeys(home: string): Promise<LocalKeys> {
+export async function openLocalKeys(home: string, warn: Warn): Promise<LocalKeys> {
   // A full or read-only disk must not stop the node. `cairn open` tries again, and reports the error.
   await Promise.allSettled([mkdir(folderOf(home), { mode: 0o700 })])
+  const issue: LocalKeys['issue'] = async (code, token) => {
+    if ((await ifExists(unlink(markOf(home, code)).then(() => true))) !== true) return undefined
+    const key = randomBytes(KEY_BYTES).toString('base64url')
+    await add(home, keyFileOf(home, key, token))
+    return key
+  }
   return {
-    async issue(code, token) {
-      if ((await ifExists(unlink(markOf(home, code)).then(() => true))) !== true) return undefined
-      const key = randomBytes(KEY_BYTES).toString('base64url')
-      await add(home, keyFileOf(home, key, token))
-      return key
-    },
+    issue: (code, token) => issue(code, token).catch(withoutAuthority(warn)),
     async isValid(key, token) {
       const stats = await ifExists(stat(keyFileOf(home, key, token)))
       return stats !== undefined && Math.abs(Date.now() - stats.mtimeMs) < KEY_MS

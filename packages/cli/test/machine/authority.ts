@@ -1,7 +1,7 @@
 // limit: 120 s
 /** Only the sign-in of `cairn open`, in the web UI on this machine, reaches the machine's files. */
 import { once } from 'node:events'
-import { mkdir, readdir, utimes, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, rm, utimes, writeFile } from 'node:fs/promises'
 import { type IncomingMessage, request } from 'node:http'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
@@ -43,7 +43,7 @@ async function serve(home: string, invite?: string) {
   }
   const open = async (): Promise<string> => {
     const link = await client.page()
-    await grantLocalAuthority(home, link)
+    await grantLocalAuthority(home, link, assert.unreachable)
     return link
   }
   return { node, url, client, signIn, open, stop: () => servers.close().then(() => node.stop()) }
@@ -82,7 +82,7 @@ test('every local route refuses all but the sign-in of cairn open on this machin
       const elsewhere = await other.signIn(await other.open())
       await isRefused('the local key of another node', { ...elsewhere, origin: url })
       const foreignLink = await own.client.page()
-      await grantLocalAuthority(otherHome, foreignLink)
+      await grantLocalAuthority(otherHome, foreignLink, assert.unreachable)
       await isRefused('cairn open --node', await own.signIn(foreignLink))
 
       const { origin: __, ...withoutOrigin } = local
@@ -111,6 +111,13 @@ test('every local route refuses all but the sign-in of cairn open on this machin
       const reply = await fetch(`${url}/v1/token`, { headers: revoked })
       await own.client.tokens.rm(((await reply.json()) as { id: string }).id)
       await isRefused('a revoked sign-in', revoked, 401)
+
+      await rm(join(home, 'sign-ins'), { recursive: true })
+      await writeFile(join(home, 'sign-ins'), '')
+      const [link, warnings] = [await own.client.page(), [] as string[]]
+      await grantLocalAuthority(home, link, (text) => warnings.push(text))
+      assert.match(warnings.join(), /cannot back up or restore/)
+      assert.is((await own.signIn(link))['cairn-local-key'], '', 'a sign-in without a writable directory')
     } finally {
       await other.stop()
       await own.stop()

@@ -63,6 +63,8 @@ const REQUESTS: { [Name in keyof LocalCalls]: z.ZodType<LocalCalls[Name]['reques
   pause: named,
   cancel: named,
   stored: nothing,
+  removed: nothing,
+  'bring-back': named,
   browse: z.strictObject({ ...source, limit: z.int().min(1).max(LISTED_MAX) }),
   search: named.extend({ text: line }),
   versions: named.extend({ path: entryPath }),

@@ -7,6 +7,7 @@ import { Archive, CalendarClock, Plus } from 'lucide'
 import { useState } from 'preact/hooks'
 import { BackupCard } from '../backups/backup-card.tsx'
 import { PlanDialog } from '../backups/plan-dialog.tsx'
+import { RemovedStates } from '../backups/removed.tsx'
 import { RestoreCards } from '../backups/restore-cards.tsx'
 import { useLoaded } from '../controls/action.tsx'
 import { openDialog } from '../controls/dialog.tsx'
@@ -96,7 +97,7 @@ const NEW_BACKUP = { label: 'New backup', icon: Plus, run: () => openDialog(<Pla
 function LocalBackups() {
   useActivity()
   const [isListed, setListed] = useState(false)
-  const { value, failure } = useLoaded(
+  const { value, failure, reload } = useLoaded(
     (signal) => local('stored', {}, signal),
     [outcomes(), names.value?.length]
   )
@@ -114,6 +115,7 @@ function LocalBackups() {
           {printable(text)}
         </p>
       ))}
+      <RemovedStates onChange={reload} />
       <RestoreCards />
       {all.map((name) => (
         <BackupCard

@@ -139,6 +139,9 @@ export interface LocalCalls {
   cancel: Call<Named>
 
   stored: Call<object, { backups: StoredBackup[] }>
+  /** States that were removed, but that friends' machines retain under a lock. */
+  removed: Call<object, { backups: { name: string; states: number }[] }>
+  'bring-back': Call<Named>
   browse: Call<Source & { limit: number }, StoredEntry & { entries: readonly StoredEntry[]; more: boolean }>
   /** Each version of the matching files. `warning` says why some states were not searched. */
   search: Call<Named & { text: string }, { versions: Version[]; more: boolean; warning?: string | undefined }>
