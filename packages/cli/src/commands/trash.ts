@@ -99,9 +99,9 @@ async function restore(session: Session, selector: string, command: Command): Pr
   const { into } = command.opts<{ into?: string }>()
   const all = await client.trash.list({ signal: session.signal })
   const hasEntry = all.some((entry) => entry.id === selector || isOf(entry, selector))
-  if (hasEntry) await restoreFromTrash(session, client, select(all, selector)[0], into)
-  // A thief may have bypassed the trash, or left an entry that lacks the locked states.
+  // A thief may have bypassed the trash, or left an entry that fails or lacks the locked states.
   const states = into === undefined ? await restoreRemovedStates(session, selector) : 0
+  if (hasEntry) await restoreFromTrash(session, client, select(all, selector)[0], into)
   if (!hasEntry && states === 0) throw noEntry(selector)
 }
 

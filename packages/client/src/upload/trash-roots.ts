@@ -154,12 +154,18 @@ export async function restoreRoots(
   const pinned = new Set(items.flatMap(({ kind, root }) => (kind === 'pin' ? root : [])))
   const skippedKeys: string[] = []
   let present = 0
-  for (const { kind, name, root, bytes: _, ...terms } of items) {
+  // Pins come first, because they need no quorum of a lost machine's voters.
+  const pinsFirst = items.toSorted((a, b) => Number(b.kind === 'pin') - Number(a.kind === 'pin'))
+  for (const { kind, name, root, bytes: _, ...terms } of pinsFirst) {
     if (kind === 'pin' || name === undefined) {
       await deps.pins.add(root, { ...omitUndefined({ name }), ...terms, hide: false, signal })
       continue
     }
-    const now = await setIfFree(deps.refs, name, root, { ...terms, signal })
+    const now = await setIfFree(deps.refs, name, root, { ...terms, signal }).catch((cause: unknown) => {
+      if (!CairnError.is(cause, 'TOO_FEW_REPLICAS') || pinned.size === 0) throw cause
+      const message = 'the states and pins are restored and can be read, but the name has no quorum'
+      throw new CairnError(cause.code, message, { cause, ...omitUndefined({ hint: cause.shellHint }) })
+    })
     if (now === undefined) continue
     if (`${now}` === root || pinned.has(root)) present++
     else skippedKeys.push((await nameDecryptor(deps.encryption.secrets)({ name })).name)
