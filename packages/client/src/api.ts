@@ -230,10 +230,18 @@ export interface Client extends AdminCalls, AdmissionCalls {
   /**
    * The directories and files that a ref already retains, and their copies, for `putDir`. Undefined if it is
    * missing or too large. With `pin`, those of that pin instead: a later state that the ref has not got yet.
+   *
+   * `unchanged` is the result of an earlier put whose entries are known to be the same now. The tree is then
+   * not read, and `putDir` only commits it again. Undefined unless the ref has that tree, with no block missing.
    */
   kept(
     name: string,
-    options?: Signalled & KeptLimit & { cache?: TreeCache | undefined; pin?: Pin | undefined }
+    options?: Signalled &
+      KeptLimit & {
+        cache?: TreeCache | undefined
+        pin?: Pin | undefined
+        unchanged?: { cid: CID; digests: CID | undefined }
+      }
   ): Promise<Kept | undefined>
   /** The state that a put under this name would replace. Undefined if there is none. */
   nameState(name: string, options?: Signalled): Promise<{ ref: Ref; encrypted: boolean } | undefined>

@@ -1,14 +1,16 @@
 /** Files in HOME/cache. Each has a line with its SHA-256, a line with its key, and a body. */
 import { createHash } from 'node:crypto'
-import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rm, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
-import { replaceFile } from '@cairn/blocks/internal/node'
+import { ifExists, replaceFile } from '@cairn/blocks/internal/node'
 import type { LimitTracker } from './incremental-limits.ts'
 
 export interface CacheFile {
   /** Empty if the file is unreadable or fails its checksum. */
   read(): Promise<Buffer>
   write(body: readonly Uint8Array[]): Promise<void>
+  /** Counts as a write for the eviction. */
+  touch(): Promise<void>
 }
 
 interface CacheFileId {
@@ -43,8 +45,9 @@ export function openCacheFile(
       await mkdir(directory, { recursive: true, mode: 0o700 })
       // Flushed, or a power cut after a backup would make the next one read every file.
       await replaceFile(path, [headerOf(body), ...body], { flush: true })
-      await evict(directory, limits)
-    }
+      await evict(directory, extension, limits)
+    },
+    touch: () => ifExists(utimes(path, new Date(), new Date()))
   }
 }
 
@@ -52,18 +55,17 @@ function sha256(text: string, parts: readonly Uint8Array[] = []): string {
   return parts.reduce((hash, part) => hash.update(part), createHash('sha256').update(text)).digest('hex')
 }
 
-async function evict(directory: string, { max, exceeded }: LimitTracker): Promise<void> {
-  const filesMax = 2 * max.folders
+async function evict(directory: string, extension: string, { max, exceeded }: LimitTracker): Promise<void> {
   const names: string[] = []
   for (const name of await readdir(directory)) {
     if (name.endsWith(OBSOLETE_EXTENSION)) await rm(join(directory, name), { force: true })
-    else names.push(name)
+    else if (name.includes(`.${extension}`)) names.push(name)
   }
-  if (names.length <= filesMax) return
+  if (names.length <= max.folders) return
   exceeded.add('folders')
   const aged = await Promise.all(
     names.map(async (name) => ({ name, ms: (await stat(join(directory, name))).mtimeMs }))
   )
   aged.sort((a, b) => b.ms - a.ms)
-  for (const { name } of aged.slice(filesMax)) await rm(join(directory, name), { force: true })
+  for (const { name } of aged.slice(max.folders)) await rm(join(directory, name), { force: true })
 }

@@ -14,7 +14,7 @@ export const INCREMENTAL_LIMITS = {
   treeBlocks: 5_000_000,
   /** A small file takes about 180 bytes, or 280 if it is encrypted. */
   treeBytes: 1024 * MIB,
-  /** Folders with caches, at two files each. The least recently written file is evicted first. */
+  /** Folders with caches, at one file of each kind. The least recently used file is evicted first. */
   folders: 32
 }
 

@@ -10,7 +10,7 @@ import { resolve } from 'node:path'
 import { parseCid, type Root, textOfCid } from '@cairn/blocks'
 import type { Kept, KnownFile } from '@cairn/client'
 import { openCacheFile } from './cache-file.ts'
-import { trackLimits } from './incremental-limits.ts'
+import { type LimitTracker, trackLimits } from './incremental-limits.ts'
 import { createSettling, settlingTimeMs } from './settling-time.ts'
 
 const VERSION = 2
@@ -41,6 +41,8 @@ export interface StatCache {
   onFile(path: readonly string[], file: Root, digests: KnownFile['digests']): void
   /** The files that were skipped as unchanged. */
   readonly unchanged: { files: number; bytes: number }
+  /** All files so far. Undefined if one was too recent for the cache. */
+  settled(): { files: number; bytes: number } | undefined
   /**
    * @param options `retainsUnvisited`: the walk has ended early, so the files that it has not met may still
    * exist
@@ -59,11 +61,8 @@ export interface StatCacheId {
   isFile?: boolean
 }
 
-export async function openStatCache(
-  home: string,
-  { path, name, settings, ignoreInode = false, isFile = false }: StatCacheId,
-  limits = trackLimits()
-): Promise<StatCache> {
+function filesOf(home: string, id: StatCacheId, limits: LimitTracker) {
+  const { path, name, settings, ignoreInode = false, isFile = false } = id
   const fileFor = (...key: string[]) => {
     const id = { key: JSON.stringify([VERSION, ...key]), extension: 'files' }
     return openCacheFile(home, { ...id, settings: JSON.stringify(settings) }, limits)
@@ -71,7 +70,19 @@ export async function openStatCache(
   // Without inodes, a file of another folder could pass for the same.
   const [byName, byPath] = [fileFor(name), fileFor(resolve(path), name)]
   const isByPath = ignoreInode || isFile
-  const [file, other] = isByPath ? [byPath, byName] : [byName, byPath]
+  return { file: isByPath ? byPath : byName, other: isByPath ? byName : byPath, isByPath }
+}
+
+export const touchStatCache = (home: string, id: StatCacheId, limits: LimitTracker): Promise<void> =>
+  filesOf(home, id, limits).file.touch()
+
+export async function openStatCache(
+  home: string,
+  id: StatCacheId,
+  limits = trackLimits()
+): Promise<StatCache> {
+  const { ignoreInode = false, isFile = false } = id
+  const { file, other, isByPath } = filesOf(home, id, limits)
   const own = await file.read()
   // Version 0.5.1 always included the path.
   const body = own.length > 0 || isByPath ? own : await other.read()
@@ -90,6 +101,8 @@ export async function openStatCache(
   }
   const readFiles = new Map<string, string>()
   const unchanged = { files: 0, bytes: 0 }
+  const added = { files: 0, bytes: 0 }
+  let hasRecentFiles = false
   /** The offset of the last line that the walk has met. The lines are in the order of a walk. */
   let visitedUpTo = -1
   const lineOf = (parts: readonly string[]): Line | undefined => {
@@ -98,6 +111,10 @@ export async function openStatCache(
   }
   return {
     unchanged,
+    settled: () =>
+      hasRecentFiles
+        ? undefined
+        : { files: unchanged.files + added.files, bytes: unchanged.bytes + added.bytes },
     known(parts, stats) {
       const line = lineOf(parts)
       return line?.stats.startsWith(comparedStats(stats, ignoreInode)) ? fileOf(line) : undefined
@@ -111,6 +128,7 @@ export async function openStatCache(
     shouldFlush: settling.shouldFlush,
     onRead(parts, stats, openedMs, wasFlushed = false) {
       if (settling.hasSettled(stats, openedMs, wasFlushed)) readFiles.set(parts.join('/'), statsOf(stats))
+      else hasRecentFiles = true
     },
     onFile(parts, { cid, size, dagSize }, digests) {
       const [key, text] = [parts.join('/'), textOfCid(cid.bytes)]
@@ -118,6 +136,8 @@ export async function openStatCache(
       if (start !== undefined) visitedUpTo = Math.max(visitedUpTo, start)
       if (stats !== undefined) {
         readFiles.delete(key)
+        added.files++
+        added.bytes += size
         const line = JSON.stringify({ path: key, stats, cid: text, size, dagSize, digests } satisfies Line)
         if (reserve(Buffer.byteLength(line))) next.add(line)
         return
@@ -168,7 +188,7 @@ function statsOf({ size, mtimeNs, ctimeNs, ino, dev }: BigIntStats): string {
 }
 
 /** The start of `statsOf` that must be equal. */
-function comparedStats({ size, mtimeNs, ctimeNs, ino }: BigIntStats, ignoreInode: boolean): string {
+export function comparedStats({ size, mtimeNs, ctimeNs, ino }: BigIntStats, ignoreInode: boolean): string {
   return ignoreInode ? `${size} ${mtimeNs} ` : `${size} ${mtimeNs} ${ctimeNs} ${ino} `
 }
 

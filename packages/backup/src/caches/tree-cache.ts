@@ -5,11 +5,17 @@
 import type { Block } from '@cairn/blocks'
 import type { TreeCache } from '@cairn/client'
 import { openCacheFile } from './cache-file.ts'
-import { trackLimits } from './incremental-limits.ts'
+import { type LimitTracker, trackLimits } from './incremental-limits.ts'
 
 const VERSION = 1
 /** A record has the lengths of the multihash (1 byte) and of the block (4), and then both. */
 const HEADER_BYTES = 5
+
+const fileOf = (home: string, name: string, limits: LimitTracker) =>
+  openCacheFile(home, { key: JSON.stringify([VERSION, name]), extension: 'trees' }, limits)
+
+export const touchTreeCache = (home: string, name: string, limits: LimitTracker): Promise<void> =>
+  fileOf(home, name, limits).touch()
 
 /** `save` stores the blocks that were read or added since the cache was opened. */
 export async function openTreeCache(
@@ -17,7 +23,7 @@ export async function openTreeCache(
   name: string,
   limits = trackLimits()
 ): Promise<TreeCache & { save(): Promise<void> }> {
-  const file = openCacheFile(home, { key: JSON.stringify([VERSION, name]), extension: 'trees' }, limits)
+  const file = fileOf(home, name, limits)
   const { max, exceeded } = limits
   const body = await file.read()
   // Offsets of records in `body` and in `next`. A view for each block would double the use of the heap.

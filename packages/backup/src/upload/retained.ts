@@ -28,7 +28,7 @@ interface Reuse {
 
 export async function retainedContent(reuse: Reuse, cache: TreeCache | undefined): Promise<Kept | undefined> {
   const { client, context, options, limits } = reuse
-  const { replicas = 0, pendingState } = options
+  const { pendingState } = options
   const name = options.name ?? (pendingState && options.pendingName)
   // A backup must learn of missing blocks even if it reuses nothing.
   if (name === undefined || (options.cache === false && options.onMissingBlocks === undefined))
@@ -44,11 +44,14 @@ export async function retainedContent(reuse: Reuse, cache: TreeCache | undefined
     )
   }
   if (options.cache === false) return undefined
-  // A higher replication factor needs a further copy of every block.
-  const usable = (one: Kept | undefined) => (replicas > (one?.copies?.wanted ?? 0) ? undefined : one)
+  const usable = (one: Kept | undefined) => (one && hasEnoughCopies(one, options) ? one : undefined)
   const partial = options.hasPartial === true ? await client.kept(partialNameOf(name), reading) : undefined
   return union(usable(kept), usable(partial))
 }
+
+/** A higher replication factor needs a further copy of every block. */
+export const hasEnoughCopies = ({ copies }: Kept, { replicas = 0 }: ReuseOptions): boolean =>
+  replicas <= (copies?.wanted ?? 0)
 
 /** The result has no count of copies, so the put counts those of its new state. */
 function union(own: Kept | undefined, partial: Kept | undefined): Kept | undefined {

@@ -3,64 +3,35 @@
  * reads and sends only what the name does not retain yet.
  */
 
-import { stat } from 'node:fs/promises'
-import { basename, resolve } from 'node:path'
-import { textOfCid } from '@cairn/blocks'
-import type { WalkPathOptions } from '@cairn/blocks/fs'
-import type { Client, Put, PutOptions, PutResult, Ref, RefUpdate } from '@cairn/client'
+import type { PutResult } from '@cairn/client'
 import { CairnError, omitUndefined } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
-import {
-  type LimitTracker,
-  limitWarnings,
-  PARENT_TOO_LARGE,
-  trackLimits
-} from '../caches/incremental-limits.ts'
-import { knownIn, openStatCache, retainedFile, type StatCache } from '../caches/stat-cache.ts'
-import { openTreeCache } from '../caches/tree-cache.ts'
-import type { Reuse } from '../files/earlier-tree.ts'
-import { type FileSelection, type SelectionOptions, selectFiles } from '../files/file-selection.ts'
-import type { LastVersions } from '../files/last-versions.ts'
-import { wantsMetadata, withMetadata } from '../files/posix-metadata.ts'
-import { type Sources, walkSources } from '../files/sources.ts'
+import { limitWarnings, trackLimits } from '../caches/incremental-limits.ts'
+import type { StatCache } from '../caches/stat-cache.ts'
+import { type FileSelection, selectFiles } from '../files/file-selection.ts'
+import type { Sources } from '../files/sources.ts'
 import { measure } from '../files/tree-size.ts'
 import { type PartialTree, partialNameOf, partialText, savePartial } from '../states/partial.ts'
 import { encryptionFor } from './encryption-choice.ts'
 import { warnOfNameCollisions } from './name-collisions.ts'
 import { type Pass, startPass } from './passes.ts'
 import { type FollowPut, trackProgress } from './progress.ts'
+import {
+  cacheIdOf,
+  hasWalkCache,
+  type Job,
+  type PutSourcesOptions,
+  putOptionsOf,
+  type RefHooks,
+  startPut
+} from './put.ts'
 import { warnOfReadableStates } from './readable-states.ts'
-import { type ReuseOptions, retainedContent } from './retained.ts'
+import { findUnchangedTree } from './unchanged.ts'
 
-type RefHooks = Pick<NonNullable<PutOptions['ref']>, 'amend' | 'fallbackTitle'>
-type Passed = Pick<PutOptions, 'chunker' | 'digests' | 'expect' | 'hash' | 'onReceipt'>
-
-export interface UploadOptions extends SelectionOptions, ReuseOptions, Passed {
-  ack: Exclude<PutOptions['ack'], 'strict' | undefined>
-  isBackup?: boolean
-  /** With a name: the earlier roots that it retains, and its lifetime in ms. */
-  keep?: number
-  lifetime?: number
-  encrypt?: boolean
-  /** With a name: the time between partial states. Without it, there are none. */
-  passMs?: number | undefined
-  /** Without a name: the earlier root whose fixed chunks are reused. */
-  parent?: PutResult['cid'] | undefined
-  /** Without a name: the pin's label, instead of the file name. */
-  title?: string
-  /** Replaces the entries that cannot be read. */
-  lastVersions?: LastVersions
-  /** The content, if the path is `-`. */
-  input?: AsyncIterable<Uint8Array> | undefined
-  /** Called before anything is sent, if the content will be encrypted. */
-  onEncrypt?: (() => Promise<void>) | undefined
+export interface UploadOptions extends PutSourcesOptions {
   /** Called once the content is stored, before the warnings about earlier states. */
   onStored?: ((uploaded: Uploaded) => void | Promise<void>) | undefined
-  /** With a name: the title under which the root is pinned if the name has no quorum. */
-  fallbackTitle?: (content: Pick<RefUpdate, 'root' | 'encrypted'>) => Promise<string | undefined>
-  /** With a name: returns its final metadata, once the content is stored. */
-  amend?(metadata: Ref['metadata'], update: RefUpdate, selection: FileSelection): Promise<Ref['metadata']>
 }
 
 export interface Uploaded {
@@ -88,15 +59,6 @@ class EndOfPass extends Error {
   }
 }
 
-interface Job {
-  context: Context
-  sources: Sources
-  options: UploadOptions
-  encrypt: boolean
-  limits: LimitTracker
-  follow: FollowPut
-}
-
 /** Resolves only once the content is stored and its name is set. */
 export async function uploadSources(
   context: Context,
@@ -109,8 +71,8 @@ export async function uploadSources(
   const { encrypt, isNewlyEncrypted } = await encryptionFor(context, options)
   if (encrypt) await options.onEncrypt?.()
   const startedMs = performance.now()
-  const follow = trackProgress(reporter, measureAll(context, sources, options))
-  const stored = await storeInPasses({ context, sources, options, encrypt, limits, follow })
+  const job = { context, sources, options, encrypt, limits }
+  const stored = (await storeUnchanged(job)) ?? (await storeInPasses(job))
   const { result, selection } = stored
   const client = await context.client()
   selection.report(reporter)
@@ -126,8 +88,24 @@ export async function uploadSources(
 
 type Stored = Omit<Uploaded, 'elapsedMs' | 'files'>
 
-async function storeInPasses(job: Job): Promise<Stored> {
+/** Commits the name's own tree again. Undefined unless that is known to equal the folder. */
+async function storeUnchanged(job: Job): Promise<Stored | undefined> {
   const { context, options } = job
+  const id = await cacheIdOf(job, options.name)
+  const found = id !== undefined && hasWalkCache(options, id) ? await findUnchangedTree(job, id) : undefined
+  if (id === undefined || found === undefined) return undefined
+  const { kept, selection, unchanged } = found
+  const { hooks, title } = refHooks(options, selection, () => true)
+  const upload = (await context.client()).putDir([], { ...putOptionsOf(job, hooks), kept, name: id.name })
+  const following = trackProgress(context.reporter, Promise.resolve(0))(upload, () => true)
+  const result = await upload
+  await following
+  return { result, name: title() ?? id.name, unchanged, selection, hasPartial: false }
+}
+
+async function storeInPasses(job: Job): Promise<Stored> {
+  const { context, sources, options } = job
+  const follow = trackProgress(context.reporter, measureAll(context, sources, options))
   const { name = '' } = options
   let { passMs, hasPartial = false } = options
   let [startsAt, sentBytes] = [0, 0]
@@ -137,7 +115,7 @@ async function storeInPasses(job: Job): Promise<Stored> {
     try {
       const outcome = await store(
         { ...job, context: { ...context, signal }, options: { ...options, hasPartial } },
-        pass
+        { pass, follow }
       )
       if (!(outcome instanceof EndOfPass)) {
         const result = { ...outcome.result, sentBytes: sentBytes + outcome.result.sentBytes }
@@ -170,11 +148,8 @@ async function saveTree(context: Context, name: string, tree: PartialTree | unde
   }
 }
 
-/** One put. It updates the name only if its walk reaches the last entry. */
-async function store(job: Job, pass: Pass | undefined): Promise<Omit<Stored, 'hasPartial'> | EndOfPass> {
-  const { context, sources, options, follow } = job
-  const isLast = (): boolean => pass?.stoppedAt() === undefined
-  const selection = selectFiles(options, { home: context.home, root: sources.root })
+/** `title` returns that of the pin, if the name had no quorum. */
+function refHooks(options: UploadOptions, selection: FileSelection, isLast: () => boolean) {
   let title: string | undefined
   const hooks: RefHooks = {
     async amend(metadata, update) {
@@ -188,8 +163,19 @@ async function store(job: Job, pass: Pass | undefined): Promise<Omit<Stored, 'ha
       return title
     }
   }
-  const client = await context.client()
-  const { name, upload, cache, trees } = await begin({ ...job, client, selection, hooks, pass })
+  return { hooks, title: () => title }
+}
+
+/** One put. It updates the name only if its walk reaches the last entry. */
+async function store(
+  job: Job,
+  { pass, follow }: { pass: Pass | undefined; follow: FollowPut }
+): Promise<Omit<Stored, 'hasPartial'> | EndOfPass> {
+  const { context, sources, options } = job
+  const isLast = (): boolean => pass?.stoppedAt() === undefined
+  const selection = selectFiles(options, { home: context.home, root: sources.root })
+  const { hooks, title } = refHooks(options, selection, isLast)
+  const { name, upload, cache, trees, saveWalk } = await startPut(job, { selection, hooks, pass })
   const following = follow(upload, isLast)
   const result = await upload.catch((error: unknown) => {
     if (!(error instanceof EndOfPass)) throw error
@@ -199,111 +185,8 @@ async function store(job: Job, pass: Pass | undefined): Promise<Omit<Stored, 'ha
   await cache?.save({ retainsUnvisited: !isLast() })
   await trees?.save()
   if (result instanceof EndOfPass) return result
-  return { result, name: title ?? name, unchanged: cache?.unchanged, selection }
-}
-
-interface Begin extends Job {
-  client: Client
-  selection: FileSelection
-  hooks: RefHooks
-  pass: Pass | undefined
-}
-
-interface StartedPut {
-  /** The pin's label. A directory's ends with a slash. */
-  name: string | undefined
-  upload: Put
-  /** Only for an update of a name. */
-  cache?: StatCache | undefined
-  trees?: { save(): Promise<void> } | undefined
-}
-
-async function begin({
-  client,
-  context,
-  options,
-  sources,
-  selection,
-  encrypt,
-  limits,
-  hooks,
-  pass
-}: Begin): Promise<StartedPut> {
-  const { signal, reporter } = context
-  const { ack, digests, hash, name: refName, expect, replicas, keep, lifetime, isBackup: backup } = options
-  const path = sources.root
-  const { chunker, parent, onReceipt } = options
-  const putOptions = {
-    ack,
-    signal,
-    encrypt,
-    ...omitUndefined({ hash, chunker, parent, digests, expect, onReceipt }),
-    onParentTooLarge: () => reporter.warn(PARENT_TOO_LARGE),
-    ...(refName === undefined
-      ? {}
-      : {
-          ref: {
-            name: refName,
-            ...omitUndefined({ replicas, keep, lifetimeMs: lifetime, backup }),
-            ...hooks
-          }
-        }),
-    ...(replicas === undefined ? {} : { replicas })
-  }
-  if (path === '-') {
-    if (options.input === undefined) throw new CairnError('BAD_REQUEST', 'the path - needs an input stream')
-    const named = refName === undefined ? putOptions : { ...putOptions, name: refName }
-    return {
-      name: refName,
-      upload: client.put(options.input, named)
-    }
-  }
-  const isDirectory = (await stat(path)).isDirectory()
-  const name = refName ?? options.title ?? basename(resolve(path)) + (isDirectory ? '/' : '')
-  const cacheName = refName ?? options.pendingName
-  const cache = await cacheFor(
-    context,
-    { ...options, ...omitUndefined({ name: cacheName }), encrypt },
-    { path, isFile: !isDirectory },
-    limits
-  )
-  const trees = cacheName === undefined ? undefined : await openTreeCache(context.home, cacheName, limits)
-  const retained = await retainedContent({ client, context, options, limits }, trees)
-  const files = retained?.encrypted
-  const known = putOptions.encrypt
-    ? files && { has: (cid: PutResult['cid']) => files.has(textOfCid(cid.bytes)) }
-    : retained
-  const how: WalkPathOptions = {
-    ...selection.how,
-    reuse: true,
-    atOnce: true,
-    ...omitUndefined({ shouldFlush: cache?.shouldFlush }),
-    onRead(...read) {
-      selection.how.onRead?.(...read)
-      cache?.onRead(...read)
-    },
-    ...(cache === undefined || known === undefined ? {} : { known: knownIn(cache, known) })
-  }
-  const { lastVersions } = options
-  const reuse: Reuse = (file, cid) => {
-    const cached = cache?.inherited(file, cid)
-    return cached !== undefined && known?.has(cid) === true ? cached : undefined
-  }
-  const walk = lastVersions?.walk(how, reuse) ?? walkSources(sources, how)
-  const counted = selection.counting(pass?.limit(walk) ?? walk)
-  const tree = wantsMetadata(options)
-    ? withMetadata(counted, path, options, reporter.warn, lastVersions?.metadata)
-    : counted
-  const update = omitUndefined({ onFile: cache?.onFile, kept: retained, cache: trees })
-  const preview = () =>
-    walkSources(sources, {
-      ...selectFiles(options, { home: context.home }).how,
-      atOnce: true,
-      known: (...file) => cache && known && retainedFile(cache, known, ...file)
-    })
-  // An earlier pass has checked the quota, or an earlier run has used some of it for the same files.
-  const check = options.hasPartial === true ? {} : { preview }
-  return { name, upload: client.putDir(tree, { ...putOptions, ...update, ...check, name }), cache, trees }
+  await saveWalk?.(result)
+  return { result, name: title() ?? name, unchanged: cache?.unchanged, selection }
 }
 
 /** Runs beside the upload: measuring a large tree is slow, and only the progress events need it. */
@@ -321,21 +204,4 @@ async function measureAll(
   } catch {
     return undefined // the upload reports what cannot be read
   }
-}
-
-/**
- * The stat cache, used only with a name, which retains the blocks that are not sent again. `--expect`
- * disables it, because digests must then be computed.
- */
-async function cacheFor(
-  context: Context,
-  options: UploadOptions,
-  source: { path: string; isFile: boolean },
-  limits: LimitTracker
-): Promise<StatCache | undefined> {
-  const { name, expect, encrypt } = options
-  const { digests = 'all', hash = 'sha2-256', preserve = false, chunker = 'fixed' } = options
-  if (name === undefined || expect !== undefined) return undefined
-  const settings = { hash, digests, preserve, chunker, encrypt }
-  return openStatCache(context.home, { ...source, name, settings, ignoreInode: options.ignoreInode }, limits)
 }

@@ -2,7 +2,7 @@
 import { type GetBlock, recordCids } from '@cairn/blocks'
 import { treesOfRecord } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
-import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
+import type { UploadBlock, UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
 import type { Ref } from './ref-types.ts'
 
 export interface Kept {
@@ -13,6 +13,8 @@ export interface Kept {
   readonly encrypted?: ReadonlyMap<string, CID> | undefined
   /** The copies of the ref's current state. Without them, a put has its whole new state counted. */
   readonly copies?: KeptCopies | undefined
+  /** Set if the tree was declared `unchanged`. A put then ignores its entries, and commits this root. */
+  readonly whole?: UploadRoot | undefined
 }
 
 export interface KeptCopies {
@@ -61,6 +63,12 @@ export function rootsKept({ root, history, keep }: Omit<RetentionFields, 'metada
 export function retainedRecords({ root, keep, metadata }: Omit<RetentionFields, 'history'>): CID[] {
   const trees = treesOfRef({ root, history: [], keep, metadata })
   return trees.filter(({ content }) => content === 'digests').map((tree) => tree.root)
+}
+
+/** The only block of a put whose tree is retained as a whole. It gives the put its receipts. */
+export async function* rootAlone(root: UploadRoot, getBlock: GetBlock): UploadBlocks {
+  yield { cid: root.cid, bytes: await getBlock(root.cid), beside: true }
+  return root
 }
 
 /**

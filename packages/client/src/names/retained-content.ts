@@ -2,8 +2,8 @@
  * Read of what a ref retains, before its update. Tracks directories, symlinks, file roots, the content below
  * a file's attributes, and the digest record. The other blocks of a file are retained with its root.
  */
-import { CODECS, dagBlocks, type GetBlock, idOfCid, isInlined, readNode } from '@cairn/blocks'
-import { CairnError, DAMAGED_MARK } from '@cairn/core'
+import { CODECS, dagBlocks, type GetBlock, idOfCid, isInlined, readNode, sealLabel } from '@cairn/blocks'
+import { CairnError, DAMAGED_MARK, omitUndefined } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { createDecryptingReader, type DecryptingReader } from '../encryption/decrypting-reader.ts'
@@ -13,7 +13,7 @@ import { createTreeCacheFeed } from '../nodes/tree-cache-feed.ts'
 import type { Pin } from '../nodes/types.ts'
 import { checkTrees, countByStatus, readLossToken } from './copy-count.ts'
 import { intactBlocks, intactFiles, skippingUnreadable } from './intact-blocks.ts'
-import { provenRoot } from './put-metadata.ts'
+import { provenRoot, putFacts } from './put-metadata.ts'
 import { currentRef } from './read-before-update.ts'
 import type { Ref, Refs } from './ref-types.ts'
 import { type Kept, type KeptCopies, type KeptLimit, retainedRecords } from './retained-blocks.ts'
@@ -35,6 +35,8 @@ interface RetainedContentOptions extends KeptLimit {
   cache?: TreeCache | undefined
   /** A later state than the ref's, which was pinned while the ref had no quorum. */
   pin?: Pin | undefined
+  /** The result of an earlier put, whose entries have not changed. */
+  unchanged?: { cid: CID; digests: CID | undefined } | undefined
   secrets: readonly Uint8Array[]
 }
 
@@ -60,6 +62,7 @@ export async function retainedContentOf(
     if (state === undefined) return undefined
     const { sequence, records, copies } = state
     const { root } = copies
+    if (options.unchanged !== undefined) return await wholeContentOf(fetchStored, state, options)
     const reader = createDecryptingReader(fetchBlock, secrets)
     if (copies.isMissing) {
       const intact = await intactContentOf({ nodes, reader, getBlock }, state, options).catch(ifExpected)
@@ -77,6 +80,24 @@ export async function retainedContentOf(
   } catch (error) {
     return ifExpected(error)
   }
+}
+
+/** Reads only the root, and the head of an encrypted tree. A put would encrypt with the first key. */
+async function wholeContentOf(
+  fetchBlock: FetchBlock,
+  { sequence, records: [record], copies, bytes }: CountedState,
+  { unchanged, secrets, signal }: RetainedContentOptions
+): Promise<Kept | undefined> {
+  const { root: cid } = copies
+  if (copies.isMissing || bytes === undefined || unchanged?.cid.equals(cid) !== true) return undefined
+  const { digests } = unchanged
+  if (digests !== undefined && !digests.equals(record)) return undefined
+  const [secret] = secrets
+  const head = await createDecryptingReader(fetchBlock, secrets.slice(0, 1)).head(cid, { signal })
+  const encrypted = head &&
+    secret && { size: head.size, label: (text: string) => sealLabel(secret, cid, text) }
+  const whole = { cid, size: bytes, dagSize: bytes, ...omitUndefined({ digests, encrypted }) }
+  return { sequence, has: (one) => one.equals(cid), copies, whole }
 }
 
 function ifExpected(error: unknown): undefined {
@@ -109,6 +130,8 @@ interface CountedState extends Pick<Kept, 'sequence'> {
   /** Its digest record, if it has one. */
   records: CID[]
   copies: KeptCopies
+  /** The size that its put has recorded. */
+  bytes?: number | undefined
 }
 
 async function stateOfRef(
@@ -122,7 +145,7 @@ async function stateOfRef(
   const { root, sequence } = current
   const records = retainedRecords(current).slice(0, 1)
   const copies = await copiesOf(nodes, current, { roots: [root, ...records], signal })
-  return copies && { sequence, records, copies }
+  return copies && { sequence, records, copies, bytes: putFacts(current)?.bytes }
 }
 
 /** Does not read the ref, which may have no quorum. The count therefore proves nothing to a later put. */

@@ -6,7 +6,7 @@ import type { PlainBlocks, StoredFiles } from '../encryption/encrypt-upload.ts'
 import { type Encryption, type SecretOf, secretFor } from '../encryption/encryption.ts'
 import type { Pins } from '../names/pins.ts'
 import { currentRef } from '../names/read-before-update.ts'
-import { type Kept, withoutRetained } from '../names/retained-blocks.ts'
+import { type Kept, rootAlone, withoutRetained } from '../names/retained-blocks.ts'
 import { fillingCache, type TreeCache, withCache } from '../names/tree-cache.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { ChunkingRequest } from './chunking.ts'
@@ -125,11 +125,16 @@ export function putTree(
     check: quotaCheck(deps, preview && (() => treeOf(preview())), options),
     cdc: cdcRequest({ ...deps, reader }, { ...options, chunker, parent })
   })
-  const blocks = cache === undefined ? imported : fillingCache(imported, cache)
+  const all = cache === undefined ? imported : fillingCache(imported, cache)
   const getBlock = (cid: CID) => deps.fetchBlock(cid, { signal })
+  const blocks = kept?.whole
+    ? rootAlone(kept.whole, getBlock)
+    : kept
+      ? withoutRetained(all, kept, getBlock)
+      : all
   return startPut(
     deps,
-    { blocks: kept === undefined ? blocks : withoutRetained(blocks, kept, getBlock), total },
+    { blocks, total },
     { ...options, incremental: { kept }, isEncrypted: async () => (await secretOf()) !== undefined }
   )
 }

@@ -1,0 +1,51 @@
+/** The entries of one walk of an upload, with their last versions and the metadata file. */
+import type { TreeEntry } from '@cairn/blocks'
+import type { WalkPathOptions } from '@cairn/blocks/fs'
+import type { MetadataOptions } from '../api/options.ts'
+import type { Fingerprint } from '../caches/walk-cache.ts'
+import type { Reuse } from '../files/earlier-tree.ts'
+import type { FileSelection } from '../files/file-selection.ts'
+import type { LastVersions } from '../files/last-versions.ts'
+import { wantsMetadata, withMetadata } from '../files/posix-metadata.ts'
+import { type Sources, walkSources } from '../files/sources.ts'
+import type { Pass } from './passes.ts'
+
+interface Walk {
+  selection: FileSelection
+  warn(text: string): void
+  /** These override the options of the selection. */
+  how?: WalkPathOptions
+  reuse?: Reuse
+  pass?: Pass | undefined
+  /** Receives the stats of the files. The caller adds the entries. */
+  fingerprint?: Fingerprint | undefined
+}
+
+export function entriesOf(
+  sources: Sources,
+  options: MetadataOptions & { lastVersions?: LastVersions },
+  { selection, warn, how, reuse, pass, fingerprint }: Walk
+): AsyncIterable<TreeEntry> {
+  const { lastVersions } = options
+  const all: WalkPathOptions = { ...selection.how, reuse: true, atOnce: true, ...how }
+  if (fingerprint !== undefined) {
+    all.known = (path, stats) => {
+      fingerprint.addStats(stats)
+      return how?.known?.(path, stats)
+    }
+  }
+  const walk = lastVersions?.walk(all, reuse) ?? walkSources(sources, all)
+  const counted = selection.counting(pass?.limit(walk) ?? walk)
+  if (!wantsMetadata(options)) return counted
+  return withMetadata(counted, sources.root, options, warn, lastVersions?.metadata)
+}
+
+export async function* addingTo(
+  fingerprint: Fingerprint,
+  entries: AsyncIterable<TreeEntry>
+): AsyncGenerator<TreeEntry, void> {
+  for await (const entry of entries) {
+    fingerprint.add(entry)
+    yield entry
+  }
+}
