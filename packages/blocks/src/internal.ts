@@ -3,6 +3,7 @@
 export { differingKeys } from './bucket/diff.ts'
 export { CLAIM_GROUP_ENTRIES } from './dag/names.ts'
 export { isPacked } from './encryption/access.ts'
+export { type AccessTable, createAccessTable } from './encryption/access-table.ts'
 export { spanOf, UNRECORDED_BYTES_MAX } from './encryption/packed-access.ts'
 export { createPacker, PACKED_BYTES_LIMIT, type PackerOptions } from './encryption/packer.ts'
 export { ENCRYPTED_ROOT_BYTES_MAX } from './encryption/root.ts'
@@ -13,6 +14,7 @@ export type {
   FirstStartState,
   FirstStartWarning
 } from './first-start.ts'
+export { createHashIndex } from './memory/hash-index.ts'
 export { isDamagedFile } from './salvage/damage.ts'
 export { droppedFiles } from './salvage/deleted-files.ts'
 export { parseStateTitle } from './text/state-title.ts'

@@ -1,16 +1,42 @@
-/** Files in HOME/cache. Each has a line with its SHA-256, a line with its key, and a body. */
+/**
+ * Files in HOME/cache. Each has a line with its SHA-256, a line with its key, and a body. A body can be larger
+ * than all other memory of a run, so it is read and written in pieces.
+ */
 import { createHash } from 'node:crypto'
+import { closeSync, openSync, readSync } from 'node:fs'
 import { mkdir, readdir, readFile, rm, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setImmediate as nextTick } from 'node:timers/promises'
 import { ifExists, replaceFile } from '@cairn/blocks/internal/node'
 import type { LimitTracker } from './incremental-limits.ts'
+import { createSpool, PIECE_BYTES } from './spool.ts'
 
 export interface CacheFile {
   /** Empty if the file is unreadable or fails its checksum. */
   read(): Promise<Buffer>
-  write(body: readonly Uint8Array[]): Promise<void>
+  /**
+   * Passes each line of the body to `onLine`, valid only during the call, and leaves the file open.
+   * Undefined if the file is unreadable or fails its checksum, in which case those lines are void.
+   */
+  openLines(onLine: (line: Buffer, offset: number) => void): Promise<Lines | undefined>
+  write(body: Iterable<Uint8Array>): Promise<void>
+  createWriter(): BodyWriter
   /** Counts as a write for the eviction. */
   touch(): Promise<void>
+}
+
+export interface Lines {
+  /** The line at an offset, without its newline, valid until the next call. Undefined after the last. */
+  at(offset: number): Buffer | undefined
+  close(): void
+}
+
+export interface BodyWriter {
+  /** Copies the bytes. If the disk refuses them, `commit` fails. */
+  append(bytes: Uint8Array): void
+  /** Replaces the file. An empty body removes it. */
+  commit(): Promise<void>
+  close(): void
 }
 
 interface CacheFileId {
@@ -23,6 +49,11 @@ interface CacheFileId {
 
 /** The stat caches of releases up to 0.5.0, which may have missed writes through a memory mapping. */
 const OBSOLETE_EXTENSION = '.stats'
+const NEWLINE = 0x0a
+/** The first line. */
+const CHECKSUM_BYTES = 65
+/** The read-ahead of `Lines`. The longest line has a path of 4,096 escaped bytes. */
+const WINDOW_BYTES = 64 * 1024
 
 export function openCacheFile(
   home: string,
@@ -30,29 +61,110 @@ export function openCacheFile(
   limits: LimitTracker
 ): CacheFile {
   const directory = join(home, 'cache')
-  const path = join(directory, `${sha256(key).slice(0, 32)}.${extension}`)
+  const path = join(directory, `${createHash('sha256').update(key).digest('hex').slice(0, 32)}.${extension}`)
   const keyLine = `${key}${settings}\n`
-  const headerOf = (body: readonly Uint8Array[]) => Buffer.from(`${sha256(keyLine, body)}\n${keyLine}`)
+  const bodyStart = CHECKSUM_BYTES + Buffer.byteLength(keyLine)
+  const startChecksum = () => createHash('sha256').update(keyLine)
+  const headerOf = (checksum: ReturnType<typeof startChecksum>) =>
+    Buffer.from(`${checksum.digest('hex')}\n${keyLine}`)
+
+  const createWriter = (): BodyWriter => {
+    const checksum = startChecksum()
+    const spool = createSpool(`${path}.${process.pid}.spool`, (piece) => checksum.update(piece))
+    return {
+      append: spool.append,
+      async commit() {
+        const pieces = spool.end()
+        if (pieces === undefined) return await rm(path, { force: true })
+        await mkdir(directory, { recursive: true, mode: 0o700 })
+        // Flushed, or a power cut after a backup would make the next one read every file.
+        await replaceFile(path, chain(headerOf(checksum), pieces), { flush: true })
+        await evict(directory, extension, limits)
+      },
+      close: spool.close
+    }
+  }
+  const scan = async (file: number, onLine: (line: Buffer, offset: number) => void): Promise<boolean> => {
+    const [checksum, buffer] = [startChecksum(), Buffer.allocUnsafeSlow(PIECE_BYTES)]
+    for (let offset = 0, isLast = false; !isLast; await nextTick()) {
+      const bytes = buffer.subarray(0, readSync(file, buffer, 0, buffer.length, bodyStart + offset))
+      isLast = bytes.length < buffer.length
+      const piece = isLast ? bytes : bytes.subarray(0, bytes.lastIndexOf(NEWLINE) + 1)
+      if (piece.length === 0) break
+      checksum.update(piece)
+      for (let at = 0, end = 0; at < piece.length; at = end + 1) {
+        end = lineEnd(piece, at)
+        onLine(piece.subarray(at, end), offset + at)
+      }
+      offset += piece.length
+    }
+    const header = Buffer.alloc(bodyStart)
+    readSync(file, header, 0, bodyStart, 0)
+    return headerOf(checksum).equals(header)
+  }
   return {
+    createWriter,
     async read() {
       const bytes = await readFile(path).catch(() => Buffer.alloc(0))
-      const start = bytes.indexOf('\n', bytes.indexOf('\n') + 1) + 1
-      const body = bytes.subarray(start)
-      return headerOf([body]).equals(bytes.subarray(0, start)) ? body : Buffer.alloc(0)
+      const body = bytes.subarray(bodyStart)
+      return headerOf(startChecksum().update(body)).equals(bytes.subarray(0, bodyStart))
+        ? body
+        : Buffer.alloc(0)
+    },
+    async openLines(onLine) {
+      let file: number | undefined
+      try {
+        file = openSync(path, 'r')
+        if (await scan(file, onLine)) return linesOf(file, bodyStart)
+      } catch (error) {
+        if ((error as NodeJS.ErrnoException).syscall === undefined) throw error
+      }
+      if (file !== undefined) closeSync(file)
+      return undefined
     },
     async write(body) {
-      if (body.every((part) => part.length === 0)) return await rm(path, { force: true })
-      await mkdir(directory, { recursive: true, mode: 0o700 })
-      // Flushed, or a power cut after a backup would make the next one read every file.
-      await replaceFile(path, [headerOf(body), ...body], { flush: true })
-      await evict(directory, extension, limits)
+      const writer = createWriter()
+      try {
+        for (const part of body) writer.append(part)
+        await writer.commit()
+      } finally {
+        writer.close()
+      }
     },
     touch: () => ifExists(utimes(path, new Date(), new Date()))
   }
 }
 
-function sha256(text: string, parts: readonly Uint8Array[] = []): string {
-  return parts.reduce((hash, part) => hash.update(part), createHash('sha256').update(text)).digest('hex')
+function* chain(first: Uint8Array, rest: Iterable<Uint8Array>): Generator<Uint8Array, void> {
+  yield first
+  yield* rest
+}
+
+function lineEnd(bytes: Buffer, start: number): number {
+  const end = bytes.indexOf(NEWLINE, start)
+  return end === -1 ? bytes.length : end
+}
+
+/** A cache file is only ever replaced, so an open one stays as it was checked. */
+function linesOf(file: number, bodyStart: number): Lines {
+  const buffer = Buffer.allocUnsafeSlow(WINDOW_BYTES)
+  let [window, start] = [buffer.subarray(0, 0), 0]
+  let isOpen = true
+  return {
+    at(offset) {
+      if (!isOpen) return undefined
+      const end = offset < start ? -1 : window.indexOf(NEWLINE, offset - start)
+      if (end !== -1) return window.subarray(offset - start, end)
+      window = buffer.subarray(0, readSync(file, buffer, 0, WINDOW_BYTES, bodyStart + offset))
+      start = offset
+      const length = lineEnd(window, 0)
+      return length === 0 || length === WINDOW_BYTES ? undefined : window.subarray(0, length)
+    },
+    close() {
+      if (isOpen) closeSync(file)
+      isOpen = false
+    }
+  }
 }
 
 async function evict(directory: string, extension: string, { max, exceeded }: LimitTracker): Promise<void> {

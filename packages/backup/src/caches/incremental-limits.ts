@@ -6,9 +6,9 @@ const MIB = 1024 * 1024
 export const INCREMENTAL_LIMITS = {
   /** Entries of the name's previous tree: two million files, and their folders. */
   entries: 2_500_000,
-  /** Files in the stat cache. Each takes its path and 50 bytes on the heap. */
+  /** Files in the stat cache. Each takes 50 bytes on the heap. */
   files: 2_000_000,
-  /** A file takes its path and 500 bytes. Node reads no file of 2 GiB at once. */
+  /** A file takes its path and 500 bytes on the disk. */
   statBytes: 1536 * MIB,
   /** Blocks in the tree cache, at 100 bytes of heap each. It holds the previous tree and the new one. */
   treeBlocks: 5_000_000,

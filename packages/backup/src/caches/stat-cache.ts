@@ -3,25 +3,26 @@
  * are unchanged. Its device and the folder's path do not count, because each snapshot has new ones.
  * Files modified too recently for their timestamps to reveal another change are not cached
  * (`settling-time.ts`). An entry is used only if the name still retains that file's blocks.
- * The body has a line of JSON for each file. It stays in buffers, because it can exceed V8's longest string.
+ * The body has a line of JSON for each file. It stays on the disk, and only an index of it is in memory.
  */
 import type { BigIntStats } from 'node:fs'
 import { resolve } from 'node:path'
+import { crc32 } from 'node:zlib'
 import { parseCid, type Root, textOfCid } from '@cairn/blocks'
+import { createHashIndex } from '@cairn/blocks/internal'
 import type { Kept, KnownFile } from '@cairn/client'
-import { openCacheFile } from './cache-file.ts'
+import { type CacheFile, openCacheFile } from './cache-file.ts'
 import { type LimitTracker, trackLimits } from './incremental-limits.ts'
 import { createSettling, settlingTimeMs } from './settling-time.ts'
 
 const VERSION = 2
-/** New lines move from the heap to a buffer in batches of about 500 kB. */
-const BATCH_LINES = 1_024
 /** The stats of a file that was not read from the disk. They match no file. */
 const NO_STATS = ''
-const NEWLINE = 0x0a
+const SEPARATOR = Buffer.from('\n')
 /** Every line starts with its path. The text after it cannot occur within a JSON string. */
 const BEFORE_PATH = '{"path":'
-const AFTER_PATH = Buffer.from(',"stats":')
+const AFTER_PATH = ',"stats":'
+const AFTER_PATH_BYTES = Buffer.from(AFTER_PATH)
 
 interface Line {
   path: string
@@ -48,6 +49,8 @@ export interface StatCache {
    * exist
    */
   save(options?: { retainsUnvisited: boolean }): Promise<void>
+  /** Call it in any case, last. */
+  close(): void
 }
 
 export interface StatCacheId {
@@ -83,31 +86,27 @@ export async function openStatCache(
 ): Promise<StatCache> {
   const { ignoreInode = false, isFile = false } = id
   const { file, other, isByPath } = filesOf(home, id, limits)
-  const own = await file.read()
-  // Version 0.5.1 always included the path.
-  const body = own.length > 0 || isByPath ? own : await other.read()
   const settling = createSettling(await settlingTimeMs())
-  const offsets = indexLines(body)
-  const next = createBodyWriter(body)
+  // Version 0.5.1 always included the path.
+  const previous = (await openIndexed(file)) ?? (isByPath ? undefined : await openIndexed(other))
+  const next = file.createWriter()
   let [files, bytes] = [0, 0]
-  const reserve = (lineBytes: number): boolean => {
-    if (files >= limits.max.files || bytes + lineBytes > limits.max.statBytes) {
-      limits.exceeded.add(files >= limits.max.files ? 'files' : 'statBytes')
-      return false
-    }
-    files++
-    bytes += lineBytes + 1
-    return true
+  const append = (line: Uint8Array): void => {
+    if (files >= limits.max.files || bytes + line.length > limits.max.statBytes)
+      return void limits.exceeded.add(files >= limits.max.files ? 'files' : 'statBytes')
+    if (files++ > 0) next.append(SEPARATOR)
+    bytes += line.length + 1
+    next.append(line)
   }
   const readFiles = new Map<string, string>()
   const unchanged = { files: 0, bytes: 0 }
   const added = { files: 0, bytes: 0 }
   let hasRecentFiles = false
-  /** The offset of the last line that the walk has met. The lines are in the order of a walk. */
-  let visitedUpTo = -1
+  /** The offset after the last line that the walk has met. The lines are in the order of a walk. */
+  let visitedBytes = 0
   const lineOf = (parts: readonly string[]): Line | undefined => {
-    const start = offsets.get(JSON.stringify(parts.join('/')))
-    return start === undefined ? undefined : JSON.parse(body.toString('utf8', start, lineEnd(body, start)))
+    const found = previous?.find(parts.join('/'))
+    return found && JSON.parse(found.text)
   }
   return {
     unchanged,
@@ -132,27 +131,32 @@ export async function openStatCache(
     },
     onFile(parts, { cid, size, dagSize }, digests) {
       const [key, text] = [parts.join('/'), textOfCid(cid.bytes)]
-      const [stats, start] = [readFiles.get(key), offsets.get(JSON.stringify(key))]
-      if (start !== undefined) visitedUpTo = Math.max(visitedUpTo, start)
+      const [stats, found] = [readFiles.get(key), previous?.find(key)]
+      if (found !== undefined) visitedBytes = Math.max(visitedBytes, found.offset + found.bytes.length + 1)
       if (stats !== undefined) {
         readFiles.delete(key)
         added.files++
         added.bytes += size
         const line = JSON.stringify({ path: key, stats, cid: text, size, dagSize, digests } satisfies Line)
-        if (reserve(Buffer.byteLength(line))) next.add(line)
-        return
-      }
-      if (start === undefined) return
-      const end = lineEnd(body, start)
-      const isUnchanged = body.toString('latin1', start, end).includes(`"cid":"${text}"`)
-      if (isUnchanged && reserve(end - start)) next.reuse(start, end)
+        append(Buffer.from(line))
+      } else if (found?.text.includes(`"cid":"${text}"`) === true) append(found.bytes)
     },
     async save({ retainsUnvisited } = { retainsUnvisited: false }) {
-      const rest = visitedUpTo === -1 ? 0 : lineEnd(body, visitedUpTo) + 1
-      for (let at = rest; retainsUnvisited && at < body.length; at = lineEnd(body, at) + 1)
-        if (reserve(lineEnd(body, at) - at)) next.reuse(at, lineEnd(body, at))
+      for (
+        let line = retainsUnvisited && previous?.at(visitedBytes);
+        line;
+        line = previous?.at(visitedBytes)
+      ) {
+        append(line)
+        visitedBytes += line.length + 1
+      }
+      previous?.close()
       if (!isFile) await other.write([])
-      await file.write(next.parts())
+      await next.commit()
+    },
+    close() {
+      previous?.close()
+      next.close()
     }
   }
 }
@@ -192,41 +196,22 @@ export function comparedStats({ size, mtimeNs, ctimeNs, ino }: BigIntStats, igno
   return ignoreInode ? `${size} ${mtimeNs} ` : `${size} ${mtimeNs} ${ctimeNs} ${ino} `
 }
 
-function lineEnd(body: Buffer, start: number): number {
-  const end = body.indexOf(NEWLINE, start)
-  return end === -1 ? body.length : end
-}
-
-/** The offset of each line, by the JSON text of its path. */
-function indexLines(body: Buffer): Map<string, number> {
-  const offsets = new Map<string, number>()
-  for (let at = 0; at < body.length; at = lineEnd(body, at) + 1)
-    offsets.set(body.toString('utf8', at + BEFORE_PATH.length, body.indexOf(AFTER_PATH, at)), at)
-  return offsets
-}
-
-/** Collects lines in order. Adjacent lines of the previous body become one view of it, without a copy. */
-function createBodyWriter(previous: Buffer) {
-  const parts: Uint8Array[] = []
-  const separator = Uint8Array.of(NEWLINE)
-  const lines: string[] = []
-  let range: { start: number; end: number } | undefined
-  const flush = (): void => {
-    if (range !== undefined) parts.push(separator, previous.subarray(range.start, range.end))
-    if (lines.length > 0) parts.push(separator, Buffer.from(lines.splice(0).join('\n')))
-    range = undefined
+/** The lines of a cache file, also by their paths. */
+async function openIndexed(file: CacheFile) {
+  const index = createHashIndex()
+  const lines = await file.openLines((line, offset) =>
+    index.add(crc32(line.subarray(BEFORE_PATH.length, line.indexOf(AFTER_PATH_BYTES))), offset)
+  )
+  if (lines === undefined) return undefined
+  const find = (path: string) => {
+    const json = JSON.stringify(path)
+    return index.find(crc32(json), (offset) => {
+      const bytes = lines.at(offset)
+      const text = bytes?.toString() ?? ''
+      return bytes && text.startsWith(json + AFTER_PATH, BEFORE_PATH.length)
+        ? { offset, bytes, text }
+        : undefined
+    })
   }
-  return {
-    add(line: string): void {
-      if (lines.push(line) === BATCH_LINES) flush()
-    },
-    reuse(start: number, end: number): void {
-      if (lines.length > 0 || range?.end !== start - 1) flush()
-      range = { start: range?.start ?? start, end }
-    },
-    parts(): Uint8Array[] {
-      flush()
-      return parts.slice(1)
-    }
-  }
+  return { ...lines, find }
 }

@@ -26,46 +26,56 @@ export async function openTreeCache(
   const file = fileOf(home, name, limits)
   const { max, exceeded } = limits
   const body = await file.read()
-  // Offsets of records in `body` and in `next`. A view for each block would double the use of the heap.
+  // Offsets of records. A view for each block would double the use of the heap.
   const stored = indexRecords(body)
+  /** An offset after the end of `body` is one in `added`. */
   const used = new Map<string, number>()
-  let next = Buffer.alloc(0)
-  let usedBytes = 0
+  let added = Buffer.alloc(0)
+  let [usedBytes, addedBytes] = [0, 0]
+  const recordAt = (offset: number): Buffer => {
+    const [buffer, at] = offset < body.length ? [body, offset] : [added, offset - body.length]
+    return buffer.subarray(at, at + HEADER_BYTES + buffer.readUInt8(at) + buffer.readUInt32BE(at + 1))
+  }
+  const append = (key: string, bytes: Uint8Array): number => {
+    const start = addedBytes
+    addedBytes += HEADER_BYTES + key.length + bytes.length
+    if (addedBytes > added.length) {
+      const grown = Buffer.alloc(Math.min(2 * addedBytes, max.treeBytes))
+      added.copy(grown)
+      added = grown
+    }
+    added.write(key, added.writeUInt32BE(bytes.length, added.writeUInt8(key.length, start)), 'latin1')
+    added.set(bytes, addedBytes - bytes.length)
+    return body.length + start
+  }
   const use = (key: string, bytes: Uint8Array): void => {
     if (used.has(key)) return
     const end = usedBytes + HEADER_BYTES + key.length + bytes.length
     if (used.size >= max.treeBlocks) return void exceeded.add('treeBlocks')
     if (end > max.treeBytes) return void exceeded.add('treeBytes')
-    if (end > next.length) {
-      const grown = Buffer.alloc(Math.min(2 * Math.max(end, body.length), max.treeBytes))
-      next.copy(grown)
-      next = grown
-    }
-    next.write(key, next.writeUInt32BE(bytes.length, next.writeUInt8(key.length, usedBytes)), 'latin1')
-    next.set(bytes, end - bytes.length)
+    used.set(key, stored.get(key) ?? append(key, bytes))
     stored.delete(key)
-    used.set(key, usedBytes)
     usedBytes = end
+  }
+  function* usedRecords(): Generator<Uint8Array, void> {
+    for (const offset of used.values()) yield recordAt(offset)
   }
   return {
     get(cid) {
       const key = keyOf(cid)
-      const bytes = blockAt(next, used.get(key)) ?? blockAt(body, stored.get(key))
-      if (bytes !== undefined) use(key, bytes)
+      const offset = used.get(key) ?? stored.get(key)
+      if (offset === undefined) return undefined
+      const { buffer, byteOffset, length } = recordAt(offset).subarray(HEADER_BYTES + key.length)
+      const bytes = new Uint8Array(buffer, byteOffset, length)
+      use(key, bytes)
       return bytes
     },
     add: ({ cid, bytes }) => use(keyOf(cid), bytes),
-    save: () => file.write([next.subarray(0, usedBytes)])
+    save: () => file.write(usedRecords())
   }
 }
 
 const keyOf = ({ multihash }: Block['cid']): string => Buffer.from(multihash.bytes).toString('latin1')
-
-function blockAt(body: Buffer, at: number | undefined): Uint8Array | undefined {
-  if (at === undefined) return undefined
-  const start = at + HEADER_BYTES + body.readUInt8(at)
-  return new Uint8Array(body.buffer, body.byteOffset + start, body.readUInt32BE(at + 1))
-}
 
 function indexRecords(body: Buffer): Map<string, number> {
   const offsets = new Map<string, number>()

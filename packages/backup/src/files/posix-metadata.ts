@@ -5,7 +5,7 @@
  */
 
 import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
+import { type BigIntStats, createReadStream, lstatSync } from 'node:fs'
 import { lchown, link, lstat, lutimes, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
@@ -31,6 +31,7 @@ const PRIVATE = { mode: 0o600 }
 const ENTRIES_MAX = 2_000_000
 /** Limit on all extended attributes of a tree, as JSON. */
 const XATTR_BYTES_MAX = 128 * 1024 * 1024
+const PATHS_PER_PIECE = 1_024
 const FLAGS = '--hard-links, --owners and --xattrs'
 
 /** The flags that are set, as they are typed. */
@@ -93,7 +94,7 @@ export async function* withMetadata(
       continue
     }
     // The trailing slash follows a root that is a symlink, as the walk does.
-    const stats = await ifExists(lstat(diskPath(`${root}/${path}`), { bigint: true }))
+    const stats = statsIfExists(`${root}/${path}`)
     if (flags.owners === true && stats !== undefined) add(owners, `${stats.uid}:${stats.gid}`, path)
     if (flags.hardLinks === true && stats?.isFile() === true && stats.nlink > 1n) {
       add(inodes, `${stats.dev} ${stats.ino}`, path)
@@ -132,8 +133,25 @@ export async function* withMetadata(
   const links = [...inodes.values()].filter((group) => group.length > 1)
   const metadata: Metadata = { v: VERSION, links, owners: Object.fromEntries(owners) }
   if (flags.xattrs === true) metadata.xattrs = Object.fromEntries(xattrs)
-  const content = [Buffer.from(`${JSON.stringify(metadata)}\n`)]
-  yield { type: 'file', path: [METADATA_FILE], content, attributes: PRIVATE }
+  yield { type: 'file', path: [METADATA_FILE], content: encodeMetadata(metadata), attributes: PRIVATE }
+}
+
+/** Synchronous like the walk, because a call in the thread pool costs several times as much. */
+const statsIfExists = (path: string): BigIntStats | undefined =>
+  lstatSync(diskPath(path), { bigint: true, throwIfNoEntry: false })
+
+/** A line of JSON. The owners list every path, and as one string would take several times their bytes. */
+function encodeMetadata({ v, links, owners, xattrs }: Metadata): Buffer[] {
+  const pieces = [Buffer.from(`${JSON.stringify({ v, links }).slice(0, -1)},"owners":{`)]
+  for (const [i, [owner, paths]] of Object.entries(owners).entries()) {
+    pieces.push(Buffer.from(`${i === 0 ? '' : ','}${JSON.stringify(owner)}:[`))
+    for (let at = 0; at < paths.length; at += PATHS_PER_PIECE) {
+      const some = JSON.stringify(paths.slice(at, at + PATHS_PER_PIECE)).slice(1, -1)
+      pieces.push(Buffer.from(at === 0 ? some : `,${some}`))
+    }
+    pieces.push(Buffer.from(']'))
+  }
+  return [...pieces, Buffer.from(`}${xattrs === undefined ? '' : `,"xattrs":${JSON.stringify(xattrs)}`}}\n`)]
 }
 
 /** A stored metadata file, without these paths. It does not say which of them are folders. */

@@ -8,7 +8,7 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { type LimitTracker, PARENT_TOO_LARGE } from '../caches/incremental-limits.ts'
 import type { StatCacheId } from '../caches/stat-cache.ts'
-import { knownIn, openStatCache, retainedFile, type StatCache } from '../caches/stat-cache.ts'
+import { knownIn, retainedFile, type StatCache } from '../caches/stat-cache.ts'
 import { openTreeCache } from '../caches/tree-cache.ts'
 import { createFingerprint, openWalkCache } from '../caches/walk-cache.ts'
 import type { Reuse } from '../files/earlier-tree.ts'
@@ -60,7 +60,6 @@ export interface StartedPut {
   name: string | undefined
   upload: Put
   /** Only for an update of a name. */
-  cache?: StatCache | undefined
   trees?: { save(): Promise<void> } | undefined
   /** Call it if the walk has reached its last entry. */
   saveWalk?: ((result: PutResult) => Promise<void>) | undefined
@@ -80,10 +79,15 @@ export function putOptionsOf({ context, options, encrypt }: Job, hooks: RefHooks
   }
 }
 
-export async function startPut(
-  job: Job,
-  { selection, hooks, pass }: { selection: FileSelection; hooks: RefHooks; pass: Pass | undefined }
-): Promise<StartedPut> {
+interface Start {
+  selection: FileSelection
+  hooks: RefHooks
+  pass: Pass | undefined
+  id: StatCacheId | undefined
+  cache: StatCache | undefined
+}
+
+export async function startPut(job: Job, { selection, hooks, pass, id, cache }: Start): Promise<StartedPut> {
   const { context, options, sources, encrypt, limits } = job
   const { home, reporter } = context
   const { root: path } = sources
@@ -97,8 +101,6 @@ export async function startPut(
   const isDirectory = (await stat(path)).isDirectory()
   const name = options.name ?? options.title ?? basename(resolve(path)) + (isDirectory ? '/' : '')
   const cacheName = options.name ?? options.pendingName
-  const id = await cacheIdOf(job, cacheName)
-  const cache = id && (await openStatCache(home, id, limits))
   const trees = cacheName === undefined ? undefined : await openTreeCache(home, cacheName, limits)
   const retained = await retainedContent({ client, context, options, limits }, trees)
   const files = retained?.encrypted
@@ -145,18 +147,19 @@ export async function startPut(
     )
   }
   const upload = client.putDir(tree, { ...putOptions, ...update, ...check, name })
-  return { name, upload, cache, trees, saveWalk }
+  return { name, upload, trees, saveWalk }
 }
 
 /**
  * The stat cache is used only with a name, which retains the blocks that are not sent again. `--expect`
  * disables it, because digests must then be computed.
  */
-export async function cacheIdOf(
-  { sources: { root: path }, options, encrypt }: Job,
-  name: string | undefined
-): Promise<StatCacheId | undefined> {
-  const { expect, ignoreInode } = options
+export async function cacheIdOf({
+  sources: { root: path },
+  options,
+  encrypt
+}: Job): Promise<StatCacheId | undefined> {
+  const { name = options.pendingName, expect, ignoreInode } = options
   const { digests = 'all', hash = 'sha2-256', preserve = false, chunker = 'fixed' } = options
   if (path === '-' || name === undefined || expect !== undefined) return undefined
   const settings = { hash, digests, preserve, chunker, encrypt }

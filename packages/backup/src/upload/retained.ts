@@ -1,4 +1,6 @@
 /** The content that an upload need not read or send, because its name or its partial state retains it. */
+
+import { createAccessTable } from '@cairn/blocks/internal'
 import type { Client, Kept, Pin, TreeCache } from '@cairn/client'
 import { safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
@@ -60,6 +62,12 @@ function union(own: Kept | undefined, partial: Kept | undefined): Kept | undefin
   return {
     sequence: own?.sequence ?? 0,
     has: (cid) => partial.has(cid) || own?.has(cid) === true,
-    encrypted: first && second ? new Map([...first, ...second]) : (first ?? second)
+    encrypted: first && second ? joined(first, second) : (first ?? second)
   }
+}
+
+function joined(own: NonNullable<Kept['encrypted']>, partial: typeof own): typeof own {
+  const table = createAccessTable()
+  for (const files of [partial, own]) for (const cid of files.values()) table.add(cid)
+  return table.map
 }

@@ -8,7 +8,7 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { limitWarnings, trackLimits } from '../caches/incremental-limits.ts'
-import type { StatCache } from '../caches/stat-cache.ts'
+import { openStatCache, type StatCache } from '../caches/stat-cache.ts'
 import { type FileSelection, selectFiles } from '../files/file-selection.ts'
 import type { Sources } from '../files/sources.ts'
 import { measure } from '../files/tree-size.ts'
@@ -91,7 +91,7 @@ type Stored = Omit<Uploaded, 'elapsedMs' | 'files'>
 /** Commits the name's own tree again. Undefined unless that is known to equal the folder. */
 async function storeUnchanged(job: Job): Promise<Stored | undefined> {
   const { context, options } = job
-  const id = await cacheIdOf(job, options.name)
+  const id = options.name === undefined ? undefined : await cacheIdOf(job)
   const found = id !== undefined && hasWalkCache(options, id) ? await findUnchangedTree(job, id) : undefined
   if (id === undefined || found === undefined) return undefined
   const { kept, selection, unchanged } = found
@@ -175,18 +175,24 @@ async function store(
   const isLast = (): boolean => pass?.stoppedAt() === undefined
   const selection = selectFiles(options, { home: context.home, root: sources.root })
   const { hooks, title } = refHooks(options, selection, isLast)
-  const { name, upload, cache, trees, saveWalk } = await startPut(job, { selection, hooks, pass })
-  const following = follow(upload, isLast)
-  const result = await upload.catch((error: unknown) => {
-    if (!(error instanceof EndOfPass)) throw error
-    return error
-  })
-  await following
-  await cache?.save({ retainsUnvisited: !isLast() })
-  await trees?.save()
-  if (result instanceof EndOfPass) return result
-  await saveWalk?.(result)
-  return { result, name: title() ?? name, unchanged: cache?.unchanged, selection }
+  const id = await cacheIdOf(job)
+  const cache = id && (await openStatCache(context.home, id, job.limits))
+  try {
+    const { name, upload, trees, saveWalk } = await startPut(job, { selection, hooks, pass, id, cache })
+    const following = follow(upload, isLast)
+    const result = await upload.catch((error: unknown) => {
+      if (!(error instanceof EndOfPass)) throw error
+      return error
+    })
+    await following
+    await cache?.save({ retainsUnvisited: !isLast() })
+    await trees?.save()
+    if (result instanceof EndOfPass) return result
+    await saveWalk?.(result)
+    return { result, name: title() ?? name, unchanged: cache?.unchanged, selection }
+  } finally {
+    cache?.close()
+  }
 }
 
 /** Runs beside the upload: measuring a large tree is slow, and only the progress events need it. */

@@ -28,7 +28,7 @@ async function decryption() {
 }
 
 /** The accesses of a block's links, keyed by the end offset of each CID in the block's buffer. */
-type LinkAccesses = ReadonlyMap<number, Uint8Array>
+type LinkAccesses = Pick<ReadonlyMap<number, Uint8Array>, 'get'>
 
 /**
  * Accesses by the buffer of the decrypted block. A CID read from a link is a view of that buffer, so its
@@ -198,6 +198,11 @@ function nodeAbove({ cid, access }: BlockAccess, size: number): Uint8Array {
 function registerAccess({ cid: { multihash }, access }: BlockAccess): void {
   const { buffer, byteOffset, length } = multihash.digest
   accessesByBuffer.set(buffer, new Map([[byteOffset + length, accessOrNode(access)]]))
+}
+
+/** Registers the accesses of CIDs that are views of this buffer. */
+export function registerBuffer({ buffer }: Uint8Array, accesses: LinkAccesses): void {
+  accessesByBuffer.set(buffer, accesses)
 }
 
 /** Returns `bytes`. @throws CairnError BAD_DAG */

@@ -1,8 +1,6 @@
-/**
- * Compact map of an encrypted tree's files. A CID object takes several times the memory of its bytes, so it
- * is decoded on each lookup.
- */
+/** The files of an encrypted tree, for an update that reuses them. */
 import { CODECS, cidOfLink, dagBlocks, type GetBlock, isLeafFile, readNode, textOfCid } from '@cairn/blocks'
+import { type AccessTable, createAccessTable } from '@cairn/blocks/internal'
 import type { CID } from 'multiformats/cid'
 import type { DecryptingReader } from './decrypting-reader.ts'
 
@@ -29,13 +27,13 @@ export async function encryptedFiles(
   const getBlock: GetBlock = (cid) => reader.fetchBlock(cid, { signal })
   const files = await filesBelow(head.root.cid, getBlock)
   for await (const { cid } of head.digests ? dagBlocks(head.digests.cid, getBlock, { unread: true }) : [])
-    if (cid.code === CODECS.raw) files.set(textOfCid(cid.bytes), cid)
-  return fileMap(files)
+    if (cid.code === CODECS.raw) files.add(cid)
+  return files.map
 }
 
-/** The files of a tree by the text of their CIDs. Most need no read, which makes this faster than a walk. */
-async function filesBelow(root: CID, getBlock: GetBlock): Promise<Map<string, LazyCid>> {
-  const files = new Map<string, LazyCid>()
+/** Most files need no read, which makes this faster than a walk. */
+async function filesBelow(root: CID, getBlock: GetBlock): Promise<AccessTable> {
+  const files = createAccessTable()
   const visited = new Set<string>()
   const pending: LazyCid[] = [root]
   const visit = async (lazy: LazyCid): Promise<void> => {
@@ -43,38 +41,16 @@ async function filesBelow(root: CID, getBlock: GetBlock): Promise<Map<string, La
     const text = textOfCid(cid.bytes)
     if (visited.has(text)) return
     visited.add(text)
-    if (cid.code === CODECS.raw) return void files.set(text, lazy) // the tree is one small file
+    if (cid.code === CODECS.raw) return void files.add(cid) // the tree is one small file
     const node = readNode(cid, await getBlock(cid))
-    if (node.type === 'file') files.set(text, lazy)
+    if (node.type === 'file') files.add(cid)
     if (node.type !== 'directory' && node.type !== 'shard') return
     for (const link of node.links) {
-      if (isLeafFile(cidOfLink(link))) files.set(textOfCid(link.cid), link.cid)
+      const child = cidOfLink(link)
+      if (isLeafFile(child)) files.add(child)
       else pending.push(link.cid)
     }
   }
   while (pending.length > 0) await Promise.all(pending.splice(-READS_MAX).map(visit))
   return files
-}
-
-function fileMap(files: ReadonlyMap<string, LazyCid>): ReadonlyMap<string, CID> {
-  const map: ReadonlyMap<string, CID> = {
-    size: files.size,
-    has: (key) => files.has(key),
-    get(key) {
-      const cid = files.get(key)
-      return cid && decodeLazy(cid)
-    },
-    keys: () => files.keys(),
-    *values(): Generator<CID, undefined> {
-      for (const cid of files.values()) yield decodeLazy(cid)
-    },
-    *entries(): Generator<[string, CID], undefined> {
-      for (const [key, cid] of files) yield [key, decodeLazy(cid)]
-    },
-    [Symbol.iterator]: () => map.entries(),
-    forEach(visit, self) {
-      for (const [key, cid] of map) visit.call(self, cid, key, map)
-    }
-  }
-  return map
 }
