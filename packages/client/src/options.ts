@@ -149,7 +149,7 @@ const CALLS: Calls<Client> = {
     list: [0, SIGNAL],
     rm: [1, SIGNAL]
   },
-  kept: [1, { ...SIGNAL, cache: true, pin: true, entriesMax: true, onTooLarge: true }],
+  kept: [1, { ...SIGNAL, cache: true, pin: true, unchanged: true, entriesMax: true, onTooLarge: true }],
   spare: [2, SIGNAL],
   share: [1, { ...SIGNAL, lifetimeMs: true, name: true }],
   page: [0, { secret: true }],

@@ -2,8 +2,8 @@
  * Deterministic directory walk for `treeBlocks`: depth first, in byte order of names, so equal trees give
  * equal blocks. Files are opened one at a time, on demand.
  */
-import { type BigIntStats, constants, type Dirent, lstatSync, statSync } from 'node:fs'
-import { lstat, readlink, stat } from 'node:fs/promises'
+import { type BigIntStats, constants, type Dirent, lstatSync } from 'node:fs'
+import { lstat, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { type Attributes, DIRECTORY_MODE_BITS, PERMISSIONS } from '../dag/attributes.ts'
@@ -12,7 +12,7 @@ import { textOfName } from '../text/raw-names.ts'
 import type { TreeEntry } from '../tree/directory.ts'
 import type { Root } from '../tree/file.ts'
 import { type DirectoryCalls, directoryCalls } from './directory-calls.ts'
-import { onDisk } from './error.ts'
+import { diskError, onDisk } from './error.ts'
 import { diskPath } from './path.ts'
 import { contentOf, contentSync, doubleBuffer, type Memory, type ReadFileOptions } from './read-file.ts'
 
@@ -67,6 +67,8 @@ export interface WalkPathOptions {
   onRead?: (path: readonly string[], stats: BigIntStats, openedMs: number, wasFlushed?: boolean) => void
 }
 
+const BIGINT = { bigint: true } as const
+
 type Walk = WalkPathOptions & { memory: Memory; calls: DirectoryCalls }
 
 /**
@@ -82,19 +84,47 @@ export async function* walkPath(
   const walk = { ...options, memory, calls: directoryCalls(options.atOnce) }
   const root = textOfName(Buffer.from(path))
   const stats = await onDisk(path, () => stat(diskPath(root), { bigint: true }))
-  if (stats.isFile()) {
-    const size = Number(stats.size)
-    const file = fileAt(root, [], 0, walk)
-    yield { size, ...(needsStats(options) ? await withStats(file, root, options) : file) }
-  } else if (stats.isDirectory()) {
-    const listed = await onDisk(path, () => list(root, [], walk))
-    if (listed !== undefined) yield* walkDirectory(root, [], listed, walk)
-    await checkStillMounted(root, stats, options)
-  } else {
+  if (stats.isFile()) return yield withStats(fileAt(root, [], 0, walk), stats, options)
+  if (!stats.isDirectory()) {
     throw new CairnError('BAD_NAME', `${path} is neither a file nor a directory`, {
       hint: 'pipe its content instead: cat FILE | cairn put -'
     })
   }
+  // A stack, because each entry would pass through every level of nested generators.
+  const open: Listed[] = []
+  let entered = await onDisk(path, () => list(root, [], walk))
+  for (let directory = entered; directory !== undefined; directory = entered ?? open.at(-1)) {
+    if (entered !== undefined) {
+      open.push(entered)
+      yield entered.entry
+      entered = undefined
+    }
+    const child = directory.children.pop()
+    if (child === undefined) {
+      open.pop()
+      continue
+    }
+    const { name, dirent } = child
+    const [below, fullPath] = [[...directory.entry.path, name], directory.prefix + name]
+    if (directory.ignores?.(name, dirent.isDirectory()) === true) continue
+    let entry: TreeEntry | undefined
+    try {
+      if (name.startsWith('.') && walk.hidden !== true) walk.onLeftOut?.({ path: fullPath, why: 'hidden' })
+      else if (dirent.isDirectory()) entered = await list(fullPath, below, walk)
+      else if (dirent.isSymbolicLink()) entry = await linkAt(fullPath, below, walk)
+      else if (dirent.isFile()) {
+        const file = fileAt(fullPath, below, constants.O_NOFOLLOW, walk)
+        if (!needsStats(walk)) entry = file
+        else if (walk.atOnce === true) entry = withStats(file, lstatSync(diskPath(fullPath), BIGINT), walk)
+        else entry = withStats(file, await lstat(diskPath(fullPath), BIGINT), walk)
+      } else walk.onLeftOut?.({ path: fullPath, why: 'not a file, directory or symlink' })
+    } catch (error) {
+      const cause = diskError(error, fullPath)
+      if (!isLeftOut(fullPath, cause, walk)) throw cause
+    }
+    if (entry !== undefined) yield entry
+  }
+  await checkStillMounted(root, stats, options)
 }
 
 /** Detects an unmount during the walk, which would otherwise look like removed files. */
@@ -112,67 +142,32 @@ async function checkStillMounted(
 }
 
 interface Listed {
-  readonly entries: readonly Dirent<Buffer>[]
-  readonly names: readonly string[]
+  readonly entry: TreeEntry
+  /** Its path on disk, with a separator at the end. */
+  readonly prefix: string
+  /** Those that are still to visit, the next one last. */
+  readonly children: { name: string; dirent: Dirent<Buffer> }[]
   readonly ignores: Ignores | undefined
-  readonly attributes?: Attributes
 }
 
-/** A directory's entries, sorted by the bytes of their names. Undefined if it is not entered. */
+/** Sorts a directory's entries by the bytes of their names. Undefined if it is not entered. */
 async function list(directory: string, path: readonly string[], options: Walk): Promise<Listed | undefined> {
   const fsPath = diskPath(directory)
-  const entries = await options.calls.readdir(fsPath, { encoding: 'buffer', withFileTypes: true })
-  entries.sort((a, b) => compareBytes(a.name, b.name))
+  const dirents = await options.calls.readdir(fsPath, { encoding: 'buffer', withFileTypes: true })
+  dirents.sort((a, b) => compareBytes(a.name, b.name))
   const ignores = await options.ignores?.(path, directory)
-  const names = entries.map(({ name }) => textOfName(name))
+  const children = dirents.map((dirent) => ({ name: textOfName(dirent.name), dirent }))
+  const names = children.map(({ name }) => name)
   const { enters, preserve = false } = options
-  if (!preserve && enters === undefined) return { entries, names, ignores }
-  const stats = await options.calls.stat(fsPath, { bigint: true })
-  if ((await enters?.({ path, onDisk: directory, names, stats, ignores })) === false) return undefined
-  return { entries, names, ignores, ...(preserve && { attributes: attributesOf(stats) }) }
-}
-
-async function* walkDirectory(
-  root: string,
-  path: readonly string[],
-  { entries, names, ignores, ...attributes }: Listed,
-  options: Walk
-): AsyncGenerator<TreeEntry, void> {
-  yield { type: 'directory', path, ...attributes }
-  const prefix = join(root, ...path, '_').slice(0, -1) // joined once, because it normalizes the whole path
-  for (const [i, entry] of entries.entries()) {
-    const name = names[i] as string
-    const [below, fullPath] = [[...path, name], prefix + name]
-    if (ignores?.(name, entry.isDirectory()) === true) continue
-    if (entry.name[0] === DOT && options.hidden !== true)
-      options.onLeftOut?.({ path: fullPath, why: 'hidden' })
-    else if (entry.isDirectory()) {
-      const listed = await tryOrSkip(fullPath, options, () => list(fullPath, below, options))
-      if (listed !== undefined) yield* walkDirectory(root, below, listed, options)
-    } else if (entry.isSymbolicLink()) {
-      const link = await tryOrSkip(fullPath, options, () => linkAt(fullPath, below, options))
-      if (link !== undefined) yield link
-    } else if (entry.isFile()) {
-      const file = fileAt(fullPath, below, constants.O_NOFOLLOW, options)
-      if (!needsStats(options)) yield file
-      else {
-        const entry = await tryOrSkip(fullPath, options, () => withStats(file, fullPath, options))
-        if (entry !== undefined) yield entry
-      }
-    } else options.onLeftOut?.({ path: fullPath, why: 'not a file, directory or symlink' })
+  const stats = preserve || enters !== undefined ? await options.calls.stat(fsPath, BIGINT) : undefined
+  if (stats && (await enters?.({ path, onDisk: directory, names, stats, ignores })) === false)
+    return undefined
+  const entry: TreeEntry = {
+    type: 'directory',
+    path,
+    ...(stats && preserve && { attributes: attributesOf(stats) })
   }
-}
-
-const DOT = 0x2e
-
-/** Runs `action` for a path. Returns undefined if it fails and the walk continues without that path. */
-async function tryOrSkip<T>(path: string, options: Walk, action: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await onDisk(path, action)
-  } catch (cause) {
-    if (isLeftOut(path, cause, options)) return undefined
-    throw cause
-  }
+  return { entry, prefix: join(directory, '_').slice(0, -1), children: children.reverse(), ignores }
 }
 
 /** Reports a failure that concerns only this path to `onUnread`. Returns whether it did. */
@@ -182,15 +177,20 @@ function isLeftOut(path: string, cause: unknown, { onUnread }: WalkPathOptions):
   return true
 }
 
-async function linkAt(fullPath: string, path: readonly string[], { preserve }: Walk): Promise<TreeEntry> {
+async function linkAt(
+  fullPath: string,
+  path: readonly string[],
+  { preserve, calls }: Walk
+): Promise<TreeEntry> {
   const fsPath = diskPath(fullPath)
-  const target = await readlink(fsPath, 'buffer')
+  const target = await calls.readlink(fsPath, 'buffer')
   if (preserve !== true) return { type: 'symlink', path, target }
-  const { mtime } = attributesOf(await lstat(fsPath, { bigint: true }))
+  const { mtime } = attributesOf(await calls.lstat(fsPath, BIGINT))
   return { type: 'symlink', path, target, attributes: { mtime } }
 }
 
-type FileEntry = TreeEntry & { type: 'file' }
+type Writable<T> = { -readonly [K in keyof T]: T[K] }
+type FileEntry = Writable<Extract<TreeEntry, { type: 'file' }>>
 
 function fileAt(fullPath: string, path: readonly string[], flags: number, options: Walk): FileEntry {
   const { shouldFlush, onRead, onUnread, memory, atOnce } = options
@@ -206,11 +206,8 @@ function fileAt(fullPath: string, path: readonly string[], flags: number, option
     }
   }
   const content = atOnce === true ? contentSync(fullPath, readOptions) : contentOf(fullPath, readOptions)
-  const skip =
-    onUnread === undefined || path.length === 0
-      ? {}
-      : { skip: (cause: unknown) => isLeftOut(fullPath, cause, options) }
-  const entry: FileEntry = { type: 'file', path, content, ...skip }
+  const entry: FileEntry = { type: 'file', path, content }
+  if (onUnread !== undefined && path.length > 0) entry.skip = (cause) => isLeftOut(fullPath, cause, options)
   return entry
 }
 
@@ -219,18 +216,12 @@ function needsStats({ known, preserve }: WalkPathOptions): boolean {
 }
 
 /** Adds the file's attributes, and its cached root if there is one. */
-async function withStats(
-  entry: FileEntry,
-  fullPath: string,
-  { known, preserve, atOnce }: WalkPathOptions
-): Promise<FileEntry> {
-  const { path } = entry
-  const [statNow, statAsync] = path.length === 0 ? [statSync, stat] : [lstatSync, lstat]
-  const stats = await (atOnce === true ? statNow : statAsync)(diskPath(fullPath), { bigint: true })
-  const root = stats.isFile() ? known?.(path, stats) : undefined
-  const found = Object.assign(entry, { size: Number(stats.size) })
-  if (root !== undefined) Object.assign(found, { known: root })
-  return preserve === true ? Object.assign(found, { attributes: attributesOf(stats) }) : found
+function withStats(entry: FileEntry, stats: BigIntStats, { known, preserve }: WalkPathOptions): FileEntry {
+  const root = stats.isFile() ? known?.(entry.path, stats) : undefined
+  entry.size = Number(stats.size)
+  if (root !== undefined) entry.known = root
+  if (preserve === true) entry.attributes = attributesOf(stats)
+  return entry
 }
 
 function attributesOf(stats: BigIntStats): Required<Attributes> {
