@@ -142,7 +142,7 @@ export function selectFiles(
           `the modes of ${counted(modes, 'file')} (private or executable) are not kept; --preserve keeps them`
         )
       }
-      if (preserve && specialBits > 0) {
+      if (preserve && specialBits > 0 && recorded.owners !== true) {
         reporter.info(
           `setuid, setgid and sticky bits are not stored: ${counted(specialBits, 'file')} will lose them`
         )

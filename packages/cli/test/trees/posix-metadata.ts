@@ -35,7 +35,7 @@ test('a backup records them, and get restores them on request, repeatedly', asyn
   })
 })
 
-test('extended attributes are reported if dropped, and restored on request', async () => {
+test('extended attributes and setuid bits are reported if dropped, and restored on request', async () => {
   await inScope(async ({ cairn, folder }) => {
     const [tree, back] = [join(folder, 'tree'), join(folder, 'back')]
     const value = Buffer.of(0, 255, 10)
@@ -52,6 +52,15 @@ test('extended attributes are reported if dropped, and restored on request', asy
     for (const path of ['a.txt', 'sub'])
       assert.equal(await getAttribute(join(back, path), 'user.note'), value)
     assert.is((await stat(join(back, 'a.txt'))).mode & 0o777, 0o444)
+
+    assert.not.match((await cairn('backup', tree, '--name', 'b', '--owners')).stderr, 'setuid')
+    for (const [flags, mode] of [
+      [[], 0o755],
+      [['--owners'], 0o4755]
+    ] as const) {
+      assert.is((await cairn('get', 'b', '-o', back, '--force', ...flags)).exit, 0)
+      assert.is((await stat(join(back, 'sub/big'))).mode & 0o7777, mode)
+    }
   })
 })
 
@@ -73,6 +82,13 @@ test('entries outside the target, behind a symlink or with other content are ski
     )
     await record({ v: 1, links: [], owners: {}, xattrs })
     assert.is(await applyMetadata(target, { xattrs: true }), 3)
+    await record({
+      v: 1,
+      links: [],
+      owners: {},
+      specialBits: { '../outside': 0o4000, 'up/outside': 0o4000, up: 0o4000 }
+    })
+    assert.is(await applyMetadata(target, { owners: true }), 3)
     await record({ v: 1, links: [[1]], owners: {} })
     assert.is(await applyMetadata(target, {}).catch(({ code }) => code), 'BAD_DAG')
   })
