@@ -1,6 +1,6 @@
 /** CLI entry point: parses the arguments, runs one command and sets the exit code. */
 
-import { enableV8Tuning } from '@cairn/blocks'
+import { enableV8Tuning, setYoung } from '@cairn/blocks'
 import { hideInvite } from './local/process-title.ts'
 import { describeFailure, EXIT, reportFailure } from './output/failure.ts'
 import {
@@ -13,11 +13,21 @@ import {
 } from './program.ts'
 import { outputOf, type Program } from './session/session.ts'
 
+/** The commands whose memory grows with a folder. By V8's defaults, their garbage would triple the heap. */
+const TREE_COMMANDS = ['backup', 'restore', 'get', 'put']
+/** V8's semi-space size for them, bytes. By default it grows to 32 MiB and more. */
+const YOUNG_BYTES = 8 * 1024 * 1024
+/** A shorter command does not pay for the tuning, ms. */
+const TUNING_DELAY_MS = 500
+
 /** Runs one command line and returns its exit code. */
 async function main(args: readonly string[]): Promise<number> {
   const { stdin, stdout, stderr } = process
   const program: Program = { streams: { stdin, stdout, stderr }, exit: EXIT.ok }
   const root = await buildProgram(program, args)
+  root.hook('preSubcommand', (_root, command) => {
+    if (TREE_COMMANDS.includes(command.name())) setTimeout(setYoung, TUNING_DELAY_MS, YOUNG_BYTES).unref()
+  })
   try {
     await root.parseAsync(backupArgumentsOf(helpArgumentsOf(args, root), root), { from: 'user' })
     return program.exit
