@@ -19,7 +19,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   'large-bucket':
     'disk, CPU and memory of small objects [--objects N] [--clients N] [--keep] [--now] [--bulk]',
   mark: 'cost of the mark before a deletion [--only store,bucket,friends] [--blocks N] [--homes DIR]',
-  backup: 'backups, beside restic [--seeds N] [--only INPUTS] [--scale X] [--restic PATH] [--docs]',
+  backup: 'backups, beside restic [--seeds N] [--only INPUTS] [--earlier PATH] [--folders PATHS] [--docs]',
   chunker: 'speed of content-defined chunking in Node.js and Chromium',
   repair: 'time to full redundancy after one of five nodes is killed or paused [--mib N] [--how kill|stop]',
   spinning: 'seeks, syncs and repair rate on modelled spinning disks [--mib N] [--only store|repair]',
@@ -36,7 +36,9 @@ if (Object.hasOwn(BENCHMARKS, name)) {
   ensureBundle(process.execPath, process.execArgv, 'modules')
   const script = fileURLToPath(new URL(`bench/${name}.ts`, import.meta.url))
   const command = [process.execPath, ...process.execArgv, script, ...args]
-  const [program = '', ...operands] = ISOLATED.includes(name) ? isolated(command) : command
+  // In the namespace, the files of other users would have no owner.
+  const isIsolated = ISOLATED.includes(name) && !args.some((arg) => arg.startsWith('--folders'))
+  const [program = '', ...operands] = isIsolated ? isolated(command) : command
   const child = spawn(program, operands, { stdio: 'inherit' })
   for (const signal of ['SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill(signal))
   const [code] = await once(child, 'exit')

@@ -8,7 +8,6 @@ import { type BackupResults, LAPTOP_TITLE, record } from './backup-report.ts'
 import { type Daemons, run, until } from './daemons.ts'
 import { useCubic } from './sites/congestion.ts'
 import { type Line, type Site, withSites } from './sites/emulator.ts'
-import { argsOf } from './systems/cairn.ts'
 
 const LAPTOP_LINE: Line = { upMbit: 20, downMbit: 20, rttMs: 40, queueMs: 100, loss: 0 }
 const NODE_LINE: Line = { ...LAPTOP_LINE, upMbit: 1_000, downMbit: 1_000 }
@@ -20,21 +19,25 @@ interface Setup {
   folder: string
   scratch: string
   daemons: Daemons
-  /** The path of its program. */
-  restic: string
+  /** The entry point of Cairn's CLI, and the first of its two columns. */
+  program: string
+  column: number
+  /** The path of its program. Undefined leaves it out. */
+  restic: string | undefined
 }
 
 export async function measureFromLaptop(setup: Setup, results: BackupResults): Promise<void> {
-  const { folder, scratch, daemons } = setup
+  const { folder, scratch, daemons, program } = setup
   await withSites([NODE_LINE, LAPTOP_LINE], async (sites) => {
     const [server, laptop] = sites as [Site, Site]
     for (const site of sites) await useCubic(site)
     const env = await startNode(server, setup)
     const cairn = (...args: string[]) => {
       const target = ['--home', join(scratch, 'laptop'), '--node', `http://${server.address}:${API_PORT}`]
-      return run(...laptop.command(process.execPath, argsOf(...target, ...args)), env)
+      return run(...laptop.command(process.execPath, [program, ...target, ...args]), env)
     }
-    const restic = (...args: string[]) => run(...laptop.command(setup.restic, ['--quiet', ...args]), env)
+    const restic = (...args: string[]) =>
+      run(...laptop.command(setup.restic as string, ['--quiet', ...args]), env)
     const withCairn = (name: string, ...options: string[]) => ({
       backUp: () => cairn('backup', folder, '--name', name, ...options),
       restore: (target: string) => cairn('restore', name, '-o', target).then(() => target)
@@ -44,12 +47,15 @@ export async function measureFromLaptop(setup: Setup, results: BackupResults): P
       restore: (target: string) =>
         restic('restore', 'latest', '--target', target).then(() => join(target, folder))
     }
-    await restic('init')
-    for (const [column, tool] of [
-      withCairn('plain'),
-      withCairn('encrypted', '--encrypt'),
-      withRestic
-    ].entries()) {
+    const tools = new Map([
+      [setup.column, withCairn('plain')],
+      [setup.column + 1, withCairn('encrypted', '--encrypt')]
+    ])
+    if (setup.restic !== undefined) {
+      await restic('init')
+      tools.set(results.columns.length - 1, withRestic)
+    }
+    for (const [column, tool] of tools) {
       const step = async (title: string, sender: Site, action: () => Promise<string>): Promise<string> => {
         await daemons.idle()
         const [before, startedMs] = [sender.sentBytes(), performance.now()]
@@ -66,9 +72,9 @@ export async function measureFromLaptop(setup: Setup, results: BackupResults): P
 }
 
 /** Returns the environment with which both programs use the node. */
-async function startNode({ address, command }: Site, { scratch, daemons }: Setup): Promise<object> {
+async function startNode({ address, command }: Site, { scratch, daemons, program }: Setup): Promise<object> {
   const home = join(scratch, 'node')
-  const cairn = (...args: string[]) => command(process.execPath, argsOf('--home', home, ...args))
+  const cairn = (...args: string[]) => command(process.execPath, [program, '--home', home, ...args])
   const ports = ['--host', address, '--port', `${API_PORT}`, '--s3', '--s3-port', `${S3_PORT}`]
   await daemons.start(...cairn('start', ...ports, '--replicas', '1', '--while-pid', `${process.pid}`))
   const key = await until('Cairn has a key', () => run(...cairn('--json', 's3', 'keys', 'add')))

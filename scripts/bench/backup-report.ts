@@ -1,20 +1,30 @@
 /** Markdown output of the backup benchmark: its tables, and the README's comparison with restic. */
 
-/** The samples of each row, by column: Cairn, Cairn with encryption, and restic. */
+/** The samples of each row, by column. */
 export type Rows = Map<string, number[][]>
 
 export interface BackupResults {
   machine: string
-  resticVersion: string
+  /** The titles of the programs. The last is restic. */
+  columns: readonly string[]
   /** Bytes added on disk. */
   sizes: Rows
   /** Bytes on the laptop's line. */
   traffic: Rows
   /** In ms. */
   times: Rows
+  /** Of the command and its node, in ms. */
+  cpu: Rows
+  /** The peak resident bytes of the command. */
+  memory: Rows
 }
 
-type Measure = 'sizes' | 'traffic' | 'times'
+type Measure = keyof typeof MEASURES
+
+export function newResults(machine: string, columns: readonly string[]): BackupResults {
+  const rows = (): Rows => new Map()
+  return { machine, columns, sizes: rows(), traffic: rows(), times: rows(), cpu: rows(), memory: rows() }
+}
 
 export const SOURCES_TITLE = "the source tree of Go's library"
 export const SMALL_FILES_TITLE = '30,000 files of 200 bytes'
@@ -23,7 +33,9 @@ export const LAPTOP_TITLE = "Go's sources over 20 Mbit/s"
 const MEASURES = {
   sizes: { heading: 'bytes added on disk', divisor: 1e6, unit: 'MB' },
   traffic: { heading: 'bytes on the link', divisor: 1e6, unit: 'MB' },
-  times: { heading: 'time', divisor: 1_000, unit: 's' }
+  times: { heading: 'time', divisor: 1_000, unit: 's' },
+  cpu: { heading: 'CPU time, with the node', divisor: 1_000, unit: 's' },
+  memory: { heading: 'peak memory of the command', divisor: 1e6, unit: 'MB' }
 }
 
 const HEADLINE_ROWS: readonly [label: string, measure: Measure, title: string][] = [
@@ -42,12 +54,6 @@ export function record(rows: Rows, title: string | undefined, column: number, va
   row[column] = [...(row[column] ?? []), value]
   rows.set(title, row)
 }
-
-const columnsOf = ({ resticVersion }: BackupResults) => [
-  'Cairn',
-  'Cairn, encrypted',
-  `restic ${resticVersion}`
-]
 
 function meanOf(values: readonly number[] = []): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length
@@ -75,7 +81,7 @@ export function tablesOf(results: BackupResults): string {
         .map((values) => (meanOf(values) / meanOf(columns.at(-1))).toFixed(2))
       return [title, ...columns.map((values) => cellOf(measure, values)), ratios.join(', ')]
     })
-    return markdownOf([MEASURES[measure].heading, ...columnsOf(results), 'ratios to restic'], body)
+    return markdownOf([MEASURES[measure].heading, ...results.columns, 'ratios to restic'], body)
   })
   return tables.join('\n\n')
 }
@@ -90,6 +96,6 @@ export function headlineOf(results: BackupResults): string {
   const caption =
     `Backups of ${SOURCES_TITLE} to one node, one run (${results.machine}). ` +
     '[Method and more rows](docs/reference/benchmarks.md#backups).'
-  const table = markdownOf(['workload', ...columnsOf(results)], body)
+  const table = markdownOf(['workload', ...results.columns], body)
   return `${table}\n\n${caption}`
 }

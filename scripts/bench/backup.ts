@@ -1,66 +1,84 @@
 /**
  * Backups on one node with one replica, plain and encrypted, beside restic with a local repository: the bytes
- * that each adds on disk, and the times of a first backup, an unchanged one and a restore. `laptop` adds
- * the bytes and times on a slow line, and `--docs` writes the tables into the manual and the README.
+ * that each adds on disk, and the time, CPU time and memory of each backup and of a restore.
+ * `laptop` adds the bytes and times on a slow line, and `--docs` writes the tables into the manual and the
+ * README. `--earlier` adds the columns of another version, given by the entry point of its CLI. `--folders`
+ * measures existing folders instead of the generated inputs. It needs GNU time, and `--folders` needs rsync.
  *
  * Run: npm run bench -- backup [--seeds 4] [--only random,dump,sources,small,laptop] [--scale 1]
- *   [--restic PATH] [--docs]
+ *   [--restic PATH] [--earlier PATH] [--docs]
+ *   npm run bench -- backup --folders /usr,/opt
  */
-import { mkdir, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
-import { availableParallelism, cpus, tmpdir } from 'node:os'
-import { basename, join } from 'node:path'
+import { rmSync } from 'node:fs'
+import { mkdir, mkdtemp, rm } from 'node:fs/promises'
+import { availableParallelism, cpus, loadavg, tmpdir } from 'node:os'
+import { basename, join, resolve } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { settlingTimeMs } from '@cairn/backup/internal'
 import { INPUTS, type Input, writeSources } from './backup-inputs.ts'
 import { measureFromLaptop } from './backup-laptop.ts'
-import { type BackupResults, headlineOf, LAPTOP_TITLE, record, tablesOf } from './backup-report.ts'
-import { createDaemons, type Daemons, run } from './daemons.ts'
+import { headlineOf, LAPTOP_TITLE, newResults, tablesOf } from './backup-report.ts'
+import { METADATA_FLAGS, measureSystem } from './backup-system.ts'
+import { type CairnSetup, measureStep, openCairn, openRestic, type Tool } from './backup-tools.ts'
+import { createDaemons, run } from './daemons.ts'
 import { flagsOf } from './flags.ts'
 import { BENCHMARKS_PAGE, README, writeSections } from './sections.ts'
 import { versionIn } from './system.ts'
-import { cli, startNode } from './systems/cairn.ts'
-
-/** One backup program with an empty store. A folder's name is also that of its backup. */
-interface Tool {
-  store: string
-  backUp(folder: string): Promise<unknown>
-  /** Returns where the folder's files are. */
-  restore(folder: string, target: string): Promise<string>
-}
+import { argsOf } from './systems/cairn.ts'
 
 /** Cairn reads a file again if it was younger than this at the previous backup. */
 const SETTLE_MS = (await settlingTimeMs()) + 100
 
-const flags = flagsOf({ seeds: 4, only: undefined, scale: 1, restic: 'restic', docs: false })
+const flags = flagsOf({
+  seeds: 4,
+  only: undefined,
+  scale: 1,
+  restic: 'restic',
+  earlier: undefined,
+  folders: undefined,
+  docs: false
+})
 if (!(flags.scale > 0 && flags.scale <= 1)) throw new Error('--scale must be above 0, and at most 1')
-if (flags.docs && (flags.scale !== 1 || flags.only !== undefined))
-  throw new Error('--docs needs all inputs in full: omit --only and --scale')
-const results: BackupResults = {
-  machine: `${availableParallelism()} cores of ${cpus()[0]?.model.trim()}, Node.js ${process.versions.node}`,
-  resticVersion: versionIn(await run(flags.restic, ['version'])),
-  sizes: new Map(),
-  traffic: new Map(),
-  times: new Map()
-}
-const { sizes, times } = results
-
+if (flags.docs && (flags.scale !== 1 || (flags.only ?? flags.earlier ?? flags.folders) !== undefined))
+  throw new Error('--docs needs all inputs in full: omit --only, --scale, --earlier and --folders')
 const known = [...Object.keys(INPUTS), 'laptop']
 const names = flags.only?.split(',') ?? known
 if (!names.every((name) => known.includes(name))) throw new Error(`--only takes some of ${known}`)
-for (const name of names) {
-  const input = INPUTS[name]
-  console.error(input?.title ?? LAPTOP_TITLE)
-  const scratch = await mkdtemp(join(tmpdir(), 'cairn-bench-'))
-  const daemons = createDaemons(scratch)
-  try {
-    await (input === undefined ? measureLaptop(scratch, daemons) : measure(input, scratch, daemons))
-  } finally {
-    await daemons.close()
-    await rm(scratch, { recursive: true })
-  }
+
+const versions = [{ title: 'Cairn', program: argsOf()[0] as string }]
+if (flags.earlier !== undefined) {
+  const program = resolve(flags.earlier)
+  versions.push({ title: versionIn(await run(process.execPath, [program, '--version'])), program })
 }
-const ranges = flags.seeds > 1 ? ` Ranges are over ${flags.seeds} seeds, after their mean.` : ''
-const report = `Machine: ${results.machine}.${ranges}\n\n${tablesOf(results)}`
+const setups = versions.flatMap(({ title, program }): (CairnSetup & { title: string })[] => {
+  const encrypted = { title: `${title}, encrypted`, program, backupFlags: ['--encrypt'] }
+  if (flags.folders === undefined) return [{ title, program, backupFlags: [] }, encrypted]
+  return [
+    { ...encrypted, backupFlags: ['--encrypt', '--hidden', ...METADATA_FLAGS], restoreFlags: METADATA_FLAGS }
+  ]
+})
+const results = newResults(
+  `${availableParallelism()} cores of ${cpus()[0]?.model.trim()}, Node.js ${process.versions.node}`,
+  [...setups.map(({ title }) => title), `restic ${versionIn(await run(flags.restic, ['version']))}`]
+)
+
+const scratch = await mkdtemp(join(tmpdir(), 'cairn-bench-'))
+const notes: string[] = []
+try {
+  if (flags.folders === undefined) await measureInputs()
+  else {
+    const folders = flags.folders.split(',').map((folder) => resolve(folder))
+    await withTools(async (tools, folder) => {
+      notes.push(...(await measureSystem(folders, folder, { tools, results })))
+    })
+  }
+} finally {
+  await rm(scratch, { recursive: true })
+}
+const hasRanges = flags.seeds > 1 && flags.folders === undefined
+const ranges = hasRanges ? ` Ranges are over ${flags.seeds} seeds, after their mean.` : ''
+const load = `The load average of the last 15 minutes was ${loadavg()[2]?.toFixed(1)}.`
+const report = [`Machine: ${results.machine}. ${load}${ranges}`, tablesOf(results), ...notes].join('\n\n')
 console.log(report)
 if (flags.scale !== 1) console.log(`\nThe inputs had about ${flags.scale} of the sizes in their titles.`)
 if (flags.docs) {
@@ -68,76 +86,85 @@ if (flags.docs) {
   await writeSections(README, { backups: headlineOf(results) })
 }
 
-async function measureLaptop(scratch: string, daemons: Daemons): Promise<void> {
-  const folder = join(scratch, 'input')
-  await writeSources(folder, flags.scale)
-  await measureFromLaptop({ folder, scratch, daemons, restic: flags.restic }, results)
+/** Writes the first seed of every input at the start, so that all settle in one wait. */
+async function measureInputs(): Promise<void> {
+  const local = names.filter((name) => name !== 'laptop')
+  for (const name of local) await writeInput(name, 0)
+  const settledMs = performance.now() + SETTLE_MS
+  if (names.includes('laptop')) await measureLaptop()
+  for (const name of local) {
+    const leftMs = settledMs - performance.now()
+    if (leftMs > 0) console.error(`waiting ${Math.round(leftMs / 1_000)} s for the files to settle`)
+    await wait(Math.max(0, leftMs))
+    await withTools((tools, folder) => measure(name, tools, folder))
+  }
 }
 
-async function measure(input: Input, scratch: string, daemons: Daemons): Promise<void> {
-  const tools = await Promise.all([
-    openCairn(join(scratch, 'plain'), daemons, []),
-    openCairn(join(scratch, 'encrypted'), daemons, ['--encrypt']),
-    openRestic(scratch)
-  ])
-  /** Runs a step with each tool in turn, and records its time and added bytes under these titles. */
-  const step = async (titles: { time?: string; size?: string }, action: (tool: Tool) => Promise<unknown>) => {
-    for (const [column, tool] of tools.entries()) {
-      const before = await bytesIn(tool.store)
-      const startedMs = performance.now()
-      await action(tool)
-      record(times, titles.time, column, performance.now() - startedMs)
-      await daemons.idle()
-      record(sizes, titles.size, column, (await bytesIn(tool.store)) - before)
+function inputFolder(name: string, seed: number): string {
+  return join(scratch, name, `input-${seed}`)
+}
+
+async function writeInput(name: string, seed: number): Promise<void> {
+  await mkdir(inputFolder(name, seed), { recursive: true })
+  await INPUTS[name]?.write(inputFolder(name, seed), seed, flags.scale)
+}
+
+/** Gives `use` one tool for each column, and an empty folder. */
+async function withTools(use: (tools: Tool[], folder: string) => Promise<void>): Promise<void> {
+  const folder = await mkdtemp(join(scratch, 'tools-'))
+  const tools: Tool[] = []
+  try {
+    for (const setup of setups) tools.push(await openCairn(await mkdtemp(join(folder, 'cairn-')), setup))
+    tools.push(await openRestic(await mkdtemp(join(folder, 'restic-')), flags.restic))
+    await use(tools, folder)
+  } finally {
+    for (const { daemons } of tools) await daemons.close()
+    rmSync(folder, { recursive: true }) // many times faster than a promise for each file
+  }
+}
+
+async function measureLaptop(): Promise<void> {
+  console.error(LAPTOP_TITLE)
+  const folder = join(scratch, 'laptop')
+  await writeSources(folder, flags.scale)
+  for (const [i, { program }] of versions.entries()) {
+    const own = await mkdtemp(join(scratch, 'line-'))
+    const daemons = createDaemons(own)
+    const restic = i === 0 ? flags.restic : undefined
+    try {
+      await measureFromLaptop({ folder, scratch: own, daemons, program, column: 2 * i, restic }, results)
+    } finally {
+      await daemons.close()
+      await rm(own, { recursive: true })
     }
   }
-  const { title, change } = input
-  for (let seed = 0; seed < (input.isSeeded ? flags.seeds : 1); seed++) {
-    const folder = join(scratch, `input-${seed}`)
-    const backUp = (tool: Tool) => tool.backUp(folder)
-    await mkdir(folder)
-    await input.write(folder, seed, flags.scale)
-    if (seed === 0) console.error(`  waiting ${Math.round(SETTLE_MS / 1_000)} s for the files to settle`)
-    await Promise.all([daemons.idle(), seed === 0 && wait(SETTLE_MS)])
-    await step({ size: title, time: `${title}: first backup` }, backUp)
+}
+
+async function measure(name: string, tools: readonly Tool[], targets: string): Promise<void> {
+  const { title, change, isSeeded } = INPUTS[name] as Input
+  const bench = { tools, results }
+  for (let seed = 0; seed < (isSeeded ? flags.seeds : 1); seed++) {
+    const folder = inputFolder(name, seed)
+    const backUp = (tool: Tool) => tool.backUp(basename(folder), [folder])
+    if (seed > 0) await writeInput(name, seed)
+    for (const { daemons } of tools) await daemons.idle()
+    await measureStep(bench, { size: title, time: `${title}: first backup` }, backUp)
     if (seed === 0) {
-      await step({ time: `${title}: unchanged` }, backUp)
-      const restored: string[] = []
-      await step({ time: `${title}: restore` }, async (tool) => {
-        restored.push(await tool.restore(folder, join(scratch, `restored-${restored.length}`)))
-      })
-      for (const copy of restored) await run('diff', ['--recursive', '--brief', folder, copy])
+      await measureStep(bench, { time: `${title}: unchanged` }, backUp)
+      const targetOf = (column: number): string => join(targets, `restored-${column}`)
+      await measureStep(bench, { time: `${title}: restore` }, (tool, column) =>
+        tool.restore(basename(folder), targetOf(column))
+      )
+      for (const [column, tool] of tools.entries())
+        await run('diff', [
+          '--recursive',
+          '--brief',
+          folder,
+          tool.restoredAt(targetOf(column), folder, folder)
+        ])
     }
     if (change === undefined) continue
     await change.apply(folder)
-    await step({ size: change.title, time: change.title }, backUp)
+    await measureStep(bench, { size: change.title, time: change.title }, backUp)
   }
-}
-
-async function openCairn(home: string, daemons: Daemons, options: readonly string[]): Promise<Tool> {
-  await startNode(home, daemons, ['--replicas', '1'])
-  return {
-    store: join(home, 'store'),
-    backUp: (folder) => cli('--home', home, 'backup', folder, '--name', basename(folder), ...options),
-    restore: (folder, target) => cli('--home', home, 'get', basename(folder), '-o', target).then(() => target)
-  }
-}
-
-async function openRestic(scratch: string): Promise<Tool> {
-  const store = join(scratch, 'restic')
-  const env = { RESTIC_REPOSITORY: store, RESTIC_PASSWORD: 'x', RESTIC_CACHE_DIR: join(scratch, 'cache') }
-  const restic = (...args: string[]) => run(flags.restic, ['--quiet', ...args], env)
-  await restic('init')
-  return {
-    store,
-    backUp: (folder) => restic('backup', folder),
-    restore: (folder, target) =>
-      restic('restore', 'latest', '--target', target).then(() => join(target, folder))
-  }
-}
-
-async function bytesIn(folder: string): Promise<number> {
-  const paths = await readdir(folder, { recursive: true })
-  const all = await Promise.all(paths.map((path) => stat(join(folder, path))))
-  return all.reduce((sum, stats) => sum + (stats.isFile() ? stats.size : 0), 0)
 }

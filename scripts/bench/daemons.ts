@@ -9,6 +9,8 @@ import { promisify } from 'node:util'
 import { eventually } from '../../test/support/eventually.ts'
 
 const COMMAND_TIMEOUT_MS = 600_000
+/** A line for each file of a large tree. */
+const OUTPUT_BYTES_MAX = 256 * 1024 * 1024
 const READY_TIMEOUT_MS = 120_000
 /** Servers are idle when together they use at most this share of one core over one window. */
 const IDLE_CORES = 0.25
@@ -18,8 +20,13 @@ const IDLE_TIMEOUT_MS = 10_000
 const execute = promisify(execFile)
 
 /** Runs a command and returns its output. @throws Error if it fails */
-export async function run(command: string, args: readonly string[], env: object = {}): Promise<string> {
-  const options = { env: { ...process.env, ...env }, timeout: COMMAND_TIMEOUT_MS }
+export async function run(
+  command: string,
+  args: readonly string[],
+  env: object = {},
+  timeoutMs = COMMAND_TIMEOUT_MS
+): Promise<string> {
+  const options = { env: { ...process.env, ...env }, timeout: timeoutMs, maxBuffer: OUTPUT_BYTES_MAX }
   return (await execute(command, args, options)).stdout.trim()
 }
 

@@ -11,6 +11,7 @@ import * as assert from 'uvu/assert'
 import {
   headlineOf,
   LAPTOP_TITLE,
+  newResults,
   type Rows,
   SMALL_FILES_TITLE,
   SOURCES_TITLE,
@@ -72,8 +73,7 @@ bench("the README's table of backups takes its rows from the measured ones", () 
   const rowsOf = (...titles: string[]): Rows => new Map(titles.map((title) => [title, [[3e6], [1e6], [2e6]]]))
   const steps = (title: string) => [`${title}: first backup`, `${title}: restore`]
   const results = {
-    machine: 'm',
-    resticVersion: '1',
+    ...newResults('m', ['Cairn', 'Cairn, encrypted', 'restic 1']),
     sizes: rowsOf(SMALL_FILES_TITLE),
     traffic: rowsOf(...steps(LAPTOP_TITLE)),
     times: rowsOf(...steps(LAPTOP_TITLE), ...steps(SOURCES_TITLE))

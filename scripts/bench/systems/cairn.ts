@@ -17,9 +17,15 @@ export function argsOf(...args: string[]): string[] {
 
 export const cli = (...args: string[]): Promise<string> => run(process.execPath, argsOf(...args))
 
-export async function startNode(home: string, daemons: Daemons, flags: string[], env: object = {}) {
+export async function startNode(
+  home: string,
+  daemons: Daemons,
+  flags: string[],
+  env: object = {},
+  program = argsOf()[0] as string
+) {
   const own = ['--home', home, '--port', '0', '--listen', '127.0.0.1:0', '--while-pid', `${process.pid}`]
-  await daemons.start(process.execPath, argsOf('start', ...own, ...flags), env)
+  await daemons.start(process.execPath, [program, 'start', ...own, ...flags], env)
   return await until('Cairn is up', async () => {
     const { url } = JSON.parse(await readFile(join(home, 'running.json'), 'utf8'))
     const client = createClient({ url, token: (await readFile(join(home, 'token'), 'utf8')).trim() })
