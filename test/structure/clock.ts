@@ -133,6 +133,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   ],
   'comparison with the clock of another machine or of the file system': [
     'blocks/disk/read-file.ts',
+    'backup/caches/cache-file.ts',
     'backup/run/checks.ts',
     'backup/run/make-way.ts',
     'backup/run/plan.ts',

@@ -232,7 +232,7 @@ export interface Client extends AdminCalls, AdmissionCalls {
    * missing or too large. With `pin`, those of that pin instead: a later state that the ref has not got yet.
    *
    * `unchanged` is the result of an earlier put whose entries are known to be the same now. The tree is then
-   * not read, and `putDir` only commits it again. Undefined unless the ref has that tree, with no block missing.
+   * not read, and `putDir` only commits it again. Undefined unless the ref has that tree and its blocks.
    */
   kept(
     name: string,

@@ -1,6 +1,6 @@
 /**
- * Files in HOME/cache. Each has a line with its SHA-256, a line with its key, and a body. A body can be larger
- * than all other memory of a run, so it is read and written in pieces.
+ * Files in HOME/cache. Each has a line with its SHA-256, a line with its key, and a body. A body can be
+ * larger than all other memory of a run, so it is read and written in pieces.
  */
 import { createHash } from 'node:crypto'
 import { closeSync, openSync, readSync } from 'node:fs'
@@ -131,7 +131,10 @@ export function openCacheFile(
         writer.close()
       }
     },
-    touch: () => ifExists(utimes(path, new Date(), new Date()))
+    async touch() {
+      const usedAt = new Date()
+      await ifExists(utimes(path, usedAt, usedAt))
+    }
   }
 }
 

@@ -1,12 +1,12 @@
 import { createHash } from 'node:crypto'
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, readdir, readFile, stat, utimes, writeFile } from 'node:fs/promises'
 import { extname, join } from 'node:path'
 import { cidOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { settlingTimeMs } from '../../src/caches/settling-time.ts'
 import { knownIn, openStatCache, type StatCache } from '../../src/caches/stat-cache.ts'
+import { inTempFolder } from '../support/folder.ts'
 
 const caches = suite('stat cache')
 const open = (home: string, hash = 'sha2-256', name = 'docs') =>
@@ -15,20 +15,11 @@ const SETTLING_MS = await settlingTimeMs()
 const digests = { md5: '0'.repeat(32) }
 const root = (text: string) => ({ cid: cidOf(Buffer.from(text)), size: text.length, dagSize: text.length })
 
-async function inFolder(use: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'cairn-stats-'))
-  try {
-    await use(folder)
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
-}
-
 const long = () => Date.now() + SETTLING_MS + 1_000
 const statsOf = (path: string) => stat(path, { bigint: true })
 
 caches('a file is cached by size, times and inode, while the name retains it', () =>
-  inFolder(async (home) => {
+  inTempFolder(async (home) => {
     const path = join(home, 'a')
     await writeFile(path, 'one')
     const first = await open(home)
@@ -53,7 +44,7 @@ caches('a file is cached by size, times and inode, while the name retains it', (
 )
 
 caches('a snapshot has another device and path, and only --ignore-inode accepts other inodes', () =>
-  inFolder(async (home) => {
+  inTempFolder(async (home) => {
     const was = await statsOf(home)
     const openAt = (path: string, ignoreInode = false) =>
       openStatCache(home, { path, name: 'docs', settings: {}, ignoreInode })
@@ -75,7 +66,7 @@ caches('a snapshot has another device and path, and only --ignore-inode accepts 
 )
 
 caches('a file that may still have had dirty pages when it was read is not cached', () =>
-  inFolder(async (home) => {
+  inTempFolder(async (home) => {
     const path = join(home, 'a')
     await writeFile(path, 'one')
     const was = await statsOf(path)
@@ -88,7 +79,7 @@ caches('a file that may still have had dirty pages when it was read is not cache
 )
 
 caches('a damaged cache is ignored, and deleted files are dropped', () =>
-  inFolder(async (home) => {
+  inTempFolder(async (home) => {
     const path = join(home, 'a')
     await writeFile(path, 'one')
     const was = await statsOf(path)
@@ -117,7 +108,7 @@ caches('a damaged cache is ignored, and deleted files are dropped', () =>
 )
 
 caches('the file has one line for each path after additions, changes and deletions', () =>
-  inFolder(async (home) => {
+  inTempFolder(async (home) => {
     const was = await statsOf(home)
     const stats = `${was.size} ${was.mtimeNs} ${was.ctimeNs} ${was.ino} ${was.dev}`
     const all = [
@@ -126,7 +117,9 @@ caches('the file has one line for each path after additions, changes and deletio
       'new\nline',
       'ä\\',
       '\udc80',
-      ...Array.from({ length: 2_100 }, (_, i) => `${i}`)
+      '50',
+      // The file is read and written in several pieces.
+      ...Array.from({ length: 2_100 }, (_, i) => `${i}`.padEnd(1_000, 'é'))
     ]
     let cached = new Set<string>()
     for (const paths of [all.filter((_, i) => i % 1_500 !== 9), all, all.filter((_, i) => i % 7 !== 0)]) {
@@ -139,9 +132,11 @@ caches('the file has one line for each path after additions, changes and deletio
         return JSON.stringify({ path, stats, ...file, cid: `${file.cid}`, digests })
       })
       await cache.save()
+      cache.close()
       cached = new Set(paths)
       const text = [`${JSON.stringify([2, 'docs'])}{"hash":"sha2-256"}`, ...lines].join('\n')
-      const [name = ''] = await readdir(join(home, 'cache'))
+      const [name = '', ...others] = await readdir(join(home, 'cache'))
+      assert.equal(others, [])
       const sum = createHash('sha256').update(text).digest('hex')
       assert.ok((await readFile(join(home, 'cache', name), 'utf8')) === `${sum}\n${text}`)
     }
@@ -149,7 +144,7 @@ caches('the file has one line for each path after additions, changes and deletio
 )
 
 caches('the cache of version 0.5.0 is not trusted, and is deleted', () =>
-  inFolder(async (home) => {
+  inTempFolder(async (home) => {
     const sha256 = (text: string) => createHash('sha256').update(text).digest('hex')
     const was = await statsOf(home)
     const stats = `${was.size} ${was.mtimeNs} ${was.ctimeNs} ${was.ino} ${was.dev}`

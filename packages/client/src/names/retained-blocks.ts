@@ -14,7 +14,7 @@ export interface Kept {
   /** The copies of the ref's current state. Without them, a put has its whole new state counted. */
   readonly copies?: KeptCopies | undefined
   /** Set if the tree was declared `unchanged`. A put then ignores its entries, and commits this root. */
-  readonly whole?: UploadRoot | undefined
+  readonly unchangedRoot?: UploadRoot | undefined
 }
 
 export interface KeptCopies {

@@ -62,7 +62,7 @@ export async function retainedContentOf(
     if (state === undefined) return undefined
     const { sequence, records, copies } = state
     const { root } = copies
-    if (options.unchanged !== undefined) return await wholeContentOf(fetchStored, state, options)
+    if (options.unchanged !== undefined) return await unchangedContentOf(fetchStored, state, options)
     const reader = createDecryptingReader(fetchBlock, secrets)
     if (copies.isMissing) {
       const intact = await intactContentOf({ nodes, reader, getBlock }, state, options).catch(ifExpected)
@@ -83,7 +83,7 @@ export async function retainedContentOf(
 }
 
 /** Reads only the root, and the head of an encrypted tree. A put would encrypt with the first key. */
-async function wholeContentOf(
+async function unchangedContentOf(
   fetchBlock: FetchBlock,
   { sequence, records: [record], copies, bytes }: CountedState,
   { unchanged, secrets, signal }: RetainedContentOptions
@@ -96,8 +96,8 @@ async function wholeContentOf(
   const head = await createDecryptingReader(fetchBlock, secrets.slice(0, 1)).head(cid, { signal })
   const encrypted = head &&
     secret && { size: head.size, label: (text: string) => sealLabel(secret, cid, text) }
-  const whole = { cid, size: bytes, dagSize: bytes, ...omitUndefined({ digests, encrypted }) }
-  return { sequence, has: (one) => one.equals(cid), copies, whole }
+  const unchangedRoot = { cid, size: bytes, dagSize: bytes, ...omitUndefined({ digests, encrypted }) }
+  return { sequence, has: (one) => one.equals(cid), copies, unchangedRoot }
 }
 
 function ifExpected(error: unknown): undefined {

@@ -127,8 +127,8 @@ export function putTree(
   })
   const all = cache === undefined ? imported : fillingCache(imported, cache)
   const getBlock = (cid: CID) => deps.fetchBlock(cid, { signal })
-  const blocks = kept?.whole
-    ? rootAlone(kept.whole, getBlock)
+  const blocks = kept?.unchangedRoot
+    ? rootAlone(kept.unchangedRoot, getBlock)
     : kept
       ? withoutRetained(all, kept, getBlock)
       : all
