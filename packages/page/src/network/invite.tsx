@@ -9,7 +9,7 @@ import { Dialog, openDialog } from '../controls/dialog.tsx'
 import type { Action } from '../controls/menu.tsx'
 import { node } from '../state/state.ts'
 import { connected } from '../state/unlock.ts'
-import { inviteMessage } from '../text/invite.ts'
+import { inviteMessage, isLocalInvite } from '../text/invite.ts'
 import { moment } from '../text/times.ts'
 
 /** Quiet zone around the QR code, in modules. Some cameras need it (ISO/IEC 18004, 9.1). */
@@ -42,6 +42,12 @@ function Invite({ title }: { title: string }) {
         <p class="warn">
           Other machines can't reach this node yet: stop it, and start it with{' '}
           <code>cairn start --listen 0.0.0.0:4001</code>
+        </p>
+      )}
+      {!isLoopbackOnly && isAmongFriends() && invite !== undefined && isLocalInvite(invite) && (
+        <p class="warn">
+          This invite works only in your local network. For a friend elsewhere, a machine with a public
+          address must be online.
         </p>
       )}
       {failure}

@@ -1,4 +1,4 @@
-/** The message that carries an invite to a friend. */
+/** The message that carries an invite to a friend, and the reach of its addresses. */
 import { moment } from './times.ts'
 
 /** It is pasted whole, so the invite must be the first address in it. */
@@ -13,4 +13,13 @@ export function inviteMessage(invite: string, untilMs: number): string {
     `The invite works for one computer, until ${moment(untilMs)}:`,
     invite
   ].join('\n')
+}
+
+/** Loopback, link-local and private ranges (RFC 1918, 4193). */
+const LOCAL_IP4 = /^\/ip4\/(10|127|169\.254|172\.(1[6-9]|2\d|3[01])|192\.168)\./
+const LOCAL_IP6 = /^\/ip6\/(::1\/|fe80:|f[cd][\da-f]{2}:)/
+
+/** Whether no machine outside this local network can use the invite. */
+export function isLocalInvite(invite: string): boolean {
+  return invite.split(',').every((address) => LOCAL_IP4.test(address) || LOCAL_IP6.test(address))
 }
