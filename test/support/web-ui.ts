@@ -126,14 +126,14 @@ export async function finish(page: Page, title: string | RegExp, action = 'Close
   await gone(dialog(page, title))
 }
 
-/** Reaches a control with the Tab key, and activates it with Enter. */
-export async function press(control: Locator): Promise<void> {
+/** Reaches a control with the Tab key, and presses a key on it. */
+export async function press(control: Locator, key = 'Enter'): Promise<void> {
   const { keyboard } = control.page()
   for (let tabs = 0; !(await control.evaluate((element) => element === document.activeElement)); tabs++) {
     assert.ok(tabs < 100, `the keyboard does not reach ${control}`)
     await keyboard.press('Tab')
   }
-  await keyboard.press('Enter')
+  await keyboard.press(key)
 }
 
 export async function submitByKeyboard(page: Page, title: string | RegExp, action: string): Promise<void> {

@@ -90,6 +90,9 @@ test('bad answers are explained and store nothing; a failed start at login leave
               3,
               'only --start starts a stopped node'
             )
+            await page.goto(await laptop.openFromDesktop())
+            origins.push(await originOf(laptop))
+            await button(page, 'Sign out').waitFor()
           },
           'phone'
         )
