@@ -22,7 +22,7 @@ export async function readS3Variables(env: NodeJS.ProcessEnv): Promise<S3Variabl
   if (!id !== !secret)
     throw badConfig(`${id ? SECRET_KEY : ACCESS_KEY} is not set`, 'set both the access key and its secret')
   if (id && !KEY_ID.test(id.value)) {
-    const hint = 'use 3 to 128 ASCII characters, without spaces, slashes, commas or equals signs'
+    const hint = 'use 3 to 128 ASCII characters, without spaces, commas, equals signs or a leading private/'
     throw badConfig(`${id.source} does not give a valid access key`, hint)
   }
   if (secret && !KEY_SECRET.test(secret.value))

@@ -214,7 +214,7 @@ function createKey(createdMs: number, request: KeyRequest): AccessKey {
   if (!KEY_ID.test(id))
     throw refuse(
       `${JSON.stringify(id)} is not a valid access key id`,
-      'it has 3 to 128 ASCII characters, without spaces, slashes, commas or equals signs'
+      'it has 3 to 128 ASCII characters, without spaces, commas, equals signs or a leading private/'
     )
   if (!KEY_SECRET.test(secret))
     throw refuse('the secret is not valid', 'it has 8 to 256 characters on one line')

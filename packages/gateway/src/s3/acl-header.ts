@@ -7,7 +7,8 @@ import { headerText } from './signature-v4.ts'
 /** The request header, which is also stored with a public object. */
 export const ACL_HEADER = 'x-amz-acl'
 export const PUBLIC_READ = 'public-read'
-const PRIVATE = ['private', 'bucket-owner-full-control', 'bucket-owner-read']
+/** Some clients send an empty header for "no ACL". */
+const PRIVATE = ['', 'private', 'bucket-owner-full-control', 'bucket-owner-read']
 export const ACL_ALTERNATIVE =
   'The ACLs are private and public-read. For other access, use presigned URLs or `cairn s3 keys add --help`.'
 

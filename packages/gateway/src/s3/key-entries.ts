@@ -15,8 +15,8 @@ const VERSION_2 = '\0key2\0'
 const VERSION_3 = '\0key3\0'
 export const ENTRY_PREFIXES = ['', VERSION_2, VERSION_3]
 const OWN_ID = /^CK[0-9A-F]{18}$/
-/** Printable ASCII, without the characters that delimit a signature's credential. */
-export const KEY_ID = /^(?!.*[/,=])[!-~]{3,128}$/
+/** Printable ASCII, without the delimiters of a signature, and not like the entry of another key. */
+export const KEY_ID = /^(?!private\/)(?!.*[,=])[!-~]{3,128}$/
 
 export interface AccessKey extends Access {
   id: string

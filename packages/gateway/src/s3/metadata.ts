@@ -82,7 +82,8 @@ function isUtf8(value: string): boolean {
 /** The accepted values of these headers: those that describe what Cairn does anyway. */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   [ENCRYPTION_HEADER]: [SSE_S3],
-  'x-amz-storage-class': ['STANDARD'],
+  // The reduced class only permits fewer copies, so STANDARD fulfils it.
+  'x-amz-storage-class': ['STANDARD', 'REDUCED_REDUNDANCY'],
   'x-amz-object-ownership': []
 }
 const UNSUPPORTED = [

@@ -2,7 +2,7 @@
 import { escapeBucketName, queryValue } from './address.ts'
 import { bucketExists } from './buckets.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
-import { keyWriter, owner, PAGE_MAX } from './listing.ts'
+import { keyWriter, owner, PAGE_MAX, prefixesLast } from './listing.ts'
 import {
   findUpload,
   partsOf,
@@ -40,7 +40,7 @@ export async function listMultipartUploads(request: S3Request): Promise<void> {
     element('MaxUploads', limit),
     encodingElement,
     element('IsTruncated', more),
-    ...entries.map((entry) => renderEntry(entry, write))
+    ...prefixesLast(entries).map((entry) => renderEntry(entry, write))
   ])
 }
 

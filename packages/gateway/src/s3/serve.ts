@@ -24,7 +24,7 @@ import type { S3Backend, S3Request } from './request.ts'
 import { annotateRequest, type RecordSink, recordRequest } from './request-records.ts'
 import { isWrite, operationNameOf, operationOf, refuseWatch } from './routing.ts'
 import { shareSnapshot } from './shared-snapshot.ts'
-import { checkSignedRoute } from './signature-v2.ts'
+import { checkSignedRoute, isVersion2 } from './signature-v2.ts'
 import { ANONYMOUS, type Keys, type Signable } from './signature-v4.ts'
 import { withStaleReads } from './stale-reads.ts'
 import { refuseSts } from './sts.ts'
@@ -201,7 +201,7 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   const checkHost = async () => hostBucket ?? (await refuseAmbiguous(headers.host, address, hosts))
   // That refusal names a bucket, which an anonymous client may learn only of public ones.
   if (signed.access !== ANONYMOUS) await checkHost()
-  copyQueryToHeaders(req, address)
+  copyQueryToHeaders(req, address, !isVersion2(request))
   const operation = operationOf(request)
   checkSignedRoute(request, operation)
   const received: S3Request = {
@@ -263,11 +263,13 @@ async function isBucket(buckets: Buckets, name: string): Promise<boolean> {
 /**
  * Copies `x-amz-` parameters of a presigned URL into the headers. Checksums are ignored, because the AWS SDK
  * presigns that of an empty body.
+ * @param isQuerySigned also copies a content type. Signature version 2 leaves that parameter unsigned
  */
-function copyQueryToHeaders({ headers }: IncomingMessage, { query }: Address): void {
+function copyQueryToHeaders({ headers }: IncomingMessage, { query }: Address, isQuerySigned: boolean): void {
   for (const [rawName, value] of query) {
     const name = rawName.toLowerCase()
-    if (name.startsWith('x-amz-checksum-') || !name.startsWith('x-amz-') || SIGNING.test(name)) continue
+    const isHeader = name.startsWith('x-amz-') || (name === 'content-type' && isQuerySigned)
+    if (!isHeader || name.startsWith('x-amz-checksum-') || SIGNING.test(name)) continue
     headers[name] ??= Buffer.from(value).toString('latin1')
   }
 }

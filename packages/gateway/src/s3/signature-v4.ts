@@ -93,7 +93,8 @@ export async function verifyV4(request: Signable, keys: Keys, nowMs: number): Pr
   if (!isSigned('latin1') && !isSigned('utf8'))
     throw new S3Error(
       'SignatureDoesNotMatch',
-      'The signature does not match: the secret is wrong, or a proxy changed the request.',
+      'The signature does not match: the secret is wrong, or a proxy changed the request. ' +
+        'A proxy must pass the Host header on; in nginx, set proxy_set_header Host $http_host.',
       { AWSAccessKeyId: parsed.accessKeyId, CanonicalRequest: canonical }
     )
   let before = parsed.signature
@@ -185,7 +186,7 @@ export function credentialOf(
   credential: string,
   code: 'AuthorizationHeaderMalformed' | 'AuthorizationQueryParametersError' | 'InvalidArgument'
 ): Pick<SignatureFields, 'accessKeyId' | 'scope'> {
-  const [, accessKeyId, scope] = /^([^/]+)\/(\d{8}\/[^/]*\/s3\/aws4_request)$/.exec(credential) ?? []
+  const [, accessKeyId, scope] = /^(.+)\/(\d{8}\/[^/]*\/s3\/aws4_request)$/.exec(credential) ?? []
   if (accessKeyId === undefined || scope === undefined)
     throw new S3Error(code, 'The credential must be KEY/DATE/REGION/s3/aws4_request.')
   return { accessKeyId, scope }
@@ -235,10 +236,14 @@ function checkTime(request: Signable, { date, scope, presigned }: SignatureField
 }
 
 /** Refuses unsigned headers that could change what a signed request does. */
-function checkHeaders({ headers }: Signable, { signedHeaders }: SignatureFields): void {
+function checkHeaders(request: Signable, { signedHeaders }: SignatureFields): void {
+  const { headers, query } = request
+  // The query is signed, so a header that repeats one of its parameters changes nothing.
+  const isInQuery = (name: string): boolean =>
+    name !== 'host' && query.find(([one]) => one.toLowerCase() === name)?.[1] === headerText(headers, name)
   const unsigned = Object.keys(headers).filter((name) => {
     const mustBeSigned = name === 'host' || (name.startsWith('x-amz-') && name !== ALWAYS_SIGNED)
-    return mustBeSigned && !signedHeaders.includes(name)
+    return mustBeSigned && !signedHeaders.includes(name) && !isInQuery(name)
   })
   if (unsigned.length === 0) return
   throw new S3Error('AccessDenied', 'The request has unsigned headers that must be signed.', {

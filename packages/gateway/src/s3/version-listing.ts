@@ -14,7 +14,7 @@ import { omitUndefined } from '@cairn/core'
 import type { OpenBucket } from '@cairn/node'
 import { escapeBucketName, queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
-import { keyWriter, objectElements, owner, PAGE_MAX } from './listing.ts'
+import { keyWriter, objectElements, owner, PAGE_MAX, prefixesLast } from './listing.ts'
 import { numberOf, type S3Request, sendXml } from './request.ts'
 import { element, maybe, type Xml } from './xml.ts'
 
@@ -52,7 +52,8 @@ export async function listObjectVersions(request: S3Request): Promise<void> {
     element('VersionIdMarker', versionMarker),
     maybe('NextKeyMarker', last && write('key' in last ? last.key : last.prefix)),
     maybe('NextVersionIdMarker', last && ('key' in last ? markerOf(last) : 'null')),
-    ...entries.map((entry) => elementOf(entry, write))
+    // Versions and delete markers stay mixed, as in AWS and MinIO, because their order is the history.
+    ...prefixesLast(entries).map((entry) => elementOf(entry, write))
   ])
 }
 

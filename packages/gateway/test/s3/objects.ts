@@ -216,7 +216,8 @@ objects(
     const object = { Bucket, Key: 'a', Body: 'a' }
     const put = (more: object): Promise<string> =>
       codeOf(client.send(new PutObjectCommand({ ...object, ...more })))
-    assert.is(await put({ ACL: 'private' }), 'none')
+    for (const more of [{ ACL: 'private' }, { ACL: '' }, { StorageClass: 'REDUCED_REDUNDANCY' }])
+      assert.is(await put(more), 'none')
     assert.is(await put({ ACL: 'public-read-write' }), 'NotImplemented')
     assert.is(await put({ ServerSideEncryption: 'aws:kms' }), 'NotImplemented')
     assert.is(await put({ StorageClass: 'GLACIER' }), 'InvalidStorageClass')
