@@ -1,11 +1,12 @@
 /** S3 server of the node in this process, and creation of the network's first access key. */
 import { setTimeout as wait } from 'node:timers/promises'
-import { CairnError } from '@cairn/core'
+import { CairnError, KEYS_BUCKET } from '@cairn/core'
 import { isPersonal } from '@cairn/core/internal'
 import type { AccessKey, S3OfNodeOptions, ServingS3 } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
 import { safe } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
+import { isDetached } from './background.ts'
 import type { Provisioning } from './s3-provisioning.ts'
 
 /** Retry interval for creating the first key while there is no quorum, ms. */
@@ -52,20 +53,31 @@ export async function runS3(node: CairnNode, plan: S3Plan, provisioning?: Provis
     }
     return undefined
   }
+  // A script runs `cairn s3 keys` next. A restart must not wait, because it may lack its quorum.
+  const awaitsFirstKey = isDetached() && !(await knowsKeys(node))
   const key = firstKey()
   key.catch(() => {}) // the caller may await it only after it has failed
   const close = async (): Promise<void> => {
     finished.abort()
     await serving.close()
   }
-  if (provisioning !== undefined) {
+  if (provisioning !== undefined || awaitsFirstKey) {
     const timeout = wait(PROVISIONING_MS, undefined, { signal: finished.signal })
-    await Promise.race([key, timeout]).catch(async (error: unknown) => {
-      await close()
-      throw error
-    })
+    await Promise.race([provisioning === undefined ? key.catch(() => {}) : key, timeout]).catch(
+      async (error: unknown) => {
+        await close()
+        throw error
+      }
+    )
   }
   return { ...serving, region: S3_REGION, key, isKeyProvisioned: keyId !== undefined, close }
+}
+
+function knowsKeys({ buckets }: CairnNode): Promise<boolean> {
+  return buckets.snapshot(KEYS_BUCKET, { known: true }).then(
+    () => true,
+    () => false
+  )
 }
 
 /** Prints the address at once and the key when it is known. The secret goes only to a terminal. */
