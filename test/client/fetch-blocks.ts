@@ -50,7 +50,13 @@ const FAULTS: { name: string; fault: () => Fault; code: string; message: RegExp 
     message: /no progress/
   },
   { name: 'a drip', fault: () => ({ type: 'drip' }), code: 'TIMEOUT', message: /no progress/ },
-  { name: 'a page', fault: () => ({ type: 'page' }), code: 'BAD_MESSAGE', message: /not a Cairn response/ }
+  {
+    name: 'a page',
+    fault: () => ({ type: 'page', status: 404 }),
+    code: 'BAD_MESSAGE',
+    message: /not a Cairn response/
+  },
+  { name: "a proxy's outage", fault: () => ({ type: 'page' }), code: 'UNREACHABLE', message: /a proxy at/ }
 ]
 
 /** Stall timeout for the cases that do not test stalls: longer than any pause of a busy machine. */

@@ -16,8 +16,8 @@ export type Fault =
   | { type: 'drip' }
   /** Sends the body, then more data for as long as the client reads. */
   | { type: 'endless' }
-  /** Responds with an HTML page. */
-  | { type: 'page' }
+  /** Responds with an HTML page, by default with status 502. */
+  | { type: 'page'; status?: number }
   /** Responds with BUSY to the first `times` requests. */
   | { type: 'busy'; times: number }
 
@@ -66,7 +66,7 @@ function forward(
   { req, res, fault }: { req: IncomingMessage; res: ServerResponse; fault: Fault }
 ): void {
   if (fault.type === 'page') {
-    res.writeHead(502, { 'content-type': 'text/html' })
+    res.writeHead(fault.status ?? 502, { 'content-type': 'text/html' })
     res.end('<h1>Bad gateway</h1>')
     return
   }

@@ -43,17 +43,26 @@ export function reasonOf(error: unknown): string {
 export async function errorOf(url: string, response: Response | RawResponse): Promise<CairnError> {
   const body = await textOf(piecesIn(response), ERROR_BYTES_MAX).catch(() => '') // the status is enough
   const error = parseError(body)
-  if (error === undefined) {
-    return new CairnError(
-      'BAD_MESSAGE',
-      `${url} returned HTTP ${response.status}, which is not a Cairn response`,
-      {
-        hint: "is this the url of a node's HTTP API?"
-      }
-    )
-  }
+  if (error === undefined) return foreignError(url, response.status)
   recordRetryAfter(error, response.headers.get('retry-after'))
   return error
+}
+
+/** The error for a response that no node has written. It may be that of a reverse proxy. */
+function foreignError(url: string, status: number): CairnError {
+  if (status === 413) {
+    return new CairnError('TOO_LARGE', `a proxy at ${url} refuses requests of this size (HTTP 413)`, {
+      hint: 'lift its limit; in nginx, set client_max_body_size 0'
+    })
+  }
+  if (status >= 502 && status <= 504) {
+    return new CairnError('UNREACHABLE', `a proxy at ${url} cannot reach the node (HTTP ${status})`, {
+      hint: 'check that the node behind it is running'
+    })
+  }
+  return new CairnError('BAD_MESSAGE', `${url} returned HTTP ${status}, which is not a Cairn response`, {
+    hint: "is this the url of a node's HTTP API?"
+  })
 }
 
 function recordRetryAfter(error: CairnError, hint: unknown): void {

@@ -9,6 +9,8 @@ import { toJson } from '@cairn/node'
 import { disconnectSignal, errorHeaders, sendError, sendJson, toCairnError } from './streams.ts'
 
 export const LINES_TYPE = 'application/x-ndjson'
+/** Makes nginx pass each piece on at once. By default it would hold back events and heartbeats. */
+export const UNBUFFERED = { 'x-accel-buffering': 'no' }
 export const HEARTBEAT = '{"type":"heartbeat"}\n'
 /** Minimum interval between progress lines, ms. A scrub reports thousands of groups per second. */
 const PROGRESS_MS = 200
@@ -77,7 +79,7 @@ export async function sendWithHeartbeat<T extends object>(
   }
   const begin = (): void => {
     if (signal.aborted || res.headersSent) return // an eviction sends its own response
-    res.writeHead(200, { 'content-type': lines ? LINES_TYPE : 'application/json' })
+    res.writeHead(200, { 'content-type': lines ? LINES_TYPE : 'application/json', ...UNBUFFERED })
     write(heartbeatLine)
     heartbeatTimer = setInterval(write, heartbeat.signMs, heartbeatLine)
   }

@@ -221,6 +221,13 @@ function acceptConnections(
     socket.once('close', () => all.delete(socket))
     accept(socket)
   })
+  /** The responses in progress that HTTP/1.0 has requested, as nginx does by default. */
+  const unframed = new Set<ServerResponse>()
+  server.prependListener('request', (req: IncomingMessage, res: ServerResponse) => {
+    if (req.httpVersion !== '1.0') return
+    resetOnAbort(res, all)
+    unframed.add(res.once('close', () => unframed.delete(res)))
+  })
   server.on('request', (_, res: ServerResponse) => {
     const { socket } = res
     if (socket === null) return
@@ -236,9 +243,26 @@ function acceptConnections(
     for (const socket of all) if (socket.bytesRead === 0) socket.destroy()
     for (const socket of idle) socket.destroy()
     const graceTimer = setTimeout(() => {
+      for (const res of unframed) res.destroy()
       for (const socket of all) socket.destroy()
     }, CLOSE_MS)
     await Promise.all(closed)
     clearTimeout(graceTimer)
+  }
+}
+
+/**
+ * In HTTP/1.0 a body of unknown length ends when the connection closes, so only a reset marks it as cut off.
+ * @param connections the TCP sockets, because one of TLS cannot send a reset
+ */
+function resetOnAbort(res: ServerResponse, connections: ReadonlySet<Socket>): void {
+  const { remoteAddress, remotePort } = res.req.socket
+  const destroy = res.destroy.bind(res)
+  res.destroy = (error) => {
+    if (res.headersSent && !res.writableEnded) {
+      for (const one of connections)
+        if (one.remoteAddress === remoteAddress && one.remotePort === remotePort) one.resetAndDestroy()
+    }
+    return destroy(error)
   }
 }

@@ -12,6 +12,7 @@ import { CID_CHARS_MAX, CID_TEXT, check } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
 import type { TrackedTransfer } from '../http/admission.ts'
+import { UNBUFFERED } from '../http/heartbeat.ts'
 import { fillWhileIdle } from '../http/idle-filler.ts'
 import { readJson } from '../http/request-body.ts'
 import {
@@ -142,7 +143,7 @@ async function sendBlocks(
       length = await lengthOf(node, cids, { first: first.value, compressed })
     const lengthHeader = length === undefined ? {} : { 'content-length': length }
     const type = compressed && length === undefined ? COMPRESSED_CAR_TYPE : CONTENT_TYPES.car
-    res.writeHead(200, { 'content-type': type, ...lengthHeader })
+    res.writeHead(200, { 'content-type': type, ...lengthHeader, ...(heartbeats && UNBUFFERED) })
     const failure: { error?: unknown } = {}
     async function* sections(): AsyncGenerator<CarSection> {
       for await (const section of untilError(first, blocks, failure)) {

@@ -30,6 +30,7 @@ import {
   LINES_AT_ONCE,
   LINES_TYPE,
   sendWithHeartbeat,
+  UNBUFFERED,
   type WorkContext
 } from '../http/heartbeat.ts'
 import { disconnectSignal, sendJson, write } from '../http/streams.ts'
@@ -230,7 +231,7 @@ function parseEventTypes(input: string | undefined): readonly string[] {
 }
 
 async function streamEvents(node: CairnNode, res: ServerResponse, types: readonly string[]): Promise<void> {
-  res.setHeader('content-type', LINES_TYPE)
+  res.writeHead(200, { 'content-type': LINES_TYPE, ...UNBUFFERED })
   if (res.req.method === 'HEAD') return void res.end()
   const signal = disconnectSignal(res)
   const events = node.events(signal) // subscribe first, so that no event after the headers is missed

@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { connect } from 'node:net'
+import { connect, type Socket } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -48,6 +48,34 @@ broken('an error while an error is sent closes the connection, and is reported a
   try {
     assert.instance(await fetch(url).catch((error: unknown) => error), TypeError)
     assert.is(bugs.length, 1)
+  } finally {
+    await close()
+  }
+})
+
+broken('an aborted response to HTTP/1.0 ends in a reset, and a complete one does not', async () => {
+  const server = createHttpServer({
+    async respond({ url }, res) {
+      res.write('a part')
+      if (url === '/complete') res.end()
+      else await once(client, 'data').then(() => res.destroy())
+    },
+    respondWithError: () => {},
+    onBug: () => {},
+    keepAliveMs: 1_000
+  })
+  const { url, close } = await listen(server, { host: '127.0.0.1', port: 0 })
+  let client: Socket
+  const endOf = (path: string): Promise<string> => {
+    client = connect(Number(new URL(url).port), '127.0.0.1').resume()
+    client.write(`GET ${path} HTTP/1.0\r\n\r\n`)
+    return once(client, 'close').then(
+      () => 'closed',
+      ({ code }) => code
+    )
+  }
+  try {
+    assert.equal([await endOf('/complete'), await endOf('/aborted')], ['closed', 'ECONNRESET'])
   } finally {
     await close()
   }
