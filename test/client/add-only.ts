@@ -1,6 +1,8 @@
 /** Tokens that may only add to a bucket, through the library, the API and the file server of two nodes. */
 // beside others
 // limit: 180 s
+import { once } from 'node:events'
+import { request } from 'node:http'
 import { cidOf } from '@cairn/blocks'
 import { type Client, createClient, newSeed } from '@cairn/client'
 import { type CairnNode, createNode } from '@cairn/node'
@@ -86,6 +88,36 @@ async function checkLibrary({ node, guests: [guest] }: Album): Promise<void> {
   assert.equal(await node.client.bucket('our album').info('a'), before)
 }
 
+async function checkHiding({ node, api, guests: [guest] }: Album): Promise<void> {
+  const album = guest.bucket('our album')
+  await album.put('trip/day/one', 'x')
+  for (const key of ['a/note', 'a/', 'trip/day/one/x/y', 'trip', 'trip/day'])
+    assert.is((await failureOf(album.put(key, 'x'))).code, 'FORBIDDEN', key)
+  await album.put('trip/day/two', 'x')
+
+  await node.client.put('a file', { ref: 'note' })
+  await node.client.putDir([{ path: 'a', content: 'x' }], { ref: 'folder' })
+  const { token } = await node.client.tokens.add({ may: ['add:note', 'add:folder'] })
+  const adder = createClient({ url: api, token })
+  assert.is((await failureOf(adder.bucket('note').put('b', 'x'))).code, 'FORBIDDEN')
+  await adder.bucket('folder').put('b', 'x')
+}
+
+async function checkQuota({ node, api }: Album): Promise<void> {
+  const small = node.client.bucket('small')
+  await small.put('first', 'x')
+  await small.setQuota({ bytes: 1_000 })
+  const headers = { authorization: `Bearer ${node.token}`, 'content-length': 60_000_000 }
+  const sent = request(`${api}/name/small/large`, { method: 'PUT', headers })
+  try {
+    sent.flushHeaders()
+    const [{ statusCode }] = await once(sent, 'response')
+    assert.is(statusCode, 507, 'before any of the body is sent')
+  } finally {
+    sent.on('error', () => {}).destroy()
+  }
+}
+
 async function checkEncrypted({ node, api }: Album): Promise<void> {
   await createClient({ url: api, token: node.token, secrets: [newSeed()] })
     .bucket('diary')
@@ -152,6 +184,8 @@ addOnly('such a token stores new keys, and no route or race lets it replace, del
   withAlbum(async (album) => {
     for (const check of [
       checkLibrary,
+      checkHiding,
+      checkQuota,
       checkEncrypted,
       checkUrls,
       checkForgedChanges,

@@ -18,15 +18,25 @@ export async function checkFitsQuota(request: S3Request, bytes: number): Promise
 }
 
 async function checkFits(bucket: OpenBucket, key: string, bytes: number): Promise<void> {
+  const excess = await quotaExcess(bucket, key, bytes)
+  if (excess !== undefined)
+    throw new S3Error(
+      'QuotaExceeded',
+      `The bucket would hold ${excess.total} bytes, and its quota is ${excess.quota}.`
+    )
+}
+
+/** The bytes that the bucket would hold after a put, and its quota. Undefined if the put may fit. */
+export async function quotaExcess(
+  bucket: OpenBucket,
+  key: string,
+  bytes: number
+): Promise<{ total: number; quota: number } | undefined> {
   const { quota, versioning } = await bucket.settings()
   // In a suspended bucket, the put may replace a noncurrent version.
-  if (quota?.bytes === undefined || versioning === 'suspended') return
+  if (quota?.bytes === undefined || versioning === 'suspended') return undefined
   const usage = decodeCounters(await bucket.get(USAGE_KEY))?.usage
   const growth = bytes - (versioning === undefined ? ((await bucket.get(key))?.size ?? 0) : 0)
   const total = (usage === undefined ? 0 : quotaUsage(usage).bytes) + growth
-  if (growth > 0 && total > quota.bytes)
-    throw new S3Error(
-      'QuotaExceeded',
-      `The bucket would hold ${total} bytes, and its quota is ${quota.bytes}.`
-    )
+  return growth > 0 && total > quota.bytes ? { total, quota: quota.bytes } : undefined
 }

@@ -1,6 +1,6 @@
 /** `PUT` and `DELETE` of `/name/NAME/path`: writes of single files, chunked by the node. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { CairnError, fromRefName } from '@cairn/core'
+import { CairnError, fromRefName, sized } from '@cairn/core'
 import { isPersonal } from '@cairn/core/internal'
 import type { OpenBucket } from '@cairn/node'
 import { addObject, mayOnlyAdd } from '@cairn/node/internal'
@@ -11,6 +11,7 @@ import { type HeartbeatSettings, sendWithHeartbeat, type WorkContext } from '../
 import { COPIED, readBody } from '../http/request-body.ts'
 import { sendJson } from '../http/streams.ts'
 import { withAdmission } from '../http/upload-admission.ts'
+import { quotaExcess } from '../s3/quota.ts'
 import type { Address } from './address.ts'
 import { typeByName } from './content-type.ts'
 import type { Site } from './request.ts'
@@ -89,6 +90,9 @@ async function putFile(
 ): Promise<PutResult> {
   const condition = conditionOf(req.headers)
   const bucket = await openBucket(site, fromRefName(name))
+  const isAddOnly = mayOnlyAdd(principal, { name })
+  const bytes = Number(req.headers['content-length'] ?? Number.NaN)
+  if (bucket !== undefined && bytes > 0) await refuseEarly(bucket, { key, bytes, isAddOnly, ...condition })
   const files = bucket?.encrypted ?? site.files
   const body = withAdmission(readBody(req, COPIED), res)
   const file = await files.put(body, { signal, bucket: bucket?.uploadTarget?.() })
@@ -97,12 +101,31 @@ async function putFile(
     const etag = Buffer.from(file.md5).toString('hex')
     const type = typeFor(req.headers['content-type'], key)
     const object = { cid, size, etag, modifiedMs: nowMs, ...(type === undefined ? {} : { type }) }
-    const store = mayOnlyAdd(principal, { name }) ? addObject : changeObject
+    const store = isAddOnly ? addObject : changeObject
     await store(site.buckets, bucketIn({ name }), { key, object, upload: file.upload, ...condition })
     return { name: fromRefName(name), key, cid, size, etag }
   } finally {
     await file.release()
   }
+}
+
+/** Refuses what the commit would refuse, before the body is stored. @throws CairnError */
+async function refuseEarly(
+  bucket: OpenBucket,
+  put: { key: string; bytes: number; isAddOnly: boolean } & ReturnType<typeof conditionOf>
+): Promise<void> {
+  const { key, bytes, isAddOnly, ifNoneMatch } = put
+  const existing = isAddOnly ? await bucket.get(key) : undefined
+  // With the same size it may be a retry, which succeeds without using more of the quota.
+  if (existing?.size === bytes) return
+  if (existing !== undefined && ifNoneMatch === undefined) {
+    const message = `this token may add files, but not replace ${JSON.stringify(key)}, which exists`
+    throw new CairnError('FORBIDDEN', message, { hint: 'use another key' })
+  }
+  const excess = await quotaExcess(bucket, key, bytes)
+  if (excess === undefined) return
+  const message = `a file of ${sized(bytes)} does not fit into the bucket's quota of ${sized(excess.quota)}`
+  throw new CairnError('QUOTA_EXCEEDED', message, { hint: 'delete files, or raise the quota' })
 }
 
 /** @throws CairnError FORBIDDEN, BAD_REQUEST */

@@ -73,6 +73,8 @@ export interface OpenBucket {
   readonly encrypted: Files | undefined
   /** The name holds a directory or file, and has never been written as a bucket. */
   readonly isDirectory?: boolean
+  /** Whether the name holds a single file, which a write would turn into a bucket. */
+  isOneFile?(): Promise<boolean>
   /** When the bucket got its first objects, ms since 1970. Lifecycle rules count no age before it. */
   readonly sinceMs?: number | undefined
   /** When its content was last replaced as a whole, as by a rollback, ms since 1970. */

@@ -178,6 +178,12 @@ export function createBuckets(
         sinceMs: sinceOf(ref.metadata) ?? (await tree.get(SETTINGS_KEY))?.modifiedMs,
         replacedMs: replacedMsOf(ref.metadata),
         isDirectory: tree.isOverBase && !tree.root.equals(ref.root),
+        async isOneFile() {
+          const [first] = tree.isOverBase
+            ? (await (await read(ref, undefined)).page({ limit: 1 })).entries
+            : []
+          return first !== undefined && 'cid' in first && first.cid.equals(ref.root)
+        },
         async settings() {
           const root = `${ref.root}`
           const settings = settingsByRoot.get(root) ?? decodeSettings(await tree.get(SETTINGS_KEY))

@@ -31,6 +31,7 @@ export async function addObject(buckets: Buckets, bucket: string, change: Change
   const { key, object, ifMatch, ifNoneMatch } = change
   if (object === undefined) throw refusal(bucket, `not delete ${JSON.stringify(key)}`)
   if (ifMatch !== undefined) throw refusal(bucket, `not replace ${JSON.stringify(key)}`)
+  await refuseHiding(buckets, bucket, key)
   try {
     // While versioning is suspended, even a put under a free key can replace a noncurrent version.
     await changeObject(buckets, bucket, { ...change, ifNoneMatch: '*', preserve: true })
@@ -46,6 +47,26 @@ export async function addObject(buckets: Buckets, bucket: string, change: Change
     if (existing?.cid.equals(object.cid) && existing.type === object.type && !existing.lost) return
     throw refusal(bucket, `not replace ${JSON.stringify(key)}, which exists`, hint)
   }
+}
+
+/**
+ * A download has the file `a` or the folder `a/`, so a key must not pass through a file or be a folder.
+ * The commit does not check that, but a race can only hide an object that was added at the same time.
+ */
+async function refuseHiding(buckets: Buckets, bucket: string, key: string): Promise<void> {
+  const snapshot = await buckets.snapshot(bucket).catch((error: unknown) => {
+    if (!CairnError.is(error, 'NOT_FOUND')) throw error
+  })
+  if (snapshot === undefined) return
+  if (await snapshot.isOneFile?.()) throw refusal(bucket, 'not turn that file into a bucket')
+  const hint = 'use another key'
+  for (const { index } of key.matchAll(/\//g)) {
+    if (index > 0 && (await snapshot.get(key.slice(0, index))) !== undefined)
+      throw refusal(bucket, `not add ${JSON.stringify(key)}, because a part of its path is a file`, hint)
+  }
+  const isFolder =
+    !key.endsWith('/') && (await snapshot.page({ prefix: `${key}/`, limit: 1 })).entries.length > 0
+  if (isFolder) throw refusal(bucket, `not add ${JSON.stringify(key)}, which is a folder`, hint)
 }
 
 function refusal(bucket: string, what: string, hint = `use a token that may name:${bucket}`): CairnError {
