@@ -1,6 +1,7 @@
 // limit: 300 s
 // beside others
 /** Share links that one node makes, and another serves with its link server. */
+import { gzipSync } from 'node:zlib'
 import { CairnError, createClient, type Link, parseLink } from '@cairn/client'
 import { TESTNET_RULES } from '@cairn/core'
 import { serveLinks } from '@cairn/gateway/internal'
@@ -56,7 +57,7 @@ const codeOf = (work: Promise<unknown>) =>
   )
 
 test('a link server opens a link until it is revoked or expires, and nothing else', () =>
-  withPair({ open: false, replicas: 2 }, async ({ home: { client }, get, read }) => {
+  withPair({ open: false, replicas: 2 }, async ({ home: { client, buckets }, get, read }) => {
     const { cid: plain } = await client.putDir(TREE, { ref: 'plain' })
     const { cid: sealed } = await client.putDir(TREE, { ref: 'sealed', encrypt: true })
     const [open, keyed] = [await client.link('plain/trip'), await client.link('sealed/trip')]
@@ -98,6 +99,12 @@ test('a link server opens a link until it is revoked or expires, and nothing els
 
     const bucket = client.bucket('objects')
     for (const key of ['a/one', 'a//odd', 'b/other']) await bucket.put(key, `text of ${key}`)
+    await bucket.put('report', gzipSync('a,b'), { type: 'text/csv' })
+    const object = { ...(await buckets.get('objects', 'report'))!, headers: { 'content-encoding': 'gzip' } }
+    await buckets.change('objects', [{ key: 'report', object }])
+    const report = await get((await client.link('objects/report')).url)
+    assert.equal([report.headers.get('content-type'), await report.text()], ['text/csv', 'a,b'])
+
     const folder = await client.link('objects/a')
     await bucket.rm('a/one')
     const zip = await (await get(folder.url)).text()

@@ -14,7 +14,7 @@ import type { NodeAt } from '../nodes/nodes.ts'
 import type { Signalled } from '../nodes/types.ts'
 import type { PutDependencies } from './importer.ts'
 import { pinLink } from './link-pin.ts'
-import { plainLinkBlocks } from './plain-link.ts'
+import { objectHeaders, plainLinkBlocks } from './plain-link.ts'
 import { share } from './share.ts'
 
 export interface LinkOptions extends Signalled {
@@ -79,8 +79,10 @@ export async function link(
     return { url, untilMs: endsMs, cid, ...omitUndefined({ warning }) }
   }
   const content = { name, cid: await locate(reader.fetchBlock, located, signal) }
+  const getBlock = (block: CID) => reader.fetchBlock(block, { signal })
+  const headers = await objectHeaders(located, getBlock)
   const { cid, untilMs } = await pinLink(deps, { name: label, hide: false, lifetimeMs, signal }, (terms) =>
-    plainLinkBlocks(content, terms, (block) => reader.fetchBlock(block, { signal }))
+    plainLinkBlocks(content, { ...terms, headers }, getBlock)
   )
   return {
     url: `${server}/open/${cid}/${encodeURIComponent(name)}`,

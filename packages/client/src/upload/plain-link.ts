@@ -1,6 +1,17 @@
 /** The blocks of a link to unencrypted content: a root whose only entry is the shared file or folder. */
-import { folderOf, type GetBlock, type Root, readNode, type TreeEntry, treeBlocks, walk } from '@cairn/blocks'
-import { type LinkTerms, linkRootBlock } from '@cairn/blocks/internal'
+import {
+  findObject,
+  folderOf,
+  type GetBlock,
+  parseCid,
+  type Root,
+  readNode,
+  type TreeEntry,
+  treeBlocks,
+  walk
+} from '@cairn/blocks'
+import { LINK_HEADERS, type LinkTerms, linkRootBlock } from '@cairn/blocks/internal'
+import { omitUndefined } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
 
@@ -17,6 +28,20 @@ export async function* plainLinkBlocks(
   const root = linkRootBlock([{ name, cid: content.cid.bytes, size: content.dagSize }], terms)
   yield root
   return { cid: root.cid, size: content.size, dagSize: content.dagSize + root.bytes.length }
+}
+
+/** The headers of the object at `BUCKET_CID/KEY`. Undefined for anything else. */
+export async function objectHeaders(
+  located: CID | string,
+  getBlock: GetBlock
+): Promise<LinkTerms['headers']> {
+  const [, first, key] = /^(?:ipfs:\/\/|\/ipfs\/)?([^/]+)\/(.+)$/s.exec(`${located}`) ?? []
+  if (first === undefined || key === undefined) return undefined
+  const root = parseCid(first)
+  if (readNode(root, await getBlock(root)).type !== 'bucket') return undefined
+  const object = await findObject(root, key, getBlock)
+  const all = Object.entries({ ...object?.headers, ...omitUndefined({ 'content-type': object?.type }) })
+  return Object.fromEntries(all.filter(([name]) => LINK_HEADERS.includes(name)))
 }
 
 /** A bucket becomes directories, because its blocks also hold other keys, old versions and settings. */

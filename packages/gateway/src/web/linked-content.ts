@@ -31,6 +31,8 @@ export interface LinkedContent {
   /** The heading of the page of a root, which has no name in `path`. */
   title?: string | undefined
   isFileOnly?: boolean | undefined
+  /** The headers that a shared object had in its bucket. */
+  headers?: Readonly<Record<string, string>> | undefined
 }
 
 export interface LinkRequest {
@@ -111,5 +113,6 @@ async function serve(site: Site, link: LinkedContent, rest: string, request: Lin
   if (link.hidesRoot && format !== undefined && format !== 'zip')
     throw new HttpError(400, `this link cannot be downloaded as ${format}`)
   const wanted = { format, parameters: new Map() }
-  await respond({ site, address, wanted, req, res, getBlock, signal, isLink: true }, found)
+  const linkHeaders = inner.path.length === 0 ? link.headers : undefined
+  await respond({ site, address, wanted, req, res, getBlock, signal, isLink: true, linkHeaders }, found)
 }

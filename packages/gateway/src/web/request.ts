@@ -19,6 +19,8 @@ export interface FileRequest {
   replacedMs?: number
   /** The URL is a link, which may expire or be revoked. */
   isLink?: boolean
+  /** The headers of a linked object, whose bucket is not part of the link. */
+  linkHeaders?: Readonly<Record<string, string>> | undefined
   wanted: RequestedFormat
   req: IncomingMessage
   res: ServerResponse

@@ -221,7 +221,7 @@ async function sendFile(request: FileRequest, file: File, version: CID): Promise
       ...cacheHeaders(request),
       'content-type': type,
       ...playerHeaders(type),
-      ...storedHeaders(file, isNamed),
+      ...storedHeaders(attributes?.headers ?? request.linkHeaders, isNamed),
       ...fileDisposition(request)
     },
     hold: () => site.files.hold?.(cid),
@@ -230,20 +230,20 @@ async function sendFile(request: FileRequest, file: File, version: CID): Promise
   })
 }
 
-function storedHeaders({ attributes }: File, isNamed: boolean): OutgoingHttpHeaders {
+function storedHeaders(headers: FileRequest['linkHeaders'], isNamed: boolean): OutgoingHttpHeaders {
   const names = STORED_HEADERS.filter((name) => isNamed || (name !== 'cache-control' && name !== 'expires'))
   return Object.fromEntries(
     names.flatMap((name) => {
-      const value = attributes?.headers?.[name]
+      const value = headers?.[name]
       return value === undefined ? [] : [[name, headerBytes(value)]]
     })
   )
 }
 
 async function typeOfFile(request: FileRequest, { cid, size, attributes }: File): Promise<string> {
-  const isDeclared =
-    attributes?.type !== undefined && !/^(application|binary)\/octet-stream$/.test(attributes.type)
-  const type = isDeclared ? headerBytes(attributes.type as string) : typeByName(fileName(request))
+  const stored = attributes?.type ?? request.linkHeaders?.['content-type']
+  const isDeclared = stored !== undefined && !/^(application|binary)\/octet-stream$/.test(stored)
+  const type = isDeclared ? headerBytes(stored) : typeByName(fileName(request))
   if (!needsContent(type) || size === 0) return type ?? 'text/plain; charset=utf-8'
   const range = { start: 0, end: Math.min(size, SNIFFED_BYTES) - 1 }
   const parts: Uint8Array[] = []

@@ -63,7 +63,8 @@ export function createShareLinks(site: Site, { servesAllBlocks = false } = {}): 
     closeWhenRevoked(request.res, async () => (await recheck(root)) !== undefined)
     // The name in the URL is only for the recipient's file system, and messengers may have changed it.
     const inner = rest.replace(/^\/[^/?]*/, '')
-    await sendLinked(site, { root, path: [name], untilMs: link.untilMs, hidesRoot: false }, inner, request)
+    const { untilMs, headers } = link
+    await sendLinked(site, { root, path: [name], untilMs, headers, hidesRoot: false }, inner, request)
   }
   return {
     async open(request) {
