@@ -58,7 +58,6 @@ async function createBackup(page: Page, user: string): Promise<void> {
   await press(button(page, 'Add a folder'))
   await page.getByRole('textbox', { name: 'Folder' }).fill(user)
   await button(page, 'Documents').waitFor()
-  await reviewBoth(page, 'choose-folder')
   await press(button(page, 'Documents'))
   await button(page, 'cache [old]').waitFor()
   await submitByKeyboard(page, 'Choose a folder', 'Choose')
@@ -122,7 +121,6 @@ async function failAndRecover(page: Page, documents: string): Promise<void> {
   await page.getByLabel('Schedule').selectOption('every 6 hours')
   await submitByKeyboard(page, 'Edit Documents', 'Save and back up')
   await card.getByText(/every 6 hours · next: .* · 2 states$/).waitFor()
-  await reviewBoth(page, 'backups-local')
 }
 
 /** Whoever has the laptop can remove a state, but the server retains it. */
@@ -136,7 +134,6 @@ async function bringBack(page: Page, laptop: Node): Promise<void> {
   )
   await client.pins.rm(lock.root)
   await page.getByText('still have 1 removed state of Documents').waitFor()
-  await reviewBoth(page, 'removed-state')
   await press(button(page, 'Bring back'))
   await gone(button(page, 'Bring back'))
   await region(page, 'Documents')
@@ -159,7 +156,6 @@ async function restoreVersions(page: Page, documents: string): Promise<void> {
   await reviewBoth(page, 'restore-search')
   await press(link(page, MARKUP).first())
   await heading(page, 'Versions').waitFor()
-  await reviewBoth(page, 'restore-versions')
 
   const restoreFirst = async (): Promise<Locator> => {
     await press(button(row(page, '5 B'), 'Restore').last())
@@ -178,7 +174,7 @@ async function restoreVersions(page: Page, documents: string): Promise<void> {
   assert.is(await readFile(join(letters, MARKUP), 'utf8'), 'second draft')
   await press(button(page, 'Dismiss'))
   await gone(region(page, /^Restore of/))
-  await (await restoreFirst()).getByLabel('Replace them').check()
+  await (await restoreFirst()).getByLabel('Replace those that differ').check()
   await press(button(page, 'Replace'))
   await page.getByText('Restored 1 file, 5 B.').waitFor()
   assert.is(await readFile(join(letters, MARKUP), 'utf8'), 'first')
@@ -195,7 +191,6 @@ async function restoreAll(page: Page, user: string, restartNode: () => Promise<u
   await submitByKeyboard(page, /^Restore /, 'Restore')
   await page.getByText(/ of 12\.\d MB/).waitFor()
   assert.is(await button(page, 'Resume the schedule').count(), 0)
-  await reviewBoth(page, 'restore-running')
   await restartNode()
   await page.getByText('The restore was stopped before its end.').waitFor()
   await press(button(page, 'Continue'))

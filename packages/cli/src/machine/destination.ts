@@ -11,6 +11,8 @@ import { parseSource, recordOf } from './states.ts'
 
 /** The most conflicts that a question names. */
 const CONFLICTS_MAX = 5
+/** How long a user waits for the comparison, ms. It reads every file, which can take hours. */
+const COMPARE_MS = 10_000
 
 /** The path may be that of another system. */
 const lastName = (path: string): string | undefined =>
@@ -65,26 +67,34 @@ export async function checkOutsideHome(context: Context, what: string, path: str
   )
 }
 
-/** A part that cannot be read now is left out. The restore itself then refuses to overwrite its files. */
+/** Undefined if no file differs. Without paths, the comparison was cut short, and some files may differ. */
 export async function conflictsOf(
   context: Context,
   source: Source,
-  destination: Destination
+  destination: Destination,
+  limitMs = COMPARE_MS
 ): Promise<Conflicts | undefined> {
   const { what, name } = parseSource(source)
   const target = targetOf(destination)
   if ((await ifExists(lstat(target))) === undefined) return undefined
   const paths: string[] = []
+  const timeout = AbortSignal.timeout(limitMs)
+  const limited = { ...context, signal: AbortSignal.any([context.signal, timeout]) }
+  let hasMore = false
   try {
-    for await (const change of restoreChanges(context, what, { target }))
-      if (change.what === 'changed' && paths.push(join(target, change.path)) > CONFLICTS_MAX) break
+    for await (const change of restoreChanges(limited, what, { target })) {
+      hasMore = change.what === 'changed' && paths.length === CONFLICTS_MAX
+      if (hasMore) break
+      if (change.what === 'changed') paths.push(join(target, change.path))
+    }
   } catch (error) {
-    if (!isUnreadable(error)) throw error
+    if (!timeout.aborted && !isUnreadable(error)) throw error
+    hasMore = true
   }
-  if (paths.length === 0) return undefined
+  if (paths.length === 0 && !hasMore) return undefined
   const leaf = destination.leaf ?? lastName(name) ?? 'backup'
   const freeLeaf = await unusedName(absolutePath(destination.folder), leaf, await isFolder(target))
-  return { paths: paths.slice(0, CONFLICTS_MAX), hasMore: paths.length > CONFLICTS_MAX, freeLeaf }
+  return { paths, hasMore, freeLeaf }
 }
 
 /** `letter (restored).txt`, and then `letter (restored 2).txt`. */

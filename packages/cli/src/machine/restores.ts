@@ -87,7 +87,10 @@ export async function openRestores(options: Restoring): Promise<Restores> {
       const { name, atMs, what } = parseSource(request)
       const target = targetOf(request)
       await checkOutsideHome(context, what, target)
-      const conflicts = replace ? undefined : await conflictsOf(context, request, request)
+      // A restore that continues finds its own files. Without `replace` it overwrites none, but fails.
+      const earlier = restores.find((one) => one.target === target && parseSource(one).what === what)
+      const needsCheck = !replace && earlier?.status.type !== 'stopped'
+      const conflicts = needsCheck ? await conflictsOf(context, request, request) : undefined
       if (conflicts !== undefined) return { conflicts }
       const former = request.path.length === 0 ? await formerPlan(context, name, target) : undefined
       context.signal.throwIfAborted()

@@ -7,8 +7,10 @@ import { LOCAL_ROUTES } from '@cairn/gateway/internal/local'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openMachine } from '../../src/machine/calls.ts'
+import { conflictsOf } from '../../src/machine/destination.ts'
 import { createRunControl } from '../../src/machine/run-control.ts'
 import { writeRunning } from '../../src/session/home.ts'
+import { openHost } from '../../src/session/host.ts'
 import { jsonLines } from '../support/run.ts'
 import { inProcess, inScope, type Scope } from '../support/scope.ts'
 
@@ -122,6 +124,15 @@ test('a restore neither writes into the data directory nor overwrites unasked', 
     await finished()
     assert.is((await activity()).restores[0]?.status.type, 'done')
     assert.is(await readFile(join(tree, 'a.txt'), 'utf8'), 'a')
+
+    // A comparison that is cut short must lead to the question too.
+    const host = await openHost({ home, node: [scope.url] })
+    const reporter = { info() {}, warn() {}, emit() {}, showsProgress: false }
+    const context = { ...host, signal: new AbortController().signal, reporter }
+    const compare = (limitMs: number) =>
+      conflictsOf(context, { state, path: [] }, { folder, leaf: 'tree' }, limitMs)
+    assert.is(await compare(120_000), undefined)
+    assert.equal(await compare(0), { paths: [], hasMore: true, freeLeaf: 'tree (restored)' })
 
     const several = { state: await backUp('two', join(tree, 'sub'), join(tree, 'home')), path: [] }
     assert.equal(await call('destination', several), { folder: tree, leaf: undefined })

@@ -28,15 +28,19 @@ function ConflictDialog({ conflicts, onChosen }: { conflicts: Conflicts; onChose
       isDanger={choice === 'replace'}
       submit={() => onChosen(choice)}
     >
-      <p>These files differ from those in the backup:</p>
+      <p>
+        {conflicts.paths.length > 0
+          ? 'These files differ from those in the backup:'
+          : 'Not all of them could be compared with the backup, so some may differ.'}
+      </p>
       <ul class="small soft">
         {conflicts.paths.map((path) => (
           <li key={path}>{printable(path)}</li>
         ))}
-        {conflicts.hasMore && <li>and others</li>}
+        {conflicts.hasMore && conflicts.paths.length > 0 && <li>and possibly others</li>}
       </ul>
       {option('both', `Keep both: restore as ${printable(conflicts.freeLeaf)}`)}
-      {option('replace', 'Replace them. Their present content is lost; other files stay.')}
+      {option('replace', 'Replace those that differ. Their present content is lost; other files stay.')}
     </Dialog>
   )
 }

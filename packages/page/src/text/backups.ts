@@ -7,6 +7,8 @@ export const HOUR_MS = 3_600_000
 export const DAY_MS = 24 * HOUR_MS
 /** The upload rate that is assumed before one was measured, bytes per second: a modest home line. */
 const ASSUMED_BYTES_PER_SECOND = 10e6 / 8
+/** The rate of the first few small files says nothing about the line. */
+const RATE_MIN_BYTES = 1e6
 
 const INTERVALS = new Map([
   [HOUR_MS, 'hour'],
@@ -30,7 +32,7 @@ export function progressText(progress: Progress | undefined, mayEndEarly = false
   const { doneBytes, totalBytes, bytesPerSecond } = progress
   if (totalBytes !== undefined && doneBytes >= totalBytes) return `${sized(totalBytes)} · finishing…`
   const done = totalBytes === undefined ? sized(doneBytes) : `${sized(doneBytes)} of ${sized(totalBytes)}`
-  if (bytesPerSecond <= 0) return done
+  if (bytesPerSecond <= 0 || doneBytes < RATE_MIN_BYTES) return done
   const parts = [done, `${sized(Math.round(bytesPerSecond))}/s`]
   if (totalBytes !== undefined) {
     const left = duration(((totalBytes - doneBytes) / bytesPerSecond) * 1_000)

@@ -105,6 +105,7 @@ export interface Restore extends Source, Destination {
 export interface Conflicts {
   /** The first few. */
   paths: string[]
+  /** Others may differ too. A large folder is not compared to its end. */
   hasMore: boolean
   /** An unused name in the same folder. */
   freeLeaf: string

@@ -7,6 +7,7 @@ test('progress names a time only while it has a total and a rate', () => {
   const progress = { doneBytes: 100e9, totalBytes: 500e9, bytesPerSecond: 1.25e6 }
   assert.is(progressText(progress), '100 GB of 500 GB · 1.3 MB/s · about 4 days left')
   assert.match(progressText(progress, true), 'up to 4 days left')
+  assert.is(progressText({ ...progress, doneBytes: 16, bytesPerSecond: 37 }), '16 B of 500 GB')
   assert.is(progressText({ ...progress, bytesPerSecond: 0 }), '100 GB of 500 GB')
   assert.is(progressText({ ...progress, totalBytes: undefined }), '100 GB · 1.3 MB/s')
 })
