@@ -85,6 +85,7 @@ export function repairShortages(
     queueWant(wants, earlier, nowMs)
   }
   wants.shortages.clear()
+  fetches.wakeMs = nowMs
   for (const { key, size, replicas, copies, sources, overloaded } of reconciler.isNearlyFull ? [] : blocks) {
     for (const source of sources)
       want(fetches, { key, purpose: 'repair', replicas, source, size, notBeforeMs: nowMs }, nowMs)

@@ -84,6 +84,8 @@ export interface InventoryTable {
   readonly disputedSlots: Set<number>
   /** Receives the slots whose rows a batch has replaced. */
   readonly changedSlots: Set<number>
+  /** Receives those among them with a block that no source has listed before. */
+  readonly grownSlots: Set<number>
   census(): Census
   censusWithout(blocks: BlockSet): Promise<Census>
   close(): Promise<void>
@@ -105,6 +107,7 @@ interface State {
   readonly watchers: Set<BlockSet>
   readonly disputedSlots: Set<number>
   readonly changedSlots: Set<number>
+  readonly grownSlots: Set<number>
 }
 
 /** Creates no file before the first batch. A damaged table is deleted, and peers supply it again. */
@@ -121,7 +124,8 @@ export async function openInventoryTable(
     marks: new Uint32Array(SLOTS),
     watchers: new Set(),
     disputedSlots: new Set(),
-    changedSlots: new Set()
+    changedSlots: new Set(),
+    grownSlots: new Set()
   }
   const serial = serialQueue()
   let isClosed = false
@@ -153,6 +157,7 @@ export async function openInventoryTable(
     watchers: state.watchers,
     disputedSlots: state.disputedSlots,
     changedSlots: state.changedSlots,
+    grownSlots: state.grownSlots,
     census: () => state.head.census,
     apply: (batch, signed, own) => use(() => apply(state, { batch, signed, own })),
     saveProgress: (own) => use(() => commit(state, state.head, new Map(), own)),
@@ -210,6 +215,7 @@ async function apply(
 
   const census = new Map(head.census)
   const disputed: number[] = []
+  const grown: number[] = []
   const rows = [...new Map(batch.rows.map((row) => [row.slot, row])).values()]
   const stored = await readSlots(
     state,
@@ -223,8 +229,9 @@ async function apply(
     const [blocksBefore, blocksAfter] = [blocksOfSlot(before), blocksOfSlot(after)]
     addToCensus(census, blocksBefore.values(), -1)
     addToCensus(census, blocksAfter.values(), 1)
-    for (const watcher of state.watchers)
-      for (const id of blocksAfter.keys()) if (!blocksBefore.has(id)) addBlock(watcher, slot, id)
+    const added = [...blocksAfter.keys()].filter((id) => !blocksBefore.has(id))
+    if (added.length > 0) grown.push(slot)
+    for (const watcher of state.watchers) for (const id of added) addBlock(watcher, slot, id)
     if (own === undefined && unclaimed.some((id) => blocksAfter.has(id))) disputed.push(slot)
     changes.set(slotKey(slot), after.length === 0 ? undefined : Buffer.from(encode(slotRowsCodec, after)))
   }
@@ -232,6 +239,7 @@ async function apply(
   await commit(state, { ...head, nextSource, sources, census }, changes, own)
   for (const slot of disputed) state.disputedSlots.add(slot)
   for (const { slot } of rows) state.changedSlots.add(slot)
+  for (const slot of grown) state.grownSlots.add(slot)
   return true
 }
 

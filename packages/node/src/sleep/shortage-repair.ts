@@ -34,7 +34,7 @@ import { coalesce } from '../base/batcher.ts'
 import { freeBytesOf } from '../home/free-bytes.ts'
 import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { BlockSet, InventoryTable } from './inventory-table.ts'
+import type { InventoryTable } from './inventory-table.ts'
 
 export type ShortageRepairDeps = QueryDeps & Pick<Shell, 'store'>
 
@@ -81,7 +81,6 @@ interface State {
   readonly waiting: Set<number>
   /** To be read at this time, in its order. Puts may still be writing their new blocks. */
   readonly written: Map<number, number>
-  readonly newBlocks: BlockSet
   /** The sources that counted at the last review, and the placement then. */
   counted: readonly number[] | undefined
   placement: string
@@ -105,17 +104,15 @@ export function createShortageRepair(
     backlog: new Set(),
     waiting: new Set(),
     written: new Map(),
-    newBlocks: new Map(),
     counted: undefined,
     placement: '',
     sleptMs: new Map(),
     identities: new Map()
   }
-  table.watchers.add(state.newBlocks)
   const reviewOnce = coalesce(() => review(state), REVIEW_INTERVAL_MS)
   return {
     serve: () => serveQuery(shell(), KEYS, async ({ blocks }) => ({ blocks: await keysOf(shell(), blocks) })),
-    onCaughtUp: () => state.newBlocks.clear(),
+    onCaughtUp: () => table.grownSlots.clear(),
     review: () => reviewOnce('')
   }
 }
@@ -161,7 +158,7 @@ function followPlacement(state: State, view: View): void {
   )
   state.counted = counted
   if (!lacksShortBlocks(view, table.census())) {
-    for (const slots of [due, backlog, waiting, state.written, state.newBlocks, table.changedSlots])
+    for (const slots of [due, backlog, waiting, state.written, table.grownSlots, table.changedSlots])
       slots.clear()
   } else if (before === undefined || before.some((number) => !counted.includes(number))) {
     for (let slot = 0; slot < SLOTS; slot++) backlog.add(slot)
@@ -169,10 +166,10 @@ function followPlacement(state: State, view: View): void {
 }
 
 /** Holds back the slots with new blocks, and releases those whose puts have had their time. */
-function takeChanges({ table, written, newBlocks }: State): void {
+function takeChanges({ table, written }: State): void {
   const nowMs = performance.now()
-  for (const slot of newBlocks.keys()) if (!written.has(slot)) written.set(slot, nowMs + WRITE_WAIT_MS)
-  newBlocks.clear()
+  for (const slot of table.grownSlots) if (!written.has(slot)) written.set(slot, nowMs + WRITE_WAIT_MS)
+  table.grownSlots.clear()
   for (const [slot, untilMs] of written) {
     if (untilMs > nowMs) break
     written.delete(slot)
@@ -182,7 +179,7 @@ function takeChanges({ table, written, newBlocks }: State): void {
 
 /** Moves some slots from a set to where they now belong. */
 async function readSlots(state: State, view: View, from: Set<number>, dueMax: number): Promise<void> {
-  const { table, due, backlog, waiting, written, newBlocks } = state
+  const { table, due, backlog, waiting, written } = state
   const slots: number[] = []
   for (const slot of from) {
     from.delete(slot)
@@ -191,7 +188,7 @@ async function readSlots(state: State, view: View, from: Set<number>, dueMax: nu
   const rows = await table.readSlots(slots)
   for (const [i, slot] of slots.entries()) {
     due.delete(slot)
-    if (written.has(slot) || newBlocks.has(slot)) continue
+    if (written.has(slot) || table.grownSlots.has(slot)) continue
     const found = shortagesOfSlot(view, slot, rows[i] ?? [])
     if (found.isWaiting) waiting.add(slot)
     if (found.due.length === 0) continue
