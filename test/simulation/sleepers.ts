@@ -129,9 +129,9 @@ test('copies that arrive later count, although the laptops never meet', () =>
       await untilConnected(sim, [server, ann])
       await untilHealthy(sim, ann)
     }
-    // The last state that has all its copies stays beside the latest one.
     const states = async () => (await ann.cairn('backup ls docs')).stdout.match(/^docs@/gm)?.length
-    assert.is(await states(), 2)
+    assert.is(await states(), 3, 'each day has locked its state')
+    await server.cairn('backup unlock ann --yes')
     await ann.cairn('backup /docs --name docs')
     assert.is(await states(), 1)
   }))
