@@ -129,6 +129,10 @@ for (const [kind, form] of Object.entries({ 'a private network': formNetwork, fr
         while (blockCount() <= before) await sim.world.scheduler.sleep(5)
         return { result }
       }
+      const untilCopied = () =>
+        sim.until('b has all blocks', async () => blockCount() === takeCensus([a]).blockCountOf(a))
+      await a.cairn('key phrase') // among friends the new key has a block of its own
+      await untilCopied()
       a.setLine({ bitsPerSecond: 2e6 })
       const empty = blockCount()
       const interrupted = await startPut(randomFiles(sim, 'film', 4, 100_000))
@@ -136,6 +140,7 @@ for (const [kind, form] of Object.entries({ 'a private network': formNetwork, fr
       assert.is.not((await interrupted.result).exit, 0)
       await a.start('start')
       await untilConnected(sim, [a, b])
+      await untilCopied() // or its repair would pass for the next put
       const abandoned = blockCount() - empty
 
       const files = randomFiles(sim, 'film', 4, 100_000)
