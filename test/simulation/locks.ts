@@ -173,6 +173,7 @@ locks('retention keeps one state a day, and a friend lifts the locks that fill a
     await untilLocked(sim, all, 1)
     await fill()
     assert.match((await fill()).stderr, /Keeping 1 expired state that friends have locked/)
+    await laptop.cairn('backup ls docs', { prints: /Locked against theft: 1 state/ })
     assert.is((await statesOf(laptop)).length, 2, 'the second state was not locked')
     await passTime(sim, all, DAY)
     await untilLocked(sim, all, 2)

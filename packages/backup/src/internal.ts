@@ -71,7 +71,13 @@ export { coverageOf, uncoveredEntries } from './states/coverage.ts'
 export { blocksOf, cidText, find, withRoot } from './states/dag.ts'
 export { parseDagPath } from './states/dag-path.ts'
 export { retainedStates, warnOfExposedKeys } from './states/exposed-keys.ts'
-export { type LockedState, removedLockedStates, restoreLockedState } from './states/locks.ts'
+export {
+  isLocked,
+  type LockedState,
+  ownLocks,
+  removedLockedStates,
+  restoreLockedState
+} from './states/locks.ts'
 export { leaseStatus, lostRootTest } from './states/losses.ts'
 export { backupRef, readBackupRecord } from './states/record.ts'
 export { rivalText } from './states/rivals.ts'

@@ -100,6 +100,7 @@ export async function listBackups(context: Context) {
       paths: pathsOf(schedule),
       everyMs: schedule.everyMs,
       at: schedule.at,
+      ...(schedule.isPaused === true && { paused: true }),
       overdue: isOverdue(schedule, runs.get(name), Date.now()),
       error: runs.get(name)?.error,
       sampleError: runs.get(name)?.sampleError

@@ -31,7 +31,7 @@ import { duration, plural, quoted, safe, size } from '../output/format.ts'
 import { GC_DELAY_NOTICE } from '../output/refs.ts'
 import { confirm } from '../session/confirm.ts'
 import type { Session } from '../session/session.ts'
-import { reportRemovedStates } from './backup-locks.ts'
+import { reportLockedStates, reportRemovedStates } from './backup-locks.ts'
 import { trashedText } from './rm-locked.ts'
 
 const ago = (ms: number): string => `${duration(Math.max(0, Date.now() - ms))} ago`
@@ -58,7 +58,9 @@ export async function printBackups(session: Session): Promise<void> {
       one.lastSuccessMs === undefined
         ? 'never'
         : [resultOf(one), ago(one.lastSuccessMs)].filter(Boolean).join(', '),
-      schedule === undefined ? '-' : `${scheduleText(schedule)}${schedule.overdue ? ', OVERDUE' : ''}`
+      schedule === undefined
+        ? '-'
+        : `${scheduleText(schedule)}${schedule.paused ? ', PAUSED' : ''}${schedule.overdue ? ', OVERDUE' : ''}`
     ]
   )
   for (const { name, schedule, ...details } of backups) {
@@ -90,6 +92,7 @@ export async function printStates(session: Session, name: string): Promise<numbe
   printDetails(session, name, details)
   await warnOfExposedKeys(session, states, { root: folder })
   if (settingsText(details.settings) !== '') out.info(`Settings: ${settingsText(details.settings)}`)
+  await reportLockedStates(session, states)
   const intact = states.filter(({ lost }) => !lost)
   const example = latestState(intact, Date.now()) ?? latest
   out.info(`${plural(states.length, 'state')}. Restore a file: cairn get ${quoted(`${example.name}/FILE`)}`)

@@ -1,5 +1,11 @@
 /** `cairn backup unlock`, and what other commands say and do about locked states that were removed. */
-import { type LockedState, removedLockedStates, restoreLockedState } from '@cairn/backup/internal'
+import {
+  isLocked,
+  type LockedState,
+  ownLocks,
+  removedLockedStates,
+  restoreLockedState
+} from '@cairn/backup/internal'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { momentText, operand, plural, safe } from '../output/format.ts'
@@ -27,6 +33,18 @@ export async function unlock(session: Session, node: string, command: Command): 
       '  Ask a friend who has been a member for longer to run this command.'
   )
   return EXIT.failure
+}
+
+/** @param states those of one backup, newest first */
+export async function reportLockedStates(
+  { out, signal, ...session }: Session,
+  states: readonly (Pick<LockedState, 'root'> & { name: string })[]
+): Promise<void> {
+  const locks = await ownLocks(await session.client(), signal)
+  const locked = states.filter((state) => isLocked(state, locks))
+  const [newest] = locked
+  if (newest !== undefined)
+    out.info(`Locked against theft: ${plural(locked.length, 'state')}, up to ${safe(newest.name)}.`)
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { statesOf } from '@cairn/backup/internal'
 import { encryptedRoot } from '@cairn/blocks'
+import { parseStateTitle } from '@cairn/blocks/internal'
 import type { Client, Meant, Pin, Ref } from '@cairn/client'
 import { CairnError, RULES_MARK, TRASH_LIFETIME_MS_MAX } from '@cairn/core'
 import { type Command, Option } from 'commander'
@@ -10,6 +11,7 @@ import { GC_DELAY_NOTICE } from '../output/refs.ts'
 import { confirm } from '../session/confirm.ts'
 import { parseDuration } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
+import { reportRemovedStates } from './backup-locks.ts'
 import { type RemovalFlags, removalFlags } from './pin.ts'
 import { checkUnlocked, isHidden, selectedPins, trashLocked } from './rm-locked.ts'
 import {
@@ -91,7 +93,10 @@ async function removeNameOrPin(client: Client, removal: Removal): Promise<void> 
   if (isPart(resolved, flags)) {
     out.info(`removed its pin only; repeat the command to remove it from ${safe(resolved.ref.name)}`)
   }
-  out.info(GC_DELAY_NOTICE)
+  const backup = parseStateTitle(resolved.pin?.name ?? removed.name)?.name
+  const locked =
+    backup === undefined ? 0 : await reportRemovedStates(removal.session, (one) => one === backup)
+  if (locked === 0) out.info(GC_DELAY_NOTICE)
 }
 
 /** True if the argument is a path within a name and no option selects a pin. */

@@ -76,6 +76,8 @@ const SAMPLES: Samples = (reported) => ({
     body: { id: '0000000c', name: 'old', objects: 1, bytes: 1, replicas: 1, root: CID_TEXT }
   },
   trash: {},
+  locks: {},
+  'lift-locks': { path: { node: 'ann' }, status: 400 },
   'upload-settings': {},
   'restore-trash': { path: { name: 'site', id: '0000000a' }, body: {} },
   'purge-trash': { path: { id: '0000000a' }, status: 404 },

@@ -76,6 +76,7 @@ const READS = [
   ],
   ...['/v1/refs/:owner/:name', '/v1/mirrors', '/v1/events'],
   ...['/v1/buckets', '/v1/buckets/:name/objects', '/v1/history', '/v1/nodes/usage', '/v1/trash'],
+  '/v1/locks',
   ...['/v1/nodes/uptime', '/v1/nodes/traffic', '/v1/thumbnails/:cid', '/v1/encrypted-thumbnails/:id']
 ]
 const ANY = ['POST /v1/wrapping-key', 'GET /v1/node', 'GET /v1/token', 'GET /v1/upload-settings']
