@@ -17,6 +17,9 @@ test('without a link server, a link opens at this node, and share says what to s
     assert.is((await cairn('rm', `${/To revoke it: cairn .*rm (\S+)/.exec(stderr)?.[1]}`)).exit, 0)
     assert.is((await fetch(stdout.trim())).status, 404)
 
+    const below = await cairn('share', 'plain/a.txt', '--at', 'links.example/cairn')
+    assert.equal([below.exit, /write it as http:\/\/links\.example,/.test(below.stderr)], [2, true])
+
     const link = (await cairn('share', 'plain/sub')).stdout.trim()
     for (const file of [`${link}/big`, `${link}#/big`]) {
       const read = await inProcess(['cat', file, '--range', '0-5', '--home', join(folder, 'other')])

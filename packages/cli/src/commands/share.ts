@@ -2,7 +2,7 @@
 import { reachOf, reachText } from '@cairn/core/internal'
 import type { Command } from 'commander'
 import { momentText, safeProse } from '../output/format.ts'
-import { nodeUrl, publicLink } from '../session/home.ts'
+import { publicLink } from '../session/home.ts'
 import { parseExpires } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
@@ -18,9 +18,12 @@ export function addShare(root: Command, program: Program): void {
         'The printed cairn rm command revokes the link.'
     )
     .option('--expires <TIME>', 'lifetime of the link (default: 7d)', parseExpires)
-    .option('--at <URL>', 'server to name in the link (default: one that the network announces)', nodeUrl)
+    .option('--at <URL>', 'server to name in the link (default: one that the network announces)', withScheme)
     .action(act(program, share))
 }
+
+/** Unlike the URL of a node, it keeps its path, so that the library refuses it. */
+const withScheme = (text: string): string => (/^https?:\/\//.test(text) ? text : `http://${text}`)
 
 async function share(session: Session, what: string, command: Command): Promise<void> {
   const { out, signal } = session
