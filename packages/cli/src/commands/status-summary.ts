@@ -7,27 +7,47 @@ import {
   type Listing,
   latestBackups,
   type Network,
+  type ScheduleState,
   type Summary,
   summarize
 } from '@cairn/client/internal'
 import { scheduleStatuses } from '../local/schedule-status.ts'
 import type { Output } from '../output/output.ts'
+import { localTargets } from '../session/home.ts'
 import type { Session } from '../session/session.ts'
 
 /** The time for counting the copies of all backups, ms. A count that takes longer is replaced by a bound. */
 const COUNT_MS = 3_000
+/** The wait for the node of this machine to list its schedules, ms. */
+const SCHEDULES_MS = 3_000
 
 export async function summariesOf(
   session: Session,
   status: NodeStatus,
   stored: Listing | Error
 ): Promise<[Summary, ...Summary[]]> {
-  const [peers, schedules] = await Promise.all([
-    (await session.client()).peers(),
-    scheduleStatuses(session.home)
-  ])
+  const [peers, schedules] = await Promise.all([(await session.client()).peers(), schedulesOf(session)])
   const backups = 'refs' in stored ? await countBackups(session, stored, { status, peers }) : undefined
   return summarize({ status, peers, backups, schedules, nowMs: Date.now() })
+}
+
+/** The files do not say whether a backup is running, which matters only for one that is late or new. */
+async function schedulesOf({ home, signal }: Session): Promise<ScheduleState[] | undefined> {
+  const stored = await scheduleStatuses(home)
+  if (!stored?.some(({ isOverdue, successMs }) => isOverdue || successMs === undefined)) return stored
+  const [node] = await localTargets(home)
+  if (node?.token === undefined) return stored
+  try {
+    const response = await fetch(`${node.url}/v1/backup-schedules`, {
+      headers: { authorization: `Bearer ${node.token}` },
+      signal: AbortSignal.any([signal, AbortSignal.timeout(SCHEDULES_MS)])
+    })
+    const { schedules = [] } = (await response.json()) as { schedules?: ScheduleState[] }
+    const running = schedules.flatMap(({ name, isRunning }) => (isRunning ? [name] : []))
+    return stored.map((one) => ({ ...one, isRunning: running.includes(one.name) }))
+  } catch {
+    return stored // a node that does not answer runs no backup
+  }
 }
 
 async function countBackups(session: Session, stored: Listing, network: Network): Promise<CountedBackup[]> {

@@ -57,6 +57,9 @@ export const copiesOf = signal<ReadonlyMap<string, number>>(new Map())
 /** Limit on roots per round. Each costs a query to all nodes for every block. */
 const QUERIED_MAX = 50
 
+/** A count reads all folders of a tree. The next one waits this many times as long as it took. */
+export const REST_FACTOR = 10
+
 /** The pin behind a share link. */
 export function isShareLink({ pin }: NameEntry): boolean {
   return pin !== undefined && pin.lifetimeMs > 0 && /^link( to |$)/.test(pin.name ?? '')
@@ -151,11 +154,14 @@ export async function fewestCopies(target: Pin['root'] | string, signal?: AbortS
 }
 
 let counting = false
+/** On the monotonic clock. */
+let recountAtMs = 0
 
 /** Called after each poll. While the network is healthy, every name is fully replicated. */
 export async function countCopies(): Promise<void> {
   if (status.value?.verdict === 'healthy') copiesOf.value = new Map()
-  if (counting || status.value?.verdict === 'healthy') return
+  const startMs = performance.now()
+  if (counting || startMs < recountAtMs || status.value?.verdict === 'healthy') return
   counting = true
   try {
     for (const { root } of (names.value ?? []).slice(0, QUERIED_MAX)) {
@@ -166,5 +172,6 @@ export async function countCopies(): Promise<void> {
     // The next poll reports the connection error and tries again.
   } finally {
     counting = false
+    recountAtMs = performance.now() + REST_FACTOR * (performance.now() - startMs)
   }
 }

@@ -10,11 +10,8 @@ import {
   summarize
 } from '@cairn/client/internal'
 import { computed, signal } from '@preact/signals'
-import { isEmpty, type NameEntry } from './names.ts'
+import { isEmpty, type NameEntry, REST_FACTOR } from './names.ts'
 import { loadError, schedules } from './schedules.ts'
-
-/** A count reads all folders of a state. The next one waits this many times as long as it took. */
-const REST_FACTOR = 10
 
 interface Count {
   /** Undefined if the count has failed. */
