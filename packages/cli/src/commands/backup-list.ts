@@ -60,7 +60,9 @@ export async function printBackups(session: Session): Promise<void> {
         : [resultOf(one), ago(one.lastSuccessMs)].filter(Boolean).join(', '),
       schedule === undefined
         ? '-'
-        : `${scheduleText(schedule)}${schedule.paused ? ', PAUSED' : ''}${schedule.overdue ? ', OVERDUE' : ''}`
+        : [scheduleText(schedule), schedule.paused && 'PAUSED', schedule.overdue && 'OVERDUE']
+            .filter(Boolean)
+            .join(', ')
     ]
   )
   for (const { name, schedule, ...details } of backups) {
