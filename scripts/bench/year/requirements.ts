@@ -4,6 +4,7 @@ import { DAYS_PER_WEEK, HOURS_PER_DAY, HOURS_PER_WEEK, quietWeeks } from './cale
 import type { DailyWork } from './daily-work.ts'
 import { COPIES, usageText } from './disks.ts'
 import { type Cost, sum } from './meter.ts'
+import { STATES_RETAINED } from './person.ts'
 import type { Year } from './play.ts'
 
 const TRAFFIC_FACTOR_MAX = 1.5
@@ -103,12 +104,13 @@ export function judgeGrowth(before: readonly Cost[], after: readonly Cost[]): Fi
   }
 }
 
-function judgeAgeing({ backups }: Year): Finding | undefined {
+/** @param first the index of the first backup that is compared with the last ones */
+function judgeAgeing({ backups }: Year, first: number): Finding | undefined {
   const own = [...Map.groupBy(backups, ({ person }) => person).values()]
   const [most = []] = own.toSorted((a, b) => b.length - a.length)
   const costs = most.map(({ cost }) => cost)
-  if (costs.length < TENTH + 2 * DAYS_PER_WEEK) return undefined
-  return judgeGrowth(costs.slice(TENTH, TENTH + DAYS_PER_WEEK), costs.slice(-DAYS_PER_WEEK))
+  if (costs.length < first + 2 * DAYS_PER_WEEK) return undefined
+  return judgeGrowth(costs.slice(first, first + DAYS_PER_WEEK), costs.slice(-DAYS_PER_WEEK))
 }
 
 /** The first backup of the replacement must read every file. */
@@ -146,7 +148,16 @@ export const YEAR_ROWS: readonly Row<Year>[] = [
     required: `within ${REPAIR_FACTOR_MAX} × what links and hours allow`,
     judge: judgeRepair
   },
-  { title: 'the tenth backup → the last', required: `at most ${GROWTH_MAX} ×`, judge: judgeAgeing },
+  {
+    title: 'the tenth backup → the last',
+    required: `at most ${GROWTH_MAX} ×`,
+    judge: (year) => judgeAgeing(year, TENTH)
+  },
+  {
+    title: 'the first backup that removes a state → the last',
+    required: `at most ${GROWTH_MAX} ×`,
+    judge: (year) => judgeAgeing(year, STATES_RETAINED)
+  },
   {
     title: 'folders that the final restore gets wrong',
     required: 'none',
