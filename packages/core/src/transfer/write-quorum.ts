@@ -26,8 +26,8 @@ export interface BlockWrite {
   bytes: boolean
   /** The bytes to send for each copy; 0 if there are none, or their number is unknown. */
   size: number
-  /** A forwarder has failed it, so the writer sends its remaining copies itself. */
-  isDirect: boolean
+  /** The route on which a forwarder has failed it. The writer then sends its remaining copies itself. */
+  failedRoute?: { to: PeerId; forwarder?: PeerId } | undefined
   /** Cached write targets, and the placement version that they are for. */
   targets: readonly PeerId[]
   targetsVersion: number

@@ -103,8 +103,21 @@ export function reroute(
   nowMs: number
 ): void {
   avoidForwarder(writes, transfer, nowMs)
-  block.isDirect = true
+  block.failedRoute = transfer
   queueCopy(writes, put, block, transfer.to)
+}
+
+/**
+ * Call when a recipient is silent or unreachable. If a forwarder has failed to deliver to it, that was not the
+ * forwarder's fault. The next recipient may be fetching the block already, and a direct copy would double it.
+ */
+export function excuseForwarders({ avoided }: Writes, blocks: readonly BlockWrite[], to: PeerId): void {
+  for (const block of blocks) {
+    const { failedRoute } = block
+    if (failedRoute?.to !== to || failedRoute.forwarder === undefined) continue
+    avoided.delete(failedRoute.forwarder)
+    block.failedRoute = undefined
+  }
 }
 
 function avoidForwarder({ avoided }: Writes, { forwarder, startedMs }: Transfer, nowMs: number): void {
@@ -178,7 +191,7 @@ function nextRoute(
     to !== undefined && (isSmall || maySend(pass, to)) ? { to } : undefined
   const fast = waiting.find((to) => !isScarce(pass.writes, to))
   if (fast !== undefined) return { to: fast }
-  if (block.isDirect || block.size < FORWARDED_BYTES_MIN)
+  if (block.failedRoute !== undefined || block.size < FORWARDED_BYTES_MIN)
     return directTo(waiting.find((to) => isSmall || maySend(pass, to)))
   const usable = [...block.attempts.keys()].filter((peer) => !recipients.has(peer) && mayForward(pass, peer))
   const holders = usable.filter((peer) => block.attempts.get(peer) === 'held')

@@ -19,7 +19,7 @@ import {
   verdict,
   writeTargets
 } from './write-quorum.ts'
-import { admitPut, mustQueue, reroute, routeCopies, routingDueMs } from './write-routing.ts'
+import { admitPut, excuseForwarders, mustQueue, reroute, routeCopies, routingDueMs } from './write-routing.ts'
 import {
   dropTransfer,
   type Put,
@@ -76,7 +76,7 @@ export function startPut(
     totalBytes += size
     const wanted = Math.max(replicas, blocks.get(key)?.wanted ?? 1)
     const none = { attempts: new Map(), failures: [], absences: 0, targets: [], targetsVersion: -1 }
-    blocks.set(key, { key, wanted, bytes, size, isDirect: false, ...none })
+    blocks.set(key, { key, wanted, bytes, size, ...none })
   }
   const put: Put = {
     id: request.put,
@@ -166,6 +166,7 @@ export function onSendEnd(
     block.attempts.set(transfer.to, 'broken')
     block.failures.push(failureOf(transfer.to, result.reason))
   }
+  excuseForwarders(writes, unanswered, transfer.to)
   dropTransfer(writes, put, result.transfer)
   return advance(writes, holders, put, unanswered, nowMs)
 }
@@ -234,7 +235,9 @@ function startFallbacks(writes: Writes, holders: Holders, isLast: boolean, nowMs
       continue
     transfer.hasFallback = true
     markBypassed(writes.timeouts, transfer.to, nowMs)
-    actions.push(...advance(writes, holders, put, unansweredBlocks(put, transfer), nowMs))
+    const unanswered = unansweredBlocks(put, transfer)
+    excuseForwarders(writes, unanswered, transfer.to)
+    actions.push(...advance(writes, holders, put, unanswered, nowMs))
     actions.push(...retargetQueued(writes, holders, transfer.to, nowMs))
   }
   return actions
