@@ -36,6 +36,8 @@ export function resetHandoff({ surplusPartitions }: Reconciler, id: PeerId): voi
 
 /** A confirmed partition is offered again after this, ms, in case the member has lost it. An estimate. */
 const SETTLED_MS = 300_000
+/** The same where nodes sleep. Stand-ins then keep surplus replicas in most slots, for months. */
+const SETTLED_WITH_SLEEPERS_MS = 86_400_000
 /** Offers in a row without a confirmation, after which a handoff has stalled. A healthy one takes four. */
 const STALLED_OFFERS = 5
 /** Idle intervals in which a holder gets an offer, merges our claims, and reports its own at the next. */
@@ -50,8 +52,9 @@ export function offerTo(state: Reconciler, holders: Holders, peer: Peer, nowMs: 
   const offer: SlotSummary[] = []
   const isLeaving = !holders.standing.has(state.self)
   const isFull = holders.standing.get(peer.id)?.full === true
+  const settledMs = holders.maySleep.size === 0 || isLeaving ? SETTLED_MS : SETTLED_WITH_SLEEPERS_MS
   for (const [partition, { settled }] of state.surplusPartitions) {
-    if (nowMs < (settled.get(peer.id) ?? -Infinity) + SETTLED_MS || peer.offered.has(partition)) continue
+    if (nowMs < (settled.get(peer.id) ?? -Infinity) + settledMs || peer.offered.has(partition)) continue
     const value = state.mine.get(partition)
     if (value === undefined || !actingHolders(holders, value.slot, value.replicas).includes(peer.id)) continue
     // A full member fetches nothing, so it is asked only while its confirmation is needed.

@@ -77,9 +77,16 @@ export function hasSpaceToStandIn(
 
 /**
  * The shortages of a slot that this member is to repair now.
+ * @param isRecent whether the slot has got a block in the last hours. If a new block has two copies, the next
+ * is left to its holder, which usually wakes within a day. A stand-in would cost a transfer every night.
  * @returns `isWaiting`: it lacks another short block, which may become its duty when the view changes
  */
-export function shortagesOfSlot(view: ShortageView & { mayStandIn: boolean }, slot: number, rows: SlotRows) {
+export function shortagesOfSlot(
+  view: ShortageView & { mayStandIn: boolean },
+  slot: number,
+  rows: SlotRows,
+  isRecent = false
+) {
   const due: Shortage[] = []
   let isWaiting = false
   for (const [id, entry] of blocksOfSlot(rows)) {
@@ -88,8 +95,9 @@ export function shortagesOfSlot(view: ShortageView & { mayStandIn: boolean }, sl
     const { nodes, replicas, copies, sources } = short
     const lacking = writeOrder(view.holders, slot, replicas).filter((node) => !nodes.includes(node))
     const isStandIn = !actingHolders(view.holders, slot, replicas).includes(view.self)
-    const isDue = !isStandIn || (view.mayStandIn && lacking.slice(0, replicas - copies).includes(view.self))
     const hasLostCopy = entry.copies.length > nodes.length
+    const mayStandIn = view.mayStandIn && (!isRecent || hasLostCopy || copies < 2)
+    const isDue = !isStandIn || (mayStandIn && lacking.slice(0, replicas - copies).includes(view.self))
     if (isDue && sources.length > 0) due.push({ slot, id, replicas, copies, sources, isStandIn, hasLostCopy })
     else isWaiting = true
   }

@@ -34,8 +34,8 @@ function network(listing: readonly number[], { unclaimed = [] as number[] } = {}
   const change = (place: number, statement: object) =>
     applyMember(holders, member(0, { id: order[place]!, ...statement }), 0)
   const isOnline = (place: number) => holders.standing.get(order[place]!)?.online === true
-  const findAt = (place: number, mayStandIn = true) =>
-    shortagesOfSlot({ ...viewOf(place), mayStandIn }, SLOT, rows)
+  const findAt = (place: number, mayStandIn = true, isRecent = false) =>
+    shortagesOfSlot({ ...viewOf(place), mayStandIn }, SLOT, rows, isRecent)
   return {
     census,
     viewOf,
@@ -84,6 +84,15 @@ shortages('the copy of a node that is gone is replaced although the new holder s
   assert.equal(net.fetchers(), [4])
   assert.ok(net.findAt(4).due[0]?.hasLostCopy)
   assert.ok(lacksShortBlocks(net.viewOf(4), net.census))
+})
+
+shortages('the third copy of a new block is left to its sleeping holder, but not the second', () => {
+  const isDueWith = (listing: number[]) => {
+    const net = network(listing)
+    for (const place of [1, 2]) net.sleep(place)
+    return net.findAt(3, true, true).due.length > 0
+  }
+  assert.equal([isDueWith([0, 1]), isDueWith([0])], [false, true])
 })
 
 shortages('a block waits while all its copies sleep, and garbage is no shortage', () => {

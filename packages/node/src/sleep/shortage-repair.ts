@@ -46,6 +46,8 @@ const READ_SLOTS = 256
 const REVIEW_INTERVAL_MS = 250
 /** The time that a put gets to deliver the other copies of a new block, ms. An estimate. */
 const WRITE_WAIT_MS = 30_000
+/** The time that sleeping holders get to fetch a new block, before a member stands in for them, ms. */
+const HOLDER_WAIT_MS = 12 * 3_600_000
 /** A peer that has slept within this time is taken for a laptop, ms. */
 const STEADY_MS = 7 * 86_400_000
 
@@ -81,6 +83,8 @@ interface State {
   readonly waiting: Set<number>
   /** To be read at this time, in its order. Puts may still be writing their new blocks. */
   readonly written: Map<number, number>
+  /** The same for the slots whose new blocks are left to their holders. */
+  readonly recent: Map<number, number>
   /** The sources that counted at the last review, and the placement then. */
   counted: readonly number[] | undefined
   placement: string
@@ -104,6 +108,7 @@ export function createShortageRepair(
     backlog: new Set(),
     waiting: new Set(),
     written: new Map(),
+    recent: new Map(),
     counted: undefined,
     placement: '',
     sleptMs: new Map(),
@@ -112,7 +117,7 @@ export function createShortageRepair(
   const reviewOnce = coalesce(() => review(state), REVIEW_INTERVAL_MS)
   return {
     serve: () => serveQuery(shell(), KEYS, async ({ blocks }) => ({ blocks: await keysOf(shell(), blocks) })),
-    onCaughtUp: () => table.grownSlots.clear(),
+    onCaughtUp: () => holdBack(state, [[state.recent, HOLDER_WAIT_MS]]),
     review: () => reviewOnce('')
   }
 }
@@ -158,22 +163,41 @@ function followPlacement(state: State, view: View): void {
   )
   state.counted = counted
   if (!lacksShortBlocks(view, table.census())) {
-    for (const slots of [due, backlog, waiting, state.written, table.grownSlots, table.changedSlots])
+    for (const slots of [
+      due,
+      backlog,
+      waiting,
+      state.written,
+      state.recent,
+      table.grownSlots,
+      table.changedSlots
+    ])
       slots.clear()
   } else if (before === undefined || before.some((number) => !counted.includes(number))) {
     for (let slot = 0; slot < SLOTS; slot++) backlog.add(slot)
   }
 }
 
-/** Holds back the slots with new blocks, and releases those whose puts have had their time. */
-function takeChanges({ table, written }: State): void {
+/** Starts these waits for the slots that have new blocks. */
+function holdBack({ table }: State, waits: readonly [Map<number, number>, number][]): void {
   const nowMs = performance.now()
-  for (const slot of table.grownSlots) if (!written.has(slot)) written.set(slot, nowMs + WRITE_WAIT_MS)
+  for (const [slots, waitMs] of waits)
+    for (const slot of table.grownSlots) if (!slots.has(slot)) slots.set(slot, nowMs + waitMs)
   table.grownSlots.clear()
-  for (const [slot, untilMs] of written) {
-    if (untilMs > nowMs) break
-    written.delete(slot)
-    table.changedSlots.add(slot)
+}
+
+function takeChanges(state: State): void {
+  const { table, written, recent } = state
+  holdBack(state, [
+    [written, WRITE_WAIT_MS],
+    [recent, HOLDER_WAIT_MS]
+  ])
+  for (const slots of [written, recent]) {
+    for (const [slot, untilMs] of slots) {
+      if (untilMs > performance.now()) break
+      slots.delete(slot)
+      table.changedSlots.add(slot)
+    }
   }
 }
 
@@ -189,7 +213,7 @@ async function readSlots(state: State, view: View, from: Set<number>, dueMax: nu
   for (const [i, slot] of slots.entries()) {
     due.delete(slot)
     if (written.has(slot) || table.grownSlots.has(slot)) continue
-    const found = shortagesOfSlot(view, slot, rows[i] ?? [])
+    const found = shortagesOfSlot(view, slot, rows[i] ?? [], state.recent.has(slot))
     if (found.isWaiting) waiting.add(slot)
     if (found.due.length === 0) continue
     if (due.size < dueMax) due.set(slot, found.due)
