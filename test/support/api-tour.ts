@@ -156,6 +156,8 @@ async function undo(client: Client): Promise<void> {
   same((await client.trash.list())[0]?.id, removed.id)
   for (const { id } of await client.trash.list()) await client.trash.purge(id)
   same(await client.trash.list(), [])
+  same(await client.locks.list(), [])
+  same(await codeOf(client.locks.lift('nobody')), 'BAD_REQUEST')
   same((await client.salvage(await client.refs.get('plain'))).objects, [])
 }
 
