@@ -19,7 +19,7 @@ export interface State {
   readonly title: string
   readonly root: string
   readonly savedAt: number
-  /** The hour from which it has enough newer states, and no lock. */
+  /** The hour of the first backup at which it had enough newer states, and no lock. */
   expiredAt?: number
   removedAt?: number
 }
@@ -68,7 +68,7 @@ export class Person {
     }
     for (const [i, state] of this.states.slice(0, -STATES_KEPT).entries()) {
       const nextLockAt = Math.max(this.states[i + 1]!.savedAt, state.savedAt + LOCK_HOURS.interval)
-      state.expiredAt ??= Math.max(hour, nextLockAt + LOCK_HOURS.duration)
+      if (hour >= nextLockAt + LOCK_HOURS.duration) state.expiredAt ??= hour
     }
     const problems = `${stdout}\n${stderr}`.split('\n').filter((one) => /"(error|warning)":/.test(one))
     return { exit, isSaved: SAVED.includes(exit), problems: problems.join(' ') }
