@@ -86,7 +86,6 @@ export {
   latestState,
   nextStateMs,
   parseNameAtState,
-  parseTitle,
   resolveState,
   savedMsOf,
   statesOf,

@@ -1,4 +1,5 @@
 /** Warnings after a backup state was read: it is incomplete, or its name is behind the latest state. */
+import { parseStateTitle } from '@cairn/blocks/internal'
 import type { Ref } from '@cairn/client'
 import { BACKUP_REPORT, CairnError } from '@cairn/core'
 import { operand, safe } from '@cairn/core/internal'
@@ -6,14 +7,7 @@ import type { Context } from '../api/context.ts'
 import { incompleteText } from '../policy/messages.ts'
 import { backupOfPartialPath, partialOf } from '../states/partial.ts'
 import { backupRef, isIncomplete, readBackupRecord, skippedOf } from '../states/record.ts'
-import {
-  allBackups,
-  type BackupState,
-  findState,
-  latestState,
-  parseNameAtState,
-  parseTitle
-} from '../states/states.ts'
+import { allBackups, type BackupState, findState, latestState, parseNameAtState } from '../states/states.ts'
 
 /** The content has been written, so a failure is only a warning. */
 export async function warnOfState(context: Context, what: string, { isBackup = false } = {}): Promise<void> {
@@ -51,7 +45,7 @@ async function checkState(context: Context, what: string): Promise<void> {
   const client = await context.client()
   const dated = (await findState(what, client, signal))?.state
   if (dated !== undefined) {
-    const name = parseTitle(dated.name)?.name ?? dated.name
+    const name = parseStateTitle(dated.name)?.name ?? dated.name
     return await warnIfIncomplete(context, dated, await backupRef(client, name, signal))
   }
   for (const [name, states] of await allBackups(client, signal)) {

@@ -3,8 +3,10 @@
  * not report the others, and a restore must not delete them. The record has only the paths and settings of
  * the last run, so they stand for those of earlier states too.
  */
+
 import { resolve } from 'node:path'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
+import { parseStateTitle } from '@cairn/blocks/internal'
 import type { Client, Ref } from '@cairn/client'
 import { BACKUP_REPORT } from '@cairn/core'
 import type { Context } from '../api/context.ts'
@@ -13,7 +15,7 @@ import { commonParent, pathBelow } from '../files/sources.ts'
 import type { BackupSettings } from '../policy/settings.ts'
 import type { Found } from './dag.ts'
 import { backupRef, isIncomplete, readBackupRecord } from './record.ts'
-import { findState, parseTitle } from './states.ts'
+import { findState } from './states.ts'
 
 type Path = readonly string[]
 type IgnoreRules = NonNullable<WalkPathOptions['ignores']>
@@ -43,7 +45,7 @@ export async function coverageOf(
 }
 
 async function refOf(client: Client, what: string, signal: AbortSignal): Promise<Ref | undefined> {
-  const dated = parseTitle((await findState(what, client, signal))?.state.name)
+  const dated = parseStateTitle((await findState(what, client, signal))?.state.name)
   if (dated !== undefined) return await backupRef(client, dated.name, signal)
   const { ref } = await client.meant(what, { signal })
   return ref && (await client.refs.get(ref.name, { owner: ref.owner, signal }))

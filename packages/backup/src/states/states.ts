@@ -4,9 +4,11 @@
  * In a private network, a person who cannot see an encrypted name may use the same name in plain text. A
  * title that this machine has decrypted is its user's, but a plain one beside it may be that person's.
  */
+
 import { createOpener, HIDDEN_PREFIX } from '@cairn/blocks'
+import { parseStateTitle } from '@cairn/blocks/internal'
 import { type Client, type Pin, type Ref, splitOwner } from '@cairn/client'
-import { BACKUP_SETTINGS, BACKUP_STATE_LABEL, CairnError, isUnreadable, omitUndefined } from '@cairn/core'
+import { BACKUP_SETTINGS, CairnError, isUnreadable, omitUndefined } from '@cairn/core'
 import { operand } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { isInFuture } from '../policy/retention.ts'
@@ -19,13 +21,6 @@ const SIZES_AT_ONCE = 32
 const TITLES_MAX = 5
 
 export type BackupState = Pin & { name: string; atMs: number; hiddenAs?: string }
-
-/** Undefined for a title that is not a backup state's. */
-export function parseTitle(title: string | undefined): { name: string; atMs: number } | undefined {
-  const [, name, day, hour, minute, second] = BACKUP_STATE_LABEL.exec(title ?? '') ?? []
-  const atMs = Date.parse(`${day}T${hour}:${minute}:${second}Z`)
-  return name === undefined || Number.isNaN(atMs) ? undefined : { name, atMs }
-}
 
 export function titleAt(name: string, atMs: number): string {
   return `${name}@${new Date(atMs).toISOString().slice(0, 19).replaceAll(':', '')}`
@@ -67,7 +62,7 @@ export async function allBackups(
   const backups = new Map<string, BackupState[]>()
   const seen = new Set<string>()
   for await (const pin of client.pins.list({ signal, ...omitUndefined({ owner }) })) {
-    const title = parseTitle(pin.name)
+    const title = parseStateTitle(pin.name)
     if (title === undefined) continue
     const states = backups.get(title.name) ?? []
     backups.set(title.name, states)

@@ -1,6 +1,7 @@
 /** `cairn ls` without an argument: the user's names and pins, each labelled as other commands accept it. */
 
-import { leaseStatus, lostRootTest, parseTitle, withFileBytes } from '@cairn/backup/internal'
+import { leaseStatus, lostRootTest, withFileBytes } from '@cairn/backup/internal'
+import { parseStateTitle } from '@cairn/blocks/internal'
 import { type Client, type Pin, putFacts, type Ref } from '@cairn/client'
 import { BUCKET_CREATED, CairnError, DEDUP_KEY, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { duration, fitted, plural, safe, size } from '../output/format.ts'
@@ -115,10 +116,10 @@ async function withPlainSizes(session: Session, rows: readonly RootRow[]): Promi
 function withoutStates(rows: readonly RootRow[]): RootRow[] {
   const listed = new Set(rows.filter(({ kind }) => kind === 'name').map(({ name }) => name))
   const newestFirst = rows.toSorted(
-    (a, b) => (parseTitle(b.name)?.atMs ?? 0) - (parseTitle(a.name)?.atMs ?? 0)
+    (a, b) => (parseStateTitle(b.name)?.atMs ?? 0) - (parseStateTitle(a.name)?.atMs ?? 0)
   )
   return newestFirst.filter(({ kind, name }) => {
-    const backup = kind === 'pin' ? parseTitle(name)?.name : undefined
+    const backup = kind === 'pin' ? parseStateTitle(name)?.name : undefined
     return backup === undefined || (!listed.has(backup) && listed.add(backup))
   })
 }

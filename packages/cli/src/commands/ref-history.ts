@@ -1,6 +1,7 @@
 /** `cairn ref log|diff|rollback`: the history of a name. */
 
-import { blocksOf, diffTrees, find, parseNameAtState, parseTitle, resolveState } from '@cairn/backup/internal'
+import { blocksOf, diffTrees, find, parseNameAtState, resolveState } from '@cairn/backup/internal'
+import { parseStateTitle } from '@cairn/blocks/internal'
 import { type Client, type Pin, type RefState, rootsKept, splitOwner, type TrashEntry } from '@cairn/client'
 import { CairnError, DEDUP_KEY, isReplacedVersion, lastEdit } from '@cairn/core'
 import { parseForkLabel } from '@cairn/core/internal'
@@ -39,7 +40,7 @@ async function log({ out, signal, ...session }: Session, typed: string): Promise
   const forkPins: Pin[] = []
   for await (const pin of client.pins.list({ ...whose, signal }))
     if (parseForkLabel(pin.name)?.name === found.name) forkPins.push(pin)
-    else if (parseTitle(pin.name)?.name === found.name)
+    else if (parseStateTitle(pin.name)?.name === found.name)
       retainedVersions.set(`${pin.root}`, `kept as ${safe(pin.name ?? '')}`)
     else if (isReplacedVersion(pin, found.name))
       retainedVersions.set(`${pin.root}`, `kept until ${untilText(pin)}`)

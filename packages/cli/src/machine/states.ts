@@ -1,4 +1,5 @@
 /** Listings of the stored backups for a browser: their states, folders, matching files and versions. */
+
 import {
   allBackups,
   backupRef,
@@ -8,12 +9,12 @@ import {
   findFiles,
   latestState,
   listVersions,
-  parseTitle,
   readBackupRecord,
   removedLockedStates,
   restoreLockedState,
   withFileBytes
 } from '@cairn/backup/internal'
+import { parseStateTitle } from '@cairn/blocks/internal'
 import type { Ref } from '@cairn/client'
 import { backupReportOf, CairnError } from '@cairn/core'
 import {
@@ -66,7 +67,7 @@ export async function bringBack({ signal, ...context }: Context, name: string): 
 
 /** Only a state can be a source, and so neither a link nor an option. @throws CairnError BAD_REQUEST */
 export function parseSource({ state, path }: Source): { name: string; atMs: number; what: string } {
-  const title = parseTitle(state)
+  const title = parseStateTitle(state)
   if (title !== undefined && !/^\s*https?:/i.test(state))
     return { ...title, what: [state, ...path].join('/') }
   throw new CairnError('BAD_REQUEST', `${state} is not a state of a backup`)

@@ -1,6 +1,8 @@
 /** Fixture: a second owner in an open network, who uses the same names and titles for other content. */
+
 import { setTimeout as delay } from 'node:timers/promises'
-import { parseTitle, titleAt } from '@cairn/backup/internal'
+import { titleAt } from '@cairn/backup/internal'
+import { parseStateTitle } from '@cairn/blocks/internal'
 import { type CairnNode, createNode } from '@cairn/node'
 import * as assert from 'uvu/assert'
 import { inScope, type Scope } from './scope.ts'
@@ -33,7 +35,7 @@ export async function inBothScopes(use: (scope: Scope) => Promise<void>): Promis
     const { cairn } = scope
     scope.cairn = async (...args) => {
       for (const { name, metadata } of await stranger.refs.list(scope.node.id)) {
-        const state = parseTitle(metadata.title)
+        const state = parseStateTitle(metadata.title)
         for (const title of [metadata.title, state && titleAt(state.name, state.atMs + 1_000)])
           if (title !== undefined && !titles.has(title) && titles.add(title))
             await stranger.pin(root, { name: title })
