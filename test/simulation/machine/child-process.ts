@@ -7,7 +7,7 @@ import { errnoError, MAIN_PATH, type Process } from './machine.ts'
 export type StartCommand = (options: {
   args: readonly string[]
   onOutput(stream: 'stdout' | 'stderr', bytes: Buffer): void
-}) => { exited: Promise<number>; terminate(): void }
+}) => { exited: Promise<number>; kill(signal: 'SIGTERM' | 'SIGKILL'): void }
 
 export function childProcessOf(parent: Process, start: StartCommand) {
   return {
@@ -18,13 +18,13 @@ export function childProcessOf(parent: Process, start: StartCommand) {
         stderr: new PassThrough()
       })
       const toParent = (event: () => void) => parent.machine.world.scheduler.after(0, parent, event)
-      const { exited, terminate } = start({
+      const { exited, kill } = start({
         args: argv.slice(argv.indexOf(MAIN_PATH) + 1),
         onOutput: (stream, bytes) => toParent(() => child[stream].write(bytes))
       })
-      signal?.addEventListener('abort', terminate, { once: true })
+      signal?.addEventListener('abort', () => kill('SIGTERM'), { once: true })
       void exited.then((code) => toParent(() => child.emit('close', code)))
-      return child
+      return Object.assign(child, { kill: (name: 'SIGTERM' | 'SIGKILL' = 'SIGTERM') => kill(name) })
     }
   }
 }

@@ -51,7 +51,7 @@ export function spawn(program: Program, machine: Machine, options: SpawnOptions 
   const startCommand: StartCommand = (childOptions) => {
     const child = spawn(program, machine, childOptions)
     void child.cli()
-    return { exited: child.exited, terminate: () => sendSignal(child.process, 'SIGTERM') }
+    return { exited: child.exited, kill: (signal) => sendSignal(child.process, signal) }
   }
   const globals: Record<string | symbol, unknown> = {
     ...timersOf(process),
