@@ -83,6 +83,20 @@ test('after a month switched off, a first backup continues, also inside a large 
     assert.equal(ann.readFiles('/all'), files)
   }))
 
+test('a node that stops on a slow line saves a partial state', () =>
+  simulate(SEED, async (sim) => {
+    const [ann] = await formLaptops(sim)
+    ann.writeFiles('/docs', randomFiles(sim, 'a', 120, 100_000))
+    await sim.sleep(2 * MINUTE)
+    ann.setLine({ bitsPerSecond: 200_000 })
+    await ann.cairn('backup schedule /docs --name docs --every 1d')
+    await sim.sleep(5 * MINUTE)
+    await ann.shutDown()
+    await ann.start('start')
+    await untilConnected(sim, sim.hosts)
+    await ann.cairn('ls docs@partial')
+  }))
+
 test('expired states make way for a run that exceeds the quota, but the latest stays until it is saved', () =>
   simulate(SEED, async (sim) => {
     const hosts = [sim.host('server'), sim.host('ann'), sim.host('bob')] as const

@@ -8,8 +8,8 @@ import { readRunning, type Target } from '../session/home.ts'
 import { clientOf } from '../session/host.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
-/** Shutdown timeout, ms. Longer than the node's own, so that the node gives up first. */
-const STOP_WAIT_MS = 20_000
+/** Shutdown timeout, ms. Longer than the node's own and its backup's, so that the node gives up first. */
+const STOP_WAIT_MS = 40_000
 
 export function addStop(root: Command, program: Program): void {
   root

@@ -17,8 +17,11 @@ import { safe, safeProse } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { ownCommand } from './own-command.ts'
 
-/** The time that an interrupted backup has to save its partial state, before its node stops, ms. */
-const STOP_MS = 10_000
+/**
+ * The time that an interrupted backup has to save its partial state, before its node stops, ms. On a slow
+ * line, its batches in flight alone take eight seconds or more. Service managers allow the node 30 s in all.
+ */
+export const BACKUP_STOP_MS = 20_000
 /** Longer lines of a child process are skipped. Only a put's list of all unreadable entries is that long. */
 const LINE_CHARS_MAX = 256 * 1024
 
@@ -69,7 +72,7 @@ export async function runCommand(
   let timer: NodeJS.Timeout | undefined
   const stop = (): void => {
     child.kill()
-    timer = setTimeout(() => child.kill('SIGKILL'), STOP_MS)
+    timer = setTimeout(() => child.kill('SIGKILL'), BACKUP_STOP_MS)
   }
   signal.addEventListener('abort', stop)
   const exit = await new Promise<number | null>((resolve, reject) => {

@@ -19,6 +19,7 @@ import { rememberServing, type ServingSettings } from '../session/serving.ts'
 import type { Settings } from '../session/settings.ts'
 import type { Receivers } from './alert-delivery.ts'
 import { isDetached } from './background.ts'
+import { BACKUP_STOP_MS } from './backup-child.ts'
 import { runScheduler } from './backup-scheduler.ts'
 import { connectionSummary } from './connection-summary.ts'
 import { recordMount, refuseUnmounted } from './mount-check.ts'
@@ -138,7 +139,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
         log.info(`stopping: ${why}`)
       } finally {
         finished.abort()
-        await withinLimit(scheduler)
+        await withinLimit(scheduler, BACKUP_STOP_MS + STOP_LIMIT_MS)
         if (watched) await withinLimit(watched)
       }
     } finally {
@@ -234,13 +235,13 @@ export async function untilOrphan(pid: number | undefined, signal: AbortSignal):
   return 'the parent process exited'
 }
 
-async function withinLimit(stopping: Promise<unknown>): Promise<void> {
+async function withinLimit(stopping: Promise<unknown>, limitMs = STOP_LIMIT_MS): Promise<void> {
   const finished = new AbortController()
-  const timeout = wait(STOP_LIMIT_MS, 'late' as const, { signal: finished.signal }).catch(() => undefined)
+  const timeout = wait(limitMs, 'late' as const, { signal: finished.signal }).catch(() => undefined)
   const first = await Promise.race([stopping, timeout])
   finished.abort()
   if (first === 'late') {
-    throw new CairnError('TIMEOUT', `the node did not stop within ${duration(STOP_LIMIT_MS)}`, {
+    throw new CairnError('TIMEOUT', `the node did not stop within ${duration(limitMs)}`, {
       hint: 'no acknowledged data is lost; start it again'
     })
   }

@@ -9,8 +9,8 @@ const TARGET_MS = 8_000
 const BATCHES_PER_WINDOW = 3
 /** One chunk per batch. On a fast line, the first confirmation opens the window fully. */
 const INITIAL_BYTES = BATCHES_PER_WINDOW * MIB
-/** With less, the requests' own overhead would count. */
-const BYTES_MIN = MIB / 2
+/** With less, the requests' own overhead would count. With more, a stopping node could not wait for them. */
+const BYTES_MIN = MIB / 8
 
 export interface UploadWindow {
   bytes(): number
