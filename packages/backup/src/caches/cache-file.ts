@@ -15,25 +15,31 @@ export interface CacheFile {
   /** Empty if the file is unreadable or fails its checksum. */
   read(): Promise<Buffer>
   /**
-   * Passes each line of the body to `onLine`, valid only during the call, and leaves the file open.
-   * Undefined if the file is unreadable or fails its checksum, in which case those lines are void.
+   * Passes the body to `index` in pieces, and leaves the file open. Undefined if the file is unreadable or
+   * fails its checksum, in which case those pieces are void.
    */
-  openLines(onLine: (line: Buffer, offset: number) => void): Promise<Lines | undefined>
+  open(index: Indexer): Promise<Body | undefined>
   write(body: Iterable<Uint8Array>): Promise<void>
   createWriter(): BodyWriter
   /** Counts as a write for the eviction. */
   touch(): Promise<void>
 }
 
-export interface Lines {
-  /** The line at an offset, without its newline, valid until the next call. Undefined after the last. */
-  at(offset: number): Buffer | undefined
+/** Returns the number of bytes that it has taken. The next piece starts with the others. */
+export type Indexer = (piece: Buffer, at: { offset: number; isLast: boolean }) => number
+
+/** A cache file is only ever replaced, so an open one stays as it was checked. */
+export interface Body {
+  /** Returns the filled part of the buffer, which is empty after `close`. */
+  read(into: Buffer, offset: number): Buffer
   close(): void
 }
 
 export interface BodyWriter {
   /** Copies the bytes. If the disk refuses them, `commit` fails. */
   append(bytes: Uint8Array): void
+  /** Reads what was appended. Undefined after a failure of the disk. */
+  read(offset: number, length: number): Buffer | undefined
   /** Replaces the file. An empty body removes it. */
   commit(): Promise<void>
   close(): void
@@ -49,11 +55,8 @@ interface CacheFileId {
 
 /** The stat caches of releases up to 0.5.0, which may have missed writes through a memory mapping. */
 const OBSOLETE_EXTENSION = '.stats'
-const NEWLINE = 0x0a
 /** The first line. */
 const CHECKSUM_BYTES = 65
-/** The read-ahead of `Lines`. The longest line has a path of 4,096 escaped bytes. */
-const WINDOW_BYTES = 64 * 1024
 
 export function openCacheFile(
   home: string,
@@ -73,6 +76,7 @@ export function openCacheFile(
     const spool = createSpool(`${path}.${process.pid}.spool`, (piece) => checksum.update(piece))
     return {
       append: spool.append,
+      read: spool.read,
       async commit() {
         const pieces = spool.end()
         if (pieces === undefined) return await rm(path, { force: true })
@@ -84,18 +88,14 @@ export function openCacheFile(
       close: spool.close
     }
   }
-  const scan = async (file: number, onLine: (line: Buffer, offset: number) => void): Promise<boolean> => {
+  const scan = async (file: number, index: Indexer): Promise<boolean> => {
     const [checksum, buffer] = [startChecksum(), Buffer.allocUnsafeSlow(PIECE_BYTES)]
     for (let offset = 0, isLast = false; !isLast; await nextTick()) {
       const bytes = buffer.subarray(0, readSync(file, buffer, 0, buffer.length, bodyStart + offset))
       isLast = bytes.length < buffer.length
-      const piece = isLast ? bytes : bytes.subarray(0, bytes.lastIndexOf(NEWLINE) + 1)
+      const piece = bytes.subarray(0, index(bytes, { offset, isLast }))
       if (piece.length === 0) break
       checksum.update(piece)
-      for (let at = 0, end = 0; at < piece.length; at = end + 1) {
-        end = lineEnd(piece, at)
-        onLine(piece.subarray(at, end), offset + at)
-      }
       offset += piece.length
     }
     const header = Buffer.alloc(bodyStart)
@@ -111,11 +111,11 @@ export function openCacheFile(
         ? body
         : Buffer.alloc(0)
     },
-    async openLines(onLine) {
+    async open(index) {
       let file: number | undefined
       try {
         file = openSync(path, 'r')
-        if (await scan(file, onLine)) return linesOf(file, bodyStart)
+        if (await scan(file, index)) return bodyOf(file, bodyStart)
       } catch (error) {
         if ((error as NodeJS.ErrnoException).syscall === undefined) throw error
       }
@@ -143,26 +143,11 @@ function* chain(first: Uint8Array, rest: Iterable<Uint8Array>): Generator<Uint8A
   yield* rest
 }
 
-function lineEnd(bytes: Buffer, start: number): number {
-  const end = bytes.indexOf(NEWLINE, start)
-  return end === -1 ? bytes.length : end
-}
-
-/** A cache file is only ever replaced, so an open one stays as it was checked. */
-function linesOf(file: number, bodyStart: number): Lines {
-  const buffer = Buffer.allocUnsafeSlow(WINDOW_BYTES)
-  let [window, start] = [buffer.subarray(0, 0), 0]
+function bodyOf(file: number, start: number): Body {
   let isOpen = true
   return {
-    at(offset) {
-      if (!isOpen) return undefined
-      const end = offset < start ? -1 : window.indexOf(NEWLINE, offset - start)
-      if (end !== -1) return window.subarray(offset - start, end)
-      window = buffer.subarray(0, readSync(file, buffer, 0, WINDOW_BYTES, bodyStart + offset))
-      start = offset
-      const length = lineEnd(window, 0)
-      return length === 0 || length === WINDOW_BYTES ? undefined : window.subarray(0, length)
-    },
+    read: (into, offset) =>
+      into.subarray(0, isOpen ? readSync(file, into, 0, into.length, start + offset) : 0),
     close() {
       if (isOpen) closeSync(file)
       isOpen = false

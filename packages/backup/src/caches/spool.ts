@@ -10,6 +10,8 @@ export const PIECE_BYTES = 1024 * 1024
 export interface Spool {
   /** Copies the bytes. A failure of the disk is thrown by `end`. */
   append(bytes: Uint8Array): void
+  /** A copy of earlier bytes. Undefined after a failure, or `close`. */
+  read(offset: number, length: number): Buffer | undefined
   /** All bytes in pieces, until `close`. Undefined if there are none. */
   end(): Iterable<Uint8Array> | undefined
   close(): void
@@ -54,6 +56,14 @@ export function createSpool(path: string, onPiece: (piece: Uint8Array) => void):
       } catch (error) {
         failure = error
       }
+    },
+    read(offset, length) {
+      if (failure !== undefined || isClosed) return undefined
+      const bytes = Buffer.allocUnsafe(length)
+      const onDisk = Math.min(length, Math.max(0, writtenBytes - offset))
+      if (onDisk > 0 && readSync(file as number, bytes, 0, onDisk, offset) !== onDisk) return undefined
+      if (onDisk < length) buffer.copy(bytes, onDisk, offset + onDisk - writtenBytes)
+      return bytes
     },
     end() {
       if (failure !== undefined) throw failure

@@ -13,6 +13,7 @@ import { createHashIndex } from '@cairn/blocks/internal'
 import type { Kept, KnownFile } from '@cairn/client'
 import { type CacheFile, openCacheFile } from './cache-file.ts'
 import { type LimitTracker, trackLimits } from './incremental-limits.ts'
+import { openLines } from './lines.ts'
 import { createSettling, settlingTimeMs } from './settling-time.ts'
 
 const VERSION = 2
@@ -199,7 +200,7 @@ export function comparedStats({ size, mtimeNs, ctimeNs, ino }: BigIntStats, igno
 /** The lines of a cache file, also by their paths. */
 async function openIndexed(file: CacheFile) {
   const index = createHashIndex()
-  const lines = await file.openLines((line, offset) =>
+  const lines = await openLines(file, (line, offset) =>
     index.add(crc32(line.subarray(BEFORE_PATH.length, line.indexOf(AFTER_PATH_BYTES))), offset)
   )
   if (lines === undefined) return undefined

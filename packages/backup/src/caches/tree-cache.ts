@@ -1,15 +1,18 @@
 /**
  * Local copy of the interior blocks of a name's last put, like restic's cache of trees. The next put learns
- * from them what its name retains, without reading the whole tree from the nodes.
+ * from them what its name retains, without reading the whole tree from the nodes. The blocks stay on the
+ * disk, and only an index of them is in memory.
  */
 import type { Block } from '@cairn/blocks'
 import type { TreeCache } from '@cairn/client'
-import { openCacheFile } from './cache-file.ts'
+import { type Indexer, openCacheFile } from './cache-file.ts'
 import { type LimitTracker, trackLimits } from './incremental-limits.ts'
 
 const VERSION = 1
 /** A record has the lengths of the multihash (1 byte) and of the block (4), and then both. */
 const HEADER_BYTES = 5
+/** Above the length of any block. */
+const LENGTH_LIMIT = 2 ** 22
 
 const fileOf = (home: string, name: string, limits: LimitTracker) =>
   openCacheFile(home, { key: JSON.stringify([VERSION, name]), extension: 'trees' }, limits)
@@ -17,72 +20,81 @@ const fileOf = (home: string, name: string, limits: LimitTracker) =>
 export const touchTreeCache = (home: string, name: string, limits: LimitTracker): Promise<void> =>
   fileOf(home, name, limits).touch()
 
-/** `save` stores the blocks that were read or added since the cache was opened. */
+export interface OpenTreeCache extends TreeCache {
+  /** Stores the blocks that were read or added since the cache was opened. */
+  save(): Promise<void>
+  /** Call it in any case, last. */
+  close(): void
+}
+
 export async function openTreeCache(
   home: string,
   name: string,
   limits = trackLimits()
-): Promise<TreeCache & { save(): Promise<void> }> {
+): Promise<OpenTreeCache> {
   const file = fileOf(home, name, limits)
   const { max, exceeded } = limits
-  const body = await file.read()
-  // Offsets of records. A view for each block would double the use of the heap.
-  const stored = indexRecords(body)
-  /** An offset after the end of `body` is one in `added`. */
-  const used = new Map<string, number>()
-  let added = Buffer.alloc(0)
-  let [usedBytes, addedBytes] = [0, 0]
-  const recordAt = (offset: number): Buffer => {
-    const [buffer, at] = offset < body.length ? [body, offset] : [added, offset - body.length]
-    return buffer.subarray(at, at + HEADER_BYTES + buffer.readUInt8(at) + buffer.readUInt32BE(at + 1))
-  }
-  const append = (key: string, bytes: Uint8Array): number => {
-    const start = addedBytes
-    addedBytes += HEADER_BYTES + key.length + bytes.length
-    if (addedBytes > added.length) {
-      const grown = Buffer.alloc(Math.min(2 * addedBytes, max.treeBytes))
-      added.copy(grown)
-      added = grown
-    }
-    added.write(key, added.writeUInt32BE(bytes.length, added.writeUInt8(key.length, start)), 'latin1')
-    added.set(bytes, addedBytes - bytes.length)
-    return body.length + start
-  }
+  /** The spans of blocks in the previous file, and in the next. */
+  const [stored, used] = [new Map<string, number>(), new Map<string, number>()]
+  const previous = await file.open(indexer(stored))
+  const next = file.createWriter()
+  let usedBytes = 0
   const use = (key: string, bytes: Uint8Array): void => {
     if (used.has(key)) return
-    const end = usedBytes + HEADER_BYTES + key.length + bytes.length
+    const header = Buffer.allocUnsafe(HEADER_BYTES + key.length)
+    const start = usedBytes + header.length
     if (used.size >= max.treeBlocks) return void exceeded.add('treeBlocks')
-    if (end > max.treeBytes) return void exceeded.add('treeBytes')
-    used.set(key, stored.get(key) ?? append(key, bytes))
+    if (start + bytes.length > max.treeBytes) return void exceeded.add('treeBytes')
+    header.write(key, header.writeUInt32BE(bytes.length, header.writeUInt8(key.length)), 'latin1')
+    next.append(header)
+    next.append(bytes)
     stored.delete(key)
-    usedBytes = end
+    used.set(key, spanOf(start, bytes.length))
+    usedBytes = start + bytes.length
   }
-  function* usedRecords(): Generator<Uint8Array, void> {
-    for (const offset of used.values()) yield recordAt(offset)
+  const read = (key: string): Buffer | undefined => {
+    const span = used.get(key) ?? stored.get(key)
+    if (span === undefined) return undefined
+    const [start, length] = [Math.floor(span / LENGTH_LIMIT), span % LENGTH_LIMIT]
+    const bytes = used.has(key) ? next.read(start, length) : previous?.read(Buffer.allocUnsafe(length), start)
+    return bytes?.length === length ? bytes : undefined
   }
   return {
     get(cid) {
       const key = keyOf(cid)
-      const offset = used.get(key) ?? stored.get(key)
-      if (offset === undefined) return undefined
-      const { buffer, byteOffset, length } = recordAt(offset).subarray(HEADER_BYTES + key.length)
-      const bytes = new Uint8Array(buffer, byteOffset, length)
+      const bytes = read(key)
+      if (bytes === undefined) return undefined
       use(key, bytes)
-      return bytes
+      return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
     },
     add: ({ cid, bytes }) => use(keyOf(cid), bytes),
-    save: () => file.write(usedRecords())
+    async save() {
+      previous?.close()
+      await next.commit()
+    },
+    close() {
+      previous?.close()
+      next.close()
+    }
   }
 }
 
 const keyOf = ({ multihash }: Block['cid']): string => Buffer.from(multihash.bytes).toString('latin1')
 
-function indexRecords(body: Buffer): Map<string, number> {
-  const offsets = new Map<string, number>()
-  for (let at = 0; at < body.length; ) {
-    const start = at + HEADER_BYTES + body.readUInt8(at)
-    offsets.set(body.toString('latin1', at + HEADER_BYTES, start), at)
-    at = start + body.readUInt32BE(at + 1)
+/** One number, because an object for each block would double the use of the heap. */
+const spanOf = (start: number, length: number): number => start * LENGTH_LIMIT + length
+
+/** Takes each piece up to a header that it has only in part. */
+function indexer(spans: Map<string, number>): Indexer {
+  let nextOffset = 0
+  return (piece, { offset }) => {
+    for (let at = nextOffset - offset; at < piece.length; at = nextOffset - offset) {
+      const start = at + HEADER_BYTES + piece.readUInt8(at)
+      if (start > piece.length) return at
+      const length = piece.readUInt32BE(at + 1)
+      spans.set(piece.toString('latin1', at + HEADER_BYTES, start), spanOf(offset + start, length))
+      nextOffset = offset + start + length
+    }
+    return piece.length
   }
-  return offsets
 }

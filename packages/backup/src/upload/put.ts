@@ -3,13 +3,12 @@ import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { textOfCid } from '@cairn/blocks'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
-import type { Put, PutOptions, PutResult, Ref, RefUpdate } from '@cairn/client'
+import type { Put, PutOptions, PutResult, Ref, RefUpdate, TreeCache } from '@cairn/client'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { type LimitTracker, PARENT_TOO_LARGE } from '../caches/incremental-limits.ts'
 import type { StatCacheId } from '../caches/stat-cache.ts'
 import { knownIn, retainedFile, type StatCache } from '../caches/stat-cache.ts'
-import { openTreeCache } from '../caches/tree-cache.ts'
 import { createFingerprint, openWalkCache } from '../caches/walk-cache.ts'
 import type { Reuse } from '../files/earlier-tree.ts'
 import { type FileSelection, type SelectionOptions, selectFiles } from '../files/file-selection.ts'
@@ -59,8 +58,6 @@ export interface StartedPut {
   /** The pin's label. A directory's ends with a slash. */
   name: string | undefined
   upload: Put
-  /** Only for an update of a name. */
-  trees?: { save(): Promise<void> } | undefined
   /** Call it if the walk has reached its last entry. */
   saveWalk?: ((result: PutResult) => Promise<void>) | undefined
 }
@@ -85,9 +82,13 @@ interface Start {
   pass: Pass | undefined
   id: StatCacheId | undefined
   cache: StatCache | undefined
+  trees: TreeCache | undefined
 }
 
-export async function startPut(job: Job, { selection, hooks, pass, id, cache }: Start): Promise<StartedPut> {
+export async function startPut(
+  job: Job,
+  { selection, hooks, pass, id, cache, trees }: Start
+): Promise<StartedPut> {
   const { context, options, sources, encrypt, limits } = job
   const { home, reporter } = context
   const { root: path } = sources
@@ -100,8 +101,6 @@ export async function startPut(job: Job, { selection, hooks, pass, id, cache }: 
   }
   const isDirectory = (await stat(path)).isDirectory()
   const name = options.name ?? options.title ?? basename(resolve(path)) + (isDirectory ? '/' : '')
-  const cacheName = options.name ?? options.pendingName
-  const trees = cacheName === undefined ? undefined : await openTreeCache(home, cacheName, limits)
   const retained = await retainedContent({ client, context, options, limits }, trees)
   const files = retained?.encrypted
   const known = encrypt
@@ -147,7 +146,7 @@ export async function startPut(job: Job, { selection, hooks, pass, id, cache }: 
     )
   }
   const upload = client.putDir(tree, { ...putOptions, ...update, ...check, name })
-  return { name, upload, trees, saveWalk }
+  return { name, upload, saveWalk }
 }
 
 /**

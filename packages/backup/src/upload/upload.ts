@@ -9,6 +9,7 @@ import { safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { limitWarnings, trackLimits } from '../caches/incremental-limits.ts'
 import { openStatCache, type StatCache } from '../caches/stat-cache.ts'
+import { type OpenTreeCache, openTreeCache } from '../caches/tree-cache.ts'
 import { type FileSelection, selectFiles } from '../files/file-selection.ts'
 import type { Sources } from '../files/sources.ts'
 import { measure } from '../files/tree-size.ts'
@@ -177,8 +178,11 @@ async function store(
   const { hooks, title } = refHooks(options, selection, isLast)
   const id = await cacheIdOf(job)
   const cache = id && (await openStatCache(context.home, id, job.limits))
+  let trees: OpenTreeCache | undefined
   try {
-    const { name, upload, trees, saveWalk } = await startPut(job, { selection, hooks, pass, id, cache })
+    const cacheName = sources.root === '-' ? undefined : (options.name ?? options.pendingName)
+    if (cacheName !== undefined) trees = await openTreeCache(context.home, cacheName, job.limits)
+    const { name, upload, saveWalk } = await startPut(job, { selection, hooks, pass, id, cache, trees })
     const following = follow(upload, isLast)
     const result = await upload.catch((error: unknown) => {
       if (!(error instanceof EndOfPass)) throw error
@@ -192,6 +196,7 @@ async function store(
     return { result, name: title() ?? name, unchanged: cache?.unchanged, selection }
   } finally {
     cache?.close()
+    trees?.close()
   }
 }
 
