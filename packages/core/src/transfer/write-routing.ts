@@ -108,8 +108,8 @@ export function reroute(
 }
 
 /**
- * Call when a recipient is silent or unreachable. If a forwarder has failed to deliver to it, that was not the
- * forwarder's fault. The next recipient may be fetching the block already, and a direct copy would double it.
+ * Call when a recipient is silent or unreachable. If a forwarder has failed to deliver to it, that was not
+ * the forwarder's fault. The next recipient may be fetching the block, and a direct copy would double it.
  */
 export function excuseForwarders({ avoided }: Writes, blocks: readonly BlockWrite[], to: PeerId): void {
   for (const block of blocks) {
