@@ -66,6 +66,8 @@ export interface Node {
   /** Resolves with the exit code, or the signal, once the process is gone. */
   readonly exited: Promise<number | NodeJS.Signals>
   alive(): boolean
+  /** Its last lines of output. */
+  lastOutput(): string
 }
 
 export interface Exit {
@@ -168,7 +170,8 @@ async function start(home: string, options: StartOptions, started: (child: Child
     options,
     events: output,
     exited: finished,
-    alive: () => end === undefined
+    alive: () => end === undefined,
+    lastOutput: () => lastOf(received)
   }
 }
 
@@ -229,6 +232,11 @@ export function withNodes(body: (world: World) => Promise<void>): () => Promise<
     }
     try {
       await body(world)
+    } catch (error) {
+      // A client sees only a closed connection if its node has crashed.
+      for (const node of running.filter((one) => !one.alive()))
+        console.error(`${node.name} had ended by ${await node.exited}:\n${node.lastOutput()}`)
+      throw error
     } finally {
       await Promise.all(children.map(killChild))
       await rm(folder, { recursive: true, force: true, maxRetries: 5 })
