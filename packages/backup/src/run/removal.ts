@@ -42,7 +42,9 @@ export async function removeBackup(
   // Among friends the locks retain the blocks for that long anyway.
   const terms = { signal, ...(isAmongFriends && { lifetimeMs: LOCK_MS }) }
   const entry = isTrashed ? await client.trash.remove({ names, pins: states }, terms) : undefined
-  for (const kind of ['schedule', 'runs', 'pending'] as const) await removeRecord(context.home, kind, name)
+  if (await removeRecord(context.home, 'schedule', name))
+    context.reporter.info('Its schedule is removed too, and does not return from the trash.')
+  for (const kind of ['runs', 'pending'] as const) await removeRecord(context.home, kind, name)
   if (hasPartial) await removePartial(client, name, signal)
   if (entry === undefined && found.length > 0) {
     // The states go last: as long as one is left, an interrupted removal can be repeated.

@@ -1,5 +1,5 @@
 /** `cairn backup unlock`: a second person ends somebody's locks, so that their space can be freed. */
-import { CairnError, type PeerId } from '@cairn/core'
+import { CairnError, type PeerId, toHex } from '@cairn/core'
 import { activeLocksOf, keysOfOwner, type LockChain, liftOf, signUnlock } from '@cairn/core/internal'
 import type { LiftedLocks } from '../api/locks.ts'
 import { isCalled } from '../health/node-selectors.ts'
@@ -23,7 +23,8 @@ export async function liftLocks(
       hint: 'ask a friend to run this command on their machine'
     })
   }
-  const states = chains.flatMap((chain) => activeLocksOf(table, chain)).length
+  const locks = chains.flatMap((chain) => activeLocksOf(table, chain))
+  const states = new Set(locks.map(({ state }) => toHex(state.root))).size
   const unlocks = chains.map((chain) => signUnlock(liftOf(table, chain), shell.network.id, shell.crypto))
   await state.learn(unlocks)
   shell.log('info', `lifted the locks on the backups of ${node}`)
