@@ -2,4 +2,5 @@
 
 export { type FirstStartSteps, serveFirstStart } from './first-start.ts'
 export { assetOf } from './http/web-ui-assets.ts'
+export { createWithDefaults } from './s3/bucket-defaults.ts'
 export { serveLinks } from './web/link-server.ts'

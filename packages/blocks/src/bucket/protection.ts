@@ -1,10 +1,10 @@
-/** Valid changes of versioning, object lock and quota, and the marks that they put on the bucket's ref. */
+/** Valid changes of a bucket's settings, and the marks that they put on the bucket's ref. */
 import { COUNTED_MARK, RULES_MARK, type RulesMark } from '@cairn/core'
 import { isInlined } from '../dag/cid.ts'
 import { LIFECYCLE_MARK } from './lifecycle.ts'
 import { type BucketSettings, decodeSettings, SETTINGS_KEY } from './settings.ts'
 import { type Counters, USAGE_KEY } from './usage.ts'
-import type { BucketView } from './versions.ts'
+import { type BucketView, VERSIONS_PREFIX } from './versions.ts'
 import { Refusal } from './write-set.ts'
 
 /**
@@ -40,6 +40,32 @@ export function checkSettingsChange(
     refuse('a quota is a whole number of bytes or objects')
   const isCounted = counters !== undefined && counters.cursor === undefined
   if (rulesMarkOf(after) !== undefined && !isCounted) refuse('its objects are not counted yet')
+}
+
+/**
+ * S3 clients could not reach such a key. It comes from another API, an older node, or a request that began
+ * before the setting. @throws Refusal BAD_REQUEST
+ */
+export function checkLeadingSlash({ dropsLeadingSlashes }: BucketSettings, key: string): void {
+  if (!dropsLeadingSlashes || !key.startsWith('/')) return
+  throw new Refusal(
+    'BAD_REQUEST',
+    `${JSON.stringify(key)} was not changed: the bucket drops leading slashes`,
+    {
+      hint: 'use a key that does not begin with a slash'
+    }
+  )
+}
+
+/** The setting must hide no object or version. @throws Refusal BAD_REQUEST */
+export async function checkNoLeadingSlashes(view: BucketView, after: BucketSettings): Promise<void> {
+  if (!after.dropsLeadingSlashes) return
+  for (const prefix of ['/', `${VERSIONS_PREFIX}/`]) {
+    if ((await view.range({ prefix, limit: 1 })).length === 0) continue
+    throw new Refusal('BAD_REQUEST', 'the bucket cannot drop leading slashes while it has keys with one', {
+      hint: 'rename those objects, and delete their versions'
+    })
+  }
 }
 
 /**

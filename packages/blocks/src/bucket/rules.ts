@@ -14,7 +14,7 @@ import {
 } from './object.ts'
 import { checkLockEnabled, checkNewRetention, defaultRetention } from './object-lock.ts'
 import { type Condition, failedCondition, type MadeChange } from './preconditions.ts'
-import { checkSettingsChange } from './protection.ts'
+import { checkLeadingSlash, checkNoLeadingSlashes, checkSettingsChange } from './protection.ts'
 import { type BucketSettings, decodeSettings, SETTINGS_KEY } from './settings.ts'
 import {
   type Counters,
@@ -146,9 +146,12 @@ async function account({ entries, counters, settings, emptyFile }: Bucket, befor
 
 async function apply(bucket: Bucket, change: RequestedChange): Promise<void> {
   const { key, object, versionId, amend } = change
+  checkLeadingSlash(bucket.settings, key)
   const needsTarget = isConditional([change]) || versionId !== undefined
   const target = needsTarget ? await targetOf(bucket, change) : undefined
   if (needsTarget) await checkConditions(bucket, change, target)
+  if (key === SETTINGS_KEY && !bucket.settings.dropsLeadingSlashes)
+    await checkNoLeadingSlashes(bucket.entries, decodeSettings(object))
   if (key.startsWith(HIDDEN)) return writeInternal(bucket, change)
   if (amend !== undefined) return amendVersion(bucket, change, target)
   if (versionId === undefined) return await writeLatest(bucket, change, target)

@@ -25,6 +25,8 @@ export interface BucketSettings {
   readonly lifecycle?: readonly LifecycleRule[]
   /** Only returned to S3 clients, because there are no transitions. */
   readonly transitionMinimumSize?: 'varies_by_storage_class'
+  /** As in MinIO, S3 clients may write `/KEY` for `KEY`. No stored key then begins with a slash. */
+  readonly dropsLeadingSlashes?: true
   /** The endpoint that `cairn import` copied the bucket from. No API shows or changes it. */
   readonly importedFrom?: string
 }
@@ -88,8 +90,11 @@ export const SETTINGS_KEY = `${HIDDEN}settings`
 /** Size limit of the JSON document, bytes. It must fit into an entry's attributes. */
 export const SETTINGS_BYTES_MAX = 16_000
 
-/** Raised for a change that older nodes must not ignore. They then refuse the bucket. */
-const VERSION = '1'
+/**
+ * A document has the lowest version that describes it, because older nodes refuse the bucket otherwise.
+ * Version 2 adds `dropsLeadingSlashes`, which they must not ignore.
+ */
+const VERSIONS = ['1', '2']
 const NONE: BucketSettings = Object.freeze({})
 /** Parsed documents by their text, bounded by its length. */
 const parsed = createLru<string, { settings: BucketSettings; length: number }>({
@@ -111,7 +116,7 @@ export function encodeSettings(settings: BucketSettings, nowMs: number): ObjectA
     })
   }
   const etag = toHex(cidOf(bytes).multihash.digest.subarray(0, 16))
-  return { etag, modifiedMs: nowMs, metadata: { json, version: VERSION } }
+  return { etag, modifiedMs: nowMs, metadata: { json, version: settings.dropsLeadingSlashes ? '2' : '1' } }
 }
 
 /**
@@ -121,7 +126,7 @@ export function encodeSettings(settings: BucketSettings, nowMs: number): ObjectA
 export function decodeSettings(entry: Pick<ObjectAttributes, 'metadata'> | undefined): BucketSettings {
   if (entry === undefined) return NONE
   const { json = '', version } = entry.metadata ?? {}
-  if (version !== VERSION) {
+  if (version === undefined || !VERSIONS.includes(version)) {
     throw new CairnError('BAD_DAG', `the bucket's settings have the unknown format version ${version}`, {
       hint: 'upgrade this node'
     })

@@ -20,7 +20,8 @@ export function addStart(root: Command, program: Program): void {
       'Run a node until Ctrl-C or `cairn stop`, or in the background with -d. With an empty data ' +
         'directory it creates a private network that others join by invite, or joins one with --join. ' +
         'Later starts rejoin the same network. With CAIRN_S3_ACCESS_KEY, CAIRN_S3_SECRET_KEY and ' +
-        'CAIRN_S3_BUCKETS it serves S3, and creates that key and those buckets.'
+        'CAIRN_S3_BUCKETS it serves S3, and creates that key and those buckets. With ' +
+        "CAIRN_S3_DEFAULTS=minio, new buckets get MinIO's treatment of CORS, ACLs and leading slashes."
     )
     .addOption(
       new Option('--friends', 'create a network by invite in which each person owns their data').conflicts([

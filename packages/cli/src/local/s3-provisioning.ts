@@ -5,6 +5,7 @@
 import { CairnError, isOnline } from '@cairn/core'
 import { offersSpace } from '@cairn/core/internal'
 import { createReadiness, type KeyRing, keyRingOf, type Readiness } from '@cairn/gateway'
+import { createWithDefaults } from '@cairn/gateway/internal'
 import type { CairnNode } from '@cairn/node'
 import { ACCESS_KEY, BUCKETS, type S3Variables, SECRET_KEY } from '../session/s3-variables.ts'
 
@@ -20,10 +21,11 @@ export interface Provisioning {
 
 export function createProvisioning(
   node: CairnNode,
-  { key, buckets }: S3Variables,
+  { key, buckets, defaults }: S3Variables,
   { encrypt, warn }: { encrypt: boolean; warn: (text: string) => void }
 ): Provisioning {
   const ring = keyRingOf(node)
+  const createBucket = createWithDefaults(node.buckets, defaults)
   const isKeyUsable = async (): Promise<boolean> => {
     if (key === undefined) return (await ring.list()).length > 0
     const found = await ring.find(key.id)
@@ -48,7 +50,7 @@ export function createProvisioning(
     async apply() {
       // The key comes first, so that a refused start has created nothing.
       if (key !== undefined) await addKey(ring, { ...key, private: encrypt }, warn)
-      for (const name of buckets) await node.buckets.create(name, { encrypt })
+      for (const name of buckets) await createBucket(name, { encrypt })
     }
   }
 }

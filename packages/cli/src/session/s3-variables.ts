@@ -6,18 +6,24 @@ import { CairnError } from '@cairn/core'
 export const ACCESS_KEY = 'CAIRN_S3_ACCESS_KEY'
 export const SECRET_KEY = 'CAIRN_S3_SECRET_KEY'
 export const BUCKETS = 'CAIRN_S3_BUCKETS'
+const DEFAULTS = 'CAIRN_S3_DEFAULTS'
 /** Each readiness check reads every one from its quorum. */
 const BUCKETS_MAX = 100
 
 export interface S3Variables {
   key: { id: string; secret: string } | undefined
   buckets: readonly string[]
+  /** The server whose default settings new buckets get. */
+  defaults?: 'minio'
 }
 
 /** Undefined if none of the variables is set. @throws CairnError BAD_CONFIG */
 export async function readS3Variables(env: NodeJS.ProcessEnv): Promise<S3Variables | undefined> {
   const [id, secret] = [await readVariable(env, ACCESS_KEY), await readVariable(env, SECRET_KEY)]
-  if (!(id || secret || env[BUCKETS])) return undefined
+  const defaults = env[DEFAULTS]
+  if (!(id || secret || env[BUCKETS] || defaults)) return undefined
+  if (defaults && defaults !== 'minio')
+    throw badConfig(`${DEFAULTS} has the unknown value ${JSON.stringify(defaults)}`, 'use minio, or unset it')
   const { isBucketName, KEY_ID, KEY_SECRET } = await import('@cairn/gateway')
   if (!id !== !secret)
     throw badConfig(`${id ? SECRET_KEY : ACCESS_KEY} is not set`, 'set both the access key and its secret')
@@ -38,7 +44,11 @@ export async function readS3Variables(env: NodeJS.ProcessEnv): Promise<S3Variabl
       `${BUCKETS} has more than ${BUCKETS_MAX} names`,
       'create the others with cairn s3 bucket NAME'
     )
-  return { key: id && secret && { id: id.value, secret: secret.value }, buckets }
+  return {
+    key: id && secret && { id: id.value, secret: secret.value },
+    buckets,
+    ...(defaults === 'minio' && { defaults })
+  }
 }
 
 /** The value of NAME, or the line in the file that NAME_FILE gives, without the white space around it. */

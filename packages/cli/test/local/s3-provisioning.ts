@@ -46,6 +46,7 @@ test('values come from variables or files, and a bad one is refused by name with
         { CAIRN_S3_SECRET_KEY: '', CAIRN_S3_SECRET_KEY_FILE: KEY.secret },
         'CAIRN_S3_SECRET_KEY_FILE (ENOENT)'
       ],
+      [{ CAIRN_S3_DEFAULTS: 'mino' }, 'CAIRN_S3_DEFAULTS has the unknown value'],
       [{ CAIRN_S3_BUCKETS: 'good,Not_good' }, 'CAIRN_S3_BUCKETS: "Not_good"']
     ] as const) {
       const message = await outcomeOf(readS3Variables({ ...ENV, ...change }))

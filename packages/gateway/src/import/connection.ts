@@ -44,7 +44,7 @@ export class SourceError extends Error {
 }
 
 export interface SourceRequest {
-  method?: 'HEAD'
+  method?: 'HEAD' | 'OPTIONS'
   /** Absent in a request to the bucket. */
   key?: string
   query?: Readonly<Record<string, string | undefined>>
@@ -58,6 +58,8 @@ export interface Connection {
   read(request: SourceRequest): Promise<Buffer>
   /** A subresource, such as `tagging`. Undefined if it is not set, or the server lacks the feature. */
   readOptional(subresource: string, request?: SourceRequest): Promise<Buffer | undefined>
+  /** Whether a response has named the server as MinIO. A proxy may hide that. */
+  isMinio(): boolean
   /** Waits before the next attempt. */
   backOff(failures: number): Promise<void>
   close(): void
@@ -76,6 +78,7 @@ export function connect(source: ImportSource, signal: AbortSignal, delayMs = FIR
   const agent = isTls ? new TlsAgent({ keepAlive: true, ca }) : new Agent({ keepAlive: true })
   const unsupported = new Set<string>()
   let hasAnswered = false
+  let isMinio = false
 
   const send = ({ method, key, query = {}, headers }: SourceRequest): Promise<IncomingMessage> => {
     const url = endpointOf(source, region)
@@ -85,7 +88,9 @@ export function connect(source: ImportSource, signal: AbortSignal, delayMs = FIR
     const resource = `/${encode(source.bucket)}${key === undefined ? '' : `/${encode(key, '/')}`}`
     const path = url.pathname.replace(/\/$/, '') + resource + (pairs.length > 0 ? `?${pairs.join('&')}` : '')
     const unsigned = { service: 's3', region, method: method ?? 'GET', host: url.host, path }
-    const signed = aws4.sign({ ...unsigned, headers: { ...headers } }, credentials)
+    // A browser's preflight has no signature.
+    const signed =
+      method === 'OPTIONS' ? { headers } : aws4.sign({ ...unsigned, headers: { ...headers } }, credentials)
     const options = { method, path, headers: signed.headers, agent, signal, timeout: SILENCE_MS }
     return new Promise((resolve, reject) => {
       const sent = request(url, options, resolve).on('error', reject)
@@ -97,8 +102,9 @@ export function connect(source: ImportSource, signal: AbortSignal, delayMs = FIR
     const { statusCode: status = 0, headers } = response
     const isFirst = !hasAnswered
     hasAnswered = true
+    isMinio ||= headers.server === 'MinIO'
     // MinIO makes up the same private ACL for everything.
-    if (headers.server === 'MinIO') unsupported.add('acl of object').add('acl')
+    if (isMinio) unsupported.add('acl of object').add('acl')
     if (status >= 200 && status < 300) return response
     const text = (await readDocument(response)).toString()
     const expected = `${headers['x-amz-bucket-region'] ?? fieldOf(text, 'Region') ?? region}`
@@ -140,6 +146,7 @@ export function connect(source: ImportSource, signal: AbortSignal, delayMs = FIR
         return undefined
       }
     },
+    isMinio: () => isMinio,
     backOff,
     close: () => agent.destroy()
   }

@@ -12,6 +12,7 @@ import { changeSettings } from '../s3/settings-change.ts'
 import { BUCKET_TAGS_MAX, readTags } from '../s3/tags.ts'
 import { childText, readXml, type XmlElement } from '../s3/xml.ts'
 import { aclOwnerOf, isPublicAcl } from './attributes.ts'
+import { importLeadingSlashes, importServerCors } from './implicit-settings.ts'
 import { findingOf, type Job } from './job.ts'
 import { listTarget } from './target.ts'
 
@@ -62,7 +63,8 @@ export async function importFirstSettings(job: Job, { versioning, objectLock }: 
   await importPublicAccessBlock(job)
   await importSetting(job, 'policy', 'policy', (body) => renamedPolicy(job, body.toString()))
   await importSetting(job, 'acl', 'acl', (body) => (isPublicAcl(readXml(body)) ? PUBLIC_READ : undefined))
-  await importSetting(job, 'cors', 'cors', (body) => readCors(readXml(body)))
+  await importCors(job)
+  await importLeadingSlashes(job)
   await importSetting(job, 'tags', 'tagging', (body) => readTags(readXml(body), BUCKET_TAGS_MAX))
   for (const [subresource, finding] of Object.entries(UNSUPPORTED)) {
     if (subresource === 'encryption' && snapshot.encrypted !== undefined) continue
@@ -108,6 +110,16 @@ async function lacksAcls({ connection }: Job): Promise<boolean> {
   } catch (error) {
     findingOf(error) // the import of the ACL reports it
     return false
+  }
+}
+
+async function importCors(job: Job): Promise<void> {
+  try {
+    const body = await job.connection.readOptional('cors')
+    if (body === undefined) await importServerCors(job)
+    else await changeSettings(job.buckets, job.bucket, { cors: readCors(readXml(body)) })
+  } catch (error) {
+    await job.report({ kind: 'omitted', message: `cors: ${findingOf(error).message}` })
   }
 }
 

@@ -43,6 +43,7 @@ const FIELDS = {
     blockPublicPolicy: z.boolean(),
     restrictPublicBuckets: z.boolean()
   }),
+  dropsLeadingSlashes: z.literal(true).describe('S3 clients may write /KEY for KEY, as in MinIO'),
   tags,
   transitionMinimumSize: z.literal('varies_by_storage_class').describe('only returned to S3 clients'),
   lifecycle: z.array(

@@ -65,7 +65,7 @@ export async function createBucket(request: S3Request): Promise<void> {
   if (settings.acl !== undefined) await authorize(request, 'write-settings')
   const isLocked = isLockRequested(request)
   await s3.beforeCreateBucket?.()
-  const isNew = await s3.buckets.create(bucket, omitUndefined({ encrypt: s3.encrypt }))
+  const isNew = await s3.createBucket(bucket, omitUndefined({ encrypt: s3.encrypt }))
   if (isLocked) await lockNewBucket(request, isNew)
   if (Object.keys(settings).length > 0) {
     if (isNew) await changeSettings(s3.buckets, bucket, settings)

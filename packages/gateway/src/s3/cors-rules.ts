@@ -9,7 +9,7 @@ import { fieldsOf, rootFields, textOf } from './xml-fields.ts'
 /** S3's own limits. */
 const RULES_MAX = 100
 const ID_LENGTH_MAX = 255
-const METHODS = ['GET', 'PUT', 'POST', 'DELETE', 'HEAD']
+export const CORS_METHODS: readonly string[] = ['GET', 'PUT', 'POST', 'DELETE', 'HEAD']
 export const HEADER_NAME = /^[!#$%&'*+.^_`|~\w-]+$/
 /** No path, query or white space: a browser never sends those, so the rule would match nothing. */
 const ORIGIN = /^([\w*+.-]+:\/\/)?[\w*.:[\]-]+$/
@@ -26,7 +26,10 @@ export function checkCors(rules: readonly CorsRule[]): void {
     ensure(origins.length > 0 && methods.length > 0, 'A CORS rule needs an origin and a method.')
     ensure((rule.maxAgeSeconds ?? 0) >= 0, 'MaxAgeSeconds cannot be negative.')
     for (const method of methods)
-      ensure(METHODS.includes(method), `The method ${quoted(method)} is not one of ${METHODS.join(', ')}.`)
+      ensure(
+        CORS_METHODS.includes(method),
+        `The method ${quoted(method)} is not one of ${CORS_METHODS.join(', ')}.`
+      )
     for (const origin of origins)
       ensure(
         ORIGIN.test(origin),

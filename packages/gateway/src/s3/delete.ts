@@ -12,6 +12,7 @@ import { authorize } from './authorization.ts'
 import { openBody, readAll } from './body.ts'
 import { changeOne } from './conditions.ts'
 import { S3Error, toS3Error } from './errors.ts'
+import { resolveKey } from './leading-slashes.ts'
 import { bypassOf } from './object-lock.ts'
 import { headerOf, type S3Request, sendEmpty, sendXml } from './request.ts'
 import { checkVersionId, lookUpVersion, MARKER_HEADER, newVersionId, setVersionHeader } from './versions.ts'
@@ -98,7 +99,10 @@ function matches(object: StoredObject, { etag, size, modified }: Target): boolea
 export async function deleteObjects(request: S3Request): Promise<void> {
   const { s3, bucket, req, res, signed } = request
   const { targets, quiet } = readTargets(readXml(await readAll(openBody(req, res, signed))))
-  for (const { key } of targets) await authorize(request, 'delete', { key })
+  for (const target of targets) {
+    target.key = await resolveKey(request, target.key)
+    await authorize(request, 'delete', { key: target.key })
+  }
   const bypass = await bypassOf(request)
   const plain = new Map(
     targets

@@ -13,6 +13,7 @@ import { type Body, openBody, openChecksums } from './body.ts'
 import { type Algorithm, base64Of, checksumElement, checksumHeader, parseAlgorithm } from './checksums.ts'
 import { changeOne, evaluateConditions } from './conditions.ts'
 import { S3Error } from './errors.ts'
+import { resolveKey } from './leading-slashes.ts'
 import { expirationReporter } from './lifecycle-rules.ts'
 import { checksumHeaders, headersOf, metadataOf, type ObjectMetadata } from './metadata.ts'
 import { checkCopyTarget } from './no-delete-keys.ts'
@@ -30,6 +31,7 @@ import {
   sendSlowXml,
   withStoredFile
 } from './request.ts'
+import { shareSnapshot } from './shared-snapshot.ts'
 import {
   checkVersionId,
   lookUpVersion,
@@ -287,16 +289,18 @@ interface CopySource {
 export async function copySource(request: S3Request): Promise<CopySource> {
   const text = headerOf(request, 'x-amz-copy-source') ?? ''
   const [path = '', version] = text.split('?versionId=')
-  const [, escapedBucket, key] = /^\/?([^/]+)\/(.+)$/s.exec(decode(path)) ?? []
-  if (escapedBucket === undefined || key === undefined)
+  const [, escapedBucket, written] = /^\/?([^/]+)\/(.+)$/s.exec(decode(path)) ?? []
+  if (escapedBucket === undefined || written === undefined)
     throw new S3Error('InvalidArgument', 'x-amz-copy-source must be /BUCKET/KEY, URL-encoded.')
   const versionId = checkVersionId(version)
   const bucket = unescapeBucketName(escapedBucket)
+  const { snapshot } =
+    bucket === request.bucket
+      ? request
+      : shareSnapshot(request.s3.buckets, bucket, { isRead: false, isHeadBucket: false })
+  const key = await resolveKey({ ...request, bucket, snapshot }, written)
   await authorize(request, 'read', { bucket, key })
-  const snapshot = await (bucket === request.bucket
-    ? request.snapshot()
-    : request.s3.buckets.snapshot(bucket))
-  const object = await lookUpVersion(snapshot, key, versionId)
+  const object = await lookUpVersion(await snapshot(), key, versionId)
   if (object === undefined || (object.deleteMarker && versionId === undefined))
     throw noSuchObject(key, versionId)
   if (object.deleteMarker)

@@ -13,6 +13,7 @@ import { openBody, receive } from './body.ts'
 import { HEADER_NAME } from './cors-rules.ts'
 import { ENCRYPTION_HEADER } from './encryption.ts'
 import { S3Error } from './errors.ts'
+import { resolveKey } from './leading-slashes.ts'
 import { refuseUnknown } from './metadata.ts'
 import { OBJECT_TAGS_MAX } from './object-tags.ts'
 import { storeObject } from './objects.ts'
@@ -59,7 +60,7 @@ export async function postObject(received: S3Request): Promise<void> {
     req.headers = { ...Object.fromEntries(others), ...headersOf(fields) }
     const signed = { access, accessKeyId, payload: UNSIGNED, chain: { next: noSignedChunks } }
     watchKey(res, s3.keys, signed)
-    const request = await authorizeRequest({ ...received, key, signed })
+    const request = await authorizeRequest({ ...received, key: await resolveKey(received, key), signed })
     await storeObject(request, openBody(req, res, signed, { part: withinSizes(form.file, policy) }))
     sendResult(request, fields)
   })

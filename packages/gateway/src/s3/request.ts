@@ -29,6 +29,8 @@ export interface S3Backend {
   clock: Pick<NodeClock, 'check'> | undefined
   /** Whether new buckets are encrypted. */
   encrypt: boolean | undefined
+  /** Also gives the bucket this server's default settings. */
+  createBucket: Buckets['create']
   beforeCreateBucket: (() => Promise<void>) | undefined
   onBug: (error: unknown) => void
   /** Interval of the keep-alive bytes of a slow copy, ms. */

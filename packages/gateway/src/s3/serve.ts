@@ -12,10 +12,12 @@ import type { Readiness } from '../http/readiness.ts'
 import { disconnectSignal, sendBody } from '../http/streams.ts'
 import { type Address, parseAddress } from './address.ts'
 import { authenticate, isPresigned, watchKey } from './authentication.ts'
+import { type BucketDefaults, createWithDefaults } from './bucket-defaults.ts'
 import { answerPreflight, setCorsHeaders } from './cors.ts'
 import { type S3Error, toS3Error } from './errors.ts'
 import { probeOf, sendHealth } from './health.ts'
 import { keepAliveIfImpatient } from './impatient-clients.ts'
+import { resolveKey } from './leading-slashes.ts'
 import { createUploadSweep, SWEEP_MS } from './multipart-state.ts'
 import { authorizeOptimistically } from './optimistic-put.ts'
 import { sandboxResponse } from './public-access.ts'
@@ -72,6 +74,8 @@ export interface ServeS3Options extends ListenOptions {
   clock?: Pick<NodeClock, 'check'>
   /** Whether new buckets are encrypted. By default only where each person owns their data. */
   encrypt?: boolean
+  /** Gives new buckets another server's default settings. Without it they behave as on AWS. */
+  bucketDefaults?: BucketDefaults
   /** Awaited before a bucket is created, so that an encryption key can be made on first use. */
   beforeCreateBucket?: () => Promise<void>
   /** Without a quorum, serve reads from the last known state, with the header `x-cairn-stale: true`. */
@@ -109,6 +113,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
       encrypt,
       onBug,
       heartbeatMs,
+      createBucket: createWithDefaults(buckets, options.bucketDefaults),
       beforeCreateBucket: options.beforeCreateBucket,
       clock: options.clock,
       recentUploads: createRecentUploads(),
@@ -207,7 +212,7 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   const received: S3Request = {
     path,
     bucket,
-    key,
+    key: key.startsWith('/') ? await resolveKey(unsigned, key) : key,
     query,
     hostBucket,
     req,

@@ -443,4 +443,42 @@ test(
   })
 )
 
+test(
+  'CORS of the whole server and the dropping of slashes arrive, but never more than the source allows',
+  withPair(async (pair) => {
+    await put(pair.source.owner, 'a')
+    const answerAs = (headers: Record<string, string>) => {
+      pair.fault = (_, body, res) => {
+        res.setHeaders(new Map(Object.entries(headers)))
+        if (res.req.method === 'OPTIONS') res.statusCode = 200
+        return body
+      }
+    }
+    const cors = { 'access-control-allow-methods': 'GET, PUT', 'access-control-expose-headers': 'Etag, Etag' }
+    answerAs({ ...cors, 'access-control-allow-origin': 'https://example.org' })
+    assert.equal((await pair.run()).findings, [])
+    assert.equal(await settingsOf(pair.target), {})
+
+    answerAs({ ...cors, 'access-control-allow-origin': '*' })
+    await pair.source.buckets.updateSettings(Bucket, () => ({ dropsLeadingSlashes: true }))
+    assert.equal((await pair.run()).findings, [
+      'notice -: cors: the source allows every origin, so this bucket does too',
+      'notice -: keys: the source drops a leading slash, so this bucket does too'
+    ])
+    const rule = { origins: ['*'], methods: ['GET', 'PUT'], exposeHeaders: ['Etag'] }
+    assert.equal(await settingsOf(pair.target), { cors: [rule], dropsLeadingSlashes: true })
+    assert.is(await textOf(pair.target.owner, '/a'), 'a')
+
+    const narrowed = { cors: [{ ...rule, origins: ['https://example.org'] }] }
+    await pair.target.buckets.updateSettings(Bucket, () => narrowed)
+    await pair.run()
+    assert.equal((await settingsOf(pair.target)).cors, narrowed.cors)
+
+    await pair.target.owner.deleteBucketCors({ Bucket })
+    answerAs({ server: 'MinIO' })
+    assert.match((await pair.run()).findings.join('\n'), 'omitted -: cors: MinIO allows only certain origins')
+    assert.is((await settingsOf(pair.target)).cors, undefined)
+  })
+)
+
 test.run()

@@ -203,7 +203,15 @@ export function createBuckets(
     replace: (name, changed) => committer.replace(toRefName(name), changed)
   }
   const counter = createUsageCounter(buckets)
-  const settings: SettingsDeps = { ...buckets, plainFiles: createFiles(shell), countUsage: counter.count }
+  const settings: SettingsDeps = {
+    ...buckets,
+    plainFiles: createFiles(shell),
+    countUsage: counter.count,
+    nodeVersions: () =>
+      [...(claimer.shared ? shell.core.membership.table.known.values() : [])].flatMap(({ member }) =>
+        member.state === 'left' ? [] : member.version
+      )
+  }
   const knownReplicas = (typed: string) => bucketRefs.local(toRefName(typed))?.replicas
   const withMinCopies = bucketsWithMinCopies(shell, { buckets, settings, knownReplicas, create })
   Object.defineProperty(buckets, 'withMinCopies', { value: withMinCopies })
