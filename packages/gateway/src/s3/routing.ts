@@ -67,6 +67,19 @@ export function refuseWatch(request: Signable): void {
   )
 }
 
+/**
+ * Refuses MinIO's admin API. Only its own library is refused, because the paths are also valid keys of a
+ * bucket named minio. @throws S3Error NotImplemented
+ */
+export function refuseAdmin({ bucket, key, headers }: Signable): void {
+  if (bucket !== 'minio' || !key.startsWith('admin/') || !headers['user-agent']?.includes('madmin-go')) return
+  throw new S3Error(
+    'NotImplemented',
+    'Cairn does not support mc admin. Use `cairn s3 keys add` instead of users and their policies, ' +
+      'and `cairn status` for the state of the nodes.'
+  )
+}
+
 /** The name of the operation that a request means, even if it will be refused. */
 export function operationNameOf(request: Signable): string {
   return rowOf(request, routeOf(request))?.name ?? (request.method === 'OPTIONS' ? 'Preflight' : 'Unknown')

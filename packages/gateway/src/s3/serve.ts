@@ -24,7 +24,7 @@ import { sandboxResponse } from './public-access.ts'
 import { createRecentUploads } from './recent-uploads.ts'
 import type { S3Backend, S3Request } from './request.ts'
 import { annotateRequest, type RecordSink, recordRequest } from './request-records.ts'
-import { isWrite, operationNameOf, operationOf, refuseWatch } from './routing.ts'
+import { isWrite, operationNameOf, operationOf, refuseAdmin, refuseWatch } from './routing.ts'
 import { shareSnapshot } from './shared-snapshot.ts'
 import { checkSignedRoute, isVersion2 } from './signature-v2.ts'
 import { ANONYMOUS, type Keys, type Signable } from './signature-v4.ts'
@@ -198,6 +198,7 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   if (method === 'OPTIONS') return await answerPreflight(unsigned)
   if (method === 'POST' && bucket === '') return refuseSts(res)
   refuseWatch(request)
+  refuseAdmin(request)
   await setCorsHeaders(unsigned)
   if (isPresigned(request)) await s3.clock?.check('tell whether the URL has expired')
   const signed = await authenticate(request, s3.keys, s3.now())

@@ -76,4 +76,16 @@ test('only a new bucket gets the defaults, also if their first commit fails', as
   assert.equal(await settingsOf('old'), {})
 })
 
+test(
+  'mc admin is refused with the alternative, and other clients can use its paths as keys',
+  withOwner(async ({ owner, buckets, serving }) => {
+    const headers = { 'user-agent': 'MinIO (linux; amd64) madmin-go/3.0.70 mc' }
+    const response = await fetch(`${serving.url}/minio/admin/v3/add-user`, { method: 'PUT', headers })
+    assert.match(await response.text(), 'cairn s3 keys add')
+    await buckets.create('minio')
+    await owner.putObject({ Bucket: 'minio', Key: 'admin/v3/add-user', Body: 'a' })
+    assert.ok(await buckets.get('minio', 'admin/v3/add-user'))
+  })
+)
+
 test.run()
