@@ -102,10 +102,12 @@ async function directRun(page: Page, laptop: Node, space: Space): Promise<void> 
   await card.getByText('Backing up…').waitFor()
   await press(button(card, 'Cancel'))
   await card.getByText('Nothing has been saved yet.').waitFor()
+  await card.getByText('The last run was cancelled.').waitFor()
   assert.is((await readRecord(laptop.home, 'runs', 'Documents'))?.failures, 0)
   liftLimit(space)
   await press(button(card, 'Back up now'))
   await card.getByText(/every day at 03:00 · next: .* · 1 state$/).waitFor()
+  await gone(card.getByText('The last run was cancelled.'))
 }
 
 async function failAndRecover(page: Page, documents: string): Promise<void> {
@@ -139,6 +141,31 @@ async function bringBack(page: Page, laptop: Node): Promise<void> {
   await region(page, 'Documents')
     .getByText(/2 states$/)
     .waitFor()
+}
+
+async function refuseTakenName(page: Page, documents: string): Promise<void> {
+  await press(button(page, 'New backup'))
+  await press(button(page, 'Add a folder'))
+  await page.getByRole('textbox', { name: 'Folder' }).fill(documents)
+  await button(page, 'letters').waitFor()
+  await submitByKeyboard(page, 'Choose a folder', 'Choose')
+  const name = dialog(page, 'New backup').getByLabel('Name')
+  assert.is(await name.inputValue(), 'Documents 2')
+  await name.fill('Documents')
+  await press(button(page, 'Start backup'))
+  await page.getByText('This machine has a backup named Documents').waitFor()
+  await submitByKeyboard(page, 'New backup', 'Cancel')
+}
+
+async function resumeSchedule(page: Page): Promise<void> {
+  const card = region(page, 'Documents')
+  await press(link(page.getByRole('navigation', { name: 'Sections' }), 'Backups'))
+  await choose(page, 'Remove the schedule', 'Documents')
+  await submitByKeyboard(page, /^Remove the schedule/, 'Remove')
+  await button(card, 'Resume the schedule').waitFor()
+  await reviewBoth(page, 'backup-unscheduled')
+  await press(button(card, 'Resume the schedule'))
+  await card.getByText(/every 6 hours · next: .* · 3 states$/).waitFor()
 }
 
 async function restoreVersions(page: Page, documents: string): Promise<void> {
@@ -227,7 +254,9 @@ async function play(world: World, space: Space): Promise<void> {
     await directRun(page, laptop, space)
     await failAndRecover(page, documents)
     await bringBack(page, laptop)
+    await refuseTakenName(page, documents)
     await restoreVersions(page, documents)
+    await resumeSchedule(page)
   })
   const { phrase } = await run(laptop, 'key', 'phrase')
 

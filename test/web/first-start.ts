@@ -18,7 +18,7 @@ test('bad answers are explained and store nothing; a failed start at login leave
       withComputers(async (add) => {
         const used = node.invite({ once: true })
         const listen = ['/ip4/127.0.0.1/tcp/0']
-        await (await createNode({ home: ':memory:', join: used, listen })).stop()
+        await (await createNode({ home: ':memory:', join: used, listen, name: NAME })).stop()
         const laptop = await add('laptop')
         await writeFile(join(laptop.folder, 'broken'), '')
         const { url, exit } = await laptop.firstStart()
@@ -72,15 +72,16 @@ test('bad answers are explained and store nothing; a failed start at login leave
             await review(page, 'used-invite')
             assert.not(existsSync(join(laptop.home, 'keys', 'secret')), 'another phrase can still be tried')
 
-            await button(page, 'Back').click()
+            assert.is(await page.getByLabel('Name of this computer').inputValue(), NAME)
             await submit(`> ${node.invite().replace(/.{60}/g, '$&\n> ')}\n\nSent from my phone`, '1', 'Join')
             await page.getByRole('status').getByText('Starting Cairn.').waitFor()
             await page.reload()
             await page.getByText('Cairn could not be set to start when you log in.').waitFor()
+            await page.getByText(`so this one is called ${NAME}-2.`).waitFor()
             await review(page, 'started')
             origins.push(await originOf(laptop))
             await button(page, 'Go to my backups').click()
-            await page.getByRole('banner').getByText(NAME).waitFor({ state: 'attached' })
+            await page.getByRole('banner').getByText(`${NAME}-2`).waitFor({ state: 'attached' })
             await heading(page, 'Backups').waitFor()
             assert.is(await exit, 0)
             assert.equal((await laptop.run('key', 'phrase')).stdout.trim().split(/\s+/), words)

@@ -22,9 +22,9 @@ export interface FirstStartDefaults {
   phrase: string
 }
 
-/** An optional step that failed after the node had started. */
+/** An optional step that failed after the node had started, or a name that had to be changed. */
 export interface FirstStartWarning {
-  step: 'recovery' | 'login' | 'desktop-entry'
+  step: 'name' | 'recovery' | 'login' | 'desktop-entry'
   reason: string
 }
 

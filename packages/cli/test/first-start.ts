@@ -2,7 +2,7 @@
 import { inviteText } from '@cairn/node'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { startCommandOf } from '../src/commands/first-start.ts'
+import { freeNodeName, startCommandOf } from '../src/commands/first-start.ts'
 
 const MACHINE = { name: 'ann', capacityBytes: 5, startsAtLogin: false, addsDesktopEntry: false }
 const ADDRESS = '/ip4/192.0.2.1/tcp/4001/p2p/12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA'
@@ -34,6 +34,12 @@ test('the invite is taken out of its message, and is not an argument', async () 
 test('a file, a DNS name, a bare address and an expired invite are refused', async () => {
   for (const text of ['./invite.txt', 'nas.test', ADDRESS]) assert.is(await joinWith(text), 'BAD_INVITE')
   assert.is(await joinWith(inviteUntil(1)), 'WRONG_SECRET')
+})
+
+test('a name that is taken gets a number, within the limit on names', () => {
+  assert.is(freeNodeName('bob', ['ann']), 'bob')
+  assert.is(freeNodeName('bob', ['bob', 'bob-2']), 'bob-3')
+  assert.is(freeNodeName('b'.repeat(40), ['b'.repeat(40)]), `${'b'.repeat(38)}-2`)
 })
 
 test.run()

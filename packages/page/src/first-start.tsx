@@ -5,13 +5,13 @@ import { useState } from 'preact/hooks'
 import { useLoaded } from './controls/action.tsx'
 import { ACTIONS, Details, type Path, Welcome } from './first-start/details.tsx'
 import { ConfirmPhrase, ShowPhrase } from './first-start/phrase.tsx'
-import { check, finish, loadState, start } from './first-start/requests.ts'
+import { check, finish, loadState, type Refusal, start } from './first-start/requests.ts'
 import { Explained, Step } from './first-start/step.tsx'
-import { explainRefusal, explainWarning } from './text/first-start.ts'
+import { explainRefusal, explainWarning, isInviteRefused } from './text/first-start.ts'
 
 type Position =
   | { type: 'welcome' }
-  | { type: 'details'; path: Path; earlier?: FirstStartChoice }
+  | { type: 'details'; path: Path; earlier?: FirstStartChoice; refusal?: Refusal }
   | { type: 'phrase' | 'confirm'; choice: FirstStartChoice }
   | { type: 'started'; warnings: FirstStartWarning[] }
 
@@ -35,6 +35,7 @@ function Steps({ state }: { state: FirstStartState }) {
         path={at.path}
         defaults={state}
         earlier={at.earlier}
+        refusal={at.refusal}
         isLast={isLast}
         submit={isLast ? startNode : next}
         back={() => go({ type: 'welcome' })}
@@ -51,7 +52,11 @@ function Steps({ state }: { state: FirstStartState }) {
       action={ACTIONS[choice.type]}
       submit={() => {
         setConfirmed(true)
-        return startNode(choice)
+        // Only joining shows that an invite was used, because that is what uses it.
+        return startNode(choice).catch((refusal: Refusal) => {
+          if (!isInviteRefused(refusal)) throw refusal
+          go({ type: 'details', path: choice.type, earlier: choice, refusal })
+        })
       }}
       back={isConfirmed ? toDetails : () => go({ type: 'phrase', choice })}
     />

@@ -9,7 +9,7 @@ import { hostname } from 'node:os'
 import type { FirstStartChoice, FirstStartDefaults, FirstStartWarning } from '@cairn/blocks/internal'
 import { diskSpace } from '@cairn/blocks/internal/node'
 import { phraseOf, secretOf } from '@cairn/client'
-import { CairnError } from '@cairn/core'
+import { CairnError, MEMBER_LIMITS } from '@cairn/core'
 import { assetOf, type FirstStartSteps } from '@cairn/gateway/internal'
 import { parseInvite } from '@cairn/node'
 import { defaultCapacity } from '@cairn/node/internal'
@@ -19,11 +19,14 @@ import { installDesktopEntry } from '../local/desktop-entry.ts'
 import { inviteIn } from '../local/find-network.ts'
 import { describeFailure, EXIT } from '../output/failure.ts'
 import { size } from '../output/format.ts'
+import { findTargets } from '../session/home.ts'
+import { clientOf } from '../session/host.ts'
 import { multiaddrOf, parseAdvertise } from '../session/parse.ts'
 import { markPhraseSeen, newSecret, readSecret, removeSecret, writeSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 import { installAutostart } from './autostart.ts'
 import { renewAfterRecovery } from './key-leases.ts'
+import { stopNode } from './stop.ts'
 
 /** The port of an address that has none. The manual uses it throughout. */
 const NODE_PORT = '4001'
@@ -114,6 +117,15 @@ async function optionalSteps(session: Session, choice: FirstStartChoice): Promis
     })
   if (choice.addsDesktopEntry)
     await attempt('desktop-entry', async () => installDesktopEntry(home, (await assetOf('icon.svg')).text))
+  if (choice.type !== 'found') {
+    await attempt('name', async () => {
+      const name = await renameIfTaken(session)
+      if (name === undefined) return
+      const reason = `another computer is called ${choice.name}, so this one is called ${name}`
+      warnings.push({ step: 'name', reason })
+    })
+    await ensureRunning(home, signal)
+  }
   if (choice.type === 'replace') await attempt('recovery', () => recover(session.renewed()))
   if (choice.startsAtLogin) {
     await attempt('login', async () => {
@@ -124,6 +136,33 @@ async function optionalSteps(session: Session, choice: FirstStartChoice): Promis
     await ensureRunning(home, signal)
   }
   return warnings
+}
+
+/**
+ * Only a member learns the names of the others, so a node whose name is taken restarts with another.
+ * @returns the new name
+ */
+async function renameIfTaken(session: Session): Promise<string | undefined> {
+  const { home, signal } = session
+  const targets = await findTargets(home, []) // ignores CAIRN_NODE
+  const client = await clientOf(targets, { trust: await session.trust() })
+  const [{ name: chosen }, peers] = await Promise.all([client.node(), client.peers()])
+  const taken = peers.flatMap((peer) => (peer.self ? [] : (peer.name ?? [])))
+  const name = freeNodeName(chosen, taken)
+  if (name === chosen) return undefined
+  await stopNode(session, targets)
+  await startDetached(home, ['start', `--name=${name}`, '--home', home], { signal })
+  return name
+}
+
+/** `bob`, or `bob-2` if that is taken. */
+export function freeNodeName(chosen: string, taken: readonly string[]): string {
+  let name = chosen
+  for (let count = 2; taken.includes(name); count++) {
+    const suffix = `-${count}`
+    name = chosen.slice(0, MEMBER_LIMITS.nameChars - suffix.length).replace(/\p{Surrogate}$/u, '') + suffix
+  }
+  return name
 }
 
 async function recover(session: Session): Promise<void> {

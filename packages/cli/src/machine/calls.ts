@@ -8,6 +8,7 @@ import { defaultDestination } from './destination.ts'
 import { listFolders } from './folders.ts'
 import { openRestores, type Restoring } from './restores.ts'
 import {
+  checkNotEmpty,
   listSchedules,
   measurePlan,
   pause,
@@ -42,7 +43,10 @@ export async function openMachine(options: MachineOptions): Promise<Machine> {
   })
   const calls: LocalCallTable = {
     folders: ({ path }, signal) => listFolders(path, signal),
-    measure: async (plan, signal) => ({ bytes: await measurePlan(home, plan, signal) }),
+    async measure(plan, signal) {
+      await checkNotEmpty(home, plan)
+      return { bytes: await measurePlan(home, plan, signal) }
+    },
     async phrase() {
       const { secret } = await ownSecret(home)
       return (await isPhraseUnseen(home)) ? { phrase: phraseOf(secret) } : {}

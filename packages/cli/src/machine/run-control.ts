@@ -22,12 +22,15 @@ export interface RunControl {
   /** For the scheduler. It fulfils the request. */
   begin(name: string): ActiveRun
   active(name: string): ActiveRun | undefined
+  /** Whether the user has cancelled the last run. */
+  isCancelled(name: string): boolean
   /** Withdraws the request, and resolves once the run has finished. */
   stop(name: string, reason: StopReason): Promise<void>
 }
 
 export function createRunControl(): RunControl {
   const requested = new Set<string>()
+  const cancelled = new Set<string>()
   const runs = new Map<string, { run: ActiveRun; stop: AbortController; finished: Promise<void> }>()
   let next = new AbortController()
   return {
@@ -49,11 +52,14 @@ export function createRunControl(): RunControl {
       }
       const run = { signal: stop.signal, end }
       requested.delete(name)
+      cancelled.delete(name)
       runs.set(name, { run, stop, finished })
       return run
     },
     active: (name) => runs.get(name)?.run,
+    isCancelled: (name) => cancelled.has(name),
     async stop(name, reason) {
+      if (reason === 'cancelled' && (requested.has(name) || runs.has(name))) cancelled.add(name)
       requested.delete(name)
       runs.get(name)?.stop.abort(reason)
       await runs.get(name)?.finished

@@ -21,6 +21,7 @@ import {
   sourcesOf,
   writeRecord
 } from '@cairn/backup/internal'
+import { walkPath } from '@cairn/blocks/fs'
 import { CairnError, toRefName } from '@cairn/core'
 import type { BackupPlan, Progress, ScheduledBackup } from '@cairn/gateway/internal/local'
 import { parseName } from '../session/parse.ts'
@@ -55,6 +56,7 @@ export async function listSchedules({ home, runs: control }: Scheduling) {
       isCommand: isCommand(schedule),
       isPaused: schedule.isPaused === true,
       isOverdue: isOverdue(schedule, runs, Date.now()),
+      isCancelled: control.isCancelled(name),
       run: active === undefined ? queued : { type: 'running', progress: progressOf(home, schedule, active) },
       nextMs: nextRunMs(schedule, runs?.attemptMs ?? createdMs),
       savedMs: runs?.unconfirmedMs ?? runs?.successMs,
@@ -88,6 +90,23 @@ async function checkedPaths(home: string, typed: readonly string[]): Promise<str
   return paths
 }
 
+/** A run fails on a folder without files. @throws CairnError BAD_REQUEST, or as `checkedPaths` does */
+export async function checkNotEmpty(
+  home: string,
+  { paths, exclude = [] }: Pick<BackupPlan, 'paths' | 'exclude'>
+): Promise<void> {
+  const { how } = selectFiles({ hidden: true, exclude }, { home })
+  const hasFiles = async (path: string): Promise<boolean> => {
+    for await (const { type } of walkPath(path, how)) if (type !== 'directory') return true
+    return false
+  }
+  for (const path of await checkedPaths(home, paths)) {
+    if (await hasFiles(path)) continue
+    const problem = exclude.length === 0 ? 'has no files' : 'has no files that are not excluded'
+    throw new CairnError('BAD_REQUEST', `${path} ${problem}; put a file into it, or choose another folder`)
+  }
+}
+
 export async function measurePlan(
   home: string,
   { paths, exclude = [] }: Pick<BackupPlan, 'paths' | 'exclude'>,
@@ -119,6 +138,7 @@ export async function saveSchedule(
       ? [`--name=${name}`, '--encrypt', '--hidden']
       : keptArgs(earlier, await readRecord(home, 'runs', name, () => {}))
   const args = exclude === undefined ? kept : withExclusions(kept, exclude)
+  if (!args.includes('--allow-shrink')) await checkNotEmpty(home, plan)
   const { before, after, ping } = earlier ?? {}
   const fields = { name, path: paths[0] as string, paths, everyMs, at, args, before, after, ping }
   await writeRecord(home, 'schedule', { ...fields, createdMs: Date.now() })

@@ -65,6 +65,13 @@ test('no request sets a command, and a change keeps those of the CLI', () =>
       await refusal('schedule', { ...plan, at: { minutes: 0, timeZone: 'UTC' } }),
       /one or more days/
     )
+    const empty = join(scope.folder, 'empty')
+    await mkdir(join(empty, 'folder'), { recursive: true })
+    assert.match(await refusal('schedule', { ...plan, paths: [tree, empty] }), /empty has no files;/)
+    assert.match(
+      await refusal('measure', { paths: [tree], exclude: ['*'] }),
+      /no files that are not excluded/
+    )
     const option = '--stdin-from-command'
     await call('schedule', { ...plan, name: option, exclude: [option] })
     const { args } = (await readRecord(home, 'schedule', option)) ?? {}

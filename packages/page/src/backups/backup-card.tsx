@@ -1,10 +1,12 @@
 /** One backup of this machine or of its owner: its folders, its state, and what can be done with it. */
-import { counted, sized } from '@cairn/core'
+import { counted, sized, toRefName } from '@cairn/core'
 import { Archive, CalendarClock, CalendarX, History, Pause, Pencil, Play, X } from 'lucide'
 import { confirmed, openDialog } from '../controls/dialog.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { type Action, ActionButton, available, MenuButton } from '../controls/menu.tsx'
-import { change } from '../state/machine.ts'
+import { change, machine } from '../state/machine.ts'
+import { status } from '../state/state.ts'
+import { countedBackups } from '../state/summary.ts'
 import { DAY_MS, failureText, timingText } from '../text/backups.ts'
 import type { ScheduledBackup, StoredBackup } from '../text/local-calls.ts'
 import { printable } from '../text/printable.ts'
@@ -12,6 +14,7 @@ import { hashOfRestore } from '../text/route.ts'
 import { ago, recentMoment } from '../text/times.ts'
 import { unreadText } from '../text/versions.ts'
 import { PlanDialog } from './plan-dialog.tsx'
+import { ResumeButton } from './resume.tsx'
 import { Transfer, task } from './transfer.tsx'
 
 interface Props {
@@ -44,6 +47,7 @@ export function BackupCard({ name, schedule, stored }: Props) {
       {error !== undefined && run?.type !== 'running' && (
         <p class="trouble">The last run failed: {printable(failureText(error))}</p>
       )}
+      {schedule?.isCancelled && run === undefined && <p role="status">The last run was cancelled.</p>}
       {sampleError !== undefined && <p class="trouble">A test restore failed: {printable(sampleError)}</p>}
       {stored !== undefined && stored.unread.count > 0 && (
         <p class="warn">{printable(incompleteText(stored))}</p>
@@ -56,21 +60,47 @@ export function BackupCard({ name, schedule, stored }: Props) {
             Restore
           </a>
         )}
+        {stored && !schedule && <ScheduleOffer stored={stored} />}
       </div>
     </section>
   )
+}
+
+/** What the verdict knows of the backup's latest state. */
+const latestOf = (name: string) => countedBackups.value?.find((one) => one.name === toRefName(name))
+
+function ScheduleOffer({ stored }: { stored: StoredBackup }) {
+  const { name, paths, timing } = stored
+  // The card of a restore makes its own offer, with the restored folders.
+  const restores = machine.value?.restores
+  if (restores === undefined || restores.some((one) => one.name === name && one.formerPlan)) return null
+  if (paths.length === 0 || timing === undefined)
+    return (
+      <ActionButton
+        action={{
+          label: 'Schedule',
+          icon: CalendarClock,
+          run: editor({ name, schedule: undefined, stored })
+        }}
+      />
+    )
+  const source = latestOf(name)?.source
+  const isForeign = source === undefined || source !== status.value?.id
+  return <ResumeButton plan={{ name, paths, ...timing }} isForeign={isForeign} />
 }
 
 function badgeOf({ isPaused, isOverdue, run }: ScheduledBackup): string | false {
   return isPaused ? 'Paused' : run === undefined && isOverdue && 'Overdue'
 }
 
-function lastRunText({ schedule, stored }: Props): string {
+function lastRunText({ name, schedule, stored }: Props): string {
   if (schedule?.run !== undefined) return schedule.run.type === 'queued' ? 'Waiting to start…' : 'Backing up…'
   const savedMs = schedule?.savedMs ?? stored?.states[0]?.atMs
   if (savedMs === undefined) return 'Nothing has been saved yet.'
   const last = `Last backup: ${recentMoment(savedMs, Date.now())}`
-  return schedule?.isOnlyHere ? `${last}. It is not on another machine yet.` : last
+  // The scheduler counts the copies minutes apart, so the verdict learns of a new one first.
+  const isOnlyHere = schedule?.isOnlyHere && (latestOf(name)?.copies?.elsewhere ?? 0) === 0
+  return isOnlyHere ? `${last}. It is not on another machine yet.` : last
 }
 
 function detailsText({ schedule, stored }: Props): string {
@@ -105,10 +135,14 @@ function buttonsOf({ name, isPaused, run }: ScheduledBackup): Action[] {
   )
 }
 
-function menuOf({ name, schedule, stored }: Props): Action[] {
+function editor({ name, schedule, stored }: Props): () => void {
   const { paths = [], everyMs = DAY_MS, at } = schedule ?? { ...stored, ...stored?.timing }
   const plan = { name, paths, everyMs, at, exclude: schedule?.exclude ?? stored?.exclude }
-  const edit = () => openDialog(<PlanDialog plan={plan} isNew={!schedule} storedBytes={stored?.bytes} />)
+  return () => openDialog(<PlanDialog plan={plan} isNew={!schedule} storedBytes={stored?.bytes} />)
+}
+
+function menuOf({ name, schedule, stored }: Props): Action[] {
+  const edit = editor({ name, schedule, stored })
   if (schedule === undefined) return [{ label: 'Schedule on this machine', icon: CalendarClock, run: edit }]
   const unschedule = async (): Promise<void> => {
     const text = 'No further backup is made. The states that it has saved stay, and can be restored.'

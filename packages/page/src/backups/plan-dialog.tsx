@@ -2,17 +2,18 @@
 import { FolderMinus, FolderPlus, X } from 'lucide'
 import { useRef, useState } from 'preact/hooks'
 import type { Fields } from '../controls/action.tsx'
-import { confirmed, Dialog } from '../controls/dialog.tsx'
+import { Dialog } from '../controls/dialog.tsx'
 import { FileIcon } from '../controls/icon.tsx'
 import { ActionButton, IconButton } from '../controls/menu.tsx'
 import { local } from '../state/local.ts'
-import { change } from '../state/machine.ts'
-import { DAY_MS, exclusionOf, HOUR_MS, lastName, timeOfDay, timingText } from '../text/backups.ts'
+import { change, machine } from '../state/machine.ts'
+import { DAY_MS, exclusionOf, HOUR_MS, suggestedName, timeOfDay, timingText } from '../text/backups.ts'
 import type { BackupPlan, Timing } from '../text/local-calls.ts'
 import { printable } from '../text/printable.ts'
 import { Estimate } from './estimate.tsx'
 import { chooseFolder } from './folder-picker.tsx'
 import { confirmPhrase } from './phrase.tsx'
+import { confirmContinuation } from './resume.tsx'
 
 const INTERVALS = [HOUR_MS, 6 * HOUR_MS, DAY_MS, 7 * DAY_MS]
 /** Laptops are on at irregular times, so by default a backup runs several times a day. */
@@ -24,13 +25,15 @@ interface Props {
   /** This machine has no schedule for it yet. */
   isNew: boolean
   storedBytes?: number | undefined
+  /** Those of the existing backups, which are not suggested. */
+  takenNames?: readonly string[]
 }
 
-export function PlanDialog({ plan, isNew, storedBytes }: Props) {
+export function PlanDialog({ plan, isNew, storedBytes, takenNames = [] }: Props) {
   const [paths, setPaths] = useState(plan?.paths ?? [])
   const [patterns, setPatterns] = useState(plan?.exclude?.join('\n') ?? '')
   const [typedName, setName] = useState(plan?.name)
-  const name = typedName ?? lastName(paths[0] ?? '').replaceAll('@', ' ')
+  const name = typedName ?? suggestedName(paths[0] ?? '', takenNames)
   const exclude = patterns.split('\n').filter((line) => line.trim() !== '')
   const submit = async (field: Fields) => {
     if (paths.length === 0) throw new Error('add a folder first')
@@ -93,17 +96,14 @@ export function PlanDialog({ plan, isNew, storedBytes }: Props) {
   )
 }
 
-/** A replacement machine's empty folder must not become the latest state by accident. */
+/** @throws Error if this machine has a schedule of that name */
 async function mayUseName(name: string): Promise<boolean> {
+  if (machine.value?.schedules.some((one) => one.name === name))
+    throw new Error(
+      `this machine has a backup named ${name}; choose another name, or add the folder under Edit`
+    )
   const { backups } = await local('stored', {})
-  if (!backups.some((one) => one.name === name)) return true
-  return await confirmed({
-    title: `Continue the backup ${name}?`,
-    text:
-      'A backup of this name exists. These folders become its latest state, and its earlier states expire ' +
-      'in time. On a replacement machine, restore it first.',
-    action: 'Continue it'
-  })
+  return !backups.some((one) => one.name === name) || (await confirmContinuation(name))
 }
 
 function Folders({ paths, onChange }: { paths: readonly string[]; onChange(paths: string[]): void }) {

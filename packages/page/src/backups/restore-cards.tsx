@@ -1,15 +1,15 @@
 /** The restores to this machine: their progress, their outcome, and the offer of a former schedule. */
 import { counted, sized } from '@cairn/core'
-import { CalendarClock, Check, History, Play, Square } from 'lucide'
+import { Check, History, Play, Square } from 'lucide'
 import { Icon } from '../controls/icon.tsx'
 import { ActionButton, available } from '../controls/menu.tsx'
 import { change, machine } from '../state/machine.ts'
 import { timingText } from '../text/backups.ts'
-import type { BackupPlan, Restore, RestoreStatus } from '../text/local-calls.ts'
+import type { Restore, RestoreStatus } from '../text/local-calls.ts'
 import { printable } from '../text/printable.ts'
 import { moment } from '../text/times.ts'
-import { confirmPhrase } from './phrase.tsx'
 import { startRestore } from './restore-dialog.tsx'
+import { resumeAction } from './resume.tsx'
 import { Transfer, task } from './transfer.tsx'
 
 /** @param name only the restores of this backup */
@@ -81,16 +81,11 @@ function RestoreCard({ restore }: { restore: Restore }) {
         </p>
       )}
       <div class="buttons">
-        {offer && <ActionButton class="primary" action={resumeSchedule(offer)} />}
+        {offer && <ActionButton class="primary" action={resumeAction(offer)} />}
         {actions.map((action, i) => (
           <ActionButton key={i} action={action} />
         ))}
       </div>
     </section>
   )
-}
-
-function resumeSchedule(plan: BackupPlan) {
-  const schedule = async () => (await confirmPhrase()) && change('schedule', { ...plan, isNew: true })
-  return { label: 'Resume the schedule', icon: CalendarClock, run: task('Scheduling the backup', schedule) }
 }

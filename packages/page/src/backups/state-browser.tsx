@@ -12,7 +12,7 @@ import { local } from '../state/local.ts'
 import type { StoredEntry, Version } from '../text/local-calls.ts'
 import { printable } from '../text/printable.ts'
 import { hashOfRestore } from '../text/route.ts'
-import { moment } from '../text/times.ts'
+import { moment, momentsOf } from '../text/times.ts'
 import { askToRestore } from './restore-dialog.tsx'
 
 /** A path in one state of a backup. */
@@ -114,13 +114,14 @@ function Versions({ position }: { position: Position }) {
   const { name, path } = position
   const { value, failure } = useLoaded((signal) => local('versions', { name, path }, signal), [])
   if (value === undefined) return failure || <Loading />
+  const dateOf = momentsOf(value.versions)
   return (
     <List title="Versions" remark="Each version is listed once, under the last backup that has it.">
       {value.versions.map((version, i) => (
         <Row
           key={version.state}
           position={{ name, ...version }}
-          title={moment(version.atMs)}
+          title={dateOf(version.atMs)}
           details={[sized(version.size), i === 0 && 'newest']}
           isLink={false}
         />
@@ -134,6 +135,7 @@ export function Matches({ name, text }: { name: string; text: string }) {
   const { value, failure } = useLoaded((signal) => local('search', { name, text }, signal), [])
   if (value === undefined) return failure || <Loading text="Searching all dates…" />
   const { versions, more, warning } = value
+  const dateOf = momentsOf(versions)
   const remark =
     (warning !== undefined && printable(`Some dates could not be searched: ${warning}`)) ||
     (more && 'Further files match. Type more of the name.') ||
@@ -145,7 +147,7 @@ export function Matches({ name, text }: { name: string; text: string }) {
           key={[version.state, ...version.path].join('/')}
           position={{ name, ...version }}
           title={version.path.at(-1) ?? name}
-          details={[version.path.slice(0, -1).join('/'), sized(size), `backup of ${moment(version.atMs)}`]}
+          details={[version.path.slice(0, -1).join('/'), sized(size), `backup of ${dateOf(version.atMs)}`]}
         />
       ))}
     </List>

@@ -1,10 +1,11 @@
 /** The first two steps: what the person wants to do, and the invite, name and space for it. */
 import type { FirstStartChoice, FirstStartDefaults } from '@cairn/blocks/internal'
-import { sized } from '@cairn/core'
+import { MEMBER_LIMITS, sized } from '@cairn/core'
 import { History, type IconNode, Sprout, Users } from 'lucide'
 import { useState } from 'preact/hooks'
 import type { Fields } from '../controls/action.tsx'
 import { Icon } from '../controls/icon.tsx'
+import type { Refusal } from './requests.ts'
 import { Step } from './step.tsx'
 
 export type Path = FirstStartChoice['type']
@@ -12,8 +13,6 @@ export type Path = FirstStartChoice['type']
 const GB = 1e9
 /** The replication factor of a network that was founded with the defaults. */
 const COPIES = 3
-/** The node's limit on its name. */
-const NAME_CHARS_MAX = 64
 
 const PATHS: Readonly<Record<Path, { title: string; text: string; icon: IconNode }>> = {
   join: { title: 'Join a network', text: 'A friend has sent you an invite.', icon: Users },
@@ -50,6 +49,8 @@ interface DetailsProps {
   defaults: FirstStartDefaults
   /** The answers of a person who has come back to this step. */
   earlier: FirstStartChoice | undefined
+  /** Why the person was brought back. */
+  refusal: Refusal | undefined
   /** Whether this step starts the node. */
   isLast: boolean
   submit(choice: FirstStartChoice): Promise<unknown>
@@ -63,7 +64,7 @@ export const ACTIONS: Readonly<Record<Path, string>> = {
   replace: 'Find my backups'
 }
 
-export function Details({ path, defaults, earlier, isLast, submit, back }: DetailsProps) {
+export function Details({ path, defaults, earlier, refusal, isLast, submit, back }: DetailsProps) {
   const before: Partial<FirstStartChoice & Record<'invite' | 'address', string>> = earlier ?? {}
   return (
     <Step
@@ -72,6 +73,7 @@ export function Details({ path, defaults, earlier, isLast, submit, back }: Detai
       progress={isLast ? STARTING : undefined}
       submit={(field) => submit(choiceOf(path, field))}
       back={back}
+      refusal={refusal}
     >
       {path === 'found' ? (
         <label>
@@ -98,7 +100,12 @@ export function Details({ path, defaults, earlier, isLast, submit, back }: Detai
       )}
       <label>
         Name of this computer
-        <input name="name" defaultValue={before.name ?? defaults.name} maxLength={NAME_CHARS_MAX} required />
+        <input
+          name="name"
+          defaultValue={before.name ?? defaults.name}
+          maxLength={MEMBER_LIMITS.nameChars}
+          required
+        />
         <small>Your friends see it{path === 'replace' && '. Do not reuse the name of the lost one'}.</small>
       </label>
       <Space initialBytes={before.capacityBytes ?? rounded(defaults.capacityBytes)} {...defaults} />

@@ -16,11 +16,15 @@ interface StepProps {
   /** Shown while `submit` runs. */
   progress?: string | undefined
   back?: (() => void) | undefined
+  /** The failure of a later step, which has led back to this one. */
+  refusal?: Refusal | undefined
 }
 
-export function Step({ title, children, action, submit, progress, back }: StepProps) {
+export function Step({ title, children, action, submit, progress, back, refusal }: StepProps) {
   const heading = useRef<HTMLHeadingElement>(null)
-  const [{ isBusy, failure }, setState] = useState<{ isBusy?: boolean; failure?: Refusal }>({})
+  const [{ isBusy, failure }, setState] = useState<{ isBusy?: boolean; failure?: Refusal | undefined }>({
+    failure: refusal
+  })
   // A screen reader announces the step, and Tab leads to its first field.
   useLayoutEffect(() => heading.current?.focus(), [])
   const send = onSubmit(async (field) => {

@@ -92,8 +92,6 @@ export function NotLocal() {
   )
 }
 
-const NEW_BACKUP = { label: 'New backup', icon: Plus, run: () => openDialog(<PlanDialog isNew />) }
-
 function LocalBackups() {
   useActivity()
   const [isListed, setListed] = useState(false)
@@ -104,12 +102,13 @@ function LocalBackups() {
   const { schedules: own = [], damaged = [] } = machine.value ?? {}
   const stored = value?.backups ?? []
   const all = [...new Set([...own, ...stored].map(({ name }) => name))]
+  const create = () => openDialog(<PlanDialog isNew takenNames={all} />)
   const isLoaded = machine.value !== undefined && value !== undefined
   // The page reports a node that does not answer at all.
   const troubles = [damaged, connectionError.value ? [] : (machineError.value ?? [])].flat()
   return (
     <>
-      <Heading title="Backups" primary={NEW_BACKUP} />
+      <Heading title="Backups" primary={{ label: 'New backup', icon: Plus, run: create }} />
       {troubles.map((text) => (
         <p key={text} class="trouble" role="alert">
           {printable(text)}

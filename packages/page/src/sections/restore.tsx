@@ -11,7 +11,7 @@ import { isLocal, local } from '../state/local.ts'
 import { outcomes, useActivity } from '../state/machine.ts'
 import type { StoredBackup } from '../text/local-calls.ts'
 import { hashOfRestore, hashOfSection, type RestoreRoute } from '../text/route.ts'
-import { moment } from '../text/times.ts'
+import { momentsOf } from '../text/times.ts'
 import { NotLocal } from './backups.tsx'
 
 const BACKUPS = { label: 'Backups', href: hashOfSection('Backups') }
@@ -72,6 +72,7 @@ function LocalRestore({ at }: { at: RestoreRoute }) {
 
 function Dates({ at, states }: { at: RestoreRoute; states: StoredBackup['states'] }) {
   const index = states.findIndex(({ title }) => title === at.state)
+  const dateOf = momentsOf(states)
   // Dates add no entries to the history, so Back leads to the parent folder.
   const show = (state: string | undefined) => state && location.replace(hashOfRestore({ ...at, state }))
   return (
@@ -80,7 +81,7 @@ function Dates({ at, states }: { at: RestoreRoute; states: StoredBackup['states'
       <select aria-label="Date" value={at.state} onChange={({ currentTarget }) => show(currentTarget.value)}>
         {states.map(({ title, atMs }, i) => (
           <option key={title} value={title}>
-            {moment(atMs) + (i === 0 ? ' (latest)' : '')}
+            {dateOf(atMs) + (i === 0 ? ' (latest)' : '')}
           </option>
         ))}
       </select>

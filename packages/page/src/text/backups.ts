@@ -69,6 +69,14 @@ export function failureText(error: string): string {
 
 export const lastName = (path: string): string => path.split(/[/\\]/).findLast(Boolean) ?? path
 
+/** The name of a folder's new backup: `Documents`, or `Documents 2` if that is taken. */
+export function suggestedName(path: string, taken: readonly string[]): string {
+  const base = lastName(path).replaceAll('@', ' ').trim().normalize('NFC')
+  let name = base
+  for (let count = 2; taken.includes(name); count++) name = `${base} ${count}`
+  return name
+}
+
 /** The pattern that excludes one folder. Undefined unless it lies inside one of the backup's folders. */
 export function exclusionOf(folder: string, paths: readonly string[]): string | undefined {
   const slashed = (path: string): string => (path.startsWith('/') ? path : path.replaceAll('\\', '/'))

@@ -25,6 +25,8 @@ const BY_CODE: Readonly<Record<string, string>> = {
   BUSY: "The invite cannot be checked until more of your friends' computers are on. Try again then."
 }
 
+export const isInviteRefused = ({ code = '' }: { code?: string }): boolean => BY_CODE[code] === INVALID_INVITE
+
 export function explainRefusal({
   code = '',
   message,
@@ -39,7 +41,7 @@ export function explainRefusal({
   return { text: sentence(message), ...(hint !== undefined && { details: sentence(hint) }) }
 }
 
-const BY_STEP: Readonly<Record<FirstStartWarning['step'], string>> = {
+const BY_STEP: Readonly<Record<Exclude<FirstStartWarning['step'], 'name'>, string>> = {
   recovery: 'Your key is restored. Some backups may appear only when more of your friends are online.',
   login:
     'Cairn could not be set to start when you log in. After each restart of this computer, ' +
@@ -48,5 +50,6 @@ const BY_STEP: Readonly<Record<FirstStartWarning['step'], string>> = {
 }
 
 export function explainWarning({ step, reason }: FirstStartWarning): Explanation {
+  if (step === 'name') return { text: sentence(reason) }
   return { text: BY_STEP[step], details: sentence(reason) }
 }

@@ -35,6 +35,8 @@ export interface ScheduledBackup extends BackupPlan {
   isCommand: boolean
   isPaused: boolean
   isOverdue: boolean
+  /** The user has cancelled the last run since the node started. */
+  isCancelled: boolean
   /** `queued` waits for another backup, or for the clock to be corrected. */
   run?: { type: 'queued' } | { type: 'running'; progress?: Progress | undefined } | undefined
   nextMs: number
@@ -121,7 +123,7 @@ type Named = { name: string }
 export interface LocalCalls {
   /** The folders in one folder, by default in the user's home folder. */
   folders: Call<{ path?: string | undefined }, FolderListing>
-  /** The bytes that a backup of these paths would read. */
+  /** The bytes that a backup of these paths would read. It refuses a folder without files, as a run does. */
   measure: Call<Pick<BackupPlan, 'paths' | 'exclude'>, { bytes: number }>
   /** The recovery phrase, unless the user has confirmed it. Creates the encryption key if there is none. */
   phrase: Call<object, { phrase?: string | undefined }>

@@ -26,12 +26,23 @@ export function clock(atMs: number): string {
 
 const DAY = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium' })
 const MOMENT = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'short' })
+const SECOND = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium', timeStyle: 'medium' })
 
 /** `3 May 2026`. Empty for a time that no date can have: stored times are not trusted. */
 export const day = (atMs: number): string => (isDate(atMs) ? DAY.format(atMs) : '')
 
 /** `3 May 2026, 14:03`. */
 export const moment = (atMs: number): string => (isDate(atMs) ? MOMENT.format(atMs) : '')
+
+/** Formats the times of one list as `moment` does, with seconds for those that share their minute. */
+export function momentsOf(list: readonly { atMs: number }[]): (atMs: number) => string {
+  const times = [...new Set(list.map(({ atMs }) => atMs))].sort((a, b) => a - b)
+  const minutes = times.map(minuteOf)
+  const shared = new Set(minutes.filter((minute, i) => minute === minutes[i - 1]))
+  return (atMs) => (isDate(atMs) && shared.has(minuteOf(atMs)) ? SECOND.format(atMs) : moment(atMs))
+}
+
+const minuteOf = (atMs: number): number => Math.floor(atMs / 60_000)
 
 /** `14:03` on the day of `nowMs`, and otherwise with the date. */
 export const recentMoment = (atMs: number, nowMs: number): string =>

@@ -1,7 +1,8 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { exclusionOf, progressText } from '../../src/text/backups.ts'
+import { exclusionOf, progressText, suggestedName } from '../../src/text/backups.ts'
 import { hashOfRestore, parseRoute } from '../../src/text/route.ts'
+import { moment, momentsOf } from '../../src/text/times.ts'
 
 test('progress names a time only while it has a total and a rate', () => {
   const progress = { doneBytes: 100e9, totalBytes: 500e9, bytesPerSecond: 1.25e6 }
@@ -22,6 +23,17 @@ test('an excluded folder matches nothing else', () => {
 test('the address of a place in a backup keeps any name', () => {
   const place = { name: 'a/b #1', state: 'a/b #1@2026-01-31T120000', path: ['50%', '?'] }
   assert.equal(parseRoute(hashOfRestore(place)), { at: 'restore', ...place })
+})
+
+test('a new backup is offered a name that no other has', () => {
+  assert.is(suggestedName('/work/Documents', ['Photos']), 'Documents')
+  assert.is(suggestedName('/work/Documents', ['Documents', 'Documents 2']), 'Documents 3')
+})
+
+test('only the states of one minute show their seconds', () => {
+  const times = [65_000, 5_000, 65_000, 40_000]
+  const dateOf = momentsOf(times.map((atMs) => ({ atMs })))
+  assert.equal(times.map(dateOf), [moment(65_000), `${moment(0)}:05`, moment(65_000), `${moment(0)}:40`])
 })
 
 test.run()
