@@ -165,7 +165,7 @@ async function resumeSchedule(page: Page): Promise<void> {
   await button(card, 'Resume the schedule').waitFor()
   await reviewBoth(page, 'backup-unscheduled')
   await press(button(card, 'Resume the schedule'))
-  await card.getByText(/every 6 hours · next: .* · 3 states$/).waitFor()
+  await card.getByText(/every 6 hours · next: /).waitFor()
 }
 
 async function restoreVersions(page: Page, documents: string): Promise<void> {

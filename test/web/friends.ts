@@ -94,13 +94,17 @@ async function backUp(page: Page, documents: string): Promise<void> {
 
 const backUpNow = (page: Page) => press(button(region(page, 'Documents'), 'Back up now'))
 
-async function backUpWhileAsleep(page: Page, documents: string): Promise<void> {
+async function backUpWhileAsleep(page: Page, documents: string, wakeOne: () => Promise<void>): Promise<void> {
+  const onlyHere = region(page, 'Documents').getByText('It is not on another machine yet.')
   await writeFile(join(documents, 'letter.txt'), LAST_LETTER)
   await backUpNow(page)
+  await onlyHere.waitFor()
+  await wakeOne()
   await page.getByText(/^Your backup of .* is on one other machine\. A third copy follows when/).waitFor()
   await region(page, 'Documents')
     .getByText(/2 states$/)
     .waitFor()
+  assert.is(await onlyHere.count(), 0, 'the card agrees with the verdict')
   assert.is(await page.locator('.tone-bad').count(), 0, 'nothing is red')
   await reviewBoth(page, 'friend-asleep')
 }
@@ -151,7 +155,7 @@ test('from an invite to a scheduled backup, and to its restore on another comput
         await confirmPhrase(page)
         await press(button(page, 'Found the network'))
       })
-      const serverUrl = page.url()
+      let serverUrl = page.url()
       const [first, second] = [await invite(page, { isReviewed: true }), await invite(page)]
       const joined = await desktop.run('join', first, '-d', '--name', 'desktop', '--capacity', '3GB')
       assert.is(joined.exit, 0, joined.stderr)
@@ -178,7 +182,11 @@ test('from an invite to a scheduled backup, and to its restore on another comput
       const documents = join(laptop.folder, 'Documents')
       await backUp(page, documents)
       await desktop.switchOff()
-      await backUpWhileAsleep(page, documents)
+      await server.switchOff()
+      await backUpWhileAsleep(page, documents, async () => {
+        serverUrl = await server.openFromDesktop()
+        watched.origins.push(new URL(serverUrl).origin)
+      })
       await failAndRecover(page, documents)
 
       await page.goto(serverUrl)

@@ -44,6 +44,7 @@ export async function listStored(context: Context): Promise<StoredBackup[]> {
     backups.push({
       name,
       states: states.map(({ name: title, atMs }) => ({ title, atMs })),
+      root: sized?.root.toString(),
       bytes: sized?.bytes ?? 0,
       paths: sources,
       exclude: settings.exclude ?? [],

@@ -1,5 +1,5 @@
 /** One backup of this machine or of its owner: its folders, its state, and what can be done with it. */
-import { counted, sized, toRefName } from '@cairn/core'
+import { counted, sized } from '@cairn/core'
 import { Archive, CalendarClock, CalendarX, History, Pause, Pencil, Play, X } from 'lucide'
 import { confirmed, openDialog } from '../controls/dialog.tsx'
 import { Icon } from '../controls/icon.tsx'
@@ -66,8 +66,9 @@ export function BackupCard({ name, schedule, stored }: Props) {
   )
 }
 
-/** What the verdict knows of the backup's latest state. */
-const latestOf = (name: string) => countedBackups.value?.find((one) => one.name === toRefName(name))
+/** What the verdict knows of the backup's latest state. The browser may be unable to read its name. */
+const latestOf = (stored: StoredBackup | undefined) =>
+  countedBackups.value?.find(({ root }) => `${root}` === stored?.root)
 
 function ScheduleOffer({ stored }: { stored: StoredBackup }) {
   const { name, paths, timing } = stored
@@ -84,7 +85,7 @@ function ScheduleOffer({ stored }: { stored: StoredBackup }) {
         }}
       />
     )
-  const source = latestOf(name)?.source
+  const source = latestOf(stored)?.source
   const isForeign = source === undefined || source !== status.value?.id
   return <ResumeButton plan={{ name, paths, ...timing }} isForeign={isForeign} />
 }
@@ -93,13 +94,13 @@ function badgeOf({ isPaused, isOverdue, run }: ScheduledBackup): string | false 
   return isPaused ? 'Paused' : run === undefined && isOverdue && 'Overdue'
 }
 
-function lastRunText({ name, schedule, stored }: Props): string {
+function lastRunText({ schedule, stored }: Props): string {
   if (schedule?.run !== undefined) return schedule.run.type === 'queued' ? 'Waiting to start…' : 'Backing up…'
   const savedMs = schedule?.savedMs ?? stored?.states[0]?.atMs
   if (savedMs === undefined) return 'Nothing has been saved yet.'
   const last = `Last backup: ${recentMoment(savedMs, Date.now())}`
   // The scheduler counts the copies minutes apart, so the verdict learns of a new one first.
-  const isOnlyHere = schedule?.isOnlyHere && (latestOf(name)?.copies?.elsewhere ?? 0) === 0
+  const isOnlyHere = schedule?.isOnlyHere && (latestOf(stored)?.copies?.elsewhere ?? 0) === 0
   return isOnlyHere ? `${last}. It is not on another machine yet.` : last
 }
 

@@ -53,7 +53,8 @@ export interface StoredBackup {
   name: string
   /** Newest first. */
   states: { title: string; atMs: number }[]
-  /** The size of the latest state. */
+  /** The CID and the size of the latest state. */
+  root: string | undefined
   bytes: number
   /** The next four describe the last run, on the machine that made it. */
   paths: string[]
