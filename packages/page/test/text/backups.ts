@@ -26,8 +26,8 @@ test('the address of a place in a backup keeps any name', () => {
 })
 
 test('a new backup is offered a name that no other has', () => {
-  assert.is(suggestedName('/work/Documents', ['Photos']), 'Documents')
-  assert.is(suggestedName('/work/Documents', ['Documents', 'Documents 2']), 'Documents 3')
+  assert.is(suggestedName('/data/Documents', ['Photos']), 'Documents')
+  assert.is(suggestedName('/data/Documents', ['Documents', 'Documents 2']), 'Documents 3')
 })
 
 test('only the states of one minute show their seconds', () => {
