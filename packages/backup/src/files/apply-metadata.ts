@@ -97,12 +97,14 @@ export async function applyMetadata(
       else await replaceByLink(join(target, first), join(target, other))
     }
   }
+  const checked: string[] = []
   for (const [owner, paths] of Object.entries(flags.owners === true ? owners : {})) {
     const [uid = -1, gid = -1] = owner.split(':').map(Number)
     for (const path of paths) {
       if (skipsRoot && path === '') continue
-      if ((await statsWithin(target, path)) === undefined) skipped++
-      else await lchown(diskPath(join(target, path)), uid, gid)
+      const stats = await statsWithin(target, path, checked)
+      if (stats === undefined) skipped++
+      else if (stats.uid !== uid || stats.gid !== gid) await lchown(diskPath(join(target, path)), uid, gid)
     }
   }
   // After the owners, because a change of owner clears these bits, and capabilities.
@@ -126,19 +128,23 @@ async function readMetadata(target: string): Promise<Metadata> {
   return metadata
 }
 
-/** Undefined if the path is missing, leaves the target, or passes through anything but directories. */
-async function statsWithin(target: string, path: string) {
+/**
+ * Undefined if the path is missing, leaves the target, or passes through anything but directories.
+ * @param checked the directories that the previous call has passed, which are not examined again
+ */
+async function statsWithin(target: string, path: string, checked: string[] = []) {
+  const names = path === '' ? [] : path.split('/')
+  const isUnsafe = (name: string): boolean =>
+    /^\.{0,2}$/.test(name) || (process.platform === 'win32' && /[\\:]/.test(name))
+  if (names.some(isUnsafe)) return undefined
   let at = target
-  let stats = await lstat(diskPath(at))
-  for (const name of path === '' ? [] : path.split('/')) {
-    const isUnsafe = /^\.{0,2}$/.test(name) || (process.platform === 'win32' && /[\\:]/.test(name))
-    if (isUnsafe || !stats.isDirectory()) return undefined
+  for (const [depth, name] of names.entries()) {
+    if (checked[depth] !== at && (await ifExists(lstat(diskPath(at))))?.isDirectory() !== true)
+      return undefined
+    checked[depth] = at
     at = join(at, name)
-    const next = await ifExists(lstat(diskPath(at)))
-    if (next === undefined) return undefined
-    stats = next
   }
-  return stats
+  return await ifExists(lstat(diskPath(at)))
 }
 
 async function digestWithin(target: string, path: string): Promise<string | undefined> {
