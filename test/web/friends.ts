@@ -11,6 +11,7 @@ import type { Locator, Page } from 'playwright-core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Computer, requestedWords, withComputers, writeDownPhrase } from '../support/computers.ts'
+import { eventually } from '../support/eventually.ts'
 import {
   button,
   dialog,
@@ -66,7 +67,7 @@ const choosePath = (page: Page, name: string) => press(page.getByRole('button', 
 
 /** The page shows the server's web UI. */
 async function invite(page: Page, { isReviewed = false } = {}): Promise<string> {
-  await press(link(page.getByRole('navigation', { name: 'Sections' }), 'Nodes'))
+  await goToSection(page, 'Nodes')
   await press(button(page, 'Invite a friend'))
   const message = await page.getByLabel('Send this message').inputValue()
   assert.match(message, /works for one computer, until \d+ \w+ \d{4}/)
@@ -132,11 +133,57 @@ async function restore(page: Page, { folder }: Computer): Promise<void> {
     assert.ok(Buffer.from(content).equals(await readFile(join(folder, 'Documents', path))), path)
   await press(button(page, 'Resume the schedule'))
   await gone(button(page, 'Resume the schedule'))
-  await press(link(page.getByRole('navigation', { name: 'Sections' }), 'Backups'))
+  await goToSection(page, 'Backups')
   await region(page, 'Documents')
     .getByText(/^Runs every 6 hours/)
     .waitFor()
   await page.getByText(/^Your backup of .* is on /).waitFor()
+}
+
+const goToSection = (page: Page, name: string) =>
+  press(link(page.getByRole('navigation', { name: 'Sections' }), name))
+
+/** Half of the machines are off, so the page asks twice. */
+async function expelLaptop(page: Page): Promise<void> {
+  await goToSection(page, 'Nodes')
+  await button(page, 'Expel laptop').waitFor()
+  await reviewBoth(page, 'lost-machine')
+  await press(button(page, 'Expel laptop'))
+  await submitByKeyboard(page, 'Expel laptop?', 'Expel')
+  await submitByKeyboard(page, 'Most machines do not answer', 'Expel anyway')
+  await page.getByText(/^Expelled laptop\./).waitFor()
+}
+
+async function loseSchedule(page: Page, computer: Computer): Promise<void> {
+  const warning = /Your backup "Documents" is no longer scheduled/
+  assert.is((await computer.run('backup', 'unschedule', 'Documents')).exit, 0)
+  await page.reload()
+  await page.locator('.tone-warn', { hasText: warning }).waitFor()
+  assert.match((await computer.run('status')).stdout, warning)
+}
+
+/** The open page must give up the old encryption key, and then say that its node has stopped. */
+async function replaceKeysAndStop(page: Page, computer: Computer): Promise<void> {
+  const hasStoredKey = "localStorage.getItem('cairn-wrapped-key') !== null"
+  assert.ok(await page.evaluate(hasStoredKey))
+  assert.is((await computer.run('key', 'replace', '--yes')).exit, 0)
+  await eventually(
+    'the page drops the old key',
+    60_000,
+    () =>
+      page.evaluate(hasStoredKey).then(
+        (has) => !has,
+        () => false
+      ) // it fails during the reload
+  )
+  await heading(page, 'new-laptop (you)').waitFor()
+  assert.equal(await page.getByRole('alert').allTextContents(), [])
+  await reviewBoth(page, 'keys-replaced')
+  await goToSection(page, 'Backups')
+  await computer.switchOff()
+  await region(page, 'Safety of your data').getByText('Cairn is not running').waitFor()
+  assert.is(await page.getByText('Failed to fetch').count(), 0)
+  await reviewBoth(page, 'stopped')
 }
 
 test('from an invite to a scheduled backup, and to its restore on another computer', () =>
@@ -207,6 +254,9 @@ test('from an invite to a scheduled backup, and to its restore on another comput
       await restore(page, successor)
       const { stdout } = await server.run('peers')
       assert.equal(stdout.match(/\blaptop\S*/g)?.sort(), ['laptop', 'laptop-2'], stdout)
+      await expelLaptop(page)
+      await loseSchedule(page, successor)
+      await replaceKeysAndStop(page, successor)
     })
   ))
 

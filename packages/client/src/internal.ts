@@ -5,3 +5,4 @@ export { copiesByCount, copiesByNetwork, type Listing, latestBackups, leastCopie
 export { problemLines, withoutCiphertext } from './summary/diagnosis.ts'
 export { summarize } from './summary/summary.ts'
 export type * from './summary/types.ts'
+export { recordedIntervals } from './summary/unscheduled.ts'

@@ -4,9 +4,11 @@ import {
   type CountedBackup,
   copiesByCount,
   copiesByNetwork,
+  type Intervals,
   type Listing,
   latestBackups,
   type Network,
+  recordedIntervals,
   type ScheduleState,
   type Summary,
   summarize
@@ -14,6 +16,7 @@ import {
 import { scheduleStatuses } from '../local/schedule-status.ts'
 import type { Output } from '../output/output.ts'
 import { localTargets } from '../session/home.ts'
+import { readSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 
 /** The time for counting the copies of all backups, ms. A count that takes longer is replaced by a bound. */
@@ -28,7 +31,15 @@ export async function summariesOf(
 ): Promise<[Summary, ...Summary[]]> {
   const [peers, schedules] = await Promise.all([(await session.client()).peers(), schedulesOf(session)])
   const backups = 'refs' in stored ? await countBackups(session, stored, { status, peers }) : undefined
-  return summarize({ status, peers, backups, schedules, nowMs: Date.now() })
+  const intervals = 'refs' in stored && schedules ? await intervalsOf(session, stored) : undefined
+  return summarize({ status, peers, backups, schedules, intervals, nowMs: Date.now() })
+}
+
+/** Undefined if the status is that of another machine, whose schedules are not in this data directory. */
+async function intervalsOf(session: Session, { refs, pins }: Listing): Promise<Intervals | undefined> {
+  const [[target], [own]] = await Promise.all([session.targets(), localTargets(session.home)])
+  if (refs.length + pins.length === 0 || target?.url !== own?.url) return undefined
+  return recordedIntervals(refs, await readSecret(session.home))
 }
 
 /** The files do not say whether a backup is running, which matters only for one that is late or new. */

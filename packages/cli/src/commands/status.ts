@@ -147,8 +147,8 @@ function absenceLines({ absent = [], unavailable }: Safety): string[] {
 }
 
 /** One indented line for each name or bucket without a quorum, with a fork or with lost data. */
-function nameProblemLines({ nameProblems }: Safety): string[] {
-  return problemLines(nameProblems).map(({ text, command }) => `  ! ${safe(text + command)}`)
+function nameProblemLines({ nameProblems, absent }: Safety): string[] {
+  return problemLines(nameProblems, absent).map(({ text, command }) => `  ! ${safe(text + command)}`)
 }
 
 /** `18 have 1 (18.9 MB), 1,186 have 2 (1.2 GB)`: those below N, fewest copies first. */

@@ -2,6 +2,7 @@
 import { counted, fromRefName, sized } from '@cairn/core'
 import { capitalized, goneMachines, machinesText, namesOf, nextCopyOf, sleepers } from './machines.ts'
 import type { Copies, CountedBackup, ScheduleState, Summary, SummaryInput } from './types.ts'
+import { unscheduledFindings } from './unscheduled.ts'
 import { backupText, nameList, shortName, spelled, timeText } from './wording.ts'
 
 /** The share of the quota from which it is nearly full, as for the alert. */
@@ -55,6 +56,21 @@ function copyFinding(input: SummaryInput, backup: CountedBackup, subject: string
   return { tone: 'warn', title, text: `${text} yet.${more}` }
 }
 
+/** What is known of the weakest backup while no other machine is reachable. Undefined if nothing is. */
+export function isolatedCopies(input: SummaryInput): { text: string; isOnlyHere: boolean } | undefined {
+  const { backups = [], nowMs } = input
+  const elsewhere = ({ copies }: CountedBackup) => copies?.elsewhere ?? -1
+  const [weakest] = backups.toSorted((a, b) => elsewhere(a) - elsewhere(b) || a.atMs - b.atMs)
+  if (weakest?.copies === undefined || weakest.copies.total === 0) return undefined
+  const { name, atMs, copies } = weakest
+  const it = `Your ${backupText(backups.length > 1 ? name : undefined)} of ${timeText(atMs, nowMs)}`
+  if (copies.elsewhere > 0)
+    return { text: `${it} is on ${whereText(input, weakest, copies)}, as last seen.`, isOnlyHere: false }
+  if (copies.isAsleep) return undefined
+  const earlier = 'Earlier backups that were copied stay on the machines that are off.'
+  return { text: `${it} is not known to be on another machine yet. ${earlier}`, isOnlyHere: true }
+}
+
 function missing(input: SummaryInput, subject: string): Summary {
   const gone = nameList(namesOf(goneMachines(input)), 'and')
   const text = gone === '' ? 'Run the backup again.' : `Run the backup again, or have ${gone} switched on.`
@@ -89,7 +105,8 @@ export function runFindings(input: SummaryInput): Summary[] {
   return [
     ...quotaFindings(input),
     ...schedules.flatMap((schedule) => scheduleFinding(input, schedule) ?? []),
-    ...backups.filter(({ unread }) => unread > 0).map(incomplete)
+    ...backups.filter(({ unread }) => unread > 0).map(incomplete),
+    ...unscheduledFindings(input)
   ]
 }
 

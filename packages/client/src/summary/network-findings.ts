@@ -1,7 +1,9 @@
 /** The sentences about this machine, about names that cannot be used, and about all stored data. */
 import type { NameProblem } from '@cairn/blocks/api'
 import { counted } from '@cairn/core'
+import { isolatedCopies } from './backup-findings.ts'
 import { leastCopies } from './copies.ts'
+import { isStuck, lostVoters } from './diagnosis.ts'
 import {
   addMachine,
   goneMachines,
@@ -33,15 +35,16 @@ export function causeFindings(input: SummaryInput): Summary[] {
 }
 
 /** A laptop without a connection knows nothing of the others, so it must not report them as lost. */
-export function isolationFinding(network: Network, areBackupsFailing: boolean): Summary | undefined {
+export function isolationFinding(network: SummaryInput, areBackupsFailing: boolean): Summary | undefined {
   if (!isAmongFriends(network) || !isIsolated(network)) return undefined
-  const [title, text] = [
-    'No other machine is reachable',
-    'Until one is, your data cannot be checked or copied.'
-  ]
+  const title = 'No other machine is reachable'
+  const { text, isOnlyHere } = isolatedCopies(network) ?? {
+    text: 'Until one is, your data cannot be checked or copied. What was copied before stays where it is.',
+    isOnlyHere: false
+  }
   if (areBackupsFailing) return bad(title, text, "Check this machine's connection.", 'machines')
   const action = { text: "If others are on, check this machine's connection.", subject: 'machines' } as const
-  return { tone: 'unknown', title, text, action }
+  return { tone: isOnlyHere ? 'warn' : 'unknown', title, text, action }
 }
 
 export function diskFindings({ status: { disks = [], usage } }: Network): Summary[] {
@@ -75,10 +78,12 @@ export function nameFindings(network: Network): Summary[] {
 
 function quorumFinding(network: Network, blocked: readonly NameProblem[]): Summary {
   const asleep = new Set(namesOf(sleepers(network)))
-  const lostVoters = ({ offline }: NameProblem) => offline.filter((name) => !asleep.has(name))
-  const stuck = blocked.filter((one) => 2 * lostVoters(one).length >= one.voters)
+  const stuck = blocked.filter((one) => isStuck(one, asleep))
   if (stuck.length > 0) {
-    const names = nameList(stuck.flatMap(lostVoters), 'and')
+    const names = nameList(
+      stuck.flatMap((one) => lostVoters(one, asleep)),
+      'and'
+    )
     // A lockout or a lost relay has another remedy.
     const action = stuck.every(({ command }) => command.includes('recover'))
       ? `Switch ${names} on. After a permanent loss, follow the details.`

@@ -43,6 +43,9 @@ export interface ScheduleState {
   isPaused?: boolean | undefined
 }
 
+/** By the name of each backup that has a record: the time between its scheduled runs, ms, if it had any. */
+export type Intervals = ReadonlyMap<string, number | undefined>
+
 export interface Network {
   status: NodeStatus
   peers: readonly PeerInfo[]
@@ -53,6 +56,8 @@ export interface SummaryInput extends Network {
   backups: readonly CountedBackup[] | undefined
   /** Those of this machine. Undefined if they could not be read. */
   schedules: readonly ScheduleState[] | undefined
+  /** Undefined unless `schedules` are all those of the node that has given the status. */
+  intervals?: Intervals | undefined
   /** The user has stored nothing. The status cannot always tell, because a sign-in stores a few blocks. */
   isEmpty?: boolean | undefined
   nowMs: number

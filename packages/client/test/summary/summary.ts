@@ -145,10 +145,36 @@ test('what is not known is not called safe', () => {
     'busy: Your backup of 17:32 is on at least one other machine.'
   )
   assert.match(amongFriends({}, { backups: undefined }), /^unknown: /)
-  assert.match(amongFriends(problem({}), ALONE, has(3, 2)), /^unknown: Until one is/)
+  assert.match(amongFriends(problem({}), ALONE, { backups: [backup(undefined)] }), /^unknown: Until one is/)
   assert.match(textOf({ verdict: 'under-replicated' }), /^unknown: No copy is known to be missing/)
   assert.match(amongFriends(quota(0)), /^warn: Your folders are not protected/)
   assert.match(amongFriends({}), /^calm: .* You have no backup yet\.$/)
+})
+
+test('while all others are off, the sentence still says where the backup is', () => {
+  const alone = (total: number, elsewhere: number) => amongFriends(problem({}), ALONE, has(total, elsewhere))
+  assert.match(alone(3, 2), /^unknown: Your backup of 17:32 is on two other machines, as last seen\./)
+  assert.match(alone(1, 0), /^warn: .* not known to be on another machine yet\. Earlier backups .* stay on/)
+})
+
+test('a backup that has lost its schedule is not green, unless another machine runs it', () => {
+  const of = (fields: Partial<CountedBackup>, ...more: Partial<SummaryInput>[]) => {
+    const backups = [backup({ total: 3, elsewhere: 2 }, fields)]
+    return amongFriends({}, { backups, intervals: new Map([['docs', 3_600_000]]) }, ...more)
+  }
+  assert.is(
+    of({}),
+    'warn: Your backup "docs" is no longer scheduled, so changes since 17:32 are not saved. ' +
+      '> Schedule it again, or remove it.'
+  )
+  assert.match(of({}, { intervals: new Map() }), /^warn: .* has no schedule/, 'its states were brought back')
+  assert.match(of({ source: undefined }), /^warn: .* no longer scheduled/, 'its machine was expelled')
+  assert.match(of({ source: 'ann', atMs: at(14, 9) }, GONE), /^warn: .* has stopped running.* > Check ann/)
+  assert.match(of({ source: 'ann', atMs: at(1, 9) }), /^warn: .* has stopped running/)
+  assert.match(of({ source: 'ann', atMs: at(12, 9) }, ASLEEP), /^calm/)
+  assert.match(of({}, schedule({})), /^calm/)
+  assert.match(of({}, { intervals: new Map([['docs', undefined]]) }), /^calm/, 'it never had one')
+  assert.match(of({}, { intervals: undefined }), /^calm/, 'the user may not see the schedules')
 })
 
 test('several backups share a sentence, unless one is weaker', () => {
@@ -231,6 +257,16 @@ test('the diagnosis has neither ciphertext nor internal names, and no line twice
     { text: 'an encrypted name: no quorum, run: ', command: 'cairn recover' },
     { text: 'the states of a backup: no quorum, run: ', command: 'cairn recover' }
   ])
+})
+
+test('the diagnosis advises no recovery while the sleepers can bring the quorum back', () => {
+  const problems = [{}, { title: 'photos' }].flatMap((fields) => problem(fields).nameProblems ?? [])
+  const absent = (state: 'asleep' | 'gone') =>
+    ['ann', 'cat'].map((name) => ({ peer: name, name, state, goneInMs: 0 })) as NodeStatus['absent']
+  const text =
+    'an encrypted name and photos: no quorum until ann or cat wakes. Updates wait; nothing needs to be done.'
+  assert.equal(problemLines(problems, absent('asleep')), [{ text, command: '' }])
+  assert.is(problemLines(problems, absent('gone'))[0]?.command, 'cairn recover')
 })
 
 test('copies count as elsewhere only if each block has them', () => {

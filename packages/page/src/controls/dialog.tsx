@@ -100,7 +100,7 @@ export const confirmed: Confirm = async ({ title, text, action }) => {
   const accept = (): void => {
     isConfirmed = true
   }
-  const isDanger = /^(Delete|Overwrite|Purge|Remove|Replace|Revoke)/.test(action)
+  const isDanger = /^(Delete|Expel|Overwrite|Purge|Remove|Replace|Revoke)/.test(action)
   await openDialog(
     <Dialog title={title} action={action} isDanger={isDanger} submit={accept}>
       <p>{printable(text)}</p>

@@ -1,5 +1,5 @@
 /** The people of a network of friends: their space, their last contact, and when their machines were on. */
-import { quotaText } from '@cairn/core'
+import { quotaText, sized } from '@cairn/core'
 import { type PersonUsage, personName, personUsageText } from '@cairn/core/internal'
 import { useLoaded } from '../controls/action.tsx'
 import { api } from '../state/api.ts'
@@ -7,6 +7,7 @@ import { type Peer, peers, status } from '../state/state.ts'
 import { stateText } from '../text/network-map.ts'
 import { printable } from '../text/printable.ts'
 import { ago } from '../text/times.ts'
+import { Expel } from './expel.tsx'
 import { UptimeLegend, UptimeStrip } from './uptime-strip.tsx'
 
 /** The answer of `GET /v1/nodes/uptime`. */
@@ -39,21 +40,41 @@ export function People() {
       {failure}
       <ul>
         {people
+          .filter((person) => !isFormer(person))
           .toSorted((a, b) => rank(a).localeCompare(rank(b)))
           .map((person) => (
             <Person key={person.nodes[0]?.id} person={person} uptime={uptime} />
           ))}
       </ul>
+      <Former people={people.filter(isFormer)} />
       {(uptime?.nodes.length ?? 0) > 0 && <UptimeLegend />}
     </section>
   )
 }
 
-function contactText(machines: readonly Peer[], { offeredBytes }: PersonUsage): string {
+function isFormer({ isSelf, nodes, offeredBytes }: PersonUsage): boolean {
+  const isMember = (id: string) => peers.value.some((peer) => peer.id === id && peer.state !== 'left')
+  return !isSelf && offeredBytes === 0 && !nodes.some(({ id }) => isMember(id))
+}
+
+/** The keys that a person has replaced are among them, so they are not listed as people. */
+function Former({ people }: { people: readonly PersonUsage[] }) {
+  const bytes = people.reduce((sum, { usedBytes = 0 }) => sum + usedBytes, 0)
+  if (bytes === 0) return null
+  const names = new Set(people.flatMap(({ nodes }) => nodes.map(({ name }) => printable(name))))
+  return (
+    <p class="person soft small">
+      Data of former machines and replaced keys ({[...names].join(', ')}) still uses {sized(bytes)} with all
+      copies.
+    </p>
+  )
+}
+
+function contactText(machines: readonly Peer[]): string {
   if (machines.some(isOnline)) return 'Online now'
   const agoMs = Math.min(...machines.map(({ goneMs = Number.POSITIVE_INFINITY }) => goneMs))
   if (Number.isFinite(agoMs)) return `Last contact ${ago(agoMs)}`
-  return machines.length === 0 && offeredBytes === 0 ? 'No longer in the network' : 'No recent contact'
+  return 'No recent contact'
 }
 
 function Person({ person, uptime }: { person: PersonUsage; uptime: Uptime | undefined }) {
@@ -63,7 +84,7 @@ function Person({ person, uptime }: { person: PersonUsage; uptime: Uptime | unde
     <li class="person" aria-label={name}>
       <header>
         <h3>{name}</h3>
-        <span class="soft small">{contactText(machines, person)}</span>
+        <span class="soft small">{contactText(machines)}</span>
       </header>
       <div class="person-row">
         <p class="soft small">{personUsageText(person)}</p>
@@ -78,12 +99,13 @@ function Person({ person, uptime }: { person: PersonUsage; uptime: Uptime | unde
       <ul>
         {person.nodes.map(({ id, name }) => {
           const machine = machines.find((peer) => peer.id === id)
+          const state = machine ? stateText(machine, Date.now()) : 'gone'
           const hours = uptime?.nodes.find((node) => node.id === id)?.hours
           return (
             <li key={id} class="person-row">
               <p class="small">
-                {printable(name)}{' '}
-                <span class="soft">{machine ? stateText(machine, Date.now()) : 'gone'}</span>
+                {printable(name)} <span class="soft">{state}</span>{' '}
+                {machine && <Expel machine={machine} state={state} />}
               </p>
               {uptime && hours && (
                 <UptimeStrip name={printable(name)} startMs={uptime.startMs} hours={hours} />

@@ -14,20 +14,15 @@ import { connectionError, repairHistory, route, status } from '../state/state.ts
 import { countedBackups, summaries } from '../state/summary.ts'
 import { printable } from '../text/printable.ts'
 import { hashOfSection } from '../text/route.ts'
-import { sentence } from '../text/verdict.ts'
+import { NOT_RUNNING, sentence } from '../text/verdict.ts'
 import { RepairChart } from './repair-chart.tsx'
 import { Stones } from './replica-stones.tsx'
 
 const SECTION_OF = { backups: 'Backups', machines: 'Nodes' } as const
 
-const UNREACHABLE: Summary = {
-  tone: 'unknown',
-  title: 'Not checked',
-  text: 'Cairn does not answer on this machine, so your data cannot be checked.'
-}
-
 /** What was true at the last poll may no longer be. */
-const current = () => summaries.value && (connectionError.value ? [UNREACHABLE] : summaries.value)
+const current = (): readonly Summary[] | undefined =>
+  connectionError.value ? [NOT_RUNNING] : summaries.value
 
 /** The verdict in the top bar, on the pages that have no banner. */
 export function VerdictLink() {
@@ -35,14 +30,15 @@ export function VerdictLink() {
   if (summary === undefined) return null
   return (
     <a href={hashOfSection('Nodes')} class={`pill tone-${summary.tone}`}>
-      <span aria-live="polite">{summary.title}</span>
+      <span aria-live="polite">{summary === NOT_RUNNING ? 'Not running' : summary.title}</span>
     </a>
   )
 }
 
 export function Verdict() {
   const [summary, ...further] = current() ?? []
-  if (summary === undefined || status.value === undefined) {
+  const known = connectionError.value ? undefined : status.value
+  if (summary === undefined) {
     return (
       <section class="verdict" aria-busy="true">
         <p class="soft">Checking your data…</p>
@@ -51,7 +47,7 @@ export function Verdict() {
   }
   return (
     <section class={`verdict tone-${summary.tone}`} aria-label="Safety of your data">
-      <Stones {...copiesShown(status.value)} />
+      <Stones {...(known ? copiesShown(known) : { copies: 0, wanted: status.value?.wanted ?? 1 })} />
       <div>
         {/* screen readers announce each change */}
         <div role="status">
@@ -62,11 +58,13 @@ export function Verdict() {
         {further.length > 0 && (
           <p class="further">{counted(further.length, 'more problem')}: see the details.</p>
         )}
-        <details>
-          <summary>Details</summary>
-          <Diagnosis status={status.value} further={further} />
-          <RepairChart history={repairHistory.value} />
-        </details>
+        {known && (
+          <details>
+            <summary>Details</summary>
+            <Diagnosis status={known} further={further} />
+            <RepairChart history={repairHistory.value} />
+          </details>
+        )}
       </div>
     </section>
   )
@@ -90,7 +88,7 @@ function Remedy({ action: { text, subject } }: { action: Action }) {
 }
 
 function Diagnosis({ status, further }: { status: NodeStatus; further: readonly Summary[] }) {
-  const { reason, bytes, blocks, disks = [], clockProblem, nameProblems } = status
+  const { reason, bytes, blocks, disks = [], clockProblem, nameProblems, absent } = status
   const lines = [
     ...further.map(({ title, text, action }) => `${title}. ${text} ${action?.text}`),
     ...backupProblems.value,
@@ -104,7 +102,7 @@ function Diagnosis({ status, further }: { status: NodeStatus; further: readonly 
       {lines.map((line) => (
         <li key={line}>{printable(sentence(withoutCiphertext(line)))}</li>
       ))}
-      {problemLines(nameProblems).map(({ text, command }) => (
+      {problemLines(nameProblems, absent).map(({ text, command }) => (
         <li key={text + command}>
           {printable(text)}
           <code>{printable(command)}</code>

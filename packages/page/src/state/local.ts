@@ -1,7 +1,7 @@
 /** Local authority: the key that `cairn open` gives to a browser on the node's machine, and its calls. */
 import { computed, signal } from '@preact/signals'
 import type { LocalCalls } from '../text/local-calls.ts'
-import { authorization, jsonOf } from './api.ts'
+import { authorization, jsonOf, request as send } from './api.ts'
 import { isOwner } from './state.ts'
 
 const KEY_STORAGE_KEY = 'cairn-local-key'
@@ -34,7 +34,7 @@ export async function revokeLocalKey(): Promise<void> {
 
 async function post(name: string, request: object, abort?: AbortSignal): Promise<Response> {
   const key = localKey.peek()
-  const response = await fetch(`/v1/local/${name}`, {
+  const response = await send(`/v1/local/${name}`, {
     method: 'POST',
     headers: { ...authorization(), 'content-type': 'application/json', 'cairn-local-key': key ?? '' },
     body: JSON.stringify(request),

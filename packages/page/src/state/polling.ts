@@ -5,6 +5,7 @@
 import { CairnError, type Client, type NodeEvent, type NodeStatus } from '@cairn/client'
 import { isError } from '@cairn/core'
 import { lineOf } from '../text/activity.ts'
+import { unansweredRequests } from './api.ts'
 import { loadLossImpact } from './loss-impact.ts'
 import { countCopies, loadNames, names } from './names.ts'
 import { loadSchedules } from './schedules.ts'
@@ -39,7 +40,12 @@ export function startPolling(
   // The summary covers new or unlocked names only after the next poll.
   const unsubscribe = names.subscribe(() => setTimeout(() => wake(), DEBOUNCE_MS))
   signal.addEventListener('abort', unsubscribe, { once: true })
-  void listen(client, { signal, onEvent })
+  // The banner must not outlast the node by a whole pause.
+  const onSilence = (): void => {
+    if (connectionError.peek() === undefined) setTimeout(() => wake(), DEBOUNCE_MS)
+  }
+  signal.addEventListener('abort', unansweredRequests.subscribe(onSilence), { once: true })
+  void listen(client, { signal, onEvent, onSilence })
   void poll(client, { signal, pause, onChange })
 }
 
@@ -51,7 +57,7 @@ interface PollOptions {
 
 async function listen(
   client: Client,
-  { signal, onEvent }: { signal: AbortSignal; onEvent: (event: NodeEvent) => void }
+  { signal, onEvent, onSilence }: { signal: AbortSignal; onEvent(event: NodeEvent): void; onSilence(): void }
 ): Promise<void> {
   while (!signal.aborted) {
     try {
@@ -59,6 +65,7 @@ async function listen(
     } catch {
       // The polling loop gets the same error and reports it.
     }
+    onSilence()
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
   }
 }
@@ -69,6 +76,8 @@ async function poll(client: Client, { signal, pause, onChange }: PollOptions): P
     try {
       const [info, members] = await Promise.all([client.node(), client.peers()])
       if (signal.aborted) return
+      // After `cairn key replace`, the encryption key and the names in this page are the old ones.
+      if (node.value !== undefined && node.value.id !== info.id) return location.reload()
       node.value = info
       updatePeers(members, Date.now())
       // A status says nothing of a backup that is listed after it.
@@ -80,7 +89,7 @@ async function poll(client: Client, { signal, pause, onChange }: PollOptions): P
       if (connectionError.value !== undefined) onChange()
       connectionError.value = undefined
       updateStatus(safety, Date.now())
-      updateSummary(client, { status: safety, peers: members }, listed)
+      await updateSummary(client, { status: safety, peers: members }, listed)
       isSettled = listed === names.value && (safety.verdict === 'healthy' || waitsForSleepers(safety))
       void loadLossImpact()
       void countCopies()

@@ -24,12 +24,16 @@ export const backupProblems = computed(() => [
   ...schedules.value.flatMap(({ problems = [] }) => problems)
 ])
 
+/** False while `schedules` is empty only because the user may not see them, or is not signed in yet. */
+export const areSchedulesKnown = signal(false)
+
 export async function loadSchedules(): Promise<void> {
   try {
     const maySee = isOwner.value && !rights.value.issuedElsewhere
     schedules.value = maySee
       ? (await api<{ schedules: Schedule[] }>('GET', 'backup-schedules')).schedules
       : []
+    areSchedulesKnown.value = maySee
     loadError.value = undefined
   } catch (error) {
     loadError.value = `could not check the backups: ${(error as Error).message}`

@@ -2,6 +2,7 @@
 import { unwrapSecret } from '@cairn/blocks/internal'
 import { CairnError, createClient } from '@cairn/client'
 import { hashOfSection, parseRoute } from '../text/route.ts'
+import { request } from './api.ts'
 import { chooseFrontPage } from './front-page.ts'
 import { revokeLocalKey, setLocalKey } from './local.ts'
 import { loadNames } from './names.ts'
@@ -87,7 +88,7 @@ async function useSignInLink(
 }
 
 async function exchange(code: string): Promise<SignInReply> {
-  const response = await fetch('/v1/sign-in', {
+  const response = await request('/v1/sign-in', {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ code })
@@ -157,7 +158,7 @@ function restartPolling(): void {
 }
 
 async function rightsOf(token: string): Promise<Rights> {
-  const response = await fetch('/v1/token', { headers: { authorization: `Bearer ${token}` } })
+  const response = await request('/v1/token', { headers: { authorization: `Bearer ${token}` } })
   const reply = (await response.json()) as Rights & { error?: { message: string } }
   if (response.ok) return reply
   const code = response.status === 401 ? 'UNAUTHORIZED' : 'UNREACHABLE'

@@ -4,14 +4,17 @@ import {
   type Copies,
   copiesByCount,
   copiesByNetwork,
+  type Intervals,
   type LatestBackup,
   latestBackups,
   type Network,
+  recordedIntervals,
   summarize
 } from '@cairn/client/internal'
 import { computed, signal } from '@preact/signals'
 import { isEmpty, type NameEntry, REST_FACTOR } from './names.ts'
-import { loadError, schedules } from './schedules.ts'
+import { areSchedulesKnown, loadError, schedules } from './schedules.ts'
+import { encryptionKey } from './state.ts'
 
 interface Count {
   /** Undefined if the count has failed. */
@@ -22,9 +25,13 @@ interface Count {
   repeatAtMs: number
 }
 
-const polled = signal<(Network & { backups: LatestBackup[] | undefined; nowMs: number }) | undefined>(
-  undefined
-)
+interface Poll extends Network {
+  backups: LatestBackup[] | undefined
+  intervals: Intervals | undefined
+  nowMs: number
+}
+
+const polled = signal<Poll | undefined>(undefined)
 /** By root. Only the latest states have an entry. */
 const counts = signal<ReadonlyMap<string, Count>>(new Map())
 let isCounting = false
@@ -49,23 +56,25 @@ export const summaries = computed(
       ...polled.value,
       backups: countedBackups.value,
       schedules: loadError.value === undefined ? schedules.value : undefined,
+      intervals: areSchedulesKnown.value ? polled.value.intervals : undefined,
       isEmpty: isEmpty.value
     })
 )
 
 /** @param names listed before the status was read. Undefined if they could not be. */
-export function updateSummary(
+export async function updateSummary(
   client: Client,
   network: Network,
   names: readonly NameEntry[] | undefined
-): void {
+): Promise<void> {
   const nowMs = Date.now()
   const listing = names && {
     refs: names.flatMap(({ ref }) => ref ?? []),
     pins: names.flatMap(({ pin }) => pin ?? [])
   }
   const backups = listing && latestBackups(listing, network, nowMs)
-  polled.value = { ...network, backups, nowMs }
+  const intervals = listing && (await recordedIntervals(listing.refs, encryptionKey.value))
+  polled.value = { ...network, backups, intervals, nowMs }
   if (isCounting) return
   isCounting = true
   void recount(client, network, backups ?? []).finally(() => {

@@ -30,14 +30,22 @@ export function lock(): void {
   encryptionKey.value = undefined
 }
 
-/** @throws Error if the node does not open the wrapping key */
+/**
+ * A stored key that the node can never open again, as after `cairn key replace`, is dropped.
+ * @throws Error if the node does not open the wrapping key for another reason
+ */
 export async function unlockIfRemembered(): Promise<void> {
   const stored = localStorage.getItem(KEY_STORAGE_KEY)
   if (stored === null) return
   const [sealed = '', wrapped = ''] = stored.split(' ')
-  const secret = await unwrapSecret(wrapped, (await wrappingKeyOf({ sealed })).wrappingKey)
+  const opened = await wrappingKeyOf({ sealed }).catch((error: Error & { code?: string }) => {
+    if (error.code !== 'WRONG_SECRET') throw error
+  })
+  const secret = opened ? await unwrapSecret(wrapped, opened.wrappingKey) : undefined
   // The user may have locked or signed out meanwhile.
-  if (localStorage.getItem(KEY_STORAGE_KEY) === stored) encryptionKey.value = secret
+  if (localStorage.getItem(KEY_STORAGE_KEY) !== stored) return
+  if (secret === undefined) lock()
+  else encryptionKey.value = secret
 }
 
 /** The client for reads. Once the user has unlocked, it decrypts names and content. */

@@ -54,18 +54,19 @@ interface NameRoot {
   key: string
   name: string
   root: { toString(): string }
+  isLocked?: boolean
 }
 
-/** Names that were added, updated or removed between two polls. */
+/** Names that were added, updated or removed between two polls, without those that are locked. */
 export function nameLines(before: readonly NameRoot[], now: readonly NameRoot[], atMs: number): Activity[] {
   const roots = new Map(before.map(({ key, root }) => [key, `${root}`]))
   const keys = new Set(now.map(({ key }) => key))
-  const changed = now.flatMap(({ key, name, root }): Activity[] => {
+  const changed = now.flatMap(({ key, name, root, isLocked }): Activity[] => {
     const was = roots.get(key)
-    if (was === `${root}`) return []
+    if (isLocked || was === `${root}`) return []
     return [{ atMs, tone: 'plain', text: `${name} ${was === undefined ? 'was added' : 'was updated'}.` }]
   })
-  const removed = before.filter(({ key }) => !keys.has(key))
+  const removed = before.filter(({ key, isLocked }) => !isLocked && !keys.has(key))
   return [
     ...changed,
     ...removed.map(({ name }): Activity => ({ atMs, tone: 'plain', text: `${name} was removed.` }))

@@ -1,4 +1,13 @@
 /** The reason of the node's verdict, split into clauses and formatted as sentences. */
+import type { Summary } from '@cairn/client/internal'
+
+/** The verdict while the page's own node does not answer. */
+export const NOT_RUNNING = {
+  tone: 'unknown',
+  title: 'Cairn is not running, or cannot be reached',
+  text: 'Your data cannot be checked, and a stopped Cairn makes no backups.',
+  action: { text: 'Open it from the applications menu, or run cairn start.', subject: 'details' }
+} as const satisfies Summary
 
 /**
  * Separates the reason of a healthy network from the reservations that the node appends to it, as in

@@ -15,14 +15,16 @@ story('each step of a node failure is logged once', () => {
   )
 })
 
-story('added, changed and removed names are logged', () => {
+story('added, changed and removed names are logged, unless they are locked', () => {
   const before = [
     { key: '1', name: 'photos', root: 'a' },
-    { key: '2', name: 'notes', root: 'b' }
+    { key: '2', name: 'notes', root: 'b' },
+    { key: '4', name: 'Encrypted', root: 'e', isLocked: true }
   ]
   const now = [
     { key: '1', name: 'photos', root: 'c' },
-    { key: '3', name: 'films', root: 'd' }
+    { key: '3', name: 'films', root: 'd' },
+    { key: '5', name: 'Encrypted', root: 'f', isLocked: true }
   ]
   assert.equal(
     nameLines(before, now, 1).map(({ text }) => text),
