@@ -143,14 +143,12 @@ async function restore(page: Page, { folder }: Computer): Promise<void> {
 const goToSection = (page: Page, name: string) =>
   press(link(page.getByRole('navigation', { name: 'Sections' }), name))
 
-/** Half of the machines are off, so the page asks twice. */
 async function expelLaptop(page: Page): Promise<void> {
   await goToSection(page, 'Nodes')
   await button(page, 'Expel laptop').waitFor()
   await reviewBoth(page, 'lost-machine')
   await press(button(page, 'Expel laptop'))
   await submitByKeyboard(page, 'Expel laptop?', 'Expel')
-  await submitByKeyboard(page, 'Most machines do not answer', 'Expel anyway')
   await page.getByText(/^Expelled laptop\./).waitFor()
 }
 

@@ -48,7 +48,7 @@ export function problemLines(
     'and'
   )
   const awaited = nameList(waiting.flatMap(sleepingVoters), 'or')
-  const text = `${titles}: no quorum until ${awaited} wakes. Updates wait; nothing needs to be done.`
+  const text = `${titles}: no quorum until ${awaited} wakes. Wait, or expel one that is lost.`
   return [...lines, { text, command: '' }]
 }
 

@@ -264,7 +264,7 @@ test('the diagnosis advises no recovery while the sleepers can bring the quorum 
   const absent = (state: 'asleep' | 'gone') =>
     ['ann', 'cat'].map((name) => ({ peer: name, name, state, goneInMs: 0 })) as NodeStatus['absent']
   const text =
-    'an encrypted name and photos: no quorum until ann or cat wakes. Updates wait; nothing needs to be done.'
+    'an encrypted name and photos: no quorum until ann or cat wakes. Wait, or expel one that is lost.'
   assert.equal(problemLines(problems, absent('asleep')), [{ text, command: '' }])
   assert.is(problemLines(problems, absent('gone'))[0]?.command, 'cairn recover')
 })
