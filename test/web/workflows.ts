@@ -60,6 +60,7 @@ page(
       await page.getByText('Sign out').waitFor()
       assert.is(page.url(), `${node.url}/`, 'the code is gone from the address')
       await page.getByText('Ready for your first files').waitFor()
+      await heading(page, 'Files').waitFor() // the front page is chosen apart from the first poll
       await review(page, 'empty')
 
       await pickFile(page, () => button(page, 'Upload').click(), 'sea.webm', await film(page))
