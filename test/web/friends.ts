@@ -11,7 +11,6 @@ import type { Locator, Page } from 'playwright-core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Computer, requestedWords, withComputers, writeDownPhrase } from '../support/computers.ts'
-import { eventually } from '../support/eventually.ts'
 import {
   button,
   dialog,
@@ -160,30 +159,6 @@ async function loseSchedule(page: Page, computer: Computer): Promise<void> {
   assert.match((await computer.run('status')).stdout, warning)
 }
 
-/** The open page must give up the old encryption key, and then say that its node has stopped. */
-async function replaceKeysAndStop(page: Page, computer: Computer): Promise<void> {
-  const hasStoredKey = "localStorage.getItem('cairn-wrapped-key') !== null"
-  assert.ok(await page.evaluate(hasStoredKey))
-  assert.is((await computer.run('key', 'replace', '--yes')).exit, 0)
-  await eventually(
-    'the page drops the old key',
-    60_000,
-    () =>
-      page.evaluate(hasStoredKey).then(
-        (has) => !has,
-        () => false
-      ) // it fails during the reload
-  )
-  await heading(page, 'new-laptop (you)').waitFor()
-  assert.equal(await page.getByRole('alert').allTextContents(), [])
-  await reviewBoth(page, 'keys-replaced')
-  await goToSection(page, 'Backups')
-  await computer.switchOff()
-  await region(page, 'Safety of your data').getByText('Cairn is not running').waitFor()
-  assert.is(await page.getByText('Failed to fetch').count(), 0)
-  await reviewBoth(page, 'stopped')
-}
-
 test('from an invite to a scheduled backup, and to its restore on another computer', () =>
   withComputers((add) =>
     inBrowser('about:blank', async (watched) => {
@@ -254,7 +229,6 @@ test('from an invite to a scheduled backup, and to its restore on another comput
       assert.equal(stdout.match(/\blaptop\S*/g)?.sort(), ['laptop', 'laptop-2'], stdout)
       await expelLaptop(page)
       await loseSchedule(page, successor)
-      await replaceKeysAndStop(page, successor)
     })
   ))
 

@@ -1,0 +1,49 @@
+// limit: 300 s
+// beside others
+/** A page that stays open while its node replaces its keys, and then stops. */
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { test } from 'uvu'
+import * as assert from 'uvu/assert'
+import { withComputers } from '../support/computers.ts'
+import { lastJson } from '../support/nodes.ts'
+import { button, goTo, heading, inBrowser, region, reviewBoth } from '../support/web-ui.ts'
+
+const STORED_KEY = "localStorage.getItem('cairn-wrapped-key')"
+
+test('the page gives up the old key quietly, and says that Cairn is not running', () =>
+  withComputers(async (add) => {
+    const computer = await add('laptop')
+    const run = async (...args: string[]): Promise<string> => {
+      const { exit, stdout, stderr } = await computer.run(...args)
+      assert.is(exit, 0, stderr)
+      return stdout
+    }
+    await run('start', '--friends', '-d', '--name', 'laptop', '--capacity', '3GB')
+    await run('key', 'phrase')
+    const url = lastJson(await run('open', '--no-browser', '--json')).url as string
+    // The page finds the restarted node only on the same port.
+    const settings = join(computer.home, 'cairn.toml')
+    const text = await readFile(settings, 'utf8')
+    await writeFile(settings, text.replace(/^port = 0$/m, `port = ${new URL(url).port}`))
+
+    await inBrowser(url, async ({ page }) => {
+      await button(page, 'New backup').waitFor()
+      assert.is.not(await page.evaluate(STORED_KEY), null)
+      await Promise.all([page.waitForEvent('load'), run('key', 'replace', '--yes')])
+      await button(page, 'New backup').waitFor()
+      assert.is(await page.evaluate(STORED_KEY), null)
+      await goTo(page, 'Nodes')
+      await heading(page, 'laptop (you)').waitFor()
+      assert.is(await region(page, 'People').getByRole('heading', { level: 3 }).count(), 1)
+      assert.equal(await page.getByRole('alert').allTextContents(), [])
+
+      await goTo(page, 'Backups')
+      await computer.switchOff()
+      await region(page, 'Safety of your data').getByText('Cairn is not running').waitFor()
+      assert.is(await page.getByText('Failed to fetch').count(), 0)
+      await reviewBoth(page, 'stopped')
+    })
+  }))
+
+test.run()
