@@ -41,7 +41,7 @@ test('the page gives up the old key quietly, and says that Cairn is not running'
       await goTo(page, 'Backups')
       await computer.switchOff()
       await region(page, 'Safety of your data').getByText('Cairn is not running').waitFor()
-      assert.is(await page.getByText('Failed to fetch').count(), 0)
+      assert.is(await page.getByRole('alert').count(), 1, 'each failed request is not reported again')
       await reviewBoth(page, 'stopped')
     })
   }))

@@ -1,5 +1,6 @@
 /** Hooks for loading data, for running a user's action with its progress and error, and for shortcuts. */
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { connectionError } from '../state/state.ts'
 import type { Report } from '../state/tasks.ts'
 import { printable } from '../text/printable.ts'
 import { sentence } from '../text/verdict.ts'
@@ -37,7 +38,12 @@ export function useLoaded<T>(load: (signal: AbortSignal) => Promise<T>, inputs: 
     )
     return () => controller.abort()
   }, [...inputs, round])
-  const failure = error !== undefined && (
+  // The page reports a node that does not answer at all. Once it is back, a failed load is repeated.
+  const isConnected = connectionError.value === undefined
+  useEffect(() => {
+    if (isConnected && error !== undefined) setRound((before) => before + 1)
+  }, [isConnected])
+  const failure = error !== undefined && isConnected && (
     <p class="trouble" role="alert">
       {printable(sentence(error.message))}
     </p>
