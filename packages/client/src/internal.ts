@@ -1,5 +1,6 @@
 /** Exports for Cairn's own packages, scripts and tests. They may change in any release. Browser-safe. */
 
+export { BACKUP_RECORD, openBackupRecord } from './names/backup-record.ts'
 export { provenRoot, writerOf } from './names/put-metadata.ts'
 export { copiesByCount, copiesByNetwork, type Listing, latestBackups, leastCopies } from './summary/copies.ts'
 export { problemLines, withoutCiphertext } from './summary/diagnosis.ts'

@@ -3,8 +3,9 @@
  * states are incomplete. It is committed with the root, so every machine finds it. The part with file names
  * is encrypted if the backup is. The format is in docs/internals/on-disk-format.md.
  */
-import { cidOf, HIDDEN_PREFIX, openLabel, sealLabel } from '@cairn/blocks'
+import { sealLabel } from '@cairn/blocks'
 import type { Client, Ref } from '@cairn/client'
+import { BACKUP_RECORD, openBackupRecord } from '@cairn/client/internal'
 import { BACKUP_REPORT, BACKUP_SETTINGS, backupReportOf, encodeBackupReport, METADATA_MAX } from '@cairn/core'
 import type { Skipped } from '../api/results.ts'
 import type { BackupRun, BackupSettings } from '../policy/settings.ts'
@@ -12,23 +13,19 @@ import type { BackupRun, BackupSettings } from '../policy/settings.ts'
 type Metadata = Ref['metadata']
 type Root = NonNullable<Ref['root']>
 
-const VERSION = 1
 const INCOMPLETE = 'backup.incomplete'
-/** The length limit of a metadata value, and the most values that the settings may take. */
+/** The length limit of a metadata value. */
 const VALUE_CHARS_MAX = 512
-const PARTS_MAX = 8
 /** Metadata keys left free for the marks that nodes add. */
 const FREE_KEYS = 2
 /** An incomplete state is listed by the last 33 bits of its CID, so that 64 states fit a value. */
 const SUFFIX_CHARS = 7
 const INCOMPLETE_MAX = 64
-/** The ciphertext is bound to no root, because other updates of the name copy it. */
-const NO_ROOT = cidOf(new Uint8Array(0))
 
 export interface BackupRecord extends Pick<BackupRun, 'mounts' | 'hasLastVersions' | 'interval'> {
   settings: BackupSettings
   /** The first paths that the last run left out. */
-  paths?: Record<keyof Skipped, string[]>
+  paths?: Record<keyof Skipped, string[]> | undefined
   /** The absolute paths of the last run. Version 0.3.0 recorded them only if there were several. */
   sources?: string[] | undefined
   /** True if there is a record, but it needs another encryption key or a newer version. */
@@ -47,16 +44,11 @@ export async function readBackupRecord(
   metadata: Metadata | undefined,
   secret: Uint8Array | undefined
 ): Promise<BackupRecord> {
-  let text = Array.from({ length: PARTS_MAX }, (_, i) => metadata?.[BACKUP_SETTINGS + i] ?? '').join('')
-  if (text === '') return { settings: {} }
-  if (secret !== undefined && text.startsWith(HIDDEN_PREFIX)) text = await openLabel(secret, NO_ROOT, text)
-  try {
-    const { v, settings, paths, sources, mounts, hasLastVersions, interval } = JSON.parse(text)
-    if (v === VERSION) return { settings: { ...settings }, paths, sources, mounts, hasLastVersions, interval }
-  } catch {
-    // Still encrypted, or overwritten by hand. The caller reports it.
-  }
-  return { settings: {}, isUnreadable: true }
+  const fields = await openBackupRecord<BackupRecord>(metadata, secret)
+  if (fields === undefined) return { settings: {}, isUnreadable: true }
+  if (Object.keys(fields).length === 0) return { settings: {} }
+  const { settings, paths, sources, mounts, hasLastVersions, interval } = fields
+  return { settings: { ...settings }, paths, sources, mounts, hasLastVersions, interval }
 }
 
 export function isIncomplete(root: Root, metadata: Metadata | undefined): boolean {
@@ -120,7 +112,7 @@ export async function withBackupRecord(
   const report = encodeBackupReport(root, { atMs, unread: unread.count, hidden: hidden.count, allowShrink })
   const entries = [...others, [BACKUP_REPORT, report]]
   if (incomplete.length > 0) entries.push([INCOMPLETE, incomplete.join(' ')])
-  const partsMax = Math.min(PARTS_MAX, METADATA_MAX - FREE_KEYS - entries.length)
+  const partsMax = Math.min(BACKUP_RECORD.partsMax, METADATA_MAX - FREE_KEYS - entries.length)
   // Without its exclusions, a schedule does not count as applied, so each run takes them from it again.
   const { exclude: _, scheduleMs: __, ...shortest } = settings
   const paths = { unread: unread.paths, hidden: hidden.paths }
@@ -142,10 +134,10 @@ export async function withBackupRecord(
 
 async function encodeParts(record: BackupRecord, secret: Uint8Array | undefined): Promise<string[]> {
   // ASCII only, so that a part has as many bytes as characters.
-  const json = JSON.stringify({ v: VERSION, ...record }).replace(
+  const json = JSON.stringify({ v: BACKUP_RECORD.version, ...record }).replace(
     /[^ -~]/g,
     (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
   )
-  const text = secret === undefined ? json : await sealLabel(secret, NO_ROOT, json)
+  const text = secret === undefined ? json : await sealLabel(secret, BACKUP_RECORD.root(), json)
   return text.match(new RegExp(`.{1,${VALUE_CHARS_MAX}}`, 'g')) ?? []
 }
