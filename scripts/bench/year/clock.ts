@@ -1,6 +1,6 @@
 /**
  * Compressed time. Each hour of the calendar is played as a few seconds, and the clocks catch up in jumps. A
- * jump breaks the transfers that are in flight, so it waits for a calm hour, but only for a limited time.
+ * jump disturbs the requests that are in flight, so it waits for a calm hour, but only for a limited time.
  */
 import { HOUR, SECOND, type Simulation } from '../../../test/simulation/scenario/simulate.ts'
 import { bytesBetween } from './meter.ts'
