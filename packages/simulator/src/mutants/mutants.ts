@@ -258,8 +258,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a replica is released on N - 1 promises',
     file: 'core/src/gc/release.ts',
-    find: 'if (own.promised.size < own.needed) continue',
-    put: 'if (own.promised.size < own.needed - 1) continue'
+    find: 'if (own.promised.size < own.needed || !isGuarded) continue',
+    put: 'if (own.promised.size < own.needed - 1 || !isGuarded) continue'
   },
   {
     name: 'a holder promises a block that it lacks',
