@@ -67,6 +67,7 @@ guard('only these routes answer without the token, and none of them changes anyt
     '/v1/clock',
     '/v1/upload-settings',
     '/v1/lending',
+    '/v1/locks',
     '/v1/disks',
     '/v1/pins',
     '/v1/usage',

@@ -14,7 +14,7 @@ import { scoped } from './support/scope.ts'
 const friends = suite('a network of friends')
 
 friends(
-  'it answers only what a public network answers, and what admission, quotas, sweeps, sleep and fsck need',
+  'it answers only what a public network answers, and what admission, quotas, GC, sleep and locks need',
   scoped(async (use) => {
     const among = use(await openNodes(1, { create: { personal: true } }))
     const strangers = use(await openNodes(1, { create: { rules: SEAT_RULES }, local: true }))
@@ -32,6 +32,9 @@ friends(
       'inventory-keys',
       'inventory-positions',
       'inventory-push',
+      'lock-fetch',
+      'lock-ids',
+      'lock-push',
       'release-now',
       'roster',
       'uptime'
