@@ -11,10 +11,11 @@ import { promisify } from 'node:util'
 import { readRunning, signalProcess, untilGone } from '@cairn/cli/internal'
 import type { Page } from 'playwright-core'
 import { COMMAND, cairn, cleanEnv, type Exit, inTempFolder } from '../../packages/cli/test/support/run.ts'
+import { reservePort } from '../../packages/node/test/support/ports.ts'
 import { button, heading } from './web-ui.ts'
 
 const GONE_MS = 30_000
-const SETTINGS = 'listen = ["127.0.0.1:0"]\nport = 0\nport-mapping = false\nnotify-desktop = false\n'
+const SETTINGS = 'port = 0\nport-mapping = false\nnotify-desktop = false\n'
 /** Starts the unit's command, unless the file `broken` exists. */
 const SYSTEMCTL = `#!/bin/sh
 test -e "$HOME/broken" && echo 'Failed to connect to bus' >&2 && exit 1
@@ -57,7 +58,8 @@ async function createComputer(root: string, name: string, children: ChildProcess
   const folder = join(root, name)
   const home = join(folder, '.cairn')
   await mkdir(home, { recursive: true })
-  await writeFile(join(home, 'cairn.toml'), SETTINGS)
+  // A node keeps its port across restarts, which is how its peers find it again.
+  await writeFile(join(home, 'cairn.toml'), `listen = ["127.0.0.1:${await reservePort()}"]\n${SETTINGS}`)
   const env = {
     HOME: folder,
     XDG_DATA_HOME: '',
