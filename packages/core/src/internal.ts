@@ -1,7 +1,7 @@
 /** Exports for Cairn's own packages, scripts and tests. They may change in any release. */
 
 export { isBanned } from './admission/ledger.ts'
-export { hasReachedHeadroom, isDeferringRepair } from './anti-entropy/headroom.ts'
+export { hasReachedHeadroom, isDeferringRepair, WRITE_WAIT_MS } from './anti-entropy/headroom.ts'
 export { type SleepingBlock, sleepingBlockOf } from './base/asleep.ts'
 export {
   CLOCK_TOLERANCE_MS,

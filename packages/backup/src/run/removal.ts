@@ -1,6 +1,6 @@
 /** Removal of a whole backup: its name, its states and its schedule. */
 import { CairnError } from '@cairn/core'
-import { LOCK_MS } from '@cairn/core/internal'
+import { LOCK_MS, networkKind } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { removeRecord } from '../policy/schedules.ts'
 import { partialOf, removePartial } from '../states/partial.ts'
@@ -35,7 +35,7 @@ export async function removeBackup(
     throw rivalError(rival, 'remove single states with cairn rm TITLE')
   const states = rival === undefined ? found.toReversed() : [] // an interruption leaves the newest
   const { id, network } = await client.node()
-  const isAmongFriends = network.personal === true && network.rules === undefined
+  const isAmongFriends = networkKind(network) === 'friends'
   const owners = isAmongFriends ? [id, ...(network.siblings ?? [])] : network.owner ? [network.owner] : []
   const isTrashed =
     !isPermanent && found.length > 0 && owners.length > 0 && names.every((ref) => owners.includes(ref.owner))

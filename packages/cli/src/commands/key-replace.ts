@@ -1,5 +1,6 @@
 /** `cairn key replace`: after a theft among friends, new keys that the thief has no share in. */
 import { CairnError, equalBytes } from '@cairn/core'
+import { networkKind } from '@cairn/core/internal'
 import type { Command } from 'commander'
 import { startDetached } from '../local/background.ts'
 import { quoted } from '../output/format.ts'
@@ -35,7 +36,7 @@ async function replace(session: Session, from: string | undefined, command: Comm
   const { readHome } = await import('@cairn/node')
   const { notAmongFriends, replaceIdentity } = await import('@cairn/node/internal')
   const network = (await readHome(home))?.network
-  if (network?.personal !== true || network.open) throw notAmongFriends()
+  if (network === undefined || networkKind(network) !== 'friends') throw notAmongFriends()
   const newSecret = from === undefined ? undefined : secretOf(await readPhrase(out, from))
   if (newSecret !== undefined && equalBytes(newSecret, (await readSecret(home)) ?? new Uint8Array())) {
     throw new CairnError('BAD_REQUEST', 'nothing was changed: that is the phrase that this machine has now', {

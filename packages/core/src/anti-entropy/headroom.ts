@@ -17,7 +17,7 @@ import { postponeListing } from './listing.ts'
 import type { Peer, Reconciler, RoundContext } from './state.ts'
 
 /** The time for a write that is on its way to the other holders, ms. An estimate. */
-const WRITE_WAIT_MS = 30_000
+export const WRITE_WAIT_MS = 30_000
 /** The longest wait for a holder that completes no sweep, ms. At 256 kbit/s, one takes over 70 s. */
 const SWEEP_WAIT_MS_MAX = 900_000
 

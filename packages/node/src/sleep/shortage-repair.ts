@@ -28,7 +28,8 @@ import {
   type Shortage,
   type ShortageView,
   shortagesOfSlot,
-  sleepingStoringMembers
+  sleepingStoringMembers,
+  WRITE_WAIT_MS
 } from '@cairn/core/internal'
 import { coalesce } from '../base/batcher.ts'
 import { freeBytesOf } from '../home/free-bytes.ts'
@@ -44,8 +45,6 @@ const QUEUED_MAX = 512
 const READ_SLOTS = 256
 /** Minimum interval between reviews, ms. */
 const REVIEW_INTERVAL_MS = 250
-/** The time that a put gets to deliver the other copies of a new block, ms. An estimate. */
-const WRITE_WAIT_MS = 30_000
 /** The time that sleeping holders get to fetch a new block, before a member stands in for them, ms. */
 const HOLDER_WAIT_MS = 12 * 3_600_000
 /** A peer that has slept within this time is taken for a laptop, ms. */
