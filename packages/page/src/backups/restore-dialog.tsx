@@ -87,7 +87,7 @@ function RestoreDialog({ item, initial }: { item: Restorable; initial: Destinati
   return (
     <Dialog title={`Restore ${title}`} action="Restore" submit={submit}>
       <p>
-        {what} into this folder, as of {moment(atMs)}. You are asked before a file is replaced.
+        {what} into this folder, as of {moment(atMs)}. Cairn asks before it replaces a file.
       </p>
       <FolderPicker path={folder} onChange={setFolder} absentText="This folder will be created." />
     </Dialog>
