@@ -27,6 +27,8 @@ export interface TestFile {
   untimed: boolean
   /** True if the file measures or changes state of its whole process. */
   ownProcess: boolean
+  /** True if the file adds network interfaces, which other files must not see. */
+  ownNetwork: boolean
   /** True if the file runs a fixed sample of a campaign, and all of it when `CAIRN_RELEASE` is set. */
   campaign: boolean
   /** True if only `npm run test:release` runs the file, unless it is named. */
@@ -59,7 +61,8 @@ export function importsUvu(source: string): boolean {
 /**
  * Reads a test's directives, each on its own line near the top. `// limit: 300 s` raises the time limit. `//
  * beside others` lets a file in test/ run concurrently with other files. `// own process` keeps a file out of
- * batches, `// campaign` includes it in `npm run test:release`, and `// release only` leaves it to that run.
+ * batches, and `// own network` also gives it a network namespace. `// campaign` includes it in `npm run
+ * test:release`, and `// release only` leaves it to that run.
  */
 export function describe(root: string, path: string): TestFile {
   const head = readFileSync(join(root, path), 'utf8').slice(0, HEAD_CHARS)
@@ -72,7 +75,8 @@ export function describe(root: string, path: string): TestFile {
     quick: declared === undefined,
     exclusive: path.startsWith('test/') && !declares('beside others'),
     untimed: UNTIMED.test(path),
-    ownProcess: declares('own process'),
+    ownProcess: declares('own process') || declares('own network'),
+    ownNetwork: declares('own network'),
     campaign: declares('campaign'),
     releaseOnly: declares('release only')
   }

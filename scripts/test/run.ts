@@ -29,6 +29,7 @@ import {
   type Owner,
   processesOf
 } from './leaks.ts'
+import { inOwnNetwork } from './own-network.ts'
 import { type Assignment, END_LINE } from './protocol.ts'
 
 export interface RunOptions {
@@ -115,7 +116,7 @@ export async function* runFiles(files: readonly TestFile[], options: RunOptions)
     // Tests compare paths, and the temporary directory of macOS is behind a symbolic link.
     const tmp = realpathSync(mkdtempSync(join(tmpdir(), 'cairn-t-')))
     const assignment = assignmentOf(file, options, tmp)
-    worker ??= startWorker(options, assignment.env)
+    worker ??= startWorker(file, options, assignment.env)
     const owner = { pid: worker.child.pid ?? -1, tmp }
     options.running?.add(owner)
     const limits = { limitMs: file.limitMs, lingerMs: options.lingerMs ?? LINGER_MS }
@@ -146,8 +147,10 @@ function assignmentOf(file: TestFile, { node, root }: RunOptions, tmp: string): 
   return { path, preloads: draws ? [join(root, SEEDED)] : [], env }
 }
 
-function startWorker({ node, root, background }: RunOptions, env: NodeJS.ProcessEnv): Worker {
-  const child = spawn(node, [...process.execArgv, WORKER], {
+function startWorker(file: TestFile, { node, root, background }: RunOptions, env: NodeJS.ProcessEnv): Worker {
+  const command = [node, ...process.execArgv, WORKER] as const
+  const [program, ...args] = file.ownNetwork ? inOwnNetwork(command) : command
+  const child = spawn(program, args, {
     cwd: root,
     env,
     // Its own process group, so that all of it can be killed. Windows has none, and instead ends attached

@@ -1,4 +1,5 @@
 // limit: 480 s
+// own network
 // beside others
 // campaign
 /** Real clients upload and download over a line of 100 Mbit/s, and every byte is compared. */

@@ -3,6 +3,7 @@
  * leaves, checked by Porcupine. Needs root and Go. The README describes longer runs.
  */
 // limit: 600 s
+// own network
 // campaign
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

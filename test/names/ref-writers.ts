@@ -6,6 +6,7 @@
  * again.
  */
 // limit: 180 s
+// own network
 // beside others
 import { hash } from 'node:crypto'
 import { copyFile, mkdir, rm } from 'node:fs/promises'

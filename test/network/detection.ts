@@ -3,6 +3,7 @@
  * killed process, and 15 s for one that is silent with its sockets open. A release adds cut links.
  */
 // limit: 480 s
+// own network
 // campaign
 import { setTimeout as wait } from 'node:timers/promises'
 import { suite } from 'uvu'

@@ -3,6 +3,7 @@
  * joining, and `detection.ts` for partitions.
  */
 // limit: 240 s
+// own network
 // beside others
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

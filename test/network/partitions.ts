@@ -4,6 +4,7 @@
  * minute after the last fault. `CAIRN_ROUNDS=200` runs more rounds, seeded by `CAIRN_SEED`.
  */
 // limit: 300 s
+// own network
 // release only
 import { randomBytes } from 'node:crypto'
 import { setTimeout as wait } from 'node:timers/promises'

@@ -90,6 +90,17 @@ runner('the files of a batch share a process, but not their environment', async 
   assert.equal(sum(outcomes), { passed: 2, failed: 0, skipped: 0 }, outcomes.map(report).join('\n'))
 })
 
+runner('a file that adds network interfaces declares its own network', () => {
+  const adding = findTests(root).filter(({ path }) =>
+    /\b(?:spaces|hub)\(/.test(readFileSync(join(root, path), 'utf8'))
+  )
+  assert.ok(adding.length > 0)
+  assert.equal(
+    adding.filter(({ ownNetwork }) => !ownNetwork).map(({ path }) => path),
+    []
+  )
+})
+
 runner('a file that declares its own process is alone in its batch', () => {
   const own = batched(findTests(root)).filter((batch) => batch.some(({ ownProcess }) => ownProcess))
   assert.equal([...new Set(own.map(({ length }) => length))], [1])

@@ -1,4 +1,5 @@
 // limit: 600 s
+// own network
 // release only
 /**
  * Multipart objects of an encrypted, versioned bucket are written through three nodes, while links are cut,

@@ -1,4 +1,5 @@
 // limit: 400 s
+// own network
 // beside others
 /** Backups and restores of a laptop's folders, with only a browser, and a server behind a slow line. */
 import { randomBytes } from 'node:crypto'
