@@ -10,6 +10,7 @@ import {
   addEgressLimit,
   collect,
   type EgressLimits,
+  parseAddressRange,
   parseAdvertise,
   parseChunker,
   parseCount,
@@ -187,6 +188,11 @@ function servingFlags(command: Command): Command {
     .option('--s3', 'also serve the S3 API')
     .addOption(settable('--s3-port <PORT>', 'S3 port (default: 7480, or any free port)', parsePort))
     .option('--s3-stale-reads', 'without a quorum, serve S3 reads from the last known state')
+    .option(
+      '--trusted-proxy <ADDRESS>',
+      'IP address or range of a reverse proxy in front of S3 (repeatable)',
+      (text: string, all: string[] | false | undefined) => collect(parseAddressRange(text), all || [])
+    )
     .option('--access-log <FILE>', 'append a JSON line for each S3 request')
     .addOption(
       settable(
@@ -202,7 +208,7 @@ function servingFlags(command: Command): Command {
         parseFilesAddress
       ).preset('true')
     )
-  for (const name of ['s3', 'access-log', 'files', 'links'])
+  for (const name of ['s3', 'trusted-proxy', 'access-log', 'files', 'links'])
     command.addOption(new Option(`--no-${name}`).hideHelp())
   return command.addHelpText(
     'after',

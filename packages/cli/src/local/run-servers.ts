@@ -117,6 +117,7 @@ export async function runServers(
       bucketDefaults: s3Variables?.defaults,
       beforeCreateBucket: createKey,
       onRequest: log?.add,
+      trustedProxies: plan.trustedProxy,
       onBug,
       onSweep: (text: string) => out.warn(safeProse(text))
     })

@@ -265,6 +265,13 @@ export function parseHostname(text: string): string {
   throw refuse('a host name', text, 'write it as nas.example.org, with at most 100 characters')
 }
 
+/** An IP address, or a range in CIDR notation. */
+export function parseAddressRange(text: string): string {
+  const [, address = '', bits = '0'] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(text) ?? []
+  if (isIP(address) !== 0 && Number(bits) <= (isIP(address) === 4 ? 32 : 128)) return text
+  throw refuse('an IP address or a range', text, 'write it as 10.0.0.5 or 10.0.0.0/24')
+}
+
 /** The file server's address. Omitted parts take their defaults. */
 export interface FilesAddress {
   host?: string

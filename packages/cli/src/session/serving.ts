@@ -24,6 +24,7 @@ export const SERVING = [
   's3',
   's3Port',
   's3Domain',
+  'trustedProxy',
   'accessLog'
 ] as const
 
@@ -36,7 +37,7 @@ export interface CertificateFiles {
 }
 
 export interface ServingPlan
-  extends Pick<Settings, 'host' | 'hostname' | 'port' | 's3' | 's3Port' | 's3Domain'> {
+  extends Pick<Settings, 'host' | 'hostname' | 'port' | 's3' | 's3Port' | 's3Domain' | 'trustedProxy'> {
   files?: Exclude<Settings['files'], false | undefined>
   links?: Exclude<Settings['links'], false | undefined>
   accessLog?: string

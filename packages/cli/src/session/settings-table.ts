@@ -174,6 +174,12 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
     about: 'Host names of the S3 API; BUCKET.HOST addresses a bucket',
     example: '["s3.example.org"]'
   },
+  trustedProxy: {
+    type: 'list of addresses or ranges',
+    without: 'none',
+    about: 'Reverse proxies whose X-Forwarded-For and X-Forwarded-Proto S3 believes',
+    example: '["10.0.0.0/24"]'
+  },
   s3StaleReads: {
     type: 'boolean',
     without: 'false',

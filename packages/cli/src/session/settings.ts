@@ -12,6 +12,7 @@ import {
   type EgressLimits,
   type FilesAddress,
   isWebhookUrl,
+  parseAddressRange,
   parseAdvertise,
   parseCount,
   parseDuration,
@@ -63,6 +64,7 @@ export interface Settings {
   s3Port?: number
   s3Domain?: string[]
   s3StaleReads?: boolean
+  trustedProxy?: string[]
   accessLog?: string
   maxOffline?: number
   repairDelay?: number
@@ -171,6 +173,7 @@ const KEYS: { [K in keyof Required<Settings>]: Kind<Required<Settings>[K]> } = {
   s3: flag,
   s3Domain: texts(parseHostname),
   s3StaleReads: flag,
+  trustedProxy: texts(parseAddressRange),
   accessLog: text,
   s3Port: integer('a port', { least: 0, most: 65_535 }),
   maxOffline: textKind('a duration such as "3d"', parseMaxOffline),

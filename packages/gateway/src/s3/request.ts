@@ -12,6 +12,7 @@ import type {
   StoredFile,
   UploadTarget
 } from '@cairn/node'
+import type { TrustedProxies } from '../http/proxies.ts'
 import { sendBody } from '../http/streams.ts'
 import type { Action } from './actions.ts'
 import { type Address, queryValue } from './address.ts'
@@ -27,6 +28,7 @@ export interface S3Backend {
   region: string
   now: () => number
   clock: Pick<NodeClock, 'check'> | undefined
+  proxies: TrustedProxies
   /** Whether new buckets are encrypted. */
   encrypt: boolean | undefined
   /** Also gives the bucket this server's default settings. */

@@ -8,6 +8,7 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import { type Buckets, createSemaphore, type Files, type NodeClock, type StoredFile } from '@cairn/node'
 import { hostName } from '../http/host.ts'
 import { createHttpServer, type Listening, type ListenOptions, listen } from '../http/listen.ts'
+import { trustedProxiesOf } from '../http/proxies.ts'
 import type { Readiness } from '../http/readiness.ts'
 import { disconnectSignal, sendBody } from '../http/streams.ts'
 import { type Address, parseAddress } from './address.ts'
@@ -62,6 +63,8 @@ export interface ServeS3Options extends ListenOptions {
   domains?: readonly string[]
   /** The host name for the URL. The first domain by default. */
   hostname?: string
+  /** Addresses or CIDR ranges of the reverse proxies whose X-Forwarded-For and X-Forwarded-Proto count. */
+  trustedProxies?: readonly string[]
   /** The check behind the readiness paths. Without it they answer 200. */
   ready?: Readiness
   /** Called for each finished request. Must not throw. */
@@ -116,6 +119,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
       createBucket: createWithDefaults(buckets, options.bucketDefaults),
       beforeCreateBucket: options.beforeCreateBucket,
       clock: options.clock,
+      proxies: trustedProxiesOf(options.trustedProxies ?? []),
       recentUploads: createRecentUploads(),
       release: releases.release
     },
