@@ -1,5 +1,6 @@
 /** Exports for Cairn's own packages, scripts and tests. They may change in any release. Browser-safe. */
 
+export { hasBindingSettings, hasDeny } from './bucket/binding-settings.ts'
 export { differingKeys } from './bucket/diff.ts'
 export { CLAIM_GROUP_ENTRIES } from './dag/names.ts'
 export { isPacked } from './encryption/access.ts'

@@ -3,6 +3,7 @@
  * changes. The rules run again after every conflict, so they depend on their arguments alone.
  */
 import { CairnError } from '@cairn/core'
+import { hasBindingSettings } from './binding-settings.ts'
 import { HIDDEN } from './keys.ts'
 import { dateFloorOf, LIFECYCLE_KEY, withDateFloor } from './lifecycle.ts'
 import {
@@ -80,6 +81,8 @@ export interface VersionOptions extends DestroyOptions {
    * delete marker has the time of `newVersionId`.
    */
   readonly imported?: boolean
+  /** The server has not read the bucket's settings, so the change is refused if any of them bind it. */
+  readonly optimistic?: boolean
 }
 
 /** A put, a delete or an amendment. Any change of `USAGE_KEY` asks for the next step of counting. */
@@ -146,6 +149,8 @@ async function account({ entries, counters, settings, emptyFile }: Bucket, befor
 
 async function apply(bucket: Bucket, change: RequestedChange): Promise<void> {
   const { key, object, versionId, amend } = change
+  if (change.optimistic && hasBindingSettings(bucket.settings))
+    throw new Refusal('BAD_REQUEST', `${JSON.stringify(key)} was not changed: the bucket has new settings`)
   checkLeadingSlash(bucket.settings, key)
   const needsTarget = isConditional([change]) || versionId !== undefined
   const target = needsTarget ? await targetOf(bucket, change) : undefined

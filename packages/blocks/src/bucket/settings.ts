@@ -5,6 +5,7 @@
 import { CairnError, createLru, isError, toHex, toUtf8 } from '@cairn/core'
 import { cidOf } from '../dag/cid.ts'
 import { badDag } from '../dag/dag-pb.ts'
+import { hasBindingSettings } from './binding-settings.ts'
 import { HIDDEN } from './keys.ts'
 import type { ObjectAttributes } from './object.ts'
 
@@ -27,6 +28,8 @@ export interface BucketSettings {
   readonly transitionMinimumSize?: 'varies_by_storage_class'
   /** As in MinIO, S3 clients may write `/KEY` for `KEY`. No stored key then begins with a slash. */
   readonly dropsLeadingSlashes?: true
+  /** S3 encrypts new objects with the owner's key, unless they bring their own. */
+  readonly defaultEncryption?: 'AES256'
   /** The endpoint that `cairn import` copied the bucket from. No API shows or changes it. */
   readonly importedFrom?: string
 }
@@ -92,9 +95,9 @@ export const SETTINGS_BYTES_MAX = 16_000
 
 /**
  * A document has the lowest version that describes it, because older nodes refuse the bucket otherwise.
- * Version 2 adds `dropsLeadingSlashes`, which they must not ignore.
+ * Version 2 adds `dropsLeadingSlashes`, which they must not ignore, and version 3 the binding settings.
  */
-const VERSIONS = ['1', '2']
+const VERSIONS = ['1', '2', '3']
 const NONE: BucketSettings = Object.freeze({})
 /** Parsed documents by their text, bounded by its length. */
 const parsed = createLru<string, { settings: BucketSettings; length: number }>({
@@ -116,7 +119,8 @@ export function encodeSettings(settings: BucketSettings, nowMs: number): ObjectA
     })
   }
   const etag = toHex(cidOf(bytes).multihash.digest.subarray(0, 16))
-  return { etag, modifiedMs: nowMs, metadata: { json, version: settings.dropsLeadingSlashes ? '2' : '1' } }
+  const version = hasBindingSettings(settings) ? '3' : settings.dropsLeadingSlashes ? '2' : '1'
+  return { etag, modifiedMs: nowMs, metadata: { json, version } }
 }
 
 /**

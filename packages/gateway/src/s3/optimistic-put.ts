@@ -1,34 +1,63 @@
 /**
- * Admission of PutObject and UploadPart without a quorum read. The commit refuses plain bytes for an
- * encrypted bucket, so the node's last known state may tell that it is plain.
+ * Admission of PutObject and UploadPart without a quorum read. The node assumes that the bucket is plain, as
+ * in its last known state, and has no binding settings. The commit refuses the write if either is wrong.
  */
-import { CairnError } from '@cairn/core'
+import { hasBindingSettings } from '@cairn/blocks/internal'
+import { CairnError, createLru, type Lru } from '@cairn/core'
 import { type Buckets, type Change, type Files, INLINE_FILE_BYTES_MAX } from '@cairn/node'
 import { authorizeRequest } from './authorization.ts'
 import { declaredLength } from './body.ts'
 import { ENCRYPTION_HEADER } from './encryption.ts'
+import { S3Error } from './errors.ts'
 import { COPY_READ } from './objects.ts'
 import { type S3Request, withStoredFile } from './request.ts'
+import { settingsIfAny, settingsOf } from './shared-snapshot.ts'
+
+/** Buckets that a server remembers to have binding settings. */
+const BOUND_MAX = 10_000
+
+/** The buckets whose commits have refused an optimistic write. Their puts read the settings first. */
+export type BoundBuckets = Lru<string, true>
+
+export const createBoundBuckets = (): BoundBuckets => createLru({ max: BOUND_MAX })
 
 /** Like `authorizeRequest`, which it falls back to for every other request. */
-export async function authorizeOptimistically(request: S3Request): Promise<S3Request> {
-  const { s3 } = request
+export async function authorizeOptimistically(request: S3Request, bound: BoundBuckets): Promise<S3Request> {
+  const { s3, bucket } = request
   const known = await knownState(request)
   if (known === undefined) return await authorizeRequest(request)
+  if (bound.get(bucket)) {
+    const authorized = await authorizeRequest(request)
+    if (!hasBindingSettings(await settingsIfAny(request))) bound.delete(bucket)
+    return authorized
+  }
   const change: Buckets['change'] = async (name, changes) => {
+    const [only, more] = changes
+    if (only === undefined || more !== undefined) throw new RangeError('a put is one change')
     try {
-      return await s3.buckets.change(name, changes)
+      return await s3.buckets.change(name, [Object.assign({ optimistic: true }, only)])
     } catch (error) {
-      const files = CairnError.is(error, 'BAD_REQUEST') ? await s3.buckets.encrypted(name) : undefined
-      const [only, more] = changes
-      if (files === undefined || only === undefined || more !== undefined) throw error
-      // The bucket was re-created as encrypted, which the access key may not be allowed to write.
-      await authorizeRequest(request)
-      return await writeEncrypted(request, files, only)
+      if (!CairnError.is(error, 'BAD_REQUEST')) throw error
+      return await writeAfterReading(request, only, bound)
     }
   }
   const buckets = { ...s3.buckets, encrypted: async () => undefined, change }
   return await authorizeRequest({ ...request, s3: { ...s3, buckets }, known })
+}
+
+/** Admits a write that the commit has refused again, now by the bucket's real state. */
+async function writeAfterReading(request: S3Request, change: Change, bound: BoundBuckets) {
+  const { s3, bucket } = request
+  const settings = await settingsOf(request)
+  if (hasBindingSettings(settings)) bound.set(bucket, true)
+  await authorizeRequest(request)
+  const files = await s3.buckets.encrypted(bucket)
+  if (files !== undefined) return await writeEncrypted(request, files, change)
+  if (settings.defaultEncryption === undefined) return await s3.buckets.change(bucket, [change])
+  throw new S3Error(
+    'SlowDown',
+    'The object was not stored, because the bucket now encrypts. Retry the upload.'
+  )
 }
 
 async function knownState(request: S3Request): Promise<S3Request['known']> {

@@ -20,7 +20,7 @@ import { probeOf, sendHealth } from './health.ts'
 import { keepAliveIfImpatient } from './impatient-clients.ts'
 import { resolveKey } from './leading-slashes.ts'
 import { createUploadSweep, SWEEP_MS } from './multipart-state.ts'
-import { authorizeOptimistically } from './optimistic-put.ts'
+import { authorizeOptimistically, type BoundBuckets, createBoundBuckets } from './optimistic-put.ts'
 import { sandboxResponse } from './public-access.ts'
 import { createRecentUploads } from './recent-uploads.ts'
 import type { S3Backend, S3Request } from './request.ts'
@@ -95,6 +95,7 @@ interface ServerState {
   s3: S3Backend
   hosts: Hosts
   staleReads: boolean
+  bound: BoundBuckets
   ready: Readiness | undefined
   copies: ReturnType<typeof createSemaphore>
 }
@@ -125,6 +126,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
     },
     hosts: { domains: (options.domains ?? []).map(domainOf), isBucket: (name) => isBucket(buckets, name) },
     staleReads: options.staleReads === true,
+    bound: createBoundBuckets(),
     ready: options.ready,
     copies: createSemaphore(COPIES_MAX, { waitingMax: WAITING_MAX })
   }
@@ -229,7 +231,7 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
     operation,
     known: undefined
   }
-  const authorized = operation.signedInBody ? received : await authorizeOptimistically(received)
+  const authorized = operation.signedInBody ? received : await authorizeOptimistically(received, state.bound)
   if (signed.access === ANONYMOUS && !operation.signedInBody) {
     await checkHost()
     await sandboxResponse(authorized)

@@ -54,6 +54,16 @@ export async function settingsOf({ snapshot }: Pick<S3Request, 'snapshot'>): Pro
   return await (await snapshot()).settings()
 }
 
+/** A bucket that does not exist has none. */
+export async function settingsIfAny(request: Pick<S3Request, 'snapshot'>): Promise<BucketSettings> {
+  try {
+    return await (await request.snapshot()).settings()
+  } catch (error) {
+    if (CairnError.is(error, 'NOT_FOUND')) return {}
+    throw error
+  }
+}
+
 /**
  * The settings, for a client that has shown no key. Undefined if this node has no such bucket to offer, for
  * whatever reason: the client must not learn which names exist. @throws S3Error ServiceUnavailable, SlowDown

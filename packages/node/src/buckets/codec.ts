@@ -48,7 +48,8 @@ const FLAGS = {
   newTags: 8,
   noRetention: 16,
   imported: 32,
-  minCopies: 64 // ignored up to 0.4.0
+  minCopies: 64, // ignored up to 0.4.0
+  optimistic: 128 // ignored up to 0.5.0, which refuses the settings that it guards
 } as const
 /** The versioning state of an accepted change, by its number. */
 const VERSIONING = [undefined, 'enabled', 'suspended'] as const
@@ -167,6 +168,7 @@ function optionsOf({ flags, amend, ...rest }: Decoded<typeof optionsCodec>): Opt
     preserve: flag('preserve'),
     imported: flag('imported'),
     minCopies: flag('minCopies'),
+    optimistic: flag('optimistic'),
     bypassGovernance: flag('bypassGovernance'),
     amend: amend && amended
   })
