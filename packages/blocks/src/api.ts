@@ -94,6 +94,8 @@ export interface Safety {
   etaSeconds?: number | undefined
   /** Names and buckets that need attention, at most 800. With any, the verdict is `at-risk` or `lost`. */
   nameProblems?: NameProblem[] | undefined
+  /** Set if the verdict would be `healthy` without `nameProblems`: every block has its copies. */
+  areBlocksHealthy?: true | undefined
   /** The CIDs of names and pins whose current state has blocks that no online node has. */
   lostRoots?: string[] | undefined
   /** The blocks that cannot be read now, because all their copies are asleep. Absent while none sleeps. */

@@ -2,7 +2,14 @@
 
 export { BACKUP_RECORD, openBackupRecord } from './names/backup-record.ts'
 export { provenRoot, writerOf } from './names/put-metadata.ts'
-export { copiesByCount, copiesByNetwork, type Listing, latestBackups, leastCopies } from './summary/copies.ts'
+export {
+  copiesByCount,
+  copiesByNetwork,
+  hasAllCopies,
+  type Listing,
+  latestBackups,
+  leastCopies
+} from './summary/copies.ts'
 export { problemLines, withoutCiphertext } from './summary/diagnosis.ts'
 export { summarize } from './summary/summary.ts'
 export type * from './summary/types.ts'

@@ -4,6 +4,7 @@ import {
   type CountedBackup,
   copiesByCount,
   copiesByNetwork,
+  hasAllCopies,
   type Intervals,
   type Listing,
   latestBackups,
@@ -68,8 +69,7 @@ async function countBackups(session: Session, stored: Listing, network: Network)
   for (const backup of latestBackups(stored, network, Date.now())) {
     let copies = copiesByNetwork(backup, network)
     try {
-      if (network.status.verdict !== 'healthy')
-        copies = copiesByCount(backup, await client.status(backup.root, { signal }))
+      if (!hasAllCopies(network)) copies = copiesByCount(backup, await client.status(backup.root, { signal }))
     } catch (error) {
       session.signal.throwIfAborted()
       // The sentence then says that the copies were not counted.

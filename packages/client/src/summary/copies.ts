@@ -46,15 +46,20 @@ export function leastCopies({ byCopies, wanted }: Pick<DagStatus, 'byCopies' | '
   return least === -1 ? wanted : least
 }
 
+/** Whether the status proves that every block has its copies, so that no backup needs a count. */
+export function hasAllCopies({ status }: Network): boolean {
+  return status.verdict === 'healthy' || status.areBlocksHealthy === true
+}
+
 /**
- * What the status of the network proves of a backup: everything if it is healthy, and otherwise a lower bound
- * at most. It does not count a block without a copy, which a machine that is gone may have taken along.
+ * What the status of the network proves of a backup: all its copies, or otherwise a lower bound at most. It
+ * does not count a block without a copy, which a machine that is gone may have taken along.
  * @param network read after the backup was listed
  */
 export function copiesByNetwork(backup: LatestBackup, network: Network): Copies | undefined {
   const { status } = network
   const onSource = Number(storingMachines(network).some(({ id }) => id === backup.source))
-  if (status.verdict === 'healthy') return { total: backup.replicas, elsewhere: backup.replicas - onSource }
+  if (hasAllCopies(network)) return { total: backup.replicas, elsewhere: backup.replicas - onSource }
   const total = Math.min(backup.replicas, leastCopies(status))
   const isCounted = status.verdict !== 'lost' && status.repairing.blocks > 0
   if (!isCounted || goneMachines(network).length > 0 || total <= onSource) return undefined

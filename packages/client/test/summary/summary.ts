@@ -284,6 +284,8 @@ test('copies count as elsewhere only if each block has them', () => {
 
   const bound = (...args: Parameters<typeof inputOf>) => copiesByNetwork(backup(undefined), inputOf(...args))
   assert.equal(bound({}, { peers: peersOf({ a: 'on', b: 'on', c: 'on' }, 0) }), { total: 3, elsewhere: 3 })
+  assert.equal(bound({ verdict: 'at-risk', areBlocksHealthy: true }, ASLEEP), { total: 3, elsewhere: 2 })
+  assert.is(bound({ verdict: 'at-risk' }, ASLEEP), undefined)
   assert.equal(bound(short(2), ASLEEP), { total: 2, elsewhere: 1, isBound: true })
   assert.equal([bound(short(2), GONE), bound(short(1), ASLEEP)], [undefined, undefined])
 })

@@ -19,7 +19,8 @@ export function withLocalFaults(safety: Safety, local: LocalState): Safety {
   if (exclusion !== undefined) {
     // The other nodes are running, so the advice for lost quorums would be wrong.
     const verdict = safety.verdict === 'lost' ? 'lost' : 'at-risk'
-    return { ...safety, verdict, reason: `${exclusion.message}; ${exclusion.shellHint}`, nameProblems: [] }
+    const reason = `${exclusion.message}; ${exclusion.shellHint}`
+    return { ...safety, verdict, reason, nameProblems: [], areBlocksHealthy: undefined }
   }
   const result = withOfflineDisks(safety, local)
   return lockout === undefined ? result : { ...result, reason: `${result.reason}; ${lockout}` }
@@ -42,5 +43,5 @@ function withOfflineDisks(safety: Safety, local: LocalState): Safety {
   if (safety.verdict === 'lost' || offline.length === 0) return safety
   const paths = offline.map(({ path }) => path).join(', ')
   const reason = `the blocks on ${paths} are offline and have no other copy; check with cairn status NAME`
-  return { ...safety, verdict: 'at-risk', reason }
+  return { ...safety, verdict: 'at-risk', reason, areBlocksHealthy: undefined }
 }

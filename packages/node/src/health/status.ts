@@ -131,7 +131,8 @@ function withNames(blocks: Safety, problems: NameProblem[]): Safety {
   const hasLosses = problems.some(({ problem }) => problem === 'lost')
   const verdict = hasLosses || blocks.verdict === 'lost' ? 'lost' : 'at-risk'
   const reason = `${summaryOf(problems)}; ${hasLosses ? 'otherwise, ' : ''}${blocks.reason}`
-  return { ...blocks, verdict, reason, nameProblems: problems }
+  const areBlocksHealthy = blocks.verdict === 'healthy' && !hasLosses
+  return { ...blocks, verdict, reason, nameProblems: problems, ...(areBlocksHealthy && { areBlocksHealthy }) }
 }
 
 function safetyFromSurvey(

@@ -40,6 +40,7 @@ const safety = {
   bytesByCopies: z.array(number),
   repairing: z.object({ blocks: number, bytes: number }),
   etaSeconds: number.optional(),
+  areBlocksHealthy: z.literal(true).optional().describe('only nameProblems keep the verdict from healthy'),
   lostRoots: z.array(text).optional(),
   unavailable: z
     .object({ blocks: number, bytes: number })

@@ -4,6 +4,7 @@ import {
   type Copies,
   copiesByCount,
   copiesByNetwork,
+  hasAllCopies,
   type Intervals,
   type LatestBackup,
   latestBackups,
@@ -84,7 +85,7 @@ export async function updateSummary(
 
 async function recount(client: Client, network: Network, backups: readonly LatestBackup[]): Promise<void> {
   const presence = presenceOf(network)
-  const needed = network.status.verdict === 'healthy' ? [] : backups
+  const needed = hasAllCopies(network) ? [] : backups
   const roots = new Set(needed.map(({ root }) => `${root}`))
   counts.value = new Map([...counts.value].filter(([root]) => roots.has(root)))
   for (const backup of needed) {
