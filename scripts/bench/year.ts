@@ -6,10 +6,11 @@
 import { compile, type Program } from '../../test/simulation/machine/bundle.ts'
 import { type Simulation, SimulationFailure, simulate } from '../../test/simulation/scenario/simulate.ts'
 import { flagsOf } from './flags.ts'
+import { countAgeing } from './year/ageing.ts'
 import { type Member, NETWORKS, storyOf } from './year/calendar.ts'
 import { countDailyWork } from './year/daily-work.ts'
 import { playYear } from './year/play.ts'
-import { DAILY_WORK_ROWS, type Finding, type Row, YEAR_ROWS } from './year/requirements.ts'
+import { AGEING_ROWS, DAILY_WORK_ROWS, type Finding, type Row, YEAR_ROWS } from './year/requirements.ts'
 import { RULES, type Rule, SCALE_EDITS } from './year/rules.ts'
 
 /** A failure lists every step of the year. These last lines also have the output of the nodes. */
@@ -17,6 +18,7 @@ const FAILURE_LINES = 80
 
 const flags = flagsOf({
   days: 365,
+  backups: 1_000,
   seed: 1,
   network: undefined,
   rule: undefined,
@@ -88,12 +90,18 @@ async function measureDailyWork(one: Case): Promise<string[]> {
   return cellsOf(DAILY_WORK_ROWS, small && large && ([small, large] as const))
 }
 
-for (const name of ['days', 'seed', 'files', 'file-kb', 'tiny-files', 'hour-seconds'] as const)
+async function measureAgeing(one: Case): Promise<string[]> {
+  const count = (sim: Simulation) => countAgeing(sim, { ...one, backups: flags.backups })
+  return cellsOf(AGEING_ROWS, await attempt(one, count, await compile(SCALE_EDITS)))
+}
+
+for (const name of ['days', 'backups', 'seed', 'files', 'file-kb', 'tiny-files', 'hour-seconds'] as const)
   if (!Number.isInteger(flags[name]) || flags[name] < 1) refuse(`--${name} must be a positive whole number`)
 const rules = select<Rule>('rule', RULES)
 const parts = select('only', {
   year: { rows: YEAR_ROWS, measure: measureYear },
-  counts: { rows: DAILY_WORK_ROWS, measure: measureDailyWork }
+  counts: { rows: DAILY_WORK_ROWS, measure: measureDailyWork },
+  ageing: { rows: AGEING_ROWS, measure: measureAgeing }
 }).map(([, part]) => part)
 
 for (const [network, members] of select<readonly Member[]>('network', NETWORKS)) {

@@ -19,6 +19,10 @@ const FILE_BYTES = 65_536
 const RANDOM_BYTES = 100
 /** Longer than the repair delay, so that the work which an event causes falls into its count. */
 const SETTLING_MS = MINUTE
+/** A new network makes its first weekly walk of all names within this time. */
+const FIRST_WALK_MS = 12 * MINUTE
+/** Several, because a scrub or an audit may fall into the count of one. */
+const BACKUPS = 3
 
 export interface DailyWork {
   readonly files: number
@@ -26,8 +30,7 @@ export interface DailyWork {
   readonly sleepAndWake: Cost
   /** Those rows, for one sleeper. Their number is limited by that of the slots. */
   readonly startRows: number
-  readonly backup: Cost
-  readonly outcome: Outcome
+  readonly backups: readonly { cost: Cost; outcome: Outcome }[]
 }
 
 export async function countDailyWork(
@@ -68,6 +71,7 @@ export async function countDailyWork(
     const { exit, problems } = await backUp()
     if (exit !== 0) throw new Error(`a backup with all machines on exited with ${exit}: ${problems}`)
   }
+  await sim.sleep(FIRST_WALK_MS)
   await settle()
   let loadedRows = 0
   const all = await costOf(hosts, async () => {
@@ -81,13 +85,16 @@ export async function countDailyWork(
     await settle()
   })
   await switchOff(sleepers)
-  change(1)
-  const running = backUp()
+  const backups = []
+  for (let i = 0; i < BACKUPS; i++) {
+    change(1)
+    const running = backUp()
+    backups.push({ cost: await costOf(hosts, () => running), outcome: await running })
+  }
   return {
     files,
     sleepAndWake: { ...all, rowsRead: all.rowsRead - loadedRows },
     startRows: Math.round(loadedRows / sleepers.length),
-    backup: await costOf(hosts, () => running),
-    outcome: await running
+    backups
   }
 }

@@ -105,12 +105,16 @@ export function judgeGrowth(before: readonly Cost[], after: readonly Cost[]): Fi
 }
 
 /** @param first the index of the first backup that is compared with the last ones */
-function judgeAgeing({ backups }: Year, first: number): Finding | undefined {
-  const own = [...Map.groupBy(backups, ({ person }) => person).values()]
-  const [most = []] = own.toSorted((a, b) => b.length - a.length)
-  const costs = most.map(({ cost }) => cost)
+function judgeAgeing(costs: readonly Cost[], first: number): Finding | undefined {
   if (costs.length < first + 2 * DAYS_PER_WEEK) return undefined
   return judgeGrowth(costs.slice(first, first + DAYS_PER_WEEK), costs.slice(-DAYS_PER_WEEK))
+}
+
+/** The costs of the person who has made the most backups. */
+function dailyCosts({ backups }: Year): Cost[] {
+  const own = [...Map.groupBy(backups, ({ person }) => person).values()]
+  const [most = []] = own.toSorted((a, b) => b.length - a.length)
+  return most.map(({ cost }) => cost)
 }
 
 /** The first backup of the replacement must read every file. */
@@ -120,9 +124,12 @@ function judgeReads({ backups }: Year): Finding {
 }
 
 function judgeDailyBackup([small, large]: readonly [DailyWork, DailyWork]): Finding {
-  const failed = [small, large].find(({ outcome }) => !outcome.isSaved)
-  if (failed === undefined) return judgeGrowth([small.backup], [large.backup])
-  return { text: `with ${failed.files} files it exited with ${failed.outcome.exit}`, holds: false }
+  for (const { files, backups } of [small, large]) {
+    const failed = backups.find(({ outcome }) => !outcome.isSaved)
+    if (failed) return { text: `with ${files} files it exited with ${failed.outcome.exit}`, holds: false }
+  }
+  const costsOf = ({ backups }: DailyWork) => backups.map(({ cost }) => cost)
+  return judgeGrowth(costsOf(small), costsOf(large))
 }
 
 export const YEAR_ROWS: readonly Row<Year>[] = [
@@ -151,12 +158,12 @@ export const YEAR_ROWS: readonly Row<Year>[] = [
   {
     title: 'the tenth backup → the last',
     required: `at most ${GROWTH_MAX} ×`,
-    judge: (year) => judgeAgeing(year, TENTH)
+    judge: (year) => judgeAgeing(dailyCosts(year), TENTH)
   },
   {
     title: 'the first backup that removes a state → the last',
     required: `at most ${GROWTH_MAX} ×`,
-    judge: (year) => judgeAgeing(year, STATES_RETAINED)
+    judge: (year) => judgeAgeing(dailyCosts(year), STATES_RETAINED)
   },
   {
     title: 'folders that the final restore gets wrong',
@@ -186,5 +193,13 @@ export const DAILY_WORK_ROWS: readonly Row<readonly [DailyWork, DailyWork]>[] = 
     title: 'index rows that a start loads → at ten times the data',
     required: '',
     judge: ([small, large]) => ({ text: `${small.startRows} → ${large.startRows}` })
+  }
+]
+
+export const AGEING_ROWS: readonly Row<readonly Cost[]>[] = [
+  {
+    title: 'with three machines that stay on, the tenth backup → the last of --backups',
+    required: `at most ${GROWTH_MAX} ×`,
+    judge: (costs) => judgeAgeing(costs, TENTH)
   }
 ]
