@@ -2,9 +2,11 @@
 
 export { hasBindingSettings, hasDeny } from './bucket/binding-settings.ts'
 export { differingKeys } from './bucket/diff.ts'
+export { checkReadableObject, isEncryptedByS3, WRAPPED_KEY_HEADER } from './bucket/object.ts'
 export { CLAIM_GROUP_ENTRIES } from './dag/names.ts'
 export { isPacked } from './encryption/access.ts'
 export { type AccessTable, createAccessTable } from './encryption/access-table.ts'
+export { decryptingLeaves, encryptedFileOver } from './encryption/object-file.ts'
 export { spanOf, UNRECORDED_BYTES_MAX } from './encryption/packed-access.ts'
 export { createPacker, PACKED_BYTES_LIMIT, type PackerOptions } from './encryption/packer.ts'
 export { ENCRYPTED_ROOT_BYTES_MAX } from './encryption/root.ts'

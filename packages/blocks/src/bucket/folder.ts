@@ -6,7 +6,7 @@ import type { CID } from 'multiformats/cid'
 import { cidOf, type GetBlock } from '../dag/cid.ts'
 import { utf8 } from '../dag/dag-pb.ts'
 import { findObject, getObject } from './lookup.ts'
-import { checkNotLost, type StoredObject } from './object.ts'
+import { checkReadableObject, type StoredObject } from './object.ts'
 import type { OnUnreadable } from './range.ts'
 import { listedEntries, pageOf, walkObjects } from './read.ts'
 
@@ -56,7 +56,7 @@ export async function findIn(folder: Folder, path: string, getBlock: GetBlock): 
   const key = folder.prefix + path
   const object = await (past ? firstOf(past.objects(key)) : findObject(bucket, key, getBlock))
   const isFolder = path.endsWith('/')
-  if (object?.key === key && !(isFolder && object.size === 0)) return checkNotLost(object).cid
+  if (object?.key === key && !(isFolder && object.size === 0)) return checkReadableObject(object).cid
   const prefix = isFolder ? key : `${key}/`
   const exists = past ? await firstOf(past.objects(prefix)) : await hasFolder(bucket, prefix, getBlock)
   return exists ? cidOfFolder({ ...folder, prefix }) : undefined

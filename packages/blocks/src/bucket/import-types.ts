@@ -11,6 +11,8 @@ export interface ImportSource {
   sessionToken?: string
   /** PEM certificates to trust instead of the public authorities. */
   ca?: string
+  /** The key of the source's objects with SSE-C, 32 bytes in base64. Their copies get the same. */
+  customerKey?: string
 }
 
 export interface ImportRequest {

@@ -4,6 +4,7 @@ import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { CODECS } from '../dag/cid.ts'
 import { badDag, eachField, Fields } from '../dag/dag-pb.ts'
+import { encryptedByS3 } from '../dag/read-file.ts'
 
 export interface ObjectAttributes {
   /** MD5 of the bytes in hexadecimal, or that of the parts' MD5s with `-N`; without quotes. */
@@ -81,6 +82,18 @@ export function checkNotLost<T extends Pick<StoredObject, 'key' | 'lost'>>(objec
   throw new CairnError('DATA_LOST', `${JSON.stringify(object.key)} was lost with the nodes that stored it`, {
     hint: 'put the object again, or delete it'
   })
+}
+
+/** The stored header with the wrapped key of an object that S3 has encrypted. */
+export const WRAPPED_KEY_HEADER = 'x-cairn-encryption'
+
+export const isEncryptedByS3 = ({ headers }: Pick<ObjectAttributes, 'headers'>): boolean =>
+  headers?.[WRAPPED_KEY_HEADER] !== undefined
+
+/** Returns the object if it can be read without S3. @throws CairnError DATA_LOST, WRONG_SECRET */
+export function checkReadableObject<T extends Pick<StoredObject, 'key' | 'lost' | 'headers'>>(object: T): T {
+  if (isEncryptedByS3(checkNotLost(object))) throw encryptedByS3(JSON.stringify(object.key))
+  return object
 }
 
 /** @throws CairnError TOO_LARGE */

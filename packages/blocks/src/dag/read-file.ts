@@ -2,6 +2,7 @@
  * Streaming range reads of UnixFS files. Input is untrusted: declared sizes are checked, depth is bounded,
  * and no block outside the range is fetched.
  */
+import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { CODECS, type GetBlock, isInlined } from './cid.ts'
 import { badDag, type Link } from './dag-pb.ts'
@@ -23,6 +24,8 @@ export interface ReadOptions {
    * for nodes with both data and links, whose child CIDs are views of the block.
    */
   done?: ((bytes: Uint8Array) => void) | undefined
+  /** The caller decrypts the leaves of an object that has a key of its own. Otherwise it is refused. */
+  isDecrypted?: boolean
 }
 
 /**
@@ -54,7 +57,7 @@ export async function* readFile(
 export async function* readParts(
   cid: CID,
   getPart: GetPart,
-  { offset = 0, length = Number.POSITIVE_INFINITY, readAhead, done }: ReadOptions = {}
+  { offset = 0, length = Number.POSITIVE_INFINITY, readAhead, done, isDecrypted }: ReadOptions = {}
 ): AsyncGenerator<{ start: number; bytes: Uint8Array; part: FilePart }, void> {
   if (!(offset >= 0 && length >= 0))
     throw new RangeError(`invalid byte range: offset ${offset}, length ${length}`)
@@ -67,6 +70,7 @@ export async function* readParts(
       expand(part, bytes) {
         if (bytes === undefined) return []
         const node = fileNodeOf(part, bytes)
+        if (node.hasEncryptedLeaves && !isDecrypted) throw encryptedByS3('the file')
         nodes.set(part, node)
         return partsWithin(part, node, offset, end)
       },
@@ -83,6 +87,12 @@ export async function* readParts(
     yield { start: part.start + from, bytes, part }
     if (part.cid.code === CODECS.raw && !isInlined(part.cid)) done?.(bytes)
   }
+}
+
+export function encryptedByS3(what: string): CairnError {
+  return new CairnError('WRONG_SECRET', `${what} has S3 server-side encryption, which only S3 decrypts`, {
+    hint: 'download it with an S3 client, and give that client the key if the object uses SSE-C'
+  })
 }
 
 function fileNodeOf(part: FilePart, bytes: Uint8Array): FileNode {

@@ -49,6 +49,8 @@ export interface FileNode extends WithAttributes {
   readonly sizes: readonly number[]
   /** The number of the file's bytes in and below the block. */
   readonly size: number
+  /** Its leaves are encrypted with an object's own key. The sizes are those of the plaintext. */
+  readonly hasEncryptedLeaves?: true
 }
 
 export interface DirectoryNode extends WithAttributes {
@@ -202,14 +204,15 @@ function addSizes(sizes: number[], value: number | Uint8Array, max: number): voi
   if (sizes.length > max) badDag('a file with more sizes than links')
 }
 
-function fileNode({ links }: PbNode, { data, blockSizes, fileSize }: Message): FileNode {
+function fileNode({ links }: PbNode, { data, blockSizes, fileSize, extension }: Message): FileNode {
   if (blockSizes.length !== links.length)
     badDag(`a file with ${links.length} links and ${blockSizes.length} sizes`)
   let size = data.length
   for (const part of blockSizes) size += part
   if (!Number.isSafeInteger(size)) badDag('a file of more than 2^53 bytes')
   if (fileSize !== undefined && fileSize !== size) badDag(`a file declares ${fileSize} bytes but has ${size}`)
-  return { type: 'file', data, links, sizes: blockSizes, size }
+  const file = { type: 'file', data, links, sizes: blockSizes, size } as const
+  return extension === undefined ? file : { ...file, hasEncryptedLeaves: true }
 }
 
 function shardNode({ links }: PbNode, { data, hashType, fanout }: Message): ShardNode {
@@ -242,11 +245,23 @@ export function encodeFile(
   sizes: readonly number[],
   attributes?: Attributes
 ): Uint8Array {
+  return encodeNode(links, addAttributes(fileMessage(sizes), attributes).end())
+}
+
+/** The extension of a file: the format of its encrypted leaves. */
+const ENCRYPTED_LEAVES = new Fields().varint(1, 1).end()
+
+/** @param sizes of the plaintext */
+export function encodeFileOfCiphertext(links: readonly Link[], sizes: readonly number[]): Uint8Array {
+  return encodeNode(links, fileMessage(sizes).bytes(BUCKET_FIELD, ENCRYPTED_LEAVES).end())
+}
+
+function fileMessage(sizes: readonly number[]): Fields {
   let size = 0
   for (const part of sizes) size += part
   const message = new Fields().varint(1, TYPES.file).varint(3, size)
   for (const part of sizes) message.varint(4, part)
-  return encodeNode(links, addAttributes(message, attributes).end())
+  return message
 }
 
 const DIRECTORY = new Fields().varint(1, TYPES.directory).end()

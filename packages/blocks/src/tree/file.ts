@@ -7,7 +7,7 @@ import { BLOCK_BYTES_MAX, pieceBytes } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { type Block, type CodecName, cidOf, type HashName } from '../dag/cid.ts'
 import type { Link } from '../dag/dag-pb.ts'
-import { encodeFile } from '../dag/unixfs.ts'
+import { encodeFile, encodeFileOfCiphertext } from '../dag/unixfs.ts'
 import { copyInto } from '../memory/copy.ts'
 
 /** The length of a chunk in IPIP-0499, bytes. */
@@ -72,6 +72,17 @@ export function fileOver(
   const { hash = 'sha2-256', linksPerNode = LINKS_PER_NODE, chunker } = options
   if (!(linksPerNode >= 2)) throw new RangeError(`linksPerNode: ${linksPerNode}`)
   return balanced(chunker?.endsNode ?? ((links) => links === linksPerNode), hash)(leaves)
+}
+
+/**
+ * Like `fileOver`, for leaves that are each `overheadBytes` longer than their plaintext. Even a single leaf
+ * gets a node, whose sizes make a reader without decryption fail instead of returning ciphertext.
+ */
+export function fileOverCiphertext(
+  leaves: AsyncIterable<Block>,
+  overheadBytes: number
+): AsyncGenerator<Block, Root> {
+  return balanced((links) => links === LINKS_PER_NODE, 'sha2-256', overheadBytes)(leaves)
 }
 
 /** Allocates uninitialized memory of exactly this length. */
@@ -148,19 +159,24 @@ interface Part {
  */
 function balanced(
   endsNode: Chunker['endsNode'],
-  hash: HashName
+  hash: HashName,
+  overheadBytes = 0
 ): (source: AsyncIterable<Block>) => AsyncGenerator<Block, Root> {
+  const isCiphertext = (level: number): boolean => level === 0 && overheadBytes > 0
   return async function* (source) {
     const levels: Part[][] = [[]]
     for await (const block of source) {
       yield block
       const { length } = block.bytes
-      yield* add(levels, 0, { link: { name: '', cid: block.cid.bytes, size: length }, size: length })
+      yield* add(levels, 0, {
+        link: { name: '', cid: block.cid.bytes, size: length },
+        size: length - overheadBytes
+      })
     }
     for (let level = 0; ; level++) {
       const parts = levels[level] as Part[]
       const only = parts[0] as Part
-      if (level === levels.length - 1 && parts.length === 1) return rootOf(only)
+      if (level === levels.length - 1 && parts.length === 1 && !isCiphertext(level)) return rootOf(only)
       if (parts.length > 0) yield* reduce(levels, level)
     }
   }
@@ -173,7 +189,8 @@ function balanced(
   }
 
   function* reduce(levels: Part[][], level: number): Generator<Block> {
-    const { block, part } = parentOf(levels[level] as Part[], hash)
+    const encode = isCiphertext(level) ? encodeFileOfCiphertext : encodeFile
+    const { block, part } = parentOf(levels[level] as Part[], hash, encode)
     levels[level] = []
     yield block
     yield* add(levels, level + 1, part)
@@ -181,10 +198,10 @@ function balanced(
 }
 
 /** Makes the node above these parts. */
-function parentOf(parts: readonly Part[], hash: HashName): { block: Block; part: Part } {
+function parentOf(parts: readonly Part[], hash: HashName, encode = encodeFile): { block: Block; part: Part } {
   const links = parts.map(({ link }) => link)
   const sizes = parts.map(({ size }) => size)
-  const block = makeBlock(encodeFile(links, sizes), 'dag-pb', hash)
+  const block = makeBlock(encode(links, sizes), 'dag-pb', hash)
   const dagSize = links.reduce((sum, link) => sum + link.size, block.bytes.length)
   const size = sizes.reduce((sum, part) => sum + part, 0)
   return { block, part: { link: { name: '', cid: block.cid.bytes, size: dagSize }, size } }

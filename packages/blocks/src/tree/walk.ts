@@ -5,7 +5,7 @@
 import { CairnError, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { cidOfFolder, type Folder, folderOf, objectsIn } from '../bucket/folder.ts'
-import { checkNotLost, type StoredObject, SYMLINK_TYPE } from '../bucket/object.ts'
+import { checkNotLost, isEncryptedByS3, type StoredObject, SYMLINK_TYPE } from '../bucket/object.ts'
 import { leftOut, type PathEntry, pathsOf } from '../bucket/paths.ts'
 import type { OnUnreadable, UnreadablePart } from '../bucket/range.ts'
 import type { Attributes } from '../dag/attributes.ts'
@@ -43,6 +43,8 @@ export interface WalkOptions {
   onUnreadable?: OnUnreadable
   /** Adds `leaf` to the files whose root is a node above a single leaf, which saves reading it again. */
   withLeaves?: boolean
+  /** Also yields the objects that only S3 can decrypt, for a caller that reads no content. */
+  withEncrypted?: boolean
 }
 
 interface Walked {
@@ -91,7 +93,7 @@ export async function* resumableWalk(
   const skipped = leftOut()
   const onLeftOut = options.onLeftOut ?? skipped.add
   const { onUnreadable, from } = options
-  const shared = { getBlock, onLeftOut, onUnreadable }
+  const shared = { getBlock, onLeftOut, onUnreadable, withEncrypted: options.withEncrypted === true }
   if (folder !== undefined) {
     yield* walkFolder({ ...shared, cid, folder, path: [] })
     return skipped.check()
@@ -168,6 +170,7 @@ interface FolderWalk {
   readonly getBlock: GetBlock
   readonly onLeftOut: LeaveOut
   readonly onUnreadable: OnUnreadable | undefined
+  readonly withEncrypted: boolean
 }
 
 /** As `walk`, for a folder in a bucket. */
@@ -193,6 +196,15 @@ async function* walkFolder(walk: FolderWalk): AsyncGenerator<WalkEntry, void> {
     return undefined
   }
   for await (const entry of pathsOf(objectsBelow(walk), onLeftOut)) {
+    if (
+      entry.type === 'object' &&
+      isEncryptedByS3(entry.object) &&
+      !entry.object.lost &&
+      !walk.withEncrypted
+    ) {
+      onLeftOut(entry.path.join('/'), 'it has server-side encryption, which only S3 decrypts')
+      continue
+    }
     const resolved = resolve(entry)
     resolved.catch(() => {}) // reported when it is awaited, in order
     pending.push(resolved)

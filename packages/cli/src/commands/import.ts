@@ -1,5 +1,6 @@
 /** `cairn import`: has the node copy a bucket from another S3 server, and reports what it could not copy. */
 
+import { readFile } from 'node:fs/promises'
 import { encrypts, meter } from '@cairn/backup/internal'
 import type { ImportFinding, ImportProgress } from '@cairn/client'
 import { CairnError, omitUndefined } from '@cairn/core'
@@ -15,6 +16,9 @@ import { act, type Program, type Session, setting } from '../session/session.ts'
 /** Interval of the progress lines in a log, ms. */
 const LOG_INTERVAL_MS = 30_000
 
+/** The size of an AES-256 key. */
+const CUSTOMER_KEY_BYTES = 32
+
 const RESUME = 'run the same command again to resume'
 
 const LABELS: Record<ImportFinding['kind'], string> = {
@@ -27,6 +31,7 @@ const LABELS: Record<ImportFinding['kind'], string> = {
 
 interface Flags extends SourceFlags {
   accessKey?: string
+  sseCKeyFile?: string
   delete?: boolean
   verify?: boolean
   force?: boolean
@@ -49,6 +54,7 @@ export function addImport(root: Command, program: Program): void {
     .option('--profile <NAME>', 'a profile in ~/.aws (AWS_PROFILE)')
     .option('--region <NAME>', "the source's region (AWS_REGION; default: detected)")
     .option('--ca-bundle <FILE>', 'PEM certificates to trust for the source (AWS_CA_BUNDLE)')
+    .option('--sse-c-key-file <FILE>', 'the key of objects with SSE-C, as 32 bytes or in base64')
     .option('--delete', 'delete imported objects and versions that the source no longer has')
     .option('--verify', 'also read everything from both sides, and compare the bytes')
     .option('--force', 'accept a source unlike that of earlier imports, and let older objects replace newer')
@@ -59,7 +65,14 @@ export function addImport(root: Command, program: Program): void {
 
 async function importBucket(session: Session, url: string, target: string | undefined, command: Command) {
   const { out, signal } = session
-  const { accessKey: accessKeyId, delete: isDeleting, verify, force, ...flags } = command.opts<Flags>()
+  const {
+    accessKey: accessKeyId,
+    delete: isDeleting,
+    verify,
+    force,
+    sseCKeyFile,
+    ...flags
+  } = command.opts<Flags>()
   const bucket = bucketOf(url)
   const name = target ?? bucket
   const client = await session.client() // fails before the secret is typed
@@ -68,6 +81,7 @@ async function importBucket(session: Session, url: string, target: string | unde
     ...flags,
     ...omitUndefined({ accessKeyId, secretAccessKey: secret })
   })
+  if (sseCKeyFile !== undefined) source.customerKey = await readCustomerKey(sseCKeyFile)
   const encrypt = await encrypts(session, setting(session, command, 'encrypt'))
   out.info(`Importing s3://${bucket} from ${safe(source.endpoint ?? 'AWS')} into ${safe(name)}`)
   const { phase: _, ...result } = await client
@@ -87,6 +101,19 @@ async function importBucket(session: Session, url: string, target: string | unde
   if (stale > 0 && !isDeleting)
     out.warn(`the source no longer has ${versionsText(stale)}; --delete removes them from Cairn too`)
   return mismatch > 0 ? EXIT.integrity : omitted > 0 ? EXIT.incomplete : EXIT.ok
+}
+
+/** The key in base64. A file, because other users can see a command's arguments. */
+async function readCustomerKey(path: string): Promise<string> {
+  const hint = 'give a file with the 32 bytes of the key, or with those bytes in base64'
+  const bytes = await readFile(path).catch((cause: Error) => {
+    throw new CairnError('BAD_REQUEST', `cannot read the SSE-C key: ${safe(cause.message)}`, { cause, hint })
+  })
+  const text = bytes.toString('latin1').replace(/\r?\n$/, '')
+  const raw = bytes.length === CUSTOMER_KEY_BYTES ? bytes : Buffer.from(text, 'latin1')
+  const key = raw.length === CUSTOMER_KEY_BYTES ? raw : Buffer.from(text, 'base64')
+  if (key.length === CUSTOMER_KEY_BYTES) return key.toString('base64')
+  throw new CairnError('BAD_REQUEST', `${safe(path)} does not contain an SSE-C key`, { hint })
 }
 
 function withResumeHint(cause: unknown): never {

@@ -106,7 +106,7 @@ async function addPaths(
     isLost(cid) ? Promise.reject(new CairnError('NO_PROVIDER', `no node has ${keptAs(cid)}`)) : read(cid)
   try {
     const { cid: top } = await find(files.root, client, signal)
-    const entries = walk(top, getBlock, { onLeftOut() {}, onUnreadable: add })
+    const entries = walk(top, getBlock, { onLeftOut() {}, onUnreadable: add, withEncrypted: true })
     for await (const { type, cid, path } of entries)
       if (type === 'file' && (await isDamagedFile({ getBlock, isLost }, cid).catch(trueIfUnreadable)))
         add({ path: path.join('/') })

@@ -2,7 +2,8 @@
  * Key-value API over a name. Any number of programs may write concurrently: each write commits separately,
  * and none overwrites another key's change.
  */
-import { type BucketQuota, type BucketUsage, checkNotLost } from '@cairn/blocks'
+import type { BucketQuota, BucketUsage } from '@cairn/blocks'
+import { checkReadableObject } from '@cairn/blocks/internal'
 import { omitUndefined, toRefName } from '@cairn/core'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { getFile } from '../download/get.ts'
@@ -126,7 +127,11 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
       const found = await (await reads()).info(key, options.signal)
       return (
         found &&
-        getFile(fetchBlock, checkNotLost(found).cid, { ...options, type: found.type, etag: found.etag })
+        getFile(fetchBlock, checkReadableObject(found).cid, {
+          ...options,
+          type: found.type,
+          etag: found.etag
+        })
       )
     },
     put: (key, source, options = {}) => asPut(() => putValue(key, source, options)),

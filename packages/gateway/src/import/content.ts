@@ -7,8 +7,11 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { StoredObject } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { OpenBucket, StoredFile } from '@cairn/node'
+import { customerKeyHeaders } from '../s3/customer-key.ts'
+import { createEnvelope, type Envelope, keySourceOf, openEnvelope } from '../s3/object-encryption.ts'
 import { COPY_READ } from '../s3/objects.ts'
 import { ATTEMPTS_MAX, SourceError } from './connection.ts'
+import { keyOfVersion } from './customer-key.ts'
 import { type ChecksumCheck, isEtagDigest, startChecksum, sumOfParts } from './digests.ts'
 import type { Job } from './job.ts'
 import { type SourceVersion, unquoted } from './listing.ts'
@@ -23,16 +26,25 @@ const mismatch = (digest: string) =>
 
 const changed = () => new SourceError(409, 'Changed', 'it changed at the source during the import')
 
+/** A version, and the key that the source needs to read it. */
+type Readable = SourceVersion & { customerKey: Uint8Array | undefined }
+
+const keyHeaders = ({ customerKey }: Readable) => customerKey && customerKeyHeaders(customerKey).request
+
 export interface Content {
   /** The caller must release it. */
   file: StoredFile
   headers: IncomingHttpHeaders
-  /** Undefined unless the object is multipart, and they give its ETag. */
+  /** Set if the source has encrypted it with SSE-C. */
+  envelope: Envelope | undefined
+  /** Undefined unless the object is multipart, and they give its ETag or it has SSE-C. */
   partSizes: number[] | undefined
 }
 
 /** @throws SourceError, CairnError DIGEST_MISMATCH */
-export async function storeContent(job: Job, snapshot: OpenBucket, version: SourceVersion): Promise<Content> {
+export async function storeContent(job: Job, snapshot: OpenBucket, listed: SourceVersion): Promise<Content> {
+  const version = { ...listed, customerKey: await keyOfVersion(job, listed) }
+  const envelope = version.customerKey && (await createEnvelope(job.files, version.customerKey))
   const partSizes = await partSizesOf(job, version)
   const parts = partSizes && sumOfParts('md5', partSizes)
   let checksum: ChecksumCheck | undefined
@@ -49,12 +61,16 @@ export async function storeContent(job: Job, snapshot: OpenBucket, version: Sour
     }
   }
   const files = snapshot.encrypted ?? job.files
-  const file = await files.put(bytes(), { inline: true, bucket: snapshot.uploadTarget?.() })
+  const file = await files.put(bytes(), {
+    inline: true,
+    bucket: snapshot.uploadTarget?.(),
+    dataKey: envelope?.dataKey
+  })
   try {
     const md5 = Buffer.from(file.md5).toString('hex')
     const isEtagRight = (parts ? `${parts.digest()}-${partSizes?.length}` : md5) === version.etag
     const verdict = checksum?.verdict() ?? 'unknown'
-    const content = { file, headers, partSizes: isEtagRight ? partSizes : undefined }
+    const content = { file, headers, envelope, partSizes: isEtagRight || envelope ? partSizes : undefined }
     if (verdict === 'right' || (isEtagRight && verdict === 'unknown')) return content
     if ((await digestOf('md5', download(job, version))) !== md5)
       throw new SourceError(502, 'Unstable', 'two downloads of it differ')
@@ -76,8 +92,13 @@ export async function compareContent(
   copy: StoredObject
 ) {
   const files = snapshot.encrypted ?? job.files
-  const expected = await digestOf('sha256', download(job, version))
-  if ((await digestOf('sha256', files.get(copy.cid, COPY_READ), job.signal)) !== expected)
+  const customerKey = keySourceOf(copy) === 'customer' ? job.customerKey : undefined
+  const expected = await digestOf('sha256', download(job, { ...version, customerKey }))
+  const envelope = customerKey && (await openEnvelope(files, copy, customerKey))
+  if (keySourceOf(copy) !== undefined && envelope === undefined)
+    throw new CairnError('DIGEST_MISMATCH', 'its copy is encrypted with another key')
+  const stored = files.get(copy.cid, { ...COPY_READ, dataKey: envelope?.dataKey })
+  if ((await digestOf('sha256', stored, job.signal)) !== expected)
     throw new CairnError('DIGEST_MISMATCH', "its bytes differ from the source's")
 }
 
@@ -92,15 +113,17 @@ async function digestOf(algorithm: string, pieces: AsyncIterable<Uint8Array>, si
 
 async function* download(
   { connection, progress, signal }: Job,
-  { key, versionId, etag, size }: SourceVersion,
+  version: Readable,
   onStart?: (response: IncomingMessage) => void
 ): AsyncGenerator<Uint8Array> {
+  const { key, versionId, etag, size } = version
   let [offset, failures] = [0, 0]
   do {
     if (failures === ATTEMPTS_MAX)
       throw new SourceError(502, 'Broken', `its download breaks at byte ${offset}`)
     if (failures > 0) await connection.backOff(failures)
-    const headers = offset === 0 ? { 'x-amz-checksum-mode': 'ENABLED' } : { range: `bytes=${offset}-` }
+    const position = offset === 0 ? { 'x-amz-checksum-mode': 'ENABLED' } : { range: `bytes=${offset}-` }
+    const headers = { ...position, ...keyHeaders(version) }
     const response = await connection.open({ key, query: { versionId }, headers })
     const { etag: actual, 'content-length': length = size - offset } = response.headers
     if (offset > 0 && response.statusCode !== 206) {
@@ -129,7 +152,7 @@ async function* download(
 }
 
 /** Undefined unless the object is multipart and the server reveals its parts. */
-async function partSizesOf({ connection }: Job, version: SourceVersion): Promise<number[] | undefined> {
+async function partSizesOf({ connection }: Job, version: Readable): Promise<number[] | undefined> {
   const { key, versionId, etag, size } = version
   const count = Number(MD5_ETAG.exec(etag)?.[1] ?? 0)
   if (count === 0) return undefined
@@ -137,9 +160,11 @@ async function partSizesOf({ connection }: Job, version: SourceVersion): Promise
   let remaining = size
   while (sizes.length < count - 1) {
     const query = { versionId, partNumber: `${sizes.length + 1}` }
-    const response = await connection.open({ method: 'HEAD', key, query }).catch((error: unknown) => {
-      if (!(error instanceof SourceError)) throw error
-    })
+    const response = await connection
+      .open({ method: 'HEAD', key, query, headers: { ...keyHeaders(version) } })
+      .catch((error: unknown) => {
+        if (!(error instanceof SourceError)) throw error
+      })
     const length = Number(response?.resume().headers['content-length'])
     // A server that ignores the part number reports the size of the object.
     if (!(length < size && length <= remaining)) return undefined

@@ -8,6 +8,7 @@ type PartSizes = readonly number[] | undefined
 
 /** Of encrypted objects, only those with SSE-S3 and a single part have an MD5 on every server. */
 export function isEtagDigest(headers: IncomingHttpHeaders, etag: string, partSizes: PartSizes): boolean {
+  if ('x-amz-server-side-encryption-customer-algorithm' in headers) return false
   const encryption = headers['x-amz-server-side-encryption']
   if (/^[0-9a-f]{32}$/.test(etag)) return encryption === undefined || encryption === 'AES256'
   // Some servers make up ETags that end in -1.

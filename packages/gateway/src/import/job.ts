@@ -12,6 +12,8 @@ export interface Job extends Lister {
   sourceBucket: string
   /** The target. */
   bucket: string
+  /** The key of the source's objects with SSE-C. */
+  customerKey: Uint8Array | undefined
   hasObjectLock: boolean
   verify: boolean
   force: boolean
@@ -34,6 +36,11 @@ const ITEM_CODES: readonly ErrorCode[] = [
 
 /** Describes the failure of one object or setting. @throws the error if it must end the import */
 export function findingOf(error: unknown): Pick<ImportFinding, 'kind' | 'message'> {
+  if (error instanceof SourceError && error.status === 400 && /encrypt/i.test(error.message))
+    return {
+      kind: 'omitted',
+      message: `${error.message} If it uses SSE-C, give its key with --sse-c-key-file.`
+    }
   if (error instanceof SourceError || error instanceof S3Error)
     return { kind: 'omitted', message: error.message }
   if (!CairnError.is(error) || !ITEM_CODES.includes(error.code)) throw error

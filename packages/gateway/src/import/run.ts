@@ -8,6 +8,7 @@ import { CairnError, createLru } from '@cairn/core'
 import { type Buckets, createSemaphore, type Files } from '@cairn/node'
 import { S3Error } from '../s3/errors.ts'
 import { connect, SourceError } from './connection.ts'
+import { customerKeyFor } from './customer-key.ts'
 import type { Job } from './job.ts'
 import { listHistories, listSource, PAGE_ENTRIES } from './listing.ts'
 import { importFirstSettings, importLastSettings, readProtection } from './settings.ts'
@@ -67,6 +68,7 @@ export async function importBucket(request: ImportRequest, options: ImportOption
 
 async function run(request: ImportRequest, options: ImportOptions, progress: ImportProgress): Promise<void> {
   const { files, buckets, bucket, pageEntries = PAGE_ENTRIES } = options
+  const customerKey = customerKeyFor(request.source)
   const failure = new AbortController()
   const signal = AbortSignal.any([options.signal, failure.signal])
   setMaxListeners(0, signal) // one for each request in flight
@@ -88,6 +90,7 @@ async function run(request: ImportRequest, options: ImportOptions, progress: Imp
       buckets,
       bucket,
       connection,
+      customerKey,
       pageEntries,
       signal,
       progress,

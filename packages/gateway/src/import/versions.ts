@@ -16,6 +16,7 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import type { Change, OpenBucket, StoredObject } from '@cairn/node'
 import { checksumHeader } from '../s3/checksums.ts'
 import { metadataOf } from '../s3/metadata.ts'
+import { encryptAttributes, randomEtag } from '../s3/object-encryption.ts'
 import { PARTS_HEADER, writePartSizes } from '../s3/range.ts'
 import { payloadOf } from '../s3/request.ts'
 import { differences, readAttributes } from './attributes.ts'
@@ -127,7 +128,7 @@ async function copyObject(
   { version, attributes, change }: NewObject
 ): Promise<void> {
   const content = await storeContent(job, snapshot, version)
-  const { file } = content
+  const { file, envelope, partSizes } = content
   const hasMd5Etag = MD5_ETAG.test(version.etag)
   try {
     const { retention, headers: acl, ...others } = differences(attributes, {})
@@ -142,14 +143,20 @@ async function copyObject(
       etag: hasMd5Etag ? version.etag : Buffer.from(file.md5).toString('hex'),
       headers: { ...headers, ...acl, ...integrityHeaders(content), [IMPORT_HEADER]: change.newVersionId }
     }
-    await job.buckets.change(job.bucket, [{ ...change, object, ...payloadOf(file) }])
+    // Some servers give an object with SSE-C the MD5 of its plaintext.
+    if (envelope !== undefined) object.etag = `${randomEtag()}-${partSizes?.length ?? 1}`
+    const stored = await encryptAttributes(object, envelope)
+    await job.buckets.change(job.bucket, [{ ...change, object: stored, ...payloadOf(file) }])
   } finally {
     await file.release()
   }
   const { key, versionId, storageClass } = version
   for (const name of LOST_HEADERS.filter((one) => one in content.headers))
     await job.report({ kind: 'omitted', key, ...omitUndefined({ versionId }), message: `its header ${name}` })
-  if (!hasMd5Etag) await job.report({ kind: 'notice', message: 'ETags that are no MD5 are replaced by one' })
+  if (envelope !== undefined)
+    await job.report({ kind: 'notice', message: 'objects with SSE-C get new ETags' })
+  else if (!hasMd5Etag)
+    await job.report({ kind: 'notice', message: 'ETags that are no MD5 are replaced by one' })
   if (storageClass !== 'STANDARD')
     await job.report({ kind: 'notice', message: `the storage class ${storageClass} becomes STANDARD` })
 }

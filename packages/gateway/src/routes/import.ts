@@ -1,9 +1,11 @@
 /** The route that imports a bucket from another S3 server. The import runs while the client is connected. */
 import type { ImportFinding, ImportProgress } from '@cairn/blocks'
+import { CairnError } from '@cairn/core'
 import { toJson } from '@cairn/node'
 import { bucketIn, check, checkIssuedHere, flag, number, shapeOf, text } from '@cairn/node/routes'
 import * as z from 'zod'
 import { LINES_AT_ONCE, sendWithHeartbeat, type WorkContext } from '../http/heartbeat.ts'
+import { isConfidential, trustedProxiesOf } from '../http/proxies.ts'
 import { readJson } from '../http/request-body.ts'
 import { write } from '../http/streams.ts'
 import { streamRoute } from './route.ts'
@@ -26,7 +28,12 @@ const request = z.strictObject({
     accessKeyId: printable,
     secretAccessKey: z.string().min(1),
     sessionToken: printable.exactOptional(),
-    ca: text.exactOptional().describe('PEM certificates to trust')
+    ca: text.exactOptional().describe('PEM certificates to trust'),
+    customerKey: z
+      .string()
+      .regex(/^[A-Za-z0-9+/]{43}=$/, 'must be 32 bytes in base64')
+      .exactOptional()
+      .describe('the key of its objects with SSE-C')
   }),
   encrypt: flag.exactOptional(),
   delete: flag.exactOptional().describe('delete the imported versions that the source no longer has'),
@@ -64,6 +71,15 @@ export const IMPORT_ROUTE = streamRoute('import-bucket', 'POST /v1/buckets/:name
     const { files, buckets } = node
     const bucket = bucketIn(params)
     const body = check(request, await readJson(req, BODY_BYTES_MAX))
+    if (body.source.customerKey !== undefined && !isConfidential(req, trustedProxiesOf([]))) {
+      throw new CairnError(
+        'BAD_REQUEST',
+        'the node accepts an SSE-C key only over HTTPS, or from its own machine',
+        {
+          hint: "run the import on the node's machine"
+        }
+      )
+    }
     // The source's policy could publish what only this node's key decrypts.
     if (principal?.issuedElsewhere && (await buckets.encrypted(bucket)))
       checkIssuedHere({ node, principal }, 'import into an encrypted bucket')

@@ -3,9 +3,11 @@
 import type { StoredObject } from '@cairn/node'
 import { checksumElement } from './checksums.ts'
 import { evaluateConditions } from './conditions.ts'
+import { envelopeOf } from './encryption.ts'
 import { S3Error } from './errors.ts'
 import { PAGE_MAX } from './listing.ts'
 import { checksumHeaders } from './metadata.ts'
+import { decryptAttributes } from './object-encryption.ts'
 import { partChecksumsOf } from './part-checksums.ts'
 import { partSizesOf } from './range.ts'
 import { headerOf, type S3Request, sendEmpty, sendXml } from './request.ts'
@@ -35,7 +37,8 @@ export async function getObjectAttributes(request: S3Request): Promise<void> {
     after: numberIn(request, 'x-amz-part-number-marker') ?? 0,
     limit: Math.min(numberIn(request, 'x-amz-max-parts') ?? PAGE_MAX, PAGE_MAX)
   }
-  const object = await requestedObject(request)
+  const stored = await requestedObject(request)
+  const object = await decryptAttributes(stored, await envelopeOf(request, stored))
   const verdict = evaluateConditions(request, object)
   if (verdict === 'failed')
     throw new S3Error('PreconditionFailed', 'A precondition of the request does not hold.')

@@ -1,34 +1,119 @@
-/** SSE-S3 as a view of Cairn's own encryption: an encrypted bucket reports it, and a plain one refuses it. */
+/**
+ * Server-side encryption of a request: which key a write uses, and whether a read has the right one. SSE-S3
+ * is the bucket's own encryption if it has one, and otherwise an envelope under the owner's key. A response
+ * reports encryption only once its key is at hand.
+ */
+import type { ObjectAttributes } from '@cairn/node'
+import { CIPHER, CUSTOMER_HEADERS, customerKeyHeaders, customerKeyOf } from './customer-key.ts'
 import { S3Error } from './errors.ts'
-import { type S3Request, sendXml } from './request.ts'
-import { element } from './xml.ts'
+import { createEnvelope, type Envelope, keySourceOf, openEnvelope } from './object-encryption.ts'
+import type { S3Request } from './request.ts'
+import { settingsOf } from './shared-snapshot.ts'
+import { ANONYMOUS } from './signature-v4.ts'
 
 export const ENCRYPTION_HEADER = 'x-amz-server-side-encryption'
-export const SSE_S3 = 'AES256'
+export const NO_KMS = `Cairn has no KMS. Use ${CIPHER} (SSE-S3), or send a key of your own (SSE-C).`
 /** The operations whose response has the header. */
 const REPORTING = /^((Get|Head|Put|Post|Copy)Object|UploadPart(Copy)?|(Create|Complete)MultipartUpload)$/
 
-/** Sets the response header. @throws S3Error NotImplemented if the request asks a plain bucket to encrypt */
-export async function negotiateEncryption({ s3, bucket, operation, req, res }: S3Request): Promise<void> {
-  if (!REPORTING.test(operation.name) && !(ENCRYPTION_HEADER in req.headers)) return
-  if (bucket !== '' && (await s3.buckets.encrypted(bucket)) !== undefined)
-    res.setHeader(ENCRYPTION_HEADER, SSE_S3)
-  else if (ENCRYPTION_HEADER in req.headers) {
-    const message = `${ENCRYPTION_HEADER} needs an encrypted bucket.`
-    throw new S3Error('NotImplemented', `${message} Create one: \`cairn s3 bucket NAME --encrypt\`.`, {
-      Header: ENCRYPTION_HEADER
-    })
-  }
+type Stored = Pick<ObjectAttributes, 'headers'>
+
+/** Reports the encryption of an encrypted bucket. */
+export async function negotiateEncryption({ s3, bucket, operation, res }: S3Request): Promise<void> {
+  if (REPORTING.test(operation.name) && (await s3.buckets.encrypted(bucket)) !== undefined)
+    res.setHeader(ENCRYPTION_HEADER, CIPHER)
 }
 
-export async function getBucketEncryption(request: S3Request): Promise<void> {
-  if ((await request.snapshot()).encrypted === undefined) {
-    throw new S3Error('ServerSideEncryptionConfigurationNotFoundError', 'The bucket is not encrypted.', {
-      BucketName: request.bucket
-    })
+/** The envelope of a new object, or undefined if it needs none. Sets the response headers. */
+export async function envelopeOfWrite(request: S3Request): Promise<Envelope | undefined> {
+  const customerKey = customerKeyOf(request)
+  const isRequested = ENCRYPTION_HEADER in request.req.headers
+  if (customerKey === undefined) {
+    // A write relies on the last known state only in a bucket without a default.
+    if (!isRequested && (request.known || !(await settingsOf(request)).defaultEncryption)) return undefined
+    if ((await request.snapshot()).encrypted !== undefined) return undefined
+    checkPrivateKey(request)
   }
-  const byDefault = element('ApplyServerSideEncryptionByDefault', element('SSEAlgorithm', SSE_S3))
-  sendXml(request, 'ServerSideEncryptionConfiguration', [
-    element('Rule', byDefault, element('BucketKeyEnabled', 'false'))
-  ])
+  const envelope = await createEnvelope(request.s3.files, customerKey)
+  report(request, customerKey)
+  return envelope
+}
+
+/** The envelope of the request's object or upload. Sets the response headers. @throws as `unlock` does */
+export async function envelopeOf(request: S3Request, stored: Stored): Promise<Envelope | undefined> {
+  const customerKey = customerKeyOf(request)
+  const envelope = await unlock(request, stored, customerKey)
+  if (envelope !== undefined) report(request, customerKey)
+  if (ENCRYPTION_HEADER in request.req.headers && !request.res.hasHeader(ENCRYPTION_HEADER))
+    throw new S3Error('InvalidRequest', `The object does not use SSE-S3. Omit ${ENCRYPTION_HEADER}.`)
+  return envelope
+}
+
+/** As `envelopeOf`, for the operations on an upload that S3 allows without the client's key. */
+export async function optionalEnvelopeOf(request: S3Request, upload: Stored): Promise<Envelope | undefined> {
+  if (keySourceOf(upload) !== 'customer' || customerKeyOf(request) !== undefined)
+    return await envelopeOf(request, upload)
+  request.res.removeHeader(ENCRYPTION_HEADER)
+  return undefined
+}
+
+/** Undefined for a plain object. @throws S3Error if the key is missing or wrong, or if none was used */
+export async function unlock(
+  request: S3Request,
+  stored: Stored,
+  customerKey: Uint8Array | undefined
+): Promise<Envelope | undefined> {
+  const source = keySourceOf(stored)
+  if (customerKey !== undefined && source !== 'customer')
+    throw new S3Error('InvalidRequest', "The object is not encrypted with a client's key. Send no key.")
+  if (source === undefined) return undefined
+  if (source === 'owner') checkPrivateKey(request)
+  else if (customerKey === undefined) throw keyRequired()
+  const envelope = await openEnvelope(request.s3.files, stored, customerKey)
+  if (envelope !== undefined) return envelope
+  if (source === 'customer')
+    throw new S3Error('InvalidArgument', 'The key is not the one that the object is encrypted with.')
+  throw new S3Error(
+    'AccessDenied',
+    "The object is encrypted, and this node lacks its owner's key. On the node's machine, enter the " +
+      'recovery phrase: `cairn key recover`.'
+  )
+}
+
+export function keyRequired(): S3Error {
+  const message = `The object is encrypted with a client's key. Send that key in ${CUSTOMER_HEADERS}key.`
+  return new S3Error('InvalidRequest', message)
+}
+
+/**
+ * As in an encrypted bucket. Every node can publish an object of a plain bucket, and use its shared access
+ * keys, so neither may lead to plaintext. @throws S3Error AccessDenied
+ */
+export function checkPrivateKey({ signed: { access } }: S3Request): void {
+  if (access !== ANONYMOUS && !access.exposed) return
+  throw new S3Error(
+    'AccessDenied',
+    'SSE-S3 needs an access key that other nodes cannot read. On a node with the encryption key, run ' +
+      '`cairn s3 keys add --private`, or `cairn s3 keys make-private ID`.'
+  )
+}
+
+function report({ res }: S3Request, customerKey: Uint8Array | undefined): void {
+  res.removeHeader(ENCRYPTION_HEADER)
+  const headers = customerKey ? customerKeyHeaders(customerKey).response : { [ENCRYPTION_HEADER]: CIPHER }
+  for (const [name, value] of Object.entries(headers)) res.setHeader(name, value)
+}
+
+/** Refuses a write whose encryption headers contradict each other or ask for KMS. @throws S3Error */
+export function checkEncryptionHeaders(headers: S3Request['req']['headers']): void {
+  const requested = headers[ENCRYPTION_HEADER]
+  const isKms = requested === 'aws:kms' || requested === 'aws:kms:dsse'
+  const invalid = (message: string) =>
+    new S3Error('InvalidArgument', message, { ArgumentName: ENCRYPTION_HEADER })
+  if (requested !== undefined && `${CUSTOMER_HEADERS}algorithm` in headers)
+    throw invalid(`A request with a client's key cannot have ${ENCRYPTION_HEADER}.`)
+  if (isKms) throw new S3Error('NotImplemented', NO_KMS, { Header: ENCRYPTION_HEADER })
+  if (requested !== undefined && requested !== CIPHER)
+    throw invalid(`${ENCRYPTION_HEADER} must be ${CIPHER}.`)
+  if (`${ENCRYPTION_HEADER}-aws-kms-key-id` in headers) throw invalid(NO_KMS)
 }

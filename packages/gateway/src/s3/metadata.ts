@@ -4,7 +4,7 @@ import type { ObjectAttributes, StoredObject } from '@cairn/node'
 import { headerBytes, isPrintableAscii, STORED_HEADERS } from '../http/stored-headers.ts'
 import { ACL_ALTERNATIVE, aclHeaders } from './acl-header.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
-import { ENCRYPTION_HEADER, SSE_S3 } from './encryption.ts'
+import { checkEncryptionHeaders, NO_KMS } from './encryption.ts'
 import { S3Error } from './errors.ts'
 import { headerText } from './signature-v4.ts'
 
@@ -81,21 +81,21 @@ function isUtf8(value: string): boolean {
 
 /** The accepted values of these headers: those that describe what Cairn does anyway. */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
-  [ENCRYPTION_HEADER]: [SSE_S3],
   // The reduced class only permits fewer copies, so STANDARD fulfils it.
   'x-amz-storage-class': ['STANDARD', 'REDUCED_REDUNDANCY'],
   'x-amz-object-ownership': []
 }
 const UNSUPPORTED = [
-  'x-amz-copy-source-server-side-encryption',
   'x-amz-grant-',
-  'x-amz-server-side-encryption',
+  'x-amz-server-side-encryption-bucket-key-enabled',
+  'x-amz-server-side-encryption-context',
   'x-amz-website-redirect-location',
   'x-amz-write-offset-bytes'
 ]
 
 /** @throws S3Error NotImplemented, InvalidStorageClass */
 export function refuseUnknown(headers: IncomingHttpHeaders): void {
+  checkEncryptionHeaders(headers)
   for (const name of Object.keys(headers)) {
     if (!name.startsWith('x-amz-')) continue
     const value = headerText(headers, name) ?? ''
@@ -111,8 +111,7 @@ export function refuseUnknown(headers: IncomingHttpHeaders): void {
 }
 
 function alternativeTo(header: string): string {
-  if (header.includes('encryption'))
-    return 'Only AES256 works, in an encrypted bucket: `cairn s3 bucket NAME --encrypt`.'
+  if (header.includes('encryption')) return NO_KMS
   return /grant|ownership/.test(header) ? ACL_ALTERNATIVE : ''
 }
 

@@ -2,6 +2,7 @@
 import { escapeBucketName, queryValue } from './address.ts'
 import { bucketExists } from './buckets.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
+import { optionalEnvelopeOf } from './encryption.ts'
 import { keyWriter, owner, PAGE_MAX, prefixesLast } from './listing.ts'
 import {
   findUpload,
@@ -11,6 +12,7 @@ import {
   uploadKey,
   uploadsOf
 } from './multipart-state.ts'
+import { decryptAttributes } from './object-encryption.ts'
 import { numberOf, type S3Request, sendXml } from './request.ts'
 import { element, type Xml } from './xml.ts'
 
@@ -83,7 +85,8 @@ async function entriesOf(request: S3Request, limit: number): Promise<{ entries: 
 export async function listParts(request: S3Request): Promise<void> {
   const { s3, bucket, key } = request
   const id = queryValue(request, 'uploadId') ?? ''
-  const { headers } = await findUpload(s3.buckets, bucket, { key, id })
+  const upload = await findUpload(s3.buckets, bucket, { key, id })
+  const envelope = await optionalEnvelopeOf(request, upload)
   const limit = numberOf(request, 'max-parts', PAGE_MAX, PAGE_MAX)
   const after = numberOf(request, 'part-number-marker', 0, 99_999)
   const parts: UploadedPart[] = []
@@ -91,9 +94,9 @@ export async function listParts(request: S3Request): Promise<void> {
   for await (const part of partsOf(s3.buckets, bucket, id, after)) {
     more = parts.length >= limit
     if (more) break
-    parts.push(part)
+    parts.push(await decryptAttributes(part, envelope))
   }
-  const algorithm = headers?.['x-amz-checksum-algorithm']
+  const algorithm = upload.headers?.['x-amz-checksum-algorithm']
   sendXml(request, 'ListPartsResult', [
     element('Bucket', escapeBucketName(bucket)),
     element('Key', key),

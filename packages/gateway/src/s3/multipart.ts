@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import { CairnError, omitUndefined } from '@cairn/core'
-import type { StoredObject } from '@cairn/node'
+import type { StoredFile, StoredObject } from '@cairn/node'
 import { conditionOf, plainEtag } from '../http/conditions.ts'
 import { schemeOf } from '../http/host.ts'
 import { escapeBucketName, queryValue } from './address.ts'
@@ -22,6 +22,8 @@ import {
   verifyChecksum
 } from './checksums.ts'
 import { failedCondition } from './conditions.ts'
+import { copySource, readSource } from './copy.ts'
+import { envelopeOf, envelopeOfWrite, keyRequired, optionalEnvelopeOf } from './encryption.ts'
 import { S3Error } from './errors.ts'
 import { expirationReporter } from './lifecycle-rules.ts'
 import { checksumHeaders } from './metadata.ts'
@@ -42,14 +44,13 @@ import {
 } from './multipart-state.ts'
 import { checkCopyTarget, checkInitiator } from './no-delete-keys.ts'
 import {
-  attributesOf,
-  bodyChecksumHeaders,
-  COPY_READ,
-  copySource,
-  objectOf,
-  partNumber,
-  storeBody
-} from './objects.ts'
+  decryptAttributes,
+  type Envelope,
+  encryptAttributes,
+  keySourceOf,
+  randomEtag
+} from './object-encryption.ts'
+import { attributesOf, bodyChecksumHeaders, objectOf, partNumber, storeBody } from './objects.ts'
 import { writePartChecksums } from './part-checksums.ts'
 import { PARTS_HEADER, parseRange, writePartSizes } from './range.ts'
 import type { UploadEntry } from './recent-uploads.ts'
@@ -77,7 +78,7 @@ async function* nothing(): AsyncGenerator<Uint8Array> {}
 
 export async function createMultipartUpload(request: S3Request): Promise<void> {
   const { s3, bucket, key, res, signal } = request
-  const attributes = await attributesOf(request)
+  const attributes = await encryptAttributes(await attributesOf(request), await envelopeOfWrite(request))
   const requested = headerOf(request, ALGORITHM)
   const sums = requested === undefined ? {} : requestedSums(requested, headerOf(request, TYPE))
   const nowMs = s3.now()
@@ -140,50 +141,64 @@ async function requestedUpload(request: S3Request): Promise<StoredObject> {
 }
 
 export async function uploadPart(request: S3Request): Promise<void> {
-  const { s3, bucket, req, res, signed } = request
+  const { s3, req, res, signed } = request
   const number = partNumber(queryValue(request, 'partNumber'))
-  const { id } = uploadOf(request)
   const confirmed = requestedUpload(request)
   confirmed.catch(() => {}) // awaited below, unless the body fails first
   const upload = (request.known && s3.recentUploads.get(request)) ?? (await confirmed)
+  const envelope = await envelopeOf(request, upload)
   const body = openBody(req, res, signed, { algorithm: algorithmOf(upload)?.algorithm })
-  await withStoredFile(s3, storeBody(request, body), async (file) => {
+  await withStoredFile(s3, storeBody(request, body, envelope), async (file) => {
     await confirmed
-    const object = objectOf(file, { headers: bodyChecksumHeaders(body) }, s3.now())
-    await s3.buckets.change(bucket, [{ key: partKey(id, number), object, ...payloadOf(file) }])
+    const object = await commitPart(request, file, { number, headers: bodyChecksumHeaders(body), envelope })
     for (const [name, value] of Object.entries(object.headers ?? {})) res.setHeader(name, value)
     res.setHeader('etag', `"${object.etag}"`)
   })
   sendEmpty(request, 200)
 }
 
+interface NewPart {
+  number: number
+  /** Its checksum. */
+  headers: Record<string, string>
+  envelope: Envelope | undefined
+}
+
+/** Returns the part with its attributes in plaintext. */
+async function commitPart(request: S3Request, file: StoredFile, { number, headers, envelope }: NewPart) {
+  const { s3, bucket } = request
+  const part = objectOf(file, { headers }, s3.now())
+  if (envelope !== undefined) part.etag = randomEtag()
+  const key = partKey(uploadOf(request).id, number)
+  await s3.buckets.change(bucket, [
+    { key, object: await encryptAttributes(part, envelope), ...payloadOf(file) }
+  ])
+  return part
+}
+
 export async function uploadPartCopy(request: S3Request): Promise<void> {
-  const { s3, bucket, signal } = request
+  const { s3 } = request
   const number = partNumber(queryValue(request, 'partNumber'))
-  const { id } = uploadOf(request)
   const upload = await requestedUpload(request)
   checkCopyTarget(request.signed, upload)
   const algorithm = algorithmOf(upload)?.algorithm
-  const { object: source } = await copySource(request)
-  const range = copyRange(headerOf(request, 'x-amz-copy-source-range'), source.size)
+  const envelope = await envelopeOf(request, upload)
+  const source = await copySource(request)
+  const range = copyRange(headerOf(request, 'x-amz-copy-source-range'), source.object.size)
   // The source must be read, because a part's ETag is the MD5 of its bytes.
-  const bytes =
-    source.size === 0
-      ? nothing()
-      : s3.files.get(source.cid, { ...COPY_READ, ...omitUndefined({ range }), signal })
+  const bytes = readSource(request, source, range)
   const sums = openChecksums([algorithm])
   const storing = s3.files.put(bytes, {
     ...(await putOptionsOf(request)),
+    dataKey: envelope?.dataKey,
     onChunk: sums.add,
     beside: sums.add
   })
   storing.catch(sums.giveUp)
   const part = await withStoredFile(s3, storing, async (file) => {
     const { of } = await sums.end()
-    const headers = algorithm && { [checksumHeader(algorithm)]: base64Of(of(algorithm)) }
-    const object = objectOf(file, omitUndefined({ headers }), s3.now())
-    await s3.buckets.change(bucket, [{ key: partKey(id, number), object, ...payloadOf(file) }])
-    return object
+    const headers = algorithm ? { [checksumHeader(algorithm)]: base64Of(of(algorithm)) } : {}
+    return await commitPart(request, file, { number, headers, envelope })
   })
   sendXml(request, 'CopyPartResult', [
     element('ETag', `"${part.etag}"`),
@@ -235,7 +250,7 @@ export async function completeMultipartUpload(request: S3Request): Promise<void>
       if (object === undefined) throw error
       checkSize(request, object.size)
       setVersionHeader(request, object.version?.id)
-      return object
+      return await decryptAttributes(object, await optionalEnvelopeOf(request, object))
     })
   reportExpiration(done)
   const sums = Object.entries(checksumHeaders(done)).map(([name, value]) =>
@@ -269,13 +284,18 @@ async function complete(request: S3Request, { upload, listed, etag }: Completing
   const { s3, bucket, key, signal } = request
   const { id } = uploadOf(request)
   const uploaded = new Map<number, UploadedPart>()
-  for await (const part of partsOf(s3.buckets, bucket, id)) uploaded.set(part.number, part)
+  const envelope = await optionalEnvelopeOf(request, upload)
+  for await (const part of partsOf(s3.buckets, bucket, id))
+    uploaded.set(part.number, await decryptAttributes(part, envelope))
   const parts = choose(listed, uploaded)
   checkSize(
     request,
     parts.reduce((sum, { size }) => sum + size, 0)
   )
-  const sums = fullObjectSum(request, upload, parts)
+  // Without the client's key the parts can be joined, but their checksums cannot be combined.
+  const isLocked = envelope === undefined && keySourceOf(upload) !== undefined
+  if (isLocked && expectedChecksum(request.req.headers) !== undefined) throw keyRequired()
+  const sums = isLocked ? {} : fullObjectSum(request, upload, parts)
   const sizes = { [PARTS_HEADER]: writePartSizes(parts.map(({ size }) => size)) }
   const { [ALGORITHM]: _, [TYPE]: __, [INITIATOR_HEADER]: ___, ...headers } = upload.headers ?? {}
   return withStoredFile(s3, s3.files.join(parts, { signal }), async ({ cid, size }) => {
@@ -292,7 +312,7 @@ async function complete(request: S3Request, { upload, listed, etag }: Completing
     const versionId = newVersionId(request)
     try {
       const applied = await s3.buckets.change(bucket, [
-        { key, object, ...condition, newVersionId: versionId },
+        { key, object: await encryptAttributes(object, envelope), ...condition, newVersionId: versionId },
         { key: upload.key, ifMatch: '*' },
         ...[...uploaded.values()].map((part) => ({ key: part.key }))
       ])

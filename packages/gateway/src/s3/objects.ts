@@ -1,46 +1,27 @@
-/** PutObject, GetObject, HeadObject and CopyObject. */
+/** PutObject, GetObject and HeadObject. */
 
 import { checkNotLost } from '@cairn/blocks'
-import { CairnError, omitUndefined } from '@cairn/core'
+import { CairnError } from '@cairn/core'
 import { type Change, INLINE_FILE_BYTES_MAX, type StoredFile, type StoredObject } from '@cairn/node'
 import { conditionOf, matchesIfRange } from '../http/conditions.ts'
 import { SMALL_BYTES, sendRange, sendSmall } from '../http/download.ts'
 import { headerBytes, STORED_HEADERS } from '../http/stored-headers.ts'
-import { ACL_HEADER, aclHeaders } from './acl-header.ts'
-import { decode, queryValue, unescapeBucketName } from './address.ts'
-import { authorize } from './authorization.ts'
-import { type Body, openBody, openChecksums } from './body.ts'
-import { type Algorithm, base64Of, checksumElement, checksumHeader, parseAlgorithm } from './checksums.ts'
+import { queryValue } from './address.ts'
+import { type Body, openBody } from './body.ts'
+import { type Algorithm, checksumHeader } from './checksums.ts'
 import { changeOne, evaluateConditions } from './conditions.ts'
+import { envelopeOf, envelopeOfWrite } from './encryption.ts'
 import { S3Error } from './errors.ts'
-import { resolveKey } from './leading-slashes.ts'
 import { expirationReporter } from './lifecycle-rules.ts'
 import { checksumHeaders, headersOf, metadataOf, type ObjectMetadata } from './metadata.ts'
-import { checkCopyTarget } from './no-delete-keys.ts'
+import { decryptAttributes, type Envelope, encryptAttributes, randomObjectEtag } from './object-encryption.ts'
 import { lockHeaders, lockOf } from './object-lock.ts'
-import { isReplaced, taggingOf } from './object-tags.ts'
+import { taggingOf } from './object-tags.ts'
 import { partChecksumHeaders } from './part-checksums.ts'
 import { checkFitsQuota } from './quota.ts'
 import { parseRange, partOf } from './range.ts'
-import {
-  headerOf,
-  payloadOf,
-  putOptionsOf,
-  type S3Request,
-  sendEmpty,
-  sendSlowXml,
-  withStoredFile
-} from './request.ts'
-import { shareSnapshot } from './shared-snapshot.ts'
-import {
-  checkVersionId,
-  lookUpVersion,
-  newVersionId,
-  noSuchObject,
-  reportNewVersion,
-  requestedObject
-} from './versions.ts'
-import { element } from './xml.ts'
+import { headerOf, payloadOf, putOptionsOf, type S3Request, sendEmpty, withStoredFile } from './request.ts'
+import { newVersionId, reportNewVersion, requestedObject } from './versions.ts'
 
 export async function putObject(request: S3Request): Promise<void> {
   await storeObject(request, openBody(request.req, request.res, request.signed))
@@ -54,10 +35,12 @@ export async function storeObject(request: S3Request, body: Body): Promise<void>
   // Without a known state, this also refuses a missing bucket before the body is read.
   const reportExpiration = known ? reporterMeanwhile(request) : await expirationReporter(request)
   if (body.length !== undefined) await checkFitsQuota(request, body.length)
-  await withStoredFile(s3, storeBody(request, body), async (file) => {
+  const envelope = await envelopeOfWrite(request)
+  await withStoredFile(s3, storeBody(request, body, envelope), async (file) => {
     const headers = Object.assign({}, attributes.headers, bodyChecksumHeaders(body))
     const object = objectOf(file, { ...attributes, headers }, s3.now())
-    await commitObject(request, { object, ...payloadOf(file) })
+    if (envelope !== undefined) object.etag = randomObjectEtag()
+    await commitObject(request, { object: await encryptAttributes(object, envelope), ...payloadOf(file) })
     const report = await reportExpiration
     report?.(object)
     for (const [name, value] of Object.entries(checksumHeaders(object))) res.setHeader(name, value)
@@ -80,7 +63,7 @@ export async function attributesOf(request: S3Request): Promise<ObjectMetadata> 
 }
 
 /** Puts the object under the request's key and conditions, and reports its version id. */
-async function commitObject(
+export async function commitObject(
   request: S3Request,
   content: Pick<Change, 'object' | 'bytes' | 'upload'>
 ): Promise<void> {
@@ -90,12 +73,17 @@ async function commitObject(
 }
 
 /** Stores the body as a file. @throws S3Error BadDigest if it does not match the client's checksum */
-export async function storeBody(request: S3Request, body: Body): Promise<StoredFile> {
+export async function storeBody(
+  request: S3Request,
+  body: Body,
+  envelope: Envelope | undefined
+): Promise<StoredFile> {
   const { s3 } = request
   const inline = (body.length ?? 0) <= INLINE_FILE_BYTES_MAX
   const storing = s3.files.put(body.bytes, {
     inline,
     onChunk: body.add,
+    dataKey: envelope?.dataKey,
     carried: inline,
     beside: body.add, // for a program's own `Files` with the names of 0.3.0
     ...(await putOptionsOf(request))
@@ -134,7 +122,9 @@ export const OVERRIDES = [...STORED_HEADERS, 'content-type']
 /** Answers GET and HEAD. */
 export async function getObject(request: S3Request): Promise<void> {
   const { s3, req, res } = request
-  const object = await requestedObject(request)
+  const stored = await requestedObject(request)
+  const envelope = await envelopeOf(request, stored)
+  const object = await decryptAttributes(stored, envelope)
   // Tools send HEAD first, and its response could not say what is wrong.
   if (req.method !== 'HEAD') checkNotLost(object)
   if (queryValue(request, 'versionId') === undefined) (await expirationReporter(request))(object)
@@ -168,14 +158,15 @@ export async function getObject(request: S3Request): Promise<void> {
   const { signal } = request
   const { cid, size } = object
   const download = { status, headers, range: range ?? { start: 0, end: size - 1 } }
-  const block = size < SMALL_BYTES ? s3.files.getLeaf?.(cid, signal) : undefined
+  const dataKey = envelope?.dataKey
+  const block = size < SMALL_BYTES && dataKey === undefined ? s3.files.getLeaf?.(cid, signal) : undefined
   if (block !== undefined) return sendSmall(res, await block, download)
   const release = s3.files.hold?.(cid)
   await sendRange(res, {
     signal,
     size,
     ...download,
-    read: (part, readAhead) => s3.files.get(cid, { reuse: true, signal, range: part, readAhead })
+    read: (part, readAhead) => s3.files.get(cid, { reuse: true, signal, range: part, readAhead, dataKey })
   }).finally(release)
 }
 
@@ -214,100 +205,3 @@ export function partNumber(text: string | undefined): number {
  * would leave them uncollected. Several copies run at once, so each reads only a little ahead.
  */
 export const COPY_READ = { reuse: true, readAhead: 2 } as const
-
-export async function copyObject(request: S3Request): Promise<void> {
-  const { s3, bucket, key, req, signal } = request
-  checkCopyTarget(request.signed, { headers: aclHeaders(req.headers) })
-  const source = await copySource(request)
-  const [replace, replaceTags] = [isReplaced(request, 'metadata'), isReplaced(request, 'tagging')]
-  const lock = await lockOf(request)
-  const isChanged = replace || replaceTags || 'x-amz-checksum-algorithm' in req.headers
-  // Copying an earlier version over its key restores it.
-  if (!isChanged && source.versionId === undefined && source.bucket === bucket && source.object.key === key)
-    throw new S3Error(
-      'InvalidRequest',
-      'Copying an object to itself requires x-amz-metadata-directive: REPLACE.'
-    )
-  const { cid, size, etag, type, headers = {}, metadata = {}, tags } = source.object
-  const added = { ...(replaceTags ? taggingOf(request) : omitUndefined({ tags })), ...lock }
-  const own = replace ? metadataOf(req.headers) : { ...omitUndefined({ type }), headers, metadata }
-  const requested = headerOf(request, 'x-amz-checksum-algorithm')
-  const algorithm = requested === undefined ? undefined : parseAlgorithm(requested)
-  const reportExpiration = await expirationReporter(request)
-  await sendSlowXml(request, 'CopyObjectResult', async () => {
-    const checksums = await checksumOfCopy(request, source.object, algorithm)
-    const isStale = (name: string): boolean =>
-      name === ACL_HEADER || (algorithm !== undefined && /^x-amz-(checksum-|mp-sums)/.test(name))
-    const others = Object.entries(own.headers ?? {}).filter(([name]) => !isStale(name))
-    const attributes = {
-      ...own,
-      ...added,
-      headers: { ...Object.fromEntries(others), ...checksums, ...aclHeaders(req.headers) }
-    }
-    const modifiedMs = s3.now()
-    await withStoredFile(s3, s3.files.join([{ cid, size }], { signal }), async (file) => {
-      const object = { ...attributes, cid: file.cid, size, etag, modifiedMs }
-      await commitObject(request, { object })
-      reportExpiration(object)
-    })
-    return [
-      element('ETag', `"${etag}"`),
-      element('LastModified', new Date(modifiedMs).toISOString()),
-      ...Object.entries(checksums).map(([name, value]) => element(checksumElement(name), value))
-    ]
-  })
-}
-
-/** The source's checksum headers, or those of the requested algorithm, for which the source is read. */
-async function checksumOfCopy(
-  { s3, signal }: S3Request,
-  source: StoredObject,
-  algorithm: Algorithm | undefined
-): Promise<Record<string, string>> {
-  const stored = checksumHeaders(source)
-  if (algorithm === undefined) return stored
-  const name = checksumHeader(algorithm)
-  if (name in stored && stored['x-amz-checksum-type'] === 'FULL_OBJECT') return stored
-  const sums = openChecksums([algorithm])
-  try {
-    for await (const bytes of s3.files.get(source.cid, { ...COPY_READ, signal })) await sums.add(bytes)
-  } catch (error) {
-    sums.giveUp()
-    throw error
-  }
-  return checksumHeaders({ headers: { [name]: base64Of((await sums.end()).of(algorithm)) } })
-}
-
-interface CopySource {
-  bucket: string
-  /** As the request names it. */
-  versionId: string | undefined
-  object: StoredObject
-}
-
-/** @throws S3Error if the source is missing, is not accessible, or fails a precondition */
-export async function copySource(request: S3Request): Promise<CopySource> {
-  const text = headerOf(request, 'x-amz-copy-source') ?? ''
-  const [path = '', version] = text.split('?versionId=')
-  const [, escapedBucket, written] = /^\/?([^/]+)\/(.+)$/s.exec(decode(path)) ?? []
-  if (escapedBucket === undefined || written === undefined)
-    throw new S3Error('InvalidArgument', 'x-amz-copy-source must be /BUCKET/KEY, URL-encoded.')
-  const versionId = checkVersionId(version)
-  const bucket = unescapeBucketName(escapedBucket)
-  const { snapshot } =
-    bucket === request.bucket
-      ? request
-      : shareSnapshot(request.s3.buckets, bucket, { isRead: false, isHeadBucket: false })
-  const key = await resolveKey({ ...request, bucket, snapshot }, written)
-  await authorize(request, 'read', { bucket, key })
-  const object = await lookUpVersion(await snapshot(), key, versionId)
-  if (object === undefined || (object.deleteMarker && versionId === undefined))
-    throw noSuchObject(key, versionId)
-  if (object.deleteMarker)
-    throw new S3Error('InvalidRequest', 'The source of a copy cannot be a delete marker.')
-  checkNotLost(object)
-  if (object.version !== undefined) request.res.setHeader('x-amz-copy-source-version-id', object.version.id)
-  if (evaluateConditions(request, object, 'x-amz-copy-source-') === 'send')
-    return { bucket, versionId, object }
-  throw new S3Error('PreconditionFailed', 'A precondition on the copy source does not hold.')
-}

@@ -6,6 +6,7 @@
 import { getBucketAcl, getObjectAcl, putBucketAcl, putObjectAcl } from './acl.ts'
 import type { Action } from './actions.ts'
 import { getObjectAttributes } from './attributes.ts'
+import { deleteBucketEncryption, getBucketEncryption, putBucketEncryption } from './bucket-encryption.ts'
 import {
   getBucketVersioning,
   getObjectLockConfiguration,
@@ -13,8 +14,8 @@ import {
   putObjectLockConfiguration
 } from './bucket-versioning.ts'
 import { createBucket, deleteBucket, getBucketLocation, headBucket, listBuckets } from './buckets.ts'
+import { copyObject } from './copy.ts'
 import { deleteObject, deleteObjects } from './delete.ts'
-import { getBucketEncryption } from './encryption.ts'
 import { listObjects, listObjectsV2 } from './listing.ts'
 import {
   abortMultipartUpload,
@@ -31,7 +32,7 @@ import {
   putObjectRetention
 } from './object-lock.ts'
 import { deleteObjectTagging, getObjectTagging, putObjectTagging } from './object-tags.ts'
-import { copyObject, getObject, OVERRIDES, putObject } from './objects.ts'
+import { getObject, OVERRIDES, putObject } from './objects.ts'
 import { postObject } from './post-object.ts'
 import type { S3Request } from './request.ts'
 import { SETTING_OPERATIONS } from './setting-operations.ts'
@@ -74,7 +75,12 @@ const NEW_OBJECT = [
 ]
 const BYPASS = 'bypass-governance-retention'
 const COPY = 'x-amz-copy-source'
-const SOURCE = ['copy-source', 'copy-source-if-*', 'source-expected-bucket-owner']
+const SOURCE = [
+  'copy-source',
+  'copy-source-if-*',
+  'copy-source-server-side-encryption-customer-*',
+  'source-expected-bucket-owner'
+]
 
 /** Among rows with the same route, those with a selector come first. */
 export const S3_OPERATIONS: readonly S3Operation[] = [
@@ -134,6 +140,18 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
     action: 'read-settings',
     route: 'GET /bucket?encryption',
     run: getBucketEncryption
+  },
+  {
+    name: 'PutBucketEncryption',
+    action: 'write-settings',
+    route: 'PUT /bucket?encryption',
+    run: putBucketEncryption
+  },
+  {
+    name: 'DeleteBucketEncryption',
+    action: 'write-settings',
+    route: 'DELETE /bucket?encryption',
+    run: deleteBucketEncryption
   },
   ...FIXED_SETTING_OPERATIONS,
   {

@@ -11,7 +11,6 @@ import { watchKey } from './authentication.ts'
 import { authorizeRequest } from './authorization.ts'
 import { openBody, receive } from './body.ts'
 import { HEADER_NAME } from './cors-rules.ts'
-import { ENCRYPTION_HEADER } from './encryption.ts'
 import { S3Error } from './errors.ts'
 import { resolveKey } from './leading-slashes.ts'
 import { refuseUnknown } from './metadata.ts'
@@ -42,6 +41,7 @@ const FILENAME = '${filename}'
 const HEADER_FIELDS = ['content-type', 'content-md5', ...STORED_HEADERS]
 const AMZ_HEADER_FIELD =
   /^x-amz-(acl|storage-class|object-lock-(mode|retain-until-date|legal-hold)|(meta|checksum)-.+)$/
+const ENCRYPTION_FIELD = /^x-amz-server-side-encryption(-customer-(algorithm|key|key-md5))?$/
 const SIGNING_FIELD = /^x-amz-(algorithm|credential|date|signature|security-token)$/
 /** Request headers that would affect the object. The policy does not cover them, so they are dropped. */
 const OBJECT_HEADER = /^(x-amz-.*|content-.*|if-.*|cache-control|expires)$/
@@ -117,7 +117,7 @@ function headersOf(fields: Fields): IncomingHttpHeaders {
   }
   refuseUnknown(headers)
   const isKnown = (name: string) =>
-    name === ENCRYPTION_HEADER || SIGNING_FIELD.test(name) || AMZ_HEADER_FIELD.test(name)
+    ENCRYPTION_FIELD.test(name) || SIGNING_FIELD.test(name) || AMZ_HEADER_FIELD.test(name)
   const other = [...fields.keys()].find(
     (name) => name.startsWith('x-amz-') && !(isKnown(name) && HEADER_NAME.test(name))
   )

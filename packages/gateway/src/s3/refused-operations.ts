@@ -32,12 +32,8 @@ const GROUPS: readonly { alternative: string; routes: Readonly<Record<string, st
     }
   },
   {
-    alternative: 'Use an encrypted bucket: `cairn s3 bucket NAME --encrypt`.',
-    routes: {
-      DeleteBucketEncryption: 'DELETE /bucket?encryption',
-      PutBucketEncryption: 'PUT /bucket?encryption',
-      UpdateObjectEncryption: 'PUT /bucket/key?encryption'
-    }
+    alternative: 'Copy the object over itself, with the new encryption headers.',
+    routes: { UpdateObjectEncryption: 'PUT /bucket/key?encryption' }
   },
   {
     alternative: 'Every object is already replicated; for an extra copy use `cairn mirror add NAME`.',

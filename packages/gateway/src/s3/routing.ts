@@ -27,6 +27,7 @@ const COMMON_HEADERS = [
   'sdk-checksum-algorithm',
   'security-token',
   'server-side-encryption',
+  'server-side-encryption-customer-(algorithm|key|key-md5)',
   'te',
   'trailer',
   'transition-default-minimum-object-size',

@@ -2,7 +2,6 @@
  * Path resolution through directories, buckets and IPLD documents. It records the blocks that prove the path.
  */
 import {
-  checkNotLost,
   findObject,
   type GetBlock,
   hasFolder,
@@ -12,6 +11,7 @@ import {
   resolvePath,
   type StoredObject
 } from '@cairn/blocks'
+import { checkReadableObject } from '@cairn/blocks/internal'
 import type { CID } from 'multiformats/cid'
 import { cidIn, documentOf, followNames } from './documents.ts'
 import { HttpError } from './http-error.ts'
@@ -92,7 +92,7 @@ async function step(
 
 async function inBucket(bucket: CID, key: string, getBlock: GetBlock): Promise<PathTarget> {
   const object = await findObject(bucket, key, getBlock)
-  if (object !== undefined) return fileOf(checkNotLost(object))
+  if (object !== undefined) return fileOf(checkReadableObject(object))
   const prefix = `${key}/`
   if (await hasFolder(bucket, prefix, getBlock)) return { type: 'directory', cid: bucket, prefix }
   throw new HttpError(404, `there is no ${key}`)

@@ -46,7 +46,8 @@ const EXPECTED: readonly [allowed: readonly Principal[], operations: string][] =
     ['full'],
     `DeleteBucket PutBucketAcl PutBucketCors DeleteBucketCors PutBucketPolicy DeleteBucketPolicy
      PutBucketTagging DeleteBucketTagging PutBucketLifecycleConfiguration DeleteBucketLifecycle
-     PutPublicAccessBlock DeletePublicAccessBlock PutBucketVersioning PutObjectLockConfiguration`
+     PutPublicAccessBlock DeletePublicAccessBlock PutBucketVersioning PutObjectLockConfiguration
+     PutBucketEncryption DeleteBucketEncryption`
   ]
 ]
 

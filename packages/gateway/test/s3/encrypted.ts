@@ -141,12 +141,6 @@ async function reportsEncryption(client: S3Client): Promise<void> {
   )
   const plain = { ...object, Bucket: 'unencrypted' }
   await client.send(new CreateBucketCommand(plain))
-  for (const other of [
-    plain,
-    { ServerSideEncryption: 'aws:kms' },
-    { SSECustomerAlgorithm: 'AES256' }
-  ] as const)
-    assert.is(await codeOf(client.send(new PutObjectCommand({ ...put, ...other }))), 'NotImplemented')
   assert.is((await client.send(new PutObjectCommand({ ...plain, Body: '' }))).ServerSideEncryption, undefined)
   assert.match(await codeOf(client.send(new GetBucketEncryptionCommand(plain))), 'NotFoundError')
 }

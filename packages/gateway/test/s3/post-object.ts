@@ -84,7 +84,7 @@ test(
       ['BadDigest', { ...signed([anyKey]), 'x-amz-checksum-crc32': 'AAAAAA==' }],
       [
         'NotImplemented',
-        { ...any('x-amz-server-side-encryption'), 'x-amz-server-side-encryption': 'AES256' }
+        { ...any('x-amz-server-side-encryption'), 'x-amz-server-side-encryption': 'aws:kms' }
       ],
       ['NotImplemented', { ...any('x-amz-copy-source'), 'x-amz-copy-source': 'photos/b' }]
     ]

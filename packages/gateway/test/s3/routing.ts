@@ -100,7 +100,7 @@ test(
       clientAt('127.0.0.1', serving.url)
         .putObject({ ...object, Body: '', ...more })
         .then(String, String)
-    assert.match(await refusal({ ServerSideEncryption: 'AES256' }), 'cairn s3 bucket NAME --encrypt')
+    assert.match(await refusal({ ServerSideEncryption: 'aws:kms' }), 'SSE-C')
     assert.match(await refusal({ GrantRead: 'id=other' }), 'cairn s3 keys add')
   })
 )

@@ -40,6 +40,8 @@ export interface PutFileOptions extends FileOptions {
    * does not modify a piece before then. `sha256` is that of the piece, in hex.
    */
   onChunk?: ChunkConsumer | undefined
+  /** Encrypts the file with this key from `Files.dataKeys`. Its `md5` is still that of the plaintext. */
+  dataKey?: Uint8Array | undefined
   /** @deprecated Use `inline`. */
   carried?: boolean
   /** @deprecated Use `onChunk`. */
@@ -86,6 +88,8 @@ export interface GetFileOptions {
   reuse?: boolean
   /** How many blocks are fetched ahead of the reader. 16 by default. */
   readAhead?: number
+  /** The key with which the file, or each of its parts, was put. */
+  dataKey?: Uint8Array | undefined
 }
 
 export interface Files {
@@ -106,4 +110,11 @@ export interface Files {
    * at most. `get` does this while it is being read.
    */
   hold?(root: CID): () => void
+  /** The keys of single files. They are wrapped by `customerKey`, of 32 bytes, or else by the owner's key. */
+  dataKeys?: {
+    /** @throws WRONG_SECRET if there is no key to wrap it; BAD_REQUEST until every node is upgraded */
+    create(customerKey?: Uint8Array): Promise<{ key: Uint8Array; wrapped: string }>
+    /** Undefined if another key has wrapped it. */
+    unwrap(wrapped: string, customerKey?: Uint8Array): Promise<Uint8Array | undefined>
+  }
 }

@@ -1,6 +1,8 @@
 /** Chunking of a streamed file. Block hashes and the MD5 are computed on worker threads. */
 import { type Block, type ByteSource, CHUNK_BYTES, fileOver, type Root } from '@cairn/blocks'
 import { leavesAhead, openSum, sha256Soon } from '@cairn/blocks/hashing'
+import { encryptedFileOver } from '@cairn/blocks/internal'
+import { blockBuffers } from '@cairn/store'
 import type { PutFileOptions } from '../api/files.ts'
 import type { MemoryShare } from './memory-share.ts'
 
@@ -17,9 +19,13 @@ export interface ChunkOptions {
   onChunk: PutFileOptions['beside']
   /** See `leavesAhead`. */
   reuse: boolean
+  dataKey?: Uint8Array | undefined
 }
 
-export function chunkFile(source: ByteSource, { memory, reuse, onChunk }: ChunkOptions): ChunkedFile {
+export function chunkFile(
+  source: ByteSource,
+  { memory, reuse, onChunk, dataKey }: ChunkOptions
+): ChunkedFile {
   let md5 = Promise.resolve('')
   async function* leaves(): AsyncGenerator<Block> {
     const sum = openSum()
@@ -38,7 +44,7 @@ export function chunkFile(source: ByteSource, { memory, reuse, onChunk }: ChunkO
     }
   }
   return {
-    blocks: fileOver(leaves()),
+    blocks: dataKey === undefined ? fileOver(leaves()) : encryptedFileOver(dataKey, leaves(), blockBuffers),
     md5: async () => Buffer.from(await md5, 'hex')
   }
 }

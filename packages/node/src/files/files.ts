@@ -14,6 +14,7 @@ import {
   readFile,
   sealFile
 } from '@cairn/blocks'
+import { decryptingLeaves } from '@cairn/blocks/internal'
 import { createUploadWindow, type UploadWindow } from '@cairn/client/parts'
 import { distancesOf } from '@cairn/core'
 import { blockBuffers } from '@cairn/store'
@@ -25,11 +26,12 @@ import type { Shell } from '../shell/shell.ts'
 import { putInBatches } from './batches.ts'
 import { borrowLeaves } from './borrowed-leaves.ts'
 import { chunkFile } from './chunking.ts'
+import { createDataKeys, type DataKeysDeps } from './data-keys.ts'
 import { inlinedFile, inlineLimit, readIfInlinable } from './inline.ts'
 import { acquireMemoryShare, type MemoryShare } from './memory-share.ts'
 import { grouped, type Release, type StoreBlocks } from './small-files.ts'
 
-export type FilesDeps = ProtectionDeps & Pick<Shell, 'home' | 'network' | 'secrets' | 'reads'>
+export type FilesDeps = ProtectionDeps & DataKeysDeps & Pick<Shell, 'home' | 'network' | 'reads'>
 
 /** Never decrypts in place, because other readers may share the encrypted block. */
 const MEMORY = { take: blockBuffers.take, give: blockBuffers.give, has: () => false }
@@ -126,16 +128,17 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
     )
   }
 
-  const putAny: Files['put'] = async (source, options = {}) => {
+  const putAny: Files['put'] = async (source, { dataKey, ...options } = {}) => {
     const memory = acquireMemoryShare()
     // On a slow line, chunks that are read ahead only lengthen the client's wait for its response.
     const maxHashing = () => Math.min(memory.maxHashing(), Math.ceil(window.batchBytes() / CHUNK_BYTES))
     const { blocks: plain, md5 } = chunkFile(source, {
       memory: { grow: memory.grow, maxHashing },
       onChunk: options.onChunk,
-      reuse: secret !== undefined
+      reuse: (secret ?? dataKey) !== undefined,
+      dataKey
     })
-    const blocks = secret === undefined ? plain : sealFile(secret, plain)
+    const blocks = secret === undefined ? plain : sealFile(secret, dataKey ? releasedAfterUse(plain) : plain)
     try {
       return { ...(await storeAll(blocks, { ...options, memory })), md5: await md5() }
     } catch (error) {
@@ -150,7 +153,8 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
   const files: Files = {
     async put(source, { carried: inline, beside: onChunk, ...rest } = {}) {
       const options = { inline, onChunk, ...rest }
-      if (options.inline !== true || secret !== undefined) return await putAny(source, options)
+      if (options.inline !== true || (secret ?? options.dataKey) !== undefined)
+        return await putAny(source, options)
       const read = await readIfInlinable(source, inlineLimit(shell))
       return await ('complete' in read ? inlinedFile(read.complete, options) : putAny(read.longer, options))
     },
@@ -161,14 +165,16 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
       const release = blocks.length === 0 ? async () => {} : await store(blocks, options)
       return { ...uploadedFile(root, release, {}), md5: new Uint8Array() }
     },
-    async *get(cid, { range, signal, reuse = false, readAhead = READ_AHEAD_BLOCKS } = {}) {
+    async *get(cid, { range, signal, reuse = false, readAhead = READ_AHEAD_BLOCKS, dataKey } = {}) {
       const release = protection.hold(cid)
-      const getBlock = (of: CID) => plainBlock(of, signal)
+      const read = (of: CID) => plainBlock(of, signal)
+      const getBlock = dataKey === undefined ? read : decryptingLeaves(dataKey, read, blockBuffers)
       const leaves = reuse ? borrowLeaves(getBlock) : undefined
       try {
         yield* readFile(cid, leaves?.getBlock ?? getBlock, {
           readAhead,
           done: leaves?.done,
+          isDecrypted: dataKey !== undefined,
           ...(range === undefined ? {} : { offset: range.start, length: range.end - range.start + 1 })
         })
       } finally {
@@ -178,9 +184,24 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
     },
     getLeaf: (cid, signal) =>
       cid.code === CODECS.raw && !isInlined(cid) && !isEncrypted(cid) ? plainBlock(cid, signal) : undefined,
-    hold: protection.hold
+    hold: protection.hold,
+    dataKeys: createDataKeys(shell)
   }
   return files
+}
+
+/** For blocks that are encrypted once more, and so never reach the upload that would release them. */
+async function* releasedAfterUse(blocks: AsyncGenerator<Block, Root>): AsyncGenerator<Block, Root> {
+  try {
+    let next = await blocks.next()
+    for (; next.done !== true; next = await blocks.next()) {
+      yield next.value
+      releaseBuffers([next.value])
+    }
+    return next.value
+  } finally {
+    await blocks.return(undefined as never)
+  }
 }
 
 function releaseBuffers(blocks: readonly Block[]): void {
