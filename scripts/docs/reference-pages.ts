@@ -55,9 +55,10 @@ function errorsPage(): string {
 }
 
 function s3Page(): string {
-  const supported = S3_OPERATIONS.map(({ name, route, headers = [] }) => [
+  const supported = S3_OPERATIONS.map(({ name, route, permission, headers = [] }) => [
     name,
     code(route),
+    code(permission),
     headers.map(code).join(', ')
   ])
   const refused = Map.groupBy(S3_REFUSED_OPERATIONS, ({ alternative }) => alternative)
@@ -67,7 +68,7 @@ function s3Page(): string {
     '## Supported',
     'Reading a setting that Cairn lacks, such as replication, returns its default or the error for ' +
       '"not set". A write with an unknown query parameter or `x-amz-` header gets 501.',
-    table(['operation', 'route', '`x-amz-` headers'], supported),
+    table(['operation', 'route', '[action](../use/s3-policies.md)', '`x-amz-` headers'], supported),
     '## Not supported',
     'These return 501 `NotImplemented`.',
     table(

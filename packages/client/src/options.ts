@@ -129,6 +129,8 @@ const CALLS: Calls<Client> = {
         buckets: true,
         readOnly: true,
         noDelete: true,
+        objectsOnly: true,
+        policy: true,
         prefix: true,
         id: true,
         secret: true,

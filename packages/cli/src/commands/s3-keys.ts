@@ -1,4 +1,5 @@
 /** `cairn s3 keys`: create, import, list and revoke S3 access keys. */
+import { readText } from '@cairn/blocks/internal/node'
 import type { S3Key } from '@cairn/client'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
@@ -43,6 +44,8 @@ function limitFlags(command: Command): Command {
     .option('--prefix <PREFIX>', 'restrict the key to objects whose keys begin with this, e.g. logs/')
     .option('--read-only', 'allow only reads')
     .option('--no-delete', 'allow reads and new objects, but no deleting, overwriting or settings')
+    .option('--objects-only', 'allow reads, writes and deletes of objects, but no changes of settings')
+    .option('--policy <FILE>', 'give the key the rights in this MinIO or IAM policy file, and no others')
     .option('--private', 'open encrypted buckets; works only on nodes with the encryption key')
     .option('--no-private', 'work on every node, but open no encrypted bucket')
 }
@@ -52,6 +55,8 @@ interface LimitFlags {
   prefix?: string
   readOnly?: boolean
   delete: boolean
+  objectsOnly?: boolean
+  policy?: string
   private?: boolean
 }
 
@@ -67,6 +72,8 @@ async function storeKey(
     buckets,
     prefix,
     noDelete: flags.delete ? undefined : true,
+    objectsOnly: flags.objectsOnly,
+    policy: flags.policy === undefined ? undefined : await readPolicy(flags.policy),
     private: flags.private,
     ...credentialRequest(command)
   })
@@ -76,6 +83,16 @@ async function storeKey(
   if (prefix !== undefined && !prefix.endsWith('/'))
     out.warn(`the prefix has no final slash, so it also covers ${safe(prefix)}-other/`)
   return key
+}
+
+async function readPolicy(path: string): Promise<string> {
+  return await readText(path).catch((cause: NodeJS.ErrnoException) => {
+    if (CairnError.is(cause)) throw cause
+    throw new CairnError('BAD_REQUEST', `cannot read the policy file ${safe(path)} (${cause.code})`, {
+      cause,
+      hint: 'check its path and its permissions'
+    })
+  })
 }
 
 async function addKey(session: Session, command: Command): Promise<void> {
@@ -117,8 +134,11 @@ async function listKeys(session: Session): Promise<void> {
   if (keys.length === 0) out.info('no keys yet; create one with: cairn s3 keys add')
 }
 
-function mayOf({ readOnly, noDelete, prefix, buckets }: S3Key): string {
-  const what = readOnly ? 'read' : `read and ${noDelete ? 'add to' : 'write'}`
+function mayOf({ readOnly, noDelete, objectsOnly, policy, prefix, buckets }: S3Key): string {
+  if (policy !== undefined) return 'what its policy allows'
+  const what = readOnly
+    ? 'read'
+    : `read and ${noDelete ? 'add to' : objectsOnly ? 'write objects in' : 'write'}`
   const under = prefix === undefined ? '' : `, under ${safe(prefix)}`
   return `${what} ${buckets === undefined ? 'all buckets' : buckets.map(safe).join(', ')}${under}`
 }

@@ -13,6 +13,10 @@ export interface S3Key {
   noDelete?: boolean
   /** Reaches only the objects whose keys begin with this. */
   prefix?: string
+  /** Reads, writes and deletes objects, but changes no settings. */
+  objectsOnly?: boolean
+  /** An IAM policy, as JSON text. A key that has one has no other limit. */
+  policy?: string
   createdMs: number
   /** Opens encrypted buckets, and works only on nodes with the encryption key. */
   private?: boolean
@@ -32,6 +36,8 @@ export interface S3Keys {
       readOnly?: boolean
       noDelete?: boolean
       prefix?: string
+      objectsOnly?: boolean
+      policy?: string
       /** With `secret`, imports an existing key. */
       id?: string
       secret?: string

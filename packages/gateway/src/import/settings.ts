@@ -1,20 +1,16 @@
 /** Import of a bucket's settings, through the parsers and checks of Cairn's own S3 operations. */
-import { isDeepStrictEqual } from 'node:util'
 import type { BucketSettings, LifecycleRule } from '@cairn/blocks'
-import { PUBLIC_READ } from '../s3/acl-header.ts'
-import { escapeBucketName } from '../s3/address.ts'
 import { readObjectLock } from '../s3/bucket-versioning.ts'
 import { readCors } from '../s3/cors-rules.ts'
 import { checkLifecycle, readLifecycle } from '../s3/lifecycle-rules.ts'
 import { WEBSITE_ALTERNATIVE } from '../s3/refused-operations.ts'
-import { readBlock } from '../s3/setting-operations.ts'
 import { changeSettings } from '../s3/settings-change.ts'
 import { BUCKET_TAGS_MAX, readTags } from '../s3/tags.ts'
 import { childText, readXml, type XmlElement } from '../s3/xml.ts'
-import { aclOwnerOf, isPublicAcl } from './attributes.ts'
+import { importAccess } from './access.ts'
 import { importLeadingSlashes, importServerCors } from './implicit-settings.ts'
 import { findingOf, type Job } from './job.ts'
-import { listTarget } from './target.ts'
+import { importSetting } from './setting.ts'
 
 export type Protection = Pick<BucketSettings, 'versioning' | 'objectLock'>
 
@@ -26,8 +22,6 @@ const UNSUPPORTED = {
   replication: { kind: 'omitted', message: 'replication: Cairn replicates only within its network' },
   website: { kind: 'omitted', message: `website: Cairn hosts none. ${WEBSITE_ALTERNATIVE}` }
 } as const
-
-const NO_BLOCK = { blockPublicAcls: false, blockPublicPolicy: false, restrictPublicBuckets: false }
 
 /** They decide what is listed and copied, so a failure to read them ends the import. */
 export async function readProtection({
@@ -60,9 +54,7 @@ export async function importFirstSettings(job: Job, { versioning, objectLock }: 
   const isLockNew = objectLock !== undefined && (await snapshot.settings()).objectLock === undefined
   if (versioning !== undefined)
     await changeSettings(buckets, bucket, { versioning: 'enabled', ...(isLockNew && { objectLock: {} }) })
-  await importPublicAccessBlock(job)
-  await importSetting(job, 'policy', 'policy', (body) => renamedPolicy(job, body.toString()))
-  await importSetting(job, 'acl', 'acl', (body) => (isPublicAcl(readXml(body)) ? PUBLIC_READ : undefined))
+  await importAccess(job)
   await importCors(job)
   await importLeadingSlashes(job)
   await importSetting(job, 'tags', 'tagging', (body) => readTags(readXml(body), BUCKET_TAGS_MAX))
@@ -80,39 +72,6 @@ export async function importFirstSettings(job: Job, { versioning, objectLock }: 
   }
 }
 
-/**
- * MinIO and Garage accept `public-read` and ignore it, so applications send it for private objects. Cairn
- * would obey it. A bucket that is in use already keeps its behaviour, and gets a warning.
- */
-async function importPublicAccessBlock(job: Job): Promise<void> {
-  const { buckets, bucket, report } = job
-  if (!(await lacksAcls(job)))
-    return await importSetting(job, 'publicAccessBlock', 'publicAccessBlock', (body) =>
-      readBlock(readXml(body))
-    )
-  const { publicAccessBlock: current } = await (await buckets.snapshot(bucket)).settings()
-  if (current?.ignorePublicAcls) return
-  const lead = 'acl: the source ignores public-read on an upload'
-  if ((await listTarget(job).next()).done !== true) {
-    const message = `${lead}, but this bucket makes such an object public. To stop that, set IgnorePublicAcls`
-    return await report({ kind: 'notice', message })
-  }
-  const publicAccessBlock = { ...NO_BLOCK, ...current, ignorePublicAcls: true }
-  await changeSettings(buckets, bucket, { publicAccessBlock })
-  await report({ kind: 'notice', message: `${lead}, so this bucket does too (IgnorePublicAcls)` })
-}
-
-/** A server without ACLs has none for the bucket, or makes one up. */
-async function lacksAcls({ connection }: Job): Promise<boolean> {
-  try {
-    const body = await connection.readOptional('acl')
-    return body === undefined || aclOwnerOf(readXml(body)) === undefined
-  } catch (error) {
-    findingOf(error) // the import of the ACL reports it
-    return false
-  }
-}
-
 async function importCors(job: Job): Promise<void> {
   try {
     const body = await job.connection.readOptional('cors')
@@ -127,31 +86,6 @@ async function importCors(job: Job): Promise<void> {
 export async function importLastSettings(job: Job, protection: Protection): Promise<void> {
   await changeSettings(job.buckets, job.bucket, protection)
   await importSetting(job, 'lifecycle', 'lifecycle', (body) => readRules(job, readXml(body)))
-}
-
-/** A setting that the source lacks stays, because the user may have made it in Cairn. */
-async function importSetting<Name extends keyof BucketSettings>(
-  { connection, buckets, bucket, report }: Job,
-  name: Name,
-  subresource: string,
-  parse: (body: Buffer) => BucketSettings[Name] | undefined | Promise<BucketSettings[Name] | undefined>
-): Promise<void> {
-  try {
-    const body = await connection.readOptional(subresource)
-    const value = body && (await parse(body))
-    const current = (await (await buckets.snapshot(bucket)).settings())[name]
-    if (isDeepStrictEqual(value, current)) return
-    if (value !== undefined) await changeSettings(buckets, bucket, { [name]: value })
-    else await report({ kind: 'notice', message: `${subresource}: set here but not at the source; it stays` })
-  } catch (error) {
-    await report({ kind: 'omitted', message: `${subresource}: ${findingOf(error).message}` })
-  }
-}
-
-function renamedPolicy({ sourceBucket, bucket }: Job, policy: string): string {
-  const rename = (text: string, end: string) =>
-    text.replaceAll(`:::${sourceBucket}${end}`, () => `:::${escapeBucketName(bucket)}${end}`)
-  return ['/', '"'].reduce(rename, policy)
 }
 
 const hasText = ({ text, children }: XmlElement): boolean => text.trim() !== '' || children.some(hasText)

@@ -8,6 +8,8 @@ import { noSuchKey } from '../s3/access-keys.ts'
 import { jsonRoute, streamRoute } from './route.ts'
 
 const LINK_LIFETIME_MS_MAX = 366 * 86_400_000
+/** Enough for the longest policy with all its quotes and line breaks escaped. */
+const KEY_BODY_BYTES_MAX = 64 * 1024
 
 const s3Key = z.object({
   id: text,
@@ -16,6 +18,8 @@ const s3Key = z.object({
   readOnly: flag,
   noDelete: flag.optional(),
   prefix: text.optional(),
+  objectsOnly: flag.optional(),
+  policy: text.optional(),
   buckets: z.array(text).optional(),
   label: text.optional(),
   expiresMs: number.optional(),
@@ -42,6 +46,10 @@ export const CREDENTIAL_ROUTES = [
       readOnly: flag.exactOptional(),
       noDelete: flag.exactOptional().describe('adds objects, but neither deletes nor overwrites them'),
       prefix: text.max(1_024).exactOptional().describe('reaches only the keys that begin with this'),
+      objectsOnly: flag
+        .exactOptional()
+        .describe('reads, writes and deletes objects, but changes no settings'),
+      policy: text.exactOptional().describe('an IAM policy as JSON text, instead of the other limits'),
       id: text.max(1_024).exactOptional().describe('with secret, imports an existing key'),
       secret: text.max(1_024).exactOptional(),
       private: flag
@@ -52,6 +60,7 @@ export const CREDENTIAL_ROUTES = [
         .exactOptional()
         .describe('id of a key to make private, instead of creating one')
     }),
+    bodyBytesMax: KEY_BODY_BYTES_MAX,
     response: s3Key,
     run({ node, server, principal, body: { makePrivate, ...options } }) {
       if (options.private || makePrivate !== undefined)

@@ -29,6 +29,8 @@ import {
   type OwnerSealers,
   readKey
 } from './key-entries.ts'
+import { canonicalBucket, keyStatements, limitsOf } from './key-statements.ts'
+import { parseNewPolicy } from './policy-parser.ts'
 import type { Keys } from './signature-v4.ts'
 
 /** Marker that a first key was created, so that no node creates another. */
@@ -45,7 +47,7 @@ export interface KeyRequest extends Partial<Pick<AccessKey, Limit | 'private' | 
   secret?: string
 }
 
-type Limit = 'buckets' | 'readOnly' | 'noDelete' | 'prefix'
+type Limit = 'buckets' | 'readOnly' | 'noDelete' | 'prefix' | 'objectsOnly' | 'policy'
 
 export interface KeyRing extends Keys {
   /**
@@ -146,7 +148,7 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
           hint: 'remove an unused key'
         })
       for (const name of key.buckets ?? []) await buckets.page(name, { limit: 1, ignoreLost: true })
-      if (request.private ?? (options.hasOtherReaders?.() && (await coversEncrypted(buckets, key.buckets))))
+      if (request.private ?? (options.hasOtherReaders?.() && (await coversEncrypted(buckets, key))))
         key.private = true
       await write(key, { mustBeAbsent: entryNamesOf(key.id) }).catch((cause: unknown) => {
         if (!CairnError.is(cause, 'PRECONDITION_FAILED')) throw cause
@@ -177,9 +179,11 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
   }
 }
 
-/** Whether one of these buckets, or of all, is encrypted with a key that this node has. */
-async function coversEncrypted(buckets: Buckets, only: readonly string[] | undefined): Promise<boolean> {
-  for (const name of only ?? (await buckets.list()).map((bucket) => bucket.name)) {
+/** Whether one of the key's buckets is encrypted with a key that this node has. */
+async function coversEncrypted(buckets: Buckets, key: AccessKey): Promise<boolean> {
+  const grants = keyStatements(key).filter(({ effect }) => effect === 'allow')
+  for (const name of key.buckets ?? (await buckets.list()).map((bucket) => bucket.name)) {
+    if (!grants.some(({ mayReach }) => mayReach(canonicalBucket(name)))) continue
     try {
       if ((await buckets.encrypted(name)) !== undefined) return true
     } catch (error) {
@@ -205,7 +209,7 @@ function checkExpiry(key: AccessKey | undefined, nowMs: number): AccessKey | und
 
 /** @throws BAD_REQUEST */
 function createKey(createdMs: number, request: KeyRequest): AccessKey {
-  const { buckets, readOnly = false, noDelete, prefix, label, lifetimeMs } = request
+  const { buckets, readOnly = false, noDelete, prefix, objectsOnly, policy, label, lifetimeMs } = request
   const { id = `CK${randomBytes(9).toString('hex').toUpperCase()}` } = request
   const { secret = randomBytes(20).toString('hex') } = request
   const refuse = (message: string, hint: string) => new CairnError('BAD_REQUEST', message, { hint })
@@ -224,18 +228,37 @@ function createKey(createdMs: number, request: KeyRequest): AccessKey {
       'write the start of the keys, without the bucket, a leading slash or a wildcard: logs/'
     )
   const expiresMs = lifetimeMs === undefined ? undefined : createdMs + lifetimeMs
-  return {
+  const flags = { noDelete: noDelete || undefined, objectsOnly: objectsOnly || undefined }
+  const key = {
     id,
     secret,
     createdMs,
     readOnly,
-    ...omitUndefined({ buckets, prefix, noDelete: noDelete || undefined, label, expiresMs })
+    ...omitUndefined({ buckets, prefix, ...flags, label, expiresMs })
   }
+  if (policy === undefined) return key
+  if (limitsOf(key).length > 0)
+    throw refuse('a key with a policy cannot have other limits', 'write those limits into the policy')
+  try {
+    parseNewPolicy(policy, undefined)
+  } catch (error) {
+    throw error instanceof S3Error ? refuse(error.message, 'no key was created; correct the policy') : error
+  }
+  return { ...key, policy }
 }
 
 /** A repeated import does not extend the lifetime. */
 function isSameKey(stored: AccessKey, key: AccessKey): boolean {
-  const fields = ['id', 'secret', 'buckets', 'readOnly', 'noDelete', 'prefix'] as const
+  const fields = [
+    'id',
+    'secret',
+    'buckets',
+    'readOnly',
+    'noDelete',
+    'prefix',
+    'objectsOnly',
+    'policy'
+  ] as const
   const lifetimeOf = ({ createdMs, expiresMs }: AccessKey) => expiresMs && expiresMs - createdMs
   return (
     fields.every((field) => isDeepStrictEqual(stored[field], key[field])) &&

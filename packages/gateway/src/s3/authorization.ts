@@ -1,68 +1,189 @@
 /**
- * Authorization of S3 requests: one decision on principal, action, bucket and key. Every operation declares
- * its action in the operation table, and asks again for whatever else it touches, such as a copy's source.
+ * Authorization of S3 requests. It collects the statements of the access key and of the bucket, and lets
+ * `evaluator.ts` judge. Every operation declares its permission in the operation table, and asks again for
+ * whatever else it touches, such as a copy's source.
  */
 import type { IncomingHttpHeaders } from 'node:http'
+import { isVersionId } from '@cairn/blocks'
 import { isHidden } from '@cairn/node/routes'
-import { ACL_HEADER, checkAcl } from './acl-header.ts'
-import { ACTIONS, type Action, refusalOf } from './actions.ts'
+import { ACL_HEADER, checkAcl, PUBLIC_READ } from './acl-header.ts'
 import { queryValue } from './address.ts'
+import { bucketDenials, bucketStatements } from './bucket-statements.ts'
+import { conditionValue } from './condition-keys.ts'
 import { negotiateEncryption } from './encryption.ts'
 import { S3Error } from './errors.ts'
+import {
+  type AccessRequest,
+  evaluate,
+  evaluateAhead,
+  needs,
+  type Statement,
+  type Verdict
+} from './evaluator.ts'
+import { canonicalBucket, keyStatements, limitsOf } from './key-statements.ts'
 import { withoutOverwrites } from './no-delete-keys.ts'
-import { isPublic } from './public-access.ts'
+import { FOR_VERSION, kindOf, type Permission, READING } from './permissions.ts'
 import type { S3Request } from './request.ts'
-import { settingsOf } from './shared-snapshot.ts'
+import { settingsIfAny, settingsOf, unsignedSettings } from './shared-snapshot.ts'
 import { ANONYMOUS, headerText } from './signature-v4.ts'
+import { lookUpVersion } from './versions.ts'
 
 /** The owner of every bucket and object. */
 export const OWNER = 'cairn'
 
-/** Authorizes the request's own action, and returns the request with the backend that its principal gets. */
+/** No policy takes these from a key without limits, so that a wrong one can be corrected. */
+const POLICY_MANAGEMENT: readonly Permission[] = [
+  's3:DeleteBucketPolicy',
+  's3:GetBucketPolicy',
+  's3:PutBucketPolicy'
+]
+const CREATING = /^((Put|Post|Copy)Object|CreateMultipartUpload)$/
+
+/** What a permission is needed for. */
+export interface Target extends Pick<S3Request, 'bucket' | 'key' | 'snapshot'> {
+  versionId?: string | undefined
+}
+
+/** Authorizes the operation, and returns the request with the backend that its principal gets. */
 export async function authorizeRequest(request: S3Request): Promise<S3Request> {
-  const { s3, bucket, operation, signed } = request
-  await authorize(request, operation.action)
+  const { s3, bucket, key, snapshot, operation, signed } = request
+  const { permission } = operation
+  const versionId = operation.query?.includes('versionId') ? queryValue(request, 'versionId') : undefined
+  await authorize(request, permission, { bucket, key, snapshot, versionId })
+  if (CREATING.test(operation.name)) await authorizeAttributes(request)
   checkOwner(request.req.headers)
   await negotiateEncryption(request)
-  if (ACTIONS[operation.action].effect === 'reads') return request
+  if (READING.includes(kindOf(permission))) return request
   const acl = headerText(request.req.headers, ACL_HEADER)
-  if (acl !== undefined) checkAcl(acl, operation.action === 'create-bucket' ? {} : await settingsOf(request))
+  if (acl !== undefined) checkAcl(acl, permission === 's3:CreateBucket' ? {} : await settingsOf(request))
   const files = (await s3.buckets.encrypted(bucket)) ?? s3.files
   const buckets = signed.access.noDelete ? withoutOverwrites(s3.buckets) : s3.buckets
   return { ...request, s3: { ...s3, files, buckets } }
 }
 
 /**
- * @param target by default the request's own bucket, and its key or listing prefix
+ * A lock on a new object needs its own permission. As in MinIO, its tags and its ACL do not, but a Deny of
+ * those permissions holds. Without a key, an ACL must be allowed too.
+ */
+async function authorizeAttributes(request: S3Request): Promise<void> {
+  const { headers } = request.req
+  if (headers['x-amz-object-lock-mode'] || headers['x-amz-object-lock-retain-until-date'])
+    await authorize(request, 's3:PutObjectRetention')
+  if (headers['x-amz-object-lock-legal-hold'] === 'ON') await authorize(request, 's3:PutObjectLegalHold')
+  if (headers['x-amz-tagging']) await refuseIfDenied(request, 's3:PutObjectTagging')
+  if (headers[ACL_HEADER] === PUBLIC_READ)
+    await (request.signed.access === ANONYMOUS ? authorize : refuseIfDenied)(request, 's3:PutObjectAcl')
+}
+
+async function refuseIfDenied(request: S3Request, permission: Permission): Promise<void> {
+  if ((await judge(request, permission, request)) === 'deny')
+    throw refusal(request, permission, request, 'deny')
+}
+
+/**
+ * @param base the permission for the current version
  * @throws S3Error AccessDenied, NoSuchBucket; CairnError BAD_NAME
  */
 export async function authorize(
   request: S3Request,
-  action: Action,
-  target: { bucket?: string; key?: string } = {}
+  base: Permission,
+  target: Target = request
 ): Promise<void> {
-  const { s3, signed, operation } = request
-  const own = action === 'list' ? (queryValue(request, 'prefix') ?? '') : request.key
-  const { bucket = request.bucket, key = own } = target
-  const isOwnAndPublic = async () =>
-    action === operation.action && bucket === request.bucket && key === own && (await isPublic(request))
-  if (signed.access === ANONYMOUS) {
-    if (await isOwnAndPublic()) return
-    throw new S3Error('AccessDenied', 'The request is not signed, and the resource is not public.')
+  const { s3, signed } = request
+  const { bucket, versionId } = target
+  const permission = versionId === undefined ? base : (FOR_VERSION[base] ?? base)
+  if (signed.access !== ANONYMOUS) {
+    if (permission === 's3:ListAllMyBuckets') return // it shows only what `mayShowBucket` allows
+    if (isHidden(bucket))
+      throw new S3Error('NoSuchBucket', 'There is no such bucket.', { BucketName: bucket })
   }
-  if (bucket !== '' && isHidden(bucket))
-    throw new S3Error('NoSuchBucket', 'There is no such bucket.', { BucketName: bucket })
-  const refusal = refusalOf(signed.access, { action, bucket, key })
-  // What anyone may do, every key may do too.
-  if (refusal !== undefined && (await isOwnAndPublic())) return
-  if (refusal !== undefined)
-    throw new S3Error('AccessDenied', refusal, bucket === '' ? {} : { BucketName: bucket })
-  if (bucket !== '' && signed.access.exposed && (await s3.buckets.encrypted(bucket)) !== undefined)
-    throw new S3Error(
-      'AccessDenied',
-      'The bucket is encrypted, and every node can read this key. On the node with the ' +
-        'encryption key, run `cairn s3 keys add --private`, or `cairn s3 keys make-private ID`.'
-    )
+  const verdict = await judge(request, permission, target)
+  if (verdict !== 'allow') throw refusal(request, permission, target, verdict)
+  if (!signed.access.exposed || (await s3.buckets.encrypted(bucket)) === undefined) return
+  const unsigned = { ...request, signed: { access: ANONYMOUS, payload: signed.payload, chain: signed.chain } }
+  if ((await judge(unsigned, permission, target)) === 'allow') return
+  throw new S3Error(
+    'AccessDenied',
+    'The bucket is encrypted, and every node can read this key. On the node with the ' +
+      'encryption key, run `cairn s3 keys add --private`, or `cairn s3 keys make-private ID`.'
+  )
+}
+
+async function judge(request: S3Request, permission: Permission, target: Target): Promise<Verdict> {
+  const { access } = request.signed
+  const own =
+    access === ANONYMOUS ? 'none' : await judgeBy(keyStatements(access), request, permission, target)
+  if (own === 'deny') return own
+  if (own === 'none') {
+    const settings = await unsignedSettings({ ...target, signal: request.signal })
+    return settings ? await judgeBy(bucketStatements(settings), request, permission, target) : own
+  }
+  // The commit of an optimistic put checks that there is no Deny.
+  if (request.known || (POLICY_MANAGEMENT.includes(permission) && limitsOf(access).length === 0)) return own
+  const denials = bucketDenials(await settingsIfAny(target))
+  return denials.length > 0 && (await judgeBy(denials, request, permission, target)) === 'deny' ? 'deny' : own
+}
+
+/** Looks up what the statements need, and evaluates them. */
+async function judgeBy(
+  statements: readonly Statement[],
+  request: S3Request,
+  permission: Permission,
+  target: Target
+): Promise<Verdict> {
+  const access = accessRequestOf(request, permission, target)
+  if (target.key === '' && kindOf(permission) === 'delete') return evaluateAhead(statements, access)
+  if (needs(statements, access, 'clock')) await request.s3.clock?.check('tell whether the policy applies')
+  if (target.key === '' || !needs(statements, access, 'object')) return evaluate(statements, access)
+  const { key, versionId, snapshot } = target
+  const mayExist = versionId === undefined || isVersionId(versionId)
+  const found = mayExist ? await lookUpVersion(await snapshot(), key, versionId) : undefined
+  return evaluate(statements, { ...access, object: found?.deleteMarker ? undefined : found })
+}
+
+function accessRequestOf(
+  request: S3Request,
+  permission: Permission,
+  { bucket, key, versionId }: Omit<Target, 'snapshot'>
+): AccessRequest {
+  const principal = request.signed.accessKeyId
+  return {
+    principal,
+    permission,
+    bucket: bucket && canonicalBucket(bucket),
+    key,
+    conditionValue: (name) => conditionValue({ request, principal, versionId }, name)
+  }
+}
+
+/** As in MinIO, ListBuckets shows the buckets that a key may list or locate, unless it may see all. */
+export function mayShowBucket(request: S3Request, bucket: string): boolean {
+  const allows = (permission: Permission, name: string): boolean =>
+    evaluate(
+      keyStatements(request.signed.access),
+      accessRequestOf(request, permission, { bucket: name, key: '' })
+    ) === 'allow'
+  return (
+    allows('s3:ListAllMyBuckets', '') ||
+    allows('s3:ListBucket', bucket) ||
+    allows('s3:GetBucketLocation', bucket)
+  )
+}
+
+/** A client without a key learns nothing about the bucket. */
+function refusal(
+  { signed: { access } }: S3Request,
+  permission: Permission,
+  target: Target,
+  verdict: Verdict
+) {
+  if (access === ANONYMOUS)
+    return new S3Error('AccessDenied', 'The request is not signed, and the resource is not public.')
+  const message =
+    verdict === 'deny'
+      ? `The policy of the bucket or of the access key denies ${permission} for this request.`
+      : `This access key lacks ${permission} for this request: it ${limitsOf(access).join(', and ')}.`
+  return new S3Error('AccessDenied', message, { BucketName: target.bucket })
 }
 
 /** Checks the expected bucket owner, if the request names one. @throws S3Error AccessDenied */

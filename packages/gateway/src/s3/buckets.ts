@@ -5,9 +5,8 @@ import type { BucketSettings } from '@cairn/blocks'
 import { omitUndefined } from '@cairn/core'
 import { isHidden } from '@cairn/node/routes'
 import { ACL_HEADER, PUBLIC_READ } from './acl-header.ts'
-import { allowsBucket } from './actions.ts'
 import { escapeBucketName, isBucketName, queryValue } from './address.ts'
-import { authorize } from './authorization.ts'
+import { authorize, mayShowBucket } from './authorization.ts'
 import { openBody, readAll } from './body.ts'
 import { S3Error } from './errors.ts'
 import { owner } from './listing.ts'
@@ -17,10 +16,10 @@ import { BUCKET_TAGS_MAX, readTagList, type Tags } from './tags.ts'
 import { element, readXml, type XmlElement } from './xml.ts'
 
 export async function listBuckets(request: S3Request): Promise<void> {
-  const { s3, signed } = request
+  const { s3 } = request
   const prefix = queryValue(request, 'prefix') ?? ''
   const buckets = (await s3.buckets.list({ latest: true }))
-    .filter(({ name }) => !isHidden(name) && allowsBucket(signed.access, name) && name.startsWith(prefix))
+    .filter(({ name }) => !isHidden(name) && mayShowBucket(request, name) && name.startsWith(prefix))
     .sort((a, b) => (a.name < b.name ? -1 : 1))
   const { page, next } = pageOf(buckets, request)
   const elements = page.map(({ name, createdMs }) => {
@@ -62,7 +61,7 @@ export async function createBucket(request: S3Request): Promise<void> {
     tags: body.length > 0 ? readConfiguration(readXml(body)) : undefined,
     acl: req.headers[ACL_HEADER] === PUBLIC_READ ? ('public-read' as const) : undefined
   })
-  if (settings.acl !== undefined) await authorize(request, 'write-settings')
+  if (settings.acl !== undefined) await authorize(request, 's3:PutBucketAcl')
   const isLocked = isLockRequested(request)
   await s3.beforeCreateBucket?.()
   const isNew = await s3.createBucket(bucket, omitUndefined({ encrypt: s3.encrypt }))

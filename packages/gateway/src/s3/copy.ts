@@ -142,7 +142,7 @@ export async function copySource(request: S3Request): Promise<CopySource> {
       ? request
       : shareSnapshot(request.s3.buckets, bucket, { isRead: false, isHeadBucket: false })
   const key = await resolveKey({ ...request, bucket, snapshot }, written)
-  await authorize(request, 'read', { bucket, key })
+  await authorize(request, 's3:GetObject', { bucket, key, versionId, snapshot })
   const object = await lookUpVersion(await snapshot(), key, versionId)
   if (object === undefined || (object.deleteMarker && versionId === undefined))
     throw noSuchObject(key, versionId)

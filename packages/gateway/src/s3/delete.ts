@@ -33,7 +33,7 @@ interface Target {
 export async function deleteObject(request: S3Request): Promise<void> {
   const etag = headerOf(request, 'if-match')
   const versionId = queryValue(request, 'versionId')
-  const markerId = await remove(request, await bypassOf(request), {
+  const markerId = await remove(request, {
     key: request.key,
     versionId,
     etag: etag && plainEtag(etag),
@@ -51,16 +51,14 @@ function addedMarker({ newVersionId }: Change, { versioning }: Applied): string 
 }
 
 /** Returns the id of the delete marker that was added or removed. @throws S3Error */
-async function remove(
-  request: S3Request,
-  bypass: Pick<Change, 'bypassGovernance'>,
-  target: Target
-): Promise<string | undefined> {
+async function remove(request: S3Request, target: Target): Promise<string | undefined> {
   const { s3, bucket } = request
   const { key, etag } = target
   const versionId = checkVersionId(target.versionId)
   const change: Change =
-    versionId === undefined ? { key, newVersionId: newVersionId(request) } : { key, versionId, ...bypass }
+    versionId === undefined
+      ? { key, newVersionId: newVersionId(request) }
+      : { key, versionId, ...(await bypassOf(request, key, versionId)) }
   if (isPlain(target)) return addedMarker(change, await s3.buckets.change(bucket, [change]))
   const found = await lookUpVersion(await request.snapshot(), key, versionId)
   if (found === undefined || (found.deleteMarker && versionId === undefined)) return undefined
@@ -101,9 +99,9 @@ export async function deleteObjects(request: S3Request): Promise<void> {
   const { targets, quiet } = readTargets(readXml(await readAll(openBody(req, res, signed))))
   for (const target of targets) {
     target.key = await resolveKey(request, target.key)
-    await authorize(request, 'delete', { key: target.key })
+    const { key, versionId } = target
+    await authorize(request, 's3:DeleteObject', { bucket, key, versionId, snapshot: request.snapshot })
   }
-  const bypass = await bypassOf(request)
   const plain = new Map(
     targets
       .filter(isPlain)
@@ -114,7 +112,7 @@ export async function deleteObjects(request: S3Request): Promise<void> {
     const named = [element('Key', target.key), maybe('VersionId', target.versionId)]
     const change = plain.get(target)
     try {
-      const markerId = change ? addedMarker(change, applied) : await remove(request, bypass, target)
+      const markerId = change ? addedMarker(change, applied) : await remove(request, target)
       const marker = markerId
         ? [element('DeleteMarker', true), element('DeleteMarkerVersionId', markerId)]
         : []

@@ -41,3 +41,10 @@ function errorOffset(text: string): number {
     previous = token
   }
 }
+
+/** Whether an object in valid JSON repeats a field, of which `JSON.parse` returns only the last. */
+export function hasRepeatedField(text: string): boolean {
+  const countFields = (json: string): number =>
+    [...json.replace(new RegExp(STRING, 'g'), '').matchAll(/:/g)].length
+  return countFields(text) !== countFields(JSON.stringify(JSON.parse(text)))
+}

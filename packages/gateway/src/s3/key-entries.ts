@@ -13,7 +13,9 @@ const PRIVATE = 'private/'
 const VERSION_2 = '\0key2\0'
 /** Prefix of the entries of version 3: keys that expire. */
 const VERSION_3 = '\0key3\0'
-export const ENTRY_PREFIXES = ['', VERSION_2, VERSION_3]
+/** Prefix of the entries of version 4: keys with `objectsOnly` or `policy`. */
+const VERSION_4 = '\0key4\0'
+export const ENTRY_PREFIXES = ['', VERSION_2, VERSION_3, VERSION_4]
 const OWN_ID = /^CK[0-9A-F]{18}$/
 /** Printable ASCII, without the delimiters of a signature, and not like the entry of another key. */
 export const KEY_ID = /^(?!private\/)(?!.*[,=])[!-~]{3,128}$/
@@ -29,16 +31,20 @@ export interface AccessKey extends Access {
 
 export type OwnerSealers = CairnNode['ownerSealers'] | undefined
 
-export function entryNameOf({ id, noDelete, prefix, expiresMs, private: isPrivate }: AccessKey): string {
-  const isVersion1 = OWN_ID.test(id) && !noDelete && prefix === undefined
-  const version = expiresMs !== undefined ? VERSION_3 : isVersion1 ? '' : VERSION_2
-  return version + (isPrivate ? PRIVATE : '') + id
+export function entryNameOf(key: AccessKey): string {
+  return versionOf(key) + (key.private ? PRIVATE : '') + key.id
+}
+
+function versionOf({ id, noDelete, prefix, expiresMs, objectsOnly, policy }: AccessKey): string {
+  if (objectsOnly || policy !== undefined) return VERSION_4
+  if (expiresMs !== undefined) return VERSION_3
+  return OWN_ID.test(id) && !noDelete && prefix === undefined ? '' : VERSION_2
 }
 
 /** Every entry under which a key with this id could be stored. */
 export function entryNamesOf(id: string): string[] {
   if (!KEY_ID.test(id)) return []
-  const versions = OWN_ID.test(id) ? ENTRY_PREFIXES : [VERSION_2, VERSION_3]
+  const versions = OWN_ID.test(id) ? ENTRY_PREFIXES : ENTRY_PREFIXES.slice(1)
   return versions.flatMap((version) => [version + id, version + PRIVATE + id])
 }
 

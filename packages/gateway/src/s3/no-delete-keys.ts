@@ -1,5 +1,5 @@
 /**
- * Limits of a key that cannot delete, beyond those of the action table: it must not destroy, publish or
+ * Limits of a key that cannot delete, beyond those of its statements: it must not destroy, publish or
  * indefinitely lock what exists. Each write of an object carries the precondition that it destroys nothing,
  * so the commit itself refuses an overwrite, unless versioning retains the old object.
  */
@@ -99,6 +99,12 @@ export function checkCopyTarget({ access }: Signed, target: Pick<ObjectAttribute
 export function checkInitiator({ access, accessKeyId }: Signed, initiator: string | undefined): void {
   if (access.noDelete && initiator !== undefined && initiator !== accessKeyId)
     throw new S3Error('AccessDenied', 'This access key can change only the uploads that it began.')
+}
+
+/** @throws S3Error AccessDenied */
+export function checkHoldRelease({ access }: Signed): void {
+  if (access.noDelete)
+    throw new S3Error('AccessDenied', 'This access key can add objects, but cannot remove a legal hold.')
 }
 
 /** @throws S3Error AccessDenied */

@@ -1,9 +1,10 @@
 /** Retention and legal hold of objects: their headers, and their Get and Put operations. */
 import type { Retention } from '@cairn/blocks'
 import type { ObjectAttributes } from '@cairn/node'
+import { queryValue } from './address.ts'
 import { authorize } from './authorization.ts'
 import { S3Error } from './errors.ts'
-import { checkRetentionLimit } from './no-delete-keys.ts'
+import { checkHoldRelease, checkRetentionLimit } from './no-delete-keys.ts'
 import { headerOf, type S3Request, sendEmpty, sendXml } from './request.ts'
 import { readSettingBody } from './setting-operations.ts'
 import { settingsOf } from './shared-snapshot.ts'
@@ -80,10 +81,15 @@ export function lockHeaders({ retention, legalHold }: Lock): Record<string, stri
 }
 
 /** Without the permission the header has no effect, so that it fails only where it would be needed. */
-export async function bypassOf(request: S3Request): Promise<{ bypassGovernance?: boolean }> {
+export async function bypassOf(
+  request: S3Request,
+  key: string,
+  versionId: string | undefined
+): Promise<{ bypassGovernance?: boolean }> {
   if (headerOf(request, 'x-amz-bypass-governance-retention')?.toLowerCase() !== 'true') return {}
   try {
-    await authorize(request, 'bypass-retention')
+    const { bucket, snapshot } = request
+    await authorize(request, 's3:BypassGovernanceRetention', { bucket, key, versionId, snapshot })
     return { bypassGovernance: true }
   } catch (error) {
     if (error instanceof S3Error && error.code === 'AccessDenied') return {}
@@ -109,7 +115,11 @@ export async function putObjectRetention(request: S3Request): Promise<void> {
   await checkLockEnabled(request)
   const [mode, until] = [fields.text('Mode')?.trim(), fields.text('RetainUntilDate')?.trim()]
   const retention = mode || until ? await readRetention(request, mode, until, malformed) : 'none'
-  await amendObject(request, { retention }, await bypassOf(request))
+  await amendObject(
+    request,
+    { retention },
+    await bypassOf(request, request.key, queryValue(request, 'versionId'))
+  )
   sendEmpty(request, 200)
 }
 
@@ -123,7 +133,7 @@ export async function getObjectLegalHold(request: S3Request): Promise<void> {
 export async function putObjectLegalHold(request: S3Request): Promise<void> {
   const fields = rootFields(readXml(await readSettingBody(request)), 'LegalHold', ['Status'])
   const legalHold = readHold(fields.text('Status')?.trim(), malformed)
-  if (!legalHold) await authorize(request, 'modify')
+  if (!legalHold) checkHoldRelease(request.signed)
   await checkLockEnabled(request)
   await amendObject(request, { legalHold })
   sendEmpty(request, 200)

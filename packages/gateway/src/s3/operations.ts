@@ -4,7 +4,6 @@
  */
 
 import { getBucketAcl, getObjectAcl, putBucketAcl, putObjectAcl } from './acl.ts'
-import type { Action } from './actions.ts'
 import { getObjectAttributes } from './attributes.ts'
 import { deleteBucketEncryption, getBucketEncryption, putBucketEncryption } from './bucket-encryption.ts'
 import {
@@ -33,6 +32,7 @@ import {
 } from './object-lock.ts'
 import { deleteObjectTagging, getObjectTagging, putObjectTagging } from './object-tags.ts'
 import { getObject, OVERRIDES, putObject } from './objects.ts'
+import { kindOf, type Permission, type PermissionKind } from './permissions.ts'
 import { postObject } from './post-object.ts'
 import type { S3Request } from './request.ts'
 import { SETTING_OPERATIONS } from './setting-operations.ts'
@@ -42,8 +42,10 @@ import { listObjectVersions } from './version-listing.ts'
 export interface S3Operation {
   /** The name in AWS's API reference. */
   name: string
-  /** What the principal must be allowed to do. It is checked before `run`. */
-  action: Action
+  /** The IAM action that the principal needs. It is checked before `run`. */
+  permission: Permission
+  /** The kind of that permission. */
+  action: PermissionKind
   /** The signature is in the body, so `run` authenticates and calls `authorizeRequest` itself. */
   signedInBody?: boolean
   /** Method, path and selecting query parameter, such as `PUT /bucket/key?uploadId`. */
@@ -83,103 +85,108 @@ const SOURCE = [
 ]
 
 /** Among rows with the same route, those with a selector come first. */
-export const S3_OPERATIONS: readonly S3Operation[] = [
+const ROWS: readonly Omit<S3Operation, 'action'>[] = [
   {
     name: 'ListBuckets',
-    action: 'list-buckets',
+    permission: 's3:ListAllMyBuckets',
     route: 'GET /',
     query: ['prefix', 'max-buckets', 'continuation-token'],
     run: listBuckets
   },
   {
     name: 'CreateBucket',
-    action: 'create-bucket',
+    permission: 's3:CreateBucket',
     route: 'PUT /bucket',
     headers: ['acl', 'object-ownership', 'bucket-object-lock-enabled'],
     run: createBucket
   },
-  { name: 'HeadBucket', action: 'locate', route: 'HEAD /bucket', run: headBucket },
-  { name: 'DeleteBucket', action: 'write-settings', route: 'DELETE /bucket', run: deleteBucket },
-  { name: 'GetBucketLocation', action: 'locate', route: 'GET /bucket?location', run: getBucketLocation },
+  { name: 'HeadBucket', permission: 's3:HeadBucket', route: 'HEAD /bucket', run: headBucket },
+  { name: 'DeleteBucket', permission: 's3:DeleteBucket', route: 'DELETE /bucket', run: deleteBucket },
+  {
+    name: 'GetBucketLocation',
+    permission: 's3:GetBucketLocation',
+    route: 'GET /bucket?location',
+    run: getBucketLocation
+  },
   {
     name: 'PutBucketAcl',
-    action: 'write-settings',
+    permission: 's3:PutBucketAcl',
     route: 'PUT /bucket?acl',
     headers: ['acl'],
     run: putBucketAcl
   },
-  { name: 'GetBucketAcl', action: 'read-settings', route: 'GET /bucket?acl', run: getBucketAcl },
+  { name: 'GetBucketAcl', permission: 's3:GetBucketAcl', route: 'GET /bucket?acl', run: getBucketAcl },
   ...SETTING_OPERATIONS,
   {
     name: 'GetBucketVersioning',
-    action: 'read-settings',
+    permission: 's3:GetBucketVersioning',
     route: 'GET /bucket?versioning',
     run: getBucketVersioning
   },
   {
     name: 'PutBucketVersioning',
-    action: 'write-settings',
+    permission: 's3:PutBucketVersioning',
     route: 'PUT /bucket?versioning',
     run: putBucketVersioning
   },
   {
     name: 'GetObjectLockConfiguration',
-    action: 'read-settings',
+    permission: 's3:GetBucketObjectLockConfiguration',
     route: 'GET /bucket?object-lock',
     run: getObjectLockConfiguration
   },
   {
     name: 'PutObjectLockConfiguration',
-    action: 'write-settings',
+    permission: 's3:PutBucketObjectLockConfiguration',
     route: 'PUT /bucket?object-lock',
     headers: ['bucket-object-lock-token'],
     run: putObjectLockConfiguration
   },
   {
     name: 'GetBucketEncryption',
-    action: 'read-settings',
+    permission: 's3:GetEncryptionConfiguration',
     route: 'GET /bucket?encryption',
     run: getBucketEncryption
   },
   {
     name: 'PutBucketEncryption',
-    action: 'write-settings',
+    permission: 's3:PutEncryptionConfiguration',
     route: 'PUT /bucket?encryption',
     run: putBucketEncryption
   },
   {
     name: 'DeleteBucketEncryption',
-    action: 'write-settings',
+    permission: 's3:PutEncryptionConfiguration',
     route: 'DELETE /bucket?encryption',
     run: deleteBucketEncryption
   },
   ...FIXED_SETTING_OPERATIONS,
   {
     name: 'ListObjects',
-    action: 'list',
+    permission: 's3:ListBucket',
     route: 'GET /bucket',
     query: [...LIST, 'marker', 'max-keys'],
     run: listObjects
   },
   {
     name: 'ListObjectsV2',
-    action: 'list',
+    permission: 's3:ListBucket',
     route: 'GET /bucket?list-type',
     query: [...LIST, 'max-keys', 'continuation-token', 'fetch-owner', 'start-after'],
     run: listObjectsV2
   },
   {
     name: 'ListObjectVersions',
-    action: 'list',
+    permission: 's3:ListBucketVersions',
     route: 'GET /bucket?versions',
     query: [...LIST, 'max-keys', 'key-marker', 'version-id-marker'],
     run: listObjectVersions
   },
-  { name: 'GetObject', action: 'read', route: 'GET /bucket/key', ...READ, run: getObject },
-  { name: 'HeadObject', action: 'read', route: 'HEAD /bucket/key', ...READ, run: getObject },
+  { name: 'GetObject', permission: 's3:GetObject', route: 'GET /bucket/key', ...READ, run: getObject },
+  { name: 'HeadObject', permission: 's3:GetObject', route: 'HEAD /bucket/key', ...READ, run: getObject },
   {
     name: 'GetObjectAttributes',
-    action: 'read',
+    permission: 's3:GetObjectAttributes',
     route: 'GET /bucket/key?attributes',
     query: VERSION,
     headers: ['object-attributes', 'max-parts', 'part-number-marker'],
@@ -187,16 +194,22 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
   },
   {
     name: 'CopyObject',
-    action: 'write',
+    permission: 's3:PutObject',
     route: 'PUT /bucket/key',
     selector: COPY,
     headers: [...NEW_OBJECT, ...SOURCE, 'metadata-directive', 'tagging-directive'],
     run: copyObject
   },
-  { name: 'PutObject', action: 'write', route: 'PUT /bucket/key', headers: NEW_OBJECT, run: putObject },
+  {
+    name: 'PutObject',
+    permission: 's3:PutObject',
+    route: 'PUT /bucket/key',
+    headers: NEW_OBJECT,
+    run: putObject
+  },
   {
     name: 'PostObject',
-    action: 'write',
+    permission: 's3:PutObject',
     signedInBody: true,
     route: 'POST /bucket',
     selector: 'content-type',
@@ -204,7 +217,7 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
   },
   {
     name: 'DeleteObject',
-    action: 'delete',
+    permission: 's3:DeleteObject',
     route: 'DELETE /bucket/key',
     query: VERSION,
     headers: ['if-match-size', 'if-match-last-modified-time', BYPASS],
@@ -212,15 +225,21 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
   },
   {
     name: 'DeleteObjects',
-    action: 'delete',
+    permission: 's3:DeleteObject',
     route: 'POST /bucket?delete',
     headers: [BYPASS],
     run: deleteObjects
   },
-  { name: 'GetObjectAcl', action: 'read', route: 'GET /bucket/key?acl', query: VERSION, run: getObjectAcl },
+  {
+    name: 'GetObjectAcl',
+    permission: 's3:GetObjectAcl',
+    route: 'GET /bucket/key?acl',
+    query: VERSION,
+    run: getObjectAcl
+  },
   {
     name: 'PutObjectAcl',
-    action: 'modify',
+    permission: 's3:PutObjectAcl',
     route: 'PUT /bucket/key?acl',
     query: VERSION,
     headers: ['acl'],
@@ -228,35 +247,35 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
   },
   {
     name: 'GetObjectTagging',
-    action: 'read',
+    permission: 's3:GetObjectTagging',
     route: 'GET /bucket/key?tagging',
     query: VERSION,
     run: getObjectTagging
   },
   {
     name: 'PutObjectTagging',
-    action: 'modify',
+    permission: 's3:PutObjectTagging',
     route: 'PUT /bucket/key?tagging',
     query: VERSION,
     run: putObjectTagging
   },
   {
     name: 'DeleteObjectTagging',
-    action: 'modify',
+    permission: 's3:DeleteObjectTagging',
     route: 'DELETE /bucket/key?tagging',
     query: VERSION,
     run: deleteObjectTagging
   },
   {
     name: 'GetObjectRetention',
-    action: 'read',
+    permission: 's3:GetObjectRetention',
     route: 'GET /bucket/key?retention',
     query: VERSION,
     run: getObjectRetention
   },
   {
     name: 'PutObjectRetention',
-    action: 'lock',
+    permission: 's3:PutObjectRetention',
     route: 'PUT /bucket/key?retention',
     query: VERSION,
     headers: [BYPASS],
@@ -264,28 +283,28 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
   },
   {
     name: 'GetObjectLegalHold',
-    action: 'read',
+    permission: 's3:GetObjectLegalHold',
     route: 'GET /bucket/key?legal-hold',
     query: VERSION,
     run: getObjectLegalHold
   },
   {
     name: 'PutObjectLegalHold',
-    action: 'lock',
+    permission: 's3:PutObjectLegalHold',
     route: 'PUT /bucket/key?legal-hold',
     query: VERSION,
     run: putObjectLegalHold
   },
   {
     name: 'CreateMultipartUpload',
-    action: 'write',
+    permission: 's3:PutObject',
     route: 'POST /bucket/key?uploads',
     headers: NEW_OBJECT,
     run: createMultipartUpload
   },
   {
     name: 'UploadPartCopy',
-    action: 'write',
+    permission: 's3:PutObject',
     route: 'PUT /bucket/key?uploadId',
     selector: COPY,
     query: ['partNumber'],
@@ -294,7 +313,7 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
   },
   {
     name: 'UploadPart',
-    action: 'write',
+    permission: 's3:PutObject',
     route: 'PUT /bucket/key?uploadId',
     query: ['partNumber'],
     headers: ['checksum-*'],
@@ -302,29 +321,34 @@ export const S3_OPERATIONS: readonly S3Operation[] = [
   },
   {
     name: 'CompleteMultipartUpload',
-    action: 'write',
+    permission: 's3:PutObject',
     route: 'POST /bucket/key?uploadId',
     headers: ['checksum-*', 'mp-object-size'],
     run: completeMultipartUpload
   },
   {
     name: 'AbortMultipartUpload',
-    action: 'write',
+    permission: 's3:AbortMultipartUpload',
     route: 'DELETE /bucket/key?uploadId',
     run: abortMultipartUpload
   },
   {
     name: 'ListParts',
-    action: 'read',
+    permission: 's3:ListMultipartUploadParts',
     route: 'GET /bucket/key?uploadId',
     query: ['max-parts', 'part-number-marker'],
     run: listParts
   },
   {
     name: 'ListMultipartUploads',
-    action: 'list',
+    permission: 's3:ListBucketMultipartUploads',
     route: 'GET /bucket?uploads',
     query: [...LIST, 'max-uploads', 'key-marker', 'upload-id-marker'],
     run: listMultipartUploads
   }
 ]
+
+export const S3_OPERATIONS: readonly S3Operation[] = ROWS.map((row) => ({
+  ...row,
+  action: kindOf(row.permission)
+}))

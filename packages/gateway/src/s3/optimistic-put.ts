@@ -62,7 +62,7 @@ async function writeAfterReading(request: S3Request, change: Change, bound: Boun
 
 async function knownState(request: S3Request): Promise<S3Request['known']> {
   const { s3, bucket, operation, req } = request
-  if (ENCRYPTION_HEADER in req.headers) return undefined
+  if (ENCRYPTION_HEADER in req.headers || request.signed.accessKeyId === undefined) return undefined
   const isPut =
     operation.name === 'UploadPart' ? s3.recentUploads.get(request) : operation.name === 'PutObject'
   const known = isPut ? await s3.buckets.knownPlain?.(bucket) : undefined

@@ -14,9 +14,9 @@ import type {
 } from '@cairn/node'
 import type { TrustedProxies } from '../http/proxies.ts'
 import { sendBody } from '../http/streams.ts'
-import type { Action } from './actions.ts'
 import { type Address, queryValue } from './address.ts'
 import { S3Error, toS3Error } from './errors.ts'
+import type { Permission } from './permissions.ts'
 import type { RecentUploads } from './recent-uploads.ts'
 import { headerText, type Keys, type Signed } from './signature-v4.ts'
 import { documentOf, element, XML_DECLARATION, type Xml } from './xml.ts'
@@ -51,7 +51,7 @@ export interface S3Request extends Address {
   signed: Signed
   /** Set if a put relies on the node's last known state of the bucket, without having asked a quorum. */
   known: { hasLifecycle: boolean; checksQuota: boolean; target?: UploadTarget } | undefined
-  operation: { name: string; action: Action }
+  operation: { name: string; permission: Permission; query?: readonly string[] }
   /** The bucket as the request first saw it. @throws CairnError NOT_FOUND */
   snapshot(): Promise<OpenBucket>
   /** Aborted when the client disconnects. */

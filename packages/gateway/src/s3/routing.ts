@@ -76,8 +76,8 @@ export function refuseAdmin({ bucket, key, headers }: Signable): void {
   if (bucket !== 'minio' || !key.startsWith('admin/') || !headers['user-agent']?.includes('madmin-go')) return
   throw new S3Error(
     'NotImplemented',
-    'Cairn does not support mc admin. Use `cairn s3 keys add` instead of users and their policies, ' +
-      'and `cairn status` for the state of the nodes.'
+    'Cairn does not support mc admin. For a user, run `cairn s3 keys import USER --policy FILE`. ' +
+      'For the state of the nodes, run `cairn status`.'
   )
 }
 

@@ -21,7 +21,7 @@ import { keepAliveIfImpatient } from './impatient-clients.ts'
 import { resolveKey } from './leading-slashes.ts'
 import { createUploadSweep, SWEEP_MS } from './multipart-state.ts'
 import { authorizeOptimistically, type BoundBuckets, createBoundBuckets } from './optimistic-put.ts'
-import { sandboxResponse } from './public-access.ts'
+import { sandboxResponse } from './public-sandbox.ts'
 import { createRecentUploads } from './recent-uploads.ts'
 import type { S3Backend, S3Request } from './request.ts'
 import { annotateRequest, type RecordSink, recordRequest } from './request-records.ts'
@@ -234,7 +234,7 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   const authorized = operation.signedInBody ? received : await authorizeOptimistically(received, state.bound)
   if (signed.access === ANONYMOUS && !operation.signedInBody) {
     await checkHost()
-    await sandboxResponse(authorized)
+    if (!isWrite(method)) await sandboxResponse(authorized)
   }
   if (operation.name !== 'UploadPartCopy') return operation.run(authorized)
   const release = await copies.acquire(1, signal)

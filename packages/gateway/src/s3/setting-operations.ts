@@ -3,10 +3,11 @@
 import type { BucketSettings, PublicAccessBlock } from '@cairn/blocks'
 import { sendBody } from '../http/streams.ts'
 import { openBody, readAll } from './body.ts'
+import { isPublicBucket } from './bucket-statements.ts'
 import { readCors, writeCors } from './cors-rules.ts'
 import { type S3Code, S3Error } from './errors.ts'
 import { minimumSizeHeaders, readLifecycle, readMinimumSize, writeLifecycle } from './lifecycle-rules.ts'
-import { isPublicBucket } from './public-access.ts'
+import type { Permission } from './permissions.ts'
 import { type S3Request, sendEmpty, sendXml } from './request.ts'
 import { changeSettings, type SettingsChange } from './settings-change.ts'
 import { settingsOf } from './shared-snapshot.ts'
@@ -23,6 +24,8 @@ interface Setting<Name extends keyof BucketSettings> {
   field: Name
   subresource: string
   names: { get: string; put: string; delete: string }
+  /** A Delete needs the permission of a Put, unless it has its own. */
+  permissions: { get: Permission; put: Permission; delete?: Permission }
   /** The error of a Get while the setting is absent. */
   absent: S3Code
   putStatus: 200 | 204
@@ -41,7 +44,7 @@ export function readSettingBody({ req, res, signed }: S3Request): Promise<Uint8A
 }
 
 function operationsOf<Name extends keyof BucketSettings>(setting: Setting<Name>): Row[] {
-  const { field, subresource, names, headers } = setting
+  const { field, subresource, names, permissions, headers } = setting
   const setHeaders = ({ res }: S3Request, settings: BucketSettings): void => {
     for (const [name, value] of Object.entries(headers?.write(settings) ?? {})) res.setHeader(name, value)
   }
@@ -64,9 +67,14 @@ function operationsOf<Name extends keyof BucketSettings>(setting: Setting<Name>)
     sendEmpty(request, 204)
   }
   return [
-    { name: names.get, action: 'read-settings', route: `GET /bucket?${subresource}`, run: get },
-    { name: names.put, action: 'write-settings', route: `PUT /bucket?${subresource}`, run: put },
-    { name: names.delete, action: 'write-settings', route: `DELETE /bucket?${subresource}`, run: remove }
+    { name: names.get, permission: permissions.get, route: `GET /bucket?${subresource}`, run: get },
+    { name: names.put, permission: permissions.put, route: `PUT /bucket?${subresource}`, run: put },
+    {
+      name: names.delete,
+      permission: permissions.delete ?? permissions.put,
+      route: `DELETE /bucket?${subresource}`,
+      run: remove
+    }
   ]
 }
 
@@ -95,6 +103,7 @@ export const SETTING_OPERATIONS: readonly Row[] = [
     field: 'cors',
     subresource: 'cors',
     names: namesOf('BucketCors'),
+    permissions: { get: 's3:GetBucketCORS', put: 's3:PutBucketCORS', delete: 's3:DeleteBucketCORS' },
     absent: 'NoSuchCORSConfiguration',
     putStatus: 200,
     parse: (body) => readCors(readXml(body)),
@@ -104,6 +113,7 @@ export const SETTING_OPERATIONS: readonly Row[] = [
     field: 'policy',
     subresource: 'policy',
     names: namesOf('BucketPolicy'),
+    permissions: { get: 's3:GetBucketPolicy', put: 's3:PutBucketPolicy', delete: 's3:DeleteBucketPolicy' },
     absent: 'NoSuchBucketPolicy',
     putStatus: 204,
     parse: (body) => new TextDecoder().decode(body),
@@ -111,7 +121,7 @@ export const SETTING_OPERATIONS: readonly Row[] = [
   }),
   {
     name: 'GetBucketPolicyStatus',
-    action: 'read-settings',
+    permission: 's3:GetBucketPolicyStatus',
     route: 'GET /bucket?policyStatus',
     run: getPolicyStatus
   },
@@ -119,6 +129,7 @@ export const SETTING_OPERATIONS: readonly Row[] = [
     field: 'publicAccessBlock',
     subresource: 'publicAccessBlock',
     names: namesOf('PublicAccessBlock'),
+    permissions: { get: 's3:GetBucketPublicAccessBlock', put: 's3:PutBucketPublicAccessBlock' },
     absent: 'NoSuchPublicAccessBlockConfiguration',
     putStatus: 200,
     parse: (body) => readBlock(readXml(body)),
@@ -131,6 +142,7 @@ export const SETTING_OPERATIONS: readonly Row[] = [
     field: 'lifecycle',
     subresource: 'lifecycle',
     names: { ...namesOf('BucketLifecycleConfiguration'), delete: 'DeleteBucketLifecycle' },
+    permissions: { get: 's3:GetLifecycleConfiguration', put: 's3:PutLifecycleConfiguration' },
     absent: 'NoSuchLifecycleConfiguration',
     putStatus: 200,
     parse: (body) => readLifecycle(readXml(body)),
@@ -144,6 +156,7 @@ export const SETTING_OPERATIONS: readonly Row[] = [
     field: 'tags',
     subresource: 'tagging',
     names: namesOf('BucketTagging'),
+    permissions: { get: 's3:GetBucketTagging', put: 's3:PutBucketTagging' },
     absent: 'NoSuchTagSet',
     putStatus: 204,
     parse: (body) => readTags(readXml(body), BUCKET_TAGS_MAX),

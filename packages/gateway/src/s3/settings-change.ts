@@ -4,12 +4,13 @@ import type { BucketSettings } from '@cairn/blocks'
 import type { Buckets } from '@cairn/node'
 import { changedQuota } from '@cairn/node/routes'
 import { checkAcl } from './acl-header.ts'
-import { escapeBucketName } from './address.ts'
 import { checkProtection } from './bucket-protection.ts'
+import { isPublic } from './bucket-statements.ts'
 import { checkCors } from './cors-rules.ts'
 import { S3Error } from './errors.ts'
+import { canonicalBucket } from './key-statements.ts'
 import { checkLifecycle } from './lifecycle-rules.ts'
-import { checkResources, parsePolicy } from './policy.ts'
+import { parseNewPolicy } from './policy-parser.ts'
 import { BUCKET_TAGS_MAX, checkTags } from './tags.ts'
 
 /** The settings to replace. Null removes one. */
@@ -26,8 +27,7 @@ export async function changeSettings(
   if (cors) checkCors(cors)
   if (lifecycle) checkLifecycle(lifecycle)
   if (tags) checkTags(Object.entries(tags), BUCKET_TAGS_MAX)
-  const statements = typeof policy === 'string' ? parsePolicy(policy) : []
-  checkResources(statements, escapeBucketName(bucket))
+  const statements = typeof policy === 'string' ? parseNewPolicy(policy, canonicalBucket(bucket)) : []
   return await buckets.updateSettings(bucket, (current) => {
     const quota = change.quota !== undefined && {
       quota: changedQuota(current.quota, change.quota, onlyLimit)
@@ -36,7 +36,7 @@ export async function changeSettings(
     const next: BucketSettings = Object.fromEntries(entries)
     checkProtection(current, next)
     if (acl) checkAcl(acl, next)
-    if (statements.length > 0 && next.publicAccessBlock?.blockPublicPolicy)
+    if (statements.some(isPublic) && next.publicAccessBlock?.blockPublicPolicy)
       throw new S3Error('AccessDenied', "The bucket's public access block refuses public policies.")
     return next
   })

@@ -68,7 +68,9 @@ export async function settingsIfAny(request: Pick<S3Request, 'snapshot'>): Promi
  * The settings, for a client that has shown no key. Undefined if this node has no such bucket to offer, for
  * whatever reason: the client must not learn which names exist. @throws S3Error ServiceUnavailable, SlowDown
  */
-export async function unsignedSettings(request: UnsignedRequest): Promise<BucketSettings | undefined> {
+export async function unsignedSettings(
+  request: Omit<UnsignedRequest, 'req' | 'res'>
+): Promise<BucketSettings | undefined> {
   const release = await unsignedLookups.acquire(1, request.signal)
   try {
     return request.bucket === '' || isHidden(request.bucket) ? undefined : await settingsOf(request)

@@ -22,6 +22,10 @@ export interface Access {
   noDelete?: boolean
   /** Reaches only the objects whose keys begin with this. */
   prefix?: string
+  /** Reads, writes and deletes objects, but changes no settings. */
+  objectsOnly?: boolean
+  /** An IAM policy, as JSON text. A key that has one has no other limit. */
+  policy?: string
   /** Other nodes can read or create this key, so it opens no encrypted bucket. */
   exposed?: boolean
 }

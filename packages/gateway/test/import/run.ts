@@ -103,6 +103,8 @@ async function settingsOf({ buckets }: TestBucket) {
   return settings
 }
 
+const IN_VPC = { StringEquals: { 'aws:SourceVpc': 'vpc-1' } }
+
 const refusalOf = (run: Promise<unknown>) =>
   run.then(
     () => 'accepted',
@@ -321,6 +323,45 @@ test(
 )
 
 test(
+  "a policy keeps the effect that it has in MinIO, and loses only the grants that Cairn can't enforce",
+  withPair(async (pair) => {
+    for (const key of ['open', 'closed']) await put(pair.source.owner, key)
+    const Resource = 'arn:aws:s3:::photos/*'
+    const policy = policyOf(
+      { Action: 's3:GetObject', Resource },
+      { Action: 's3:ListBucket', Resource: 'arn:aws:s3:::photos' },
+      { Action: 's3:DeleteObject', Resource, Condition: IN_VPC },
+      { Action: 's3:PutObject', Resource, Principal: { AWS: 'READER' } },
+      { Effect: 'Deny', Action: 's3:GetObject', Resource: 'arn:aws:s3:::photos/closed' },
+      { Effect: 'Deny', Action: 's3:List*', Resource }
+    )
+    pair.fault = (url, body, res) => {
+      res.setHeader('server', 'MinIO')
+      if (!url.endsWith('?policy=')) return body
+      res.statusCode = 200
+      return Buffer.from(policy)
+    }
+    const { findings } = await pair.run()
+    assert.equal(
+      findings.filter((text) => text.includes('policy')).map((text) => text.slice(0, 36)),
+      [
+        'notice -: policy: MinIO ignores stat',
+        'notice -: policy: as in MinIO, a Den',
+        'omitted -: policy statement 3: It ha'
+      ]
+    )
+    const { anonymous, owner, as } = pair.target
+    const responses = await Promise.all(['/open', '/closed', ''].map((path) => anonymous(path)))
+    assert.equal(
+      responses.map(({ status }) => status),
+      [200, 403, 403]
+    )
+    assert.is(await textOf(owner, 'closed'), 'closed')
+    assert.match(await refusalOf(put(as('READER'), 'a')), 'read-only')
+  })
+)
+
+test(
   'settings and attributes that cannot be read or stored are listed, and the rest arrives',
   withPair(async (pair) => {
     for (const key of 'ab') await put(pair.source.owner, key)
@@ -330,7 +371,7 @@ test(
       'cors=': '', // as Garage sends an absent setting
       'versioning=': '<Versioning><ExcludedPrefixes><Prefix>tmp/</Prefix></ExcludedPrefixes></Versioning>',
       'tagging=': '',
-      'policy=': policyOf({ Effect: 'Deny', Action: 's3:*', Resource: '*' }),
+      'policy=': policyOf({ Effect: 'Deny', Action: 's3:*', Resource: '*', Condition: IN_VPC }),
       'website=': '<WebsiteConfiguration><IndexDocument>index.html</IndexDocument></WebsiteConfiguration>',
       'lifecycle=': `<LifecycleConfiguration>${[
         rule('cold', '<Transition><Days>1</Days></Transition><Expiration><Days>9</Days></Expiration>'),
@@ -349,6 +390,7 @@ test(
       findings.map((text) => text.split(': ').slice(0, 2).join(' ')),
       [
         'notice - lifecycle rule cold',
+        'notice - policy',
         'notice - versioning',
         'omitted - lifecycle rule odd',
         'omitted - policy',
@@ -356,7 +398,9 @@ test(
         'omitted - website'
       ]
     )
-    assert.equal(await settingsOf(pair.target), { lifecycle: [{ id: 'cold', enabled: true, expireDays: 9 }] })
+    const { publicAccessBlock, ...others } = await settingsOf(pair.target)
+    assert.equal(others, { lifecycle: [{ id: 'cold', enabled: true, expireDays: 9 }] })
+    assert.ok(publicAccessBlock?.ignorePublicAcls, 'the lost Deny may have overridden ACLs')
   })
 )
 

@@ -162,6 +162,31 @@ keys('a key with a new kind of limit is invisible to nodes of 0.1.0', async () =
   }
 })
 
+keys('a key for objects or with a policy is invisible to nodes of 0.5.0', async () => {
+  const { node, buckets } = createNetwork()
+  const policy = JSON.stringify({ Statement: { Effect: 'Allow', Action: 's3:*', Resource: '*' } })
+  for (const request of [
+    { objectsOnly: true, lifetimeMs: 60_000 },
+    { policy, id: 'app', secret: 'password' }
+  ]) {
+    const key = await node().add(request)
+    assert.equal(await node().find(key.id), key)
+    const { entries } = await buckets.page(KEYS_BUCKET, { prefix: '\0key', limit: 9 })
+    assert.equal(
+      entries.map((entry) => 'key' in entry && entry.key),
+      [`\0key4\0${key.id}`]
+    )
+    assert.ok(await node().remove(key.id))
+  }
+  for (const [request, message] of [
+    [{ policy, readOnly: true }, 'cannot have other limits'],
+    [{ policy: policy.replace('s3:*', 's3:Typo') }, 'no action "s3:Typo"'],
+    [{ policy: policy.replace('"Effect"', '"Principal":"*","Effect"') }, 'has "Principal"']
+  ] as const)
+    assert.match(await node().add(request).then(String, String), message)
+  assert.equal(await node().list(), [])
+})
+
 keys('a key that expires is invisible to nodes of 0.2.0, and is refused once it has expired', async () => {
   const { node, buckets, clock } = createNetwork()
   const one = node()

@@ -14,6 +14,7 @@ const PRINCIPALS = {
   adder: { id: 'ADDER', key: 'logs/a' },
   inside: { id: 'LOGS', key: 'logs/a' },
   outside: { id: 'LOGS', key: 'mail/a' },
+  objects: { id: 'OBJECTS', key: 'logs/a' },
   otherBucket: { id: 'PHOTOS', key: 'logs/a' },
   anonymous: { id: NOBODY, key: 'logs/a' }
 }
@@ -21,9 +22,9 @@ type Principal = keyof typeof PRINCIPALS
 
 /** Who may use which operation. Written by hand, to check the actions of the operation table. */
 const EXPECTED: readonly [allowed: readonly Principal[], operations: string][] = [
-  [['full', 'reader', 'adder', 'inside', 'outside', 'otherBucket'], 'ListBuckets'],
+  [['full', 'reader', 'adder', 'inside', 'outside', 'objects', 'otherBucket'], 'ListBuckets'],
   [
-    ['full', 'reader', 'adder', 'inside', 'outside'],
+    ['full', 'reader', 'adder', 'inside', 'outside', 'objects'],
     `HeadBucket GetBucketLocation GetBucketAccelerateConfiguration GetBucketAcl GetBucketCors
      GetBucketEncryption GetBucketLifecycleConfiguration GetBucketLogging GetBucketNotificationConfiguration
      GetBucketOwnershipControls GetBucketPolicy GetBucketPolicyStatus GetBucketReplication
@@ -31,17 +32,20 @@ const EXPECTED: readonly [allowed: readonly Principal[], operations: string][] =
      GetPublicAccessBlock`
   ],
   [
-    ['full', 'reader', 'adder', 'inside'],
+    ['full', 'reader', 'adder', 'inside', 'objects'],
     `ListObjects ListObjectsV2 ListObjectVersions ListMultipartUploads ListParts GetObject HeadObject
      GetObjectAttributes GetObjectAcl GetObjectTagging GetObjectRetention GetObjectLegalHold`
   ],
   [['full', 'adder', 'inside', 'outside'], 'CreateBucket'],
   [
-    ['full', 'adder', 'inside'],
+    ['full', 'adder', 'inside', 'objects'],
     `PutObject CopyObject CreateMultipartUpload UploadPart UploadPartCopy CompleteMultipartUpload
      AbortMultipartUpload PutObjectRetention PutObjectLegalHold`
   ],
-  [['full', 'inside'], 'DeleteObject DeleteObjects PutObjectAcl PutObjectTagging DeleteObjectTagging'],
+  [
+    ['full', 'inside', 'objects'],
+    'DeleteObject DeleteObjects PutObjectAcl PutObjectTagging DeleteObjectTagging'
+  ],
   [
     ['full'],
     `DeleteBucket PutBucketAcl PutBucketCors DeleteBucketCors PutBucketPolicy DeleteBucketPolicy
@@ -110,6 +114,27 @@ test('each operation allows exactly the expected principals, and a denial change
     })
   }
 })
+
+test('a Deny refuses every operation, except that a key without limits still manages the policy', () =>
+  withS3(async ({ serving: { url }, buckets }) => {
+    await buckets.create('bucket')
+    const Resource = ['arn:aws:s3:::bucket', 'arn:aws:s3:::bucket/*']
+    const Statement = ['Allow', 'Deny'].map((Effect) => ({
+      Effect,
+      Principal: '*',
+      Action: 's3:*',
+      Resource
+    }))
+    const allowed: string[] = []
+    for (const operation of S3_OPERATIONS.filter(({ signedInBody }) => !signedInBody)) {
+      for (const id of [KEY, 'OBJECTS', NOBODY]) {
+        await buckets.updateSettings('bucket', () => ({ policy: JSON.stringify({ Statement }) }))
+        if (!(await isDenied(clientOf(url, id), operation, 'a'))) allowed.push(`${id} ${operation.name}`)
+      }
+    }
+    const managing = ['Get', 'Put', 'Delete'].map((verb) => `${KEY} ${verb}BucketPolicy`)
+    assert.equal(allowed, [`${KEY} ListBuckets`, 'OBJECTS ListBuckets', ...managing])
+  }))
 
 test('a key with a prefix reaches nothing outside it by copying, listing or deleting in bulk', () =>
   withS3(async ({ serving: { url }, buckets }) => {

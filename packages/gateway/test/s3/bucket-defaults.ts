@@ -81,7 +81,7 @@ test(
   withOwner(async ({ owner, buckets, serving }) => {
     const headers = { 'user-agent': 'MinIO (linux; amd64) madmin-go/3.0.70 mc' }
     const response = await fetch(`${serving.url}/minio/admin/v3/add-user`, { method: 'PUT', headers })
-    assert.match(await response.text(), 'cairn s3 keys add')
+    assert.match(await response.text(), 'cairn s3 keys import')
     await buckets.create('minio')
     await owner.putObject({ Bucket: 'minio', Key: 'admin/v3/add-user', Body: 'a' })
     assert.ok(await buckets.get('minio', 'admin/v3/add-user'))

@@ -7,6 +7,8 @@ import * as assert from 'uvu/assert'
 import { keyRingOf } from '../../src/s3/access-keys.ts'
 import type { ServingS3 } from '../../src/s3/serve.ts'
 import { serveS3OfNode } from '../../src/s3/serve-node.ts'
+import { codeOf } from '../support/s3.ts'
+import { policyOf } from '../support/s3-settings.ts'
 
 async function assertUnavailable(request: Promise<unknown>, what: string): Promise<void> {
   const { $metadata, message } = await request.then(
@@ -49,6 +51,8 @@ test('the error names what has no quorum and cairn recover, unless stale reads a
     const client = await connect()
     const object = { Bucket: 'photos', Key: 'a' }
     await client.putObject({ ...object, Body: 'a' })
+    const denial = { Effect: 'Deny', Action: 's3:GetObject', Resource: 'arn:aws:s3:::photos/secret' }
+    await client.putBucketPolicy({ Bucket: 'photos', Policy: policyOf(denial) })
     assert.equal(await staleMarks(await connect(true), (s3) => s3.headObject(object)), [undefined])
     const { url } = opened[0] as ServingS3
     const probe = async (at: string): Promise<number[]> => {
@@ -84,6 +88,7 @@ test('the error names what has no quorum and cairn recover, unless stale reads a
         (error: Error) => assert.is(error.name, 'NotFound')
       )
     })
+    assert.is(await codeOf(stale.getObject({ ...object, Key: 'secret' })), 'AccessDenied')
     assert.equal(marks, ['true', 'true', 'true', 'true'])
     await Promise.all([
       assertUnavailable(stale.putObject({ ...object, Body: 'b' }), 'the S3 keys'),

@@ -2,10 +2,9 @@
 import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { parsePolicy } from '../../src/s3/policy.ts'
 import { matchesWildcard } from '../../src/s3/wildcard.ts'
 import { codeOf } from '../support/s3.ts'
-import { Bucket, policyOf, refusalOf, SEEDED, type TestBucket, withOwner } from '../support/s3-settings.ts'
+import { Bucket, policyOf, SEEDED, type TestBucket, withOwner } from '../support/s3-settings.ts'
 
 const ARN = 'arn:aws:s3:::photos'
 const READ_ALL = { Action: 's3:GetObject', Resource: `${ARN}/*` }
@@ -68,21 +67,29 @@ test(
   'a policy that cannot be enforced exactly is refused',
   withOwner(async ({ owner }) => {
     for (const change of [
-      { Effect: 'Deny' },
+      { Effect: 'deny' },
       { Principal: { AWS: 'arn:aws:iam::1:root' } },
+      { Principal: { AWS: 'CK*' } },
+      { Principal: { Service: 'cloudfront.amazonaws.com' } },
       { Principal: undefined },
+      { Principal: undefined, NotPrincipal: { AWS: 'READER' } },
       { NotResource: `${ARN}/private/*` },
-      { Action: ['s3:GetObject', 's3:PutObject'] },
-      { Action: 's3:Get*' },
+      { Action: ['s3:GetObject', 's3:PutBucketPolicy'] },
+      { Action: 's3:GetObjects' },
       { Resource: 'arn:aws:s3:::other/*' },
-      { Resource: `${ARN}/\${aws:username}/*` },
-      { Condition: { IpAddress: { 'aws:SourceIp': '10.0.0.0/8' } } },
-      { Condition: { StringLike: { 'aws:Referer': 'https://*' } } },
+      { Resource: `${ARN}/\${jwt:sub}/*` },
+      { Condition: { IpAddress: { 'aws:SourceIp': '10.0.0.0/33' } } },
+      { Condition: { StringEquals: { 'aws:SourceIp': '10.0.0.1' } } },
+      { Condition: { StringEquals: { 'aws:SourceVpc': 'vpc-1' } } },
+      { Condition: { 'ForAllValues:StringLike': { 'aws:Referer': '*' } } },
+      { Condition: { DateLessThan: { 'aws:CurrentTime': '2030-01-01T00:00:00' } } },
       { Sid: 'x'.repeat(12_000) }
     ]) {
       const Policy = policyOf({ ...READ_ALL, ...change })
       assert.is(await codeOf(owner.putBucketPolicy({ Bucket, Policy })), 'MalformedPolicy', Policy)
     }
+    const Policy = policyOf(READ_ALL).replace('"Effect"', '"Effect":"Deny","Effect"')
+    assert.is(await codeOf(owner.putBucketPolicy({ Bucket, Policy })), 'MalformedPolicy')
     assert.is(await codeOf(owner.getBucketPolicy({ Bucket })), 'NoSuchBucketPolicy')
   })
 )
@@ -184,23 +191,6 @@ test('wildcards match as the equivalent regular expression does', () => {
     assert.is(matchesWildcard(p, t), expected)
   })
   fc.assert(property, { ...SEEDED, numRuns: 3_000 })
-})
-
-test('any other value in any place of a policy is refused, unless it grants nothing new', () => {
-  const position = fc.oneof(
-    fc.constantFrom('Effect', 'Principal', 'Action', 'Resource', 'Condition'),
-    fc.string()
-  )
-  const property = fc.property(position, fc.jsonValue(), (name, value) => {
-    const policy = policyOf({ ...READ_ALL, [name]: value })
-    const code = refusalOf(() => assert.equal(parsePolicy(policy), parsePolicy(policyOf(READ_ALL))))
-    assert.match(code, /^(none|MalformedPolicy)$/)
-    assert.is(
-      refusalOf(() => parsePolicy(JSON.stringify(value))),
-      'MalformedPolicy'
-    )
-  })
-  fc.assert(property, SEEDED)
 })
 
 test(

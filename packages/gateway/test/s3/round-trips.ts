@@ -13,6 +13,7 @@ import {
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { codeOf } from '../support/s3.ts'
+import { policyOf } from '../support/s3-settings.ts'
 import { serveS3 } from '../support/splitting.ts'
 
 const Bucket = 'photos'
@@ -180,6 +181,36 @@ trips(
     known = await node.buckets.snapshot(Bucket)
     await setQuota(2 * LARGE_BYTES)
     assert.is(await put('c'), 'QuotaExceeded')
+  })
+)
+
+trips(
+  'a put that was admitted without a read obeys a new Deny, and so does a part',
+  served(async ({ node, clientOf, reads }) => {
+    const client = clientOf(true)
+    const put = (Key: string) => codeOf(client.putObject({ Bucket, Key, Body: 'a' }))
+    const deny = (prefix: string) => {
+      const statement = { Effect: 'Deny', Action: 's3:PutObject', Resource: `arn:aws:s3:::photos/${prefix}*` }
+      return node.buckets.updateSettings(Bucket, () => ({ policy: policyOf(statement) }))
+    }
+    const forgetDeny = async () => {
+      await node.buckets.updateSettings(Bucket, () => ({}))
+      await put('a')
+      reads.length = 0
+      assert.equal([await put('a'), reads], ['none', []])
+    }
+    await node.buckets.create(Bucket)
+    const upload = { Bucket, Key: 'locked/parts' }
+    const { UploadId } = await client.createMultipartUpload(upload)
+    const part = () => codeOf(client.uploadPart({ ...upload, UploadId, PartNumber: 1, Body: 'a' }))
+    for (const attempt of [() => put('locked/a'), part]) {
+      await deny('locked/')
+      assert.equal([await attempt(), await attempt()], ['AccessDenied', 'AccessDenied'])
+      await forgetDeny()
+    }
+    await deny('locked/')
+    assert.is(await put('open'), 'none')
+    assert.is(await node.buckets.get(Bucket, 'locked/a'), undefined)
   })
 )
 

@@ -1,6 +1,7 @@
 /** Fixtures for tests of bucket settings. */
 import { S3 } from '@aws-sdk/client-s3'
 import { S3Error } from '../../src/s3/errors.ts'
+import type { ServeS3Options } from '../../src/s3/serve.ts'
 import { KEY, SECRET, type TestS3, withS3 } from './s3.ts'
 
 export const Bucket = 'photos'
@@ -14,7 +15,10 @@ export interface TestBucket extends TestS3 {
   anonymous(path: string, init?: RequestInit): Promise<{ status: number; headers: Headers; text: string }>
 }
 
-export function withOwner(work: (s3: TestBucket) => Promise<void>): () => Promise<void> {
+export function withOwner(
+  work: (s3: TestBucket) => Promise<void>,
+  options: Partial<ServeS3Options> = {}
+): () => Promise<void> {
   return () =>
     withS3(async (s3) => {
       const endpoint = s3.serving.url
@@ -28,7 +32,7 @@ export function withOwner(work: (s3: TestBucket) => Promise<void>): () => Promis
       }
       await s3.buckets.create(Bucket)
       await work({ ...s3, owner: as(KEY), as, anonymous })
-    })
+    }, options)
 }
 
 /** The code of the S3 error that `parse` throws, or `none`. Any other error is rethrown. */

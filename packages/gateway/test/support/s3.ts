@@ -13,7 +13,20 @@ const ACCESS: Readonly<Record<string, Access>> = {
   READER: { secret: SECRET, readOnly: true },
   PHOTOS: { secret: SECRET, readOnly: false, buckets: ['photos'] },
   ADDER: { secret: SECRET, readOnly: false, noDelete: true },
-  LOGS: { secret: SECRET, readOnly: false, prefix: 'logs/' }
+  LOGS: { secret: SECRET, readOnly: false, prefix: 'logs/' },
+  OBJECTS: { secret: SECRET, readOnly: false, objectsOnly: true },
+  // As MinIO's guides write it: the resource of the objects also covers the listing.
+  HOME: {
+    secret: SECRET,
+    readOnly: false,
+    policy: JSON.stringify({
+      Statement: [
+        { Effect: 'Allow', Action: ['s3:*Object', 's3:ListBucket'], Resource: 'arn:aws:s3:::photos/*' },
+        { Effect: 'Deny', Action: 's3:*Object', NotResource: `arn:aws:s3:::photos/\${aws:username}/*` },
+        { Effect: 'Allow', Action: 'admin:*' }
+      ]
+    })
+  }
 }
 
 export interface TestS3 {

@@ -1,0 +1,70 @@
+/** The statements of a bucket: those of its policy and its ACLs, less its public access block. */
+import type { BucketSettings } from '@cairn/blocks'
+import { hasDeny } from '@cairn/blocks/internal'
+import { createLru } from '@cairn/core'
+import { isPublicObject, PUBLIC_READ } from './acl-header.ts'
+import type { Condition, Statement } from './evaluator.ts'
+import { permissionsMatching } from './permissions.ts'
+import { parsePolicy } from './policy-parser.ts'
+
+/** Policies whose statements are cached by their text. */
+const POLICIES_MAX = 1_000
+
+const policies = createLru<string, readonly Statement[]>({ max: POLICIES_MAX })
+const compiled = new WeakMap<BucketSettings, readonly Statement[]>()
+
+function grantToAnyone(action: string, ...conditions: Condition[]): Statement {
+  const always = () => true
+  const permissions = new Set(permissionsMatching(action))
+  return {
+    effect: 'allow',
+    permissions,
+    hasPrincipal: always,
+    hasResource: always,
+    mayReach: always,
+    conditions
+  }
+}
+
+/** An ACL opens only the current version, so deleting or replacing a public object withdraws it. */
+const PUBLIC_OBJECTS = grantToAnyone('s3:GetObject', {
+  needs: 'object',
+  holds: ({ object }) => object !== undefined && isPublicObject(object)
+})
+/** A client that may list also learns that a key is absent. */
+const PUBLIC_LISTING = [
+  grantToAnyone('s3:ListBucket'),
+  grantToAnyone('s3:GetObject', { needs: 'object', holds: ({ object }) => object === undefined })
+]
+
+export function bucketStatements(settings: BucketSettings): readonly Statement[] {
+  let statements = compiled.get(settings)
+  if (statements === undefined) {
+    const { acl, publicAccessBlock: block } = settings
+    const acls = [PUBLIC_OBJECTS, ...(acl === PUBLIC_READ ? PUBLIC_LISTING : [])]
+    statements = [...policyStatements(settings), ...(block?.ignorePublicAcls ? [] : acls)]
+    compiled.set(settings, statements)
+  }
+  return statements
+}
+
+/** The statements that can matter to a request which its key allows. */
+export function bucketDenials(settings: BucketSettings): readonly Statement[] {
+  return hasDeny(settings) ? bucketStatements(settings).filter(({ effect }) => effect === 'deny') : []
+}
+
+function policyStatements({ policy, publicAccessBlock }: BucketSettings): readonly Statement[] {
+  if (policy === undefined) return []
+  const statements = policies.get(policy) ?? parsePolicy(policy, 'bucket')
+  policies.set(policy, statements)
+  return publicAccessBlock?.restrictPublicBuckets ? statements.filter((one) => !isPublic(one)) : statements
+}
+
+/** As in AWS, a grant to certain networks is not public. */
+export function isPublic({ effect, hasPrincipal, conditions }: Statement): boolean {
+  return effect === 'allow' && hasPrincipal(undefined) && !conditions.some((one) => one.limitsAddress)
+}
+
+export function isPublicBucket(settings: BucketSettings): boolean {
+  return bucketStatements(settings).some((statement) => statement !== PUBLIC_OBJECTS && isPublic(statement))
+}

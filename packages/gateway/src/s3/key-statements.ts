@@ -1,0 +1,74 @@
+/** The statements of an access key: those of its policy, or else its limits, compiled. */
+import { createLru, fromRefName, toRefName } from '@cairn/core'
+import { escapeBucketName } from './address.ts'
+import type { Condition, Statement } from './evaluator.ts'
+import { PERMISSION_KINDS, type PermissionKind, permissionsOf, READING } from './permissions.ts'
+import { parsePolicy } from './policy-parser.ts'
+import type { Access } from './signature-v4.ts'
+
+/** The kinds that leave all stored data as it is. */
+const ADDING: readonly PermissionKind[] = [...READING, 'create-bucket', 'write', 'lock']
+/** The kinds that affect all objects of a bucket. */
+const OWNING: readonly PermissionKind[] = ['bypass-retention', 'write-settings']
+/** Policies that are cached by their text, because a key's object is replaced every few seconds. */
+const POLICIES_MAX = 1_000
+
+const compiled = new WeakMap<Access, readonly Statement[]>()
+const policies = createLru<string, readonly Statement[]>({ max: POLICIES_MAX })
+
+/** Several spellings open the same bucket, and a policy must see one. @throws CairnError BAD_NAME */
+export function canonicalBucket(bucket: string): string {
+  return escapeBucketName(fromRefName(toRefName(bucket)))
+}
+
+export function keyStatements(access: Access): readonly Statement[] {
+  let statements = compiled.get(access)
+  if (statements === undefined) {
+    statements = access.policy === undefined ? [compileLimits(access)] : policyStatements(access.policy)
+    compiled.set(access, statements)
+  }
+  return statements
+}
+
+function policyStatements(policy: string): readonly Statement[] {
+  const statements = policies.get(policy) ?? parsePolicy(policy, 'key')
+  policies.set(policy, statements)
+  return statements
+}
+
+function compileLimits({ buckets, readOnly, noDelete, objectsOnly, prefix = '' }: Access): Statement {
+  const names = buckets && new Set(buckets.map(canonicalBucket))
+  const kinds = (readOnly ? READING : noDelete ? ADDING : PERMISSION_KINDS).filter((kind) => {
+    if (kind === 'list-buckets') return names === undefined
+    // Applications create their own bucket at each start.
+    if (kind === 'create-bucket') return !objectsOnly || names !== undefined
+    return !OWNING.includes(kind) || !(objectsOnly || prefix !== '')
+  })
+  const mayReach = (bucket: string): boolean => names?.has(bucket) ?? true
+  const listsInside: Condition = {
+    holds(request) {
+      const listed = request.conditionValue('s3:prefix')
+      return typeof listed !== 'string' || listed.startsWith(prefix)
+    }
+  }
+  return {
+    effect: 'allow',
+    permissions: new Set(permissionsOf(kinds)),
+    hasPrincipal: () => true,
+    hasResource: ({ bucket, key }) => mayReach(bucket) && (key === '' || key.startsWith(prefix)),
+    mayReach,
+    conditions: prefix === '' ? [] : [listsInside]
+  }
+}
+
+/** What limits the key, for the message of a refusal. Empty for a key that may do everything. */
+export function limitsOf({ buckets, readOnly, noDelete, objectsOnly, prefix, policy }: Access): string[] {
+  return [
+    policy !== undefined && 'has only the rights of its policy',
+    buckets !== undefined && 'is limited to certain buckets',
+    prefix !== undefined && `is limited to keys that begin with ${JSON.stringify(prefix)}`,
+    readOnly && 'is read-only',
+    noDelete && 'cannot delete or change objects or settings',
+    objectsOnly && 'is limited to objects'
+  ].filter((limit) => typeof limit === 'string')
+}
