@@ -18,14 +18,17 @@ online('the sample lists every setting, and each example parses', () => {
   assert.is(Object.keys(parseSettings(set, 'sample')).length, (set.match(/^[a-z]/gm) ?? []).length)
 })
 
-online('start -d shows the notes of the node', async () => {
+online('start -d shows the notes of the node, and returns only once its first S3 key exists', async () => {
   await inTempFolder(async (folder) => {
     const env = { CAIRN_HOME: join(folder, 'home') }
     await mkdir(join(folder, 'disk'))
-    const started = await cairn(['start', '-d', '--port', '0', '--disk', `${folder}/disk:4000TB`], { env })
+    const flags = ['--port', '0', '--disk', `${folder}/disk:4000TB`, '--s3', '--s3-port', '0']
+    const started = await cairn(['start', '-d', ...flags], { env })
+    const keys = await cairn(['s3', 'keys'], { env })
     await cairn(['stop'], { env })
     assert.match(await readFile(join(folder, 'home', 'node.log'), 'utf8'), /Stop: cairn stop$/m)
     assert.match(started.stderr, /Note: the disk .* free, less than its size/)
+    assert.match(keys.stdout, /\bCK\w+/)
   })
 })
 

@@ -61,9 +61,9 @@ function isJson(text: string): boolean {
   }
 }
 
-/** Content-Disposition with an ASCII fallback name (RFC 6266). */
+/** Content-Disposition with an ASCII fallback name (RFC 6266). Browsers would decode `%20` in that. */
 export function disposition(type: 'inline' | 'attachment', name: string): string {
-  const plain = name.replace(/[^\u0020-\u007e]/g, '_').replace(/["\\]/g, '\\$&')
+  const plain = name.replace(/[^\u0020-\u007e]|%(?=[0-9a-f]{2})/gi, '_').replace(/["\\]/g, '\\$&')
   const exact =
     plain === name ? '' : `; filename*=UTF-8''${encodeURIComponent(name).replace(/['()*]/g, escaped)}`
   return `${type}; filename="${plain}"${exact}`

@@ -19,7 +19,7 @@ import { HttpError } from './http-error.ts'
 import type { FileRequest } from './request.ts'
 import { type File, type Folder, type Found, find } from './resolve-path.ts'
 import { tarOf } from './tar.ts'
-import { zipOf } from './zip.ts'
+import { zipLengthOf, zipOf } from './zip.ts'
 
 /** Content under a CID is immutable. The lifetime is the one that other IPFS gateways use. */
 const FOREVER = 'public, max-age=29030400, immutable'
@@ -103,17 +103,28 @@ async function sendBlock(request: FileRequest, { cid }: Found): Promise<void> {
   })
 }
 
-/** A streamed response of unknown length. It supports no ranges except `entity-bytes`. */
+interface Generated extends Pick<Content, 'etag' | 'headers'> {
+  read(): AsyncIterable<Uint8Array>
+  /** Computes the length in advance, at some cost. */
+  measure?(): Promise<bigint | undefined>
+}
+
+/** A streamed response. It supports no ranges except `entity-bytes`. */
 async function sendGenerated(
   request: FileRequest,
-  { etag, headers, read }: Pick<Content, 'etag' | 'headers'> & { read(): AsyncIterable<Uint8Array> }
+  { etag, headers, read, measure }: Generated
 ): Promise<void> {
   const { req, res, signal } = request
   const all = { 'accept-ranges': 'none', ...cacheHeaders(request), ...headers, etag: `W/"${etag}"` }
   if (isUnchanged(request, { etag })) return sendUnchanged(request, all)
   if (req.method !== 'HEAD') {
     res.emit(SELF_LIMITED)
-    return limitArchives(res, signal, () => sendBytes(res, read(), { status: 200, headers: all, signal }))
+    return limitArchives(res, signal, async () => {
+      // nginx asks by HTTP/1.0 by default. Without a length, a killed node's response would look complete.
+      const length = req.httpVersion === '1.0' ? await measure?.() : undefined
+      if (length !== undefined) Object.assign(all, { 'content-length': `${length}` })
+      await sendBytes(res, read(), { status: 200, headers: all, signal })
+    })
   }
   res.writeHead(200, all)
   res.end()
@@ -148,13 +159,15 @@ async function sendTar(request: FileRequest, found: Found): Promise<void> {
 async function sendZip(request: FileRequest, found: Found): Promise<void> {
   const { getBlock, signal, site } = request
   const cid = await treeOf(request, found)
+  const source = { files: site.files, getBlock, signal }
   return sendGenerated(request, {
     etag: `${cid}.zip`,
     headers: {
       'content-type': typeOf('zip'),
       ...dispositionHeaders(request, `${request.address.path.at(-1) ?? cid}.zip`)
     },
-    read: () => withBlocksHeld(site.files, cid, () => zipOf(cid, { files: site.files, getBlock, signal }))
+    read: () => withBlocksHeld(site.files, cid, () => zipOf(cid, source)),
+    measure: () => zipLengthOf(cid, source)
   })
 }
 

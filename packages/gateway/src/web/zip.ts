@@ -1,9 +1,9 @@
 /** Streaming zip archive of a directory. */
-import type { GetBlock, WalkEntry } from '@cairn/blocks'
+import type { GetBlock } from '@cairn/blocks'
 import type { Files } from '@cairn/node'
-import { makeZip } from 'client-zip'
+import { makeZip, predictLength } from 'client-zip'
 import type { CID } from 'multiformats/cid'
-import { archiveEntries } from './archive-entries.ts'
+import { type ArchiveEntry, archiveEntries } from './archive-entries.ts'
 
 interface Source {
   files: Files
@@ -12,6 +12,9 @@ interface Source {
 }
 
 type Entries = Parameters<typeof makeZip>[0]
+
+/** Limit on the walk that measures an archive, ms. nginx waits 60 s for the response's headers. */
+const MEASURING_MS_MAX = 30_000
 
 /** The archive has no top-level folder, because unpacking tools create one named after the zip. */
 export async function* zipOf(cid: CID, source: Source): AsyncGenerator<Uint8Array> {
@@ -24,16 +27,32 @@ export async function* zipOf(cid: CID, source: Source): AsyncGenerator<Uint8Arra
   }
 }
 
-async function* entriesOf(cid: CID, { files, getBlock, signal }: Source) {
+/** The exact length of `zipOf`, from a walk that reads no content. Undefined if that takes too long. */
+export async function zipLengthOf(cid: CID, source: Source): Promise<bigint | undefined> {
+  const endMs = performance.now() + MEASURING_MS_MAX
+  const entries: ({ name: string } | { name: string; size: number })[] = []
+  for await (const { name, entry } of namedEntries(cid, source)) {
+    source.signal.throwIfAborted()
+    if (performance.now() > endMs) return undefined
+    if (entry.type === 'directory') entries.push({ name })
+    else entries.push({ name, size: entry.type === 'file' ? entry.size : bytesOf(entry).length })
+  }
+  return predictLength(entries)
+}
+
+async function* namedEntries(cid: CID, { getBlock }: Source) {
   for await (const entry of archiveEntries(cid, getBlock, { backslashes: false })) {
-    if (entry.type === 'report') {
-      yield { name: entry.path.join('/'), input: entry.bytes }
-      continue
-    }
-    if (entry.path.length === 0 && entry.type === 'directory') continue
-    const name = entry.path.length === 0 ? cid.toString() : entry.path.join('/')
+    const path = entry.path.join('/')
+    if (entry.type !== 'directory') yield { name: path || cid.toString(), entry }
+    else if (path !== '') yield { name: `${path}/`, entry }
+  }
+}
+
+async function* entriesOf(cid: CID, source: Source) {
+  const { files, signal } = source
+  for await (const { name, entry } of namedEntries(cid, source)) {
     const header = { name, lastModified: modified(entry) }
-    if (entry.type === 'directory') yield { ...header, name: `${name}/` }
+    if (entry.type === 'directory') yield header
     else if (entry.type === 'file') {
       const pieces = files.get(entry.cid, { signal })[Symbol.asyncIterator]()
       try {
@@ -41,10 +60,19 @@ async function* entriesOf(cid: CID, { files, getBlock, signal }: Source) {
       } finally {
         await pieces.return?.()
       }
-    } else yield { ...header, input: entry.target } // a zip has no symlinks that all systems know
+    } else yield { ...header, input: bytesOf(entry) }
   }
 }
 
-function modified({ attributes }: WalkEntry): Date {
-  return attributes?.mtime === undefined ? new Date() : new Date(attributes.mtime.seconds * 1_000)
+/** A zip has no symlinks that all systems know, so one becomes a file with its target. */
+function bytesOf(entry: ArchiveEntry & { type: 'report' | 'symlink' }): Uint8Array {
+  return entry.type === 'report' ? entry.bytes : entry.target
+}
+
+/** A zip has local times from 1980 to 2107. Others would wrap around. */
+function modified(entry: ArchiveEntry): Date {
+  const seconds = entry.type === 'report' ? undefined : entry.attributes?.mtime?.seconds
+  if (seconds === undefined) return new Date()
+  const [firstMs, lastMs] = [new Date(1980, 0).getTime(), new Date(2107, 11, 31).getTime()]
+  return new Date(Math.min(Math.max(seconds * 1_000, firstMs), lastMs))
 }
