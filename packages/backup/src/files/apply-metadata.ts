@@ -3,9 +3,10 @@
  * applying it never follows a symlink, leaves the target, or replaces a file by one with other content.
  */
 import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
-import { lchown, link, lstat, lutimes, readdir, readFile, rename, rm } from 'node:fs/promises'
+import { createReadStream, lchownSync, lstatSync, type Stats } from 'node:fs'
+import { link, lstat, lutimes, readdir, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { setImmediate as nextTick } from 'node:timers/promises'
 import {
   diskPath,
   setMode,
@@ -13,7 +14,6 @@ import {
   type WriteProgress,
   type WriteTreeOptions
 } from '@cairn/blocks/fs'
-import { ifExists } from '@cairn/blocks/internal/node'
 import { CairnError, counted } from '@cairn/core'
 import type { Reporter } from '../api/context.ts'
 import type { MetadataOptions } from '../api/options.ts'
@@ -29,6 +29,8 @@ import {
 import { writeXattrs } from './xattrs.ts'
 
 const PERMISSION_BITS = 0o777
+/** Owners are set synchronously, which is several times cheaper. After this many, signals get a turn. */
+const OWNERS_PER_TICK = 256
 
 export interface MetadataRestore {
   readonly options: WriteTreeOptions
@@ -100,22 +102,23 @@ export async function applyMetadata(
   const checked: string[] = []
   for (const [owner, paths] of Object.entries(flags.owners === true ? owners : {})) {
     const [uid = -1, gid = -1] = owner.split(':').map(Number)
-    for (const path of paths) {
+    for (const [i, path] of paths.entries()) {
+      if (i % OWNERS_PER_TICK === 0) await nextTick()
       if (skipsRoot && path === '') continue
-      const stats = await statsWithin(target, path, checked)
+      const stats = statsWithin(target, path, checked)
       if (stats === undefined) skipped++
-      else if (stats.uid !== uid || stats.gid !== gid) await lchown(diskPath(join(target, path)), uid, gid)
+      else if (stats.uid !== uid || stats.gid !== gid) lchownSync(diskPath(join(target, path)), uid, gid)
     }
   }
   // After the owners, because a change of owner clears these bits, and capabilities.
   for (const [path, bits] of Object.entries(flags.owners === true ? specialBits : {})) {
-    const stats = await statsWithin(target, path)
+    const stats = statsWithin(target, path)
     const mode = stats?.isFile() === true && (stats.mode & PERMISSION_BITS) | (bits & SPECIAL_BITS)
     if (mode === false || !(await setMode(diskPath(join(target, path)), mode))) skipped++
   }
   for (const [path, values] of Object.entries(flags.xattrs === true ? xattrs : {})) {
     if (skipsRoot && path === '') continue
-    const isPlain = (await statsWithin(target, path))?.isSymbolicLink() === false
+    const isPlain = statsWithin(target, path)?.isSymbolicLink() === false
     if (!isPlain || !(await writeXattrs(join(target, path), values))) skipped++
   }
   return skipped
@@ -132,23 +135,25 @@ async function readMetadata(target: string): Promise<Metadata> {
  * Undefined if the path is missing, leaves the target, or passes through anything but directories.
  * @param checked the directories that the previous call has passed, which are not examined again
  */
-async function statsWithin(target: string, path: string, checked: string[] = []) {
+function statsWithin(target: string, path: string, checked: string[] = []): Stats | undefined {
   const names = path === '' ? [] : path.split('/')
   const isUnsafe = (name: string): boolean =>
     /^\.{0,2}$/.test(name) || (process.platform === 'win32' && /[\\:]/.test(name))
   if (names.some(isUnsafe)) return undefined
   let at = target
   for (const [depth, name] of names.entries()) {
-    if (checked[depth] !== at && (await ifExists(lstat(diskPath(at))))?.isDirectory() !== true)
-      return undefined
+    if (checked[depth] !== at && statsIfExists(at)?.isDirectory() !== true) return undefined
     checked[depth] = at
     at = join(at, name)
   }
-  return await ifExists(lstat(diskPath(at)))
+  return statsIfExists(at)
 }
 
+const statsIfExists = (path: string): Stats | undefined =>
+  lstatSync(diskPath(path), { throwIfNoEntry: false })
+
 async function digestWithin(target: string, path: string): Promise<string | undefined> {
-  if ((await statsWithin(target, path))?.isFile() !== true) return undefined
+  if (statsWithin(target, path)?.isFile() !== true) return undefined
   const hash = createHash('sha256')
   for await (const piece of createReadStream(diskPath(join(target, path)))) hash.update(piece)
   return hash.digest('hex')

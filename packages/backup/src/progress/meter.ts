@@ -6,6 +6,8 @@ const RATE_WINDOW_MS = 5_000
 const RATE_STEPS_MIN = 8
 /** The rate is 0 once nothing has moved for a window, and for this multiple of the longest recent step. */
 const STALL_FACTOR = 3
+/** Closer readings share a step, so that a window has few steps even at thousands of files a second. */
+const STEP_MS_MIN = 100
 
 export interface Meter {
   /** Records the total done by `nowMs`. */
@@ -22,7 +24,12 @@ export function meter(): Meter {
     add(done, nowMs) {
       latestMs = nowMs
       const last = steps.at(-1)
-      if (done !== last?.done) steps.push({ done, atMs: nowMs, gapMs: nowMs - (last?.atMs ?? nowMs) })
+      const gapMs = nowMs - (last?.atMs ?? nowMs)
+      if (done !== last?.done) {
+        if (steps.length > 1 && last !== undefined && last.gapMs + gapMs < STEP_MS_MIN)
+          steps[steps.length - 1] = { done, atMs: nowMs, gapMs: last.gapMs + gapMs }
+        else steps.push({ done, atMs: nowMs, gapMs })
+      }
       while (steps.length > RATE_STEPS_MIN && (steps[1] as { atMs: number }).atMs <= nowMs - RATE_WINDOW_MS) {
         steps.shift()
       }

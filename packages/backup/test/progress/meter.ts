@@ -19,4 +19,10 @@ test('the rate covers the last few seconds, so a stall is visible', () => {
   assert.is(speed.perSecond(), 0)
 })
 
+test('the rate is right at thousands of readings a second', () => {
+  const speed = meter()
+  for (let i = 0; i <= 80_000; i++) speed.add(i < 20_000 ? i : 3 * i, i / 10)
+  assert.is(Math.round(speed.perSecond()), 30_000)
+})
+
 test.run()
