@@ -34,6 +34,14 @@ interface Line {
   digests: KnownFile['digests']
 }
 
+interface Found {
+  line: Line
+  offset: number
+}
+
+/** A file that this cache has returned. Its line is copied from that offset, without a second lookup. */
+type CachedFile = KnownFile & { readonly lineOffset?: number }
+
 export interface StatCache {
   known(path: readonly string[], stats: BigIntStats): KnownFile | undefined
   /** For a file that is taken from an earlier state, not from the disk. A miss caches it for the next run. */
@@ -105,9 +113,12 @@ export async function openStatCache(
   let hasRecentFiles = false
   /** The offset after the last line that the walk has met. The lines are in the order of a walk. */
   let visitedBytes = 0
-  const lineOf = (parts: readonly string[]): Line | undefined => {
+  const lineOf = (parts: readonly string[]): Found | undefined => {
     const found = previous?.find(parts.join('/'))
-    return found && JSON.parse(found.text)
+    return found && { line: JSON.parse(found.text), offset: found.offset }
+  }
+  const visit = (offset: number, line: Uint8Array): void => {
+    visitedBytes = Math.max(visitedBytes, offset + line.length + 1)
   }
   return {
     unchanged,
@@ -116,12 +127,12 @@ export async function openStatCache(
         ? undefined
         : { files: unchanged.files + added.files, bytes: unchanged.bytes + added.bytes },
     known(parts, stats) {
-      const line = lineOf(parts)
-      return line?.stats.startsWith(comparedStats(stats, ignoreInode)) ? fileOf(line) : undefined
+      const found = lineOf(parts)
+      return found?.line.stats.startsWith(comparedStats(stats, ignoreInode)) ? fileOf(found) : undefined
     },
     inherited(parts, cid) {
-      const line = lineOf(parts)
-      if (line?.cid === textOfCid(cid.bytes)) return fileOf(line)
+      const found = lineOf(parts)
+      if (found?.line.cid === textOfCid(cid.bytes)) return fileOf(found)
       readFiles.set(parts.join('/'), NO_STATS)
       return undefined
     },
@@ -130,10 +141,15 @@ export async function openStatCache(
       if (settling.hasSettled(stats, openedMs, wasFlushed)) readFiles.set(parts.join('/'), statsOf(stats))
       else hasRecentFiles = true
     },
-    onFile(parts, { cid, size, dagSize }, digests) {
+    onFile(parts, { cid, size, dagSize, lineOffset }: CachedFile, digests) {
+      const cached = lineOffset === undefined ? undefined : previous?.at(lineOffset)
+      if (lineOffset !== undefined && cached !== undefined) {
+        visit(lineOffset, cached)
+        return append(cached)
+      }
       const [key, text] = [parts.join('/'), textOfCid(cid.bytes)]
       const [stats, found] = [readFiles.get(key), previous?.find(key)]
-      if (found !== undefined) visitedBytes = Math.max(visitedBytes, found.offset + found.bytes.length + 1)
+      if (found !== undefined) visit(found.offset, found.bytes)
       if (stats !== undefined) {
         readFiles.delete(key)
         added.files++
@@ -184,8 +200,10 @@ export function knownIn(cache: StatCache, retained: Pick<Kept, 'has'>) {
   }
 }
 
-function fileOf({ cid, size, dagSize, digests }: Line): KnownFile {
-  return { cid: parseCid(cid), size, dagSize, ...(digests === undefined ? {} : { digests }) }
+function fileOf({ line: { cid, size, dagSize, digests }, offset: lineOffset }: Found): CachedFile {
+  const file: CachedFile = { cid: parseCid(cid), size, dagSize, lineOffset }
+  if (digests !== undefined) file.digests = digests
+  return file
 }
 
 function statsOf({ size, mtimeNs, ctimeNs, ino, dev }: BigIntStats): string {

@@ -50,17 +50,21 @@ export interface Metadata {
 /** `earlierPath` is set if the entry comes from an earlier state, and is its path there. */
 export type InheritedEntry = TreeEntry & { readonly earlierPath?: string | undefined }
 
-/**
- * Passes a walk of `root` through, and appends the metadata file if the root is a directory.
- * @param warn reports, once, the entries whose extended attributes could not be read
- * @param earlier returns the metadata file that describes the inherited entries
- */
+interface MetadataWalk {
+  /** Reports, once, the entries whose extended attributes could not be read. */
+  warn(text: string): void
+  /** Returns the metadata file that describes the inherited entries. */
+  earlier?: (() => Promise<string | undefined>) | undefined
+  /** The stats of an entry, if the walk has just read them. */
+  knownStats?(path: string): BigIntStats | undefined
+}
+
+/** Passes a walk of `root` through, and appends the metadata file if the root is a directory. */
 export async function* withMetadata(
   walk: AsyncIterable<InheritedEntry>,
   root: string,
   flags: MetadataOptions,
-  warn: (text: string) => void,
-  earlier?: () => Promise<string | undefined>
+  { warn, earlier, knownStats }: MetadataWalk
 ): AsyncGenerator<TreeEntry, void> {
   const [inodes, owners] = [new Map<string, string[]>(), new Map<string, PathList>()]
   const addOwner = (owner: string, path: string): void => {
@@ -90,7 +94,7 @@ export async function* withMetadata(
       continue
     }
     // The trailing slash follows a root that is a symlink, as the walk does.
-    const stats = statsIfExists(`${root}/${path}`)
+    const stats = knownStats?.(path) ?? statsIfExists(`${root}/${path}`)
     if (flags.owners === true && stats !== undefined) addOwner(`${stats.uid}:${stats.gid}`, path)
     const bits = flags.owners === true && stats?.isFile() === true ? Number(stats.mode) & SPECIAL_BITS : 0
     if (bits !== 0) specialBits.set(path, bits)

@@ -1,4 +1,5 @@
 /** The entries of one walk of an upload, with their last versions and the metadata file. */
+import type { BigIntStats } from 'node:fs'
 import type { TreeEntry } from '@cairn/blocks'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
 import type { MetadataOptions } from '../api/options.ts'
@@ -28,8 +29,10 @@ export function entriesOf(
 ): AsyncIterable<TreeEntry> {
   const { lastVersions } = options
   const all: WalkPathOptions = { ...selection.how, reuse: true, atOnce: true, ...how }
+  let lastFile: { path: readonly string[]; stats: BigIntStats } | undefined
   if (fingerprint !== undefined) {
     all.known = (path, stats) => {
+      lastFile = { path, stats }
       fingerprint.addStats(stats)
       return how?.known?.(path, stats)
     }
@@ -37,7 +40,11 @@ export function entriesOf(
   const walk = lastVersions?.walk(all, reuse) ?? walkSources(sources, all)
   const counted = selection.counting(pass?.limit(walk) ?? walk)
   if (!wantsMetadata(options)) return counted
-  return withMetadata(counted, sources.root, options, warn, lastVersions?.metadata)
+  return withMetadata(counted, sources.root, options, {
+    warn,
+    earlier: lastVersions?.metadata,
+    knownStats: (path) => (lastFile?.path.join('/') === path ? lastFile.stats : undefined)
+  })
 }
 
 export async function* addingTo(

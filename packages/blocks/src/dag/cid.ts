@@ -73,7 +73,9 @@ export function cidOfDigest(sha256: Uint8Array, codec: number): CID {
  * @throws CairnError BAD_CID if it is invalid or its hash is not allowed for blocks
  */
 export function parseCid(text: string | CID): CID {
-  const cid = typeof text === 'string' ? (parseDefaultCid(text) ?? fromText(text)) : CID.asCID(text)
+  const common = typeof text === 'string' ? parseDefaultCid(text) : undefined
+  if (common !== undefined) return common
+  const cid = typeof text === 'string' ? fromText(text) : CID.asCID(text)
   if (cid === null || cid === undefined) throw new CairnError('BAD_CID', 'not a CID', { hint: CID_HINT })
   keyOf(cid)
   return cid

@@ -72,11 +72,11 @@ export function fieldOf(field: number, length: number): Uint8Array {
 }
 
 export function varintBytes(value: number): Uint8Array {
-  const out: number[] = []
-  let rest = value
-  for (; rest >= 128; rest = Math.floor(rest / 128)) out.push((rest % 128) | 128)
-  out.push(rest)
-  return Uint8Array.from(out)
+  const out = new Uint8Array(varintLength(value))
+  let [at, rest] = [0, value]
+  for (; rest >= 128; rest = Math.floor(rest / 128)) out[at++] = (rest % 128) | 128
+  out[at] = rest
+  return out
 }
 
 function varintLength(value: number): number {

@@ -4,15 +4,20 @@
  */
 import { CID } from 'multiformats/cid'
 import { Digest } from 'multiformats/hashes/digest'
+import { createSlabs } from '../memory/slab.ts'
 
 const [RAW, DAG_PB, SHA256] = [0x55, 0x70, 0x12]
 const DIGEST_BYTES = 32
 export const DEFAULT_CID_BYTES = 4 + DIGEST_BYTES
 const BASE32 = Array.from('abcdefghijklmnopqrstuvwxyz234567', (char) => char.charCodeAt(0))
+const DIGIT_VALUES = Uint8Array.from({ length: 128 }, (_, code) => BASE32.indexOf(code))
 /** Its text, with no bit set in the padding of the last digit. */
 const DEFAULT_TEXT = /^baf(?:kr|yb)ei[a-h][a-z2-7]{50}[aeimquy4]$/
 /** The character codes of a text: `b` for base32, and 58 digits. */
 const codes = new Array<number>(59).fill('b'.charCodeAt(0))
+
+/** Few, because a node may hold one CID of many for a long time. */
+const allocate = createSlabs(3 * DEFAULT_CID_BYTES)
 
 function isDefault(bytes: Uint8Array): boolean {
   const hasCodec = bytes[1] === RAW || bytes[1] === DAG_PB
@@ -30,13 +35,15 @@ function cidOver({ buffer, byteOffset }: Uint8Array, own: Uint8Array): CID {
 /** Like `CID.decodeFirst`; the digest is a view of `bytes`. Undefined for any other kind of CID. */
 export function defaultCid(bytes: Uint8Array): CID | undefined {
   if (!isDefault(bytes)) return undefined
-  return cidOver(bytes, new Uint8Array(new Uint8Array(bytes.buffer, bytes.byteOffset, DEFAULT_CID_BYTES)))
+  const own = allocate(DEFAULT_CID_BYTES)
+  for (let i = 0; i < DEFAULT_CID_BYTES; i++) own[i] = bytes[i] as number
+  return cidOver(bytes, own)
 }
 
 /** Copies the digest. Undefined for another codec or length. */
 export function defaultCidOf(codec: number, sha256: Uint8Array): CID | undefined {
   if ((codec !== RAW && codec !== DAG_PB) || sha256.length !== DIGEST_BYTES) return undefined
-  const bytes = new Uint8Array(DEFAULT_CID_BYTES)
+  const bytes = allocate(DEFAULT_CID_BYTES)
   bytes.set([1, codec, SHA256, DIGEST_BYTES])
   bytes.set(sha256, 4)
   return cidOver(bytes, bytes)
@@ -45,9 +52,9 @@ export function defaultCidOf(codec: number, sha256: Uint8Array): CID | undefined
 /** Undefined for any other text. */
 export function parseDefaultCid(text: string): CID | undefined {
   if (!DEFAULT_TEXT.test(text)) return undefined
-  const bytes = new Uint8Array(DEFAULT_CID_BYTES)
+  const bytes = allocate(DEFAULT_CID_BYTES)
   for (let i = 1, at = 0, value = 0, bits = 0; i < text.length; i++) {
-    value = (value << 5) | BASE32.indexOf(text.charCodeAt(i))
+    value = (value << 5) | (DIGIT_VALUES[text.charCodeAt(i)] as number)
     bits += 5
     if (bits < 8) continue
     bits -= 8

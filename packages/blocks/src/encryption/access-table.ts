@@ -10,6 +10,8 @@ import { accessTo, registerBuffer } from './decrypt-tree.ts'
 
 /** A record is a CID and its access, each after a byte with its length. None spans two buffers. */
 const BUFFER_BYTES = 256 * 1024
+/** They have 60 bits, twice as many as the index uses. */
+const HASHED_CHARS = 12
 
 export interface AccessTable {
   /** Does nothing if the table has that CID. */
@@ -82,9 +84,10 @@ export function createAccessTable(): AccessTable {
 const afterLength = (buffer: Uint8Array, at: number): Uint8Array =>
   buffer.subarray(at + 1, at + 1 + (buffer[at] as number))
 
-/** FNV-1a. */
+/** FNV-1a of the end of a CID, which is random. */
 function hashOfText(text: string): number {
   let hash = 0x811c9dc5
-  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193)
+  for (let i = Math.max(0, text.length - HASHED_CHARS); i < text.length; i++)
+    hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193)
   return hash
 }

@@ -4,15 +4,28 @@
  * one group, and adding, changing or removing an item alters groups of at most twice the limit in all.
  * Whether an item starts a group depends only on the items within the limit around it, so this can stream.
  */
-import { concat } from '@cairn/core'
 import { digest } from '#hash'
 import { utf8 } from '../dag/dag-pb.ts'
+import { readUint32 } from './access.ts'
 
 export interface Grouper<Item> {
   /** Returns the groups that this item completes. */
   add(item: Item, name: string, weight: number): Item[][]
   /** Returns the remaining groups. */
   end(): Item[][]
+}
+
+/** Holds the key and the name of one item after the other. It grows with the longest. */
+let input = new Uint8Array(0)
+/** The most bytes of UTF-8 for one unit of a string. */
+const UNIT_BYTES_MAX = 3
+
+function rankOf(key: Uint8Array, name: string): number {
+  const bytesMax = key.length + UNIT_BYTES_MAX * name.length
+  if (bytesMax > input.length) input = new Uint8Array(bytesMax)
+  input.set(key)
+  const { written } = utf8.encodeInto(name, input.subarray(key.length))
+  return readUint32(digest('sha2-256', input.subarray(0, key.length + written)), 0)
 }
 
 /** @param weightMax the limit of a group, unless it has a single item */
@@ -42,8 +55,7 @@ export function createGrouper<Item>(key: Uint8Array, weightMax: number): Grouper
   }
   return {
     add(item, name, weight) {
-      const hash = digest('sha2-256', concat([key, utf8.encode(name)]))
-      ranks.push(new DataView(hash.buffer, hash.byteOffset).getUint32(0))
+      ranks.push(rankOf(key, name))
       offsets.push((offsets.at(-1) as number) + weight)
       pending.push(item)
       return completeGroups(false)

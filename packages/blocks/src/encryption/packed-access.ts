@@ -1,5 +1,4 @@
 /** The fields of an access to a packed leaf: its page, and its position there. */
-import { concat } from '@cairn/core'
 import { ACCESS_BYTES, HASH_BYTES, PACKED, readUint32, SIZED_ACCESS_BYTES, uint32 } from './access.ts'
 
 /**
@@ -20,9 +19,23 @@ interface Span {
   readonly length: number
 }
 
-/** @param node the node above the leaf, to inline */
-export function packedAccess(page: Page, { start, length }: Span, node?: Uint8Array): Uint8Array {
-  const access = concat([page.access, page.id, uint32(start), uint32(length), ...(node ? [node] : [])])
+/**
+ * @param node the node above the leaf, to inline
+ * @param allocate returns the array to fill
+ */
+export function packedAccess(
+  page: Page,
+  { start, length }: Span,
+  node?: Uint8Array,
+  allocate = (bytes: number): Uint8Array => new Uint8Array(bytes)
+): Uint8Array {
+  const spanAt = SIZED_ACCESS_BYTES + HASH_BYTES
+  const access = allocate(spanAt + 8 + (node?.length ?? 0))
+  access.set(page.access)
+  access.set(page.id, SIZED_ACCESS_BYTES)
+  access.set(uint32(start), spanAt)
+  access.set(uint32(length), spanAt + 4)
+  if (node !== undefined) access.set(node, spanAt + 8)
   access[ACCESS_BYTES] = PACKED
   return access
 }
