@@ -26,6 +26,7 @@ import { headBlock, versionOf } from './head.ts'
 import { keyFor } from './keys.ts'
 import { createPackedLinks } from './packed-links.ts'
 import { rootBlock } from './root.ts'
+import { blocksIn, bytesOfText, type StoredNode } from './stored-nodes.ts'
 
 /** Up to this size, a file's length is hidden by padding its last block; above it, by whole blocks. */
 const SHORT_FILE_BYTES = 64 * 1024 * 1024
@@ -43,6 +44,11 @@ export interface Sealer {
   seal(block: Block & { readonly beside?: boolean }): AsyncGenerator<Block, void>
   /** For a leaf that is already stored in a block of its own: yields only its padding block, if any. */
   keep(leaf: KeptLeaf): AsyncGenerator<Block, void>
+  /**
+   * For a directory that is already stored with all below it, in place of its nodes.
+   * @param supplied the CIDs of those entries that have been supplied for it
+   */
+  reuseDirectory(cid: CID, stored: StoredNode, supplied: readonly Uint8Array[]): void
   /** Encrypts a page. Its bytes are valid until the next block. */
   sealPage(text: Plaintext): Promise<{ block: Block; access: Uint8Array }>
   /** Supplies a packed file for the directory whose nodes come next. Its page must hold no other's files. */
@@ -90,6 +96,9 @@ export function createSealer(
   /** The hashes of the large directories and of the digest record's blocks. */
   const index = new Set<string>()
   const packed = createPackedLinks(set)
+  /** The stored nodes whose blocks are in the set, with the number of entries below each. */
+  const reused = new Map<StoredNode, number>()
+  let hasReusedPages = false
   let hasVersion1Leaves = false
 
   const record = (cid: CID, access: Uint8Array, entries = 0): void => {
@@ -116,6 +125,20 @@ export function createSealer(
         sum + (name === '' ? 0 : 1 + (unlinked.get(idOfCid(cid))?.at(-1)?.entries ?? 0)),
       0
     )
+  /** Returns the number of entries below the node. */
+  const reuseNode = (node: StoredNode): number => {
+    const known = reused.get(node)
+    if (known !== undefined) return known
+    for (const { hash, bytes } of blocksIn(node)) set.add(hash, bytes)
+    hasReusedPages ||= node.hasPages
+    const entries = node.children.reduce((sum, child) => sum + reuseNode(child), node.namedLinks)
+    reused.set(node, entries)
+    if (node.storedBytes === undefined) return entries
+    const hash = bytesOfText(node.access.slice(0, HASH_BYTES))
+    set.add(hash, node.storedBytes)
+    if (entries >= INDEX_ENTRIES_MIN) index.add(toHex(hash))
+    return entries
+  }
   const encryptAndAdd = async (text: Plaintext) => {
     const encrypted = await encryptBlock(key, text, scratch)
     set.add(encrypted.block.cid.multihash.digest, encrypted.block.bytes.length)
@@ -167,6 +190,10 @@ export function createSealer(
       set.add(hash, ciphertextLength(length))
       if (extraPadding > 0) yield encryptPadding(paddedLength(extraPadding), cid.bytes)
     },
+    reuseDirectory(cid, stored, supplied) {
+      for (const child of supplied) claimChild(child)
+      record(cid, bytesOfText(stored.access), reuseNode(stored))
+    },
     async sealPage(text) {
       const { block, access } = await encryptBlock(key, text, scratch)
       return { block, access: sizedAccess(access, block) }
@@ -198,7 +225,7 @@ export function createSealer(
         endsMs,
         hasVersion1Leaves,
         hasUnpackedFiles,
-        hasPages: packed.hasPages()
+        hasPages: hasReusedPages || packed.hasPages()
       }
       const version = versionOf(text)
       const head = await headBlock(headSecret, text, version)

@@ -2,13 +2,15 @@
  * Packing of small files into pages, for version 3. A page holds consecutive files of one directory and
  * nothing else, so whoever may read the directory may read the page, and the page is freed with it. Pages
  * depend only on the current files: a change rewrites its page, and nothing is ever repacked.
- * Each open directory holds the content of at most two pages in memory.
+ * Each open directory holds the content of at most two pages in memory. While none of its files has been
+ * read, packing waits: the previous tree may have the whole directory (`stored-nodes.ts`).
  */
 import { CairnError, equalBytes } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { type Block, CODECS, cidOf, hashOf } from '../dag/cid.ts'
 import { decodeLinks, type Link } from '../dag/dag-pb.ts'
 import { cidOfLink } from '../dag/unixfs.ts'
+import { createSlabs } from '../memory/slab.ts'
 import type { DirectoryLayout } from '../tree/directory.ts'
 import type { ByteSource, Root } from '../tree/file.ts'
 import { inlinedNodeIn, isPacked } from './access.ts'
@@ -19,6 +21,7 @@ import { keyFor } from './keys.ts'
 import { type Page, packedAccess, pageIn } from './packed-access.ts'
 import { pageIdOf, pageText } from './page.ts'
 import { rangeShards } from './range-shards.ts'
+import type { StoredDirectories } from './stored-nodes.ts'
 
 /** A file below this size is packed. Larger ones compress about as well alone. */
 export const PACKED_BYTES_LIMIT = 64 * 1024
@@ -28,6 +31,11 @@ const PAGE_WEIGHT_MAX = 96 * 1024
 const FILE_WEIGHT = 256
 /** With fewer packed files, a directory is sharded as before, so that an older backup keeps its shards. */
 const RANGED_FILES_MIN = 8
+/** The accesses of a page's files share buffers of at most this size. */
+const SLAB_BYTES = 8 * 1024
+const ACCESS_BYTES_MAX = 255
+/** The files that wait in all open directories, at about 1 kB each. A larger directory is packed again. */
+const WAITING_FILES_MAX = 32_768
 
 export interface PackerOptions {
   /** False for a leaf that is already stored in a block of its own. */
@@ -41,6 +49,8 @@ export interface StoredPages {
   find(file: CID): CID | undefined
   /** Reads a leaf from its page. */
   read(leaf: CID): Promise<Uint8Array>
+  /** Only for a tree whose small files are all packed. */
+  directories?: StoredDirectories | undefined
 }
 
 /** Pass it to `treeBlocks`. For each block of that, call `take`, then `pages`, then seal it unless taken. */
@@ -70,7 +80,15 @@ interface Member extends SmallFile {
 /** The files of a page with their accesses. Empty until the page is written. */
 type PageLinks = { cid: Uint8Array; access: Uint8Array }[]
 
+interface UnreadFile {
+  readonly name: string
+  readonly root: Root
+  readonly content: ByteSource
+}
+
 interface Directory {
+  /** Its files so far. Undefined once they are being packed. */
+  waiting: UnreadFile[] | undefined
   readonly grouper: Grouper<Member>
   readonly pages: PageLinks[]
   files: number
@@ -85,6 +103,7 @@ export function createPacker(secret: Uint8Array, sealer: Sealer, { packs, stored
   let closed: Directory | undefined
   /** The file whose blocks were taken last, until it is added. */
   let taken: SmallFile | undefined
+  let waitingFiles = 0
   let hasUnpackedFiles = false
 
   const addGroups = (directory: Directory, groups: readonly Member[][]): void => {
@@ -97,12 +116,45 @@ export function createPacker(secret: Uint8Array, sealer: Sealer, { packs, stored
       directory.pages.push(links)
     }
   }
+  /** Returns whether the file is packed. */
+  const pack = (
+    directory: Directory,
+    name: string,
+    root: Root,
+    source: SmallFile | UnreadFile | undefined
+  ) => {
+    const previous = stored?.find(root.cid)
+    const found = previous && accessTo(previous)
+    const access = found !== undefined && isPacked(found) ? found : undefined
+    const file =
+      source && ('leaf' in source ? source : access && storedFile(root.cid, access, source.content))
+    if (file === undefined) {
+      hasUnpackedFiles ||= root.size < PACKED_BYTES_LIMIT
+      return false
+    }
+    const member = { leaf: file.leaf, node: file.node, content: file.content, root, stored: access }
+    addGroups(directory, directory.grouper.add(member, name, root.size + FILE_WEIGHT))
+    return true
+  }
+  const takeWaiting = (directory: Directory): UnreadFile[] => {
+    const { waiting = [] } = directory
+    directory.waiting = undefined
+    waitingFiles -= waiting.length
+    return waiting
+  }
+  const packWaiting = (directory: Directory): void => {
+    for (const file of takeWaiting(directory)) pack(directory, file.name, file.root, file)
+  }
   const bytesOf = async ({ leaf, content, stored: access }: Member): Promise<Uint8Array> => {
     if (ArrayBuffer.isView(content)) return content
     // Only a file of the previous tree comes without its bytes.
     return readAgain(leaf, content) ?? (stored as StoredPages).read(cidWith(leaf.bytes, access as Uint8Array))
   }
   async function* writePages(): AsyncGenerator<Block, void> {
+    if (closed !== undefined) {
+      packWaiting(closed)
+      addGroups(closed, closed.grouper.end())
+    }
     for (const { id, members, links } of unwritten.splice(0)) {
       const { block, access } = await sealer.sealPage(pageText(id, await Promise.all(members.map(bytesOf))))
       links.push(...linksInto({ access, id }, members))
@@ -114,28 +166,39 @@ export function createPacker(secret: Uint8Array, sealer: Sealer, { packs, stored
 
   return {
     openDirectory() {
-      open.push({ grouper: createGrouper(key, PAGE_WEIGHT_MAX), pages: [], files: 0 })
+      const waiting = stored?.directories === undefined ? undefined : []
+      open.push({ waiting, grouper: createGrouper(key, PAGE_WEIGHT_MAX), pages: [], files: 0 })
     },
     addFile(name, root, unread) {
-      const previous = stored?.find(root.cid)
-      const found = previous && accessTo(previous)
-      const access = found !== undefined && isPacked(found) ? found : undefined
-      const file = taken ?? (access && unread && storedFile(root.cid, access, unread))
-      taken = undefined
-      if (file === undefined) {
-        hasUnpackedFiles ||= root.size < PACKED_BYTES_LIMIT
-        return false
-      }
       const directory = open.at(-1) as Directory
-      directory.files++
-      const member = { leaf: file.leaf, node: file.node, content: file.content, root, stored: access }
-      addGroups(directory, directory.grouper.add(member, name, root.size + FILE_WEIGHT))
-      return true
+      const file = unread && { name, root, content: unread }
+      let isSmall = root.size < PACKED_BYTES_LIMIT
+      if (file !== undefined && directory.waiting !== undefined && waitingFiles < WAITING_FILES_MAX) {
+        directory.waiting.push(file)
+        waitingFiles++
+      } else {
+        if (directory.waiting !== undefined) packWaiting(directory)
+        isSmall = pack(directory, name, root, taken ?? file)
+        taken = undefined
+      }
+      if (isSmall) directory.files++
+      return isSmall
     },
     closeDirectory() {
       closed = open.pop() as Directory
-      addGroups(closed, closed.grouper.end())
       return closed.files < RANGED_FILES_MIN ? undefined : rangeShards(key)
+    },
+    isStored(cid, links) {
+      const node = closed?.waiting && stored?.directories?.find(cid)
+      if (closed === undefined || node === undefined) return false
+      const files = takeWaiting(closed)
+      const supplied: Uint8Array[] = []
+      // The files are among the links, in the same order.
+      for (const [i, link] of links.entries())
+        if (link.name !== files[i - supplied.length]?.name) supplied.push(link.cid)
+      sealer.reuseDirectory(cid, node, supplied)
+      closed = undefined
+      return true
     },
     async take({ cid, bytes, start }) {
       if (cid.code !== CODECS.raw) {
@@ -157,9 +220,10 @@ export function createPacker(secret: Uint8Array, sealer: Sealer, { packs, stored
 }
 
 function linksInto(page: Page, members: readonly Member[]): PageLinks {
+  const allocate = createSlabs(Math.min(SLAB_BYTES, members.length * ACCESS_BYTES_MAX))
   let start = 0
   return members.map(({ root, node }) => {
-    const access = packedAccess(page, { start, length: root.size }, node)
+    const access = packedAccess(page, { start, length: root.size }, node, allocate)
     start += root.size
     return { cid: root.cid.bytes, access }
   })

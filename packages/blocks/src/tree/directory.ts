@@ -104,6 +104,8 @@ export interface DirectoryLayout {
   addFile(name: string, file: Root, unread: ByteSource | undefined): boolean
   /** Called before the directory's blocks. Returns their writer, unless it is the usual one. */
   closeDirectory(): ShardWriter | undefined
+  /** Called next, except for the root. If it returns true, the directory's own blocks are not yielded. */
+  isStored?(directory: CID, links: readonly Link[]): boolean
 }
 
 export interface TreeOptions extends WriteOptions {
@@ -298,7 +300,12 @@ function commonDepth(open: readonly OpenDirectory[], path: readonly string[]): n
 
 function* closeLast(open: OpenDirectory[], hash: HashName, layout?: DirectoryLayout): Generator<Block> {
   const last = open.pop() as OpenDirectory
-  addEntry(open.at(-1) as OpenDirectory, last.name, yield* close(last, hash, layout))
+  const blocks: Block[] = []
+  const closing = close(last, hash, layout)
+  let next = closing.next()
+  for (; next.done !== true; next = closing.next()) blocks.push(next.value)
+  if (layout?.isStored?.(next.value.cid, last.links) !== true) yield* blocks
+  addEntry(open.at(-1) as OpenDirectory, last.name, next.value)
 }
 
 function reserve(directory: OpenDirectory, name: string): void {
