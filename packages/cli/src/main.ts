@@ -16,9 +16,9 @@ import { outputOf, type Program } from './session/session.ts'
 /** The commands whose memory grows with a folder. By V8's defaults, their garbage would triple the heap. */
 const TREE_COMMANDS = ['backup', 'restore', 'get', 'put']
 /** V8's semi-space size for them, bytes. By default it grows to 32 MiB and more. */
-const YOUNG_BYTES = 8 * 1024 * 1024
-/** A shorter command does not pay for the tuning, ms. */
-const TUNING_DELAY_MS = 500
+const YOUNG_BYTES = 16 * 1024 * 1024
+/** A command with a smaller heap, such as one that moves a few large files, does not pay for the tuning. */
+const TUNED_HEAP_BYTES_MIN = 40 * 1024 * 1024
 
 /** Runs one command line and returns its exit code. */
 async function main(args: readonly string[]): Promise<number> {
@@ -26,7 +26,7 @@ async function main(args: readonly string[]): Promise<number> {
   const program: Program = { streams: { stdin, stdout, stderr }, exit: EXIT.ok }
   const root = await buildProgram(program, args)
   root.hook('preSubcommand', (_root, command) => {
-    if (TREE_COMMANDS.includes(command.name())) setTimeout(setYoung, TUNING_DELAY_MS, YOUNG_BYTES).unref()
+    if (TREE_COMMANDS.includes(command.name())) setYoung(YOUNG_BYTES, TUNED_HEAP_BYTES_MIN)
   })
   try {
     await root.parseAsync(backupArgumentsOf(helpArgumentsOf(args, root), root), { from: 'user' })

@@ -49,6 +49,7 @@ const GROWTH_PERCENT_MAX = 100
  */
 const LARGE_HEAP_BYTES = 80 * 1024 * 1024
 const LARGE_SEMI_SPACE_BYTES = 16 * 1024 * 1024
+const HEAP_CHECK_MS = 50
 
 /**
  * Sets the young generation's semi-space size, and opts in to V8 tuning. Call it before loading other
@@ -56,10 +57,13 @@ const LARGE_SEMI_SPACE_BYTES = 16 * 1024 * 1024
  * by loading modules, a node needs 30 MB more.
  * It also regrows the space after V8 shrinks it when idle, disables parallel scavenging (helper threads may
  * wait long for a core), and bounds the growth of the old generation.
+ * @param heapBytesMin all this waits until the heap has that size
  */
-export function setYoung(semiSpaceBytes: number): void {
+export function setYoung(semiSpaceBytes: number, heapBytesMin = 0): void {
   enableV8Tuning()
   if (!isV8TuningEnabled()) return
+  if (heapBytesMin > 0 && getHeapStatistics().total_heap_size < heapBytesMin)
+    return void setTimeout(setYoung, HEAP_CHECK_MS, semiSpaceBytes, heapBytesMin).unref()
   if (targetBytes === 0) watchCollections()
   targetBytes = semiSpaceBytes
   grow()
