@@ -144,7 +144,7 @@ async function copyObject(
       headers: { ...headers, ...acl, ...integrityHeaders(content), [IMPORT_HEADER]: change.newVersionId }
     }
     // Some servers give an object with SSE-C the MD5 of its plaintext.
-    if (envelope !== undefined) object.etag = `${randomEtag()}-${partSizes?.length ?? 1}`
+    if (envelope !== undefined) object.etag = randomEtag(partSizes?.length)
     const stored = await encryptAttributes(object, envelope)
     await job.buckets.change(job.bucket, [{ ...change, object: stored, ...payloadOf(file) }])
   } finally {

@@ -86,7 +86,7 @@ async function storeCopy(request: S3Request, source: CopySource, envelope: Envel
 function etagOfRewritten(source: StoredObject, { md5 }: StoredFile, envelope: Envelope | undefined): string {
   const parts = partSizesOf(source)?.count
   if (envelope === undefined && parts === undefined) return Buffer.from(md5).toString('hex')
-  return `${randomEtag()}-${parts ?? 1}`
+  return randomEtag(parts)
 }
 
 /** The plaintext of the source. */

@@ -18,10 +18,13 @@ const REPORTING = /^((Get|Head|Put|Post|Copy)Object|UploadPart(Copy)?|(Create|Co
 
 type Stored = Pick<ObjectAttributes, 'headers'>
 
-/** Reports the encryption of an encrypted bucket. */
-export async function negotiateEncryption({ s3, bucket, operation, res }: S3Request): Promise<void> {
+/** Checks the headers, and reports the encryption of an encrypted bucket. @throws S3Error */
+export async function negotiateEncryption({ s3, bucket, operation, req, res }: S3Request): Promise<void> {
+  checkEncryptionHeaders(req.headers)
   if (REPORTING.test(operation.name) && (await s3.buckets.encrypted(bucket)) !== undefined)
     res.setHeader(ENCRYPTION_HEADER, CIPHER)
+  else if (ENCRYPTION_HEADER in req.headers && /^(Get|Head)Object$/.test(operation.name))
+    throw new S3Error('InvalidArgument', `Only a write can have ${ENCRYPTION_HEADER}.`)
 }
 
 /** The envelope of a new object, or undefined if it needs none. Sets the response headers. */
@@ -104,8 +107,8 @@ function report({ res }: S3Request, customerKey: Uint8Array | undefined): void {
   for (const [name, value] of Object.entries(headers)) res.setHeader(name, value)
 }
 
-/** Refuses a write whose encryption headers contradict each other or ask for KMS. @throws S3Error */
-export function checkEncryptionHeaders(headers: S3Request['req']['headers']): void {
+/** Refuses a request whose encryption headers contradict each other or ask for KMS. @throws S3Error */
+function checkEncryptionHeaders(headers: S3Request['req']['headers']): void {
   const requested = headers[ENCRYPTION_HEADER]
   const isKms = requested === 'aws:kms' || requested === 'aws:kms:dsse'
   const invalid = (message: string) =>

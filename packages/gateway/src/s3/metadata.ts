@@ -4,7 +4,7 @@ import type { ObjectAttributes, StoredObject } from '@cairn/node'
 import { headerBytes, isPrintableAscii, STORED_HEADERS } from '../http/stored-headers.ts'
 import { ACL_ALTERNATIVE, aclHeaders } from './acl-header.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
-import { checkEncryptionHeaders, NO_KMS } from './encryption.ts'
+import { NO_KMS } from './encryption.ts'
 import { S3Error } from './errors.ts'
 import { headerText } from './signature-v4.ts'
 
@@ -95,7 +95,6 @@ const UNSUPPORTED = [
 
 /** @throws S3Error NotImplemented, InvalidStorageClass */
 export function refuseUnknown(headers: IncomingHttpHeaders): void {
-  checkEncryptionHeaders(headers)
   for (const name of Object.keys(headers)) {
     if (!name.startsWith('x-amz-')) continue
     const value = headerText(headers, name) ?? ''

@@ -48,7 +48,7 @@ import {
   type Envelope,
   encryptAttributes,
   keySourceOf,
-  randomEtag
+  partEtag
 } from './object-encryption.ts'
 import { attributesOf, bodyChecksumHeaders, objectOf, partNumber, storeBody } from './objects.ts'
 import { writePartChecksums } from './part-checksums.ts'
@@ -168,7 +168,7 @@ interface NewPart {
 async function commitPart(request: S3Request, file: StoredFile, { number, headers, envelope }: NewPart) {
   const { s3, bucket } = request
   const part = objectOf(file, { headers }, s3.now())
-  if (envelope !== undefined) part.etag = randomEtag()
+  if (envelope !== undefined) part.etag = partEtag(envelope, file.md5)
   const key = partKey(uploadOf(request).id, number)
   await s3.buckets.change(bucket, [
     { key, object: await encryptAttributes(part, envelope), ...payloadOf(file) }

@@ -1,8 +1,8 @@
 /**
  * An object that is encrypted with a data key of its own. Its attributes hold that key wrapped, and its
- * checksums encrypted. Its ETag is random, so nothing that is stored depends on the plaintext but its size.
+ * checksums encrypted. Its ETag is random or keyed, so nothing that is stored reveals the plaintext.
  */
-import { randomBytes } from 'node:crypto'
+import { createHmac, randomBytes } from 'node:crypto'
 import { keyFor } from '@cairn/blocks'
 import { unwrapSecret, WRAPPED_KEY_HEADER, wrapSecret } from '@cairn/blocks/internal'
 import { CairnError } from '@cairn/core'
@@ -60,10 +60,13 @@ function dataKeysOf({ dataKeys }: Files): NonNullable<Files['dataKeys']> {
   })
 }
 
-/** The ETag of a part. */
-export const randomEtag = (): string => randomBytes(16).toString('hex')
 /** The suffix tells clients that this ETag is no MD5, as that of a multipart upload does. */
-export const randomObjectEtag = (): string => `${randomEtag()}-1`
+export const randomEtag = (parts = 1): string => `${randomBytes(16).toString('hex')}-${parts}`
+
+/** Deterministic, because a part's first attempt may commit after the retry whose ETag the client has. */
+export function partEtag({ dataKey }: Envelope, md5: Uint8Array): string {
+  return createHmac('sha256', keyFor(dataKey, 'part etags')).update(md5).digest('hex').slice(0, 32)
+}
 
 const checksumKey = ({ dataKey }: Envelope): string =>
   Buffer.from(keyFor(dataKey, 'object checksums')).toString('base64url')

@@ -14,7 +14,7 @@ import { envelopeOf, envelopeOfWrite } from './encryption.ts'
 import { S3Error } from './errors.ts'
 import { expirationReporter } from './lifecycle-rules.ts'
 import { checksumHeaders, headersOf, metadataOf, type ObjectMetadata } from './metadata.ts'
-import { decryptAttributes, type Envelope, encryptAttributes, randomObjectEtag } from './object-encryption.ts'
+import { decryptAttributes, type Envelope, encryptAttributes, randomEtag } from './object-encryption.ts'
 import { lockHeaders, lockOf } from './object-lock.ts'
 import { taggingOf } from './object-tags.ts'
 import { partChecksumHeaders } from './part-checksums.ts'
@@ -39,7 +39,7 @@ export async function storeObject(request: S3Request, body: Body): Promise<void>
   await withStoredFile(s3, storeBody(request, body, envelope), async (file) => {
     const headers = Object.assign({}, attributes.headers, bodyChecksumHeaders(body))
     const object = objectOf(file, { ...attributes, headers }, s3.now())
-    if (envelope !== undefined) object.etag = randomObjectEtag()
+    if (envelope !== undefined) object.etag = randomEtag()
     await commitObject(request, { object: await encryptAttributes(object, envelope), ...payloadOf(file) })
     const report = await reportExpiration
     report?.(object)

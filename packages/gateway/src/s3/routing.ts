@@ -27,6 +27,7 @@ const COMMON_HEADERS = [
   'sdk-checksum-algorithm',
   'security-token',
   'server-side-encryption',
+  'server-side-encryption-aws-kms-key-id', // refused after authorization, like aws:kms itself
   'server-side-encryption-customer-(algorithm|key|key-md5)',
   'te',
   'trailer',

@@ -128,6 +128,7 @@ async function refusals({ s3, serving }: Served): Promise<void> {
     [() => s3.putObject({ ...put, ...withKey, SSECustomerAlgorithm: 'DES' }), 'InvalidArgument'],
     [() => s3.putObject({ ...put, ...keyOf(randomBytes(16)) }), 'InvalidArgument'],
     [() => s3.putObject({ ...put, ...withKey, ServerSideEncryption: 'AES256' }), 'InvalidArgument'],
+    [() => s3.putObject({ ...put, ServerSideEncryption: 'AES256', SSEKMSKeyId: 'a' }), 'InvalidArgument'],
     [() => s3.putObject({ ...put, ServerSideEncryption: 'aws:kms' }), 'NotImplemented']
   ] as const)
     assert.is(await codeOf(request()), code, `${request}`)
@@ -181,6 +182,14 @@ async function copies({ s3 }: Served): Promise<void> {
   const { UploadId } = await s3.createMultipartUpload({ ...object, ...withOtherKey })
   const source = { CopySource: 'files/large', CopySourceRange: `bytes=${MIB - 5}-${MIB + 94}`, ...fromKey }
   const part = await s3.uploadPartCopy({ ...object, UploadId, PartNumber: 1, ...source, ...withOtherKey })
+  const late = {
+    ...object,
+    UploadId,
+    PartNumber: 1,
+    Body: LARGE.subarray(MIB - 5, MIB + 95),
+    ...withOtherKey
+  }
+  assert.is((await s3.uploadPart(late)).ETag, part.CopyPartResult?.ETag, 'a repeated part has the same ETag')
   const Parts = [{ PartNumber: 1, ETag: part.CopyPartResult?.ETag }]
   // Most clients complete an upload without the key.
   await s3.completeMultipartUpload({ ...object, UploadId, MultipartUpload: { Parts } })
