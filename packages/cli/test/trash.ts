@@ -47,6 +47,22 @@ trash('several paths are restored after the name was replaced and its blocks col
   })
 )
 
+trash('an object that only S3 decrypts cannot be read, but can be removed, restored and moved', () =>
+  inScope(async ({ cairn, node }) => {
+    const { buckets, client } = node
+    await client.bucket('b').put('seed', 'content')
+    const seed = await buckets.get('b', 'seed')
+    assert.ok(seed)
+    const headers = { 'x-cairn-encryption': '1 customer wrapped' }
+    await buckets.change('b', [{ key: 'a', object: { ...seed, headers } }])
+    assert.match((await cairn('cat', 'b/a')).stderr, 'only S3 decrypts')
+    assert.is((await cairn('rm', 'b/a')).exit, 0)
+    assert.is((await cairn('trash', 'restore', 'b')).exit, 0)
+    await client.trash.move('b', [{ path: 'a', to: 'c' }])
+    assert.equal((await buckets.get('b', 'c'))?.headers, headers)
+  })
+)
+
 trash('rollback undoes a whole deletion or move, with metadata and tags', () =>
   inScope(async ({ cairn, node }) => {
     const { buckets, client } = node

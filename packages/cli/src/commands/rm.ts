@@ -132,7 +132,10 @@ async function isPinned(
     }
     if (CairnError.is(error, 'NOT_FOUND')) return undefined // a key that is not a path, such as a//b
     if (CairnError.is(error, 'DATA_LOST')) return undefined
-    throw error
+    if (!CairnError.is(error, 'WRONG_SECRET')) throw error
+    // Unless the root needs the missing key too, this is an object that only S3 decrypts.
+    await client.getBlock(root, { signal, decrypt: true })
+    return undefined
   })
   return pins.some((pin) => pin.name === undefined && cid?.equals(pin.root))
 }
