@@ -16,6 +16,7 @@ export { operand, quoted, safe, safeProse } from './base/escape.ts'
 export { durationText } from './base/format.ts'
 export { hasOneOwner, isPersonal, type NetworkKind, networkKind } from './base/network-kind.ts'
 export { bypassedEntries } from './buckets/log/bypassed.ts'
+export { deriveOmittedHashes, omitDerivableHashes } from './claims/multiproof.ts'
 export { knownAttendance } from './gc/attendance.ts'
 export { createKeyFilter, type KeyFilter } from './gc/key-filter.ts'
 export {

@@ -6,7 +6,7 @@
 import { concat, equalBytes } from './bytes.ts'
 import { SHA256_BYTES } from './crypto.ts'
 
-type Sha256 = (bytes: Uint8Array) => Uint8Array
+export type Sha256 = (bytes: Uint8Array) => Uint8Array
 
 /** Maximum path length: 2^20 leaves, far more than a batch may hold. */
 export const PATH_STEPS_MAX = 20
@@ -18,7 +18,7 @@ const NODE = 1
 const joined = new Uint8Array(1_024)
 const pair = joined.subarray(0, 1 + 2 * SHA256_BYTES)
 
-function leafHash(leaf: Uint8Array, sha256: Sha256): Uint8Array {
+export function leafHash(leaf: Uint8Array, sha256: Sha256): Uint8Array {
   const length = 1 + leaf.length
   const input = length <= joined.length ? joined.subarray(0, length) : new Uint8Array(length)
   input[0] = LEAF
@@ -26,7 +26,7 @@ function leafHash(leaf: Uint8Array, sha256: Sha256): Uint8Array {
   return sha256(input)
 }
 
-function nodeHash(left: Uint8Array, right: Uint8Array, sha256: Sha256): Uint8Array {
+export function nodeHash(left: Uint8Array, right: Uint8Array, sha256: Sha256): Uint8Array {
   pair[0] = NODE
   pair.set(left, 1)
   pair.set(right, 1 + SHA256_BYTES)

@@ -181,7 +181,8 @@ export function readClaim(
   const signed = recent ?? readSigned(proof, expect.network, crypto, trusted)
   const { head, bytes } = signed
   if (head.network !== expect.network) refuseNetwork(head.network, expect.network)
-  const { index, path, leaf: claimedLeaf, mine } = readPart(proof.subarray(bytes.length))
+  const { index, path, leaf: claimedLeaf } = readPart(proof.subarray(bytes.length))
+  const mine = decode(leaf, claimedLeaf)
   if (!mine.keys.includes(expect.key) || mine.keys.some((key) => slotOf(key) !== mine.slot)) {
     refuse('it is for another block')
   }
@@ -192,12 +193,43 @@ export function readClaim(
   return withProof(signed.register, proof)
 }
 
-/** Parses the part after the header. The encoding is canonical, so the raw leaf bytes can be hashed. */
-function readPart(bytes: Uint8Array) {
+/** What follows the header of a part, as views of its bytes. The encoding is canonical, so `leaf` can be hashed. */
+export interface PartLayout {
+  readonly index: number
+  readonly path: Uint8Array
+  readonly leaf: Uint8Array
+}
+
+function readPart(bytes: Uint8Array): PartLayout {
   const from = { bytes, offset: 0 }
   const [index, steps] = [varint.read(from), takePacked(from, SHA256_BYTES, PATH_STEPS_MAX)]
-  const rest = bytes.subarray(from.offset)
-  return { index, path: steps, leaf: rest, mine: decode(leaf, rest) }
+  return { index, path: steps, leaf: bytes.subarray(from.offset) }
+}
+
+/** Groups unverified parts by their signed header. Whatever is not a part of this version is left out. */
+export function partsByChange(proofs: readonly Uint8Array[]): { count: number; parts: PartLayout[] }[] {
+  const changes = new Map<string, { signed: Uint8Array; count: number; parts: PartLayout[] }>()
+  const changeOf = (proof: Uint8Array) => {
+    const from = { bytes: proof, offset: 0 }
+    const { parts: count } = header.read(from)
+    signature.read(from)
+    const signed = proof.subarray(0, from.offset)
+    const name = toHex(signed)
+    const change = changes.get(name) ?? { signed, count, parts: [] }
+    changes.set(name, change)
+    return change
+  }
+  let latest: ReturnType<typeof changeOf> | undefined
+  for (const proof of proofs) {
+    if (proof[0] !== VERSION) continue
+    try {
+      if (latest === undefined || !startsWith(proof, latest.signed)) latest = changeOf(proof)
+      latest.parts.push(readPart(proof.subarray(latest.signed.length)))
+    } catch (error) {
+      if (!CairnError.is(error)) throw error // `readClaim` refuses such a part
+    }
+  }
+  return [...changes.values()]
 }
 
 /** The owner of an already verified claim. */

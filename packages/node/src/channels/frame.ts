@@ -201,7 +201,7 @@ export function encodePacked(
   entries: readonly OutEntry[],
   forwarder: PeerId | undefined
 ): Uint8Array[] | undefined {
-  const packed = packProofs(entries.flatMap(({ proofs }) => proofs))
+  const packed = packProofs(entries)
   if (packed === undefined) return undefined
   const forward = forwarder && {
     forwarder,
@@ -326,7 +326,7 @@ async function readPacked(
   entries: Listing,
   packedBytes: number
 ): Promise<Uint8Array[]> {
-  const unpacked = unpackProofs(await readContent(channel, packedBytes), proofBytesOf(entries))
+  const unpacked = unpackProofs(await readContent(channel, packedBytes), entries)
   if (unpacked === undefined) throw malformed('proofs that cannot be unpacked')
   const blocks = await readParts(
     channel,

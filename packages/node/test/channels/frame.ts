@@ -62,7 +62,10 @@ const entries: OutEntry[] = [
   { key: keyOf(new Uint8Array(2)), proofs: [] }
 ]
 const sharedPart = randomBytes(500)
-const signed = entries.map((entry) => ({ ...entry, proofs: [Buffer.concat([sharedPart, randomBytes(20)])] }))
+const signed = entries.map((entry) => ({
+  ...entry,
+  proofs: [Buffer.concat([sharedPart, randomBytes(20), Buffer.from(entry.key, 'hex')])]
+}))
 const full = Buffer.concat([
   ...encodePacked(6, signed, undefined)!,
   ...encodeEntries('push', 7, entries),

@@ -88,12 +88,14 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
     scoped(async (use) => {
       const { server, client } = use(await openPair())
       client.transport.uplink.reporting.add(server.id)
-      const proof = randomBytes(600)
+      const header = randomBytes(566)
+      const proofOf = (key: string) => Buffer.concat([header, Buffer.from(key, 'hex')])
       const push = async (): Promise<number> => {
         const before = client.transport.flow().pushedBytes
-        const entries = Array.from({ length: 10 }, () => entryOf(randomBytes(16), [proof]))
+        const blocks = Array.from({ length: 10 }, () => entryOf(randomBytes(16), []))
+        const entries = blocks.map((block) => ({ ...block, proofs: [proofOf(block.key)] }))
         await client.transport.sendBlocks(server.id, entries, { onAnswer() {} })
-        for (const { key } of entries) assert.ok(proof.equals(server.blocks.get(key)!.proofs[0]!))
+        for (const { key } of entries) assert.ok(proofOf(key).equals(server.blocks.get(key)!.proofs[0]!))
         return client.transport.flow().pushedBytes - before
       }
       assert.is(await push(), 6_160)
