@@ -273,7 +273,8 @@ async function fetchAll(state: State, action: Fetch, signal: AbortSignal): Promi
   }
   try {
     const { from, keys, yields, isBackground, isForwarded } = action
-    const options = { signal, yields, isBackground, isForwarded, onBlock }
+    const withoutClaims = action.purpose === 'read'
+    const options = { signal, yields, isBackground, isForwarded, withoutClaims, onBlock }
     await state.shell().transport.fetchBlocks(from, keys, options)
     await Promise.all(storing.keys())
     return undefined

@@ -7,8 +7,11 @@ import { encodeHeader, type Outcome, type OutEntry } from '../channels/frame.ts'
 
 /** Unacknowledged pushed bytes per stream. */
 export const PUSH_CREDIT_BYTES = 16 * 1024 * 1024
-/** Push ids from this number on request no receipt: they only end claims, so nobody relies on one. */
-export const UNSIGNED_FROM = 2 ** 32
+/**
+ * Request ids from this number on ask for a response without proofs. A push then gets no receipt, because it
+ * only ends claims. A reader gets blocks without their claims, except from 0.5.0, which sends them anyway.
+ */
+export const NO_PROOFS_FROM = 2 ** 32
 /** Minimum credit charged per frame, which limits a flood of empty frames to 64 unacknowledged ones. */
 const FRAME_COST_MIN = 256 * 1024
 /** Unconsumed bytes per request, and concurrent requests per stream. */

@@ -19,6 +19,8 @@ export type { FetchedBlock }
 export interface FetchOptions {
   signal?: AbortSignal
   claimsOnly?: boolean
+  /** For a reader, which stores nothing. The claims of a small block are larger than the block. */
+  withoutClaims?: boolean
   /** For repair: uses a separate stream, and has lower priority than readers. */
   yields?: boolean
   /** No reader waits, so the peer may refuse blocks that a put is about to deliver. */
@@ -80,16 +82,17 @@ export function createBulk(options: LaneOptions & { isConstrained(peer: PeerId):
     request.signal?.throwIfAborted()
     if (keys.length === 0) return
     const lane = await orAbort(laneOf(from, purpose), request.signal)
-    const type = purpose === 'small fetch' ? 'small-want' : wantTypeOf(lane, request)
+    const type: WantType = purpose === 'small fetch' ? 'small-want' : wantTypeOf(lane, request)
     const onWorking = () => options.onFetchProgress(from, 0)
     const onBlock: BlockConsumer = (block) => {
       stats.fetchedBytes += block.bytes?.length ?? 0
       return request.onBlock(block)
     }
+    const asked = { type, withoutClaims: request.withoutClaims === true, onBlock, onWorking }
     const fetching = runConcurrently([lane.channel.gone, request.signal], async (start, signal) => {
       for (let at = 0; at < keys.length; at += WANT_KEYS_MAX) {
         await lane.wants.take(1, signal)
-        start(requestBlocks(lane, keys.slice(at, at + WANT_KEYS_MAX), { signal, type, onBlock, onWorking }))
+        start(requestBlocks(lane, keys.slice(at, at + WANT_KEYS_MAX), { ...asked, signal }))
       }
     })
     await counted(fetching)

@@ -14,9 +14,9 @@ import {
   readMessage
 } from '../channels/frame.ts'
 import {
+  NO_PROOFS_FROM,
   PUSH_CREDIT_BYTES,
   SMALL_WANTS_MAX,
-  UNSIGNED_FROM,
   WANT_CREDIT_BYTES,
   WANTS_MAX
 } from './bulk-server.ts'
@@ -204,7 +204,7 @@ async function readResponses(lane: Lane, options: LaneOptions): Promise<void> {
     if (next.type === 'open' || CLIENT_MESSAGES.includes(next.type)) {
       throw malformed(`unexpected "${next.type}" sent to the client`)
     }
-    if (next.id % UNSIGNED_FROM >= lane.nextId) throw malformed('a response to an unknown request')
+    if (next.id % NO_PROOFS_FROM >= lane.nextId) throw malformed('a response to an unknown request')
     lane.isInFrame = next.type === 'blocks' && isExpected(lane, next)
     if (lane.isInFrame) watchProgress(lane, options)
     await deliver(channel, pending.get(next.id), next)

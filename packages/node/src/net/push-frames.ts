@@ -11,7 +11,7 @@ import {
   type OutEntry,
   savedBytesOf
 } from '../channels/frame.ts'
-import { type Answer, frameCost, UNSIGNED_FROM } from './bulk-server.ts'
+import { type Answer, frameCost, NO_PROOFS_FROM } from './bulk-server.ts'
 import type { Lane, Pending } from './lane.ts'
 
 /**
@@ -99,7 +99,7 @@ export function pushFrame(
   frame: Frame,
   { signal, unsigned, isSmall, forwarder, onProgress, onAnswer }: PushOptions
 ): Promise<void> {
-  const id = lane.nextId++ + (unsigned ? UNSIGNED_FROM : 0)
+  const id = lane.nextId++ + (unsigned ? NO_PROOFS_FROM : 0)
   return new Promise((resolve, reject) => {
     const rejectAfterSend = (error: unknown): void => void sending.then(() => reject(error))
     const onAbort = (): void => rejectAfterSend(signal.reason)

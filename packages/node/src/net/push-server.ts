@@ -15,10 +15,10 @@ import {
 import {
   type Answer,
   frameCost,
+  NO_PROOFS_FROM,
   PUSH_CREDIT_BYTES,
   reportWorking,
-  type Session,
-  UNSIGNED_FROM
+  type Session
 } from './bulk-session.ts'
 
 type Push = Message & { type: 'push' | 'forward' }
@@ -63,7 +63,7 @@ async function answerPush(
 
 async function store({ server, from }: Session, id: number, entries: OutEntry[]): Promise<Answer> {
   try {
-    return await server.receive(from, entries, id < UNSIGNED_FROM)
+    return await server.receive(from, entries, id < NO_PROOFS_FROM)
   } finally {
     for (const { bytes } of entries) if (bytes !== undefined) blockBuffers.give(bytes)
   }

@@ -1,7 +1,7 @@
 /** One request for blocks on a lane, with credit-based flow control. */
 import { type BlockKey, CairnError } from '@cairn/core'
 import { creditOf, encodeHeader, malformed, type OutEntry, readEntries } from '../channels/frame.ts'
-import { WANT_CREDIT_BYTES, type WantType } from './bulk-server.ts'
+import { NO_PROOFS_FROM, WANT_CREDIT_BYTES, type WantType } from './bulk-server.ts'
 import type { Lane, Pending } from './lane.ts'
 
 /** Credit is returned in steps of a quarter of the window, to keep credit frames rare. */
@@ -17,18 +17,21 @@ export interface FetchedBlock extends Pick<OutEntry, 'uncompressedSize'> {
 /** Called once per key, in any order. The returned promise applies backpressure to the sender. */
 export type BlockConsumer = (block: FetchedBlock) => void | Promise<void>
 
+interface BlockRequest {
+  signal: AbortSignal
+  type: WantType
+  withoutClaims: boolean
+  onBlock: BlockConsumer
+  onWorking(): void
+}
+
 /** Requests keys and delivers the responses, within the credit of one request. */
 export async function requestBlocks(
   lane: Lane,
   keys: readonly BlockKey[],
-  {
-    signal,
-    type,
-    onBlock,
-    onWorking
-  }: { signal: AbortSignal; type: WantType; onBlock: BlockConsumer; onWorking(): void }
+  { signal, type, withoutClaims, onBlock, onWorking }: BlockRequest
 ): Promise<void> {
-  const id = lane.nextId++
+  const id = lane.nextId++ + (withoutClaims ? NO_PROOFS_FROM : 0)
   const missing = new Set(keys)
   let unconsumedBytes = 0
   let consumedBytes = 0

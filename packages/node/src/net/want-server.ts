@@ -16,6 +16,7 @@ import {
 } from '../channels/frame.ts'
 import {
   type BulkServer,
+  NO_PROOFS_FROM,
   type Read,
   reportWorking,
   type Session,
@@ -210,7 +211,9 @@ async function readOne(
   try {
     if (want.type === 'ask') return { entry: { key, proofs: await server.claims(from, key) }, bytes }
     const block = await server.read(from, key, want.type === 'pull' || want.type === 'urgent-pull')
-    return { entry: entryOf(key, block), bytes }
+    const entry = entryOf(key, block)
+    const omitsClaims = want.id >= NO_PROOFS_FROM && entry.bytes !== undefined
+    return { entry: omitsClaims ? { ...entry, proofs: [] } : entry, bytes }
   } catch (cause) {
     memory.give(bytes)
     throw cause

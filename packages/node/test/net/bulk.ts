@@ -78,6 +78,12 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
         assert.is(Buffer.compare(got.get(key)?.bytes as Uint8Array, bytes as Uint8Array), 0)
         assert.is(got.get(key)?.proofs.length, proofs.length)
       }
+
+      const claimed = entries.find(({ bytes, proofs }) => bytes !== undefined && proofs.length > 0)!
+      const read: FetchedBlock[] = []
+      const onBlock = (one: FetchedBlock) => void read.push(one)
+      await client.transport.fetchBlocks(server.id, [claimed.key], { withoutClaims: true, onBlock })
+      assert.equal([read[0]?.bytes?.length, read[0]?.proofs], [claimed.bytes?.length, []])
       const one = way === 'TLS' ? 1 : 0
       assert.equal(client.transport.tlsChannels(), { dialled: one, accepted: one })
     })
