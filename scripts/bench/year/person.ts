@@ -68,7 +68,8 @@ export class Person {
     }
     for (const [i, state] of this.states.slice(0, -STATES_KEPT).entries()) {
       const nextLockAt = Math.max(this.states[i + 1]!.savedAt, state.savedAt + LOCK_HOURS.interval)
-      if (hour >= nextLockAt + LOCK_HOURS.duration) state.expiredAt ??= hour
+      // The holders learn of the next lock a moment after that backup, so it still holds in the same hour.
+      if (hour > nextLockAt + LOCK_HOURS.duration) state.expiredAt ??= hour
     }
     const problems = `${stdout}\n${stderr}`.split('\n').filter((one) => /"(error|warning)":/.test(one))
     return { exit, isSaved: SAVED.includes(exit), problems: problems.join(' ') }
