@@ -7,8 +7,8 @@ import { spawnSync } from 'node:child_process'
 const UNSHARE = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'] as const
 
 /**
- * The command that runs this one in a new namespace, as the same process. Without root or iproute2 the command
- * is unchanged, because the file cannot add an interface either.
+ * The command that runs this one in a new namespace, as the same process. Without root or iproute2 the
+ * command is unchanged, because the file cannot add an interface either.
  */
 export function inOwnNetwork(command: readonly [string, ...string[]]): readonly [string, ...string[]] {
   const [program, ...args] = UNSHARE

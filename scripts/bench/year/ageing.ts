@@ -1,6 +1,7 @@
 /**
  * The work of each of many daily backups, counted over all nodes. Three machines stay on, and the clocks jump
- * from one backup to the next, so that years take minutes. The files are tiny: only the cost of history remains.
+ * from one backup to the next, so that years take minutes. The files are tiny, so that only the cost of the
+ * history remains.
  */
 import { formFriendsNetwork, untilConnected } from '../../../test/simulation/scenario/network.ts'
 import { DAY, SECOND, type Simulation } from '../../../test/simulation/scenario/simulate.ts'

@@ -4,10 +4,11 @@
  * nothing, and the receiver computes them again. Lengths do not change, and nothing is verified here.
  */
 import { SHA256_BYTES } from '../base/crypto.ts'
-import { leafHash, nodeHash, PATH_STEPS_MAX, type Sha256 } from '../base/merkle.ts'
-import { type PartLayout, partsByChange } from './claim.ts'
+import { PATH_STEPS_MAX } from '../base/merkle.ts'
+import { leafHash, nodeHash, type Sha256 } from '../base/merkle-hashes.ts'
+import { type PartLayout, partsByChange } from './part-format.ts'
 
-/** A part on its way to the root: the index of its ancestor at the current level, and the rest of its path. */
+/** A part on its way to the root: its ancestor's index at the current level, and the rest of its path. */
 interface Climb {
   index: number
   path: Uint8Array
@@ -41,7 +42,7 @@ export function deriveOmittedHashes(proofs: readonly Uint8Array[], sha256: Sha25
   }
 }
 
-/** For each level from the leaves upwards, every part with the step of its path. An odd last node has none. */
+/** For each level from the leaves up, every part with its step there. An odd last node has none. */
 function* levelsOf(count: number, parts: readonly PartLayout[]) {
   const climbs: Climb[] = parts.map(({ index, path }) => ({ index, path }))
   for (let last = count - 1; last > 0; last >>= 1) {
@@ -63,10 +64,10 @@ const hasSibling = (index: number, last: number): boolean => index % 2 === 1 || 
 function wellFormedChanges(proofs: readonly Uint8Array[]): [count: number, parts: PartLayout[]][] {
   return partsByChange(proofs)
     .filter(({ count }) => count <= 2 ** PATH_STEPS_MAX)
-    .map(({ count, parts }) => [count, parts.filter((part) => hasWholePath(part, count))])
+    .map(({ count, parts }) => [count, parts.filter((part) => hasCompletePath(part, count))])
 }
 
-function hasWholePath({ index, path }: PartLayout, count: number): boolean {
+function hasCompletePath({ index, path }: PartLayout, count: number): boolean {
   if (index >= count) return false
   let steps = 0
   for (let at = index, last = count - 1; last > 0; at >>= 1, last >>= 1) if (hasSibling(at, last)) steps++

@@ -1,7 +1,7 @@
 /**
- * Compression of the signed claims in a frame, to about a fifteenth. The proofs of one change repeat its header
- * and signature, which zstd removes. Hashes do not compress, so those that the receiver can compute are set to
- * zero first: most of each Merkle path, and the block's own digest, with which a proof usually ends.
+ * Compression of the signed claims in a frame, to about a twentieth. The proofs of one change repeat its
+ * header and signature, which zstd removes. Hashes do not compress, so those that the receiver can compute
+ * are set to zero first: most of each Merkle path, and the block's own key, with which a proof usually ends.
  */
 import { hash } from 'node:crypto'
 import { zstdInline } from '@cairn/blocks/hashing'

@@ -88,11 +88,11 @@ export function createBulk(options: LaneOptions & { isConstrained(peer: PeerId):
       stats.fetchedBytes += block.bytes?.length ?? 0
       return request.onBlock(block)
     }
-    const asked = { type, withoutClaims: request.withoutClaims === true, onBlock, onWorking }
+    const blockRequest = { type, withoutClaims: request.withoutClaims === true, onBlock, onWorking }
     const fetching = runConcurrently([lane.channel.gone, request.signal], async (start, signal) => {
       for (let at = 0; at < keys.length; at += WANT_KEYS_MAX) {
         await lane.wants.take(1, signal)
-        start(requestBlocks(lane, keys.slice(at, at + WANT_KEYS_MAX), { ...asked, signal }))
+        start(requestBlocks(lane, keys.slice(at, at + WANT_KEYS_MAX), { ...blockRequest, signal }))
       }
     })
     await counted(fetching)
