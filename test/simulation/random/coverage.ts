@@ -147,6 +147,6 @@ export const NEUTRAL: readonly string[] = [
   ...flags('backup schedule', `no-cache before after ping ${FILE_SELECTION}`),
   ...list('backup find, backup confirm, backup sample, store restore'),
   ...list(`PutBucketAcl, PutBucketCors, DeleteBucketCors, PutBucketPolicy, DeleteBucketPolicy,
-    PutPublicAccessBlock, DeletePublicAccessBlock, PutBucketTagging, DeleteBucketTagging, PutObjectAcl,
-    PutObjectTagging, DeleteObjectTagging`)
+    PutPublicAccessBlock, DeletePublicAccessBlock, PutBucketTagging, DeleteBucketTagging,
+    PutBucketEncryption, DeleteBucketEncryption, PutObjectAcl, PutObjectTagging, DeleteObjectTagging`)
 ]

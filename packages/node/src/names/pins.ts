@@ -285,7 +285,8 @@ async function contentBytes(shell: PinsDeps, root: CID): Promise<number> {
   const { type, size = 0 } = await stat(root, read)
   if (type !== 'directory') return size
   let bytes = 0
-  const entries = walk(root, read, { onLeftOut: () => undefined }) // non-files have no size
+  // What is left out is no file, and has no size.
+  const entries = walk(root, read, { onLeftOut: () => undefined, withEncrypted: true })
   for await (const entry of entries) if (entry.type === 'file') bytes += entry.size
   return bytes
 }
