@@ -35,12 +35,17 @@ interface Credential {
 const usageOf = ({ lastUsedMs }: S3Key | Token): string =>
   lastUsedMs === undefined ? 'never used' : `last used ${ago(Date.now() - lastUsedMs)}`
 
+function rightsOf({ buckets, readOnly, noDelete, objectsOnly, prefix, policy }: S3Key): string {
+  if (policy !== undefined) return 'what its policy allows'
+  const write = noDelete ? 'add to' : objectsOnly ? 'write objects in' : 'write'
+  const where = `${buckets?.join(', ') ?? 'all buckets'}${prefix ? `, under ${prefix}` : ''}`
+  return `${readOnly ? 'read' : `read and ${write}`} ${where}`
+}
+
 async function listKeys(): Promise<Credential[]> {
   return (await connected().s3Keys.list()).map((key) => {
-    const { id, label, buckets, readOnly, noDelete, prefix, expiresMs } = key
-    const may = readOnly ? 'read' : `read and ${noDelete ? 'add to' : 'write'}`
-    const scope = `${may} ${buckets?.join(', ') ?? 'all buckets'}${prefix ? `, under ${prefix}` : ''}`
-    const details = [label && id, scope, usageOf(key)]
+    const { id, label, expiresMs } = key
+    const details = [label && id, rightsOf(key), usageOf(key)]
     return {
       id,
       icon: KeyRound,

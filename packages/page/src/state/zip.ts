@@ -1,5 +1,6 @@
 /** Zip archive of a folder that only the browser can decrypt. The node makes those of other folders. */
 import type { Client } from '@cairn/client'
+import { zipDateOf } from '@cairn/client/internal'
 import { makeZip } from 'client-zip'
 
 /** @param target `CID/path`. The archive has no top-level folder, because unpacking tools create one */
@@ -16,8 +17,7 @@ async function* entriesOf(client: Client, target: string) {
     // Zip readers on Windows treat it as a separator, so the file could land outside the folder.
     if (name.includes('\\'))
       throw new Error(`a zip file cannot hold the name "${name}". Download the folder with cairn get NAME`)
-    const seconds = entry.attributes?.mtime?.seconds
-    const header = seconds === undefined ? { name } : { name, lastModified: new Date(seconds * 1_000) }
+    const header = { name, lastModified: zipDateOf(entry.attributes?.mtime?.seconds) }
     if (entry.type === 'directory') yield { ...header, name: `${name}/` }
     else if (entry.type === 'file') yield { ...header, input: entry.content as AsyncIterable<Uint8Array> }
     else yield { ...header, input: entry.target } // a zip has no symlinks that all systems know
