@@ -1,5 +1,6 @@
 /** Streaming zip archive of a directory. */
 import type { GetBlock } from '@cairn/blocks'
+import { zipDateOf } from '@cairn/blocks/internal'
 import type { Files } from '@cairn/node'
 import { makeZip, predictLength } from 'client-zip'
 import type { CID } from 'multiformats/cid'
@@ -51,7 +52,8 @@ async function* namedEntries(cid: CID, { getBlock }: Source) {
 async function* entriesOf(cid: CID, source: Source) {
   const { files, signal } = source
   for await (const { name, entry } of namedEntries(cid, source)) {
-    const header = { name, lastModified: modified(entry) }
+    const seconds = entry.type === 'report' ? undefined : entry.attributes?.mtime?.seconds
+    const header = { name, lastModified: zipDateOf(seconds) }
     if (entry.type === 'directory') yield header
     else if (entry.type === 'file') {
       const pieces = files.get(entry.cid, { signal })[Symbol.asyncIterator]()
@@ -67,12 +69,4 @@ async function* entriesOf(cid: CID, source: Source) {
 /** A zip has no symlinks that all systems know, so one becomes a file with its target. */
 function bytesOf(entry: ArchiveEntry & { type: 'report' | 'symlink' }): Uint8Array {
   return entry.type === 'report' ? entry.bytes : entry.target
-}
-
-/** A zip has local times from 1980 to 2107. Others would wrap around. */
-function modified(entry: ArchiveEntry): Date {
-  const seconds = entry.type === 'report' ? undefined : entry.attributes?.mtime?.seconds
-  if (seconds === undefined) return new Date()
-  const [firstMs, lastMs] = [new Date(1980, 0).getTime(), new Date(2107, 11, 31).getTime()]
-  return new Date(Math.min(Math.max(seconds * 1_000, firstMs), lastMs))
 }
