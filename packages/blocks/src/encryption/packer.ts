@@ -55,7 +55,7 @@ export interface StoredPages {
 
 /** Pass it to `treeBlocks`. For each block of that, call `take`, then `pages`, then seal it unless taken. */
 export interface Packer extends DirectoryLayout {
-  /** Holds the block back if it belongs to a small file. */
+  /** Holds the block back if it belongs to a small file, or to a directory that is already stored. */
   take(block: Block): Promise<boolean>
   /** Encrypts the pages that are complete. The bytes of one are valid until the next. */
   pages(): AsyncGenerator<Block, void> | undefined
@@ -103,6 +103,8 @@ export function createPacker(secret: Uint8Array, sealer: Sealer, { packs, stored
   let closed: Directory | undefined
   /** The file whose blocks were taken last, until it is added. */
   let taken: SmallFile | undefined
+  /** The stored directory whose nodes come next. They need no encryption. */
+  let reused: CID | undefined
   let waitingFiles = 0
   let hasUnpackedFiles = false
 
@@ -188,9 +190,9 @@ export function createPacker(secret: Uint8Array, sealer: Sealer, { packs, stored
       closed = open.pop() as Directory
       return closed.files < RANGED_FILES_MIN ? undefined : rangeShards(key)
     },
-    isStored(cid, links) {
+    onDirectory(cid, links) {
       const node = closed?.waiting && stored?.directories?.find(cid)
-      if (closed === undefined || node === undefined) return false
+      if (closed === undefined || node === undefined) return
       const files = takeWaiting(closed)
       const supplied: Uint8Array[] = []
       // The files are among the links, in the same order.
@@ -198,9 +200,13 @@ export function createPacker(secret: Uint8Array, sealer: Sealer, { packs, stored
         if (link.name !== files[i - supplied.length]?.name) supplied.push(link.cid)
       sealer.reuseDirectory(cid, node, supplied)
       closed = undefined
-      return true
+      reused = cid
     },
     async take({ cid, bytes, start }) {
+      if (reused !== undefined) {
+        if (cid.equals(reused)) reused = undefined
+        return true
+      }
       if (cid.code !== CODECS.raw) {
         if (taken !== undefined) taken.node = bytes
         return taken !== undefined

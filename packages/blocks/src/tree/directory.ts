@@ -104,8 +104,8 @@ export interface DirectoryLayout {
   addFile(name: string, file: Root, unread: ByteSource | undefined): boolean
   /** Called before the directory's blocks. Returns their writer, unless it is the usual one. */
   closeDirectory(): ShardWriter | undefined
-  /** Called next, except for the root. If it returns true, the directory's own blocks are not yielded. */
-  isStored?(directory: CID, links: readonly Link[]): boolean
+  /** Called next, also before its blocks, unless it is the root. */
+  onDirectory?(directory: CID, links: readonly Link[]): void
 }
 
 export interface TreeOptions extends WriteOptions {
@@ -304,7 +304,8 @@ function* closeLast(open: OpenDirectory[], hash: HashName, layout?: DirectoryLay
   const closing = close(last, hash, layout)
   let next = closing.next()
   for (; next.done !== true; next = closing.next()) blocks.push(next.value)
-  if (layout?.isStored?.(next.value.cid, last.links) !== true) yield* blocks
+  layout?.onDirectory?.(next.value.cid, last.links)
+  yield* blocks
   addEntry(open.at(-1) as OpenDirectory, last.name, next.value)
 }
 

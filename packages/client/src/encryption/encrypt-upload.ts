@@ -14,11 +14,12 @@ import {
 import { createPacker, type DirectoryLayout, isPacked, type PackerOptions } from '@cairn/blocks/internal'
 import type { CID } from 'multiformats/cid'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
+import type { EncryptedFiles } from './file-map.ts'
 import { type EncryptContext, reuseSubtree } from './subtree.ts'
 
 /** Files that were skipped because they are already stored encrypted. */
 export interface StoredFiles extends Pick<EncryptContext, 'reader' | 'signal'> {
-  files: ReadonlyMap<string, CID>
+  files: EncryptedFiles
   /** Default: through `reader`. */
   readLeaf?: (leaf: CID) => Promise<Uint8Array>
 }
@@ -93,6 +94,7 @@ async function storedRecordLeaf(
 function storedPages({ files, reader, readLeaf, signal }: StoredFiles): PackerOptions['stored'] {
   return {
     find: (file) => files.get(textOfCid(file.bytes)),
+    directories: files.directories,
     read: readLeaf ?? ((leaf) => reader.fetchBlock(leaf, { signal }))
   }
 }
