@@ -3,6 +3,7 @@
  * No state is removed before the new one is saved, except expired ones that fill the quota.
  */
 
+import type { NodeInfo } from '@cairn/client'
 import { provenRoot } from '@cairn/client/internal'
 import { CairnError, DAMAGED_MARK } from '@cairn/core'
 import { quoted, safe } from '@cairn/core/internal'
@@ -53,11 +54,12 @@ export interface RunHooks extends Pick<UploadOptions, 'input' | 'onEncrypt' | 'o
 
 /** Rejects only if no state was saved, or if it is cancelled. */
 export async function backUp(
-  context: Context,
+  caller: Context,
   paths: readonly string[],
   options: BackupOptions,
   { onStart, input, passMs = PASS_MS, ...hooks }: RunHooks = {}
 ): Promise<BackupResult> {
+  const context = withNodeInfo(caller)
   await checkClock(context)
   const plan = await planRun(context, paths, options)
   await checkHasFiles(context, plan)
@@ -76,6 +78,18 @@ export async function backUp(
   } catch (retentionError) {
     context.signal.throwIfAborted()
     return { ...state, pruned, retentionError }
+  }
+}
+
+/** Many steps of a run need the kind of network. The node is asked once, which saves ten round trips. */
+function withNodeInfo(context: Context): Context {
+  let info: NodeInfo | undefined
+  return {
+    ...context,
+    async client() {
+      const client = await context.client()
+      return { ...client, node: async () => (info ??= await client.node()) }
+    }
   }
 }
 

@@ -46,6 +46,7 @@ export interface RefContext {
   siblings?: readonly PeerId[] | undefined
   /** Network metadata from the first node that answered. */
   network: NetworkInfo | undefined
+  networkRequest?: { signal: AbortSignal | undefined; reply: Promise<unknown> } | undefined
   /** Nodes that cannot create a name with inlined content. */
   olderNodes: Set<NodeAt>
 }
@@ -85,11 +86,19 @@ export async function networkInfo(
   context: RefContext,
   signal: AbortSignal | undefined
 ): Promise<NetworkInfo> {
-  if (context.network === undefined) {
-    const reply = await context.nodes.anyJson({ path: '/v1/node', signal })
-    context.network = (reply as { network: NetworkInfo }).network
+  if (context.network !== undefined) return context.network
+  // Concurrent lookups share a request, unless they can be aborted separately.
+  const request =
+    context.networkRequest !== undefined && context.networkRequest.signal === signal
+      ? context.networkRequest
+      : { signal, reply: context.nodes.anyJson({ path: '/v1/node', signal }) }
+  context.networkRequest = request
+  try {
+    context.network = ((await request.reply) as { network: NetworkInfo }).network
+    return context.network
+  } finally {
+    context.networkRequest = undefined
   }
-  return context.network
 }
 
 export async function read(
