@@ -3,9 +3,9 @@
  * from them what its name retains, without reading the whole tree from the nodes. The blocks stay on the
  * disk, and only an index of them is in memory.
  */
-import type { Block } from '@cairn/blocks'
+import { type Block, idOfCid } from '@cairn/blocks'
 import type { TreeCache } from '@cairn/client'
-import { type Indexer, openCacheFile } from './cache-file.ts'
+import { type Body, type Indexer, openCacheFile } from './cache-file.ts'
 import { type LimitTracker, trackLimits } from './incremental-limits.ts'
 
 const VERSION = 1
@@ -13,6 +13,8 @@ const VERSION = 1
 const HEADER_BYTES = 5
 /** Above the length of any block. */
 const LENGTH_LIMIT = 2 ** 22
+/** Most blocks are tiny, and their neighbours are needed next, so the file is read in pages. */
+const PAGE_BYTES = 16 * 1024
 
 const fileOf = (home: string, name: string, limits: LimitTracker) =>
   openCacheFile(home, { key: JSON.stringify([VERSION, name]), extension: 'trees' }, limits)
@@ -37,6 +39,7 @@ export async function openTreeCache(
   /** The spans of blocks in the previous file, and in the next. */
   const [stored, used] = [new Map<string, number>(), new Map<string, number>()]
   const previous = await file.open(indexer(stored))
+  const readPrevious = previous && pagedReader(previous)
   const next = file.createWriter()
   let usedBytes = 0
   const use = (key: string, bytes: Uint8Array): void => {
@@ -56,7 +59,7 @@ export async function openTreeCache(
     const span = used.get(key) ?? stored.get(key)
     if (span === undefined) return undefined
     const [start, length] = [Math.floor(span / LENGTH_LIMIT), span % LENGTH_LIMIT]
-    const bytes = used.has(key) ? next.read(start, length) : previous?.read(Buffer.allocUnsafe(length), start)
+    const bytes = used.has(key) ? next.read(start, length) : readPrevious?.(start, length)
     return bytes?.length === length ? bytes : undefined
   }
   return {
@@ -79,7 +82,23 @@ export async function openTreeCache(
   }
 }
 
-const keyOf = ({ multihash }: Block['cid']): string => Buffer.from(multihash.bytes).toString('latin1')
+const keyOf = ({ multihash }: Block['cid']): string => idOfCid(multihash.bytes)
+
+/** Returns copies. */
+function pagedReader(body: Body): (start: number, length: number) => Buffer {
+  const buffer = Buffer.allocUnsafeSlow(PAGE_BYTES)
+  let page: Buffer = buffer.subarray(0, 0)
+  let pageStart = -1
+  return (start, length) => {
+    const [bytes, at] = [Buffer.allocUnsafe(length), start % PAGE_BYTES]
+    if (at + length > PAGE_BYTES) return body.read(bytes, start)
+    if (pageStart !== start - at) {
+      page = body.read(buffer, start - at)
+      pageStart = start - at
+    }
+    return page.copy(bytes, 0, Math.min(at, page.length)) === length ? bytes : bytes.subarray(0, 0)
+  }
+}
 
 /** One number, because an object for each block would double the use of the heap. */
 const spanOf = (start: number, length: number): number => start * LENGTH_LIMIT + length

@@ -68,10 +68,10 @@ async function* walkSeveral(paths: Sources['paths'], options: WalkPathOptions): 
   for (const { onDisk, inTree } of paths) {
     const entries = walkPath(onDisk, {
       ...options,
-      ...(known && { known: (path, stats) => known([...inTree, ...path], stats) }),
+      ...(known && { known: (path, stats) => known(inTree.concat(path), stats) }),
       ...(enters && { enters: (one) => enters({ ...one, path: [...inTree, ...one.path] }) }),
       onRead: (path, ...read) => onRead?.([...inTree, ...path], ...read)
     })
-    for await (const entry of entries) yield { ...entry, path: [...inTree, ...entry.path] }
+    for await (const entry of entries) yield { ...entry, path: inTree.concat(entry.path) }
   }
 }

@@ -189,10 +189,14 @@ async function store(
       return error
     })
     await following
-    await cache?.save({ retainsUnvisited: !isLast() })
-    await trees?.save()
+    // Together, because each waits for the disk. None depends on another.
+    const saves = [
+      cache?.save({ retainsUnvisited: !isLast() }),
+      trees?.save(),
+      result instanceof EndOfPass ? undefined : saveWalk?.(result)
+    ]
+    await Promise.all(saves).finally(() => Promise.allSettled(saves))
     if (result instanceof EndOfPass) return result
-    await saveWalk?.(result)
     return { result, name: title() ?? name, unchanged: cache?.unchanged, selection }
   } finally {
     cache?.close()

@@ -69,7 +69,7 @@ export async function retainedContentOf(
       await feed.flush()
       return intact ?? { sequence, has: () => false, copies }
     }
-    const retained = await entriesBelow(root, entriesMax, getBlock)
+    const retained = await entriesBelow(root, entriesMax, { get: getBlock, cache: options.cache })
     if (retained === undefined) return void onTooLarge?.()
     for (const record of records)
       for await (const { cid } of dagBlocks(record, getBlock, { unread: true }))
@@ -186,11 +186,11 @@ async function copiesOf(
   return { ...count, root, wanted, lossToken: checked && lossToken, base }
 }
 
-/** The ids of the tracked blocks of a tree. Undefined if it is too large. */
+/** The ids of the tracked blocks of a tree. Undefined if it is too large. Cached ones need no promise. */
 async function entriesBelow(
   root: CID,
   entriesMax: number,
-  get: (cid: CID) => Promise<Uint8Array>
+  { get, cache }: { get: GetBlock; cache: TreeCache | undefined }
 ): Promise<Set<string> | undefined> {
   const ids = new Set([idOfCid(root.bytes)])
   let entries = 0
@@ -199,7 +199,13 @@ async function entriesBelow(
       .splice(-READS_MAX)
       .map(decodeLazy)
       .filter(({ code }) => code === CODECS['dag-pb'])
-    const blocks = await Promise.all(cids.map((cid) => (isInlined(cid) ? cid.multihash.digest : get(cid))))
+    const blocks = cids.map((cid) => (isInlined(cid) ? cid.multihash.digest : cache?.get(cid)))
+    const missing = [...cids.entries()].filter(([i]) => blocks[i] === undefined)
+    await Promise.all(
+      missing.map(async ([i, cid]) => {
+        blocks[i] = await get(cid)
+      })
+    )
     for (const [i, cid] of cids.entries()) {
       const node = readNode(cid, blocks[i] as Uint8Array)
       if (node.type === 'symlink' || (node.type === 'file' && node.links.length > 1)) continue

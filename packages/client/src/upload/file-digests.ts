@@ -59,12 +59,17 @@ export async function* digestedBlocks(
   }
   const digester = createDigester(computed)
   const record = names.length === 0 ? undefined : createRecordWriter(named)
-  let pending: Promise<Digests> = Promise.resolve({})
+  let pending: PendingDigests = {}
   let lastReport: Promise<void> = Promise.resolve()
   let root: 'file' | 'directory' = 'directory'
-  const report = async (before: Promise<void>, { file, path, isPacked, promised }: PendingDigests) => {
+  let waitingReports = 0
+  const reportLater = async (before: Promise<void>, file: ImportedFile, promised: PendingDigests) => {
+    waitingReports++
     await before
-    const digests = await promised
+    report(file, await promised)
+    waitingReports--
+  }
+  const report = ({ file, path, isPacked }: ImportedFile, digests: Digests): void => {
     onFile?.(path, file, digests)
     const { cid, size } = file
     const text = path.length === 0 ? rootName : path.join('/')
@@ -82,7 +87,9 @@ export async function* digestedBlocks(
       ...options,
       onFile(path, file, isPacked) {
         if (path.length === 0) root = 'file'
-        lastReport = report(lastReport, { path, file, isPacked, promised: pending })
+        if (waitingReports === 0 && !(pending instanceof Promise))
+          return report({ path, file, isPacked }, pending)
+        lastReport = reportLater(lastReport, { path, file, isPacked }, pending)
         lastReport.catch(() => {}) // awaited at the end
       }
     }
@@ -108,12 +115,14 @@ export async function* digestedBlocks(
   }
 }
 
-interface PendingDigests {
+interface ImportedFile {
   path: readonly string[]
   file: Root
   isPacked: boolean
-  promised: Promise<Digests>
 }
+
+/** Those of a known file need no promise. */
+type PendingDigests = Digests | Promise<Digests>
 
 /** An already imported file, with its digests. */
 export type KnownFile = Root & { digests?: Digests }
@@ -122,11 +131,11 @@ export type KnownFile = Root & { digests?: Digests }
 async function* withDigesting(
   tree: AsyncIterable<TreeEntry> | Iterable<TreeEntry>,
   digester: Digester,
-  onEnd: (promised: Promise<Digests>) => void
+  onEnd: (promised: PendingDigests) => void
 ): AsyncGenerator<TreeEntry> {
   for await (const entry of tree) {
     if (entry.type === 'file' && entry.known !== undefined) {
-      onEnd(Promise.resolve((entry.known as KnownFile).digests ?? {}))
+      onEnd((entry.known as KnownFile).digests ?? {})
       yield entry
     } else {
       yield entry.type === 'file' ? { ...entry, content: digesting(entry.content, digester, onEnd) } : entry
