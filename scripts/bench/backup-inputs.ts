@@ -8,8 +8,6 @@ import { run } from './daemons.ts'
 
 export interface Input {
   title: string
-  /** Whether the size of the change depends on where boundaries fall, so that it needs several seeds. */
-  isSeeded?: true
   /** @param scale the share of its full size */
   write(folder: string, seed: number, scale: number): Promise<void>
   change?: { title: string; apply(folder: string): Promise<void> }
@@ -55,7 +53,6 @@ export async function writeSources(folder: string, scale: number): Promise<void>
 export const INPUTS: Readonly<Record<string, Input>> = {
   random: {
     title: '100 MB of random bytes',
-    isSeeded: true,
     write: (folder, seed, scale) =>
       writeFile(join(folder, 'file'), randomBytes(Math.ceil(scale * 100_000_000), seed)),
     change: {
@@ -65,7 +62,6 @@ export const INPUTS: Readonly<Record<string, Input>> = {
   },
   dump: {
     title: 'an SQL dump of 38 MB',
-    isSeeded: true,
     write: (folder, seed, scale) => writeFile(join(folder, 'dump.sql'), dumpOf(seed, scale)),
     change: {
       title: 'the same dump with one early row changed',

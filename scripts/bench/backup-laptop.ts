@@ -5,6 +5,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type BackupResults, LAPTOP_TITLE, record } from './backup-report.ts'
+import { warmUp } from './backup-tools.ts'
 import { type Daemons, run, until } from './daemons.ts'
 import { useCubic } from './sites/congestion.ts'
 import { type Line, type Site, withSites } from './sites/emulator.ts'
@@ -57,6 +58,7 @@ export async function measureFromLaptop(setup: Setup, results: BackupResults): P
     }
     for (const [column, tool] of tools) {
       const step = async (title: string, sender: Site, action: () => Promise<string>): Promise<string> => {
+        await warmUp([folder])
         await daemons.idle()
         const [before, startedMs] = [sender.sentBytes(), performance.now()]
         const output = await action()

@@ -1,4 +1,5 @@
 /** Markdown output of the backup benchmark: its tables, and the README's comparison with restic. */
+import { median } from './statistics.ts'
 
 /** The samples of each row, by column. */
 export type Rows = Map<string, number[][]>
@@ -55,15 +56,11 @@ export function record(rows: Rows, title: string | undefined, column: number, va
   rows.set(title, row)
 }
 
-function meanOf(values: readonly number[] = []): number {
-  return values.reduce((sum, value) => sum + value, 0) / values.length
-}
-
 function cellOf(measure: Measure, values: readonly number[]): string {
   const { divisor, unit } = MEASURES[measure]
   const number = (value: number) => (value / divisor).toLocaleString('en-US', { maximumSignificantDigits: 3 })
   const [least, most] = [number(Math.min(...values)), number(Math.max(...values))]
-  return `${number(meanOf(values))} ${unit}${least === most ? '' : ` (${least}–${most})`}`
+  return `${number(median(values))} ${unit}${least === most ? '' : ` (${least}–${most})`}`
 }
 
 function markdownOf(head: readonly string[], body: readonly string[][]): string {
@@ -78,7 +75,7 @@ export function tablesOf(results: BackupResults): string {
     const body = [...results[measure]].map(([title, columns]) => {
       const ratios = columns
         .slice(0, -1)
-        .map((values) => (meanOf(values) / meanOf(columns.at(-1))).toFixed(2))
+        .map((values) => (median(values) / median(columns.at(-1) ?? [])).toFixed(2))
       return [title, ...columns.map((values) => cellOf(measure, values)), ratios.join(', ')]
     })
     return markdownOf([MEASURES[measure].heading, ...results.columns, 'ratios to restic'], body)
@@ -88,14 +85,16 @@ export function tablesOf(results: BackupResults): string {
 
 /** The README's table. @throws Error if a row was not measured */
 export function headlineOf(results: BackupResults): string {
+  /** This version's two columns, and restic's. */
+  const shown = <T>(columns: readonly T[]): T[] => [...columns.slice(0, 2), ...columns.slice(-1)]
   const body = HEADLINE_ROWS.map(([label, measure, title]) => {
     const columns = results[measure].get(title)
     if (columns === undefined) throw new Error(`"${title}" was not measured: run sources, laptop and small`)
-    return [label, ...columns.map((values) => cellOf(measure, values))]
+    return [label, ...shown(columns).map((values) => cellOf(measure, [median(values)]))]
   })
   const caption =
-    `Backups of ${SOURCES_TITLE} to one node, one run (${results.machine}). ` +
+    `Backups of ${SOURCES_TITLE} to one node (${results.machine}). ` +
     '[Method and more rows](docs/reference/benchmarks.md#backups).'
-  const table = markdownOf(['workload', ...results.columns], body)
+  const table = markdownOf(['workload', ...shown(results.columns)], body)
   return `${table}\n\n${caption}`
 }

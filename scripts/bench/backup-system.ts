@@ -6,8 +6,7 @@ import { readdirSync, statSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { commonParent } from '@cairn/backup/internal'
-import type { BackupResults } from './backup-report.ts'
-import { LONG_COMMAND_MS, measureStep, type Tool } from './backup-tools.ts'
+import { type Bench, LONG_COMMAND_MS, measureStep, type Tool } from './backup-tools.ts'
 import { run } from './daemons.ts'
 
 export const METADATA_FLAGS = ['--owners', '--hard-links', '--xattrs']
@@ -19,9 +18,9 @@ const DIFFERENCES_SHOWN = 20
 export async function measureSystem(
   folders: readonly string[],
   scratch: string,
-  bench: { tools: readonly Tool[]; results: BackupResults }
+  { tools, results }: Pick<Bench, 'tools' | 'results'>
 ): Promise<string[]> {
-  const { tools, results } = bench
+  const bench = { tools, results, round: 0, inputs: folders }
   const lines = [`Input: ${describe(folders)}.`]
   console.error(lines[0])
   // The folders themselves are never written to, so the change is made in a further one.
@@ -35,7 +34,9 @@ export async function measureSystem(
   await writeFile(join(own, 'note'), 'second')
   await measureStep(bench, { time: 'one file changed', size: 'one file changed' }, backUp)
   const targetOf = (column: number): string => join(scratch, `restored-${column}`)
-  await measureStep(bench, { time: 'restore' }, (tool, column) => tool.restore(NAME, targetOf(column)))
+  await measureStep({ ...bench, inputs: [] }, { time: 'restore' }, (tool, column) =>
+    tool.restore(NAME, targetOf(column))
+  )
   for (const [column, tool] of tools.entries()) {
     const differences: string[] = []
     for (const path of paths) {

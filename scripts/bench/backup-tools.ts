@@ -70,13 +70,35 @@ export async function openRestic(folder: string, program: string): Promise<Tool>
   }
 }
 
+export interface Bench {
+  tools: readonly Tool[]
+  results: BackupResults
+  /** Every second round takes the tools in reverse order. */
+  round: number
+  /** The folders that the steps read. */
+  inputs: readonly string[]
+}
+
+export const inTurn = <T>(all: Iterable<T>, round: number): T[] =>
+  round % 2 === 0 ? [...all] : [...all].reverse()
+
+/**
+ * Reads folders into the page cache. A system may drop idle pages, so the first tool would otherwise read
+ * from the disk for all the others.
+ */
+export async function warmUp(folders: readonly string[]): Promise<void> {
+  const script = 'find "$@" -type f -readable -print0 | xargs -0 -r cat >/dev/null'
+  if (folders.length > 0) await run('sh', ['-c', script, 'sh', ...folders], {}, LONG_COMMAND_MS)
+}
+
 /** Runs a step with each tool in turn. `time` titles its times and memory, and `size` its bytes on disk. */
 export async function measureStep(
-  { tools, results }: { tools: readonly Tool[]; results: BackupResults },
+  { tools, results, round, inputs }: Bench,
   titles: { time: string; size?: string },
   action: (tool: Tool, column: number) => Promise<Usage>
 ): Promise<void> {
-  for (const [column, tool] of tools.entries()) {
+  for (const [column, tool] of inTurn(tools.entries(), round)) {
+    await warmUp([...inputs, tool.store])
     const [bytesBefore, cpuBefore] = [await bytesIn(tool.store), tool.daemons.cpuSeconds()]
     const startedMs = performance.now()
     const { cpuMs, peakBytes } = await action(tool, column)

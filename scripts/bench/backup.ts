@@ -5,7 +5,7 @@
  * README. `--earlier` adds the columns of another version, given by the entry point of its CLI. `--folders`
  * measures existing folders instead of the generated inputs. It needs GNU time, and `--folders` needs rsync.
  *
- * Run: npm run bench -- backup [--seeds 4] [--only random,dump,sources,small,laptop] [--scale 1]
+ * Run: npm run bench -- backup [--rounds 4] [--only random,dump,sources,small,laptop] [--scale 1]
  *   [--restic PATH] [--earlier PATH] [--docs]
  *   npm run bench -- backup --folders /usr,/opt
  */
@@ -30,7 +30,7 @@ import { argsOf } from './systems/cairn.ts'
 const SETTLE_MS = (await settlingTimeMs()) + 100
 
 const flags = flagsOf({
-  seeds: 4,
+  rounds: 4,
   only: undefined,
   scale: 1,
   restic: 'restic',
@@ -39,8 +39,8 @@ const flags = flagsOf({
   docs: false
 })
 if (!(flags.scale > 0 && flags.scale <= 1)) throw new Error('--scale must be above 0, and at most 1')
-if (flags.docs && (flags.scale !== 1 || (flags.only ?? flags.earlier ?? flags.folders) !== undefined))
-  throw new Error('--docs needs all inputs in full: omit --only, --scale, --earlier and --folders')
+if (flags.docs && (flags.scale !== 1 || (flags.only ?? flags.folders) !== undefined))
+  throw new Error('--docs needs all inputs in full: omit --only, --scale and --folders')
 const known = [...Object.keys(INPUTS), 'laptop']
 const names = flags.only?.split(',') ?? known
 if (!names.every((name) => known.includes(name))) throw new Error(`--only takes some of ${known}`)
@@ -73,10 +73,10 @@ try {
     })
   }
 } finally {
-  await rm(scratch, { recursive: true })
+  rmSync(scratch, { recursive: true }) // many times faster than a promise for each file
 }
-const hasRanges = flags.seeds > 1 && flags.folders === undefined
-const ranges = hasRanges ? ` Ranges are over ${flags.seeds} seeds, after their mean.` : ''
+const hasRanges = flags.rounds > 1 && flags.folders === undefined
+const ranges = hasRanges ? ` Ranges are over ${flags.rounds} rounds, after their median.` : ''
 const load = `The load average of the last 15 minutes was ${loadavg()[2]?.toFixed(1)}.`
 const report = [`Machine: ${results.machine}. ${load}${ranges}`, tablesOf(results), ...notes].join('\n\n')
 console.log(report)
@@ -86,27 +86,31 @@ if (flags.docs) {
   await writeSections(README, { backups: headlineOf(results) })
 }
 
-/** Writes the first seed of every input at the start, so that all settle in one wait. */
+/**
+ * Writes the inputs of all rounds at the start, so that they settle in one wait, which the laptop's rows use.
+ * Nothing is removed before the end: on ext4, files are slower to create beside freshly deleted ones.
+ */
 async function measureInputs(): Promise<void> {
   const local = names.filter((name) => name !== 'laptop')
-  for (const name of local) await writeInput(name, 0)
+  const rounds = Array.from({ length: flags.rounds }, (_, round) => round)
+  for (const name of local) for (const round of rounds) await writeInput(name, round)
   const settledMs = performance.now() + SETTLE_MS
   if (names.includes('laptop')) await measureLaptop()
-  for (const name of local) {
-    const leftMs = settledMs - performance.now()
-    if (leftMs > 0) console.error(`waiting ${Math.round(leftMs / 1_000)} s for the files to settle`)
-    await wait(Math.max(0, leftMs))
-    await withTools((tools, folder) => measure(name, tools, folder))
-  }
+  const leftMs = local.length === 0 ? 0 : settledMs - performance.now()
+  if (leftMs > 0) console.error(`waiting ${Math.round(leftMs / 1_000)} s for the files to settle`)
+  await wait(Math.max(0, leftMs))
+  for (const name of local)
+    for (const round of rounds) await withTools((tools, folder) => measure(name, round, tools, folder))
 }
 
-function inputFolder(name: string, seed: number): string {
-  return join(scratch, name, `input-${seed}`)
+function inputFolder(name: string, round: number): string {
+  return join(scratch, name, `input-${round}`)
 }
 
-async function writeInput(name: string, seed: number): Promise<void> {
-  await mkdir(inputFolder(name, seed), { recursive: true })
-  await INPUTS[name]?.write(inputFolder(name, seed), seed, flags.scale)
+/** The round is the seed. */
+async function writeInput(name: string, round: number): Promise<void> {
+  await mkdir(inputFolder(name, round), { recursive: true })
+  await INPUTS[name]?.write(inputFolder(name, round), round, flags.scale)
 }
 
 /** Gives `use` one tool for each column, and an empty folder. */
@@ -119,7 +123,6 @@ async function withTools(use: (tools: Tool[], folder: string) => Promise<void>):
     await use(tools, folder)
   } finally {
     for (const { daemons } of tools) await daemons.close()
-    rmSync(folder, { recursive: true }) // many times faster than a promise for each file
   }
 }
 
@@ -140,31 +143,21 @@ async function measureLaptop(): Promise<void> {
   }
 }
 
-async function measure(name: string, tools: readonly Tool[], targets: string): Promise<void> {
-  const { title, change, isSeeded } = INPUTS[name] as Input
-  const bench = { tools, results }
-  for (let seed = 0; seed < (isSeeded ? flags.seeds : 1); seed++) {
-    const folder = inputFolder(name, seed)
-    const backUp = (tool: Tool) => tool.backUp(basename(folder), [folder])
-    if (seed > 0) await writeInput(name, seed)
-    for (const { daemons } of tools) await daemons.idle()
-    await measureStep(bench, { size: title, time: `${title}: first backup` }, backUp)
-    if (seed === 0) {
-      await measureStep(bench, { time: `${title}: unchanged` }, backUp)
-      const targetOf = (column: number): string => join(targets, `restored-${column}`)
-      await measureStep(bench, { time: `${title}: restore` }, (tool, column) =>
-        tool.restore(basename(folder), targetOf(column))
-      )
-      for (const [column, tool] of tools.entries())
-        await run('diff', [
-          '--recursive',
-          '--brief',
-          folder,
-          tool.restoredAt(targetOf(column), folder, folder)
-        ])
-    }
-    if (change === undefined) continue
-    await change.apply(folder)
-    await measureStep(bench, { size: change.title, time: change.title }, backUp)
-  }
+async function measure(name: string, round: number, tools: readonly Tool[], targets: string): Promise<void> {
+  const { title, change } = INPUTS[name] as Input
+  const folder = inputFolder(name, round)
+  const bench = { tools, results, round, inputs: [folder] }
+  const backUp = (tool: Tool) => tool.backUp(basename(folder), [folder])
+  const targetOf = (column: number): string => join(targets, `restored-${column}`)
+  for (const { daemons } of tools) await daemons.idle()
+  await measureStep(bench, { size: title, time: `${title}: first backup` }, backUp)
+  await measureStep(bench, { time: `${title}: unchanged` }, backUp)
+  await measureStep({ ...bench, inputs: [] }, { time: `${title}: restore` }, (tool, column) =>
+    tool.restore(basename(folder), targetOf(column))
+  )
+  for (const [column, tool] of tools.entries())
+    await run('diff', ['--recursive', '--brief', folder, tool.restoredAt(targetOf(column), folder, folder)])
+  if (change === undefined) return
+  await change.apply(folder)
+  await measureStep(bench, { size: change.title, time: change.title }, backUp)
 }
