@@ -56,6 +56,8 @@ export const S3_STEPS: Steps = {
     await s3.putBucketTagging({ Bucket, Tagging: { TagSet: [{ Key: 'a', Value: 'b' }] } })
     await s3.putBucketLifecycleConfiguration({ Bucket, LifecycleConfiguration: { Rules: [rule] } })
     await s3.putPublicAccessBlock({ Bucket, PublicAccessBlockConfiguration: { BlockPublicAcls: true } })
+    await s3.putBucketWebsite({ Bucket, WebsiteConfiguration: { IndexDocument: { Suffix: 'index.html' } } })
+    await s3.deleteBucketWebsite({ Bucket })
     await s3.deleteBucketCors({ Bucket })
     await s3.deleteBucketPolicy({ Bucket })
     await s3.deleteBucketTagging({ Bucket })

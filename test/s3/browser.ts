@@ -144,6 +144,41 @@ async function readsPublicObjects({ page, s3, endpoint, api }: Context): Promise
   assert.is(await page.evaluate(async (url) => (await fetch(url)).status, `${api.url}/v1/refs`), 403)
 }
 
+/** Chromium resolves every `NAME.localhost` to this machine. */
+async function showsWebsite({ page, s3, endpoint, api }: Context): Promise<void> {
+  const Body = '<script type="module">localStorage.title = "stored"; document.title = origin</script>'
+  await s3.putObject({ Bucket: 'site', Key: 'pages/index.html', Body, ContentType: 'text/html' })
+  await s3.putObject({ Bucket: 'closed', Key: 'open', Body: 'another bucket', ACL: 'public-read' })
+  await s3.putBucketWebsite({
+    Bucket: 'site',
+    WebsiteConfiguration: { IndexDocument: { Suffix: 'index.html' } }
+  })
+  await page.goto(api.url)
+  await page.evaluate(() => localStorage.setItem('of the web UI', 'secret'))
+  const site = endpoint.replace('127.0.0.1', 'site.localhost')
+  await page.goto(`${site}/pages`)
+  assert.equal([page.url(), await page.title()], [`${site}/pages/`, site])
+  assert.equal(await page.evaluate(() => Object.keys(localStorage)), ['title'])
+  const statusOf = (url: string, init: RequestInit = {}) =>
+    page.evaluate(
+      ([url, init]) =>
+        fetch(url, init).then(
+          ({ status }) => status,
+          () => 'blocked'
+        ),
+      [url, init] as const
+    )
+  assert.is(await statusOf('/closed/open'), 403)
+  assert.is(await statusOf(`${endpoint}/closed/open`), 'blocked')
+  const sameName = api.url.replace('127.0.0.1', 'site.localhost')
+  for (const url of [api.url, sameName]) assert.is(await statusOf(`${url}/v1/refs`), 403)
+  const headers = { authorization: `Bearer ${api.token}`, 'content-type': 'application/json' }
+  assert.is(await statusOf(`${api.url}/v1/s3/keys`, { method: 'POST', headers, body: '{}' }), 403)
+  // The path-style address may share the web UI's origin behind a proxy, so the same page gets none there.
+  await page.goto(`${endpoint}/site/pages/index.html`)
+  assert.is(await page.evaluate(() => origin), 'null')
+}
+
 /** Opens the bucket `site` through the HTTP API, as the web UI does. */
 async function openSite({ page, api }: Context): Promise<void> {
   const change = async (settings: object, token = api.token): Promise<number> => {
@@ -160,7 +195,7 @@ async function openSite({ page, api }: Context): Promise<void> {
       Statement: { Effect: 'Allow', Principal: '*', Action, Resource: 'arn:aws:s3:::site/p*' }
     })
   assert.is(await change({ cors }, 'wrong'), 401)
-  assert.is(await change({ policy: policyOf('s3:*') }), 400)
+  assert.is(await change({ policy: policyOf('s3:PutBucketPolicy') }), 400)
   assert.is(await change({ cors }), 200)
   assert.is(await change({ policy: policyOf('s3:GetObject') }), 200)
 }
@@ -174,6 +209,7 @@ test('a page uploads by PUT, in parts and by form, and shows only what is public
     await uploadsByPut(context)
     await uploadsByForm(context)
     await readsPublicObjects(context)
+    await showsWebsite(context)
   })
 })
 

@@ -20,7 +20,7 @@ const UNRELEASED: Readonly<Record<string, readonly string[]>> = {
     'RetentionRules',
     'StateInfo'
   ],
-  '@cairn/blocks': ['AbsentNode'],
+  '@cairn/blocks': ['AbsentNode', 'WebsiteSetting'],
   '@cairn/blocks/api': ['AbsentNode'],
   '@cairn/client': ['AbsentNode'],
   '@cairn/node': ['AbsentNode', 'UptimeReport'],

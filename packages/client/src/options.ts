@@ -164,7 +164,15 @@ const CALLS: Calls<Client> = {
   fsck: [0, { ...WITH_PROGRESS, repair: true }],
   importBucket: [
     1,
-    { ...WITH_PROGRESS, source: true, encrypt: true, delete: true, verify: true, onFinding: true }
+    {
+      ...WITH_PROGRESS,
+      source: true,
+      encrypt: true,
+      delete: true,
+      verify: true,
+      force: true,
+      onFinding: true
+    }
   ],
   usage: [0, SIGNAL],
   invite: [0, { ...SIGNAL, lifetimeMs: true, once: true }],

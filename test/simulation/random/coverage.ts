@@ -148,5 +148,6 @@ export const NEUTRAL: readonly string[] = [
   ...list('backup find, backup confirm, backup sample, store restore'),
   ...list(`PutBucketAcl, PutBucketCors, DeleteBucketCors, PutBucketPolicy, DeleteBucketPolicy,
     PutPublicAccessBlock, DeletePublicAccessBlock, PutBucketTagging, DeleteBucketTagging,
-    PutBucketEncryption, DeleteBucketEncryption, PutObjectAcl, PutObjectTagging, DeleteObjectTagging`)
+    PutBucketEncryption, DeleteBucketEncryption, PutObjectAcl, PutObjectTagging, DeleteObjectTagging,
+    PutBucketWebsite, DeleteBucketWebsite`)
 ]

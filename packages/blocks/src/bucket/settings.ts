@@ -28,6 +28,9 @@ export interface BucketSettings {
   readonly transitionMinimumSize?: 'varies_by_storage_class'
   /** As in MinIO, S3 clients may write `/KEY` for `KEY`. No stored key then begins with a slash. */
   readonly dropsLeadingSlashes?: true
+  readonly website?: WebsiteSetting
+  /** Further host names of the website. S3 clients cannot change them. */
+  readonly websiteDomains?: readonly string[]
   /** S3 encrypts new objects with the owner's key, unless they bring their own. */
   readonly defaultEncryption?: 'AES256'
   /** The endpoint that `cairn import` copied the bucket from. No API shows or changes it. */
@@ -41,6 +44,14 @@ export interface ObjectLockSetting {
     readonly days?: number
     readonly years?: number
   }
+}
+
+/** A website shows only the objects that a policy or an ACL makes public. */
+export interface WebsiteSetting {
+  /** The name of the object that answers for its folder. */
+  readonly indexDocument: string
+  /** The key of the object that is sent with status 403 and 404. */
+  readonly errorDocument?: string
 }
 
 export interface BucketQuota {

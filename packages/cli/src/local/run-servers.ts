@@ -114,6 +114,7 @@ export async function runServers(
       port: s3Port,
       ready,
       hostname: s3Domain[0] ?? common.hosts[0],
+      apiHosts: () => [...names, ...origins],
       bucketDefaults: s3Variables?.defaults,
       beforeCreateBucket: createKey,
       onRequest: log?.add,

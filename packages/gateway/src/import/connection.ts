@@ -45,6 +45,8 @@ export class SourceError extends Error {
 
 export interface SourceRequest {
   method?: 'HEAD' | 'OPTIONS'
+  /** The request names no bucket, as in ListBuckets. */
+  isService?: boolean
   /** Absent in a request to the bucket. */
   key?: string
   query?: Readonly<Record<string, string | undefined>>
@@ -80,12 +82,13 @@ export function connect(source: ImportSource, signal: AbortSignal, delayMs = FIR
   let hasAnswered = false
   let isMinio = false
 
-  const send = ({ method, key, query = {}, headers }: SourceRequest): Promise<IncomingMessage> => {
+  const send = ({ method, isService, key, query = {}, headers }: SourceRequest): Promise<IncomingMessage> => {
     const url = endpointOf(source, region)
     const pairs = Object.entries(query).flatMap(([name, value]) =>
       value === undefined ? [] : `${name}=${encode(value)}`
     )
-    const resource = `/${encode(source.bucket)}${key === undefined ? '' : `/${encode(key, '/')}`}`
+    const bucket = isService ? '' : encode(source.bucket)
+    const resource = `/${bucket}${key === undefined ? '' : `/${encode(key, '/')}`}`
     const path = url.pathname.replace(/\/$/, '') + resource + (pairs.length > 0 ? `?${pairs.join('&')}` : '')
     const unsigned = { service: 's3', region, method: method ?? 'GET', host: url.host, path }
     // A browser's preflight has no signature.

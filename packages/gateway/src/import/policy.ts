@@ -5,12 +5,8 @@
 import { escapeBucketName } from '../s3/address.ts'
 import { S3Error } from '../s3/errors.ts'
 import { type PolicyStatement, parseNewPolicy } from '../s3/policy-parser.ts'
-import { matchesWildcard } from '../s3/wildcard.ts'
 import type { Job } from './job.ts'
-
-type Fields = Record<string, unknown>
-
-const ARN = 'arn:aws:s3:::'
+import { asInMinio, type Fields } from './minio-policy.ts'
 
 /** Undefined if no statement remains. @throws S3Error MalformedPolicy */
 export async function translatePolicy(job: Job, source: string): Promise<string | undefined> {
@@ -30,16 +26,20 @@ export async function translatePolicy(job: Job, source: string): Promise<string 
       if (fields?.Effect !== 'Allow') throw parsed
       const why = parsed.message.replace('The policy was not stored. ', '')
       await report({ kind: 'omitted', message: `policy statement ${index + 1}: ${why}` })
-    } else if (!connection.isMinio()) {
-      statements.push(fields)
-      if (!parsed.hasPrincipal(undefined) || 'NotPrincipal' in fields)
-        notices.add('it names users, which Cairn takes for the ids of access keys')
-    } else if (parsed.hasPrincipal(undefined)) {
-      statements.push(asInMinio(fields, parsed, bucket))
-      if (parsed.effect === 'deny') notices.add('as in MinIO, a Deny applies only to requests without a key')
-    } else notices.add('MinIO ignores statements for named users, so they were left out')
-    if (!(parsed instanceof S3Error) && letsAnyoneWrite(parsed))
-      notices.add('as at the source, anyone may upload or delete')
+      continue
+    }
+    const isForUsers = !parsed.hasPrincipal(undefined) || 'NotPrincipal' in fields
+    const isMinio = connection.isMinio()
+    const translated = isMinio ? !isForUsers && asInMinio(fields, parsed) : fields
+    if (!translated) {
+      notices.add(`statement ${index + 1} has no effect in MinIO, so it was left out`)
+      continue
+    }
+    statements.push(translated)
+    if (isForUsers) notices.add('it names users, which Cairn takes for the ids of access keys')
+    if (isMinio && parsed.effect === 'deny')
+      notices.add('as in MinIO, a Deny applies only to requests without a key')
+    if (letsAnyoneWrite(parsed)) notices.add('as at the source, anyone may upload or delete')
   }
   for (const notice of notices) await report({ kind: 'notice', message: `policy: ${notice}` })
   if (statements.length === 0) return undefined
@@ -68,24 +68,4 @@ function parseStatement(fields: unknown, bucket: string): PolicyStatement | S3Er
 function letsAnyoneWrite({ effect, hasPrincipal, permissions }: PolicyStatement): boolean {
   const writes = permissions.has('s3:PutObject') || permissions.has('s3:DeleteObject')
   return effect === 'allow' && hasPrincipal(undefined) && writes
-}
-
-/** In MinIO a bucket's policy applies only to requests without a key, and `BUCKET/*` covers the bucket. */
-function asInMinio(
-  fields: Fields,
-  { effect, resources, permissions }: PolicyStatement,
-  bucket: string
-): Fields {
-  const covers = (path: string) => resources.some((pattern) => matchesWildcard(pattern, path))
-  const name = 'Resource' in fields ? 'Resource' : 'NotResource'
-  const isForBucket = [...permissions].some((permission) => permission.includes('Bucket'))
-  const widened =
-    isForBucket && covers(`${bucket}/`) && !covers(bucket)
-      ? { ...fields, [name]: [fields[name], ARN + bucket].flat() }
-      : fields
-  if (effect === 'allow') return widened
-  const conditions = (fields.Condition ?? {}) as Record<string, Fields>
-  // Another spelling than MinIO's, so that it replaces none of the source's conditions.
-  const StringEquals = { ...conditions.StringEquals, 'aws:PrincipalType': 'Anonymous' }
-  return { ...widened, Condition: { ...conditions, StringEquals } }
 }

@@ -3,7 +3,6 @@ import type { BucketSettings, LifecycleRule } from '@cairn/blocks'
 import { readObjectLock } from '../s3/bucket-versioning.ts'
 import { readCors } from '../s3/cors-rules.ts'
 import { checkLifecycle, readLifecycle } from '../s3/lifecycle-rules.ts'
-import { WEBSITE_ALTERNATIVE } from '../s3/refused-operations.ts'
 import { changeSettings } from '../s3/settings-change.ts'
 import { BUCKET_TAGS_MAX, readTags } from '../s3/tags.ts'
 import { childText, readXml, type XmlElement } from '../s3/xml.ts'
@@ -11,6 +10,7 @@ import { importAccess } from './access.ts'
 import { importLeadingSlashes, importServerCors } from './implicit-settings.ts'
 import { findingOf, type Job } from './job.ts'
 import { importSetting } from './setting.ts'
+import { importWebsite } from './website.ts'
 
 export type Protection = Pick<BucketSettings, 'versioning' | 'objectLock'>
 
@@ -19,8 +19,7 @@ const UNSUPPORTED = {
   encryption: { kind: 'notice', message: 'server-side encryption: the import decrypts; see --encrypt' },
   logging: { kind: 'omitted', message: "logging: use the node's access log" },
   notification: { kind: 'omitted', message: 'notification: Cairn sends none' },
-  replication: { kind: 'omitted', message: 'replication: Cairn replicates only within its network' },
-  website: { kind: 'omitted', message: `website: Cairn hosts none. ${WEBSITE_ALTERNATIVE}` }
+  replication: { kind: 'omitted', message: 'replication: Cairn replicates only within its network' }
 } as const
 
 /** They decide what is listed and copied, so a failure to read them ends the import. */
@@ -55,6 +54,7 @@ export async function importFirstSettings(job: Job, { versioning, objectLock }: 
   if (versioning !== undefined)
     await changeSettings(buckets, bucket, { versioning: 'enabled', ...(isLockNew && { objectLock: {} }) })
   await importAccess(job)
+  await importWebsite(job)
   await importCors(job)
   await importLeadingSlashes(job)
   await importSetting(job, 'tags', 'tagging', (body) => readTags(readXml(body), BUCKET_TAGS_MAX))

@@ -44,6 +44,8 @@ const FIELDS = {
     restrictPublicBuckets: z.boolean()
   }),
   dropsLeadingSlashes: z.literal(true).describe('S3 clients may write /KEY for KEY, as in MinIO'),
+  website: z.strictObject({ indexDocument: z.string(), errorDocument: z.string().exactOptional() }),
+  websiteDomains: texts.describe('further host names of the website'),
   tags,
   transitionMinimumSize: z.literal('varies_by_storage_class').describe('only returned to S3 clients'),
   lifecycle: z.array(

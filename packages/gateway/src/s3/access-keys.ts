@@ -18,6 +18,7 @@ import {
   isInMajority,
   type NodeClock
 } from '@cairn/node'
+import { canonicalBucket } from './address.ts'
 import { S3Error } from './errors.ts'
 import {
   type AccessKey,
@@ -29,7 +30,7 @@ import {
   type OwnerSealers,
   readKey
 } from './key-entries.ts'
-import { canonicalBucket, keyStatements, limitsOf } from './key-statements.ts'
+import { keyStatements, limitsOf } from './key-statements.ts'
 import { parseNewPolicy } from './policy-parser.ts'
 import type { Keys } from './signature-v4.ts'
 

@@ -10,7 +10,8 @@ export const PUBLIC_READ = 'public-read'
 /** Some clients send an empty header for "no ACL". */
 const PRIVATE = ['', 'private', 'bucket-owner-full-control', 'bucket-owner-read']
 export const ACL_ALTERNATIVE =
-  'The ACLs are private and public-read. For other access, use presigned URLs or `cairn s3 keys add --help`.'
+  'All objects have one owner, and the ACLs are private and public-read. For other access, use a bucket ' +
+  'policy, presigned URLs or `cairn s3 keys add --help`.'
 
 export function isPublicObject({ headers }: Pick<ObjectAttributes, 'headers'>): boolean {
   return headers?.[ACL_HEADER] === PUBLIC_READ

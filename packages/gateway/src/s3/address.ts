@@ -1,4 +1,5 @@
 /** Parsing of a request URL into bucket, key and query, and the URI encoding that S3 signatures use. */
+import { fromRefName, toRefName } from '@cairn/core'
 import { S3Error } from './errors.ts'
 
 /** The longest key, bytes of UTF-8. S3's own limit. */
@@ -58,6 +59,10 @@ function parseQuery(text: string): Address['query'] {
 export const escapeBucketName = (name: string): string => name.replaceAll('/', '%2F')
 export const unescapeBucketName = (escaped: string): string =>
   escaped.includes('%') ? escaped.replaceAll('%2F', '/') : escaped
+
+/** Several spellings open the same bucket, and a policy must see one. @throws CairnError BAD_NAME */
+export const canonicalName = (bucket: string): string => fromRefName(toRefName(bucket))
+export const canonicalBucket = (bucket: string): string => escapeBucketName(canonicalName(bucket))
 
 /** The first value of a query parameter. */
 export function queryValue({ query }: Pick<Address, 'query'>, name: string): string | undefined {

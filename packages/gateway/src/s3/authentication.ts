@@ -18,10 +18,13 @@ import {
 /** @throws S3Error if the request has a signature that is malformed, expired or wrong */
 export async function authenticate(request: Signable, keys: Keys, nowMs: number): Promise<Signed> {
   if (isVersion2(request)) return await verifyV2(request, keys, nowMs)
-  if (request.headers.authorization !== undefined || queryValue(request, 'X-Amz-Algorithm') !== undefined)
-    return await verifyV4(request, keys, nowMs)
+  if (isSigned(request)) return await verifyV4(request, keys, nowMs)
   const payload = headerText(request.headers, 'x-amz-content-sha256') ?? UNSIGNED
   return { access: ANONYMOUS, payload, chain: { next: noSignedChunks } }
+}
+
+export function isSigned(request: Signable): boolean {
+  return request.headers.authorization !== undefined || isPresigned(request)
 }
 
 /** Whether the signature is in the URL, and so is valid until a time. */

@@ -7,7 +7,7 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { isVersionId } from '@cairn/blocks'
 import { isHidden } from '@cairn/node/routes'
 import { ACL_HEADER, checkAcl, PUBLIC_READ } from './acl-header.ts'
-import { queryValue } from './address.ts'
+import { canonicalBucket, queryValue } from './address.ts'
 import { bucketDenials, bucketStatements } from './bucket-statements.ts'
 import { conditionValue } from './condition-keys.ts'
 import { negotiateEncryption } from './encryption.ts'
@@ -20,7 +20,7 @@ import {
   type Statement,
   type Verdict
 } from './evaluator.ts'
-import { canonicalBucket, keyStatements, limitsOf } from './key-statements.ts'
+import { keyStatements, limitsOf } from './key-statements.ts'
 import { withoutOverwrites } from './no-delete-keys.ts'
 import { FOR_VERSION, kindOf, type Permission, READING } from './permissions.ts'
 import type { S3Request } from './request.ts'

@@ -1,6 +1,6 @@
 /** The statements of an access key: those of its policy, or else its limits, compiled. */
-import { createLru, fromRefName, toRefName } from '@cairn/core'
-import { escapeBucketName } from './address.ts'
+import { createLru } from '@cairn/core'
+import { canonicalBucket } from './address.ts'
 import type { Condition, Statement } from './evaluator.ts'
 import { PERMISSION_KINDS, type PermissionKind, permissionsOf, READING } from './permissions.ts'
 import { parsePolicy } from './policy-parser.ts'
@@ -15,11 +15,6 @@ const POLICIES_MAX = 1_000
 
 const compiled = new WeakMap<Access, readonly Statement[]>()
 const policies = createLru<string, readonly Statement[]>({ max: POLICIES_MAX })
-
-/** Several spellings open the same bucket, and a policy must see one. @throws CairnError BAD_NAME */
-export function canonicalBucket(bucket: string): string {
-  return escapeBucketName(fromRefName(toRefName(bucket)))
-}
 
 export function keyStatements(access: Access): readonly Statement[] {
   let statements = compiled.get(access)

@@ -119,8 +119,8 @@ export function objectOf(
 /** The response headers that a `response-` query parameter overrides. */
 export const OVERRIDES = [...STORED_HEADERS, 'content-type']
 
-/** Answers GET and HEAD. */
-export async function getObject(request: S3Request): Promise<void> {
+/** Answers GET and HEAD. @param okStatus differs for the error document of a website */
+export async function getObject(request: S3Request, okStatus = 200): Promise<void> {
   const { s3, req, res } = request
   const stored = await requestedObject(request)
   const envelope = await envelopeOf(request, stored)
@@ -136,7 +136,8 @@ export async function getObject(request: S3Request): Promise<void> {
     res.end()
     return
   }
-  const { range, status, parts, number } = requestedBytes(request, object)
+  const { range, status: found, parts, number } = requestedBytes(request, object)
+  const status = found === 200 ? okStatus : found
   const isFullObject = range === undefined || range.end - range.start + 1 === object.size
   const checksum = headerOf(request, 'x-amz-checksum-mode')?.toUpperCase() === 'ENABLED'
   const headers = Object.assign(headersOf(object, checksum && isFullObject), lockHeaders(object))

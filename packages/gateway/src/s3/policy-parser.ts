@@ -2,9 +2,9 @@
  * Parser of IAM policies, for buckets and for access keys. It accepts only what the evaluator enforces, so a
  * policy is never stored with a part that would be ignored.
  *
- * A key's policy means what it means in MinIO, and a bucket's what it means in AWS. They differ in two ways.
- * For a key, `BUCKET/*` also covers the bucket itself, and a permission for objects also covers their
- * versions. The latter holds in every Deny too, because `?versionId=` would otherwise get around it.
+ * A key's policy means what it means in MinIO, and a bucket's what it means in AWS. So for a key,
+ * `BUCKET/*` also covers the bucket itself, GetObjectVersion includes GetObject, and a permission for objects
+ * also covers their versions. The last holds in every Deny too, or `?versionId=` would get around it.
  */
 import type { AccessRequest, Statement } from './evaluator.ts'
 import { hasRepeatedField, parseJson } from './json.ts'
@@ -71,7 +71,7 @@ function parseStatement(json: unknown, owner: PolicyOwner): PolicyStatement {
   const effect = Effect === 'Allow' ? 'allow' : 'deny'
   const hasPrincipal = owner === 'key' ? () => true : parsePrincipal(fields)
   const permissions = parseActions(fields, {
-    coversVersions: owner === 'key' || effect === 'deny',
+    isOfKey: owner === 'key',
     isForAnyone: owner === 'bucket' && effect === 'allow' && hasPrincipal(undefined)
   })
   // MinIO's admin actions have no resource.
@@ -110,17 +110,17 @@ function keyIdOf(principal: string): string {
 
 function parseActions(
   fields: Fields,
-  { coversVersions, isForAnyone }: { coversVersions: boolean; isForAnyone: boolean }
+  { isOfKey, isForAnyone }: { isOfKey: boolean; isForAnyone: boolean }
 ): Set<Permission> {
   const { json, isNegated } = eitherOf(fields, 'Action')
   const named = textsOf(json, 'Action').flatMap((action) => {
     const found = permissionsMatching(action) ?? refusePolicy(`There is no action ${quoted(action)}.`)
     if (isForAnyone && !isNegated && found.length > 0 && found.every((one) => NEVER_PUBLIC.includes(one)))
       refusePolicy(`It grants ${quoted(action)} to anyone. Name an access key as the Principal instead.`)
-    return found
+    return isOfKey && action === 's3:GetObjectVersion' ? [...found, 's3:GetObject' as const] : found
   })
   // What an Allow leaves out, it also leaves out for versions.
-  const withVersions = (isNegated ? fields.Effect === 'Allow' : coversVersions)
+  const withVersions = (isNegated ? fields.Effect === 'Allow' : isOfKey || fields.Effect === 'Deny')
     ? withRelated(named, FOR_VERSION)
     : named
   const all = isNegated ? PERMISSIONS.filter((one) => !withVersions.includes(one)) : withVersions

@@ -1,9 +1,5 @@
 /** S3 operations that Cairn refuses with NotImplemented, grouped by the alternative that the error names. */
 
-/** The file server is no alternative, because it serves every unencrypted bucket without a key. */
-export const WEBSITE_ALTERNATIVE =
-  'Make the bucket public with a bucket policy, and let a reverse proxy add the index and error pages.'
-
 export interface RefusedS3Operation {
   name: string
   /** As in `S3Operation`. */
@@ -13,7 +9,9 @@ export interface RefusedS3Operation {
 
 const GROUPS: readonly { alternative: string; routes: Readonly<Record<string, string>> }[] = [
   {
-    alternative: 'Control access with restricted keys: `cairn s3 keys add --help`.',
+    alternative:
+      'All objects have one owner. Control access with a bucket policy, or with restricted keys: ' +
+      '`cairn s3 keys add --help`.',
     routes: {
       CreateSession: 'GET /bucket?session',
       DeleteBucketOwnershipControls: 'DELETE /bucket?ownershipControls',
@@ -43,8 +41,10 @@ const GROUPS: readonly { alternative: string; routes: Readonly<Record<string, st
     }
   },
   {
-    alternative: WEBSITE_ALTERNATIVE,
-    routes: { DeleteBucketWebsite: 'DELETE /bucket?website', PutBucketWebsite: 'PUT /bucket?website' }
+    alternative:
+      'Cairn sends no webhooks. Follow the changes with `cairn ref watch NAME`, ' +
+      'or `bucket.watch()` of the library.',
+    routes: { PutBucketNotificationConfiguration: 'PUT /bucket?notification' }
   },
   {
     alternative: 'List the objects with ListObjectsV2.',
@@ -59,7 +59,6 @@ const GROUPS: readonly { alternative: string; routes: Readonly<Record<string, st
       GetBucketMetadataTableConfiguration: 'GET /bucket?metadataTable',
       ListBucketInventoryConfigurations: 'GET /bucket?inventory',
       PutBucketInventoryConfiguration: 'PUT /bucket?inventory',
-      PutBucketNotificationConfiguration: 'PUT /bucket?notification',
       UpdateBucketMetadataAnnotationTableConfiguration: 'PUT /bucket?metadataAnnotationTable',
       UpdateBucketMetadataInventoryTableConfiguration: 'PUT /bucket?metadataInventoryTable',
       UpdateBucketMetadataJournalTableConfiguration: 'PUT /bucket?metadataJournalTable'

@@ -82,6 +82,11 @@ export function refuseAdmin({ bucket, key, headers }: Signable): void {
   )
 }
 
+const S3_PARAMETERS = new Set(['x-id', ...SUBRESOURCES, ...S3_OPERATIONS.flatMap(({ query = [] }) => query)])
+
+/** Whether the query means something to S3, unlike that of a link to a page. */
+export const hasS3Query = ({ query }: Address): boolean => query.some(([name]) => S3_PARAMETERS.has(name))
+
 /** The name of the operation that a request means, even if it will be refused. */
 export function operationNameOf(request: Signable): string {
   return rowOf(request, routeOf(request))?.name ?? (request.method === 'OPTIONS' ? 'Preflight' : 'Unknown')

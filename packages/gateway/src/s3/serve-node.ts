@@ -19,6 +19,7 @@ export function serveS3OfNode(node: CairnNode, options: S3OfNodeOptions = {}): P
     files,
     buckets,
     keys: keyRingOf(node),
+    apiHosts: () => [...(options.apiHosts?.() ?? []), ...node.access.origins.list()],
     onRequest(record) {
       countRequest(node, record)
       if (record.accessKeyId !== undefined) node.credentials.recordUse(record.accessKeyId)

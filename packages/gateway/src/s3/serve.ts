@@ -12,10 +12,10 @@ import { trustedProxiesOf } from '../http/proxies.ts'
 import type { Readiness } from '../http/readiness.ts'
 import { disconnectSignal, sendBody } from '../http/streams.ts'
 import { type Address, parseAddress } from './address.ts'
-import { authenticate, isPresigned, watchKey } from './authentication.ts'
+import { authenticate, isPresigned, isSigned, watchKey } from './authentication.ts'
 import { type BucketDefaults, createWithDefaults } from './bucket-defaults.ts'
 import { answerPreflight, setCorsHeaders } from './cors.ts'
-import { type S3Error, toS3Error } from './errors.ts'
+import { S3Error, toS3Error } from './errors.ts'
 import { probeOf, sendHealth } from './health.ts'
 import { keepAliveIfImpatient } from './impatient-clients.ts'
 import { resolveKey } from './leading-slashes.ts'
@@ -25,13 +25,15 @@ import { sandboxResponse } from './public-sandbox.ts'
 import { createRecentUploads } from './recent-uploads.ts'
 import type { S3Backend, S3Request } from './request.ts'
 import { annotateRequest, type RecordSink, recordRequest } from './request-records.ts'
-import { isWrite, operationNameOf, operationOf, refuseAdmin, refuseWatch } from './routing.ts'
-import { shareSnapshot } from './shared-snapshot.ts'
+import { hasS3Query, isWrite, operationNameOf, operationOf, refuseAdmin, refuseWatch } from './routing.ts'
+import { shareSnapshot, type UnsignedRequest, unsignedSettings } from './shared-snapshot.ts'
 import { checkSignedRoute, isVersion2 } from './signature-v2.ts'
 import { ANONYMOUS, type Keys, type Signable } from './signature-v4.ts'
 import { withStaleReads } from './stale-reads.ts'
 import { refuseSts } from './sts.ts'
 import { bucketOfHost, type Hosts, refuseAmbiguous } from './virtual-hosts.ts'
+import { serveWebsite, WEBSITE_OPERATION } from './website.ts'
+import { createWebsiteFinder, type FindWebsite } from './website-domains.ts'
 import { element, errorDocument } from './xml.ts'
 
 /** Part copies that run at once, each with its share of upload memory, and those that wait. */
@@ -61,6 +63,8 @@ export interface ServeS3Options extends ListenOptions {
   region?: string
   /** Host names of this endpoint. `BUCKET.DOMAIN` addresses a bucket, as `BUCKET.localhost` always does. */
   domains?: readonly string[]
+  /** Further hosts and origins of the HTTP API. No website gets one by the name of its bucket. */
+  apiHosts?: () => readonly string[]
   /** The host name for the URL. The first domain by default. */
   hostname?: string
   /** Addresses or CIDR ranges of the reverse proxies whose X-Forwarded-For and X-Forwarded-Proto count. */
@@ -94,6 +98,7 @@ export type ServingS3 = Listening
 interface ServerState {
   s3: S3Backend
   hosts: Hosts
+  findWebsite: FindWebsite
   staleReads: boolean
   bound: BoundBuckets
   ready: Readiness | undefined
@@ -107,6 +112,7 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
   const { now = Date.now, encrypt, heartbeatMs = HEARTBEAT_MS } = options
   const onBug = options.onBug ?? ((error: unknown) => console.error(error))
   const releases = createReleases(onBug)
+  const domains = (options.domains ?? []).map(domainOf)
   const state: ServerState = {
     s3: {
       files,
@@ -124,7 +130,8 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
       recentUploads: createRecentUploads(),
       release: releases.release
     },
-    hosts: { domains: (options.domains ?? []).map(domainOf), isBucket: (name) => isBucket(buckets, name) },
+    hosts: { domains, isBucket: (name) => isBucket(buckets, name) },
+    findWebsite: createWebsiteFinder(buckets, { domains, apiHosts: options.apiHosts ?? (() => []) }),
     staleReads: options.staleReads === true,
     bound: createBoundBuckets(),
     ready: options.ready,
@@ -186,15 +193,16 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   const { method = 'GET', headers } = req
   const s3 = state.staleReads && !isWrite(method) ? withStaleReads(state.s3, res) : state.s3
   const signal = disconnectSignal(res)
-  const address = parseAddress(req.url ?? '/', await bucketOfHost(headers.host, hosts))
-  const probe = address.hostBucket === undefined ? probeOf(req) : undefined
+  let request = signableOf(req, await bucketOfHost(headers.host, hosts))
+  const probe = request.hostBucket === undefined ? probeOf(req) : undefined
   if (probe !== undefined) {
     annotateRequest(res, { operation: 'Health' })
     return sendHealth(res, probe === 'ready' ? state.ready : undefined)
   }
-  // No spread: V8 takes microseconds to add a property to a copied object.
-  const { path, bucket, key, query, hostBucket } = address
-  const request = { path, bucket, key, query, hostBucket, method, url: req.url, headers, lines: linesOf(req) }
+  const hasSignature = isSigned(request)
+  const siteBucket = hasSignature ? undefined : await state.findWebsite(headers.host, !!request.hostBucket)
+  if (siteBucket !== undefined) request = signableOf(req, siteBucket)
+  const { path, bucket, key, query, hostBucket } = request
   annotateRequest(res, { operation: operationNameOf(request), bucket, key })
   const { buckets, snapshot } = shareSnapshot(s3.buckets, bucket, {
     isRead: !isWrite(method),
@@ -203,23 +211,29 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   const unsigned = { bucket, req, res, signal, snapshot }
   if (method === 'OPTIONS') return await answerPreflight(unsigned)
   if (method === 'POST' && bucket === '') return refuseSts(res)
-  refuseWatch(request)
-  refuseAdmin(request)
+  const website = hasSignature
+    ? undefined
+    : await requestedWebsite(unsigned, request, siteBucket !== undefined)
+  if (website === undefined) {
+    refuseWatch(request)
+    refuseAdmin(request)
+  }
   await setCorsHeaders(unsigned)
   if (isPresigned(request)) await s3.clock?.check('tell whether the URL has expired')
   const signed = await authenticate(request, s3.keys, s3.now())
   watchKey(res, s3.keys, signed)
   annotateRequest(res, { accessKeyId: signed.accessKeyId })
-  const checkHost = async () => hostBucket ?? (await refuseAmbiguous(headers.host, address, hosts))
+  const checkHost = async () => hostBucket ?? (await refuseAmbiguous(headers.host, request, hosts))
   // That refusal names a bucket, which an anonymous client may learn only of public ones.
   if (signed.access !== ANONYMOUS) await checkHost()
-  copyQueryToHeaders(req, address, !isVersion2(request))
-  const operation = operationOf(request)
-  checkSignedRoute(request, operation)
-  const received: S3Request = {
+  const receivedAs = (
+    operation: S3Request['operation'],
+    key: string,
+    query: Address['query']
+  ): S3Request => ({
     path,
     bucket,
-    key: key.startsWith('/') ? await resolveKey(unsigned, key) : key,
+    key,
     query,
     hostBucket,
     req,
@@ -230,7 +244,12 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
     signed,
     operation,
     known: undefined
-  }
+  })
+  if (website !== undefined) return await serveWebsite(receivedAs(WEBSITE_OPERATION, key, []), website)
+  copyQueryToHeaders(req, request, !isVersion2(request))
+  const operation = operationOf(request)
+  checkSignedRoute(request, operation)
+  const received = receivedAs(operation, key.startsWith('/') ? await resolveKey(unsigned, key) : key, query)
   const authorized = operation.signedInBody ? received : await authorizeOptimistically(received, state.bound)
   if (signed.access === ANONYMOUS && !operation.signedInBody) {
     await checkHost()
@@ -243,6 +262,27 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   } finally {
     release()
   }
+}
+
+function signableOf(req: IncomingMessage, hostBucket: string | undefined): Signable {
+  const { method = 'GET', url, headers } = req
+  // No spread: V8 takes microseconds to add a property to a copied object.
+  const { path, bucket, key, query } = parseAddress(url ?? '/', hostBucket)
+  return { path, bucket, key, query, hostBucket, method, url, headers, lines: linesOf(req) }
+}
+
+/**
+ * The website that an unsigned request is for. `BUCKET.DOMAIN` also serves the S3 API, and a domain does not.
+ * @throws S3Error MethodNotAllowed, NoSuchWebsiteConfiguration
+ */
+async function requestedWebsite(unsigned: UnsignedRequest, request: Signable, isDomain: boolean) {
+  const isRead = !isWrite(request.method)
+  if (!isDomain && (request.hostBucket === undefined || !isRead || hasS3Query(request))) return undefined
+  if (!isRead) throw new S3Error('MethodNotAllowed', 'A website answers only GET and HEAD.')
+  const website = (await unsignedSettings(unsigned))?.website
+  if (website !== undefined) annotateRequest(unsigned.res, { operation: 'Website' })
+  else if (isDomain) throw new S3Error('NoSuchWebsiteConfiguration', 'There is no website at this host.')
+  return website
 }
 
 /** Undefined unless a header is repeated. */

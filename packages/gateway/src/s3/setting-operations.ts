@@ -12,6 +12,7 @@ import { type S3Request, sendEmpty, sendXml } from './request.ts'
 import { changeSettings, type SettingsChange } from './settings-change.ts'
 import { settingsOf } from './shared-snapshot.ts'
 import { BUCKET_TAGS_MAX, readTags, writeTags } from './tags.ts'
+import { readWebsite, writeWebsite } from './website-rules.ts'
 import { element, readXml, type XmlElement } from './xml.ts'
 import { rootFields } from './xml-fields.ts'
 
@@ -151,6 +152,16 @@ export const SETTING_OPERATIONS: readonly Row[] = [
       read: (request) => ({ transitionMinimumSize: readMinimumSize(request) }),
       write: minimumSizeHeaders
     }
+  }),
+  ...operationsOf({
+    field: 'website',
+    subresource: 'website',
+    names: namesOf('BucketWebsite'),
+    permissions: { get: 's3:GetBucketWebsite', put: 's3:PutBucketWebsite', delete: 's3:DeleteBucketWebsite' },
+    absent: 'NoSuchWebsiteConfiguration',
+    putStatus: 200,
+    parse: (body) => readWebsite(readXml(body)),
+    send: (request, website) => sendXml(request, 'WebsiteConfiguration', writeWebsite(website))
   }),
   ...operationsOf({
     field: 'tags',

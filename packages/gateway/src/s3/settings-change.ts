@@ -4,14 +4,16 @@ import type { BucketSettings } from '@cairn/blocks'
 import type { Buckets } from '@cairn/node'
 import { changedQuota } from '@cairn/node/routes'
 import { checkAcl } from './acl-header.ts'
+import { canonicalBucket, canonicalName } from './address.ts'
 import { checkProtection } from './bucket-protection.ts'
 import { isPublic } from './bucket-statements.ts'
 import { checkCors } from './cors-rules.ts'
 import { S3Error } from './errors.ts'
-import { canonicalBucket } from './key-statements.ts'
 import { checkLifecycle } from './lifecycle-rules.ts'
 import { parseNewPolicy } from './policy-parser.ts'
 import { BUCKET_TAGS_MAX, checkTags } from './tags.ts'
+import { checkDomains, indexDomains } from './website-domains.ts'
+import { checkWebsite } from './website-rules.ts'
 
 /** The settings to replace. Null removes one. */
 export type SettingsChange = { readonly [Name in keyof BucketSettings]?: BucketSettings[Name] | null }
@@ -23,12 +25,16 @@ export async function changeSettings(
   change: SettingsChange,
   onlyLimit?: 'bytes' | 'objects'
 ): Promise<BucketSettings> {
-  const { acl, cors, lifecycle, policy, tags } = change
+  const { acl, cors, lifecycle, policy, tags, website, websiteDomains } = change
   if (cors) checkCors(cors)
   if (lifecycle) checkLifecycle(lifecycle)
+  if (website) checkWebsite(website)
+  if (websiteDomains) await checkDomains(buckets, canonicalName(bucket), websiteDomains)
   if (tags) checkTags(Object.entries(tags), BUCKET_TAGS_MAX)
   const statements = typeof policy === 'string' ? parseNewPolicy(policy, canonicalBucket(bucket)) : []
-  return await buckets.updateSettings(bucket, (current) => {
+  let before: BucketSettings['websiteDomains']
+  const settings = await buckets.updateSettings(bucket, (current) => {
+    before = current.websiteDomains
     const quota = change.quota !== undefined && {
       quota: changedQuota(current.quota, change.quota, onlyLimit)
     }
@@ -40,4 +46,7 @@ export async function changeSettings(
       throw new S3Error('AccessDenied', "The bucket's public access block refuses public policies.")
     return next
   })
+  if (websiteDomains !== undefined)
+    await indexDomains(buckets, canonicalName(bucket), { before, after: settings.websiteDomains })
+  return settings
 }

@@ -44,6 +44,5 @@ export const FIXED_SETTING_OPERATIONS = [
   operation('GetBucketRequestPayment', 's3:GetBucketRequestPayment', 'requestPayment', {
     root: 'RequestPaymentConfiguration',
     content: element('Payer', 'BucketOwner')
-  }),
-  operation('GetBucketWebsite', 's3:GetBucketWebsite', 'website', 'NoSuchWebsiteConfiguration')
+  })
 ]

@@ -329,11 +329,14 @@ test(
     const Resource = 'arn:aws:s3:::photos/*'
     const policy = policyOf(
       { Action: 's3:GetObject', Resource },
-      { Action: 's3:ListBucket', Resource: 'arn:aws:s3:::photos' },
+      {
+        Action: 's3:ListBucket',
+        Resource: 'arn:aws:s3:::photos',
+        Condition: { Null: { 'aws:Referer': true } }
+      },
       { Action: 's3:DeleteObject', Resource, Condition: IN_VPC },
       { Action: 's3:PutObject', Resource, Principal: { AWS: 'READER' } },
-      { Effect: 'Deny', Action: 's3:GetObject', Resource: 'arn:aws:s3:::photos/closed' },
-      { Effect: 'Deny', Action: 's3:List*', Resource }
+      { Effect: 'Deny', Action: 's3:GetObjectVersion', Resource: 'arn:aws:s3:::photos/closed' }
     )
     pair.fault = (url, body, res) => {
       res.setHeader('server', 'MinIO')
@@ -345,8 +348,9 @@ test(
     assert.equal(
       findings.filter((text) => text.includes('policy')).map((text) => text.slice(0, 36)),
       [
-        'notice -: policy: MinIO ignores stat',
         'notice -: policy: as in MinIO, a Den',
+        'notice -: policy: statement 2 has no',
+        'notice -: policy: statement 4 has no',
         'omitted -: policy statement 3: It ha'
       ]
     )
@@ -362,6 +366,36 @@ test(
 )
 
 test(
+  "a website arrives, and only Garage's brings a policy and the other names of its bucket",
+  withPair(async (pair) => {
+    const WebsiteConfiguration = { IndexDocument: { Suffix: 'index.html' } }
+    await pair.source.owner.putBucketWebsite({ Bucket, WebsiteConfiguration })
+    await put(pair.source.owner, 'index.html')
+    await pair.run()
+    assert.equal(await settingsOf(pair.target), { website: { indexDocument: 'index.html' } })
+    const names = { photos: '1', 'www.example.org': '1', 'other.example.org': '2' }
+    const listed = Object.entries(names).map(
+      ([name, time]) => `<Bucket><Name>${name}</Name><CreationDate>${time}</CreationDate></Bucket>`
+    )
+    pair.fault = (url, body, res) => {
+      if (url === '/') return Buffer.from(`<Result><Buckets>${listed.join('')}</Buckets></Result>`)
+      if (!url.endsWith('?policy=')) return body
+      res.statusCode = 501
+      return Buffer.from(
+        '<Code>NotImplemented</Code><Message>Unimplemented action: GetBucketPolicy</Message>'
+      )
+    }
+    await pair.run()
+    assert.equal((await settingsOf(pair.target)).websiteDomains, ['www.example.org'])
+    const responses = await Promise.all(['/index.html', ''].map((path) => pair.target.anonymous(path)))
+    assert.equal(
+      responses.map(({ status }) => status),
+      [200, 403]
+    )
+  })
+)
+
+test(
   'settings and attributes that cannot be read or stored are listed, and the rest arrives',
   withPair(async (pair) => {
     for (const key of 'ab') await put(pair.source.owner, key)
@@ -372,7 +406,7 @@ test(
       'versioning=': '<Versioning><ExcludedPrefixes><Prefix>tmp/</Prefix></ExcludedPrefixes></Versioning>',
       'tagging=': '',
       'policy=': policyOf({ Effect: 'Deny', Action: 's3:*', Resource: '*', Condition: IN_VPC }),
-      'website=': '<WebsiteConfiguration><IndexDocument>index.html</IndexDocument></WebsiteConfiguration>',
+      'website=': '<WebsiteConfiguration><RoutingRules><RoutingRule/></RoutingRules></WebsiteConfiguration>',
       'lifecycle=': `<LifecycleConfiguration>${[
         rule('cold', '<Transition><Days>1</Days></Transition><Expiration><Days>9</Days></Expiration>'),
         rule('odd', '<DelMarkerExpiration><Days>1</Days></DelMarkerExpiration>')

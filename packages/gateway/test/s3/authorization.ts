@@ -48,7 +48,8 @@ const EXPECTED: readonly [allowed: readonly Principal[], operations: string][] =
   ],
   [
     ['full'],
-    `DeleteBucket PutBucketAcl PutBucketCors DeleteBucketCors PutBucketPolicy DeleteBucketPolicy
+    `PutBucketWebsite DeleteBucketWebsite
+     DeleteBucket PutBucketAcl PutBucketCors DeleteBucketCors PutBucketPolicy DeleteBucketPolicy
      PutBucketTagging DeleteBucketTagging PutBucketLifecycleConfiguration DeleteBucketLifecycle
      PutPublicAccessBlock DeletePublicAccessBlock PutBucketVersioning PutObjectLockConfiguration
      PutBucketEncryption DeleteBucketEncryption`

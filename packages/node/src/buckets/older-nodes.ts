@@ -1,9 +1,8 @@
 /** Guard of the settings that a node of 0.5.0 or earlier would ignore in a read. */
 import { hasDeny } from '@cairn/blocks/internal'
-import { CairnError, withoutFeatures } from '@cairn/core'
+import { CairnError } from '@cairn/core'
 import type { BucketSettings } from '../api/buckets.ts'
-
-const IGNORING_RELEASE = /^0\.([0-4]\.\d+|5\.0)$/
+import { olderReleaseAmong } from '../base/older-release.ts'
 
 /** Such a node would report that `/KEY` does not exist, list in spite of a Deny, or fail every write. */
 const FEATURES: Readonly<Record<string, (settings: BucketSettings) => boolean>> = {
@@ -18,7 +17,7 @@ const FEATURES: Readonly<Record<string, (settings: BucketSettings) => boolean>> 
  */
 export function checkOlderNodes(before: BucketSettings, after: BucketSettings, versions: string[]): void {
   const [added] = Object.entries(FEATURES).find(([, isOn]) => isOn(after) && !isOn(before)) ?? []
-  const older = versions.map(withoutFeatures).find((release) => IGNORING_RELEASE.test(release))
+  const older = olderReleaseAmong(versions)
   if (added === undefined || older === undefined) return
   const message = `a bucket cannot ${added} until every node is upgraded, and one runs ${older}`
   throw new CairnError('BAD_REQUEST', message, { hint: 'upgrade that node, and then try again' })
