@@ -24,7 +24,8 @@ const ATTRIBUTES = { mode: 0o644, mtime: { seconds: 1_700_000_000, nanoseconds: 
 const DIRECTORY = Symbol('empty directory')
 
 /** A string is the target of a symlink. */
-type Tree = Map<string, Buffer | string | typeof DIRECTORY>
+type Content = Buffer | string | typeof DIRECTORY
+type Tree = Map<string, Content>
 
 interface State {
   root: CID
@@ -40,7 +41,7 @@ const filesIn = (folder: string, count: number): [string, Buffer][] =>
 
 function sampleTree(): Tree {
   const large = (fill: string, length: number) => Buffer.alloc(length, fill)
-  return new Map([
+  return new Map<string, Content>([
     ['note', Buffer.from('first')],
     ['link', 'target'],
     ['a/empty', DIRECTORY],
@@ -53,7 +54,7 @@ function sampleTree(): Tree {
     ...filesIn('a/twin', 70),
     ...filesIn('b/twin', 70),
     ...Array.from({ length: 40 }, (_, i) => filesIn(`c/${i}`, 1 + i)).flat()
-  ] as const)
+  ])
 }
 
 async function update(tree: Tree, preserves: boolean, before?: State): Promise<State> {
