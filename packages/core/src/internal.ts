@@ -70,8 +70,8 @@ export {
   sleepingHolders,
   sleepingStoringMembers
 } from './placement/holders.ts'
+export { SKEW_MARGIN_MS } from './refs/expiry.ts'
 export { friendsView, needsFriendsConfiguration } from './refs/friends.ts'
-export { SKEW_MARGIN_MS } from './refs/gc.ts'
 export { knownEntry } from './refs/refs.ts'
 export {
   ACCEPTED_MARK,

@@ -1,8 +1,8 @@
 /** Schedule of the updates that no user asks for: new voters for idle refs, and unfinished creations. */
 import type { Holders } from '../placement/holders.ts'
 import { needsReconfiguration } from './configuration.ts'
+import { isUnlisted } from './expiry.ts'
 import { friendsView, needsFriendsConfiguration, serversOf } from './friends.ts'
-import { isUnlisted } from './gc.ts'
 import { canFinishHandover, pendingHandover } from './handover.ts'
 import { isListed } from './rules/directory.ts'
 import type { RefEntry } from './rules/entry.ts'

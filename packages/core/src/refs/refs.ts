@@ -23,17 +23,11 @@ import { directoryDeadline, nameDirectoryTick, onFindDirectory, onNoDirectory } 
 import type { DirectoryMessage } from './directory-messages.ts'
 import { createNameDirectory, type NameDirectory } from './directory-state.ts'
 import { eligibilityToList } from './eligibility.ts'
+import { isUnlisted, onRefGcMessage, setClock } from './expiry.ts'
+import { onForksClaimed } from './fork-claims.ts'
 import { friendsView, recordDowntime } from './friends.ts'
-import {
-  createRefGc,
-  isUnlisted,
-  onForksClaimed,
-  onRefCollected,
-  onRefGcMessage,
-  refGcDeadline,
-  refGcTick,
-  setClock
-} from './gc.ts'
+import { onRefCollected, refGcDeadline, refGcTick } from './gc.ts'
+import { createRefGc } from './gc-state.ts'
 import { startListing } from './listing.ts'
 import type { RefMessage } from './messages.ts'
 import { advanceUpdate, onRefused, onUpdatePersisted, onVote } from './proposer.ts'

@@ -11,18 +11,10 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { EARLIEST_TIME_MS } from '../../src/base/clock.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
-import {
-  createRefGc,
-  isUnlisted,
-  onForksClaimed,
-  onRefCollected,
-  onRefGcMessage,
-  type RefGc,
-  type RefGcAction,
-  refGcDeadline,
-  refGcTick,
-  setClock
-} from '../../src/refs/gc.ts'
+import { isUnlisted, onRefGcMessage, setClock } from '../../src/refs/expiry.ts'
+import { onForksClaimed } from '../../src/refs/fork-claims.ts'
+import { onRefCollected, refGcDeadline, refGcTick } from '../../src/refs/gc.ts'
+import { createRefGc, type RefGc, type RefGcAction } from '../../src/refs/gc-state.ts'
 import { applyRecords, createRefTable, ensureRef, type RefTable } from '../../src/refs/table.ts'
 import { become, holdersOf, peer } from '../support/data.ts'
 import { cryptoOf, NETWORK, OWNER, record, voted } from '../support/refs.ts'
