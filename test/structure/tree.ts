@@ -74,6 +74,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'quota',
     'files',
     'health',
+    'admin',
     'sleep',
     'claims',
     'names',
@@ -87,7 +88,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   gateway: ['http', 's3', 'import', 'web', 'routes'],
   client: ['nodes', 'download', 'encryption', 'names', 'upload', 'summary'],
   page: ['text', 'state', 'controls', 'browser', 'first-start', 'network', 'names', 'backups', 'sections'],
-  backup: ['api', 'progress', 'policy', 'caches', 'files', 'states', 'upload', 'restore', 'run'],
+  backup: ['api', 'progress', 'policy', 'caches', 'files', 'states', 'upload', 'restore', 'run', 'recovery'],
   cli: ['output', 'session', 'machine', 'local', 'commands'],
   simulator: ['engine', 'cluster', 'buckets', 'experiments', 'scenario', 'mutants']
 }

@@ -1,23 +1,25 @@
-/**
- * `cairn recover` and `cairn ref recover`: forced reconfiguration of names that have lost their quorum for
- * good, and the search for the data that was lost with it. A name that fails does not stop the others.
- */
-import type { Client, Damage, PeerInfo, Ref } from '@cairn/client'
+/** `cairn recover` and `cairn ref recover`: their options and output. `backup/src/recovery` has the steps. */
 import {
-  CairnError,
-  DIRECTORY_NAME,
-  fromRefName,
-  isClaimGroupName,
-  isTrashName,
-  KEYS_BUCKET
-} from '@cairn/core'
+  bypassVoters,
+  type Fallback,
+  fallBack,
+  hasLosses,
+  isTopLost,
+  offlineVoters,
+  onlineNodes,
+  type RecoveryEvent,
+  type RecoveryRow,
+  recoverNames,
+  votersToBypass
+} from '@cairn/backup/internal'
+import type { Client, Damage, PeerInfo, Ref } from '@cairn/client'
+import { CairnError, DIRECTORY_NAME, isClaimGroupName, isTrashName, KEYS_BUCKET } from '@cairn/core'
 import type { Command } from 'commander'
-import { damageText, dataLost, hasLosses, lostTopText, type Remedies } from '../output/damage.ts'
+import { damageText, dataLost, lostTopText, type Remedies } from '../output/damage.ts'
 import { operand, plural, quoted, safe } from '../output/format.ts'
 import { recoveryRiskText } from '../output/recovery-risk.ts'
 import { acknowledgedBy, refLine } from '../output/refs.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { type Fallback, fallBack, isTopLost } from './recover-fallback.ts'
 
 const LABELS = new Map([
   [KEYS_BUCKET, '(S3 keys)'],
@@ -60,85 +62,22 @@ function flagsOf(command: Command) {
   return { yes, discardRanges: discardLostRanges, accept: acceptLosses }
 }
 
-/** The state from which a name is recovered. */
-type LastKnown = Pick<Ref, 'name' | 'owner' | 'sequence' | 'root' | 'electorate'>
-
-/** Undefined if no committed record is known. The name's creation may be pending, and can be recovered. */
-function committedState(reading: Promise<Ref>): Promise<Ref | undefined> {
-  return reading.catch((error: unknown) => {
-    if (!CairnError.is(error, 'NOT_FOUND') && !CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
-    return undefined
-  })
-}
-
-/** The result for one name. */
-interface Row {
-  name: string
-  label?: string | undefined
-  readonly owner: string
-  readonly sequence: number
-  /** Names of the voters that are offline. */
-  readonly offline: readonly string[]
-  recovered: boolean
-  readonly root: Ref['root']
-  damage?: Damage
-  fallback?: Fallback | undefined
-  error?: CairnError
-}
-
-interface Recovery extends Pick<Session, 'out' | 'signal'>, Remedies {
+interface Output extends Pick<Session, 'out' | 'signal'>, Remedies {
   readonly client: Client
-  readonly owners: readonly string[]
-  readonly online: ReadonlySet<string>
-  /** By owner and name. */
-  readonly rows: Map<string, Row>
 }
 
 async function recover({ out, signal, ...session }: Session, command: Command): Promise<void> {
   const { yes, ...options } = flagsOf(command)
   const client = await session.firstClient()
-  const [owners, peers] = [await client.refs.owners(signal), await client.peers()]
-  const job: Recovery = {
-    out,
-    signal,
+  const host = {
     client,
-    owners,
-    online: onlineNodes(peers),
-    rows: new Map(),
-    discardRanges: options.discardRanges
+    reader: () => session.client(),
+    signal,
+    onEvent: (event: RecoveryEvent) => show(out, event)
   }
-  const lost = await withoutQuorum(job)
-  for (const { name, owner } of lost.filter((ref) => !owners.includes(ref.owner))) {
-    out.warn(
-      `${safe(name)} has no quorum and belongs to ${owner}. ` +
-        `With that key, run: cairn --key KEY ref recover ${operand(name)}`
-    )
-  }
-  const ours = lost.filter(({ owner }) => owners.includes(owner))
-  warnOfRisk(out, ours, peers)
-  if (yes) {
-    await recoverAll(job, ours)
-    await salvageAll(job, options)
-  } else for (const ref of ours) rowOf(job, ref)
-  const rows = [...job.rows.values()]
-  // The first client has no keys, so that it never needs a quorum to rule out an encrypted form of a name.
-  const reader = rows.length === 0 ? client : await session.client()
-  const readable = rows.length === 0 ? [] : await reader.refs.list({ all: true, signal })
-  const plainNames = new Map(readable.map(({ hiddenAs, name }) => [hiddenAs, name]))
-  for (const row of rows) row.name = plainNames.get(row.name) ?? row.name
-  for (const row of rows) {
-    const { name, damage } = row
-    if (damage === undefined) continue
-    await attempt(
-      job,
-      () => row,
-      async () => {
-        row.fallback = await fallBack({ client: reader, signal }, name, damage, options)
-      }
-    )
-  }
-  if (rows.some(({ damage, error }) => damage ?? error)) await labelPins({ ...job, client: reader }, rows)
-  await printRows({ ...job, client: reader }, rows)
+  const rows = await recoverNames(host, { ...options, isConfirmed: yes })
+  const job: Output = { out, signal, client, discardRanges: options.discardRanges }
+  await printRows({ ...job, client: rows.length === 0 ? client : await session.client() }, rows)
   if (yes) return conclude(job, rows)
   if (rows.length === 0) return reportAllQuorums(job)
   const offline = [...new Set(rows.flatMap((row) => row.offline))].join(', ')
@@ -147,8 +86,21 @@ async function recover({ out, signal, ...session }: Session, command: Command): 
   })
 }
 
+function show(out: Session['out'], event: RecoveryEvent): void {
+  if (event.type === 'planned') warnOfRisk(out, event.names, event.peers)
+  else if (event.type === 'recovering') out.live.show(() => `recovering ${labelOf(event.row)}`)
+  else if (event.type === 'searching')
+    out.live.show(() => `searching for lost blocks: name ${event.position} of ${event.count}`)
+  else {
+    out.warn(
+      `${safe(event.name)} has no quorum and belongs to ${event.owner}. ` +
+        `With that key, run: cairn --key KEY ref recover ${operand(event.name)}`
+    )
+  }
+}
+
 /** @throws CairnError DATA_LOST if the status reports a loss, which only `--yes` looks into */
-async function reportAllQuorums({ client, out }: Recovery): Promise<void> {
+async function reportAllQuorums({ client, out }: Output): Promise<void> {
   if ((await client.status()).verdict !== 'lost')
     return out.info('Nothing to recover. To search for lost blocks, add --yes.')
   throw new CairnError('DATA_LOST', 'no name lacks a quorum, but data is lost; nothing was changed', {
@@ -165,115 +117,13 @@ function warnOfRisk(
   if (risk !== undefined) out.warn(risk)
 }
 
-function onlineNodes(peers: readonly PeerInfo[]): Set<string> {
-  return new Set(peers.filter(({ state }) => state !== 'dead' && state !== 'left').map(({ id }) => id))
-}
-
-const offlineVoters = ({ electorate }: Pick<Ref, 'electorate'>, online: ReadonlySet<string>) =>
-  electorate.filter(({ peer }) => !online.has(peer))
-
-const idOf = ({ owner, name }: Pick<Ref, 'owner' | 'name'>): string => `${owner} ${name}`
-function titleOf({ name, label }: Row): string {
+function titleOf({ name, label }: RecoveryRow): string {
   if (isClaimGroupName(name)) return '(the states of a backup)'
   return label ?? LABELS.get(name) ?? (isTrashName(name) ? '(a trash entry)' : name)
 }
-const labelOf = (row: Row): string => safe(titleOf(row))
+const labelOf = (row: RecoveryRow): string => safe(titleOf(row))
 
-function rowOf({ rows, online }: Recovery, ref: LastKnown): Row {
-  const { name, owner, sequence, root } = ref
-  const offline = offlineVoters(ref, online).map((voter) => voter.name)
-  const row = rows.get(idOf(ref)) ?? { name, owner, sequence, root, offline, recovered: false }
-  rows.set(idOf(ref), row)
-  return row
-}
-
-/**
- * The directory comes first. The status knows it, removed names, unfinished creations, and voters that are
- * online but cannot vote. It leaves out pins, and reports only some hundred names.
- */
-async function withoutQuorum({ client, online, signal }: Recovery): Promise<LastKnown[]> {
-  const listed = new Map((await client.refs.list({ trusted: true, signal })).map((ref) => [idOf(ref), ref]))
-  const lost = new Map(
-    [...listed].filter(([, ref]) => 2 * offlineVoters(ref, online).length >= ref.electorate.length)
-  )
-  const unlisted: LastKnown[] = []
-  for (const { name: stored, owner, problem } of (await client.status()).nameProblems ?? []) {
-    if (problem !== 'no-quorum') continue
-    const name = fromRefName(stored)
-    const ref = listed.get(idOf({ owner, name }))
-    if (ref === undefined) {
-      const committed = await committedState(client.refs.get(name, { owner, signal }))
-      unlisted.push(committed ?? { name, owner, sequence: 0, root: undefined, electorate: [] })
-    } else lost.set(idOf(ref), ref)
-  }
-  return [...unlisted, ...lost.values()]
-}
-
-/** Runs one step for a name, and records its failure. */
-async function attempt(job: Recovery, row: () => Row, step: () => Promise<void>): Promise<void> {
-  try {
-    await step()
-  } catch (error) {
-    job.signal.throwIfAborted()
-    if (!CairnError.is(error)) throw error
-    row().error = error
-  }
-}
-
-async function recoverAll(job: Recovery, first: readonly LastKnown[]): Promise<void> {
-  const { client, out, owners, rows, signal } = job
-  // Offline nodes go first, so that the new configurations leave them out.
-  for (const id of new Set(first.flatMap((ref) => offlineVoters(ref, job.online).map(({ peer }) => peer)))) {
-    await client.forget(id).catch((error: unknown) => {
-      if (!CairnError.is(error, 'NOT_FOUND')) throw error // NOT_FOUND: it was forgotten earlier
-    })
-  }
-  for (let refs = first; refs.length > 0; ) {
-    for (const ref of refs) {
-      const row = rowOf(job, ref)
-      out.live.show(() => `recovering ${labelOf(row)}`)
-      await attempt(
-        job,
-        () => row,
-        async () => {
-          await client.refs.set(ref.name, 'same', { recover: true, signal })
-          row.recovered = true
-        }
-      )
-    }
-    // Removed names are only reported once their voters are forgotten. They could not be used again.
-    refs = (await withoutQuorum(job)).filter((ref) => owners.includes(ref.owner) && !rows.has(idOf(ref)))
-  }
-}
-
-/** A name can lose blocks and still have its quorum, so all are checked. */
-async function salvageAll(job: Recovery, options: Parameters<Client['salvage']>[1]): Promise<void> {
-  const { client, out, owners, rows, signal } = job
-  const refs = (await client.refs.list({ all: true, pins: true, signal })).filter(({ owner }) =>
-    owners.includes(owner)
-  )
-  for (const [i, ref] of refs.entries()) {
-    if (rows.get(idOf(ref))?.error !== undefined) continue
-    out.live.show(() => `searching for lost blocks: name ${i + 1} of ${refs.length}`)
-    await attempt(
-      job,
-      () => rowOf(job, ref),
-      async () => {
-        const damage = await client.salvage(ref, { ...options, signal })
-        if (hasLosses(damage)) rowOf(job, ref).damage = damage
-      }
-    )
-  }
-}
-
-/** A pin's ref is named by its CID, but users know its label. */
-async function labelPins({ client, signal }: Recovery, rows: readonly Row[]): Promise<void> {
-  const labels = new Map<string, string | undefined>()
-  for await (const { root, name } of client.pins.list({ signal })) labels.set(`${root.toV1()}`, name)
-  for (const row of rows) row.label = labels.get(row.name.replace(/~.*/, ''))
-}
-
-async function reportOf(job: Recovery, row: Row, damage: Damage): Promise<string> {
+async function reportOf(job: Output, row: RecoveryRow, damage: Damage): Promise<string> {
   const name = titleOf(row)
   if (row.fallback !== undefined) return lostTopText(name, row.fallback)
   // A bucket has a new root by now.
@@ -281,7 +131,7 @@ async function reportOf(job: Recovery, row: Row, damage: Damage): Promise<string
   return isUnreadable ? lostTopText(name) : damageText(name, damage, job)
 }
 
-async function printRows(job: Recovery, rows: readonly Row[]): Promise<void> {
+async function printRows(job: Output, rows: readonly RecoveryRow[]): Promise<void> {
   const { out } = job
   // A name that has only lost data is left out of the table of voters.
   const listed = rows.filter((row) => out.json || row.recovered || row.damage === undefined)
@@ -302,7 +152,7 @@ async function printRows(job: Recovery, rows: readonly Row[]): Promise<void> {
 }
 
 /** @throws the first failure of a name, or else DATA_LOST for a new loss */
-function conclude({ out, discardRanges }: Recovery, rows: readonly Row[]): void {
+function conclude({ out, discardRanges }: Output, rows: readonly RecoveryRow[]): void {
   const recovered = rows.filter((row) => row.recovered)
   const names = plural(recovered.filter(({ name }) => name !== DIRECTORY_NAME).length, 'name')
   const directory = recovered.some(({ name }) => name === DIRECTORY_NAME) ? ' and the directory of names' : ''
@@ -327,22 +177,6 @@ function conclude({ out, discardRanges }: Recovery, rows: readonly Row[]): void 
   if (recovered.length === 0) out.info(rows.length === 0 ? 'Nothing to recover.' : 'Nothing more to recover.')
 }
 
-/** The voters of a pending creation are unknown here. @throws NOT_FOUND if a quorum knows no such name */
-async function votersToBypass(
-  client: Client,
-  name: string,
-  signal: AbortSignal
-): Promise<Pick<Ref, 'electorate'>> {
-  const committed = await committedState(client.refs.get(name, { signal }))
-  if (committed !== undefined) return committed
-  try {
-    return await client.refs.get(name, { latest: true, signal })
-  } catch (error) {
-    if (!CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
-    return { electorate: [] }
-  }
-}
-
 export async function recoverRef(
   { out, signal, ...session }: Session,
   name: string,
@@ -361,13 +195,7 @@ export async function recoverRef(
       }
     )
   }
-  const found = await client.refs
-    .set(name, 'same', { recover: true, signal })
-    .catch(async (error: unknown) => {
-      // No online node has a record. Only a quorum can say that there is no such name.
-      if (CairnError.is(error, 'NOT_FOUND')) await client.refs.get(name, { latest: true, signal })
-      throw error
-    })
+  const found = await bypassVoters(client, name, signal)
   let damage: Damage | undefined
   let fallback: Fallback | undefined
   try {

@@ -1,6 +1,6 @@
 /** `cairn ref log|diff|rollback`: the history of a name. */
 
-import { blocksOf, diffTrees, find, parseNameAtState, resolveState } from '@cairn/backup/internal'
+import { blocksOf, diffTrees, digestsFor, find, parseNameAtState, resolveState } from '@cairn/backup/internal'
 import { parseStateTitle } from '@cairn/blocks/internal'
 import { type Client, type Pin, type RefState, rootsKept, splitOwner, type TrashEntry } from '@cairn/client'
 import { CairnError, DEDUP_KEY, isReplacedVersion, lastEdit } from '@cairn/core'
@@ -98,21 +98,6 @@ function rootBefore(found: RefState): string {
     throw new CairnError('NOT_FOUND', `${found.name} has no earlier state`, { hint })
   }
   return last.root.toString()
-}
-
-/**
- * A name lists its digest records in the order of its retained roots, and later puts drop the last. So the
- * record of the restored root moves to the front with it.
- */
-export function digestsFor(
-  now: Pick<RefState, 'root' | 'history' | 'keep' | 'metadata'>,
-  root: NonNullable<RefState['root']>
-): { metadata?: Record<string, string> } {
-  const records = now.metadata.digests?.split(' ') ?? []
-  const position = rootsKept(now).findIndex((retained) => retained.equals(root))
-  if (position < 1 || position >= records.length) return {}
-  const digests = [...records.splice(position, 1), ...records].join(' ')
-  return { metadata: { ...now.metadata, digests } }
 }
 
 async function trashOf(client: Client, ref: RefState, signal: AbortSignal): Promise<TrashEntry[]> {

@@ -51,8 +51,6 @@ export function lostTopText(name: string, fallback?: { state: string; isSet: boo
     : `${text}\n  to restore what is left of an earlier state: cairn get ${state}`
 }
 
-export const hasLosses = ({ blocks, objectCount }: Damage): boolean => blocks > 0 || objectCount > 0
-
 export function dataLost(
   names: readonly string[],
   damages: readonly Damage[],

@@ -3,12 +3,13 @@
  * The client does that, because only it can read encrypted folders, and sign with the user's own key.
  */
 
-import { blocksOf, find, statesOf } from '@cairn/backup/internal'
 import { parseCid, stat } from '@cairn/blocks'
 import { type Client, type Damage, rootsKept } from '@cairn/client'
 import { CairnError, isUnreadable } from '@cairn/core'
 import { SET_BACK_MARK, setBackMarkOf } from '@cairn/core/internal'
-import { digestsFor } from './ref-history.ts'
+import { blocksOf, find } from '../states/dag.ts'
+import { statesOf } from '../states/states.ts'
+import { digestsFor } from './digest-order.ts'
 
 export interface FallbackJob {
   readonly client: Client

@@ -1,0 +1,192 @@
+/**
+ * Recovery of a network: forced reconfiguration of the names that have lost their quorum for good, and then
+ * the search for the data that was lost with it. A name that fails does not stop the others.
+ */
+import type { Client, Damage, PeerInfo, Ref } from '@cairn/client'
+import { CairnError, fromRefName } from '@cairn/core'
+import { type Fallback, fallBack } from './fall-back.ts'
+import { committedState, offlineVoters, onlineNodes } from './voters.ts'
+
+/** The state from which a name is recovered. */
+type LastKnown = Pick<Ref, 'name' | 'owner' | 'sequence' | 'root' | 'electorate'>
+
+type SalvageOptions = { discardRanges: boolean; accept: boolean }
+
+/** The result for one name. */
+export interface RecoveryRow {
+  name: string
+  /** The title of a pin. */
+  label?: string | undefined
+  readonly owner: string
+  readonly sequence: number
+  /** Names of the voters that are offline. */
+  readonly offline: readonly string[]
+  recovered: boolean
+  readonly root: Ref['root']
+  damage?: Damage
+  fallback?: Fallback | undefined
+  error?: CairnError
+}
+
+export type RecoveryEvent =
+  /** A name without a quorum that only another key can recover. */
+  | { type: 'foreign-name'; name: string; owner: string }
+  /** Nothing has been changed yet. */
+  | { type: 'planned'; names: readonly LastKnown[]; peers: readonly PeerInfo[] }
+  | { type: 'recovering'; row: RecoveryRow }
+  | { type: 'searching'; position: number; count: number }
+
+export interface RecoveryHost {
+  /** A client without keys, which never needs a quorum to rule out an encrypted form of a name. */
+  readonly client: Client
+  /** A client with the user's keys. It is requested only if there is a row. */
+  reader(): Promise<Client>
+  readonly signal: AbortSignal
+  onEvent(event: RecoveryEvent): void
+}
+
+interface Recovery extends RecoveryHost {
+  readonly owners: readonly string[]
+  readonly online: ReadonlySet<string>
+  /** By owner and name. */
+  readonly rows: Map<string, RecoveryRow>
+}
+
+export const hasLosses = ({ blocks, objectCount }: Damage): boolean => blocks > 0 || objectCount > 0
+
+const idOf = ({ owner, name }: Pick<Ref, 'owner' | 'name'>): string => `${owner} ${name}`
+
+/** @param isConfirmed the offline voters are lost for good. Otherwise the names are only listed. */
+export async function recoverNames(
+  host: RecoveryHost,
+  { isConfirmed, ...options }: SalvageOptions & { isConfirmed: boolean }
+): Promise<RecoveryRow[]> {
+  const { client, signal } = host
+  const [owners, peers] = [await client.refs.owners(signal), await client.peers()]
+  const job: Recovery = { ...host, owners, online: onlineNodes(peers), rows: new Map() }
+  const lost = await withoutQuorum(job)
+  for (const { name, owner } of lost)
+    if (!owners.includes(owner)) host.onEvent({ type: 'foreign-name', name, owner })
+  const names = lost.filter(({ owner }) => owners.includes(owner))
+  host.onEvent({ type: 'planned', names, peers })
+  if (isConfirmed) {
+    await recoverAll(job, names)
+    await salvageAll(job, options)
+  } else for (const ref of names) rowOf(job, ref)
+  const rows = [...job.rows.values()]
+  if (rows.length > 0) await finishRows({ ...job, client: await host.reader() }, rows, options)
+  return rows
+}
+
+/** The steps that need the user's keys: the plain names, and the fallbacks to earlier states. */
+async function finishRows(job: Recovery, rows: readonly RecoveryRow[], options: SalvageOptions) {
+  const readable = await job.client.refs.list({ all: true, signal: job.signal })
+  const plainNames = new Map(readable.map(({ hiddenAs, name }) => [hiddenAs, name]))
+  for (const row of rows) row.name = plainNames.get(row.name) ?? row.name
+  for (const row of rows) {
+    const { name, damage } = row
+    if (damage === undefined) continue
+    await attempt(
+      job,
+      () => row,
+      async () => {
+        row.fallback = await fallBack(job, name, damage, options)
+      }
+    )
+  }
+  if (rows.some(({ damage, error }) => damage ?? error)) await labelPins(job, rows)
+}
+
+function rowOf({ rows, online }: Recovery, ref: LastKnown): RecoveryRow {
+  const { name, owner, sequence, root } = ref
+  const offline = offlineVoters(ref, online).map((voter) => voter.name)
+  const row = rows.get(idOf(ref)) ?? { name, owner, sequence, root, offline, recovered: false }
+  rows.set(idOf(ref), row)
+  return row
+}
+
+/**
+ * The directory comes first. The status knows it, removed names, unfinished creations, and voters that are
+ * online but cannot vote. It leaves out pins, and reports only some hundred names.
+ */
+async function withoutQuorum({ client, online, signal }: Recovery): Promise<LastKnown[]> {
+  const listed = new Map((await client.refs.list({ trusted: true, signal })).map((ref) => [idOf(ref), ref]))
+  const lost = new Map(
+    [...listed].filter(([, ref]) => 2 * offlineVoters(ref, online).length >= ref.electorate.length)
+  )
+  const unlisted: LastKnown[] = []
+  for (const { name: stored, owner, problem } of (await client.status()).nameProblems ?? []) {
+    if (problem !== 'no-quorum') continue
+    const name = fromRefName(stored)
+    const ref = listed.get(idOf({ owner, name }))
+    if (ref === undefined) {
+      const committed = await committedState(client.refs.get(name, { owner, signal }))
+      unlisted.push(committed ?? { name, owner, sequence: 0, root: undefined, electorate: [] })
+    } else lost.set(idOf(ref), ref)
+  }
+  return [...unlisted, ...lost.values()]
+}
+
+/** Runs one step for a name, and records its failure. */
+async function attempt(job: Recovery, row: () => RecoveryRow, step: () => Promise<void>): Promise<void> {
+  try {
+    await step()
+  } catch (error) {
+    job.signal.throwIfAborted()
+    if (!CairnError.is(error)) throw error
+    row().error = error
+  }
+}
+
+async function recoverAll(job: Recovery, first: readonly LastKnown[]): Promise<void> {
+  const { client, owners, rows, signal } = job
+  // Offline nodes go first, so that the new configurations leave them out.
+  for (const id of new Set(first.flatMap((ref) => offlineVoters(ref, job.online).map(({ peer }) => peer)))) {
+    await client.forget(id).catch((error: unknown) => {
+      if (!CairnError.is(error, 'NOT_FOUND')) throw error // NOT_FOUND: it was forgotten earlier
+    })
+  }
+  for (let refs = first; refs.length > 0; ) {
+    for (const ref of refs) {
+      const row = rowOf(job, ref)
+      job.onEvent({ type: 'recovering', row })
+      await attempt(
+        job,
+        () => row,
+        async () => {
+          await client.refs.set(ref.name, 'same', { recover: true, signal })
+          row.recovered = true
+        }
+      )
+    }
+    // Removed names are only reported once their voters are forgotten. They could not be used again.
+    refs = (await withoutQuorum(job)).filter((ref) => owners.includes(ref.owner) && !rows.has(idOf(ref)))
+  }
+}
+
+/** A name can lose blocks and still have its quorum, so all are checked. */
+async function salvageAll(job: Recovery, options: SalvageOptions): Promise<void> {
+  const { client, owners, rows, signal } = job
+  const refs = (await client.refs.list({ all: true, pins: true, signal })).filter(({ owner }) =>
+    owners.includes(owner)
+  )
+  for (const [i, ref] of refs.entries()) {
+    if (rows.get(idOf(ref))?.error !== undefined) continue
+    job.onEvent({ type: 'searching', position: i + 1, count: refs.length })
+    await attempt(
+      job,
+      () => rowOf(job, ref),
+      async () => {
+        const damage = await client.salvage(ref, { ...options, signal })
+        if (hasLosses(damage)) rowOf(job, ref).damage = damage
+      }
+    )
+  }
+}
+
+/** A pin's ref is named by its CID, but users know its label. */
+async function labelPins({ client, signal }: Recovery, rows: readonly RecoveryRow[]): Promise<void> {
+  const labels = new Map<string, string | undefined>()
+  for await (const { root, name } of client.pins.list({ signal })) labels.set(`${root.toV1()}`, name)
+  for (const row of rows) row.label = labels.get(row.name.replace(/~.*/, ''))
+}
