@@ -1,6 +1,5 @@
 /** Exports for Cairn's own packages, scripts and tests. They may change in any release. Browser-safe. */
 
-export { zipDateOf } from './download/zip-date.ts'
 export { BACKUP_RECORD, openBackupRecord } from './names/backup-record.ts'
 export { provenRoot, writerOf } from './names/put-metadata.ts'
 export {

@@ -1,6 +1,7 @@
 /** Zip archive of a folder that only the browser can decrypt. The node makes those of other folders. */
+
+import { zipDateOf } from '@cairn/blocks/internal'
 import type { Client } from '@cairn/client'
-import { zipDateOf } from '@cairn/client/internal'
 import { makeZip } from 'client-zip'
 
 /** @param target `CID/path`. The archive has no top-level folder, because unpacking tools create one */
