@@ -36,7 +36,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/buckets/settings.ts',
     'node/buckets/trash.ts',
     'node/cairn-node.ts',
-    'node/health/network-settings.ts',
+    'node/admin/network-settings.ts',
     'node/health/connectivity.ts',
     'node/health/damage-log.ts',
     'node/health/repair-forecasts.ts',

@@ -2,6 +2,7 @@
 
 import { cidOfKey } from '@cairn/blocks'
 import { type CoreAction, isBehindNat } from '@cairn/core'
+import { recordDeparture, updateForgotten } from './admin/forget.ts'
 import { asCairnError } from './base/errors.ts'
 import { listSlots, lookUp } from './blocks/anti-entropy.ts'
 import { makeChallenge, prove, reportFault } from './blocks/audits.ts'
@@ -9,7 +10,6 @@ import { collect, fetchClaims, forgetClaims, listTombstoned, lookUpClaims } from
 import { dropExpired, listOwned } from './blocks/lease-expiry.ts'
 import { listCopies, trimReplicas, verifyCopies } from './blocks/surplus-replicas.ts'
 import { logConnectivity } from './health/connectivity.ts'
-import { recordDeparture, updateForgotten } from './health/forget.ts'
 import { trackVisits } from './health/loss-token.ts'
 import { isolationText } from './health/status-text.ts'
 import type { CoreAnswer, Shell } from './shell/shell.ts'

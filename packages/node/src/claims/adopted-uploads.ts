@@ -1,7 +1,7 @@
 /** Lookup of the uploads on whose claims pins rely (`refs/rules/inherited-uploads.ts` in the core). */
 import { knowEveryPin, uploadsInUse } from '@cairn/core/internal'
 import { type AllPeersDeps, allPeers, knowsAllPeers } from '../health/all-peers.ts'
-import { offlineNodes } from '../health/forget.ts'
+import { offlineNodes } from '../shell/node-list.ts'
 import { onlineNodes } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 

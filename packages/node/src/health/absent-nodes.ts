@@ -2,8 +2,8 @@
 import type { AbsentNode } from '@cairn/blocks/api'
 import { type PeerId, stateAgeMs } from '@cairn/core'
 import { isAsleep } from '@cairn/core/internal'
+import { offlineNodes } from '../shell/node-list.ts'
 import type { Shell } from '../shell/shell.ts'
-import { offlineNodes } from './forget.ts'
 
 type AbsenceDeps = Pick<Shell, 'core' | 'home' | 'sleep' | 'nameOf'>
 

@@ -1,9 +1,9 @@
 /** The other nodes that may have a block, in the networks that know all their members. */
 import { type OtherNodes, otherNodes } from '../blocks/lost-blocks.ts'
 import { isAmongFriends } from '../home/network.ts'
+import { offlineNodes } from '../shell/node-list.ts'
 import { onlineNodes } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import { offlineNodes } from './forget.ts'
 
 export type AllPeersDeps = Pick<Shell, 'id' | 'core' | 'home' | 'network'>
 

@@ -5,13 +5,12 @@
  */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { NodeDisks } from '../api/disks.ts'
 import type { CairnNode } from '../api/node.ts'
 import { attempt } from '../base/errors.ts'
 import { readIfExists, writeAtomically } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'
+import { listedNodes } from '../shell/node-list.ts'
 import type { Shell } from '../shell/shell.ts'
-import { forgetNode, listedNodes } from './forget.ts'
 import { offlineDisks } from './local-faults.ts'
 
 const MARKER_FILE = 'possible-loss'
@@ -67,8 +66,8 @@ export function createLossMarker(shell: Pick<Shell, 'home' | 'losses' | 'log'>):
 
 /** The commands that may give up only copies. */
 export function withLossMarks(
-  shell: Parameters<typeof forgetNode>[0] & Pick<Shell, 'network' | 'refs'>,
-  disks: NodeDisks,
+  shell: Pick<Shell, 'core' | 'home' | 'nameOf' | 'network' | 'refs'>,
+  { disks, forget }: Pick<CairnNode, 'disks' | 'forget'>,
   { mark }: LossMarker
 ): Pick<CairnNode, 'disks' | 'forget'> {
   const markingIf = async <T>(dropsCopies: boolean, change: () => Promise<T>): Promise<T> => {
@@ -87,6 +86,6 @@ export function withLossMarks(
       add: async (disk) => markingIf(await hasOfflineCopies(), () => disks.add(disk)),
       drain: async (path, options) => markingIf(await hasOfflineCopies(), () => disks.drain(path, options))
     },
-    forget: (id) => markingIf(shell.network.replicas === 1, () => forgetNode(shell, id))
+    forget: (id) => markingIf(shell.network.replicas === 1, () => forget(id))
   }
 }

@@ -13,9 +13,9 @@ import { isAsleep, offersSpace, pathTo } from '@cairn/core/internal'
 import type { PeerInfo } from '../api/node.ts'
 import { auditOf } from '../blocks/audits.ts'
 import { NO_DISK_CAPACITY } from '../home/no-space.ts'
+import { listedNodes } from '../shell/node-list.ts'
 import type { Shell } from '../shell/shell.ts'
 import { lastSeenAgoMs } from './absent-nodes.ts'
-import { listedNodes } from './forget.ts'
 
 type PeerListDeps = Parameters<typeof auditOf>[0] &
   Parameters<typeof listedNodes>[0] &

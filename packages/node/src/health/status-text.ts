@@ -2,10 +2,10 @@
 import { counted, isOnline, type Member, members, type PeerId, repairPausedFor, takersIn } from '@cairn/core'
 import { isFullEverywhere, sleepingStoringMembers } from '@cairn/core/internal'
 import type { Verdict } from '../api/node.ts'
+import { offlineNodes } from '../shell/node-list.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 import { goneNodes, sleepingNodes } from './absent-nodes.ts'
-import { offlineNodes } from './forget.ts'
 
 export type StatusTextDeps = Pick<Shell, 'core' | 'home' | 'id' | 'nameOf' | 'network' | 'transport'>
 

@@ -7,7 +7,7 @@
 import { randomBytes } from 'node:crypto'
 import type { InviteLimits } from '@cairn/client'
 import { CairnError, INVITE_NAME_PREFIX, LIFETIME_MAX_MS, type PeerId } from '@cairn/core'
-import { privateNetworkOf } from '../health/expel.ts'
+import { privateNetworkOf } from '../admin/expel.ts'
 import { networkKeyOf } from '../home/claim-signer.ts'
 import { cryptoOf } from '../home/identity.ts'
 import { INVITE_ID_BYTES, type InviteTerms, inviteKeyOf } from '../home/invite-key.ts'

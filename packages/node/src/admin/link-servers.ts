@@ -8,8 +8,8 @@ import { bool, optional, type PeerId, struct, text } from '@cairn/core'
 import { type LinkServer, reachOf } from '@cairn/core/internal'
 import type { LinkAnnouncement, NodeLinkServers } from '../api/access.ts'
 import { isPublicAddress } from '../channels/public-addresses.ts'
+import { peersOf } from '../health/peer-list.ts'
 import { NO_CONTENT, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
-import { peersOf } from './peer-list.ts'
 
 type LinkServersDeps = QueryDeps & Parameters<typeof peersOf>[0]
 

@@ -13,6 +13,8 @@ import {
   type RosterPoll,
   revoke
 } from '@cairn/core'
+import { selectNodes } from '../health/node-selectors.ts'
+import { allNodes } from '../shell/node-list.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import {
   callNodes,
@@ -23,8 +25,6 @@ import {
   serveQuery
 } from '../shell/queries.ts'
 import type { PrivateNetwork, Shell } from '../shell/shell.ts'
-import { allNodes } from './forget.ts'
-import { selectNodes } from './node-selectors.ts'
 
 export type ExpelDeps = QueryDeps & Pick<Shell, 'home' | 'privateNetwork' | 'eventsProcessed'>
 

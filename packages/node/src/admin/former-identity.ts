@@ -3,9 +3,9 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
+import { allPeers } from '../health/all-peers.ts'
 import { FORMER_IDENTITY, formerIdentity } from '../home/replace-identity.ts'
 import type { Shell } from '../shell/shell.ts'
-import { allPeers } from './all-peers.ts'
 import { type ExpelDeps, privateNetworkOf, replaceSecret } from './expel.ts'
 
 /** The pause between attempts, ms. The first waits for the connections of a start. */

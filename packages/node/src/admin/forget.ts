@@ -1,5 +1,5 @@
 /**
- * The node list that users see, and `cairn forget`, which removes a dead node from it. In a private network
+ * `cairn forget`, which removes a dead node from the list that users see. In a private network
  * the list of forgotten nodes is sent to all online nodes, and exchanged on each new connection, so that it
  * also reaches those that were offline or join later. It also has the nodes that have left, which gossip
  * spreads for only a few days. An entry lasts until its node is online again.
@@ -13,7 +13,6 @@ import {
   list,
   type Member,
   members,
-  missedMembers,
   type PeerId,
   peerIdCodec,
   struct,
@@ -21,6 +20,7 @@ import {
 } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import { FORGOTTEN_MAX, type ForgottenMember } from '../home/forgotten.ts'
+import { listedNodes } from '../shell/node-list.ts'
 import { callNodes, privatePeers, type QueryDeps, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
@@ -28,17 +28,6 @@ type ForgetDeps = QueryDeps & Pick<Shell, 'home' | 'during' | 'sleep' | 'eventsP
 
 const listCodec = list(struct({ id: peerIdCodec, incarnation: varint }), FORGOTTEN_MAX)
 const EXCHANGE = { subject: 'forgotten-nodes', request: listCodec, response: listCodec }
-
-/** All known nodes, and those remembered from the last run, except the forgotten ones. */
-export function listedNodes(shell: Pick<Shell, 'core' | 'home' | 'nameOf'>): Member[] {
-  return allNodes(shell).filter((member) => !shell.home.forgotten.has(member))
-}
-
-/** Offline nodes that have neither left nor been forgotten. */
-export function offlineNodes({ core, home }: Pick<Shell, 'core' | 'home'>): PeerId[] {
-  const missed = missedMembers(core.membership).map(({ id }) => id)
-  return missed.filter((id) => !home.forgotten.has({ id, state: 'dead' }))
-}
 
 /** @throws CairnError NOT_FOUND, or BAD_REQUEST for a node that is online */
 export async function forgetNode(shell: ForgetDeps, id: PeerId): Promise<void> {
@@ -128,18 +117,4 @@ async function forgetHere(shell: ForgetDeps, lost: readonly ForgottenMember[]): 
   shell.dispatch({ type: 'ref-forget-nodes', ids: lost.map(({ id }) => id) })
   await shell.eventsProcessed()
   shell.sleep.review()
-}
-
-/** Includes the forgotten nodes. */
-export function allNodes({ core: { membership, roster }, nameOf }: Pick<Shell, 'core' | 'nameOf'>): Member[] {
-  const unknown = { incarnation: 0, capacity: 0, full: false, version: '', zone: undefined, http: undefined }
-  // Of a node that has not been seen since this node started, only the id and addresses are known.
-  // The roster may have more nodes than membership remembers. Names wait for them until they are forgotten.
-  const missed = new Map(missedMembers(membership).map(({ id, addresses }) => [id, addresses]))
-  const remembered = [...new Set([...missed.keys(), ...(roster?.nodes.keys() ?? [])])]
-    .filter((id) => id !== membership.self && !membership.table.known.has(id))
-    .map(
-      (id): Member => ({ ...unknown, id, addresses: missed.get(id) ?? [], name: nameOf(id), state: 'dead' })
-    )
-  return [...members(membership), ...remembered]
 }

@@ -16,11 +16,11 @@ import {
 } from '@cairn/core'
 import { sleepingStoringMembers } from '@cairn/core/internal'
 import type { LeaveOptions } from '../api/node.ts'
+import { titleOf } from '../health/name-status.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { inquire, type QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefName } from '../shell/subsystems.ts'
-import { titleOf } from './name-status.ts'
 
 type DecommissionDeps = QueryDeps & Pick<Shell, 'home' | 'refs' | 'summariesDelivered' | 'drained'>
 

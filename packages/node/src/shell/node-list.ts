@@ -1,0 +1,28 @@
+/** The nodes that users see: the members, and those that this node remembers or the roster names. */
+import { type Member, members, missedMembers, type PeerId } from '@cairn/core'
+import type { Shell } from './shell.ts'
+
+/** All known nodes, and those remembered from the last run, except the forgotten ones. */
+export function listedNodes(shell: Pick<Shell, 'core' | 'home' | 'nameOf'>): Member[] {
+  return allNodes(shell).filter((member) => !shell.home.forgotten.has(member))
+}
+
+/** Offline nodes that have neither left nor been forgotten. */
+export function offlineNodes({ core, home }: Pick<Shell, 'core' | 'home'>): PeerId[] {
+  const missed = missedMembers(core.membership).map(({ id }) => id)
+  return missed.filter((id) => !home.forgotten.has({ id, state: 'dead' }))
+}
+
+/** Includes the forgotten nodes. */
+export function allNodes({ core: { membership, roster }, nameOf }: Pick<Shell, 'core' | 'nameOf'>): Member[] {
+  const unknown = { incarnation: 0, capacity: 0, full: false, version: '', zone: undefined, http: undefined }
+  // Of a node that has not been seen since this node started, only the id and addresses are known.
+  // The roster may have more nodes than membership remembers. Names wait for them until they are forgotten.
+  const missed = new Map(missedMembers(membership).map(({ id, addresses }) => [id, addresses]))
+  const remembered = [...new Set([...missed.keys(), ...(roster?.nodes.keys() ?? [])])]
+    .filter((id) => id !== membership.self && !membership.table.known.has(id))
+    .map(
+      (id): Member => ({ ...unknown, id, addresses: missed.get(id) ?? [], name: nameOf(id), state: 'dead' })
+    )
+  return [...members(membership), ...remembered]
+}
