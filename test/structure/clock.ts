@@ -13,6 +13,7 @@ import { filesBelow, none, PACKAGES, textOf } from './tree.ts'
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'the length of a suspension, which the monotonic clock may leave out': ['node/blocks/attendance.ts'],
   'timestamps that are stored or sent': [
+    'blocks/text/zip-date.ts',
     'blocks/trash/batches.ts',
     'blocks/trash/restore.ts',
     'backup/run/dry-run.ts',
@@ -26,7 +27,6 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'gateway/routes/restore-version.ts',
     'gateway/s3/access-keys.ts',
     'gateway/web/serve.ts',
-    'gateway/web/zip.ts',
     'node/access/access-sync.ts',
     'node/buckets/buckets.ts',
     'node/buckets/committer.ts',
