@@ -69,15 +69,12 @@ interface Output extends Pick<Session, 'out' | 'signal'>, Remedies {
 async function recover({ out, signal, ...session }: Session, command: Command): Promise<void> {
   const { yes, ...options } = flagsOf(command)
   const client = await session.firstClient()
-  const host = {
-    client,
-    reader: () => session.client(),
-    signal,
-    onEvent: (event: RecoveryEvent) => show(out, event)
-  }
+  let withKeys: Promise<Client> | undefined
+  const reader = () => (withKeys ??= session.client())
+  const host = { client, reader, signal, onEvent: (event: RecoveryEvent) => show(out, event) }
   const rows = await recoverNames(host, { ...options, isConfirmed: yes })
   const job: Output = { out, signal, client, discardRanges: options.discardRanges }
-  await printRows({ ...job, client: rows.length === 0 ? client : await session.client() }, rows)
+  await printRows({ ...job, client: rows.length === 0 ? client : await reader() }, rows)
   if (yes) return conclude(job, rows)
   if (rows.length === 0) return reportAllQuorums(job)
   const offline = [...new Set(rows.flatMap((row) => row.offline))].join(', ')
