@@ -18,7 +18,7 @@ const TREE_COMMANDS = ['backup', 'restore', 'get', 'put']
 /** V8's semi-space size for them, bytes. By default it grows to 32 MiB and more. */
 const YOUNG_BYTES = 16 * 1024 * 1024
 /** A command with a smaller heap, such as one that moves a few large files, does not pay for the tuning. */
-const TUNED_HEAP_BYTES_MIN = 40 * 1024 * 1024
+const TUNED_HEAP_BYTES_MIN = 32 * 1024 * 1024
 
 /** Runs one command line and returns its exit code. */
 async function main(args: readonly string[]): Promise<number> {

@@ -35,7 +35,7 @@ const RANGED_FILES_MIN = 8
 const SLAB_BYTES = 8 * 1024
 const ACCESS_BYTES_MAX = 255
 /** The files that wait in all open directories, at about 1 kB each. A larger directory is packed again. */
-const WAITING_FILES_MAX = 32_768
+const WAITING_FILES_MAX = 8_192
 
 export interface PackerOptions {
   /** False for a leaf that is already stored in a block of its own. */

@@ -17,6 +17,7 @@ import {
   type StoredNodes
 } from '@cairn/blocks/internal'
 import type { CID } from 'multiformats/cid'
+import { createYielder } from '../nodes/wait.ts'
 import type { DecryptingReader } from './decrypting-reader.ts'
 
 /** Concurrent reads of a tree's nodes: one client batch. */
@@ -76,6 +77,10 @@ async function filesBelow(root: CID, getBlock: GetBlock, nodes?: StoredNodes): P
     })
     nodes?.add(cid, node, { plainBytes: bytes.length, targets })
   }
-  while (pending.length > 0) await Promise.all(pending.splice(-READS_MAX).map(visit))
+  const yieldIfDue = createYielder()
+  while (pending.length > 0) {
+    await Promise.all(pending.splice(-READS_MAX).map(visit))
+    await yieldIfDue()
+  }
   return files
 }

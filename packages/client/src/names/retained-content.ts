@@ -11,6 +11,7 @@ import { decodeLazy, encryptedFiles, type LazyCid } from '../encryption/file-map
 import type { Nodes } from '../nodes/nodes.ts'
 import { createTreeCacheFeed } from '../nodes/tree-cache-feed.ts'
 import type { Pin } from '../nodes/types.ts'
+import { createYielder } from '../nodes/wait.ts'
 import { checkTrees, countByStatus, readLossToken } from './copy-count.ts'
 import { intactBlocks, intactFiles, skippingUnreadable } from './intact-blocks.ts'
 import { provenRoot, putFacts } from './put-metadata.ts'
@@ -193,8 +194,9 @@ async function entriesBelow(
   { get, cache }: { get: GetBlock; cache: TreeCache | undefined }
 ): Promise<Set<string> | undefined> {
   const ids = new Set([idOfCid(root.bytes)])
+  const yieldIfDue = createYielder()
   let entries = 0
-  for (const pending: LazyCid[] = [root]; pending.length > 0; ) {
+  for (const pending: LazyCid[] = [root]; pending.length > 0; await yieldIfDue()) {
     const cids = pending
       .splice(-READS_MAX)
       .map(decodeLazy)
