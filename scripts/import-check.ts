@@ -8,8 +8,10 @@ import { spawn, spawnSync } from 'node:child_process'
 import { hash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
+import { get, type IncomingMessage } from 'node:http'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
 import { paginateListObjectsV2, S3 } from '@aws-sdk/client-s3'
 import { createDaemons, type Daemons, freePorts, run, until } from './bench/daemons.ts'
 import { isIsolated, isolated } from './bench/network.ts'
@@ -86,7 +88,11 @@ async function addHistory(s3: S3): Promise<void> {
     Action: 's3:GetObject',
     Resource: `arn:aws:s3:::${Bucket}/a*`
   }
-  await s3.putBucketPolicy({ Bucket, Policy: JSON.stringify({ Version: '2012-10-17', Statement: [grant] }) })
+  const Statement = [
+    { ...grant, Resource: [grant.Resource, `arn:aws:s3:::${Bucket}/small/*`] },
+    { ...grant, Effect: 'Deny', Resource: `arn:aws:s3:::${Bucket}/small/5*` }
+  ]
+  await s3.putBucketPolicy({ Bucket, Policy: JSON.stringify({ Version: '2012-10-17', Statement }) })
 }
 
 interface Listed {
@@ -134,7 +140,6 @@ async function describe(s3: S3, isVersioned: boolean): Promise<unknown[]> {
   const { Rules = [] } = await s3.getBucketLifecycleConfiguration({ Bucket })
   const cors = isVersioned ? [] : (await s3.getBucketCors({ Bucket })).CORSRules
   const settings = isVersioned && [
-    (await s3.getBucketPolicy({ Bucket })).Policy,
     (await s3.getBucketTagging({ Bucket })).TagSet,
     (await s3.getObjectLockConfiguration({ Bucket })).ObjectLockConfiguration
   ]
@@ -147,6 +152,41 @@ async function describe(s3: S3, isVersioned: boolean): Promise<unknown[]> {
   ]
 }
 
+const DOMAIN = 'www.example.org'
+const PAGES = { 'index.html': 'home', 'docs/index.html': 'docs', 'missing.html': 'sorry' }
+
+/** Makes the bucket a website with a domain, in Garage's way. */
+async function addWebsite(s3: S3, directory: string): Promise<void> {
+  for (const [key, body] of Object.entries(PAGES)) await put(s3, key, body)
+  const WebsiteConfiguration = {
+    IndexDocument: { Suffix: 'index.html' },
+    ErrorDocument: { Key: 'missing.html' }
+  }
+  await s3.putBucketWebsite({ Bucket, WebsiteConfiguration })
+  await run('garage', ['-c', join(directory, '0.toml'), 'bucket', 'alias', Bucket, DOMAIN])
+}
+
+/** The status and body of a request without a key. */
+async function getUnsigned(url: string, path: string, headers = {}): Promise<[number | undefined, string]> {
+  const [response] = (await once(get(url + path, { headers }), 'response')) as [IncomingMessage]
+  return [response.statusCode, await text(response)]
+}
+
+async function checkPublicAccess(source: string, copy: string, hasWebsite: boolean): Promise<void> {
+  if (hasWebsite) {
+    const pages = await Promise.all(
+      ['/', '/docs/', '/none'].map((path) => getUnsigned(copy, path, { host: DOMAIN }))
+    )
+    assert.deepEqual(pages.flat(), [200, 'home', 200, 'docs', 404, 'sorry'])
+  }
+  for (const path of hasWebsite ? [''] : ['', '/rich', '/small/4', '/small/5']) {
+    const [before, after] = await Promise.all(
+      [source, copy].map((url) => getUnsigned(url, `/${Bucket}${path}`))
+    )
+    assert.equal(after?.[0], before?.[0], path)
+  }
+}
+
 async function check(
   source: Endpoint,
   isVersioned: boolean,
@@ -156,6 +196,7 @@ async function check(
   const old = clientOf(source)
   const CORSRules = [{ AllowedOrigins: ['https://app.example'], AllowedMethods: ['GET', 'PUT'] }]
   await (isVersioned ? addHistory(old) : old.putBucketCors({ Bucket, CORSConfiguration: { CORSRules } }))
+  if (!isVersioned) await addWebsite(old, directory)
   await fill(old)
   const [port] = await freePorts(1)
   const none = join(directory, 'none')
@@ -203,6 +244,7 @@ async function check(
   assert.equal(await second.exit, 3)
   await startNode()
   await importAndCompare()
+  await checkPublicAccess(source.url, `http://127.0.0.1:${port}`, !isVersioned)
 
   await put(old, 'small/1', 'changed')
   await old.deleteObject({ Bucket, Key: 'small/2' })

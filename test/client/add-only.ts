@@ -167,6 +167,11 @@ async function checkRace({ node, guests }: Album): Promise<void> {
   )
   assert.equal(outcomes.toSorted(), ['FORBIDDEN', 'FORBIDDEN', 'FORBIDDEN', 'stored'])
   assert.is(await textOf(node, 'raced'), `of ${outcomes.indexOf('stored')}`)
+  const nested = guests.map((guest, i) => guest.bucket('our album').put(`nested${'/in'.repeat(i)}`, 'a'))
+  const refusals = (await Promise.allSettled(nested)).flatMap((one) =>
+    'reason' in one ? [one.reason.code] : []
+  )
+  assert.equal(refusals, Array(guests.length - 1).fill('FORBIDDEN'), 'one would hide the other')
 }
 
 async function checkVersions({ node, guests: [guest] }: Album): Promise<void> {

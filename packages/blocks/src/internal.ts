@@ -3,6 +3,7 @@
 export { hasBindingSettings, hasDeny } from './bucket/binding-settings.ts'
 export { differingKeys } from './bucket/diff.ts'
 export { checkReadableObject, isEncryptedByS3, WRAPPED_KEY_HEADER } from './bucket/object.ts'
+export { pathClashOf } from './bucket/path-clash.ts'
 export { CLAIM_GROUP_ENTRIES } from './dag/names.ts'
 export { isPacked } from './encryption/access.ts'
 export { type AccessTable, createAccessTable } from './encryption/access-table.ts'

@@ -14,6 +14,7 @@ import {
   type Retention
 } from './object.ts'
 import { checkLockEnabled, checkNewRetention, defaultRetention } from './object-lock.ts'
+import { pathClashOf } from './path-clash.ts'
 import { type Condition, failedCondition, type MadeChange } from './preconditions.ts'
 import { checkLeadingSlash, checkNoLeadingSlashes, checkSettingsChange } from './protection.ts'
 import { type BucketSettings, decodeSettings, SETTINGS_KEY } from './settings.ts'
@@ -205,6 +206,8 @@ function writeInternal({ entries, settings, counters }: Bucket, { key, object, b
 async function writeLatest(bucket: Bucket, change: RequestedChange, current: ObjectVersion | undefined) {
   const { entries, settings } = bucket
   const { key, bytes, imported, newVersionId } = change
+  const clash = change.preserve && change.object && (await pathClashOf(entries, key))
+  if (clash) throw preconditionFailed(key, clash)
   const floorMs = settings.lifecycle ? await dateFloorOf(entries) : 0
   const markerMs = imported && newVersionId ? impliedRank(newVersionId) : Math.max(floorMs, bucket.nowMs)
   const stamped = withDateFloor(change, floorMs).object

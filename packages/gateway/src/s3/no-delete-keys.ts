@@ -1,10 +1,17 @@
 /**
- * Limits of a key that cannot delete, beyond those of its statements: it must not destroy, publish or
+ * Limits of a key that cannot delete, beyond those of its statements: it must not destroy, hide, publish or
  * indefinitely lock what exists. Each write of an object carries the precondition that it destroys nothing,
  * so the commit itself refuses an overwrite, unless versioning retains the old object.
  */
 import { isDeepStrictEqual } from 'node:util'
-import { type BucketSettings, fingerprintOf, NULL_VERSION, type Retention } from '@cairn/blocks'
+import {
+  type BucketSettings,
+  fingerprintOf,
+  NULL_VERSION,
+  type Retention,
+  viewOfSnapshot
+} from '@cairn/blocks'
+import { pathClashOf } from '@cairn/blocks/internal'
 import { CairnError } from '@cairn/core'
 import type { Applied, Buckets, Change, ObjectAttributes, StoredObject } from '@cairn/node'
 import { isPublicObject } from './acl-header.ts'
@@ -30,6 +37,7 @@ export function withoutOverwrites(buckets: Buckets): Buckets {
         return await buckets.change(bucket, changes.map(guarded))
       } catch (error) {
         if (!CairnError.is(error, 'PRECONDITION_FAILED')) throw error
+        await refuseClash(buckets, bucket, changes)
         // A client that asked for a free key itself expects PreconditionFailed.
         const write = changes.find(
           (change) => isObject(change) && change.object && change.ifNoneMatch !== '*'
@@ -43,6 +51,15 @@ export function withoutOverwrites(buckets: Buckets): Buckets {
       }
     }
   }
+}
+
+/** Gives the reason if the commit has refused a key that would hide another. @throws S3Error AccessDenied */
+async function refuseClash(buckets: Buckets, bucket: string, changes: readonly Change[]): Promise<void> {
+  const { key } = changes.find((change) => isObject(change) && change.object) ?? {}
+  const clash = key && (await pathClashOf(viewOfSnapshot(await buckets.snapshot(bucket)), key))
+  if (!clash) return
+  const message = `This access key cannot add the object, because ${clash}, and one would hide the other.`
+  throw new S3Error('AccessDenied', `${message} Use another name.`, { Key: key })
 }
 
 function guarded(change: Change): Change {

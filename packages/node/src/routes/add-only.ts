@@ -2,7 +2,8 @@
  * Writes with a token that may only add to a bucket. Each carries the precondition that its key is free, so
  * the commit itself refuses an overwrite, also on a leader of an earlier release and when two uploads race.
  */
-import { dagBlocks, type GetBlock, stat } from '@cairn/blocks'
+import { dagBlocks, type GetBlock, stat, viewOfSnapshot } from '@cairn/blocks'
+import { pathClashOf } from '@cairn/blocks/internal'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Buckets, Change } from '../api/index.ts'
@@ -37,6 +38,7 @@ export async function addObject(buckets: Buckets, bucket: string, change: Change
     await changeObject(buckets, bucket, { ...change, ifNoneMatch: '*', preserve: true })
   } catch (error) {
     if (!CairnError.is(error, 'PRECONDITION_FAILED')) throw error
+    await refuseHiding(buckets, bucket, key)
     // The commit's own message has the ETag, which this token may have no right to read.
     const hint = 'use another key'
     if (ifNoneMatch !== undefined)
@@ -50,8 +52,8 @@ export async function addObject(buckets: Buckets, bucket: string, change: Change
 }
 
 /**
- * A download has the file `a` or the folder `a/`, so a key must not pass through a file or be a folder.
- * The commit does not check that, but a race can only hide an object that was added at the same time.
+ * The commit refuses a clash too, also between uploads that race. This check gives the reason, and covers a
+ * leader of 0.5.0 or earlier.
  */
 async function refuseHiding(buckets: Buckets, bucket: string, key: string): Promise<void> {
   const snapshot = await buckets.snapshot(bucket).catch((error: unknown) => {
@@ -59,14 +61,8 @@ async function refuseHiding(buckets: Buckets, bucket: string, key: string): Prom
   })
   if (snapshot === undefined) return
   if (await snapshot.isOneFile?.()) throw refusal(bucket, 'not turn that file into a bucket')
-  const hint = 'use another key'
-  for (const { index } of key.matchAll(/\//g)) {
-    if (index > 0 && (await snapshot.get(key.slice(0, index))) !== undefined)
-      throw refusal(bucket, `not add ${JSON.stringify(key)}, because a part of its path is a file`, hint)
-  }
-  const isFolder =
-    !key.endsWith('/') && (await snapshot.page({ prefix: `${key}/`, limit: 1 })).entries.length > 0
-  if (isFolder) throw refusal(bucket, `not add ${JSON.stringify(key)}, which is a folder`, hint)
+  const clash = await pathClashOf(viewOfSnapshot(snapshot), key)
+  if (clash) throw refusal(bucket, `not add ${JSON.stringify(key)}, because ${clash}`, 'use another key')
 }
 
 function refusal(bucket: string, what: string, hint = `use a token that may name:${bucket}`): CairnError {
