@@ -8,7 +8,7 @@ import { onSubmit, useAction, useLoaded } from '../controls/action.tsx'
 import { confirmed, Dialog } from '../controls/dialog.tsx'
 import { IconButton } from '../controls/menu.tsx'
 import { api, bucketPath } from '../state/api.ts'
-import { lifecycleText, publicReadPolicy } from '../text/bucket-settings.ts'
+import { isPublic, lifecycleText, withoutPublicAccess, withPublicRead } from '../text/bucket-settings.ts'
 import { printable } from '../text/printable.ts'
 
 type SettingsChange = { [Name in keyof BucketSettings]?: BucketSettings[Name] | null }
@@ -74,22 +74,22 @@ function Switch(props: { title: string; state: string; action: string; effect: s
   )
 }
 
-function PublicAccess({ bucket, settings: { policy, acl }, save }: Props) {
-  return (policy ?? acl) === undefined ? (
+function PublicAccess({ bucket, settings, save }: Props) {
+  return !isPublic(settings) ? (
     <Switch
       title="Access"
       state="Private: every request needs a key."
       action="Make public"
       effect={`Anyone who reaches the S3 port can then read every object in ${bucket}, without a key.`}
-      change={() => save({ policy: publicReadPolicy(bucket) })}
+      change={() => save({ policy: withPublicRead(settings.policy, bucket) })}
     />
   ) : (
     <Switch
       title="Access"
       state="Public: a policy or an ACL allows requests without a key."
       action="Make private"
-      effect="The policy and the public ACL are removed. Objects with their own public ACL stay readable."
-      change={() => save({ policy: null, acl: null })}
+      effect="The bucket's grants to anyone are removed. Objects with their own public ACL stay readable."
+      change={() => save({ policy: withoutPublicAccess(settings.policy), acl: null })}
     />
   )
 }

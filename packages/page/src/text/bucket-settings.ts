@@ -2,30 +2,48 @@
 import type { BucketSettings, LifecycleRule } from '@cairn/blocks'
 import { counted, sized } from '@cairn/core'
 
-/** The policy that lets anyone read a bucket's objects, but not list them. */
-export function publicReadPolicy(bucket: string): string {
-  const statement = {
-    Effect: 'Allow',
-    Principal: '*',
-    Action: 's3:GetObject',
-    Resource: `arn:aws:s3:::${bucket}/*`
-  }
-  return JSON.stringify({ Version: '2012-10-17', Statement: [statement] })
+interface Statement {
+  Effect?: string
+  Principal?: string | { AWS?: string | string[] }
 }
 
-export function settingsSummary({
-  quota,
-  policy,
-  acl,
-  versioning,
-  objectLock,
-  cors,
-  lifecycle
-}: BucketSettings) {
+/** The node stores only policies that it can parse. */
+const statementsOf = (policy = '{}'): Statement[] => [JSON.parse(policy).Statement ?? []].flat()
+
+function isForAnyone({ Effect, Principal }: Statement): boolean {
+  return (
+    Effect === 'Allow' && [typeof Principal === 'object' ? Principal.AWS : Principal].flat().includes('*')
+  )
+}
+
+const policyOf = (Statement: object[]): string => JSON.stringify({ Version: '2012-10-17', Statement })
+
+export function isPublic({ policy, acl }: BucketSettings): boolean {
+  return acl !== undefined || statementsOf(policy).some(isForAnyone)
+}
+
+/** Lets anyone read the bucket's objects, but not list them. The policy's other statements stay. */
+export function withPublicRead(policy: string | undefined, bucket: string): string {
+  const Resource = `arn:aws:s3:::${bucket}/*`
+  return policyOf([
+    ...statementsOf(policy),
+    { Effect: 'Allow', Principal: '*', Action: 's3:GetObject', Resource }
+  ])
+}
+
+/** Every Deny stays, and so do the grants to access keys. Null if nothing does. */
+export function withoutPublicAccess(policy: string | undefined): string | null {
+  const others = statementsOf(policy).filter((statement) => !isForAnyone(statement))
+  return others.length === 0 ? null : policyOf(others)
+}
+
+export function settingsSummary(settings: BucketSettings) {
+  const { quota, policy, website, versioning, objectLock, cors, lifecycle } = settings
   return [
     quota?.bytes !== undefined && `quota ${sized(quota.bytes)}`,
     quota?.objects !== undefined && `at most ${counted(quota.objects, 'object')}`,
-    (policy ?? acl) !== undefined && 'public access',
+    isPublic(settings) ? 'public access' : policy && 'policy',
+    website && 'website',
     versioning && `versioning ${versioning}`,
     objectLock && 'object lock',
     cors && 'CORS',
