@@ -1,6 +1,6 @@
 /** `node:net` on simulated sockets: dialling and listening, for IPv4. */
 import { EventEmitter } from 'node:events'
-import { isIP, isIPv4, isIPv6 } from 'node:net'
+import { BlockList, isIP, isIPv4, isIPv6 } from 'node:net'
 import { errnoError, later, type Process } from './machine.ts'
 import {
   areApart,
@@ -150,6 +150,7 @@ export function asServer<T extends EventEmitter>(
 export function netOf(process: Process) {
   type OnConnection = (socket: Socket) => void
   return {
+    BlockList,
     isIP,
     isIPv4,
     isIPv6,
