@@ -19,8 +19,11 @@ export interface BucketSettings {
   readonly cors?: readonly CorsRule[]
   /** An S3 bucket policy, as the JSON text that was given. */
   readonly policy?: string
-  /** As in S3, it lets anyone list the bucket. Objects are made readable by their own ACL or by `policy`. */
-  readonly acl?: 'public-read'
+  /**
+   * As in S3, both let anyone list the bucket, and the second also upload and delete. Objects are made
+   * readable by their own ACL or by `policy`.
+   */
+  readonly acl?: 'public-read' | 'public-read-write'
   readonly publicAccessBlock?: PublicAccessBlock
   readonly tags?: Readonly<Record<string, string>>
   readonly lifecycle?: readonly LifecycleRule[]

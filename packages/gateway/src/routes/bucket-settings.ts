@@ -36,7 +36,7 @@ const FIELDS = {
     })
   ),
   policy: z.string().describe('an S3 bucket policy, as JSON text'),
-  acl: z.literal('public-read').describe('lets anyone list the bucket'),
+  acl: z.enum(['public-read', 'public-read-write']).describe('lets anyone list, or also upload and delete'),
   publicAccessBlock: z.strictObject({
     blockPublicAcls: z.boolean(),
     ignorePublicAcls: z.boolean(),

@@ -1,6 +1,14 @@
 /** ACL operations on buckets and objects. */
 
-import { ACL_ALTERNATIVE, ACL_HEADER, checkAcl, isPublicObject, PUBLIC_READ } from './acl-header.ts'
+import {
+  ACL_ALTERNATIVE,
+  ACL_HEADER,
+  checkAcl,
+  PUBLIC_READ,
+  PUBLIC_READ_WRITE,
+  type PublicAcl,
+  publicAclOf
+} from './acl-header.ts'
 import { OWNER } from './authorization.ts'
 import { S3Error } from './errors.ts'
 import { owner } from './listing.ts'
@@ -15,26 +23,26 @@ import { fieldsOf, malformed, rootFields } from './xml-fields.ts'
 const ALL_USERS = 'http://acs.amazonaws.com/groups/global/AllUsers'
 
 export async function getBucketAcl(request: S3Request): Promise<void> {
-  sendAcl(request, (await settingsOf(request)).acl === PUBLIC_READ)
+  sendAcl(request, (await settingsOf(request)).acl)
 }
 
 export async function putBucketAcl(request: S3Request): Promise<void> {
-  const acl = (await isPublicRequested(request)) ? PUBLIC_READ : null
+  const acl = (await requestedAcl(request)) ?? null
   await changeSettings(request.s3.buckets, request.bucket, { acl })
   sendEmpty(request, 200)
 }
 
 export async function getObjectAcl(request: S3Request): Promise<void> {
-  sendAcl(request, isPublicObject(await requestedObject(request)))
+  sendAcl(request, publicAclOf((await requestedObject(request)).headers?.[ACL_HEADER]))
 }
 
 export async function putObjectAcl(request: S3Request): Promise<void> {
-  const acl = (await isPublicRequested(request)) ? PUBLIC_READ : ''
+  const acl = (await requestedAcl(request)) ?? ''
   await amendObject(request, { headers: { [ACL_HEADER]: acl } })
   sendEmpty(request, 200)
 }
 
-function sendAcl(request: S3Request, isPublic: boolean): void {
+function sendAcl(request: S3Request, acl: PublicAcl | undefined): void {
   const grant = (type: string, grantee: Xml, permission: string): Xml => {
     const typed = `<Grantee xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="${type}">`
     return element(
@@ -43,20 +51,25 @@ function sendAcl(request: S3Request, isPublic: boolean): void {
       element('Permission', permission)
     )
   }
-  const anyone = isPublic ? grant('Group', element('Grantee', element('URI', ALL_USERS)), 'READ') : undefined
-  const list = element('AccessControlList', anyone, grant('CanonicalUser', owner('Grantee'), 'FULL_CONTROL'))
+  const rights = acl === undefined ? [] : acl === PUBLIC_READ ? ['READ'] : ['READ', 'WRITE']
+  const anyone = rights.map((right) => grant('Group', element('Grantee', element('URI', ALL_USERS)), right))
+  const list = element(
+    'AccessControlList',
+    ...anyone,
+    grant('CanonicalUser', owner('Grantee'), 'FULL_CONTROL')
+  )
   sendXml(request, 'AccessControlPolicy', [owner(), list])
 }
 
-/** Reads the ACL from the header or from the body. @throws S3Error */
-async function isPublicRequested(request: S3Request): Promise<boolean> {
+/** Reads the ACL from the header or from the body. Undefined if it is private. @throws S3Error */
+async function requestedAcl(request: S3Request): Promise<PublicAcl | undefined> {
   const body = await readSettingBody(request)
   const header = headerOf(request, ACL_HEADER)
   if (header !== undefined && body.length > 0)
     throw new S3Error('InvalidRequest', 'Give the ACL in the header or in the body, not in both.')
   const acl = header ?? cannedAclOf(readXml(body))
   checkAcl(acl, await settingsOf(request))
-  return acl === PUBLIC_READ
+  return publicAclOf(acl)
 }
 
 /** The canned ACL that has the same grants. */
@@ -72,9 +85,11 @@ function cannedAclOf(root: XmlElement): string {
       const grantee = fields.one('Grantee') ?? malformed('A Grant has no Grantee.')
       const permission = fields.text('Permission')?.trim()
       if (permission === 'FULL_CONTROL' && childText(grantee, 'ID') === ownerId) return 'owner'
-      return permission === 'READ' && childText(grantee, 'URI')?.trim() === ALL_USERS ? 'anyone' : 'other'
+      const isForAnyone = childText(grantee, 'URI')?.trim() === ALL_USERS
+      return isForAnyone && (permission === 'READ' || permission === 'WRITE') ? permission : 'other'
     })
-  if (grants.includes('other') || !grants.includes('owner'))
+  const [reads, writes] = [grants.includes('READ'), grants.includes('WRITE')]
+  if (grants.includes('other') || !grants.includes('owner') || (writes && !reads))
     throw new S3Error('NotImplemented', `Cairn does not support these grants. ${ACL_ALTERNATIVE}`)
-  return grants.includes('anyone') ? PUBLIC_READ : 'private'
+  return writes ? PUBLIC_READ_WRITE : reads ? PUBLIC_READ : 'private'
 }

@@ -6,9 +6,9 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import { isVersionId } from '@cairn/blocks'
 import { isHidden } from '@cairn/node/routes'
-import { ACL_HEADER, checkAcl, PUBLIC_READ } from './acl-header.ts'
+import { ACL_HEADER, checkAcl, publicAclOf } from './acl-header.ts'
 import { canonicalBucket, queryValue } from './address.ts'
-import { bucketDenials, bucketStatements } from './bucket-statements.ts'
+import { bucketDenials, bucketStatements, isWritableByAcl } from './bucket-statements.ts'
 import { conditionValue } from './condition-keys.ts'
 import { negotiateEncryption } from './encryption.ts'
 import { S3Error } from './errors.ts'
@@ -63,7 +63,7 @@ export async function authorizeRequest(request: S3Request): Promise<S3Request> {
 
 /**
  * A lock on a new object needs its own permission. As in MinIO, its tags and its ACL do not, but a Deny of
- * those permissions holds. Without a key, an ACL must be allowed too.
+ * those permissions holds. Without a key, a policy that allows the upload must allow its ACL too.
  */
 async function authorizeAttributes(request: S3Request): Promise<void> {
   const { headers } = request.req
@@ -71,8 +71,9 @@ async function authorizeAttributes(request: S3Request): Promise<void> {
     await authorize(request, 's3:PutObjectRetention')
   if (headers['x-amz-object-lock-legal-hold'] === 'ON') await authorize(request, 's3:PutObjectLegalHold')
   if (headers['x-amz-tagging']) await refuseIfDenied(request, 's3:PutObjectTagging')
-  if (headers[ACL_HEADER] === PUBLIC_READ)
-    await (request.signed.access === ANONYMOUS ? authorize : refuseIfDenied)(request, 's3:PutObjectAcl')
+  if (publicAclOf(headers[ACL_HEADER]) === undefined) return
+  const needsAllow = request.signed.access === ANONYMOUS && !isWritableByAcl(await settingsOf(request))
+  await (needsAllow ? authorize : refuseIfDenied)(request, 's3:PutObjectAcl')
 }
 
 async function refuseIfDenied(request: S3Request, permission: Permission): Promise<void> {

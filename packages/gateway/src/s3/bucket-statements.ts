@@ -2,7 +2,7 @@
 import type { BucketSettings } from '@cairn/blocks'
 import { hasDeny } from '@cairn/blocks/internal'
 import { createLru } from '@cairn/core'
-import { isPublicObject, PUBLIC_READ } from './acl-header.ts'
+import { isPublicObject, PUBLIC_READ_WRITE } from './acl-header.ts'
 import type { Condition, Statement } from './evaluator.ts'
 import { permissionsMatching } from './permissions.ts'
 import { parsePolicy } from './policy-parser.ts'
@@ -36,12 +36,21 @@ const PUBLIC_LISTING = [
   grantToAnyone('s3:ListBucket'),
   grantToAnyone('s3:GetObject', { needs: 'object', holds: ({ object }) => object === undefined })
 ]
+const PUBLIC_WRITING = ['s3:PutObject', 's3:DeleteObject'].map((action) => grantToAnyone(action))
+
+export function isWritableByAcl({ acl, publicAccessBlock }: BucketSettings): boolean {
+  return acl === PUBLIC_READ_WRITE && !publicAccessBlock?.ignorePublicAcls
+}
 
 export function bucketStatements(settings: BucketSettings): readonly Statement[] {
   let statements = compiled.get(settings)
   if (statements === undefined) {
     const { acl, publicAccessBlock: block } = settings
-    const acls = [PUBLIC_OBJECTS, ...(acl === PUBLIC_READ ? PUBLIC_LISTING : [])]
+    const acls = [
+      PUBLIC_OBJECTS,
+      ...(acl ? PUBLIC_LISTING : []),
+      ...(isWritableByAcl(settings) ? PUBLIC_WRITING : [])
+    ]
     statements = [...policyStatements(settings), ...(block?.ignorePublicAcls ? [] : acls)]
     compiled.set(settings, statements)
   }

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { BucketSettings } from '@cairn/blocks'
 import { omitUndefined } from '@cairn/core'
 import { isHidden } from '@cairn/node/routes'
-import { ACL_HEADER, PUBLIC_READ } from './acl-header.ts'
+import { ACL_HEADER, publicAclOf } from './acl-header.ts'
 import { escapeBucketName, isBucketName, queryValue } from './address.ts'
 import { authorize, mayShowBucket } from './authorization.ts'
 import { openBody, readAll } from './body.ts'
@@ -59,7 +59,7 @@ export async function createBucket(request: S3Request): Promise<void> {
   const body = await readAll(openBody(req, res, signed, { optional: true }))
   const settings: InitialSettings = omitUndefined({
     tags: body.length > 0 ? readConfiguration(readXml(body)) : undefined,
-    acl: req.headers[ACL_HEADER] === PUBLIC_READ ? ('public-read' as const) : undefined
+    acl: publicAclOf(req.headers[ACL_HEADER])
   })
   if (settings.acl !== undefined) await authorize(request, 's3:PutBucketAcl')
   const isLocked = isLockRequested(request)
@@ -79,7 +79,7 @@ type InitialSettings = Pick<BucketSettings, 'acl' | 'tags'>
 /** Creating an existing bucket succeeds, as in AWS's us-east-1, but it never changes that bucket. */
 function checkExisting(current: BucketSettings, { acl, tags }: InitialSettings): void {
   if (acl !== undefined && current.acl !== acl)
-    throw new S3Error('BucketAlreadyOwnedByYou', 'The bucket exists and is private. Use PutBucketAcl.')
+    throw new S3Error('BucketAlreadyOwnedByYou', 'The bucket exists with another ACL. Use PutBucketAcl.')
   if (tags !== undefined && !isDeepStrictEqual(current.tags, tags))
     throw new S3Error('BucketAlreadyOwnedByYou', 'The bucket exists with other tags. Use PutBucketTagging.')
 }

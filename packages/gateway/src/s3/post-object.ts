@@ -2,6 +2,7 @@
 
 import { createHmac } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
+import { omitUndefined } from '@cairn/core'
 import { schemeOf } from '../http/host.ts'
 import { headerBytes, STORED_HEADERS } from '../http/stored-headers.ts'
 import { sendBody } from '../http/streams.ts'
@@ -23,6 +24,7 @@ import { annotateRequest } from './request-records.ts'
 import { noSignedChunks } from './signature-v2.ts'
 import {
   type Access,
+  ANONYMOUS,
   accessOf,
   constantTimeEqual,
   credentialOf,
@@ -43,6 +45,7 @@ const AMZ_HEADER_FIELD =
   /^x-amz-(acl|storage-class|object-lock-(mode|retain-until-date|legal-hold)|(meta|checksum)-.+)$/
 const ENCRYPTION_FIELD = /^x-amz-server-side-encryption(-customer-(algorithm|key|key-md5))?$/
 const SIGNING_FIELD = /^x-amz-(algorithm|credential|date|signature|security-token)$/
+const V2_FIELD = /^(awsaccesskeyid|signature)$/
 /** Request headers that would affect the object. The policy does not cover them, so they are dropped. */
 const OBJECT_HEADER = /^(x-amz-.*|content-.*|if-.*|cache-control|expires)$/
 
@@ -52,16 +55,26 @@ export async function postObject(received: S3Request): Promise<void> {
     const key = keyOf(form)
     const { access, accessKeyId } = await authenticateForm(form.fields, s3.keys)
     annotateRequest(res, { key, accessKeyId })
-    const policy = parsePostPolicy(required(form.fields, 'policy'))
+    const policy = access === ANONYMOUS ? undefined : parsePostPolicy(required(form.fields, 'policy'))
     const fields = new Map([...form.fields, ['key', key], ['bucket', escapeBucketName(bucket)]])
-    await s3.clock?.check('tell whether the policy has expired')
-    checkPostPolicy(policy, fields, s3.now())
+    if (policy !== undefined) {
+      await s3.clock?.check('tell whether the policy has expired')
+      checkPostPolicy(policy, fields, s3.now())
+    }
     const others = Object.entries(req.headers).filter(([name]) => !OBJECT_HEADER.test(name))
     req.headers = { ...Object.fromEntries(others), ...headersOf(fields) }
-    const signed = { access, accessKeyId, payload: UNSIGNED, chain: { next: noSignedChunks } }
+    const signed = {
+      access,
+      ...omitUndefined({ accessKeyId }),
+      payload: UNSIGNED,
+      chain: { next: noSignedChunks }
+    }
     watchKey(res, s3.keys, signed)
     const request = await authorizeRequest({ ...received, key: await resolveKey(received, key), signed })
-    await storeObject(request, openBody(req, res, signed, { part: withinSizes(form.file, policy) }))
+    await storeObject(
+      request,
+      openBody(req, res, signed, { part: policy ? withinSizes(form.file, policy) : form.file })
+    )
     sendResult(request, fields)
   })
 }
@@ -81,11 +94,12 @@ function keyOf({ fields, filename }: Form): string {
   return key
 }
 
-/** Verifies the policy's signature, of Version 4 or 2. */
+/** Verifies the policy's signature, of Version 4 or 2. A form with neither is anonymous. */
 async function authenticateForm(fields: Fields, keys: Keys) {
   const policy = fields.get('policy')
-  if (policy === undefined)
-    throw new S3Error('AccessDenied', 'The form has no policy, and uploads need one that a key has signed.')
+  const isUnsigned = ![...fields.keys()].some((name) => SIGNING_FIELD.test(name) || V2_FIELD.test(name))
+  if (policy === undefined && isUnsigned) return { access: ANONYMOUS, accessKeyId: undefined }
+  if (policy === undefined) throw new S3Error('AccessDenied', 'The form has a signature, but no policy.')
   const verify = async (accessKeyId: string, signature: string, sign: (access: Access) => string) => {
     const access = await accessOf(keys, accessKeyId)
     if (constantTimeEqual(sign(access), signature)) return { access, accessKeyId }

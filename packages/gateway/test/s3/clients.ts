@@ -33,7 +33,9 @@ clients("MinIO's client works with signed chunks and presigned URLs", async () =
     })
     assert.is(put.status, 200)
     assert.is((await minio.statObject('photos', 'by url')).metaData.of, 'a url')
-    const open = await minio.presignedUrl('PUT', 'photos', 'by url', 60, { 'x-amz-acl': 'public-read-write' })
+    const open = await minio.presignedUrl('PUT', 'photos', 'by url', 60, {
+      'x-amz-acl': 'authenticated-read'
+    })
     assert.is((await fetch(open, { method: 'PUT', body: 'hello' })).status, 501)
     const url = await minio.presignedGetObject('photos', 'by url', 60, {
       'response-content-type': 'text/x-url'

@@ -218,7 +218,7 @@ objects(
       codeOf(client.send(new PutObjectCommand({ ...object, ...more })))
     for (const more of [{ ACL: 'private' }, { ACL: '' }, { StorageClass: 'REDUCED_REDUNDANCY' }])
       assert.is(await put(more), 'none')
-    assert.is(await put({ ACL: 'public-read-write' }), 'NotImplemented')
+    assert.is(await put({ ACL: 'authenticated-read' }), 'NotImplemented')
     assert.is(await put({ ServerSideEncryption: 'aws:kms' }), 'NotImplemented')
     assert.is(await put({ StorageClass: 'GLACIER' }), 'InvalidStorageClass')
     assert.is(await put({ Metadata: { long: 'x'.repeat(2_048) } }), 'MetadataTooLarge')

@@ -116,8 +116,36 @@ test(
     await assertStatuses(s3, { 'GET /copy': 403, 'GET /missing': 404, 'GET ': 200 })
     await owner.putObject({ Bucket, Key: 'open', Body: 'b' })
     await assertStatuses(s3, { 'GET /open': 403 })
-    assert.is(await codeOf(owner.putBucketAcl({ Bucket, ACL: 'public-read-write' })), 'NotImplemented')
+    assert.is(await codeOf(owner.putBucketAcl({ Bucket, ACL: 'authenticated-read' })), 'NotImplemented')
     assert.is(await codeOf(owner.putBucketAcl({ Bucket, GrantRead: 'id=other' })), 'NotImplemented')
+  })
+)
+
+test(
+  'public-read-write lets anyone upload, also by form, and delete, but opens no existing object',
+  withOwner(async (s3) => {
+    const { owner, anonymous } = s3
+    const post = async (): Promise<number> => {
+      const body = new FormData()
+      for (const [name, value] of Object.entries({ key: 'form', acl: 'public-read', file: new Blob(['a']) }))
+        body.append(name, value)
+      return (await anonymous('', { method: 'POST', body })).status
+    }
+    await owner.putObject({ Bucket, Key: 'private', Body: 'a' })
+    await owner.putObject({ Bucket, Key: 'open', Body: 'a', ACL: 'public-read-write' })
+    await assertStatuses(s3, { 'GET /open': 200, 'PUT /open': 403 })
+    assert.is(await post(), 403)
+    const { Owner, Grants } = await owner.getObjectAcl({ Bucket, Key: 'open' })
+    await owner.putBucketAcl({ Bucket, AccessControlPolicy: { Owner, Grants } })
+    assert.is(await post(), 204)
+    await assertStatuses(s3, { 'GET /form': 200, 'PUT /new': 200, 'DELETE /form': 204, 'GET ': 200 })
+    await assertStatuses(s3, {
+      'GET /private': 403,
+      'PUT /private?acl': 403,
+      'DELETE /new?versionId=null': 403
+    })
+    await owner.putPublicAccessBlock({ Bucket, PublicAccessBlockConfiguration: { IgnorePublicAcls: true } })
+    assert.is(await post(), 403)
   })
 )
 
