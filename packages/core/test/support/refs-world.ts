@@ -1,6 +1,6 @@
 /** Test harness for refs: members whose actions are performed at once, unless the disk is slow. */
 import { type PeerId, type RefRecord, type RefWant, signRef } from '@cairn/core'
-import { setClock } from '../../src/refs/gc.ts'
+import { setClock } from '../../src/refs/expiry.ts'
 import { createRefs, onRefEvent, onRefMessage, refsTick } from '../../src/refs/refs.ts'
 import type { RefAction, RefContext, Refs } from '../../src/refs/state.ts'
 import { witnessOf } from '../../src/refs/voter-state.ts'
