@@ -14,9 +14,14 @@ type Entry = readonly [operator: string, key: string, values: unknown]
 const NEVER_ABSENT = /^aws:(Referer|UserAgent|username|userid)$/i
 /** MinIO applies a bucket's policy only to requests without a key. Its own spelling is in lower case. */
 const ONLY_ANONYMOUS: Entry = ['StringEquals', 'aws:PrincipalType', 'Anonymous']
+const NAMES_PRINCIPAL = /aws:(username|userid|principaltype)/i
 
-/** Undefined if the statement has no effect in MinIO. Otherwise the same object, unless it must change. */
-export function asInMinio(fields: Fields, statement: PolicyStatement): Fields | undefined {
+/**
+ * Undefined if the statement has no effect in MinIO. Otherwise the same object, unless it must change.
+ * @param hasDeny whether the policy has one. Without one, a plain Allow gives a key only what anybody has. It
+ * then stays as it is, because `mc anonymous set none` removes no grant that has a condition
+ */
+export function asInMinio(fields: Fields, statement: PolicyStatement, hasDeny: boolean): Fields | undefined {
   const original = Object.entries((fields.Condition ?? {}) as Record<string, Fields>).flatMap(
     ([operator, keys]) => Object.entries(keys).map(([key, values]): Entry => [operator, key, values])
   )
@@ -25,7 +30,7 @@ export function asInMinio(fields: Fields, statement: PolicyStatement): Fields | 
   if (rewritten.includes(undefined) || actions?.length === 0) return undefined
   const entries = [
     ...rewritten.flatMap((one) => one ?? []),
-    ...(statement.effect === 'deny' ? [ONLY_ANONYMOUS] : [])
+    ...(hasDeny || NAMES_PRINCIPAL.test(JSON.stringify(fields)) ? [ONLY_ANONYMOUS] : [])
   ]
   const isSame = entries.length === original.length && entries.every((entry, i) => entry === original[i])
   if (isSame && actions === undefined) return fields

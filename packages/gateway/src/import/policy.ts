@@ -18,6 +18,7 @@ export async function translatePolicy(job: Job, source: string): Promise<string 
   )
   const document = documentOf(text, bucket)
   const original = [document.Statement].flat() as Fields[]
+  const hasDeny = original.some((fields) => fields?.Effect === 'Deny')
   const statements: Fields[] = []
   const notices = new Set<string>()
   for (const [index, fields] of original.entries()) {
@@ -30,7 +31,7 @@ export async function translatePolicy(job: Job, source: string): Promise<string 
     }
     const isForUsers = !parsed.hasPrincipal(undefined) || 'NotPrincipal' in fields
     const isMinio = connection.isMinio()
-    const translated = isMinio ? !isForUsers && asInMinio(fields, parsed) : fields
+    const translated = isMinio ? !isForUsers && asInMinio(fields, parsed, hasDeny) : fields
     if (!translated) {
       notices.add(`statement ${index + 1} has no effect in MinIO, so it was left out`)
       continue
@@ -38,7 +39,7 @@ export async function translatePolicy(job: Job, source: string): Promise<string 
     statements.push(translated)
     if (isForUsers) notices.add('it names users, which Cairn takes for the ids of access keys')
     if (isMinio && parsed.effect === 'deny')
-      notices.add('as in MinIO, a Deny applies only to requests without a key')
+      notices.add('as in MinIO, it applies only to requests without a key')
     if (letsAnyoneWrite(parsed)) notices.add('as at the source, anyone may upload or delete')
   }
   for (const notice of notices) await report({ kind: 'notice', message: `policy: ${notice}` })

@@ -78,7 +78,7 @@ async function authorizeAttributes(request: S3Request): Promise<void> {
 
 async function refuseIfDenied(request: S3Request, permission: Permission): Promise<void> {
   if ((await judge(request, permission, request)) === 'deny')
-    throw refusal(request, permission, request, 'deny')
+    throw await refusal(request, permission, request, 'deny')
 }
 
 /**
@@ -99,7 +99,7 @@ export async function authorize(
       throw new S3Error('NoSuchBucket', 'There is no such bucket.', { BucketName: bucket })
   }
   const verdict = await judge(request, permission, target)
-  if (verdict !== 'allow') throw refusal(request, permission, target, verdict)
+  if (verdict !== 'allow') throw await refusal(request, permission, target, verdict)
   if (!signed.access.exposed || (await s3.buckets.encrypted(bucket)) === undefined) return
   const unsigned = { ...request, signed: { access: ANONYMOUS, payload: signed.payload, chain: signed.chain } }
   if ((await judge(unsigned, permission, target)) === 'allow') return
@@ -172,17 +172,14 @@ export function mayShowBucket(request: S3Request, bucket: string): boolean {
 }
 
 /** A client without a key learns nothing about the bucket. */
-function refusal(
-  { signed: { access } }: S3Request,
-  permission: Permission,
-  target: Target,
-  verdict: Verdict
-) {
+async function refusal(request: S3Request, permission: Permission, target: Target, verdict: Verdict) {
+  const { access } = request.signed
   if (access === ANONYMOUS)
     return new S3Error('AccessDenied', 'The request is not signed, and the resource is not public.')
+  const own = await judgeBy(keyStatements(access), request, permission, target)
   const message =
     verdict === 'deny'
-      ? `The policy of the bucket or of the access key denies ${permission} for this request.`
+      ? `The policy of the ${own === 'deny' ? 'access key' : 'bucket'} denies ${permission} for this request.`
       : `This access key lacks ${permission} for this request: it ${limitsOf(access).join(', and ')}.`
   return new S3Error('AccessDenied', message, { BucketName: target.bucket })
 }

@@ -348,7 +348,7 @@ test(
     assert.equal(
       findings.filter((text) => text.includes('policy')).map((text) => text.slice(0, 36)),
       [
-        'notice -: policy: as in MinIO, a Den',
+        'notice -: policy: as in MinIO, it ap',
         'notice -: policy: statement 2 has no',
         'notice -: policy: statement 4 has no',
         'omitted -: policy statement 3: It ha'
@@ -361,6 +361,8 @@ test(
       [200, 403, 403]
     )
     assert.is(await textOf(owner, 'closed'), 'closed')
+    // The Deny spares keys, so the Allow must not reach them.
+    assert.match(await refusalOf(textOf(as('LOGS'), 'closed')), 'is limited to keys')
     assert.match(await refusalOf(put(as('READER'), 'a')), 'read-only')
   })
 )

@@ -73,6 +73,13 @@ test(
     assert.is(await put(owner, 'logs/audit/a'), DENIED)
     assert.is((await anonymous('/inbox/a', { method: 'PUT', body: 'a' })).status, 403)
     assert.equal([await put(home, 'HOME/a'), await put(home, 'inbox/a')], ['none', DENIED])
+    for (const [client, whose] of [
+      [owner, 'bucket'],
+      [home, 'access key']
+    ] as const) {
+      const message = await client.putObject({ Bucket, Key: 'logs/audit/a', Body: 'a' }).then(String, String)
+      assert.match(message, `The policy of the ${whose} denies s3:PutObject`)
+    }
     assert.is(await codeOf(home.getObject({ Bucket, Key: 'HOME/a', VersionId: 'null' })), 'none')
     assert.is(await codeOf(home.listObjectsV2({ Bucket })), 'none')
     assert.is(await codeOf(home.listObjectsV2({ Bucket: 'other' })), DENIED)
