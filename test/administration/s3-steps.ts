@@ -64,6 +64,12 @@ export const S3_STEPS: Steps = {
     await s3.deleteBucketLifecycle({ Bucket })
     await s3.deletePublicAccessBlock({ Bucket })
     await s3.createBucket({ Bucket: 'empty' })
+    // The key is shared, so default encryption is refused once there are several nodes.
+    const Rules = [{ ApplyServerSideEncryptionByDefault: { SSEAlgorithm: 'AES256' as const } }]
+    await s3
+      .putBucketEncryption({ Bucket: 'empty', ServerSideEncryptionConfiguration: { Rules } })
+      .catch((error: Error) => assert.match(error.message, 'an access key that other nodes cannot read'))
+    await s3.deleteBucketEncryption({ Bucket: 'empty' })
     await s3.deleteBucket({ Bucket: 'empty' })
   },
   async 'S3 versions and locks'({ s3, expected, request }) {
