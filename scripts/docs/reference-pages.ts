@@ -74,6 +74,33 @@ function s3Page(): string {
     table(
       ['operations', 'alternative'],
       [...refused].map(([alternative, operations]) => [names(operations), alternative])
-    )
+    ),
+    ...CONFORMANCE
   ])
 }
+
+/** The suite is not part of the repository, so this result is updated by hand. */
+const CONFORMANCE = [
+  '## ceph/s3-tests',
+  'Cairn 0.5.1 passes 527 of 641 selected tests of [ceph/s3-tests](https://github.com/ceph/s3-tests), at ' +
+    'commit 8f0ae7b. The selection is `test_s3.py` and `test_headers.py`, without the markers ' +
+    '`fails_on_aws`, `lifecycle_expiration`, `lifecycle_transition`, `cloud_transition`, `cloud_restore`, ' +
+    '`iam_account`, `iam_user` and `test_of_sts`. It runs against one node on loopback that has an ' +
+    'encryption key. The main user has a private key. The other two may only list buckets.',
+  table(
+    ['failing tests', 'reason'],
+    [
+      ['45', 'They need KMS.'],
+      ['22', 'They need grants, further canned ACLs or ownership controls.'],
+      ['16', 'They need a second account or tenant with buckets and uploads of its own.'],
+      ['11', 'They test malformed headers. In ten, the client replaces the header.'],
+      ['7', 'They need bucket logging or torrents.'],
+      ['5', 'They need other policy rules, such as conditions on the tags of a new object.'],
+      ['4', 'Two expect CompleteMultipartUpload to need the SSE-C key. Two expect another error first.'],
+      [
+        '4',
+        'They expect Latin-1 metadata, 400 for an unprintable key, or anonymous 404 for a missing bucket.'
+      ]
+    ]
+  )
+]

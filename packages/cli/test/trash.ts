@@ -48,7 +48,7 @@ trash('several paths are restored after the name was replaced and its blocks col
 )
 
 trash('an object that only S3 decrypts cannot be read, but can be removed, restored and moved', () =>
-  inScope(async ({ cairn, node }) => {
+  inScope(async ({ cairn, folder, node }) => {
     const { buckets, client } = node
     await client.bucket('b').put('seed', 'content')
     const seed = await buckets.get('b', 'seed')
@@ -56,6 +56,8 @@ trash('an object that only S3 decrypts cannot be read, but can be removed, resto
     const headers = { 'x-cairn-encryption': '1 customer wrapped' }
     await buckets.change('b', [{ key: 'a', object: { ...seed, headers } }])
     assert.match((await cairn('cat', 'b/a')).stderr, 'only S3 decrypts')
+    const copy = join(folder, 'copy')
+    assert.match((await cairn('get', 'b', '-o', copy)).stderr, /left out: "a".*with an S3 client$/ms)
     assert.is((await cairn('rm', 'b/a')).exit, 0)
     assert.is((await cairn('trash', 'restore', 'b')).exit, 0)
     await client.trash.move('b', [{ path: 'a', to: 'c' }])

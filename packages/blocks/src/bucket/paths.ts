@@ -69,12 +69,16 @@ function isName(name: string): boolean {
   return badName(name) === undefined && utf8.encode(name).length <= NAME_BYTES_MAX
 }
 
+export const ENCRYPTED_REASON = 'it has server-side encryption, which only S3 decrypts'
+
 /** Collects skipped keys, to report them after all others were delivered. */
 export function leftOut(): { add: LeaveOut; check(): void } {
   const listed: string[] = []
   let count = 0
+  let encrypted = 0
   return {
     add(key, why) {
+      if (why === ENCRYPTED_REASON) encrypted++
       if (count++ < LISTED_MAX) listed.push(`${JSON.stringify(key)} (${why})`)
     },
     /** @throws CairnError UNSAFE_PATH if any key was skipped */
@@ -82,9 +86,12 @@ export function leftOut(): { add: LeaveOut; check(): void } {
       if (count === 0) return
       const more = count > listed.length ? `, and ${count - listed.length} more` : ''
       const message = `left out: ${listed.join(', ')}${more}`
-      throw new CairnError('UNSAFE_PATH', message, {
-        hint: 'all other objects were read; fetch a skipped one by its key: cairn cat NAME/KEY'
-      })
+      const hints = [
+        'all other objects were read',
+        encrypted > 0 && 'download an encrypted one with an S3 client',
+        encrypted < count && 'fetch a skipped one by its key: cairn cat NAME/KEY'
+      ]
+      throw new CairnError('UNSAFE_PATH', message, { hint: hints.filter(Boolean).join('; ') })
     }
   }
 }

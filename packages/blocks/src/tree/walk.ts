@@ -6,7 +6,7 @@ import { CairnError, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { cidOfFolder, type Folder, folderOf, objectsIn } from '../bucket/folder.ts'
 import { checkNotLost, isEncryptedByS3, type StoredObject, SYMLINK_TYPE } from '../bucket/object.ts'
-import { leftOut, type PathEntry, pathsOf } from '../bucket/paths.ts'
+import { ENCRYPTED_REASON, leftOut, type PathEntry, pathsOf } from '../bucket/paths.ts'
 import type { OnUnreadable, UnreadablePart } from '../bucket/range.ts'
 import type { Attributes } from '../dag/attributes.ts'
 import { type Block, bytesAt, CODECS, canName, type GetBlock, keyOf } from '../dag/cid.ts'
@@ -202,7 +202,7 @@ async function* walkFolder(walk: FolderWalk): AsyncGenerator<WalkEntry, void> {
       !entry.object.lost &&
       !walk.withEncrypted
     ) {
-      onLeftOut(entry.path.join('/'), 'it has server-side encryption, which only S3 decrypts')
+      onLeftOut(entry.path.join('/'), ENCRYPTED_REASON)
       continue
     }
     const resolved = resolve(entry)
