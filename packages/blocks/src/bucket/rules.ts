@@ -206,7 +206,9 @@ function writeInternal({ entries, settings, counters }: Bucket, { key, object, b
 async function writeLatest(bucket: Bucket, change: RequestedChange, current: ObjectVersion | undefined) {
   const { entries, settings } = bucket
   const { key, bytes, imported, newVersionId } = change
-  const clash = change.preserve && change.object && (await pathClashOf(entries, key))
+  // Add-only tokens always require a free key. Other puts may use `a` and `a/b` together, as S3 allows.
+  const isAddOnly = change.preserve && change.ifNoneMatch === '*'
+  const clash = isAddOnly && change.object && (await pathClashOf(entries, key))
   if (clash) throw preconditionFailed(key, clash)
   const floorMs = settings.lifecycle ? await dateFloorOf(entries) : 0
   const markerMs = imported && newVersionId ? impliedRank(newVersionId) : Math.max(floorMs, bucket.nowMs)

@@ -28,7 +28,7 @@ export interface VersionedBucket {
 }
 
 export interface DestroyOptions extends LockOptions {
-  /** Refuses the change if it would destroy an object or a version, or hide one from downloads. */
+  /** Refuses the change if it would destroy an object or a version. */
   readonly preserve?: boolean
 }
 

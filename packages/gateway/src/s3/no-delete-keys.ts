@@ -1,5 +1,5 @@
 /**
- * Limits of a key that cannot delete, beyond those of its statements: it must not destroy, hide, publish or
+ * Limits of a key that cannot delete, beyond those of its statements: it must not destroy, publish or
  * indefinitely lock what exists. Each write of an object carries the precondition that it destroys nothing,
  * so the commit itself refuses an overwrite, unless versioning retains the old object.
  */
@@ -55,7 +55,7 @@ export function withoutOverwrites(buckets: Buckets): Buckets {
 
 /** Gives the reason if the commit has refused a key that would hide another. @throws S3Error AccessDenied */
 async function refuseClash(buckets: Buckets, bucket: string, changes: readonly Change[]): Promise<void> {
-  const { key } = changes.find((change) => isObject(change) && change.object) ?? {}
+  const { key } = changes.find((change) => isObject(change) && change.ifNoneMatch === '*') ?? {}
   const clash = key && (await pathClashOf(viewOfSnapshot(await buckets.snapshot(bucket)), key))
   if (!clash) return
   const message = `This access key cannot add the object, because ${clash}, and one would hide the other.`

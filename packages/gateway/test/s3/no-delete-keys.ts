@@ -103,19 +103,18 @@ test(
 )
 
 test(
-  'it hides no object behind a folder of the same name, also when uploads race',
+  'a put that requires a free key hides no object behind a folder of that name, also when uploads race',
   withOwner(async ({ owner, as }) => {
-    const put = (Key: string, client = as('ADDER')) => codeOf(client.putObject({ Bucket, Key, Body: Key }))
+    const put = (Key: string, client = as('ADDER')) =>
+      codeOf(client.putObject({ Bucket, Key, Body: Key, IfNoneMatch: '*' }))
     for (const keys of [
       ['a', 'a/b/c'],
       ['d/', 'd']
     ])
       assert.equal((await Promise.all(keys.map((key) => put(key)))).sort(), ['AccessDenied', 'none'])
     for (const key of ['old', 'old/1']) await put(key, owner)
-    assert.equal(
-      [await put('old/2'), await put('old'), await put('old/1/x')],
-      ['none', 'none', 'AccessDenied']
-    )
+    assert.equal([await put('old/2'), await put('old/1/x')], ['none', 'AccessDenied'])
+    assert.is(await codeOf(as('ADDER').putObject({ Bucket, Key: 'old/1/x', Body: 'x' })), 'none')
   })
 )
 
