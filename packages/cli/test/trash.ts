@@ -1,7 +1,7 @@
 // limit: 180 s
 /** Deletions within a name are one step, and can be restored whole. */
 import { randomBytes } from 'node:crypto'
-import { chmod, readdir, readFile, stat, utimes } from 'node:fs/promises'
+import { chmod, readdir, readFile, stat, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createClient } from '@cairn/client'
 import type { CairnNode } from '@cairn/node'
@@ -58,6 +58,10 @@ trash('an object that only S3 decrypts cannot be read, but can be removed, resto
     assert.match((await cairn('cat', 'b/a')).stderr, 'only S3 decrypts')
     const copy = join(folder, 'copy')
     assert.match((await cairn('get', 'b', '-o', copy)).stderr, /left out: "a".*with an S3 client$/ms)
+    for (const name of ['a', 'seed']) await writeFile(join(copy, name), 'changed')
+    const verified = await cairn('verify', copy, 'b')
+    assert.equal([verified.exit, verified.stdout], [7, 'seed: differs\n'])
+    assert.match(verified.stderr, 'left out: "a"')
     assert.is((await cairn('rm', 'b/a')).exit, 0)
     assert.is((await cairn('trash', 'restore', 'b')).exit, 0)
     await client.trash.move('b', [{ path: 'a', to: 'c' }])

@@ -12,6 +12,7 @@ import {
   walk
 } from '@cairn/blocks'
 import { diskPath, sameContent, type WalkPathOptions, walkPath } from '@cairn/blocks/fs'
+import { leftOut } from '@cairn/blocks/internal'
 import { type CairnError, isUnreadable } from '@cairn/core'
 import { ignoring } from './ignore-rules.ts'
 import { ownDirectories } from './own-directories.ts'
@@ -40,6 +41,7 @@ export interface CompareOptions {
 
 /**
  * Yields the differences in disk order, then the entries missing on disk. Returns the number of equal files.
+ * @throws CairnError UNSAFE_PATH after the differences, for the objects of a bucket that were left out
  */
 export async function* compare(
   path: string,
@@ -54,7 +56,12 @@ export async function* compare(
   }
   const mayBeStored = (names: readonly string[]): boolean =>
     unreadable.has('') || names.some((_, i) => unreadable.has(names.slice(0, i + 1).join('/')))
-  for await (const entry of walk(cid, getBlock, { onUnreadable: skip }))
+  const skipped = leftOut()
+  const onLeftOut = (path: string, why: string): void => {
+    unreadable.add(path)
+    skipped.add(path, why)
+  }
+  for await (const entry of walk(cid, getBlock, { onUnreadable: skip, onLeftOut }))
     remote.set(entry.path.join('/'), entry)
   const real = await realpath(path) // a symlink given as the argument is followed
   let same = 0
@@ -92,6 +99,7 @@ export async function* compare(
   }
   remote.delete(METADATA_FILE) // a backup adds it to the folder's own files
   for (const name of remote.keys()) yield { path: name, what: 'missing here' }
+  skipped.check()
   return same
 }
 
