@@ -3,12 +3,13 @@
  * and with many clients, then HEAD, DELETE and a mix. Server CPU is counted until the servers are idle again,
  * so it includes deferred work. `--docs` writes the results and their curves into the manual.
  * `--uncompressed` compares with Cairn without compression instead, and `--data` takes one kind of data.
- * `--nodes 3,6,12` compares networks of those sizes, with three replicas each.
+ * `--nodes 3,6,12` compares networks of those sizes, with three replicas each. `--earlier PATH` compares with
+ * another version, given by the entry point of its CLI.
  */
 import { randomUUID } from 'node:crypto'
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { createDaemons, type Daemons, until } from './daemons.ts'
 import { fillWithData, KINDS } from './data.ts'
 import { flagsOf } from './flags.ts'
@@ -16,7 +17,7 @@ import { type Endpoint, send } from './s3-client.ts'
 import { labelOf, type Results, type Sample, tableOf, type Workload, writeManual } from './s3-report.ts'
 import { median } from './statistics.ts'
 import type { System } from './system.ts'
-import { cairn, cairnOn, uncompressed } from './systems/cairn.ts'
+import { cairn, cairnOn, earlierCairn, uncompressed } from './systems/cairn.ts'
 import { minio } from './systems/minio.ts'
 
 const flags = flagsOf({
@@ -26,6 +27,7 @@ const flags = flagsOf({
   data: undefined,
   only: undefined,
   nodes: undefined,
+  earlier: undefined,
   uncompressed: false,
   docs: false
 })
@@ -78,7 +80,8 @@ const started: Daemons[] = []
 try {
   const contenders: Contender[] = []
   const bySize = flags.nodes?.split(',').map(Number).map(cairnOn)
-  for (const system of bySize ?? [cairn, flags.uncompressed ? uncompressed : minio])
+  const rival = flags.uncompressed ? uncompressed : minio
+  for (const system of bySize ?? [cairn, flags.earlier ? earlierCairn(resolve(flags.earlier)) : rival])
     if (flags.only === undefined || flags.only.toLowerCase() === system.name.toLowerCase())
       contenders.push(await start(system))
   for (const contender of contenders) {

@@ -34,12 +34,12 @@ export async function startNode(
   })
 }
 
-async function startS3(directory: string, daemons: Daemons, nodes = 3): Promise<Endpoint> {
+async function startS3(directory: string, daemons: Daemons, nodes = 3, program?: string): Promise<Endpoint> {
   const [port] = await freePorts(1)
-  const first = await startNode(join(directory, '0'), daemons, ['--s3', '--s3-port', `${port}`])
+  const first = await startNode(join(directory, '0'), daemons, ['--s3', '--s3-port', `${port}`], {}, program)
   const env = { CAIRN_JOIN: await first.invite() }
   const homes = Array.from({ length: nodes - 1 }, (_, i) => join(directory, `${i + 1}`))
-  await Promise.all(homes.map((home) => startNode(home, daemons, [], env)))
+  await Promise.all(homes.map((home) => startNode(home, daemons, [], env, program)))
   const endpoint = await until(`Cairn has ${nodes} nodes and a key`, async () => {
     const [key] = await first.s3Keys.list()
     if (key === undefined || (await first.status()).alive < nodes) throw new Error('not yet')
@@ -80,5 +80,14 @@ export function cairnOn(nodes: number): System {
     ...cairn,
     name: `${nodes} nodes`,
     startS3: (directory, daemons) => startS3(directory, daemons, nodes)
+  }
+}
+
+/** @param program the entry point of another version's CLI */
+export function earlierCairn(program: string): System {
+  return {
+    ...cairn,
+    name: 'earlier',
+    startS3: (directory, daemons) => startS3(directory, daemons, 3, program)
   }
 }
