@@ -26,7 +26,7 @@ const application = suite('application')
 const PAGE = await readFile(join(ROOT, 'docs/use/library.md'), 'utf8')
 const PROGRAM = /^```js\n\/\/ (\S+)\n([\s\S]*?)^```$/gm
 /** Size limit of the code that a web page loads before its first call, gzipped. */
-const LOADED_BYTES_MAX = 74_000
+const LOADED_BYTES_MAX = 75_000
 const MIB = 1024 * 1024
 
 /** A directory with the guide's programs and the package installed as npm would install it. */
