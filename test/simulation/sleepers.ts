@@ -21,6 +21,8 @@ import { DAY, HOUR, MINUTE, type Simulation, simulate } from './scenario/simulat
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const FLAGS = '--capacity 64MiB'
+/** Virtual time in which every node has published its inventory. */
+const PUBLISHED_MS = 5_000
 
 const statusOf = (host: Host) => host.api<NodeStatus>('/v1/status')
 const tokenOf = async (host: Host) => (await host.api<{ token: string }>('/v1/loss-token')).token
@@ -145,6 +147,8 @@ test('a lost copy does not wait for a holder that sleeps, and a claim does not s
     ann.writeFiles('/docs', files)
     const { stdout: root } = await ann.cairn('put /docs --name docs --no-encrypt --only-cid')
     await untilHealthy(sim, ann)
+    // A copy that was never published cannot count as lost. Its block is new, and waits for its holder.
+    await sim.sleep(PUBLISHED_MS)
     await dan.shutDown()
     eve.replaceDisk()
     await untilAsleep(sim, [ann, bob, cat], [dan, eve])
