@@ -12,7 +12,7 @@ export interface Spool {
   append(bytes: Uint8Array): void
   /** A copy of earlier bytes. Undefined after a failure, or `close`. */
   read(offset: number, length: number): Buffer | undefined
-  /** All bytes in pieces, each valid until the next or `close`. Undefined if there are none. */
+  /** All bytes in pieces, until `close`. Undefined if there are none. */
   end(): Iterable<Uint8Array> | undefined
   close(): void
 }
@@ -37,9 +37,10 @@ export function createSpool(path: string, onPiece: (piece: Uint8Array) => void):
     usedBytes = 0
   }
   function* pieces(): Generator<Uint8Array, void> {
-    const piece = Buffer.allocUnsafeSlow(Math.min(writtenBytes, PIECE_BYTES))
-    for (let at = 0; at < writtenBytes; at += PIECE_BYTES)
+    for (let at = 0; at < writtenBytes; at += PIECE_BYTES) {
+      const piece = Buffer.allocUnsafeSlow(PIECE_BYTES)
       yield piece.subarray(0, readSync(file as number, piece, 0, PIECE_BYTES, at))
+    }
     yield buffer.subarray(0, usedBytes)
   }
   return {
