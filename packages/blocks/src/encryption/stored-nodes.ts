@@ -1,6 +1,6 @@
 /**
  * The nodes of an encrypted tree, each with the blocks that it links to. With them, an update takes over an
- * unchanged directory as a whole, without packing or encrypting anything in it. Nodes are told apart by their
+ * unchanged directory as a whole, without packing or encrypting anything in it. Nodes are identified by their
  * accesses, so `blocks` and `children` lead to exactly the blocks that a reader of the node needs.
  * A node takes about 400 bytes, and each of its pages and leaves 35 more.
  */

@@ -1,16 +1,11 @@
 /** The statements of a bucket: those of its policy and its ACLs, less its public access block. */
 import type { BucketSettings } from '@cairn/blocks'
 import { hasDeny } from '@cairn/blocks/internal'
-import { createLru } from '@cairn/core'
 import { isPublicObject, PUBLIC_READ_WRITE } from './acl-header.ts'
 import type { Condition, Statement } from './evaluator.ts'
 import { permissionsMatching } from './permissions.ts'
-import { parsePolicy } from './policy-parser.ts'
+import { parseBucketPolicy } from './policy-cache.ts'
 
-/** Policies whose statements are cached by their text. */
-const POLICIES_MAX = 1_000
-
-const policies = createLru<string, readonly Statement[]>({ max: POLICIES_MAX })
 const compiled = new WeakMap<BucketSettings, readonly Statement[]>()
 
 function grantToAnyone(action: string, ...conditions: Condition[]): Statement {
@@ -64,8 +59,7 @@ export function bucketDenials(settings: BucketSettings): readonly Statement[] {
 
 function policyStatements({ policy, publicAccessBlock }: BucketSettings): readonly Statement[] {
   if (policy === undefined) return []
-  const statements = policies.get(policy) ?? parsePolicy(policy, 'bucket')
-  policies.set(policy, statements)
+  const statements = parseBucketPolicy(policy)
   return publicAccessBlock?.restrictPublicBuckets ? statements.filter((one) => !isPublic(one)) : statements
 }
 

@@ -1,33 +1,23 @@
 /** The statements of an access key: those of its policy, or else its limits, compiled. */
-import { createLru } from '@cairn/core'
 import { canonicalBucket } from './address.ts'
 import type { Condition, Statement } from './evaluator.ts'
 import { PERMISSION_KINDS, type PermissionKind, permissionsOf, READING } from './permissions.ts'
-import { parsePolicy } from './policy-parser.ts'
+import { parseKeyPolicy } from './policy-cache.ts'
 import type { Access } from './signature-v4.ts'
 
 /** The kinds that leave all stored data as it is. */
 const ADDING: readonly PermissionKind[] = [...READING, 'create-bucket', 'write', 'lock']
 /** The kinds that affect all objects of a bucket. */
 const OWNING: readonly PermissionKind[] = ['bypass-retention', 'write-settings']
-/** Policies that are cached by their text, because a key's object is replaced every few seconds. */
-const POLICIES_MAX = 1_000
 
 const compiled = new WeakMap<Access, readonly Statement[]>()
-const policies = createLru<string, readonly Statement[]>({ max: POLICIES_MAX })
 
 export function keyStatements(access: Access): readonly Statement[] {
   let statements = compiled.get(access)
   if (statements === undefined) {
-    statements = access.policy === undefined ? [compileLimits(access)] : policyStatements(access.policy)
+    statements = access.policy === undefined ? [compileLimits(access)] : parseKeyPolicy(access.policy)
     compiled.set(access, statements)
   }
-  return statements
-}
-
-function policyStatements(policy: string): readonly Statement[] {
-  const statements = policies.get(policy) ?? parsePolicy(policy, 'key')
-  policies.set(policy, statements)
   return statements
 }
 
