@@ -5,8 +5,6 @@ import type { Host } from '../../../test/simulation/scenario/host.ts'
 import { FOLDER } from './meter.ts'
 
 export const STATES_KEPT = 7
-/** A state is locked until 14 days after the next lock, which follows it by at least 20 hours. */
-const LOCK_HOURS = { duration: 14 * 24, interval: 20 }
 /** The states that daily backups retain: those of the lock's days, the one before them, and the newest. */
 export const STATES_RETAINED = 16
 const FILES_PER_FOLDER = 50
@@ -66,12 +64,13 @@ export class Person {
       if (title !== undefined) this.states.push({ title, root, savedAt: hour })
       for (const state of this.states) if (state.title === pruned) state.removedAt = hour
     }
-    for (const [i, state] of this.states.slice(0, -STATES_KEPT).entries()) {
-      const nextLockAt = Math.max(this.states[i + 1]!.savedAt, state.savedAt + LOCK_HOURS.interval)
-      // The holders learn of the next lock a moment after that backup, so it still holds in the same hour.
-      if (hour > nextLockAt + LOCK_HOURS.duration) state.expiredAt ??= hour
-    }
     const problems = `${stdout}\n${stderr}`.split('\n').filter((one) => /"(error|warning)":/.test(one))
     return { exit, isSaved: SAVED.includes(exit), problems: problems.join(' ') }
+  }
+
+  /** Call before a backup, which then has to remove the states that have expired. */
+  noteExpiry(hour: number, isLocked: (root: string) => boolean): void {
+    for (const state of this.states.slice(0, -STATES_KEPT))
+      if (state.removedAt === undefined && !isLocked(state.root)) state.expiredAt ??= hour
   }
 }

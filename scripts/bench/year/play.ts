@@ -23,6 +23,7 @@ import {
 } from './calendar.ts'
 import { Clock } from './clock.ts'
 import { COPIES, fullnessOf, retainedBlocks, type Usage, usageOf, usageText } from './disks.ts'
+import { locksOn } from './locks.ts'
 import { type Repair, RepairWatch } from './loss.ts'
 import { bytesBetween, type Cost, costOf, FOLDER } from './meter.ts'
 import { type Outcome, Person, STATES_RETAINED, type State } from './person.ts'
@@ -237,6 +238,7 @@ class Run {
   async #backUp(person: Person, hour: number): Promise<void> {
     const { random } = this.#sim
     person.write(random.below(this.#setting.files), random.bytes(this.#setting.fileBytes))
+    person.noteExpiry(hour, locksOn(this.#founder))
     const running = person.backUp(hour)
     const cost = await costOf([person.host], () => running)
     const outcome = await running
@@ -270,7 +272,10 @@ class Run {
     this.#repair ??= new RepairWatch(this.#lostKeys, blocks, playedHours)
     this.#repair.record(blocks, playedHours, online)
     const left = this.#repair.blocksLeft
-    if (left === 0 || hour % HOURS_PER_DAY === 0) this.#setting.log(`repair: ${left} blocks left`)
+    if (left === 0) {
+      const { hours, leastHours } = this.#repair.result(this.#bytesPerHour)
+      this.#setting.log(`repair: done after ${hours} h; the bound is ${leastHours} h`)
+    } else if (hour % HOURS_PER_DAY === 0) this.#setting.log(`repair: ${left} blocks left`)
   }
 
   /** The manual's steps. The files come from the harness, because a restore would span many jumps. */

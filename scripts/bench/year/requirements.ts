@@ -58,7 +58,9 @@ export function judgeRetention({ states, story }: Pick<Year, 'states' | 'story'>
   const late = states.filter(
     ({ expiredAt = endHour, removedAt = endHour }) => removedAt - expiredAt >= HOURS_PER_WEEK
   )
-  return { text: `${late.length} of ${states.length}`, holds: late.length === 0 }
+  const ages = states.map(({ savedAt, removedAt = endHour }) => (removedAt - savedAt) / HOURS_PER_DAY)
+  const text = `${late.length} of ${states.length}; the oldest stayed for ${Math.round(Math.max(...ages))} days`
+  return { text, holds: late.length === 0 }
 }
 
 function judgeCopies({ afterHoliday: usage }: Year): Finding | undefined {
