@@ -87,6 +87,7 @@ export async function violationsOf(page: Page): Promise<string[]> {
 
 /** Asserts that the view is accessible and no wider than the screen. */
 export async function review(page: Page, name: string): Promise<void> {
+  await page.locator('h1').first().waitFor({ state: 'attached' }) // a page is empty until its first answer
   const { CAIRN_SCREENSHOTS: folder } = process.env
   const screen = page.viewportSize()?.width === SCREENS.phone.viewport.width ? 'phone' : 'desktop'
   if (folder !== undefined) {
