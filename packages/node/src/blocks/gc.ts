@@ -21,6 +21,7 @@ import { asCairnError, attempt } from '../base/errors.ts'
 import { PROOFS_MAX } from '../channels/frame.ts'
 import { isAmongFriends } from '../home/network.ts'
 import type { FetchedBlock } from '../net/bulk.ts'
+import { background } from '../shell/background.ts'
 import type { QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { learnAttendance } from './attendance.ts'
@@ -29,7 +30,9 @@ import { heldByDownloads } from './download-holds.ts'
 import { checkedClaims } from './known-claims.ts'
 import { knownOf, registersOf } from './surplus-replicas.ts'
 
-type GcDeps = QueryDeps & ReadDeps & Pick<Shell, 'store' | 'reads' | 'changed' | 'losses' | 'marks' | 'sleep'>
+type GcDeps = QueryDeps &
+  ReadDeps &
+  Pick<Shell, 'store' | 'reads' | 'changed' | 'losses' | 'marks' | 'sleep' | 'during'>
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 type Outcomes = Map<BlockKey, { outcome: TakeOutcome; replicas: number; merged?: string }>
@@ -160,8 +163,14 @@ async function confirmedAmong({ losses, marks }: GcDeps, due: readonly KnownCopy
   return performance.now() - agreedMs > AGREEMENT_MS ? [] : garbage
 }
 
-export async function collect(shell: GcDeps, { copies }: ActionOf<'collect'>): Promise<void> {
-  const garbage = await confirmedAmong(shell, copies)
+/** The wait for a mark may last hours, so it is no tracked work: `fsck` and `leave` wait for all of that. */
+export function collect(shell: GcDeps, { copies }: ActionOf<'collect'>): void {
+  void confirmedAmong(shell, copies).then((garbage) =>
+    background(shell, deleteGarbage(shell, copies, garbage))
+  )
+}
+
+async function deleteGarbage(shell: GcDeps, due: readonly KnownCopy[], garbage: readonly KnownCopy[]) {
   const held = await heldByDownloads(
     shell,
     garbage.map(({ key }) => key)
@@ -169,7 +178,7 @@ export async function collect(shell: GcDeps, { copies }: ActionOf<'collect'>): P
   const unused = garbage.filter(({ key }) => !held.has(key))
   await attempt(shell, 'cannot delete unclaimed blocks', () => shell.store.collect(unused))
   shell.sleep.onCollected(unused.map(({ key }) => key))
-  shell.dispatch({ type: 'collected', keys: copies.map(({ key }) => key) })
+  shell.dispatch({ type: 'collected', keys: due.map(({ key }) => key) })
   shell.changed()
 }
 

@@ -25,7 +25,7 @@ import type { Marks } from '../shell/subsystems.ts'
 import { type Mark, type MarkDeps, runMark } from './mark.ts'
 import { createRescues, type RescueDeps } from './rescue.ts'
 
-type MarksDeps = MarkDeps & RescueDeps & KnownClaimsDeps & Pick<Shell, 'counters' | 'sleep'>
+type MarksDeps = MarkDeps & RescueDeps & KnownClaimsDeps & Pick<Shell, 'counters' | 'sleep' | 'during'>
 
 /** Interval at which a pause looks whether the node has become short of space, ms. */
 const SPACE_CHECK_MS = 5_000
@@ -146,6 +146,7 @@ export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandl
       abort.abort()
       clearTimeout(expiry)
       endPause?.()
+      void shell().during(serially(async () => undefined)) // the shutdown waits until a running mark has ended
     }
   }
 }

@@ -116,6 +116,33 @@ fsck(
 )
 
 fsck(
+  'garbage that waits for the next mark delays neither the check nor a departure',
+  scoped(async (use) => {
+    const net = use(await openNodes(4, { config: { collectGraceMs: 100, collectIntervalMs: 100 } }))
+    const [a, b] = net.nodes as [CairnNode, CairnNode]
+    const waiting = new Set<CairnNode>()
+    const nextMark = Promise.withResolvers<[]>()
+    for (const node of net.nodes) {
+      shellOf(node).marks.confirmGarbage = () => {
+        waiting.add(node)
+        return nextMark.promise
+      }
+    }
+    try {
+      await putName(a, 'photos')
+      await putName(a, 'removed')
+      await a.refs.set('removed', { root: undefined }, ownerOf(a))
+      await eventually(() => waiting.size > 0, 'a collector waits for a mark')
+      await writeClaims(b, 'photos', blocksOf(1), true)
+      assert.equal(problemsOf(await completeFsck(a)), { missing: 0, unclaimed: 0, leaked: 1 })
+      await [...waiting][0]?.leave()
+    } finally {
+      nextMark.resolve([])
+    }
+  })
+)
+
+fsck(
   'unclaimed blocks and leaked claims are found and repaired, but not while that is unsafe',
   scoped(async (use) => {
     const net = use(await openNodes(3))
