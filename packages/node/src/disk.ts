@@ -1,9 +1,11 @@
 /** Startup of the node's disks and their damage reporting. */
+import { cidOfKey } from '@cairn/blocks'
 import type { BlockKey } from '@cairn/core'
 import { blockBuffers, type DisksOptions, openDisks, Watchdog } from '@cairn/store'
 import type { NodeOptions } from './api/options.ts'
 import { registerReserve } from './base/disk-reserve.ts'
 import { type Shutdown, withinLimit } from './base/shutdown.ts'
+import type { Startup } from './base/startup.ts'
 import { unsignedOwner } from './blocks/claim-versions.ts'
 import { gossipedVersion } from './blocks/fingerprint-scheme.ts'
 import { openDamageLog, type SelectSurplus } from './health/damage-log.ts'
@@ -15,7 +17,6 @@ import type { Settings } from './home/home.ts'
 import { openLosses } from './home/loss-history.ts'
 import type { Network } from './home/network.ts'
 import { disksWithoutSpace, gossipedCapacity } from './home/no-space.ts'
-import { reportLostBlock, reportSalvaged } from './running.ts'
 import type { Shell } from './shell/shell.ts'
 
 /** Startup note for a data directory that has a network but no store. */
@@ -38,15 +39,12 @@ interface DiskParts extends Pick<Shell, 'home' | 'log' | 'counters' | 'compressi
   known: Network | undefined
   notes: string[]
   ending: Shutdown
-  /** The running node, or undefined while it starts. */
-  shell(): Shell | undefined
-  /** The running node. @throws CairnError BUSY while it starts */
-  getShell(): Shell
+  running: Startup<Shell>
 }
 
 /** Opens the store. Lost and salvaged blocks are buffered until `opened` reports them to the running node. */
 export async function openDisk(parts: DiskParts) {
-  const { options, home, settings, known, notes, log, ending, shell, getShell } = parts
+  const { options, home, settings, known, notes, log, ending, running } = parts
   const lost: [BlockKey, number | undefined][] = []
   const saved: BlockKey[] = []
   /** All damaged blocks. The store counts only those found by the scrub and the monitor, not by reads. */
@@ -58,34 +56,34 @@ export async function openDisk(parts: DiskParts) {
     nowMs: parts.wallClock.plausibleMs, // a tombstone of 1970 would expire as soon as the clock is set
     isCompressing: parts.compression.isOn,
     ...(known && { prove: proverOf(home.path, known, home.identity) }),
-    unsignedOwner: () => shell() && unsignedOwner(getShell()),
+    unsignedOwner: () => running.value && unsignedOwner(running.value),
     onLost: (...one) => {
       damaged++
       losses.record()
-      const running = shell()
-      if (running === undefined) lost.push(one)
-      else reportLostBlock(running, ...one)
+      const shell = running.value
+      if (shell === undefined) lost.push(one)
+      else reportLostBlock(shell, ...one)
     },
     onSaved: (key) => {
       damaged++
-      const running = shell()
-      if (running === undefined) saved.push(key)
-      else reportSalvaged(running, key)
+      const shell = running.value
+      if (shell === undefined) saved.push(key)
+      else reportSalvaged(shell, key)
     }
   }
   const report = (level: 'info' | 'error', text: string): void => {
-    if (shell() === undefined && !notes.includes(text)) notes.push(text) // the log has no listener yet
+    if (running.value === undefined && !notes.includes(text)) notes.push(text) // the log has no listener yet
     log(level, text)
   }
   let advertised: number | undefined
   const changed = (): void => {
-    const running = shell()
-    if (running === undefined) return
+    const shell = running.value
+    if (shell === undefined) return
     const capacity = gossipedCapacity(store.usage(), settings.offersNoSpace)
-    advertised ??= running.core.placementRecord.capacity
-    if (capacity !== advertised) running.dispatch({ type: 'describe', metadata: { capacity } })
+    advertised ??= shell.core.placementRecord.capacity
+    if (capacity !== advertised) shell.dispatch({ type: 'describe', metadata: { capacity } })
     advertised = capacity
-    running.changed()
+    shell.changed()
   }
   const disks = await openDisks({
     ...(await layoutFile(home)),
@@ -98,7 +96,7 @@ export async function openDisk(parts: DiskParts) {
     onError: (error) => {
       report('error', error.message)
       losses.record()
-      shell()?.changed() // blocks may have been lost
+      running.value?.changed() // blocks may have been lost
     }
   })
   const { store, upgrading } = disks
@@ -113,8 +111,8 @@ export async function openDisk(parts: DiskParts) {
   watchdog.start()
   registerReserve(home.path, () => disks.releaseBallast(), watchdog)
   const selectSurplus: SelectSurplus = async (candidates) => {
-    const running = shell()
-    return running === undefined ? new Set() : await retainedByOthers(running, candidates)
+    const shell = running.value
+    return shell === undefined ? new Set() : await retainedByOthers(shell, candidates)
   }
   const damage = await openDamageLog(home.path, { store, log, selectSurplus })
   ending.add(() => damage.close())
@@ -135,16 +133,30 @@ export async function openDisk(parts: DiskParts) {
     damage,
     losses,
     isIntact,
-    scrub: scrubOf(scrubbed, () => getShell().usable(), damage.isSurplus),
+    scrub: scrubOf(scrubbed, () => running.get().usable(), damage.isSurplus),
     purge: () => disks.purge(),
     scrubStatus: () => ({ ...disks.scrubStatus(), lost: damaged }),
-    opened(running: Shell): void {
-      for (const one of lost) reportLostBlock(running, ...one)
-      for (const one of saved) reportSalvaged(running, one)
+    opened(shell: Shell): void {
+      for (const one of lost) reportLostBlock(shell, ...one)
+      for (const one of saved) reportSalvaged(shell, one)
       changed()
       void upgrading?.then(() => {
-        running.dispatch({ type: 'describe', metadata: { version: gossipedVersion(running.network, false) } })
+        shell.dispatch({ type: 'describe', metadata: { version: gossipedVersion(shell.network, false) } })
       })
     }
   }
+}
+
+/** Reports a corrupt replica, so that the core repairs it and updates its slot's summary. */
+function reportLostBlock(shell: Shell, key: BlockKey, replicas = shell.network.replicas): void {
+  shell.damage.found(key, replicas)
+  shell.dispatch({ type: 'lost', key, replicas })
+  shell.changed()
+  const reason = 'the copy on this disk was damaged and will be fetched again'
+  shell.events.emit({ type: 'block-lost', cid: cidOfKey(key, 'raw'), reason, atMs: Date.now() })
+}
+
+/** Records a block salvaged from a lost file, so that the operator learns of the disk fault. */
+function reportSalvaged(shell: Shell, key: BlockKey): void {
+  shell.damage.found(key, shell.network.replicas)
 }

@@ -13,6 +13,7 @@ import {
   withoutFeatures
 } from '@cairn/core'
 import { throttleLog } from './base/log-throttle.ts'
+import type { Startup } from './base/startup.ts'
 import { watchForDuplicate } from './net/duplicate-identity.ts'
 import { outdatedPeer } from './net/handshake-errors.ts'
 import type { DiscoveredPeers } from './net/joining.ts'
@@ -32,8 +33,7 @@ export function transportEvents(to: {
   retain: Shell['events']['retain']
   found: DiscoveredPeers
   crypto: Pick<Crypto, 'verify'>
-  /** The running node. Undefined while it starts. */
-  shell(): TransportEventsDeps | undefined
+  running: Startup<TransportEventsDeps>
 }): TransportEvents {
   const { dispatch, log, found } = to
   const warn = throttleLog((text) => log('warn', text), monotonicMs)
@@ -47,7 +47,7 @@ export function transportEvents(to: {
       clearTimeout(duplicateTimer)
       const message = decoded(from, bytes, warn)
       if (message === undefined) return
-      const shell = to.shell()
+      const shell = to.running.value
       checkVersion(from, message, shell?.core)
       const error = shell && duplicate.inspect(message, shell.core.placementRecord, monotonicMs())
       if (error === undefined) {
@@ -74,7 +74,7 @@ export function transportEvents(to: {
     unreached: (peer) => dispatch({ type: 'unreached', peer }),
     disconnected: (peer) => dispatch({ type: 'disconnected', peer }),
     found(peer, addresses) {
-      if (to.shell() === undefined) found.add(peer, addresses)
+      if (to.running.value === undefined) found.add(peer, addresses)
       dispatch({ type: 'found', members: [{ id: peer, addresses }] })
     },
     rejected(peer, { code, message }) {

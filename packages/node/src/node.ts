@@ -12,6 +12,7 @@ import {
   DEFAULTS,
   dialRoutes,
   isError,
+  type PeerId,
   shortestRoundTripMs
 } from '@cairn/core'
 import { observersOf } from '@cairn/core/internal'
@@ -26,8 +27,8 @@ import { broadcast } from './base/broadcast.ts'
 import { asCairnError } from './base/errors.ts'
 import { withoutRepeats } from './base/log-throttle.ts'
 import { createShutdown, type Shutdown, withinLimit } from './base/shutdown.ts'
+import { createStartup, type Startup } from './base/startup.ts'
 import { tuneV8 } from './base/v8-tuning.ts'
-import { bulkServer } from './blocks/block-server.ts'
 import { firstSummaries } from './blocks/fingerprint-scheme.ts'
 import { createCairnNode } from './cairn-node.ts'
 import type { ByteChannel } from './channels/channel.ts'
@@ -68,7 +69,7 @@ import {
   warnIfIgnored
 } from './home/startup-settings.ts'
 import { openUploadRate } from './home/upload-rate.ts'
-import { openLocks } from './locks/locks.ts'
+import { openLockFile } from './locks/lock-file.ts'
 import { awaitHandover } from './names/join-handover.ts'
 import { createLeaseRenewer } from './names/lease-renewal.ts'
 import { followCopies } from './names/replication-factor.ts'
@@ -87,10 +88,12 @@ import { openTransport } from './net/transport.ts'
 import { perform } from './perform.ts'
 import { followLedger, openPrivateAdmission, refusalAt } from './private-network.ts'
 import { takeSavedAccounts } from './quota/saved-accounts.ts'
-import { runningShell, STOPPED } from './running.ts'
+import { type SubsystemFiles, serverOnceRunning, startShell } from './running.ts'
+import { type OpenedResources, STOPPED } from './runtime.ts'
 import { countingCrypto, countingResponder, countPunch, createCounters } from './shell/counters.ts'
-import type { PrivateNetwork, Shell } from './shell/shell.ts'
-import { openSleep } from './sleep/sleep.ts'
+import type { PrivateNetwork } from './shell/runtime.ts'
+import type { Shell } from './shell/shell.ts'
+import { openSleepFiles } from './sleep/sleep-files.ts'
 
 /** Limit on events buffered before the core exists, from connections made while joining. */
 const EARLY_EVENTS_MAX = 1_000
@@ -113,7 +116,10 @@ export function createNode(input: NodeOptions): Promise<CairnNode> {
 
 /** Fault injection hooks, for testing how other nodes cope with a misbehaving one. */
 export interface FaultHooks {
-  serve?: (honest: BulkServer, shell: () => Shell) => BulkServer
+  onRunning?: (shell: Shell) => void
+  /** Called for each request. */
+  serve?: (honest: BulkServer) => BulkServer
+  wrapDispatch?: (dispatch: Shell['dispatch']) => Shell['dispatch']
   wrapChannel?: (channel: ByteChannel) => ByteChannel
   perform?: (shell: Shell, action: CoreAction) => void
 }
@@ -184,18 +190,14 @@ async function start(
     const isInterruption = level === 'warn' && ending.hasStarted() && text.includes(STOPPED)
     if (events.listeners() > 0 && !isInterruption) emitLine(level, text)
   }
-  let shell: Shell | undefined
-  const getShell = (): Shell => {
-    if (shell !== undefined) return shell
-    throw new CairnError('BUSY', 'this node is still starting', { hint: 'try again' })
-  }
+  const running = createStartup<Shell>()
   const counters = createCounters()
   const compression = await openCompressionSetting(home.path, notices)
   const minCopies = await openMinCopiesSetting(home.path, notices)
   const wallClock = await openWallClock({
     home: home.path,
     log,
-    measure: async (count) => (shell?.claimer.shared ? await measureClocks(shell, count) : [])
+    measure: async (count) => (running.value?.claimer.shared ? await measureClocks(running.value, count) : [])
   })
   const disk = await openDisk({
     wallClock,
@@ -208,26 +210,26 @@ async function start(
     notes: notices,
     log,
     ending,
-    shell: () => shell,
-    getShell
+    running
   })
   const { store, damage, scrub } = disk
   const summaries = known ? [await firstSummaries(store, known, disk.upgrading !== undefined)] : []
   const found = createDiscoveredPeers()
-  ending.add(async () => shell?.quotas && withinLimit(shell.quotas.save())) // after the last write
+  // runs after the last write
+  ending.add(async () => running.value?.quotas && withinLimit(running.value.quotas.save()))
   // runs after the transport has closed, so that no new work arrives
-  ending.add(async () => shell && withinLimit(shell.drained()))
+  ending.add(async () => running.value && withinLimit(running.value.drained()))
   const rpcHandlers: Shell['rpcHandlers'] = new Map()
   const cryptoFor = (key: Identity) => countingCrypto(cryptoOf(key), counters)
   const crypto = cryptoFor(home.identity)
-  const privateAdmission = await openPrivateAdmission(credentials, { home, log, wallClock, getShell })
+  const privateAdmission = await openPrivateAdmission(credentials, { home, log, wallClock, running })
   const on = transportEvents({
     dispatch: early.dispatch,
     log,
     retain: events.retain,
     found,
     crypto,
-    shell: () => shell
+    running
   })
   let privateNetwork: PrivateNetwork | undefined
   let accessSync: AccessSync | undefined
@@ -241,28 +243,20 @@ async function start(
     mdns: options.mdns ?? false,
     timeoutFactor: timeoutFactorOf(options.config),
     bulkPort: options.bulkPort,
-    routesTo: (peer, at) => shell && dialRoutes(shell.core.membership, peer, at),
-    observers: () => (shell ? observersOf(shell.core.membership) : []),
-    isBehindNat: () => shell?.core.membership.reach.isHidden === true,
-    shortestRttMs: (peer) => shell && shortestRoundTripMs(shell.core.membership.probing.roundTrips, peer),
-    egress: () => shell?.egress,
+    ...membershipPorts(running),
+    egress: () => running.value?.egress,
     on: {
       ...on,
       punched: (outcome) => countPunch(counters, outcome),
       connected(peer, at) {
         on.connected(peer, at)
         privateNetwork?.sync.connected(peer)
-        if (shell === undefined) return
-        shareForgotten(shell, peer)
-        shareSettings(shell, peer)
-        shell.siblings.onPeerReached()
-        void shell.locks.sync([peer])
-        if (shell.siblings.signers().length > 0) void shell.quotas?.exchangeSiblings([peer])
+        if (running.value !== undefined) syncWith(running.value, peer)
         void accessSync?.exchange([peer])
       }
     },
     responderOf: (subject) => countingResponder(rpcHandlers.get(subject), counters),
-    bulk: hooks.serve?.(bulkServer(getShell), getShell) ?? bulkServer(getShell),
+    bulk: serverOnceRunning(() => hooks.serve?.(running.get().blockServer) ?? running.get().blockServer),
     ...(hooks.wrapChannel === undefined ? {} : { wrapChannel: hooks.wrapChannel })
   })
   ending.add(() => withinLimit(transport.close()))
@@ -286,15 +280,15 @@ async function start(
   const backlog = createBlockBacklog(store, {
     log,
     stored(keys) {
-      shell?.dispatch({ type: 'stored', keys })
-      shell?.changed()
+      running.value?.dispatch({ type: 'stored', keys })
+      running.value?.changed()
     }
   })
   const refFiles = await openRefFiles(home.path, network.id, crypto, log, backlog, counters)
   const reading = { network: network.id, crypto, log }
   const mirrorFiles = await openMirrorFiles(home.path, reading)
   const claimer = await claimerOf(network, home.identity, cryptoFor)
-  const siblings = await openSiblings({ home, network }, getShell)
+  const siblings = await openSiblings({ home, network })
   const joins = created === undefined && claimer.shared
   if (known === undefined) settings.expectsDirectory = joins || undefined
   if (known === undefined && isAmongFriends(network)) settings.inviter = input[0]?.split('/p2p/').at(-1)
@@ -309,53 +303,53 @@ async function start(
   await wallClock.save()
   ending.add(wallClock.save)
 
-  const warn = (text: string) => (shell === undefined ? notices.push(text) : log('warn', text))
-  const sleep = await openSleep(getShell, {
-    home: home.path,
-    maxOfflineMs: maxOfflineMsOf(settings, network),
-    isIntact: disk.isIntact,
-    warn
-  })
-  ending.add(() => withinLimit(sleep.close()))
-
-  const locks = await openLocks(getShell, { home, network, crypto, rpcHandlers, warn })
+  const warn = (text: string) => (running.value === undefined ? notices.push(text) : log('warn', text))
+  const sleepSettings = { maxOfflineMs: maxOfflineMsOf(settings, network), isIntact: disk.isIntact }
+  const sleepFiles = await openSleepFiles(home.path, sleepSettings, warn)
+  ending.add(() => withinLimit(sleepFiles.table.close()))
+  const lockOptions = { home: home.path, self: home.identity.id, network: network.id, crypto, warn }
   const { latestLoss } = disk.losses.history
-  const savedAccounts = network.personal ? await takeSavedAccounts(home.path, latestLoss, warn) : undefined
+  const files: SubsystemFiles = {
+    siblings,
+    sleep: sleepFiles,
+    refs: refFiles,
+    mirrors: mirrorFiles,
+    locks: isAmongFriends(network) ? await openLockFile(lockOptions) : undefined,
+    accounts: network.personal ? await takeSavedAccounts(home.path, latestLoss, warn) : undefined,
+    nodeNames: new Map(members.map(({ id, name }) => [id, name]))
+  }
   const logged = withBacklog(store, backlog)
-  shell = runningShell({
-    egress: egressOf({ home, settings, log, ending }),
-    setUploadRate,
-    wallClock,
-    core,
+  const resources: OpenedResources = {
     crypto,
-    counters,
+    claimer,
+    secrets: secretsOf(options),
     home,
     network,
     compression,
     minCopies,
-    privateNetwork,
-    claimer,
-    siblings,
-    store: settings.offersNoSpace ? storeWithoutSpace(logged) : logged,
-    damage,
-    losses: disk.losses,
-    sleep,
-    locks,
-    scrub,
-    savedNames: new Map(members.map(({ id, name }) => [id, name])),
-    savedAccounts,
-    mayMapPorts: settings.portMapping !== false,
+    setUploadRate,
+    core,
+    wallClock,
+    events,
+    counters,
+    log,
     transport,
     rpcHandlers,
-    secrets: secretsOf(options),
-    events,
-    log,
+    egress: egressOf({ home, settings, log, ending }),
+    privateNetwork,
+    store: settings.offersNoSpace ? storeWithoutSpace(logged) : logged,
+    damage,
+    losses: disk.losses
+  }
+  const shell = startShell(resources, files, {
     ending,
-    getShell,
-    refFiles,
-    mirrorFiles,
-    perform: hooks.perform ?? perform
+    scrub,
+    mayMapPorts: settings.portMapping !== false,
+    perform: hooks.perform ?? perform,
+    wrapDispatch: hooks.wrapDispatch
   })
+  running.value = shell
+  hooks.onRunning?.(shell)
   serveReachability(shell)
   servePathChecks(shell)
   serveNameStatus(shell)
@@ -372,11 +366,11 @@ async function start(
   shell.dispatch({ type: 'ref-forget-nodes', ids: shell.home.forgotten.ids() })
   shell.dispatch({ type: 'remember', members: members.filter(({ id }) => gatekeeper?.admits(id) !== false) })
   ending.add(() => {
-    getShell().dispatch({ type: 'stopping' })
-    return withinLimit(getShell().eventsProcessed())
+    shell.dispatch({ type: 'stopping' })
+    return withinLimit(shell.eventsProcessed())
   })
-  sleep.start()
-  ending.add(() => withinLimit(sleep.farewell()))
+  shell.sleep.start()
+  ending.add(() => withinLimit(shell.sleep.farewell()))
   for (const event of summaries.splice(0)) shell.dispatch(event)
   shell.dispatch({ type: 'join', addresses })
   accessSync = startAccessSync(shell, syncedAccess)
@@ -401,6 +395,35 @@ async function start(
     accessSync,
     renewer
   })
+}
+
+/** What the transport asks of the core's membership. Until the node runs, it knows nothing. */
+function membershipPorts(running: Startup<Shell>) {
+  const membership = () => running.value?.core.membership
+  return {
+    routesTo(peer, at) {
+      const known = membership()
+      return known && dialRoutes(known, peer, at)
+    },
+    observers() {
+      const known = membership()
+      return known ? observersOf(known) : []
+    },
+    isBehindNat: () => membership()?.reach.isHidden === true,
+    shortestRttMs(peer) {
+      const known = membership()
+      return known && shortestRoundTripMs(known.probing.roundTrips, peer)
+    }
+  } satisfies Partial<Parameters<typeof openTransport>[0]>
+}
+
+/** Exchanges with a peer that has connected what gossip does not carry. */
+function syncWith(shell: Shell, peer: PeerId): void {
+  shareForgotten(shell, peer)
+  shareSettings(shell, peer)
+  shell.siblingSearch.onPeerReached()
+  void shell.locks.sync([peer])
+  if (shell.siblings.signers().length > 0) void shell.quotas?.exchangeSiblings([peer])
 }
 
 /** Starts the renewal of the names of the user's other nodes. */

@@ -12,7 +12,8 @@ import { listCopies, trimReplicas, verifyCopies } from './blocks/surplus-replica
 import { logConnectivity } from './health/connectivity.ts'
 import { trackVisits } from './health/loss-token.ts'
 import { isolationText } from './health/status-text.ts'
-import type { CoreAnswer, Shell } from './shell/shell.ts'
+import type { CoreAnswer } from './shell/runtime.ts'
+import type { Shell } from './shell/shell.ts'
 
 /** Performs an action. Shutdown waits for asynchronous ones. */
 export function perform(shell: Shell, action: CoreAction): void {
@@ -60,7 +61,7 @@ const HANDLERS: { [T in CoreAction['type']]: (shell: Shell, action: CoreAction &
     shell.sleep.onMember(member, was)
     if (state === was) return
     trackVisits(shell, member, was)
-    if (state === 'alive') shell.siblings.onPeerReached()
+    if (state === 'alive') shell.siblingSearch.onPeerReached()
     if (state === 'dead') transport.disconnect(peer)
     if (state === 'left') recordDeparture(shell, member)
     if (state === 'alive') updateForgotten(shell, peer, member.incarnation)

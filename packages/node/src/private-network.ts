@@ -1,6 +1,7 @@
 /** Wiring of a private network's admission ledger to the handshake and the core. */
 import { CairnError } from '@cairn/core'
 import { withinLimit } from './base/shutdown.ts'
+import type { Startup } from './base/startup.ts'
 import { openGatekeeper } from './home/gatekeeper.ts'
 import { type Credentials, isByInvite } from './home/network.ts'
 import { redeemInvite } from './names/invites.ts'
@@ -20,15 +21,15 @@ export async function openPrivateAdmission(
     home,
     log,
     wallClock,
-    getShell
-  }: Pick<Shell, 'home' | 'log' | 'wallClock'> & { getShell(): PrivateNetworkDeps }
+    running
+  }: Pick<Shell, 'home' | 'log' | 'wallClock'> & { running: Startup<PrivateNetworkDeps> }
 ): Promise<PrivateAdmission | undefined> {
   const { id } = credentials
   if (id === undefined || !isByInvite(credentials)) return undefined
   return {
     gatekeeper: await openGatekeeper(home, id, { readmits: credentials.personal === true }),
     refusals: new Map(),
-    redeem: async (once, peer) => await redeemInvite(getShell(), once, peer),
+    redeem: async (once, peer) => await redeemInvite(running.get(), once, peer),
     checkClock: wallClock.check,
     log: (text) => log('warn', text)
   }

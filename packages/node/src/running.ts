@@ -1,12 +1,12 @@
-/** Wiring of the event loop and the subsystems into the `Shell` of a running node. */
-import { cidOfKey } from '@cairn/blocks'
-import { type BlockKey, CairnError, type CoreAction, isError, trustedHeaders } from '@cairn/core'
+/**
+ * Constructs the subsystems of a node, each from the runtime and from those before it. Nothing here waits, so
+ * no event reaches a node that is half constructed. README.md explains the cycles that remain.
+ */
+import type { CoreAction } from '@cairn/core'
 import type { CairnNode } from './api/node.ts'
-import { asCairnError } from './base/errors.ts'
 import { type Shutdown, withinLimit } from './base/shutdown.ts'
-import { sumSecret } from './blocks/fingerprint-scheme.ts'
+import { bulkServer } from './blocks/block-server.ts'
 import { createReads } from './blocks/reads.ts'
-import { FRIENDS_SURPLUS_SHARE, startSummaries } from './blocks/slot-summaries.ts'
 import { openTreeCache, readsWithCache, uploadsWithCache } from './blocks/tree-cache.ts'
 import { createUploads } from './blocks/uploads.ts'
 import { listAdoptedUploads } from './claims/adopted-uploads.ts'
@@ -15,212 +15,149 @@ import { createMarks } from './fsck/mark-schedule.ts'
 import { createClockSkewMonitor, measureClocks } from './health/clock-skew.ts'
 import { createExternalAddresses } from './health/reachability.ts'
 import { createNetworkScrubs } from './health/scrub-network.ts'
-import type { Claimer } from './home/claim-signer.ts'
 import type { MirrorFiles } from './home/mirror-files.ts'
 import { isAmongFriends } from './home/network.ts'
-import { nameOf } from './home/node-names.ts'
 import type { RefFiles } from './home/ref-files.ts'
+import type { LockFile } from './locks/lock-file.ts'
+import { createLocks } from './locks/locks.ts'
 import { createNodeMirrors } from './names/mirrors.ts'
 import { createNodeRefs } from './names/refs.ts'
+import { createSiblingSearch } from './names/sibling-search.ts'
 import { startTreeCacheSweeps } from './names/tree-cache-sweep.ts'
-import { createSend } from './net/send.ts'
-import { withQuotas } from './quota/quotas.ts'
+import type { BulkServer } from './net/bulk-server.ts'
+import { withQuotaGate } from './quota/gate.ts'
+import { createQuotas } from './quota/quotas.ts'
 import type { SavedAccounts } from './quota/saved-accounts.ts'
-import { countControlMessage, countingTransport } from './shell/counters.ts'
-import { explainingExclusion } from './shell/exclusion.ts'
-import { monotonicMs, startLoop } from './shell/loop.ts'
+import { type OpenedResources, startRuntime, stoppedError } from './runtime.ts'
 import { offlineNodes } from './shell/node-list.ts'
 import type { Shell } from './shell/shell.ts'
+import type { RefAccess, Siblings } from './shell/subsystems.ts'
+import { createSleep } from './sleep/sleep.ts'
+import type { SleepFiles } from './sleep/sleep-files.ts'
+import { createSleepers } from './sleep/sleepers.ts'
 
-/** Cache size for verified claim headers, 100 bytes each. A repair meets those of all puts, in slot order. */
-const TRUSTED_HEADERS_MAX = 32_768
-/** Minimum interval between reports of foreground traffic to the core, ms. Each report lasts longer. */
-const SERVED_MS = 250
-
-/** The message of all work that a shutdown interrupts. */
-export const STOPPED = 'this node has stopped'
-
-export interface ShellParts
-  extends Pick<
-    Shell,
-    | 'rpcHandlers'
-    | 'secrets'
-    | 'siblings'
-    | 'core'
-    | 'crypto'
-    | 'counters'
-    | 'home'
-    | 'egress'
-    | 'setUploadRate'
-    | 'network'
-    | 'compression'
-    | 'minCopies'
-    | 'privateNetwork'
-    | 'store'
-    | 'transport'
-    | 'events'
-    | 'log'
-    | 'damage'
-    | 'wallClock'
-    | 'losses'
-    | 'sleep'
-    | 'locks'
-  > {
-  scrub: CairnNode['scrub']
+/** What the subsystems have read from the data directory. */
+export interface SubsystemFiles {
+  siblings: Siblings
+  sleep: SleepFiles
+  refs: RefFiles
+  mirrors: MirrorFiles
+  /** Only among friends. */
+  locks: LockFile | undefined
+  accounts: SavedAccounts | undefined
   /** The names of the nodes that the last run knew. */
-  savedNames: ReadonlyMap<string, string | undefined>
-  savedAccounts: SavedAccounts | undefined
-  mayMapPorts: boolean
-  ending: Shutdown
-  claimer: Claimer
-  refFiles: RefFiles
-  mirrorFiles: MirrorFiles
-  perform(shell: Shell, action: CoreAction): void
-  getShell(): Shell
+  nodeNames: ReadonlyMap<string, string | undefined>
 }
 
-/** Starts the event loop and the subsystems, and registers their shutdown. */
-export function runningShell({
-  ending,
-  getShell,
-  refFiles,
-  mirrorFiles,
-  perform,
-  scrub,
-  savedNames,
-  savedAccounts,
-  mayMapPorts,
-  ...parts
-}: ShellParts): Shell {
-  const { core, home, store, transport, counters, log } = parts
+interface ShellOptions {
+  ending: Shutdown
+  scrub: CairnNode['scrub']
+  mayMapPorts: boolean
+  perform(shell: Shell, action: CoreAction): void
+  /** For fault injection. */
+  wrapDispatch?: ((dispatch: Shell['dispatch']) => Shell['dispatch']) | undefined
+}
+
+export function startShell(resources: OpenedResources, files: SubsystemFiles, options: ShellOptions): Shell {
+  const { ending, scrub, mayMapPorts, perform, wrapDispatch = (dispatch) => dispatch } = options
+  const started = startRuntime(resources, {
+    ending,
+    savedNames: files.nodeNames,
+    perform: (action) => perform(shell, action),
+    onSummaries: (slots) => shell.sleep.onSummaries(slots)
+  })
+  const unaccounted = { ...started.runtime, dispatch: wrapDispatch(started.runtime.dispatch) }
+  const { siblings } = files
+  const { quotas, store } = createQuotas({ ...unaccounted, siblings }, files.accounts)
+  const runtime = { ...unaccounted, store }
+  const { home, network, log, nameOf } = runtime
+  const laterRefs = forwardingTo(() => shell.refs)
+
+  const sleepers = createSleepers(runtime, files.sleep)
+  const clocks = createClockSkewMonitor({ nameOf, log, measure: () => measureClocks(runtime) })
   const treeCache = openTreeCache({
     home: home.path,
     log,
-    isEnabled: () => isAmongFriends(parts.network) || getShell().sleep.isActive(),
-    isAnyNodeOffline: () => offlineNodes(parts).length > 0
+    isEnabled: () => isAmongFriends(network) || sleepers.isActive(),
+    isAnyNodeOffline: () => offlineNodes(runtime).length > 0
   })
-  const stopTreeCacheSweeps = startTreeCacheSweeps(getShell, treeCache)
+  const listAdopted = () => listAdoptedUploads({ ...runtime, refs: laterRefs })
+  const ungated = uploadsWithCache(createUploads({ ...runtime, sleepers, clocks }, listAdopted), treeCache)
+  const uploads = quotas === undefined ? ungated : withQuotaGate(ungated, quotas, runtime)
+  const reads = readsWithCache(createReads({ ...runtime, sleepers }), treeCache)
+  const blockServer = bulkServer({ ...runtime, quotas, reads })
+  const sleep = createSleep({ ...runtime, siblings, sleepers, uploads, reads }, files.sleep)
+
+  const claims = createNodeClaims({ ...runtime, siblings, sleepers, uploads, reads, refs: laterRefs })
+  const refs = createNodeRefs({ ...runtime, sleepers, uploads, reads, claims }, files.refs)
+  const siblingSearch = createSiblingSearch({ ...runtime, siblings, quotas, refs })
+  const locks = createLocks({ ...runtime, siblings, sleepers, quotas, reads, refs }, files.locks)
+  const marks = createMarks({ ...runtime, siblings, sleepers, quotas, uploads, reads, claims, refs, locks })
+  const mirrors = createNodeMirrors({ ...runtime, reads, refs }, files.mirrors)
+  const stopTreeCacheSweeps = startTreeCacheSweeps({ ...runtime, siblings, reads, claims, refs }, treeCache)
+  const scrubs = createNetworkScrubs(runtime, scrub)
+  const outside = createExternalAddresses(runtime, mayMapPorts)
+
   ending.add(() => withinLimit(treeCache.table.close()))
-  const listAdopted = () => listAdoptedUploads(getShell())
-  const uploads = uploadsWithCache(createUploads(getShell, home.path, listAdopted), treeCache)
-  const reads = readsWithCache(createReads(getShell), treeCache)
-  const refs = explainingExclusion(createNodeRefs(getShell, refFiles), getShell)
-  const claims = createNodeClaims(getShell, home.path)
-  const marks = createMarks(getShell, parts)
-  const mirrors = createNodeMirrors(getShell, mirrorFiles)
-  const coreRequests: Shell['coreRequests'] = new Map()
-  const tasks = new Set<Promise<unknown>>()
-  const stopped = (): CairnError =>
-    new CairnError('UNREACHABLE', STOPPED, { hint: 'use another node, or restart this one' })
-  const settled = async (): Promise<void> => void (await Promise.allSettled([...tasks]))
-  const loop = startLoop(core, {
-    perform: (action) => perform(getShell(), action),
-    failed(error) {
-      log('error', `stopped: ${isError(error) ? error.stack : String(error)}`)
-      ending.fail(asCairnError(error))
-    }
-  })
-  const secret = sumSecret(parts.network)
-  const options = () => ({ scheme: core.reconciler.scheme, secret })
-  const surplusShare = isAmongFriends(parts.network) ? FRIENDS_SURPLUS_SHARE : undefined
-  const onStoreEvent: Shell['dispatch'] = (event) => {
-    loop.dispatch(event)
-    if (event.type === 'summaries') parts.sleep.onSummaries(event.summaries.map(({ slot }) => slot))
-  }
-  const summaries = startSummaries(store, onStoreEvent, log, { options, surplusShare })
   ending.add(() => withinLimit(uploads.journal.close()))
   ending.add(async () => {
-    loop.stop()
     stopTreeCacheSweeps()
-    await summaries.stop()
-    uploads.close(stopped())
-    reads.close(stopped())
+    await started.stop()
+    uploads.close(stoppedError())
+    reads.close(stoppedError())
     claims.close()
     marks.close()
-    refs.close(stopped())
-    mirrors.close(stopped())
-    for (const { reject } of coreRequests.values()) reject(stopped())
+    refs.close(stoppedError())
+    mirrors.close(stoppedError())
+    for (const { reject } of runtime.coreRequests.values()) reject(stoppedError())
   })
-  const outside = createExternalAddresses(getShell, mayMapPorts)
   ending.add(outside.close)
-  return {
-    outside,
-    ...parts,
-    id: home.identity.id,
-    reads,
+
+  const shell: Shell = {
+    ...runtime,
+    siblings,
+    sleepers,
+    quotas,
     treeCache,
-    ...withQuotas(getShell, { ...parts, uploads }, savedAccounts),
-    transport: countingTransport(transport, counters),
-    send: createSend({
-      send(to, bytes, message) {
-        countControlMessage(counters, message, bytes.length)
-        transport.send(to, bytes)
-      },
-      log,
-      nowMs: monotonicMs
-    }),
-    clocks: createClockSkewMonitor({
-      nameOf: (peer) => getShell().nameOf(peer),
-      log,
-      measure: () => measureClocks(getShell())
-    }),
-    refs,
+    uploads,
+    reads,
+    blockServer,
+    sleep,
     claims,
+    refs,
+    siblingSearch,
+    locks,
     marks,
     mirrors,
-    coreRequests,
-    drained: settled,
-    scrubs: createNetworkScrubs(getShell, scrub),
-    trusted: trustedHeaders(TRUSTED_HEADERS_MAX),
-    dispatch: loop.dispatch,
-    eventsProcessed: loop.taken,
-    recordForeground: throttled(SERVED_MS, () => loop.dispatch({ type: 'served' })),
-    changed: summaries.changed,
-    expediteSummaries: summaries.hasten,
-    beforeCompare: summaries.compared,
-    summariesDelivered: summaries.flush,
-    during(work) {
-      tasks.add(work)
-      const forget = (): void => void tasks.delete(work)
-      work.then(forget, forget)
-      return work
-    },
-    usable() {
-      if (ending.hasStarted()) throw stopped()
-    },
-    nameOf: (peer) =>
-      core.membership.table.known.get(peer)?.member.name ??
-      parts.privateNetwork?.gatekeeper.admission().ledger.rotations.find(({ body }) => body.target === peer)
-        ?.body.name ??
-      core.membership.joining.remembered.get(peer)?.name ??
-      savedNames.get(peer) ??
-      nameOf(peer),
-    fail: ending.fail
+    scrubs,
+    outside
+  }
+  return shell
+}
+
+/** The one cycle between subsystems: claims and uploads call the refs, which are built on them. */
+function forwardingTo(refs: () => RefAccess): RefAccess {
+  return {
+    get: (...args) => refs().get(...args),
+    list: (...args) => refs().list(...args),
+    records: (...args) => refs().records(...args),
+    finalEntry: (...args) => refs().finalEntry(...args),
+    finalRecord: (...args) => refs().finalRecord(...args),
+    finalRecords: (...args) => refs().finalRecords(...args),
+    set: (...args) => refs().set(...args),
+    raiseHorizon: (...args) => refs().raiseHorizon(...args),
+    fenceUpload: (...args) => refs().fenceUpload(...args)
   }
 }
 
-function throttled(ms: number, act: () => void): () => void {
-  let lastMs = Number.NEGATIVE_INFINITY
-  return () => {
-    const nowMs = monotonicMs()
-    if (nowMs < lastMs + ms) return
-    lastMs = nowMs
-    act()
+/** The transport opens before the node that serves its blocks. @param server throws until then */
+export function serverOnceRunning(server: () => BulkServer): BulkServer {
+  return {
+    receive: (...args) => server().receive(...args),
+    fetchForwarded: async (entries, ...rest) =>
+      (await server().fetchForwarded?.(entries, ...rest)) ?? entries,
+    sizes: async (...args) => await server().sizes(...args),
+    read: async (...args) => await server().read(...args),
+    claims: async (...args) => await server().claims(...args)
   }
-}
-
-type DamageDeps = Pick<Shell, 'network' | 'damage' | 'events' | 'dispatch' | 'changed'>
-
-/** Reports a corrupt replica, so that the core repairs it and updates its slot's summary. */
-export function reportLostBlock(shell: DamageDeps, key: BlockKey, replicas = shell.network.replicas): void {
-  shell.damage.found(key, replicas)
-  shell.dispatch({ type: 'lost', key, replicas })
-  shell.changed()
-  const reason = 'the copy on this disk was damaged and will be fetched again'
-  shell.events.emit({ type: 'block-lost', cid: cidOfKey(key, 'raw'), reason, atMs: Date.now() })
-}
-
-/** Records a block salvaged from a lost file, so that the operator learns of the disk fault. */
-export function reportSalvaged(shell: DamageDeps, key: BlockKey): void {
-  shell.damage.found(key, shell.network.replicas)
 }

@@ -5,19 +5,19 @@ import type { CID } from 'multiformats/cid'
 import type { Pin, Upload } from './api/node.ts'
 import { claimExistingBlocks } from './blocks/claim-existing.ts'
 import { type ProtectionDeps, protectionOf } from './blocks/protection.ts'
-import type { UploadsDeps } from './blocks/uploads.ts'
 import type { Pins } from './names/pins.ts'
 import type { Shell } from './shell/shell.ts'
 
-type UploadDeps = UploadsDeps & ProtectionDeps & Pick<Shell, 'reads' | 'events' | 'losses'>
+type UploadDeps = ProtectionDeps &
+  Pick<Shell, 'id' | 'network' | 'claimer' | 'reads' | 'sleepers' | 'events' | 'losses' | 'usable'>
 
 /** A root that no node has must never be pinned. @throws CairnError NO_PROVIDER, BLOCK_CORRUPT */
-async function checkStored({ reads, sleep }: UploadDeps, root: CID): Promise<void> {
+async function checkStored({ reads, sleepers }: UploadDeps, root: CID): Promise<void> {
   try {
     await reads.uncached.get(root)
   } catch (error) {
     if (!isUnreadable(error)) throw error
-    const copies = (await sleep.sleepingCopies([keyOf(root)])).get(keyOf(root))
+    const copies = (await sleepers.sleepingCopies([keyOf(root)])).get(keyOf(root))
     if (copies === undefined || copies.isUnclaimed) throw error
   }
 }

@@ -1,6 +1,7 @@
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { createStartup } from '../src/base/startup.ts'
 import { transportEvents } from '../src/events.ts'
 import { createDiscoveredPeers } from '../src/net/joining.ts'
 
@@ -14,7 +15,7 @@ events('a peer that was refused is named once in the warning', () => {
     retain: () => assert.unreachable(),
     found: createDiscoveredPeers(),
     crypto: { verify: () => true },
-    shell: () => undefined
+    running: createStartup()
   })
   rejected('12D3one', new CairnError('UNREACHABLE', '12D3one closed the connection at once'))
   rejected('12D3two', new CairnError('BAD_MESSAGE', 'no message of this protocol'))

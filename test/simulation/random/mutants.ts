@@ -98,11 +98,11 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   },
   'no-new-claims-after-a-loss': {
     needs: ['private', 'single-copy'],
-    edit: { file: COMMIT_CLAIMS, find: MAY_BE_LOST, put: `${MAY_BE_LOST}!shell().claimer.shared && ` }
+    edit: { file: COMMIT_CLAIMS, find: MAY_BE_LOST, put: `${MAY_BE_LOST}!shell.claimer.shared && ` }
   },
   'no-new-claims-after-a-lease': {
     needs: ['outstay-lease'],
-    edit: { file: COMMIT_CLAIMS, find: MAY_BE_LOST, put: `${MAY_BE_LOST}shell().claimer.shared && ` }
+    edit: { file: COMMIT_CLAIMS, find: MAY_BE_LOST, put: `${MAY_BE_LOST}shell.claimer.shared && ` }
   },
   'internal-forks-are-not-merged': {
     needs: ['split'],

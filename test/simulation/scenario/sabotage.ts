@@ -6,7 +6,7 @@ import type { Edit } from '../machine/bundle.ts'
 /** Every unclaimed block counts as garbage, as up to 0.5.1. */
 export const WITHOUT_MARK: Edit = {
   file: 'node/src/fsck/mark-schedule.ts',
-  find: '!knowsAllPeers(shell())',
+  find: '!knowsAllPeers(shell)',
   put: 'true'
 }
 
@@ -30,8 +30,8 @@ export function wrongTombstones(probability: number): Edit {
 export function droppedClaims(probability: number): Edit {
   return {
     file: 'node/src/claims/commit-claims.ts',
-    find: 'const missing = await claimTrees(shell(), plan)',
-    put: `const missing = Math.random() < ${probability} ? 0 : await claimTrees(shell(), plan)`
+    find: 'const missing = await claimTrees(shell, plan)',
+    put: `const missing = Math.random() < ${probability} ? 0 : await claimTrees(shell, plan)`
   }
 }
 

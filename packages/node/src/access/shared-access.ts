@@ -12,6 +12,7 @@ type SharedAccessDeps = QueryDeps &
     Shell,
     | 'home'
     | 'sleep'
+    | 'sleepers'
     | 'network'
     | 'privateNetwork'
     | 'id'

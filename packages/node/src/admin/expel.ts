@@ -24,7 +24,8 @@ import {
   queryNodes,
   serveQuery
 } from '../shell/queries.ts'
-import type { PrivateNetwork, Shell } from '../shell/shell.ts'
+import type { PrivateNetwork } from '../shell/runtime.ts'
+import type { Shell } from '../shell/shell.ts'
 
 export type ExpelDeps = QueryDeps & Pick<Shell, 'home' | 'privateNetwork' | 'eventsProcessed'>
 

@@ -13,7 +13,7 @@ import { askCore, INQUIRY_KEYS, inquire, type QueryDeps } from '../shell/queries
 import type { Shell } from '../shell/shell.ts'
 import { walkTrees } from './tree-walk.ts'
 
-export type BlockScanDeps = QueryDeps & Pick<Shell, 'store' | 'reads' | 'network' | 'sleep'>
+export type BlockScanDeps = QueryDeps & Pick<Shell, 'store' | 'reads' | 'network' | 'sleepers'>
 
 /** Blocks that are looked up at a time. */
 const BATCH_BLOCKS = 4 * INQUIRY_KEYS
@@ -101,7 +101,7 @@ function missingBlockFinder(shell: BlockScanDeps, { signal, onGap, confirmMissin
     return keys.filter((key) => !holders.has(key))
   }
   const missingAmong = async (all: readonly BlockKey[]): Promise<BlockKey[]> => {
-    const sleeping = await shell.sleep.sleepingCopies(all)
+    const sleeping = await shell.sleepers.sleepingCopies(all)
     const keys = all.filter((key) => !sleeping.has(key))
     await throttle()
     let rest: BlockKey[] = []
@@ -112,7 +112,7 @@ function missingBlockFinder(shell: BlockScanDeps, { signal, onGap, confirmMissin
       await throttle()
       const answer = await inquire(shell, rest)
       rest = rest.filter((key) => !answer.holders.has(key))
-      silent = [...answer.silent, ...shell.sleep.unlistedSleepers()]
+      silent = [...answer.silent, ...shell.sleepers.unlistedSleepers()]
     }
     if (rest.length > 0 && confirmMissing !== undefined) return await confirmMissing(rest)
     if (rest.length === 0 || silent.length === 0) return rest

@@ -16,60 +16,62 @@ import { batched } from '../base/batcher.ts'
 import { asCairnError } from '../base/errors.ts'
 import { type OutEntry, PROOFS_MAX } from '../channels/frame.ts'
 import type { Answer, BulkServer } from '../net/bulk-server.ts'
-import type { Shell } from '../shell/shell.ts'
-import { peerClaimReader, type ReadDeps } from './claim-versions.ts'
+import type { Runtime } from '../shell/runtime.ts'
+import type { Quotas, Reads } from '../shell/subsystems.ts'
+import { peerClaimReader } from './claim-versions.ts'
 import { fetchForwarded } from './forwarded.ts'
 import { receiptFor, receiptItem } from './receipts.ts'
 import { DAMAGED, refusalToServe } from './serving-policy.ts'
 import { storeWrittenEntries } from './storing.ts'
 
-type BlockServerDeps = Pick<Shell, 'id' | 'network' | 'core' | 'store' | 'quotas' | 'during' | 'log'> &
-  ReadDeps &
-  Pick<Shell, 'home' | 'egress' | 'reads' | 'damage' | 'dispatch' | 'recordForeground' | 'changed' | 'nameOf'>
+interface BlockServerComponents extends Runtime {
+  readonly quotas: Quotas | undefined
+  readonly reads: Reads
+}
 
 /** Blocks that are read at a time. The callers limit their bytes. */
 const READ_MAX = 256
 
-export function bulkServer(shell: () => BlockServerDeps): BulkServer {
+export function bulkServer(shell: BlockServerComponents): BulkServer {
   let rotation = 0
   /** The next window of claims for each peer and block, so that consecutive requests cover all claims. */
   const claimWindows = createLru<string, number>({ max: 1_024 })
-  const read = batched((keys: readonly BlockKey[]) => shell().during(shell().store.read(keys)), {
+  const read = batched((keys: readonly BlockKey[]) => shell.during(shell.store.read(keys)), {
     max: READ_MAX,
     schedule: queueMicrotask
   })
-  const known = batched((keys: readonly BlockKey[]) => shell().during(shell().store.knownMany(keys)), {
+  const known = batched((keys: readonly BlockKey[]) => shell.during(shell.store.knownMany(keys)), {
     max: READ_MAX,
     schedule: queueMicrotask
   })
   return {
     receive(from, entries, signs) {
-      shell().recordForeground()
-      return shell().during(receive(shell(), { from, pushed: entries, signs }))
+      shell.recordForeground()
+      return shell.during(receive(shell, { from, pushed: entries, signs }))
     },
-    fetchForwarded: (entries, from, signal) => fetchForwarded(shell(), entries, from, signal),
+    fetchForwarded: (entries, from, signal) => fetchForwarded(shell, entries, from, signal),
     async sizes(from, keys) {
       // The peer claimed to hold this block. Core decides whether the request is a fault.
-      const { faults } = shell().core.auditing
+      const { faults } = shell.core.auditing
       for (const key of keys)
-        if (isWatched(faults, from, key)) shell().dispatch({ type: 'requested', from, key })
-      return (await shell().during(shell().store.heads(keys))).map((head) => head?.size)
+        if (isWatched(faults, from, key)) shell.dispatch({ type: 'requested', from, key })
+      return (await shell.during(shell.store.heads(keys))).map((head) => head?.size)
     },
     async read(from, key, forRepair) {
-      const reason = refusalToServe(shell(), { from, key, forRepair })
+      const reason = refusalToServe(shell, { from, key, forRepair })
       if (reason !== undefined) return { reason }
-      if (!forRepair) shell().recordForeground()
+      if (!forRepair) shell.recordForeground()
       const block = await read(key)
       if (block !== undefined) {
         const { bytes, uncompressedSize } = block
-        shell().egress.sent(bytes.length, Date.now())
+        shell.egress.sent(bytes.length, Date.now())
         return {
           bytes,
           uncompressedSize,
           proofs: proofWindow(block.claims, rotation++)
         }
       }
-      return shell().damage.isDamaged(key) ? { reason: DAMAGED } : undefined
+      return shell.damage.isDamaged(key) ? { reason: DAMAGED } : undefined
     },
     async claims(from, key) {
       const claims = (await known(key))?.claims ?? []
@@ -90,7 +92,7 @@ function proofWindow(claims: readonly HeldClaim[], rotation: number): Uint8Array
 }
 
 async function receive(
-  shell: BlockServerDeps,
+  shell: BlockServerComponents,
   { from, pushed, signs }: { from: PeerId; pushed: readonly OutEntry[]; signs: boolean }
 ): Promise<Answer> {
   if (new Set(pushed.map(({ key }) => key)).size !== pushed.length) {

@@ -3,8 +3,9 @@ import { keyOf } from '@cairn/blocks'
 import { actingHolders, type BlockKey, slotOf } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Outcome, PutOptions } from '../api/node.ts'
+import type { Shell } from '../shell/shell.ts'
 import type { OpenUpload } from '../shell/subsystems.ts'
-import { replicasOf, type UploadsDeps } from './uploads.ts'
+import { replicasOf } from './uploads.ts'
 
 /**
  * A block that this node should hold and lacks must be uploaded anyway, so no peer is asked about it. Most
@@ -12,7 +13,7 @@ import { replicasOf, type UploadsDeps } from './uploads.ts'
  * only sleepers have is uploaded too, unless they have all its copies.
  */
 export async function claimExistingBlocks(
-  shell: UploadsDeps,
+  shell: Pick<Shell, 'id' | 'network' | 'core' | 'store' | 'during' | 'usable' | 'sleepers'>,
   upload: string,
   { cids, options = {} }: { cids: readonly CID[]; options?: PutOptions | undefined },
   put: OpenUpload['put']
@@ -21,7 +22,7 @@ export async function claimExistingBlocks(
   const keys = cids.map((cid) => keyOf(cid))
   const replicas = replicasOf(shell, { upload, keys }, options)
   const heads = await shell.during(shell.store.heads(keys))
-  const sleeping = await shell.sleep.sleepingCopies(keys)
+  const sleeping = await shell.sleepers.sleepingCopies(keys)
   const absent: CID[] = []
   const rest: { cid: CID }[] = []
   for (const [i, block] of blocks.entries()) {

@@ -32,7 +32,7 @@ import { knownOf, registersOf } from './surplus-replicas.ts'
 
 type GcDeps = QueryDeps &
   ReadDeps &
-  Pick<Shell, 'store' | 'reads' | 'changed' | 'losses' | 'marks' | 'sleep' | 'during'>
+  Pick<Shell, 'store' | 'reads' | 'changed' | 'losses' | 'marks' | 'sleep' | 'sleepers' | 'during'>
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 type Outcomes = Map<BlockKey, { outcome: TakeOutcome; replicas: number; merged?: string }>
@@ -141,7 +141,7 @@ export async function listTombstoned(shell: GcDeps, action: ActionOf<'list-uncla
   // A block that can't be read is not reported as gone.
   const { blocks, spent, ...rest } = found ?? { blocks: [], spent: [], slots: [], next: undefined }
   const settled = await attempt(shell, 'cannot read the inventories', () =>
-    shell.sleep.unlistedBlocks(action.collected ? blocks.map(({ key }) => key) : [])
+    shell.sleepers.unlistedBlocks(action.collected ? blocks.map(({ key }) => key) : [])
   )
   const copies = blocks
     .map(copyWith)

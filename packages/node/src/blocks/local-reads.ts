@@ -12,17 +12,17 @@ export type LocalRead = (key: BlockKey) => Promise<StoredBytes | undefined>
 /** The caller of an unverified read must verify the block itself. */
 type LocalReads = Record<'uncompressed' | 'asStored', Record<'verified' | 'unverified', LocalRead>>
 
-export function createLocalReads(store: () => Shell['store']): LocalReads {
+export function createLocalReads(store: Shell['store']): LocalReads {
   const batching = { max: LOOKUP_BATCH_MAX, schedule: setImmediate }
   const uncompressedRead = (isUnverified: boolean): LocalRead =>
     batched(async (keys: readonly BlockKey[]) => {
-      const blocks = await store().getMany(keys, isUnverified)
+      const blocks = await store.getMany(keys, isUnverified)
       return blocks.map((bytes) => bytes && { bytes })
     }, batching)
   const uncompressed = { verified: uncompressedRead(false), unverified: uncompressedRead(true) }
 
   const unverified: LocalRead = batched(async (keys: readonly BlockKey[]) => {
-    const blocks = await store().read(keys)
+    const blocks = await store.read(keys)
     return blocks.map((held) => held && { bytes: held.bytes, uncompressedSize: held.uncompressedSize })
   }, batching)
   const verified: LocalRead = async (key) => {

@@ -22,17 +22,18 @@ import { asCairnError } from '../base/errors.ts'
 import { reasonOf } from '../channels/frame.ts'
 import type { FetchedBlock } from '../net/bulk.ts'
 import type { Answer } from '../net/bulk-server.ts'
-import type { Shell } from '../shell/shell.ts'
+import type { Runtime } from '../shell/runtime.ts'
+import type { Sleepers } from '../shell/sleep.ts'
 import type { Reads, RefName } from '../shell/subsystems.ts'
-import { type ClaimCheckDeps, checkedClaims } from './known-claims.ts'
+import { checkedClaims } from './known-claims.ts'
 import { createLocalReads, type LocalRead } from './local-reads.ts'
 import { DAMAGED } from './serving-policy.ts'
 import { isOutOfSpace } from './slot-summaries.ts'
-import { type StoringDeps, storeEntries } from './storing.ts'
+import { storeEntries } from './storing.ts'
 
-type ReadsDeps = ClaimCheckDeps &
-  StoringDeps &
-  Pick<Shell, 'id' | 'transport' | 'damage' | 'events' | 'changed' | 'during' | 'usable' | 'sleep'>
+interface ReadsComponents extends Runtime {
+  readonly sleepers: Sleepers
+}
 
 interface Waiting {
   cid: CID
@@ -61,7 +62,7 @@ type Fetch = CoreAction & { type: 'fetch-blocks' }
 
 /** State of the reads and transfers in progress. */
 interface State {
-  shell(): ReadsDeps
+  readonly shell: ReadsComponents
   /** Readers of blocks that are not on this disk. */
   waiting: Map<BlockKey, Set<Waiting>>
   /** Transfers under way, by the core's number. */
@@ -92,14 +93,14 @@ interface Wanted {
   forwarder?: PeerId
 }
 
-export function createReads(shell: () => ReadsDeps): Reads {
+export function createReads(shell: ReadsComponents): Reads {
   const waiting: State['waiting'] = new Map()
-  const store = (blocks: readonly Repair[]) => shell().during(storeFetched(shell(), blocks))
+  const store = (blocks: readonly Repair[]) => shell.during(storeFetched(shell, blocks))
   // some reads may have been cancelled since
   const want = batched<Wanted, void>(
     async (all) => {
       wantAll(
-        shell(),
+        shell,
         all.filter(({ key }) => waiting.has(key))
       )
       return []
@@ -121,7 +122,7 @@ export function createReads(shell: () => ReadsDeps): Reads {
     ),
     want: (wanted) => void want(wanted)
   }
-  const { uncompressed, asStored } = createLocalReads(() => shell().store)
+  const { uncompressed, asStored } = createLocalReads(shell.store)
   const readReplica = (cid: CID, wanted: Wanted, signal: AbortSignal) =>
     readBlock(state, cid, wanted, { signal, local: uncompressed.verified, isReplica: true })
   return {
@@ -147,7 +148,7 @@ export function createReads(shell: () => ReadsDeps): Reads {
       waiting.delete(key)
       // If the block was found, it came some other way and is on this disk. If not, it may have come
       // meanwhile.
-      void shell().during(lastAttempt(shell(), key, { readers, tried: found ? [] : tried }))
+      void shell.during(lastAttempt(shell, key, { readers, tried: found ? [] : tried }))
     },
     repaired: () => ({ ...state.repaired.all }),
     close(error) {
@@ -159,7 +160,7 @@ export function createReads(shell: () => ReadsDeps): Reads {
   }
 }
 
-function wantAll(shell: ReadsDeps, blocks: readonly Wanted[]): void {
+function wantAll(shell: ReadsComponents, blocks: readonly Wanted[]): void {
   const { replicas } = shell.network
   const sourceOf = ({ forwarder, ref }: Wanted) => forwarder ?? (ref && `${ref.owner}/${ref.name}`)
   for (const some of Map.groupBy(blocks, sourceOf).values()) {
@@ -183,12 +184,12 @@ async function readBlock(
   { signal, local, isReplica }: ReadOptions
 ): Promise<StoredBytes> {
   signal?.throwIfAborted()
-  state.shell().usable()
+  state.shell.usable()
   const { key, forwarder } = wanted
   const block = await local(key)
   if (block !== undefined) return block
   signal?.throwIfAborted() // it may have been aborted meanwhile, before there was a listener
-  state.shell().usable()
+  state.shell.usable()
   const { promise, resolve, reject } = Promise.withResolvers<StoredBytes>()
   const reader = { cid, forwarder, isReplica, resolve, reject }
   const readers = state.waiting.get(key) ?? new Set()
@@ -217,7 +218,7 @@ function giveUp(
   readers.delete(reader)
   if (readers.size > 0 || waiting.get(key) !== readers) return
   waiting.delete(key)
-  shell().dispatch({ type: 'unwant', key })
+  shell.dispatch({ type: 'unwant', key })
 }
 
 /** Shares the buffer with each reader. Every reader, and the caller, must release it. */
@@ -234,7 +235,7 @@ function deliver({ waiting }: State, key: BlockKey, bytes: Uint8Array, stored: S
 function finishReads(state: State, arrivals: readonly Arrival[]): void {
   for (const { key, block, stored } of arrivals) deliver(state, key, block, stored)
   for (const [transfer, some] of Map.groupBy(arrivals, (one) => one.transfer)) {
-    state.shell().dispatch({ type: 'delivered', transfer, keys: some.map(({ key }) => key) })
+    state.shell.dispatch({ type: 'delivered', transfer, keys: some.map(({ key }) => key) })
   }
 }
 
@@ -243,11 +244,11 @@ function startTransfer(state: State, action: Fetch): void {
   const { transfer, purpose } = action
   const finish = (reason: string | undefined): void => {
     transfers.delete(transfer)
-    shell().dispatch({ type: 'fetch-finished', transfer, reason })
+    shell.dispatch({ type: 'fetch-finished', transfer, reason })
   }
   // A repair that a reader waits for goes ahead even if the block cannot be stored.
   const isAwaited = (): boolean => action.keys.some((key) => state.waiting.has(key))
-  if (purpose === 'repair' && isOutOfSpace(shell().store.usage()) && !isAwaited()) {
+  if (purpose === 'repair' && isOutOfSpace(shell.store.usage()) && !isAwaited()) {
     finish('no free space on this node')
     return
   }
@@ -275,7 +276,7 @@ async function fetchAll(state: State, action: Fetch, signal: AbortSignal): Promi
     const { from, keys, yields, isBackground, isForwarded } = action
     const withoutClaims = action.purpose === 'read'
     const options = { signal, yields, isBackground, isForwarded, withoutClaims, onBlock }
-    await state.shell().transport.fetchBlocks(from, keys, options)
+    await state.shell.transport.fetchBlocks(from, keys, options)
     await Promise.all(storing.keys())
     return undefined
   } catch (error) {
@@ -287,7 +288,7 @@ async function fetchAll(state: State, action: Fetch, signal: AbortSignal): Promi
 
 /** Verifies a block, delivers it to its readers, stores it if it is a repair, and reports to core. */
 async function acceptBlock(state: State, action: Fetch, result: FetchedBlock): Promise<void> {
-  const shell = state.shell()
+  const { shell } = state
   const { transfer, from, purpose } = action
   const { key, bytes, uncompressedSize } = result
   const report = (outcome: 'absent' | 'corrupt' | 'failed', reason?: string): void => {
@@ -326,7 +327,7 @@ async function acceptBlock(state: State, action: Fetch, result: FetchedBlock): P
 }
 
 /** Stores all that came in one turn with one call, which shares a record, a sync and a step of the core. */
-async function storeFetched(shell: ReadsDeps, blocks: readonly Repair[]): Promise<Answer['items']> {
+async function storeFetched(shell: ReadsComponents, blocks: readonly Repair[]): Promise<Answer['items']> {
   const byKey = new Map(blocks.map(({ entry }) => [entry.key, entry]))
   const { items } = await storeEntries(shell, [...byKey.values()])
   shell.changed()
@@ -339,14 +340,14 @@ async function storeFetched(shell: ReadsDeps, blocks: readonly Repair[]): Promis
 }
 
 async function lastAttempt(
-  shell: ReadsDeps,
+  shell: ReadsComponents,
   key: BlockKey,
   { readers, tried }: { readers: ReadonlySet<Waiting>; tried: readonly Tried[] }
 ): Promise<void> {
   try {
     const bytes = await shell.store.get(key)
     const asleep =
-      bytes === undefined ? (await shell.sleep.sleepingCopies([key])).get(key)?.asleep : undefined
+      bytes === undefined ? (await shell.sleepers.sleepingCopies([key])).get(key)?.asleep : undefined
     for (const reader of readers) {
       if (asleep !== undefined) reader.reject(asleepError(shell, reader.cid, asleep))
       else if (bytes === undefined) reader.reject(noProvider(shell, reader.cid, tried))
@@ -362,7 +363,7 @@ async function lastAttempt(
 }
 
 /** Counts repaired blocks, and emits an event at most once a second. */
-function repairs(shell: () => ReadsDeps) {
+function repairs(shell: ReadsComponents) {
   const all = { blocks: 0, bytes: 0 }
   let progress = { ...all }
   let timer: NodeJS.Timeout | undefined
@@ -371,8 +372,8 @@ function repairs(shell: () => ReadsDeps) {
     timer = undefined
     const [blocks, bytes] = [all.blocks - progress.blocks, all.bytes - progress.bytes]
     if (blocks === 0) return
-    const left = shell().core.fetches.wants.byKey.size
-    shell().events.emit({ type: 'repair', blocks, bytes, left, atMs: Date.now() })
+    const left = shell.core.fetches.wants.byKey.size
+    shell.events.emit({ type: 'repair', blocks, bytes, left, atMs: Date.now() })
     progress = { ...all }
   }
   return {
@@ -400,19 +401,19 @@ function isAllDamaged(tried: readonly Tried[]): boolean {
   return tried.some(isDamaged) && tried.every((one) => isDamaged(one) || one.outcome === 'absent')
 }
 
-function describeAttempts(shell: ReadsDeps, tried: readonly Tried[]): string {
+function describeAttempts(shell: ReadsComponents, tried: readonly Tried[]): string {
   const names = tried.slice(0, TRIED_NAMED_MAX).map(({ peer }) => shell.nameOf(peer))
   return names.length === 0 ? 'no other node is available' : `it is not on ${names.join(', ')}`
 }
 
-function asleepError(shell: ReadsDeps, cid: CID, sleepers: readonly PeerId[]): CairnError {
+function asleepError(shell: ReadsComponents, cid: CID, sleepers: readonly PeerId[]): CairnError {
   const names = sleepers.map((id) => shell.nameOf(id)).join(', ')
   return new CairnError('NO_PROVIDER', `no node could provide ${cid}: ${ASLEEP_MARK}${names}`, {
     hint: `switch on ${sleepers.length === 1 ? 'that machine' : 'one of them'}, and try again`
   })
 }
 
-function noProvider(shell: ReadsDeps, cid: CID, tried: readonly Tried[]): CairnError {
+function noProvider(shell: ReadsComponents, cid: CID, tried: readonly Tried[]): CairnError {
   // Omits holders without a replica, which would bury the other reasons.
   const failures = tried.filter(({ reason }) => reason !== ABSENT)
   const reasons = failures.slice(0, TRIED_NAMED_MAX).map(({ peer, outcome, reason }) => {

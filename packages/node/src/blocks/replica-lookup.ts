@@ -26,7 +26,7 @@ import {
 } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
-export type ReplicaLookupDeps = QueryDeps & Pick<Shell, 'store' | 'sleep'>
+export type ReplicaLookupDeps = QueryDeps & Pick<Shell, 'store' | 'sleepers'>
 
 /** A pin has the most, with seven uploads. Its own claimant, which comes first, is then left out. */
 const CLAIMANTS_MAX = 7
@@ -78,7 +78,7 @@ export async function lookUpReplicas(
   { replicas, claimants }: { replicas: number; claimants: readonly string[] }
 ): Promise<Map<BlockKey, Replicas>> {
   const states = await statesAtHolders(shell, keys, { replicas, claimants })
-  const sleeping = await shell.sleep.sleepingCopies(keys)
+  const sleeping = await shell.sleepers.sleepingCopies(keys)
   const online = onlineNodes(shell).length
   const found = new Map<BlockKey, Replicas>()
   const elsewhere: BlockKey[] = []

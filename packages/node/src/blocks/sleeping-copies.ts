@@ -3,7 +3,7 @@ import { actingHolders, type BlockKey, type SettledBlock, slotOf } from '@cairn/
 import type { Shell } from '../shell/shell.ts'
 import type { ClaimRequest, ListedCopies } from '../shell/sleep.ts'
 
-export type SleepingCopiesDeps = Pick<Shell, 'core' | 'sleep'>
+export type SleepingCopiesDeps = Pick<Shell, 'core' | 'sleepers'>
 
 const ASLEEP_REASON = 'its only copies are on sleeping nodes'
 
@@ -24,14 +24,14 @@ export interface SleepingPart {
  * @param counted the blocks for which sleepers may count
  */
 export async function sleepingPartOf(
-  { core, sleep }: SleepingCopiesDeps,
+  { core, sleepers }: SleepingCopiesDeps,
   request: ClaimRequest,
   counted: readonly BlockKey[]
 ): Promise<SleepingPart> {
   const { replicas, claimants } = request
   const isLive = claimants[0].live
-  const copies = isLive ? await sleep.sleepingCopies(counted) : new Map<BlockKey, ListedCopies>()
-  const deferred = await sleep.deferClaims(request, copies)
+  const copies = isLive ? await sleepers.sleepingCopies(counted) : new Map<BlockKey, ListedCopies>()
+  const deferred = await sleepers.deferClaims(request, copies)
   const asleepWith = (key: BlockKey) => {
     const found = copies.get(key)
     return found === undefined || found.isUnclaimed ? [] : found.asleep
@@ -50,7 +50,8 @@ export async function sleepingPartOf(
     },
     async complete(settled) {
       const missed = isLive ? [] : settled.filter(({ absent, receipts }) => absent && receipts.length === 0)
-      if (missed.length > 0) await sleep.deferTombstones({ ...request, keys: missed.map(({ key }) => key) })
+      if (missed.length > 0)
+        await sleepers.deferTombstones({ ...request, keys: missed.map(({ key }) => key) })
       return [...settled.map(withSleepers), ...[...deferred].map(settledLater)]
     }
   }

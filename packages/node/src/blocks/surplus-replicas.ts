@@ -17,7 +17,7 @@ import { attempt } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
 import { ownerOf } from './owners.ts'
 
-type SurplusReplicasDeps = Pick<Shell, 'store' | 'dispatch' | 'changed' | 'log' | 'sleep' | 'locks'>
+type SurplusReplicasDeps = Pick<Shell, 'store' | 'dispatch' | 'changed' | 'log' | 'sleepers' | 'locks'>
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 
@@ -45,7 +45,7 @@ export async function listCopies(shell: SurplusReplicasDeps, action: ActionOf<'l
   })
   const listed = copies.slice(0, limit).map(copyOf)
   const confirmed = await attempt(shell, 'cannot look up the copies on sleeping nodes', () =>
-    shell.sleep.sleepingCopies(listed.map(({ key }) => key))
+    shell.sleepers.sleepingCopies(listed.map(({ key }) => key))
   )
   const sleepers = new Map([...(confirmed ?? [])].map(([key, { asleep }]) => [key, asleep]))
   const guardians = await attempt(shell, 'cannot read the owners of surplus replicas', () =>

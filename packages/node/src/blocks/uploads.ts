@@ -27,24 +27,22 @@ import type { OutEntry } from '../channels/frame.ts'
 import { openSharedJournal } from '../home/shared-journal.ts'
 import { openUploadJournal } from '../home/upload-journal.ts'
 import type { Answer } from '../net/bulk-server.ts'
-import type { Shell } from '../shell/shell.ts'
-import type { Claimant, Pending, Uploads } from '../shell/subsystems.ts'
+import type { Runtime } from '../shell/runtime.ts'
+import type { Sleepers } from '../shell/sleep.ts'
+import type { Claimant, Clocks, Pending, Uploads } from '../shell/subsystems.ts'
 import { makeClaims } from './claim-versions.ts'
 import { createUploadCompressor, type UploadCompressor } from './compression.ts'
-import { announceReserved, type DeleteReserveDeps } from './delete-reserve.ts'
+import { announceReserved } from './delete-reserve.ts'
 import { minimumOf } from './min-copies.ts'
-import { outcomeOf, type PutOutcomeDeps } from './put-outcome.ts'
+import { outcomeOf } from './put-outcome.ts'
 import { heldReceipt, receiptFor, receiptItem } from './receipts.ts'
-import { type SleepingCopiesDeps, sleepingPartOf } from './sleeping-copies.ts'
+import { sleepingPartOf } from './sleeping-copies.ts'
 import { storeWrittenEntries } from './storing.ts'
 
-export type UploadsDeps = DeleteReserveDeps &
-  PutOutcomeDeps &
-  SleepingCopiesDeps &
-  Pick<
-    Shell,
-    'compression' | 'crypto' | 'claimer' | 'clocks' | 'dispatch' | 'changed' | 'during' | 'usable' | 'log'
-  >
+interface UploadsComponents extends Runtime {
+  readonly sleepers: Sleepers
+  readonly clocks: Clocks
+}
 
 /** A block in flight, in the form that both the store and a frame accept. All holders share the object. */
 interface Sent extends Entry, OutEntry {
@@ -85,7 +83,7 @@ const UPLOAD_ID = /^[0-9a-f]{32}$/
 
 /** State of the uploads and puts in progress. */
 interface State {
-  shell(): UploadsDeps
+  readonly shell: UploadsComponents
   journal: ReturnType<typeof openUploadJournal>
   puts: Map<number, Put>
   nextPut: number
@@ -94,23 +92,23 @@ interface State {
 
 /** @param listAdopted returns the ids of the uploads that pins rely on, or undefined if it cannot tell yet */
 export function createUploads(
-  shell: () => UploadsDeps,
-  home: string,
+  shell: UploadsComponents,
   listAdopted: () => Promise<ReadonlySet<string> | undefined>
 ): Uploads {
-  const shared = openSharedJournal(home, (text) => shell().log('warn', text))
+  const home = shell.home.path
+  const shared = openSharedJournal(home, (text) => shell.log('warn', text))
   const journal = openUploadJournal(home, shared, {
     async end(upload, keys, { startedAt, replicas, graceful = false }) {
-      const id = idOf(shell(), upload, startedAt)
-      const claim = { ...claimOf(shell(), id), sequence: UPLOAD_TOMBSTONE_SEQUENCE, live: false }
+      const id = idOf(shell, upload, startedAt)
+      const claim = { ...claimOf(shell, id), sequence: UPLOAD_TOMBSTONE_SEQUENCE, live: false }
       await putBlocks(state, { upload, blocks: [], keys }, { replicas, ack: 'quorum', claim, graceful })
     },
     async adoptedAmong(uploads) {
       const ids = await listAdopted()
       const adopted =
-        ids && uploads.filter(({ upload, startedAt }) => ids.has(idOf(shell(), upload, startedAt)))
+        ids && uploads.filter(({ upload, startedAt }) => ids.has(idOf(shell, upload, startedAt)))
       for (const { upload } of adopted ?? [])
-        shell().log('info', `the blocks of upload ${upload} stay, because a pin relies on them`)
+        shell.log('info', `the blocks of upload ${upload} stay, because a pin relies on them`)
       return adopted
     }
   })
@@ -120,7 +118,7 @@ export function createUploads(
     journal: shared,
     async adopt(upload) {
       const startedAt = await journal.adopt(upload)
-      return startedAt === undefined ? undefined : idOf(shell(), upload, startedAt)
+      return startedAt === undefined ? undefined : idOf(shell, upload, startedAt)
     },
     finish: journal.finish,
     refuse: journal.refuse,
@@ -129,13 +127,13 @@ export function createUploads(
     abandon: journal.abandon,
     sweep: journal.sweep,
     unswept: async () =>
-      (await journal.list()).map(({ upload, startedAt }) => idOf(shell(), upload, startedAt)),
+      (await journal.list()).map(({ upload, startedAt }) => idOf(shell, upload, startedAt)),
     put: (upload, blocks, options = {}) =>
       putBlocks(state, { upload, blocks, keys: blocks.map(({ cid }) => keyOf(cid)) }, options),
     claim: (upload, keys, options) => putBlocks(state, { upload, blocks: [], keys }, options),
     send(action) {
       const put = puts.get(action.put)
-      if (put !== undefined) send(shell(), action, put)
+      if (put !== undefined) send(shell, action, put)
     },
     settled({ put: id, blocks }) {
       const put = puts.get(id)
@@ -164,7 +162,7 @@ export function createUploads(
 }
 
 /** The time after which an upload counts as abandoned, ms. It is shorter while this node is full. */
-export function uploadIdleMsOf({ core, store }: Pick<Shell, 'core' | 'store'>): number {
+export function uploadIdleMsOf({ core, store }: Pick<Runtime, 'core' | 'store'>): number {
   const { uploadIdleMs, uploadIdleFullMs } = core.config
   return store.usage().full ? Math.min(uploadIdleMs, uploadIdleFullMs) : uploadIdleMs
 }
@@ -180,7 +178,7 @@ interface UploadRequest {
 
 /** The replication factor of a put. @throws CairnError BAD_REQUEST */
 export function replicasOf(
-  shell: UploadsDeps,
+  shell: Pick<Runtime, 'network' | 'usable'>,
   { upload, keys }: Pick<UploadRequest, 'upload' | 'keys'>,
   options: Options
 ): number {
@@ -194,7 +192,7 @@ export function replicasOf(
 }
 
 async function putBlocks(state: State, request: UploadRequest, options: Options): Promise<Outcome> {
-  const shell = state.shell()
+  const { shell } = state
   const { upload, keys } = request
   const { signal, ack = 'all', graceful = false, reserve = false } = options
   const replicas = replicasOf(shell, request, options)
@@ -244,11 +242,11 @@ async function ownClaim(
   { keys, replicas }: { keys: readonly BlockKey[]; replicas: number }
 ): Promise<Claimant> {
   const startedAt = await journal.record(upload, keys, replicas)
-  return { ...claimOf(shell(), idOf(shell(), upload, startedAt)), sequence: UPLOAD_LIVE, live: true }
+  return { ...claimOf(shell, idOf(shell, upload, startedAt)), sequence: UPLOAD_LIVE, live: true }
 }
 
 function beginPut(state: State, entries: Put['entries'], { receipts, onReleased, claim, reserve }: Options) {
-  const { claimer, clocks } = state.shell()
+  const { claimer, clocks } = state.shell
   const isTrusted = claimer.shared && receipts !== true
   if (isTrusted) clocks.sample() // no receipt will show the holders' time
   const { promise: settled, resolve, reject } = Promise.withResolvers<SettledBlock[]>()
@@ -272,7 +270,7 @@ function beginPut(state: State, entries: Put['entries'], { receipts, onReleased,
 }
 
 /** Sends blocks to a holder, and reports the result to core. */
-function send(shell: UploadsDeps, action: CoreAction & { type: 'send-blocks' }, put: Put): void {
+function send(shell: UploadsComponents, action: CoreAction & { type: 'send-blocks' }, put: Put): void {
   const { transfer, to, keys } = action
   put.users++
   const entries = keys.map((key) => {
@@ -305,7 +303,7 @@ function boundLingering({ puts, shell }: State): void {
     if (lingering <= LINGERING_BYTES_MAX) return
     lingering -= put.bytes
     put.abort.abort(new CairnError('TIMEOUT', 'the node is slow, and other nodes have the blocks'))
-    shell().dispatch({ type: 'cancel-put', put: id })
+    shell.dispatch({ type: 'cancel-put', put: id })
   }
 }
 
@@ -319,11 +317,11 @@ function sumOf(puts: Iterable<Put>): number {
  * The id in the claims of an upload. It differs for each node that takes part, and for each time that a node
  * begins it, so that nobody else ends claims that a pin has taken over.
  */
-function idOf({ id }: Pick<Shell, 'id'>, upload: string, startedAt: number): string {
+function idOf({ id }: Pick<Runtime, 'id'>, upload: string, startedAt: number): string {
   return createHash('sha256').update(`${upload} ${id} ${startedAt}`).digest('hex')
 }
 
-function claimOf({ claimer }: Pick<Shell, 'claimer'>, id: string) {
+function claimOf({ claimer }: Pick<Runtime, 'claimer'>, id: string) {
   return { kind: 'upload', id, by: claimer } as const
 }
 
@@ -341,7 +339,7 @@ function bytesOf(entries: ReadonlyMap<BlockKey, Entry>): number {
 
 /** The blocks of a put, each with the claims on it. */
 function claimed(
-  shell: UploadsDeps,
+  shell: UploadsComponents,
   { blocks, keys }: { blocks: readonly Pending[]; keys: readonly BlockKey[] },
   { replicas, claimants }: { replicas: number; claimants: readonly Claimant[] }
 ): Map<BlockKey, Sent> {
@@ -355,7 +353,7 @@ function claimed(
 }
 
 /** Stores blocks of which this node is a holder. */
-async function storeLocally(shell: UploadsDeps, entries: readonly Entry[], put: Put): Promise<Answer> {
+async function storeLocally(shell: UploadsComponents, entries: readonly Entry[], put: Put): Promise<Answer> {
   const answer = await storeWrittenEntries(shell, entries)
   shell.changed()
   if (put.receipts === undefined) return answer // the put's own node needs no receipt of itself
@@ -365,7 +363,7 @@ async function storeLocally(shell: UploadsDeps, entries: readonly Entry[], put: 
 }
 
 /** The blocks that an answer says are held, as a receipt names them. */
-function heldItems(shell: UploadsDeps, answer: Answer, put: Put): ReceiptItem[] {
+function heldItems(shell: UploadsComponents, answer: Answer, put: Put): ReceiptItem[] {
   return answer.items
     .filter(({ outcome }) => outcome === 'held')
     .map(({ key }) => {
@@ -376,7 +374,7 @@ function heldItems(shell: UploadsDeps, answer: Answer, put: Put): ReceiptItem[] 
 }
 
 async function sendTo(
-  shell: UploadsDeps,
+  shell: UploadsComponents,
   { transfer, to, forwarder }: CoreAction & { type: 'send-blocks' },
   entries: readonly OutEntry[],
   put: Put
@@ -395,7 +393,7 @@ async function sendTo(
 }
 
 /** Checks a holder's answer. "Held" without a valid receipt counts as a failure. */
-function checkAnswer(shell: UploadsDeps, holder: PeerId, answer: Answer, put: Put): Answer['items'] {
+function checkAnswer(shell: UploadsComponents, holder: PeerId, answer: Answer, put: Put): Answer['items'] {
   if (put.unsigned) return answer.items
   const items = heldItems(shell, answer, put)
   if (items.length === 0) return answer.items

@@ -59,7 +59,8 @@ import { type CredentialCopyDeps, restoreCredentials } from './credential-copy.t
 import { type EarlierState, earlierStatesOf, readableState } from './earlier-states.ts'
 import type { BucketRef } from './trees.ts'
 
-export type SalvageDeps = CredentialCopyDeps & Pick<Shell, 'secrets' | 'siblings' | 'trusted' | 'sleep'>
+export type SalvageDeps = CredentialCopyDeps &
+  Pick<Shell, 'secrets' | 'siblings' | 'trusted' | 'sleepers' | 'claims'>
 
 type Salvaged = Losses & Pick<Damage, 'earlier'>
 

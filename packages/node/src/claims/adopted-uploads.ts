@@ -4,8 +4,9 @@ import { type AllPeersDeps, allPeers, knowsAllPeers } from '../health/all-peers.
 import { offlineNodes } from '../shell/node-list.ts'
 import { onlineNodes } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
+import type { RefAccessDeps } from '../shell/subsystems.ts'
 
-type AdoptedUploadsDeps = AllPeersDeps & Pick<Shell, 'claimer' | 'refs'>
+type AdoptedUploadsDeps = AllPeersDeps & RefAccessDeps & Pick<Shell, 'claimer'>
 
 /** Returns their ids. Undefined while a node that may have a pin is offline or does not answer. */
 export async function listAdoptedUploads(shell: AdoptedUploadsDeps): Promise<Set<string> | undefined> {

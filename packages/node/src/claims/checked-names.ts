@@ -10,9 +10,10 @@ import {
 } from '@cairn/core'
 import { type Retention, SKEW_MARGIN_MS } from '@cairn/core/internal'
 import type { Shell } from '../shell/shell.ts'
+import type { RefAccessDeps } from '../shell/subsystems.ts'
 import { retentionOf } from './trees.ts'
 
-export type NameReadDeps = Pick<Shell, 'refs'>
+export type NameReadDeps = RefAccessDeps
 
 export interface ReadName extends Retention {
   /** `changed`: it was updated during the check. `no-quorum`: its record may not be final. */

@@ -9,10 +9,10 @@ import { mayLackEntries } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import type { RefRecordView, RefView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefName } from '../shell/subsystems.ts'
+import type { RefAccessDeps, RefName } from '../shell/subsystems.ts'
 import { type GroupEntry, readIndex } from './claim-group-index.ts'
 
-type GroupMembersDeps = Pick<Shell, 'refs'>
+type GroupMembersDeps = RefAccessDeps
 
 /** The pins that rely on a group, as far as the online nodes know. */
 export async function membersOf({ refs }: GroupMembersDeps, group: RefName): Promise<RefRecordView[]> {

@@ -42,7 +42,7 @@ export interface ClaimedRoots {
 
 type ClaimedRootsDeps = Pick<Shell, 'core' | 'claimer'>
 
-export function openClaimedRoots(shell: () => ClaimedRootsDeps, home: string): ClaimedRoots {
+export function openClaimedRoots(shell: ClaimedRootsDeps, home: string): ClaimedRoots {
   const files = openClaimLog(home)
   const standby = createStandbyRoots()
   const serial = serialQueueByKey()
@@ -69,10 +69,10 @@ export function openClaimedRoots(shell: () => ClaimedRootsDeps, home: string): C
     drainBacklog: files.drain,
     names: files.names,
     standBy(record) {
-      if (shell().claimer.shared && !isCollectorOf(shell(), record)) standby.add(record, performance.now())
+      if (shell.claimer.shared && !isCollectorOf(shell, record)) standby.add(record, performance.now())
     },
     async takeOver(best, roots = []) {
-      const unlogged = isCollectorOf(shell(), best) ? [...standby.take(best.id), ...roots] : []
+      const unlogged = isCollectorOf(shell, best) ? [...standby.take(best.id), ...roots] : []
       if (unlogged.length > 0) await locked(best.id, (log) => log.append(unlogged))
     },
     async releaseLater(best, roots) {

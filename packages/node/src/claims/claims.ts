@@ -23,26 +23,32 @@ import { releaseLoggedRoots, releaseRecord } from './release.ts'
 import { releaseNow } from './release-now.ts'
 import { collect, releaseDueFallbacks, releaseDueRoots } from './release-schedule.ts'
 import { createReplicaChanges } from './replica-changes.ts'
-import type { ClaimsDeps, State } from './state.ts'
+import type { ClaimingState, ClaimsComponents, ClaimsState } from './state.ts'
 import { createTombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
-export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeClaims {
+export function createNodeClaims(shell: ClaimsComponents): NodeClaims {
+  const home = shell.home.path
   let checkClaims: (() => void) | undefined
-  const state = createState(shell, home, (id) => {
-    const name = bestRef(shell().core.refs, id)?.name
-    shell().log(
+  const releaseState = createState(shell, home, (id) => {
+    const name = bestRef(shell.core.refs, id)?.name
+    shell.log(
       'error',
       `impossible reference count in ${name === undefined ? id : titleOf(name)}: nothing is deleted ` +
         'until all names are checked. Run cairn status, and report this as a bug'
     )
     checkClaims?.()
   })
-  const { claimedRoots, fallbacks, indexes, replicaChanges } = state
-  const uploads = createDirectUploads(state)
+  const { claimedRoots, fallbacks, indexes } = releaseState
+  const uploads = createDirectUploads(releaseState)
+  const state: ClaimingState = { ...releaseState, shell: { ...shell, claims: { uploads } } }
+  const replicaChanges = createReplicaChanges(
+    { ...shell, claimAgain: (holding) => claims.claimAgain(holding) },
+    home
+  )
   const losses: PossibleLosses = { latest: async () => undefined, reclaimed: new Map() }
   let releasing: Promise<void> | undefined
-  return {
+  const claims: NodeClaims = {
     uploads,
     claimProposal: (record, last, added) => claimProposal(state, { record, last, added }, losses),
     claimCommitted: (record) => claimCommitted(state, record),
@@ -60,21 +66,18 @@ export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeCla
     releaseLoggedRoots: (records) => releaseLoggedRoots(state, records),
     releaseReplaced: (pin) => releaseReplaced(state, pin),
     endLeak: (leak) => endLeak(state, leak),
-    releaseNow: coalesce((scope) => releaseNow(state, scope)),
+    releaseNow: coalesce((scope) => releaseNow(state, replicaChanges, scope)),
     dropUnusedIndexes: () => indexes.dropUnused(collectorsOf(state)),
     claimedNames: claimedRoots.names,
     claimedStates: fallbacks.claimedStates,
     observe(record) {
       claimedRoots.standBy(record)
-      if (isRemovalOfSibling(shell(), record)) claimedRoots.markDue(record.id)
+      if (isRemovalOfSibling(shell, record)) claimedRoots.markDue(record.id)
       fallbacks.observe(record)
-      background(state.shell(), uploads.creations.observe(record))
+      background(shell, uploads.creations.observe(record))
     },
     perform(action) {
-      background(
-        state.shell(),
-        action.type === 'collect-ref' ? collect(state, action) : protectForks(state, action)
-      )
+      background(shell, action.type === 'collect-ref' ? collect(state, action) : protectForks(state, action))
     },
     scan() {
       releasing ??= releaseDueFallbacks(state)
@@ -82,9 +85,9 @@ export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeCla
         .finally(() => {
           releasing = undefined
         })
-      background(state.shell(), releasing)
-      background(state.shell(), replicaChanges.resume())
-      background(state.shell(), indexes.prune(collectorsOf(state)))
+      background(shell, releasing)
+      background(shell, replicaChanges.resume())
+      background(shell, indexes.prune(collectorsOf(state)))
     },
     start() {
       uploads.start()
@@ -93,12 +96,13 @@ export function createNodeClaims(shell: () => ClaimsDeps, home: string): NodeCla
     },
     close() {
       uploads.close()
-      background(state.shell(), indexes.close())
+      background(shell, indexes.close())
     }
   }
+  return claims
 }
 
-function createState(shell: () => ClaimsDeps, home: string, onMiscount: (id: string) => void): State {
+function createState(shell: ClaimsComponents, home: string, onMiscount: (id: string) => void): ClaimsState {
   const indexes = openReferenceIndexes(shell, home)
   const tombstones = createTombstoneWriter(shell, indexes, onMiscount)
   const claimedRoots = openClaimedRoots(shell, home)
@@ -107,27 +111,29 @@ function createState(shell: () => ClaimsDeps, home: string, onMiscount: (id: str
     indexes,
     tombstones,
     claimedRoots,
-    fallbacks: createNameFallbacks({ shell, home, claimedRoots, tombstones }),
-    replicaChanges: createReplicaChanges(shell, home)
+    fallbacks: createNameFallbacks({ shell, home, claimedRoots, tombstones })
   }
 }
 
 /** This node may have claimed a sibling's pin, whose own removal ends only the claims that it has adopted. */
-function isRemovalOfSibling({ siblings }: ClaimsDeps, { owner, root }: RefRecord): boolean {
+function isRemovalOfSibling({ siblings }: ClaimsComponents, { owner, root }: RefRecord): boolean {
   return root === undefined && siblings.signers().some(({ id }) => id === owner)
 }
 
-async function protectForks(state: State, action: ClaimsAction & { type: 'claim-forks' }): Promise<void> {
+async function protectForks(
+  state: ClaimingState,
+  action: ClaimsAction & { type: 'claim-forks' }
+): Promise<void> {
   let complete = false
   try {
     complete = await claimForks(state, action)
   } finally {
-    state.shell().dispatch({ type: 'forks-claimed', id: action.best.id, complete })
+    state.shell.dispatch({ type: 'forks-claimed', id: action.best.id, complete })
   }
 }
 
-async function claimKnownForks(state: State): Promise<void> {
-  const { id, claimer, core } = state.shell()
+async function claimKnownForks(state: ClaimingState): Promise<void> {
+  const { id, claimer, core } = state.shell
   for (const { entry } of [...core.refs.table.stored.values()]) {
     const forks = entry.forks.map(({ record }) => record)
     const best = entry.best?.record
@@ -136,16 +142,15 @@ async function claimKnownForks(state: State): Promise<void> {
   }
 }
 
-async function releaseReplaced({ shell, tombstones }: State, pin: RefName): Promise<void> {
-  const best = bestRef(shell().core.refs, refId(pin, shell().crypto.sha256))
-  for (const plan of best === undefined ? [] : toReplace(nameClaimer(shell()), best))
-    await tombstones.end(plan)
+async function releaseReplaced({ shell, tombstones }: ClaimsState, pin: RefName): Promise<void> {
+  const best = bestRef(shell.core.refs, refId(pin, shell.crypto.sha256))
+  for (const plan of best === undefined ? [] : toReplace(nameClaimer(shell), best)) await tombstones.end(plan)
 }
 
-function collectorsOf({ shell }: State): CollectorOf {
+function collectorsOf({ shell }: ClaimsState): CollectorOf {
   return (id) => {
-    const best = bestRef(shell().core.refs, id)
+    const best = bestRef(shell.core.refs, id)
     if (best !== undefined && best.root === undefined) return 'removed'
-    return best !== undefined && isCollectorOf(shell(), best) ? 'here' : 'elsewhere'
+    return best !== undefined && isCollectorOf(shell, best) ? 'here' : 'elsewhere'
   }
 }

@@ -13,7 +13,7 @@ import { uploadIdleMsOf } from '../blocks/uploads.ts'
 import { background } from '../shell/background.ts'
 import type { Added, ClientUploads } from '../shell/subsystems.ts'
 import type { DirectJournal, DirectJournals } from './direct-journals.ts'
-import type { State } from './state.ts'
+import type { ClaimsState } from './state.ts'
 import { rootsOf } from './trees.ts'
 import { putDirectly, targetsOfUpload } from './upload-targets.ts'
 import { type UploadedBlocks, uploadedBlocks } from './uploaded-blocks.ts'
@@ -40,7 +40,7 @@ interface ClientUpload {
   isFinished: boolean
 }
 
-export function createClientUploads(state: State, journals: DirectJournals): ClientUploads {
+export function createClientUploads(state: ClaimsState, journals: DirectJournals): ClientUploads {
   const uploads = new Map<string, ClientUpload>()
   const hasCapacity = () =>
     [...uploads.values()].reduce((sum, one) => sum + one.blocks.size(), 0) < ENTRIES_MAX
@@ -50,7 +50,7 @@ export function createClientUploads(state: State, journals: DirectJournals): Cli
     )
   /** A node that is gone may have had the only replicas. */
   const isDurable = ({ blocks }: ClientUpload): boolean => {
-    const { id, core } = state.shell()
+    const { id, core } = state.shell
     const isPresent = (peer: PeerId) =>
       core.holders.standing.get(peer)?.online || isAsleep(core.holders, peer)
     return [...blocks.holders].every((peer) => peer === id || isPresent(peer))
@@ -63,7 +63,7 @@ export function createClientUploads(state: State, journals: DirectJournals): Cli
   return {
     async begin(id, name, options) {
       if (uploads.has(id)) return true
-      const shell = state.shell()
+      const { shell } = state
       const targets = await targetsOfUpload(state, journals, name, options)
       if (uploads.has(id)) return true
       if (targets.length === 0 || uploads.size >= UPLOADS_MAX) return false
@@ -87,7 +87,7 @@ export function createClientUploads(state: State, journals: DirectJournals): Cli
           const keys = blocks.map(({ cid }) => keyOf(cid))
           await Promise.all(claiming.map(({ journal }) => journal.record(keys)))
           const targets = claiming.map(({ target }) => target)
-          return await putDirectly(state.shell(), targets, blocks, options)
+          return await putDirectly(state.shell, targets, blocks, options)
         })
     },
     claimedFor: (claims) =>
@@ -96,7 +96,7 @@ export function createClientUploads(state: State, journals: DirectJournals): Cli
       ),
     find(name, cid) {
       if (uploads.size === 0) return undefined
-      const { claimer, crypto } = state.shell()
+      const { claimer, crypto } = state.shell
       const isFile = ({ blocks }: ClientUpload) => blocks.hasTree(cid) && blocks.isBelow([cid])
       const found = claimingFor(refId({ owner: claimer.id, name }, crypto.sha256)).filter(
         ({ upload }) => isFile(upload) && isDurable(upload)
@@ -104,15 +104,15 @@ export function createClientUploads(state: State, journals: DirectJournals): Cli
       const { target } = found[0] ?? {}
       const onCommitted = (): void => {
         for (const { upload, journal, target: own } of found)
-          if (own.sequence === target?.sequence && isFile(upload)) background(state.shell(), journal.clear())
+          if (own.sequence === target?.sequence && isFile(upload)) background(state.shell, journal.clear())
       }
       return target && { target, cid, onCommitted }
     },
     onCommitted(record, added) {
       const passed = claimingFor(record.id).filter(({ target }) => target.sequence <= claimSequence(record))
       for (const { upload, uploadId, journal } of passed) {
-        if (upload.blocks.isBelow(blocksOfRecord(record, added))) background(state.shell(), journal.clear())
-        if (upload.isFinished) background(state.shell(), close(uploadId, upload))
+        if (upload.blocks.isBelow(blocksOfRecord(record, added))) background(state.shell, journal.clear())
+        if (upload.isFinished) background(state.shell, close(uploadId, upload))
       }
     },
     async end(id) {
@@ -125,7 +125,7 @@ export function createClientUploads(state: State, journals: DirectJournals): Cli
       await name?.journal.close()
     },
     async expire({ now }) {
-      const shell = state.shell()
+      const { shell } = state
       const idleMs = Math.min(IDLE_MS_MAX, uploadIdleMsOf(shell))
       const finishedMs = now ? 0 : Math.min(idleMs, shell.core.config.collectGraceMs)
       for (const [id, upload] of uploads) {

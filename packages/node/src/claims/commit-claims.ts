@@ -16,11 +16,11 @@ import {
 import { droppedDigests, hasPinMark, includesRoot } from '@cairn/core/internal'
 import type { Added, FinalRecords } from '../shell/subsystems.ts'
 import type { RootLog } from './claimed-roots.ts'
-import type { State } from './state.ts'
+import type { ClaimingState } from './state.ts'
 import { batchWriter, claimTrees } from './tree-claims.ts'
 import { nameClaimer } from './trees.ts'
 
-type CommitState = Pick<State, 'shell' | 'claimedRoots'>
+type CommitState = Pick<ClaimingState, 'shell' | 'claimedRoots'>
 
 export interface Proposal {
   readonly record: RefRecord
@@ -47,7 +47,7 @@ export function claimProposal(state: CommitState, offered: Proposal, losses: Pos
   const proposal = isOwn ? offered : { ...offered, added: undefined }
   return state.claimedRoots.locked(record.id, async (log) => {
     if (!(await claimListedBlocks(state, log, proposal))) await claimByWalk(state, log, proposal, losses)
-    const dropped = last === undefined ? [] : droppedDigests(nameClaimer(state.shell()), record, last)
+    const dropped = last === undefined ? [] : droppedDigests(nameClaimer(state.shell), record, last)
     if (dropped.length > 0) await log.append(dropped)
   })
 }
@@ -62,11 +62,11 @@ async function claimListedBlocks(
   { record, last, added }: Proposal
 ): Promise<boolean> {
   if (added === undefined) return false
-  const plan = claimsToMake(nameClaimer(shell()), record, last, [])
+  const plan = claimsToMake(nameClaimer(shell), record, last, [])
   if (plan === undefined || !coversPlan(added, plan, last)) return false
-  if (last?.root === undefined) await shell().claims.uploads.creations.begin(record, added.blocks)
+  if (last?.root === undefined) await shell.claims.uploads.creations.begin(record, added.blocks)
   await log.append(plan.logged.filter(({ root }) => includesRoot(listedTrees(added), root)))
-  await batchWriter(shell(), plan, added)(added.blocks)
+  await batchWriter(shell, plan, added)(added.blocks)
   return true
 }
 
@@ -94,13 +94,13 @@ async function claimByWalk(
 ): Promise<void> {
   const loss = await losses.latest()
   const mayBeLost = loss !== undefined && loss !== losses.reclaimed.get(record.id)
-  const plan = claimsToMake(nameClaimer(shell()), record, last, await log.read(), { mayBeLost })
+  const plan = claimsToMake(nameClaimer(shell), record, last, await log.read(), { mayBeLost })
   if (plan === undefined) return
-  if (last?.root === undefined) await shell().claims.uploads.creations.begin(record, [])
+  if (last?.root === undefined) await shell.claims.uploads.creations.begin(record, [])
   await log.replace(plan.logged)
   // No other node has these blocks yet, and the walk needs them.
-  if (added !== undefined) await batchWriter(shell(), plan, added)(added.blocks)
-  const missing = await claimTrees(shell(), plan)
+  if (added !== undefined) await batchWriter(shell, plan, added)(added.blocks)
+  const missing = await claimTrees(shell, plan)
   if (mayBeLost && missing === 0) losses.reclaimed.set(record.id, loss)
 }
 
@@ -108,10 +108,10 @@ async function claimByWalk(
 export function claimCommitted({ shell, claimedRoots }: CommitState, record: RefRecord): Promise<void> {
   return claimedRoots.locked(record.id, async (log) => {
     const logged = await log.read()
-    const plan = claimsToMake(nameClaimer(shell()), record, undefined, logged)
+    const plan = claimsToMake(nameClaimer(shell), record, undefined, logged)
     const known = logged.map(({ root }) => root)
     if (plan === undefined || plan.roots.every((root) => includesRoot(known, root))) return
-    await claimTrees(shell(), plan)
+    await claimTrees(shell, plan)
     // Logged last, because a logged root counts as done, and an interrupted walk must be repeated.
     await log.replace(plan.logged)
   })
@@ -121,12 +121,12 @@ export function claimCommitted({ shell, claimedRoots }: CommitState, record: Ref
 export async function claimAgain(state: CommitState, plan: Holding): Promise<number> {
   await logRoots(state, plan)
   // Logged again, because a release may have taken these roots before the walk had claimed their blocks.
-  return await claimTrees(state.shell(), plan).finally(() => logRoots(state, plan))
+  return await claimTrees(state.shell, plan).finally(() => logRoots(state, plan))
 }
 
 /** See `NodeClaims.logRetained`. */
 export async function logRetained(state: CommitState, record: RefRecord): Promise<void> {
-  const plan = claimsToMake(nameClaimer(state.shell()), record, undefined, [])
+  const plan = claimsToMake(nameClaimer(state.shell), record, undefined, [])
   if (plan !== undefined) await logRoots(state, plan)
 }
 
@@ -147,9 +147,9 @@ export async function claimForks(state: CommitState, records: FinalRecords): Pro
   // A pin's fork has the pin's own root. Claims of the ref on it would outlast those of the pin's upload.
   if (hasPinMark(records.best.metadata) && records.best.root !== undefined) return true
   const { best, forks } = records
-  const plan = forkClaimsToMake(nameClaimer(state.shell()), { best, forks: [...forks, best] }, [])
+  const plan = forkClaimsToMake(nameClaimer(state.shell), { best, forks: [...forks, best] }, [])
   const missing = plan === undefined ? 0 : await claimAgain(state, plan)
   const name = fromRefName(records.best.name)
-  if (missing > 0) state.shell().log('warn', `${name} and its forks lack ${counted(missing, 'block')}`)
+  if (missing > 0) state.shell.log('warn', `${name} and its forks lack ${counted(missing, 'block')}`)
   return missing === 0
 }

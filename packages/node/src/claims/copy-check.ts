@@ -101,7 +101,7 @@ async function blocksSharedWith(
   roots: readonly CID[],
   base: CID
 ): Promise<CidSet | undefined> {
-  const sleeping = (await shell.sleep.sleepingCopies([keyOf(base)])).get(keyOf(base))
+  const sleeping = (await shell.sleepers.sleepingCopies([keyOf(base)])).get(keyOf(base))
   const isClaimed =
     sleeping?.isOnline === false
       ? !sleeping.isUnclaimed

@@ -7,20 +7,20 @@ import { keyOf } from '@cairn/blocks'
 import { claimSequence } from '@cairn/core'
 import type { Creations } from '../shell/subsystems.ts'
 import type { DirectJournal, DirectJournals } from './direct-journals.ts'
-import type { State } from './state.ts'
+import type { ClaimsState } from './state.ts'
 
 /** The upload id in the names of these journals. */
 export const NO_UPLOAD = '0'.repeat(32)
 /** Creations whose journals are deleted by their commit. Those of older ones are swept after a day. */
 const CREATIONS_MAX = 4_096
 
-export function createCreations({ shell }: Pick<State, 'shell'>, journals: DirectJournals): Creations {
+export function createCreations({ shell }: Pick<ClaimsState, 'shell'>, journals: DirectJournals): Creations {
   /** By the id of the ref. */
   const open = new Map<string, { sequence: number; journal: DirectJournal }[]>()
   return {
     async begin(proposal, unlogged) {
       const { id, owner, name, replicas } = proposal
-      if (owner !== shell().claimer.id) return // only its owner can commit the empty record
+      if (owner !== shell.claimer.id) return // only its owner can commit the empty record
       const sequence = claimSequence(proposal)
       const earlier = open.get(id) ?? []
       const known = earlier.find((one) => one.sequence === sequence)?.journal

@@ -53,10 +53,7 @@ export interface JournalTiming {
   onDue(): void
 }
 
-export function openDirectJournals(
-  stored: () => SharedJournal,
-  { delayMs, onDue }: JournalTiming
-): DirectJournals {
+export function openDirectJournals(stored: SharedJournal, { delayMs, onDue }: JournalTiming): DirectJournals {
   /** This run's journals that are not due, by file. */
   const active = new Map<string, 'open' | 'closed'>()
   const whileRunning = sinceStart()
@@ -71,15 +68,13 @@ export function openDirectJournals(
       record: (keys) =>
         run(async () => {
           if (!isResumable) active.set(file, 'open')
-          await stored().append(file, keys, header)
+          await stored.append(file, keys, header)
           isEmpty = false
         }),
       clear: () =>
         run(async () => {
           isEmpty = true
-          await stored()
-            .remove(file, { isDeferred: true })
-            .finally(() => active.delete(file))
+          await stored.remove(file, { isDeferred: true }).finally(() => active.delete(file))
         }),
       close: () =>
         run(async () => {
@@ -89,7 +84,7 @@ export function openDirectJournals(
             active.delete(closedFile)
             onDue()
           }, delayMs()).unref()
-          if (isResumable) await stored().rename(file, closedFile)
+          if (isResumable) await stored.rename(file, closedFile)
         })
     }
   }
@@ -111,9 +106,9 @@ export function openDirectJournals(
       const name = toUtf8(target.name)
       return journalAt(`${stem}.resumable`, `${stem}.closed`, Uint8Array.of(name.length, ...name))
     },
-    list: async () => parse(await stored().files()),
+    list: async () => parse(await stored.files()),
     async due(idleMs) {
-      const files = await stored().files()
+      const files = await stored.files()
       const journals = parse(files)
       const claimsOf = ({ id, sequence }: ClaimsOfRef) => `${id} ${sequence}`
       // Uploads of one sequence make the same claims, so ending those of one would undo the others.
@@ -121,7 +116,7 @@ export function openDirectJournals(
       const resumable = journals.filter(({ kind }) => kind === 'resumable')
       const byUpload = Map.groupBy(resumable, ({ upload }) => upload)
       for (const journal of resumable) {
-        const unusedMs = await stored().idleMs(journal.file)
+        const unusedMs = await stored.idleMs(journal.file)
         // A backup claims for its name and its group. It cannot resume while this node is off.
         const isBackup = (byUpload.get(journal.upload)?.length ?? 0) > 1
         const ageMs = isBackup ? whileRunning(unusedMs) : unusedMs
@@ -131,12 +126,12 @@ export function openDirectJournals(
       return journals.filter((journal) => !active.has(journal.file) && !inUse.has(claimsOf(journal)))
     },
     async read({ file, kind }) {
-      const nameBytes = kind === 'direct' ? undefined : (await stored().header(file, 1))?.[0]
-      if (nameBytes === undefined) return { name: undefined, batches: await stored().read(file) }
-      const header = await stored().header(file, 1 + nameBytes)
-      return { name: header?.subarray(1).toString(), batches: await stored().read(file, 1 + nameBytes) }
+      const nameBytes = kind === 'direct' ? undefined : (await stored.header(file, 1))?.[0]
+      if (nameBytes === undefined) return { name: undefined, batches: await stored.read(file) }
+      const header = await stored.header(file, 1 + nameBytes)
+      return { name: header?.subarray(1).toString(), batches: await stored.read(file, 1 + nameBytes) }
     },
-    remove: (file) => stored().remove(file),
+    remove: (file) => stored.remove(file),
     skipDelays() {
       for (const [file, status] of active) if (status === 'closed') active.delete(file)
     }

@@ -14,20 +14,20 @@ import { createClientUploads } from './client-uploads.ts'
 import { handOverUpload, serveHandovers } from './collector-handover.ts'
 import { createCreations, NO_UPLOAD } from './creations.ts'
 import { type DirectJournals, openDirectJournals, type StoredJournal } from './direct-journals.ts'
-import type { State } from './state.ts'
+import type { ClaimsState } from './state.ts'
 import { putDirectly } from './upload-targets.ts'
 
-export function createDirectUploads(state: State): DirectUploads {
+export function createDirectUploads(state: ClaimsState): DirectUploads {
   let isClosed = false
-  const journals = openDirectJournals(() => state.shell().uploads.journal, {
-    delayMs: () => horizonWindowMs(state.shell().core.config),
-    onDue: () => void (isClosed || background(state.shell(), sweep('')))
+  const journals = openDirectJournals(state.shell.uploads.journal, {
+    delayMs: () => horizonWindowMs(state.shell.core.config),
+    onDue: () => void (isClosed || background(state.shell, sweep('')))
   })
   const clients = createClientUploads(state, journals)
   const sweep = coalesce(async () => {
     /** After one failure, a ref's other journals would fail too. */
     const failures = new Map<string, unknown>()
-    for (const journal of await journals.due(uploadIdleMsOf(state.shell()))) {
+    for (const journal of await journals.due(uploadIdleMsOf(state.shell))) {
       if (failures.has(journal.id)) continue
       await sweepJournal(state, journals, journal).catch((error) => failures.set(journal.id, error))
     }
@@ -38,7 +38,7 @@ export function createDirectUploads(state: State): DirectUploads {
     clients,
     creations: createCreations(state, journals),
     open(target) {
-      const shell = state.shell()
+      const { shell } = state
       const journal = journals.open(target)
       const hold = holdUpload(shell)
       return {
@@ -73,13 +73,17 @@ export function createDirectUploads(state: State): DirectUploads {
   }
 }
 
-async function sweepJournal(state: State, journals: DirectJournals, journal: StoredJournal): Promise<void> {
+async function sweepJournal(
+  state: ClaimsState,
+  journals: DirectJournals,
+  journal: StoredJournal
+): Promise<void> {
   const { id, sequence, upload, file } = journal
   const { name, batches } = await journals.read(journal)
   // The collector knows no name that has never existed.
-  if (name !== undefined) await state.shell().refs.fenceUpload({ name, sequence })
+  if (name !== undefined) await state.shell.refs.fenceUpload({ name, sequence })
   for (const keys of batches) if (!(await handOverUpload(state, { id, sequence, keys }))) return
   await journals.remove(file)
   if (journal.kind === 'resumable' && upload !== NO_UPLOAD)
-    state.shell().log('warn', `deleting the blocks of a put that never finished (upload ${upload})`)
+    state.shell.log('warn', `deleting the blocks of a put that never finished (upload ${upload})`)
 }

@@ -32,37 +32,37 @@ export interface FallbackCopies {
   write(id: string, states: readonly NameState[], copies: Copies): Promise<void>
 }
 
-export function createFallbackCopies(shell: () => QueryDeps, files: FallbackFiles): FallbackCopies {
+export function createFallbackCopies(shell: QueryDeps, files: FallbackFiles): FallbackCopies {
   /** The names for which each peer has a list. Only a change of placement gives a name another collector. */
   let index: { version: number; prefixes: Map<PeerId, ReadonlySet<string>> } | undefined
 
   const nodesToRead = async (id: string, fresh: boolean) => {
-    const { claimer, core } = shell()
-    if (!claimer.shared) return { nodes: learnersOf(shell(), id), isComplete: true }
+    const { claimer, core } = shell
+    if (!claimer.shared) return { nodes: learnersOf(shell, id), isComplete: true }
     const { version } = core.holders
     if (fresh || index?.version !== version) index = { version, prefixes: new Map() }
     const { prefixes } = index
-    const unknown = privatePeers(shell()).filter((peer) => !prefixes.has(peer))
-    const { answers, silent } = await queryNodes(shell(), INDEX, {}, unknown)
+    const unknown = privatePeers(shell).filter((peer) => !prefixes.has(peer))
+    const { answers, silent } = await queryNodes(shell, INDEX, {}, unknown)
     for (const peer of unknown) if (!silent.includes(peer)) prefixes.set(peer, new Set(answers.get(peer)))
     const nodes = [...prefixes].flatMap(([peer, names]) => (names.has(prefixOf(id)) ? peer : []))
     return { nodes, isComplete: silent.length === 0 }
   }
   return {
-    serve: () => serve(shell(), files),
+    serve: () => serve(shell, files),
     async read(id, { fresh } = { fresh: false }) {
       const { nodes, isComplete } = await nodesToRead(id, fresh)
-      const { answers, silent } = await queryNodes(shell(), READ, id, nodes)
+      const { answers, silent } = await queryNodes(shell, READ, id, nodes)
       const copies = new Map([...answers].map(([peer, states]) => [peer, valid(states)]))
       return { copies, isComplete: isComplete && silent.length === 0 }
     },
     async write(id, states, copies) {
-      const { standing } = shell().core.holders
-      const outdated = [...new Set([...learnersOf(shell(), id), ...copies.keys()])].filter((peer) => {
+      const { standing } = shell.core.holders
+      const outdated = [...new Set([...learnersOf(shell, id), ...copies.keys()])].filter((peer) => {
         const copy = copies.get(peer)
         return standing.get(peer)?.online && (copy === undefined || !isSameList(copy, states))
       })
-      const { silent } = await queryNodes(shell(), WRITE, { id, states: [...states] }, outdated)
+      const { silent } = await queryNodes(shell, WRITE, { id, states: [...states] }, outdated)
       for (const peer of outdated) if (!silent.includes(peer)) copies.set(peer, states)
     }
   }

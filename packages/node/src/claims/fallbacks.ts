@@ -98,7 +98,7 @@ interface Review {
 }
 
 interface Deps {
-  shell(): FallbacksDeps
+  readonly shell: FallbacksDeps
   readonly home: string
   readonly claimedRoots: ClaimedRoots
   readonly tombstones: TombstoneWriter
@@ -116,7 +116,7 @@ type Rooted = RefRecord & { root: Uint8Array }
 
 export function createNameFallbacks(deps: Deps): NameFallbacks {
   const { shell, home } = deps
-  const files = openFallbackFiles(home, (text) => shell().log('warn', text))
+  const files = openFallbackFiles(home, (text) => shell.log('warn', text))
   const state: State = {
     ...deps,
     files,
@@ -146,7 +146,7 @@ export function createNameFallbacks(deps: Deps): NameFallbacks {
 }
 
 function observe(state: State, record: RefRecord): void {
-  const shell = state.shell()
+  const { shell } = state
   if (record.history.length === 0 || !isCollectorOf(shell, record)) return
   const known = reviewOf(state, record.id)
   known.last = observeRecord(known.last, record, availabilityFor(shell, record))
@@ -171,16 +171,16 @@ async function endClaims(state: State, record: RefRecord, claims: TreeClaims): P
 /** Whether the last review was of this record, and no node has come or gone since. */
 function isReviewed(state: State, { id, hash }: RefRecord): boolean {
   const { reviewed } = reviewOf(state, id)
-  return reviewed?.hash === hash && reviewed.version === state.shell().core.holders.version
+  return reviewed?.hash === hash && reviewed.version === state.shell.core.holders.version
 }
 
 async function review(state: State, record: RefRecord): Promise<readonly NameState[]> {
   const { shell, files, claimedRoots } = state
   const known = reviewOf(state, record.id)
-  const { version } = shell().core.holders
-  const { online, needed } = availabilityFor(shell(), record)
+  const { version } = shell.core.holders
+  const { online, needed } = availabilityFor(shell, record)
   known.reviewed = undefined
-  const isEligible = mayHaveFallbacks(record, nameClaimer(shell()))
+  const isEligible = mayHaveFallbacks(record, nameClaimer(shell))
   const lists = isEligible ? await listsOf(state, record) : [await files.get(record.id)]
   const before = mergedStates(lists)
   const states = isEligible ? await decideThrottled(state, record as Rooted, before) : after(record, before)
@@ -206,7 +206,7 @@ function reviewOf({ reviews }: State, id: string): Review {
 
 /** This node's list, and those that earlier collectors have left elsewhere. Strangers collect no names. */
 async function listsOf(state: State, { id }: RefRecord): Promise<(readonly NameState[])[]> {
-  const shell = state.shell()
+  const { shell } = state
   const known = reviewOf(state, id)
   const { version } = shell.core.holders
   if (!shell.claimer.shared || known.copiesVersion === version) return [await state.files.get(id)]
@@ -234,7 +234,7 @@ async function decide(
   listed: readonly NameState[],
   { counts }: { counts: boolean }
 ): Promise<readonly NameState[]> {
-  const shell = state.shell()
+  const { shell } = state
   const known = reviewOf(state, record.id)
   const { root, sequence, replicas } = record
   const availability = availabilityFor(shell, record)
@@ -286,7 +286,7 @@ async function save(
   { before, states }: Record<'before' | 'states', readonly NameState[]>
 ): Promise<void> {
   if (before.length === 0 && states.length === 0) return
-  const shell = state.shell()
+  const { shell } = state
   await state.files.set(id, states)
   if (before.length === 0)
     shell.log('info', `${fromRefName(name)} retains an earlier state until its latest has all its copies`)
@@ -304,12 +304,12 @@ async function freeDeleted(state: State, record: RefRecord, forks: readonly RefR
   if (isFreed(known, root, states)) return
   const release = async (blocks: readonly BlockKey[]): Promise<void> => {
     // Like the blocks of an abandoned upload, they form no tree.
-    const claims = uploadToAbandon(nameClaimer(shell()), { best: record, forks }, { sequence: 0, blocks })
+    const claims = uploadToAbandon(nameClaimer(shell), { best: record, forks }, { sequence: 0, blocks })
     if (claims !== undefined) await tombstones.end(claims)
   }
   const trees = { home, earlier: states.map((one) => CID.decode(one.root)), latest: CID.decode(root) }
   await throttled(state, 'freeing', record, async () => {
-    await releaseDeletedLeaves(shell(), trees, release).catch((error: unknown) => {
+    await releaseDeletedLeaves(shell, trees, release).catch((error: unknown) => {
       if (!CairnError.is(error, 'WRONG_SECRET')) throw error // without the key, every file counts as replaced
     })
     known.freed = { root, states }
@@ -327,7 +327,7 @@ async function throttled<T>(
   { id }: RefRecord,
   work: () => Promise<T>
 ): Promise<T | undefined> {
-  const { version } = shell().core.holders
+  const { version } = shell.core.holders
   const startedMs = performance.now()
   const pause = pauses.get(`${kind} ${id}`)
   if (pause?.version === version && startedMs < pause.untilMs) return undefined
@@ -354,20 +354,20 @@ async function due(state: State): Promise<string[]> {
 async function collected({ shell, files, claimedRoots }: State): Promise<RefRecord[]> {
   const ids = await files.ids()
   // Without a shared key, each node ends the claims that it has made.
-  const claimed = new Set(ids.length === 0 || shell().claimer.shared ? [] : await claimedRoots.names())
+  const claimed = new Set(ids.length === 0 || shell.claimer.shared ? [] : await claimedRoots.names())
   const found: RefRecord[] = []
   for (const id of ids) {
-    const best = bestRef(shell().core.refs, id)
-    if (best !== undefined && (claimed.has(id) || isCollectorOf(shell(), best))) found.push(best)
+    const best = bestRef(shell.core.refs, id)
+    if (best !== undefined && (claimed.has(id) || isCollectorOf(shell, best))) found.push(best)
     // Among strangers nobody reads or clears the copy on a node that no longer stores the name.
-    if (best === undefined && !shell().claimer.shared) await files.set(id, [])
+    if (best === undefined && !shell.claimer.shared) await files.set(id, [])
   }
   return found
 }
 
 /** The name's own claim on a root also shows that a list from a stranger is genuine. */
 async function claimedStates(state: State, record: RefRecord): Promise<NameState[]> {
-  const shell = state.shell()
+  const { shell } = state
   if (!mayHaveFallbacks(record, nameClaimer(shell))) return []
   const { copies } = await state.peers.read(record.id, { fresh: true })
   const candidates = [earlierStates(record), await state.files.get(record.id), ...copies.values()]

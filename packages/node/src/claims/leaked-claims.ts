@@ -7,7 +7,7 @@ import { isReleasable, type Leak, leakTombstones } from '@cairn/core/internal'
 import { privatePeers, queryNodes, serveQuery } from '../shell/queries.ts'
 import { readNameById } from './checked-names.ts'
 import { handOverUpload } from './collector-handover.ts'
-import type { State } from './state.ts'
+import type { ClaimingState } from './state.ts'
 
 /** Whether a node has an unfinished upload whose claims for this ref have at most this sequence. */
 const HAS_UPLOAD = {
@@ -16,13 +16,13 @@ const HAS_UPLOAD = {
   response: bool
 }
 
-export function serveUploadQueries({ shell }: State): void {
-  if (shell().claimer.shared) serveQuery(shell(), HAS_UPLOAD, (target) => shell().claims.uploads.has(target))
+export function serveUploadQueries({ shell }: ClaimingState): void {
+  if (shell.claimer.shared) serveQuery(shell, HAS_UPLOAD, (target) => shell.claims.uploads.has(target))
 }
 
 /** See `NodeClaims.endLeak`. */
-export async function endLeak(state: State, leak: Leak): Promise<boolean> {
-  const shell = state.shell()
+export async function endLeak(state: ClaimingState, leak: Leak): Promise<boolean> {
+  const { shell } = state
   const { claim, keys } = leak
   const name = await readNameById(shell, leak.ref)
   if (name === undefined) return false
@@ -40,8 +40,8 @@ export async function endLeak(state: State, leak: Leak): Promise<boolean> {
 }
 
 /** An upload can take days, and other commits may raise the horizon above its claims meanwhile. */
-async function mayHaveUpload(state: State, { claim: { id, sequence } }: Leak): Promise<boolean> {
-  const shell = state.shell()
+async function mayHaveUpload(state: ClaimingState, { claim: { id, sequence } }: Leak): Promise<boolean> {
+  const { shell } = state
   if (await shell.claims.uploads.has({ id, sequence })) return true
   const peers = privatePeers(shell)
   const { answers } = await queryNodes(shell, HAS_UPLOAD, { id, sequence }, peers)

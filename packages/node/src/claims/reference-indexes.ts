@@ -59,7 +59,7 @@ export interface ReferenceIndexes {
 }
 
 interface Indexes {
-  shell(): IndexesDeps
+  readonly shell: IndexesDeps
   readonly directory: string
   readonly limits: typeof INDEX_LIMITS
   readonly openTable: typeof openCheckedTable
@@ -73,7 +73,7 @@ interface Indexes {
 class IndexDiskError extends Error {}
 
 export function openReferenceIndexes(
-  shell: () => IndexesDeps,
+  shell: IndexesDeps,
   home: string,
   { limits = INDEX_LIMITS, openTable = openCheckedTable } = {}
 ): ReferenceIndexes {
@@ -130,7 +130,7 @@ async function useIndex(state: Indexes, id: string, work: (index: ReferenceIndex
     await work(spillingIndex(state, id, memory))
   } catch (error) {
     if (!(error instanceof IndexDiskError || error instanceof DamagedIndexError)) throw error
-    state.shell().log('warn', `counting references in memory instead of on disk: ${error.message}`)
+    state.shell.log('warn', `counting references in memory instead of on disk: ${error.message}`)
     if (!hadTable) await removeIndex(state, id) // the tombstones need the space
     await work(fallbackIndex(state))
   } finally {
@@ -143,7 +143,7 @@ async function useIndex(state: Indexes, id: string, work: (index: ReferenceIndex
 
 /** Starts in `memory`, if there is one, and moves to the name's table once it has outgrown that. */
 function spillingIndex(state: Indexes, id: string, initial: MemoryIndex | undefined): ReferenceIndex {
-  const { counters } = state.shell()
+  const { counters } = state.shell
   let memory = initial
   const writeTable = (rows: ReadonlyMap<string, IndexRow | undefined>) =>
     useTable(state, id, (table) => {
@@ -168,7 +168,7 @@ function spillingIndex(state: Indexes, id: string, initial: MemoryIndex | undefi
       memory = undefined
     },
     *reset(reason) {
-      state.shell().log('warn', `rebuilding the reference counts in ${join(state.directory, id)}: ${reason}`)
+      state.shell.log('warn', `rebuilding the reference counts in ${join(state.directory, id)}: ${reason}`)
       if (memory !== undefined) yield* memory.reset(reason)
       yield* promiseTask(removeIndex(state, id))
     }
@@ -195,7 +195,7 @@ function fallbackIndex({ limits, directory }: Indexes): ReferenceIndex {
 
 async function useTable<T>(state: Indexes, id: string, use: (table: CheckedTable) => Promise<T>): Promise<T> {
   const stored = await state.stored()
-  state.shell().usable() // a stopped node must not open a table again
+  state.shell.usable() // a stopped node must not open a table again
   stored.add(id)
   const table = state.open.get(id)?.table ?? state.openTable(join(state.directory, id), INDEX_VERSION)
   state.open.set(id, { table, usedMs: performance.now() })

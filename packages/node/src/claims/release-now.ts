@@ -4,20 +4,25 @@ import { asCairnError } from '../base/errors.ts'
 import type { ReleaseReport } from '../shell/claims.ts'
 import { isCollectorOf } from './collector.ts'
 import { releaseLoggedRoots, releaseRecord } from './release.ts'
-import type { State } from './state.ts'
+import type { ReplicaChanges } from './replica-changes.ts'
+import type { ClaimingState, ClaimsState } from './state.ts'
 
 /** See `NodeClaims.releaseNow`. */
-export async function releaseNow(state: State, scope: 'collector' | 'all'): Promise<ReleaseReport> {
+export async function releaseNow(
+  state: ClaimingState,
+  replicaChanges: ReplicaChanges,
+  scope: 'collector' | 'all'
+): Promise<ReleaseReport> {
   const { shell, claimedRoots, fallbacks } = state
-  const { uploads } = shell().claims
+  const { uploads } = shell.claims
   let hasFailed = false
   const warn = (error: unknown): void => {
     hasFailed = true
-    shell().usable()
-    shell().log('warn', `could not release old versions: ${asCairnError(error).message}`)
+    shell.usable()
+    shell.log('warn', `could not release old versions: ${asCairnError(error).message}`)
   }
   fallbacks.expedite()
-  if (scope === 'all') await state.replicaChanges.resume().catch(warn)
+  if (scope === 'all') await replicaChanges.resume().catch(warn)
   await uploads.sweep({ now: true }).catch(warn)
 
   const uncollected = new Set([...namesWithOldRoots(state), ...(await fallbacks.due())])
@@ -38,8 +43,8 @@ export async function releaseNow(state: State, scope: 'collector' | 'all'): Prom
 }
 
 /** The names that this node collects, and whose scheduled collection is still to come. */
-function namesWithOldRoots({ shell }: State): string[] {
-  const { table, gc } = shell().core.refs
+function namesWithOldRoots({ shell }: ClaimsState): string[] {
+  const { table, gc } = shell.core.refs
   const hasOldRoots = (record: RefRecord): boolean => {
     const progress = gc.seen.get(record.id)
     const isCollected = progress?.hash === record.hash && progress.done !== 'no'
@@ -47,17 +52,17 @@ function namesWithOldRoots({ shell }: State): string[] {
   }
   return [...table.stored.values()]
     .flatMap(({ entry }) => entry.best?.record ?? [])
-    .filter((record) => isCollectorOf(shell(), record) && hasOldRoots(record))
+    .filter((record) => isCollectorOf(shell, record) && hasOldRoots(record))
     .map(({ id }) => id)
 }
 
 /** Raises the name's horizon if roots wait for it. Returns the record up to which everything is released. */
 async function releaseName(
-  state: State,
+  state: ClaimsState,
   id: string,
   { withHistory, hasRaised = false }: { withHistory: boolean; hasRaised?: boolean }
 ): Promise<RefRecord | 'no-quorum' | 'waiting'> {
-  const { refs } = state.shell()
+  const { refs } = state.shell
   const records = await refs.finalRecords(id)
   if (records === undefined) return 'no-quorum'
   if (withHistory) await releaseRecord(state, records.best)
@@ -69,7 +74,7 @@ async function releaseName(
 }
 
 /** Otherwise a removed name would be released again by every call, until its scheduled collection. */
-function markCollected({ shell }: State, { id, hash }: RefRecord): void {
-  if (shell().core.refs.gc.seen.get(id)?.busy === false)
-    shell().dispatch({ type: 'ref-collected', id, hash, expired: false, failed: false })
+function markCollected({ shell }: ClaimsState, { id, hash }: RefRecord): void {
+  if (shell.core.refs.gc.seen.get(id)?.busy === false)
+    shell.dispatch({ type: 'ref-collected', id, hash, expired: false, failed: false })
 }

@@ -14,7 +14,7 @@ import {
 import type { OnWork } from '../api/node.ts'
 import type { FinalRecords } from '../shell/subsystems.ts'
 import { handOverRoots } from './collector-handover.ts'
-import type { State } from './state.ts'
+import type { ClaimsState } from './state.ts'
 import { nameClaimer } from './trees.ts'
 
 /** Whether some roots are left until the name's collection horizon has passed them. */
@@ -30,13 +30,13 @@ interface ReleaseOptions {
 
 /** Ends the claims on the roots in a record's history that neither it nor a fork retains. */
 export async function releaseRecord(
-  state: State,
+  state: ClaimsState,
   record: RefRecord,
   { expired = false, onProgress }: ReleaseOptions = {}
 ): Promise<Released> {
   const { shell, tombstones, fallbacks } = state
-  const forks = (shell().core.refs.table.stored.get(record.id)?.entry.forks ?? []).map((fork) => fork.record)
-  const plans = claimsToEnd(nameClaimer(shell()), record, expired, forks)
+  const forks = (shell.core.refs.table.stored.get(record.id)?.entry.forks ?? []).map((fork) => fork.record)
+  const plans = claimsToEnd(nameClaimer(shell), record, expired, forks)
   if (record.root === undefined || expired) {
     await fallbacks.drop(record, async (dropped) => {
       for (const plan of plans) await tombstones.end({ ...plan, unfinished: dropped }, onProgress)
@@ -58,7 +58,7 @@ export async function releaseRecord(
  * @param history further roots to release, newest first
  */
 export async function releaseLoggedRoots(
-  state: State,
+  state: ClaimsState,
   records: FinalRecords,
   history: readonly Uint8Array[] = []
 ): Promise<Released> {
@@ -89,7 +89,7 @@ export async function releaseLoggedRoots(
 }
 
 /** The roots of the backlog that cannot be released yet return to the log. */
-function releaseBacklog(state: State, records: FinalRecords): Promise<void> {
+function releaseBacklog(state: ClaimsState, records: FinalRecords): Promise<void> {
   const { best } = records
   return state.claimedRoots.drainBacklog(best.id, async (oldest) => {
     const { tombstones, remaining } = planOf(state, records, oldest)
@@ -98,8 +98,8 @@ function releaseBacklog(state: State, records: FinalRecords): Promise<void> {
   })
 }
 
-function planOf({ shell }: State, records: FinalRecords, logged: readonly LoggedRoot[]) {
-  return claimsToAbandon(nameClaimer(shell()), records, logged)
+function planOf({ shell }: ClaimsState, records: FinalRecords, logged: readonly LoggedRoot[]) {
+  return claimsToAbandon(nameClaimer(shell), records, logged)
 }
 
 /** The entries of a log that are not among `removed`. */

@@ -20,12 +20,16 @@ import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { type KnownClaimsDeps, knownClaims } from '../blocks/known-claims.ts'
 import { otherNodes } from '../blocks/lost-blocks.ts'
-import type { ReplicaChange } from '../shell/claims.ts'
+import type { NodeClaims, ReplicaChange } from '../shell/claims.ts'
 import type { Shell } from '../shell/shell.ts'
+import type { RefAccessDeps } from '../shell/subsystems.ts'
 import { openReplicaIntents, type ReplicaIntents } from './replica-intents.ts'
 import { nameClaimer, rootsOf } from './trees.ts'
 
-type ReplicaChangesDeps = KnownClaimsDeps & Pick<Shell, 'refs' | 'claims' | 'usable'>
+type ReplicaChangesDeps = KnownClaimsDeps &
+  RefAccessDeps &
+  Pick<Shell, 'usable'> &
+  Pick<NodeClaims, 'claimAgain'>
 
 /** Walks in a row, each of a later record, while garbage collection overtakes them. */
 const WALKS_MAX = 3
@@ -41,11 +45,11 @@ export interface ReplicaChanges {
 }
 
 interface Context {
-  shell(): ReplicaChangesDeps
+  readonly shell: ReplicaChangesDeps
   readonly intents: ReplicaIntents
 }
 
-export function createReplicaChanges(shell: () => ReplicaChangesDeps, home: string): ReplicaChanges {
+export function createReplicaChanges(shell: ReplicaChangesDeps, home: string): ReplicaChanges {
   const context: Context = { shell, intents: openReplicaIntents(home) }
   const inFlight = new Set<{ id: string }>()
   const retryAtMs = createLru<string, number>({ max: DELAYED_MAX })
@@ -82,19 +86,18 @@ export function createReplicaChanges(shell: () => ReplicaChangesDeps, home: stri
       }
       return {
         async prepare(replicas) {
-          const last = await latestOf(shell(), id)
+          const last = await latestOf(shell, id)
           if (last?.root === undefined) return
           // Also for an unchanged factor, so that repeating a change completes it on any node.
           await addIntent(claimSequence(last) + 1)
-          const holding = claimsToRaise(nameClaimer(shell()), last, replicas)
+          const holding = claimsToRaise(nameClaimer(shell), last, replicas)
           if (holding === undefined) return
-          const missing = await shell().claims.claimAgain(holding)
+          const missing = await shell.claimAgain(holding)
           // Blocks that the current record lacks are left to the proposal, which decides whether it may.
-          if (missing === 0 || (await latestOf(shell(), id))?.hash !== last.hash)
-            raised = { ...last, replicas }
+          if (missing === 0 || (await latestOf(shell, id))?.hash !== last.hash) raised = { ...last, replicas }
         },
         async onProposal(record, last) {
-          if (last === undefined || !changesReplicas(nameClaimer(shell()), record, last)) return last
+          if (last === undefined || !changesReplicas(nameClaimer(shell), record, last)) return last
           await addIntent(claimSequence(record))
           isUnfinished ||= needsSecondUpdate(record, last)
           if (record.replicas < last.replicas) return last
@@ -124,7 +127,7 @@ async function settleIntents(context: Context, id: string, exact: RefRecord | un
   let final = exact
   try {
     const recorded = (await intents.list()).filter((intent) => intent.id === id)
-    final ??= await latestOf(shell(), id)
+    final ??= await latestOf(shell, id)
     const sequence = final === undefined ? 0 : claimSequence(final)
     const decided = recorded.filter((intent) => intent.sequence <= sequence)
     if (final === undefined || decided.length === 0) return true
@@ -132,9 +135,9 @@ async function settleIntents(context: Context, id: string, exact: RefRecord | un
     for (const intent of decided) await intents.remove(intent)
     return true
   } catch (error) {
-    shell().usable()
+    shell.usable()
     const name = final === undefined ? 'a name' : fromRefName(final.name)
-    shell().log('warn', `the copies of ${name} are adjusted later: ${asCairnError(error).message}`)
+    shell.log('warn', `the copies of ${name} are adjusted later: ${asCairnError(error).message}`)
     return false
   }
 }
@@ -143,10 +146,10 @@ async function settleIntents(context: Context, id: string, exact: RefRecord | un
 async function adjust({ shell }: Context, first: RefRecord): Promise<boolean> {
   let record: RefRecord | undefined = first
   for (let walks = 0; record !== undefined && walks < WALKS_MAX; walks++) {
-    const holding = claimsToAdjust(nameClaimer(shell()), record, await claimsOnRoots(shell(), record))
-    if (holding === undefined || (await shell().claims.claimAgain(holding)) === 0) return true
-    const latest = await latestOf(shell(), record.id)
-    if (latest?.hash === record.hash || isDamaged(record)) return otherNodes(shell()).offline.length === 0
+    const holding = claimsToAdjust(nameClaimer(shell), record, await claimsOnRoots(shell, record))
+    if (holding === undefined || (await shell.claimAgain(holding)) === 0) return true
+    const latest = await latestOf(shell, record.id)
+    if (latest?.hash === record.hash || isDamaged(record)) return otherNodes(shell).offline.length === 0
     record = latest
   }
   return false

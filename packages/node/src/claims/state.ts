@@ -1,45 +1,30 @@
 /** The parts that the stages of a claim's life share. `claims.ts` creates them. */
-import type { Shell } from '../shell/shell.ts'
+import type { Runtime } from '../shell/runtime.ts'
+import type { Sleepers } from '../shell/sleep.ts'
+import type { Reads, RefAccess, Siblings, Uploads } from '../shell/subsystems.ts'
 import type { ClaimedRoots } from './claimed-roots.ts'
 import type { NameFallbacks } from './fallbacks.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
-import type { ReplicaChanges } from './replica-changes.ts'
 import type { TombstoneWriter } from './tombstones.ts'
+import type { DirectUploadsDeps } from './tree-claims.ts'
 
-export type ClaimsDeps = Pick<
-  Shell,
-  | 'siblings'
-  | 'id'
-  | 'home'
-  | 'sleep'
-  | 'network'
-  | 'crypto'
-  | 'claimer'
-  | 'secrets'
-  | 'trusted'
-  | 'core'
-  | 'store'
-  | 'counters'
-  | 'transport'
-  | 'rpcHandlers'
-  | 'uploads'
-  | 'reads'
-  | 'refs'
-  | 'claims'
-  | 'changed'
-  | 'coreRequests'
-  | 'dispatch'
-  | 'during'
-  | 'usable'
-  | 'nameOf'
-  | 'log'
->
+export interface ClaimsComponents extends Runtime {
+  readonly siblings: Siblings
+  readonly sleepers: Sleepers
+  readonly uploads: Uploads
+  readonly reads: Reads
+  readonly refs: RefAccess
+}
 
-export interface State {
-  shell(): ClaimsDeps
+export interface ClaimsState {
+  readonly shell: ClaimsComponents
   readonly claimedRoots: ClaimedRoots
   readonly fallbacks: NameFallbacks
   readonly tombstones: TombstoneWriter
   readonly indexes: ReferenceIndexes
-  readonly replicaChanges: ReplicaChanges
+}
+
+/** The state of the stages that are built on the direct uploads, which are built on the release. */
+export interface ClaimingState extends ClaimsState {
+  readonly shell: ClaimsComponents & DirectUploadsDeps
 }

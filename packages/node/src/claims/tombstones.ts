@@ -24,11 +24,12 @@ import { type AllPeersDeps, allPeers, knowsAllPeers } from '../health/all-peers.
 import type { Claimer } from '../home/claim-signer.ts'
 import { isAmongFriends } from '../home/network.ts'
 import type { Shell } from '../shell/shell.ts'
+import type { RefAccessDeps } from '../shell/subsystems.ts'
 import { checkGroupRelease } from './claim-group-members.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
 import { uploadFor } from './trees.ts'
 
-type TombstonesDeps = LostBlocksDeps & AllPeersDeps & Pick<Shell, 'uploads' | 'siblings' | 'refs'>
+type TombstonesDeps = LostBlocksDeps & AllPeersDeps & RefAccessDeps & Pick<Shell, 'uploads' | 'siblings'>
 
 export interface TombstoneWriter {
   /**
@@ -40,18 +41,18 @@ export interface TombstoneWriter {
 
 /** @param onMiscount is called if the counts of a claimant turn out to have been wrong */
 export function createTombstoneWriter(
-  shell: () => TombstonesDeps,
+  shell: TombstonesDeps,
   indexes: ReferenceIndexes,
   onMiscount: (id: string) => void
 ): TombstoneWriter {
   return {
     async end(claims, onProgress) {
       const { kind, id, roots, unfinished = [], except, next } = claims
-      const record = kind === 'ref' ? bestRef(shell().core.refs, id) : undefined
+      const record = kind === 'ref' ? bestRef(shell.core.refs, id) : undefined
       if (record !== undefined && isClaimGroupName(record.name))
-        await checkGroupRelease(shell(), record, except)
+        await checkGroupRelease(shell, record, except)
       const collect = async (index: ReferenceIndex): Promise<void> => {
-        const best = except.length === 0 ? undefined : bestRef(shell().core.refs, id)
+        const best = except.length === 0 ? undefined : bestRef(shell.core.refs, id)
         const collection = {
           released: rootLinks(roots),
           unfinished: rootLinks(unfinished),
@@ -60,7 +61,7 @@ export function createTombstoneWriter(
           next: next && rootLinks([next])[0],
           isDamaged: best !== undefined && isDamaged(best)
         }
-        const blocks = claimedBlocks(shell(), claims)
+        const blocks = claimedBlocks(shell, claims)
         const onImpossibleCount = () => onMiscount(id)
         await runTask(collectTrees(collection, { blocks, index, onProgress, onImpossibleCount }))
       }

@@ -7,25 +7,29 @@ import { makeClaims } from '../blocks/claim-versions.ts'
 import { NOTHING } from '../blocks/dag.ts'
 import { getLocal } from '../blocks/local-read.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Added, Pending } from '../shell/subsystems.ts'
+import type { Added, DirectUploads, Pending } from '../shell/subsystems.ts'
 import { sharedBlocks } from './tree-diff.ts'
 import { blocksBelow, uploadFor } from './trees.ts'
 
-export type TreeClaimsDeps = Pick<
-  Shell,
-  | 'id'
-  | 'network'
-  | 'crypto'
-  | 'claimer'
-  | 'core'
-  | 'store'
-  | 'reads'
-  | 'uploads'
-  | 'claims'
-  | 'changed'
-  | 'during'
-  | 'log'
->
+export interface DirectUploadsDeps {
+  readonly claims: { readonly uploads: DirectUploads }
+}
+
+export type TreeClaimsDeps = DirectUploadsDeps &
+  Pick<
+    Shell,
+    | 'id'
+    | 'network'
+    | 'crypto'
+    | 'claimer'
+    | 'core'
+    | 'store'
+    | 'reads'
+    | 'uploads'
+    | 'changed'
+    | 'during'
+    | 'log'
+  >
 
 /** Claims per batch. */
 const CLAIM_BLOCKS = 2_048

@@ -7,7 +7,7 @@ import type { Shell } from '../shell/shell.ts'
 import type { Claimant, OpenUpload } from '../shell/subsystems.ts'
 import type { DirectJournals } from './direct-journals.ts'
 import { backupTitleOf, pinOf } from './pin-record.ts'
-import type { State } from './state.ts'
+import type { ClaimsState } from './state.ts'
 import { uploadFor } from './trees.ts'
 
 /** Only nodes write the network's own names. */
@@ -28,12 +28,12 @@ export function targetOf(
 
 /** The name and, for a backup, its claim group. Empty if the upload needs claims of its own. */
 export async function targetsOfUpload(
-  state: State,
+  state: ClaimsState,
   journals: DirectJournals,
   name: string,
   options: ClaimForOptions
 ): Promise<UploadTarget[]> {
-  const shell = state.shell()
+  const { shell } = state
   const { replicas = shell.network.replicas, backup = false } = options
   if (!shell.claimer.shared || name.startsWith(RESERVED_PREFIX)) return []
   const read = async (ref: string): Promise<UploadTarget | undefined> => {
@@ -58,15 +58,15 @@ export async function targetsOfUpload(
 
 /** At one sequence, the claims of an interrupted upload would impose their higher replication factor. */
 async function fenceOtherReplicas(
-  state: State,
+  state: ClaimsState,
   journals: DirectJournals,
   { name, replicas }: Pick<UploadTarget, 'name' | 'replicas'>
 ): Promise<void> {
-  const { claimer, crypto } = state.shell()
+  const { claimer, crypto } = state.shell
   const id = refId({ owner: claimer.id, name }, crypto.sha256)
   for (const journal of await journals.list())
     if (journal.id === id && journal.replicas > replicas)
-      await state.shell().refs.fenceUpload({ ...journal, name })
+      await state.shell.refs.fenceUpload({ ...journal, name })
 }
 
 /** Puts blocks under the claims of these refs, on a quorum at least. They have the same replicas. */

@@ -16,16 +16,28 @@ import type { KnownCopy } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 import { within } from '../base/within.ts'
-import { claimedReplicas, type KnownClaimsDeps } from '../blocks/known-claims.ts'
+import { claimedReplicas } from '../blocks/known-claims.ts'
 import { allPeers, knowsAllPeers } from '../health/all-peers.ts'
 import { titleOf } from '../health/name-status.ts'
+import type { NodeClaims } from '../shell/claims.ts'
+import type { Locks } from '../shell/locks.ts'
 import { namesOf } from '../shell/peer-names.ts'
-import type { Shell } from '../shell/shell.ts'
-import type { Marks } from '../shell/subsystems.ts'
-import { type Mark, type MarkDeps, runMark } from './mark.ts'
-import { createRescues, type RescueDeps } from './rescue.ts'
+import type { Runtime } from '../shell/runtime.ts'
+import type { Sleepers } from '../shell/sleep.ts'
+import type { Marks, NodeRefs, Quotas, Reads, Siblings, Uploads } from '../shell/subsystems.ts'
+import { type Mark, runMark } from './mark.ts'
+import { createRescues } from './rescue.ts'
 
-type MarksDeps = MarkDeps & RescueDeps & KnownClaimsDeps & Pick<Shell, 'counters' | 'sleep' | 'during'>
+interface MarksComponents extends Runtime {
+  readonly siblings: Siblings
+  readonly sleepers: Sleepers
+  readonly quotas: Quotas | undefined
+  readonly uploads: Uploads
+  readonly reads: Reads
+  readonly claims: NodeClaims
+  readonly refs: NodeRefs
+  readonly locks: Locks
+}
 
 /** Interval at which a pause looks whether the node has become short of space, ms. */
 const SPACE_CHECK_MS = 5_000
@@ -44,10 +56,10 @@ interface LastMark extends Mark {
   readonly offeredByMs: number
 }
 
-export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandlers'>): Marks {
+export function createMarks(shell: MarksComponents): Marks {
   const abort = new AbortController()
   const { signal } = abort
-  const rescues = createRescues(shell, parts, signal)
+  const rescues = createRescues(shell, signal)
   const serially = serialQueue()
   let last: LastMark | undefined
   let partial: Mark['partial'] = new Map()
@@ -61,7 +73,7 @@ export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandl
   let endPause: (() => void) | undefined
 
   const pauseLeftMs = (): number =>
-    isExpedited || isShortOfSpace(shell().store.usage()) ? 0 : (backlogMs ?? nextMs) - performance.now()
+    isExpedited || isShortOfSpace(shell.store.usage()) ? 0 : (backlogMs ?? nextMs) - performance.now()
   const pause = async (): Promise<void> => {
     while (pauseLeftMs() > 0) {
       signal.throwIfAborted()
@@ -79,11 +91,11 @@ export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandl
     await pause()
     startedMs = performance.now()
     try {
-      const result = await runMark(shell(), due, { earlier: partial, signal })
+      const result = await runMark(shell, due, { earlier: partial, signal })
       partial = result.partial
-      const offeredByMs = performance.now() + OFFER_PERIODS * shell().core.config.collectGraceMs
+      const offeredByMs = performance.now() + OFFER_PERIODS * shell.core.config.collectGraceMs
       last = { ...result, isChallenged: false, isReported: false, offeredByMs }
-      shell().counters.marks++
+      shell.counters.marks++
       if (last.doubt === undefined) setDoubt(undefined)
       return last
     } finally {
@@ -98,8 +110,8 @@ export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandl
     }
   }
   const setDoubt = (reason: string | undefined): void => {
-    const level = sleepingStoringMembers(shell().core.holders).length > 0 ? 'info' : 'warn'
-    if (reason !== undefined && reason !== doubt) shell().log(level, `garbage is not deleted yet: ${reason}`)
+    const level = sleepingStoringMembers(shell.core.holders).length > 0 ? 'info' : 'warn'
+    if (reason !== undefined && reason !== doubt) shell.log(level, `garbage is not deleted yet: ${reason}`)
     doubt = reason
   }
   /**
@@ -116,7 +128,7 @@ export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandl
   const confirm = async (due: readonly KnownCopy[]): Promise<KnownCopy[]> => {
     const used = last !== undefined && serves(last, due) ? last : await mark(due)
     const byVerdict = Map.groupBy(due, (copy): Verdict | undefined => verdictOf(used.candidates, copy))
-    await raiseAlarm(shell(), used, byVerdict.get('retained') ?? [])
+    await raiseAlarm(shell, used, byVerdict.get('retained') ?? [])
     const isAnyWithheld = byVerdict.has('retained') || byVerdict.has('doubtful')
     if (isAnyWithheld) setDoubt(used.doubt)
     if (isAnyWithheld && !used.isReported) {
@@ -128,7 +140,7 @@ export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandl
 
   return {
     async confirmGarbage(due) {
-      if (due.length === 0 || !knowsAllPeers(shell())) return [...due]
+      if (due.length === 0 || !knowsAllPeers(shell)) return [...due]
       try {
         return await serially(() => confirm(due))
       } catch (error) {
@@ -146,7 +158,7 @@ export function createMarks(shell: () => MarksDeps, parts: Pick<Shell, 'rpcHandl
       abort.abort()
       clearTimeout(expiry)
       endPause?.()
-      void shell().during(serially(async () => undefined)) // the shutdown waits until a running mark has ended
+      void shell.during(serially(async () => undefined)) // the shutdown waits until a running mark has ended
     }
   }
 }
@@ -162,17 +174,17 @@ function hasJudged({ candidates, isChallenged }: LastMark, due: readonly KnownCo
  * A node that has slept may get a tombstone before the claims that it has missed. Anti-entropy brings them.
  */
 async function hasMissedClaims(
-  shell: MarksDeps,
+  shell: MarksComponents,
   blocks: readonly Pick<KnownCopy, 'key'>[]
 ): Promise<boolean> {
-  if (!shell.sleep.isActive()) return false
+  if (!shell.sleepers.isActive()) return false
   for (const { key } of blocks.slice(0, LOOKUPS_MAX))
     if ((await claimedReplicas(shell, key)) === undefined) return false
   return true
 }
 
 /** Logs and counts the retained blocks, once per mark. A commit during the mark may have claimed them. */
-async function raiseAlarm(shell: MarksDeps, mark: Mark, retained: readonly KnownCopy[]): Promise<void> {
+async function raiseAlarm(shell: MarksComponents, mark: Mark, retained: readonly KnownCopy[]): Promise<void> {
   if (retained.length === 0) return
   const heads = await shell.store.knownHeads(retained.map(({ key }) => key))
   const unclaimed = heads.filter(

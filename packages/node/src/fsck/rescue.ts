@@ -8,7 +8,6 @@ import type { PeerId } from '@cairn/core'
 import { markSchedule } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import { NO_CONTENT, onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
-import type { Shell } from '../shell/shell.ts'
 import { type ClaimWalkDeps, restoreAllClaims } from './claim-walk.ts'
 
 export type RescueDeps = QueryDeps & ClaimWalkDeps
@@ -20,16 +19,12 @@ export interface Rescues {
   request(signers: readonly PeerId[]): void
 }
 
-export function createRescues(
-  shell: () => RescueDeps,
-  parts: Pick<Shell, 'rpcHandlers'>,
-  signal: AbortSignal
-): Rescues {
+export function createRescues(shell: RescueDeps, signal: AbortSignal): Rescues {
   let isRequested = false
   let isRunning = false
   let nextMs = Number.NEGATIVE_INFINITY
   const logFailure = (error: unknown): void => {
-    if (!signal.aborted) shell().log('warn', `cannot claim rescued blocks: ${asCairnError(error).message}`)
+    if (!signal.aborted) shell.log('warn', `cannot claim rescued blocks: ${asCairnError(error).message}`)
   }
   /** Paced like the marks, because any member can ask for it. */
   const walkWhileRequested = async (): Promise<void> => {
@@ -37,7 +32,7 @@ export function createRescues(
       await wait(Math.max(0, nextMs - performance.now()), undefined, { signal, ref: false })
       isRequested = false
       const startedMs = performance.now()
-      await restoreAllClaims(shell(), { signal, isBackground: false }).catch(logFailure)
+      await restoreAllClaims(shell, { signal, isBackground: false }).catch(logFailure)
       nextMs = markSchedule(nextMs, { startedMs, finishedMs: performance.now() }).nextMs
     }
   }
@@ -51,16 +46,16 @@ export function createRescues(
         isRunning = false
       })
   }
-  serveQuery(parts, CLAIM_AGAIN, () => {
+  serveQuery(shell, CLAIM_AGAIN, () => {
     claimAgain()
     return {}
   })
   return {
     request(signers) {
-      const { id: self, claimer } = shell()
+      const { id: self, claimer } = shell
       if (signers.includes(claimer.id)) claimAgain()
-      const owners = onlineNodes(shell()).filter((id) => id !== self && signers.includes(id))
-      queryNodes(shell(), CLAIM_AGAIN, {}, owners).catch(logFailure)
+      const owners = onlineNodes(shell).filter((id) => id !== self && signers.includes(id))
+      queryNodes(shell, CLAIM_AGAIN, {}, owners).catch(logFailure)
     }
   }
 }

@@ -32,6 +32,7 @@ export type RpcDeps = Pick<
   | 'network'
   | 'claimer'
   | 'siblings'
+  | 'siblingSearch'
   | 'crypto'
   | 'core'
   | 'store'
@@ -224,7 +225,7 @@ export function serveFsck(shell: RpcDeps): void {
   serve(PROOF)
   serveQuery(shell, RELEASE, async (request, from) => {
     // A new machine of the same user is unknown until the next exchange of keys.
-    if (!sharesClaims(shell, from)) await shell.siblings.exchangeKeys()
+    if (!sharesClaims(shell, from)) await shell.siblingSearch.exchangeKeys()
     return sharesClaims(shell, from)
       ? await RELEASE.serve(shell, request)
       : { pending: undefined, hasFailed: true }

@@ -28,7 +28,7 @@ export type DagStatusDeps = StatusTextDeps &
   SizedBlocksDeps &
   KnownClaimsDeps &
   QueryDeps &
-  Pick<Shell, 'sleep'> &
+  Pick<Shell, 'sleep' | 'sleepers'> &
   Parameters<typeof survey>[0]
 
 /** Limit on lost blocks that are listed. */
@@ -61,7 +61,7 @@ export async function safetyOfDag(
     signal?.throwIfAborted()
     const keys = pending.map(({ cid }) => keyOf(cid))
     const answer = await inquire(shell, keys)
-    const sleeping = await shell.sleep.sleepingCopies(keys)
+    const sleeping = await shell.sleepers.sleepingCopies(keys)
     for (const peer of answer.silent) counted.silent.add(peer)
     for (const reached of pending) {
       const key = keyOf(reached.cid)

@@ -36,7 +36,8 @@ import { ownKeys } from '../shell/own-keys.ts'
 import { NO_CONTENT, onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
-export type LossTokenDeps = QueryDeps & Pick<Shell, 'losses' | 'crypto' | 'siblings' | 'sleep'>
+type DigestDeps = Pick<Shell, 'id' | 'core' | 'claimer' | 'losses' | 'crypto' | 'siblings' | 'sleepers'>
+export type LossTokenDeps = DigestDeps & QueryDeps & Pick<Shell, 'sleep'>
 
 export const tokenCodec = hex(LOSS_TOKEN_BYTES)
 const reportCodec = struct({
@@ -69,7 +70,7 @@ export async function surveyLosses(shell: LossTokenDeps): Promise<LossSurvey> {
   const { answers, silent } = await queryNodes(shell, REPORT, {}, peers)
   const siblings = shell.siblings.signers().map(({ id }) => id)
   const own = localReport(shell, siblings)
-  const digests = new Map([...shell.sleep.sleepers(), [shell.id, own.digest]])
+  const digests = new Map([...shell.sleepers.lossDigests(), [shell.id, own.digest]])
   for (const peer of peers) {
     // An older release has no history. Its incarnation at least shows a restart.
     const incarnation = shell.core.membership.table.known.get(peer)?.member.incarnation
@@ -96,16 +97,16 @@ export function trackVisits(shell: LossTokenDeps, { id, state }: Member, was: Me
 }
 
 /** The nodes whose copies count. */
-function presentNodes(shell: LossTokenDeps): Set<PeerId> {
-  return new Set([...onlineNodes(shell), ...shell.sleep.sleepers().keys()])
+function presentNodes(shell: DigestDeps): Set<PeerId> {
+  return new Set([...onlineNodes(shell), ...shell.sleepers.lossDigests().keys()])
 }
 
 /** This node's share of the token, as its peers see it. */
-export function ownLossDigest(shell: LossTokenDeps): string {
+export function ownLossDigest(shell: DigestDeps): string {
   return digestOf(shell, damagedNames(shell))
 }
 
-function digestOf(shell: LossTokenDeps, doubts: readonly string[]): string {
+function digestOf(shell: DigestDeps, doubts: readonly string[]): string {
   return lossDigest(shell.losses.history, { online: presentNodes(shell), doubts }, shell.crypto.sha256)
 }
 
@@ -128,12 +129,12 @@ export function isReportedDamage(name: string, mark: string | undefined): boolea
 }
 
 /** The owners of the names whose losses a recovery on this node can record. */
-export function recoverableOwners(shell: LossTokenDeps): PeerId[] {
+export function recoverableOwners(shell: DigestDeps): PeerId[] {
   return ownKeys(shell).map(({ id }) => id)
 }
 
 /** A recovery may find a loss that no event explains. A former voter's record is outdated. */
-function damagedNames(shell: LossTokenDeps): string[] {
+function damagedNames(shell: DigestDeps): string[] {
   const { id: self, core } = shell
   const { refs, holders } = core
   const owners = recoverableOwners(shell)

@@ -92,7 +92,7 @@ export function agreedAddresses(seen: Outlook['seen']): string[] {
  * then with exponential backoff. That repeats the discovery too, because the router's UPnP port may change.
  */
 export function createExternalAddresses(
-  shell: () => ReachabilityDeps,
+  shell: ReachabilityDeps,
   mayMapPorts: boolean,
   io = machineIo
 ): ExternalAddresses {
@@ -119,20 +119,20 @@ export function createExternalAddresses(
     mappings = undefined
   }
   const mapOnRouter = async (): Promise<void> => {
-    const { transport, log } = shell()
+    const { transport, log } = shell
     await close()
     mappings = await io.mapPorts(transport.ports())
     if (isClosed) await close()
     if (mappings !== undefined) log('info', `the router now forwards port ${mappings.ports.join(', ')}`)
   }
   const check = async (): Promise<void> => {
-    const { transport, log } = shell()
-    let { seen } = await outlookOf(shell(), mappings?.ports)
+    const { transport, log } = shell
+    let { seen } = await outlookOf(shell, mappings?.ports)
     const isUnreached = seen.length > 0 && agreedAddresses(seen).length === 0
     if (mayMapPorts && isUnreached && cancelRetry === undefined) {
       try {
         await mapOnRouter()
-        if (mappings !== undefined) ({ seen } = await outlookOf(shell(), mappings.ports))
+        if (mappings !== undefined) ({ seen } = await outlookOf(shell, mappings.ports))
       } finally {
         if (!isClosed) startBackoff()
       }
@@ -149,14 +149,14 @@ export function createExternalAddresses(
     lastLogged = agreed.join()
   }
   const seek = (): void => {
-    if (isChecking || isClosed || !shell().transport.lacksAddress()) return
+    if (isChecking || isClosed || !shell.transport.lacksAddress()) return
     isChecking = true
-    const checked = attempt(shell(), 'cannot determine the external address of this node', () =>
+    const checked = attempt(shell, 'cannot determine the external address of this node', () =>
       check().catch((error: unknown) => {
         if (!CairnError.is(error, 'UNREACHABLE')) throw error // otherwise this node has stopped
       })
     )
-    void shell().during(checked.finally(() => (isChecking = false)))
+    void shell.during(checked.finally(() => (isChecking = false)))
   }
   return {
     seek,

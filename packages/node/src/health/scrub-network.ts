@@ -27,18 +27,18 @@ type ScrubReply = Extract<ScrubMessage, { type: 'scrub-progress' }>
 const NO_PROGRESS = { blocks: 0, bytes: 0, total: 0, damaged: 0, refetched: 0, besides: 0 }
 
 export function createNetworkScrubs(
-  shell: () => ScrubNetworkDeps,
+  shell: ScrubNetworkDeps,
   scrubLocally: CairnNode['scrub']
 ): NetworkScrubs {
   const served = new Map<string, ScrubReply>()
   const repliesByRun = new Map<string, Map<PeerId, ScrubReply & { atMs: number }>>()
   let lastStartMs = Number.NEGATIVE_INFINITY
 
-  const send = (to: PeerId, message: ScrubMessage): void => shell().send(to, message)
+  const send = (to: PeerId, message: ScrubMessage): void => shell.send(to, message)
 
   const begin = (run: string): ScrubReply => {
     const refused: ScrubReply = { type: 'scrub-progress', run, state: 'refused', ...NO_PROGRESS }
-    if (!hasOneOwner(shell().network) || performance.now() - lastStartMs < START_INTERVAL_MS) return refused
+    if (!hasOneOwner(shell.network) || performance.now() - lastStartMs < START_INTERVAL_MS) return refused
     lastStartMs = performance.now()
     const record = (state: ScrubReply['state'], progress: Partial<ScrubProgress>): void => {
       served.set(run, { ...(served.get(run) ?? refused), state, ...progress })
@@ -48,7 +48,7 @@ export function createNetworkScrubs(
       (result) => record('done', result),
       (error: unknown) => {
         record('refused', {})
-        shell().log('warn', `a scrub requested by another node failed: ${asCairnError(error).message}`)
+        shell.log('warn', `a scrub requested by another node failed: ${asCairnError(error).message}`)
       }
     )
     for (const old of [...served.keys()].slice(0, -RUNS_MAX)) served.delete(old)
@@ -66,8 +66,8 @@ export function createNetworkScrubs(
       repliesByRun.set(run, replies)
       const startMs = performance.now()
       const record = (state: ScrubReply['state'], progress: Partial<ScrubProgress>): void => {
-        const before = replies.get(shell().id) ?? { type: 'scrub-progress', run, state, ...NO_PROGRESS }
-        replies.set(shell().id, { ...before, state, ...progress, atMs: performance.now() })
+        const before = replies.get(shell.id) ?? { type: 'scrub-progress', run, state, ...NO_PROGRESS }
+        replies.set(shell.id, { ...before, state, ...progress, atMs: performance.now() })
       }
       record('running', {})
       const options = { onProgress: (progress: ScrubProgress) => record('running', progress) }
@@ -76,23 +76,23 @@ export function createNetworkScrubs(
         () => record('refused', {})
       )
       try {
-        const others = onlineOthers(shell())
+        const others = onlineOthers(shell)
         const isPending = (id: PeerId) => {
           const { state, atMs } = replies.get(id) ?? { state: 'running', atMs: startMs }
           return state === 'running' && performance.now() - atMs < SILENT_MS
         }
-        while (others.some(isPending) || replies.get(shell().id)?.state === 'running') {
+        while (others.some(isPending) || replies.get(shell.id)?.state === 'running') {
           for (const id of others.filter(isPending)) send(id, { type: 'scrub-request', run })
           onProgress?.(sumOf([...replies.values()]))
           await wait(POLL_MS, undefined, signal === undefined ? {} : { signal }).catch(() => undefined)
           signal?.throwIfAborted()
-          shell().usable()
+          shell.usable()
         }
-        const all = [shell().id, ...others].map((id): MemberScrub => {
+        const all = [shell.id, ...others].map((id): MemberScrub => {
           const reply = replies.get(id)
           const state = reply === undefined || reply.state === 'running' ? 'silent' : reply.state
           const { blocks, bytes, damaged, refetched, besides } = reply ?? NO_PROGRESS
-          return { peer: id, name: shell().nameOf(id), state, blocks, bytes, damaged, refetched, besides }
+          return { peer: id, name: shell.nameOf(id), state, blocks, bytes, damaged, refetched, besides }
         })
         const { total: _, ...sum } = sumOf([...replies.values()])
         return { ...sum, members: all }

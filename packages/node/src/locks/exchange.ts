@@ -41,31 +41,23 @@ export interface LockExchange {
   push(statements: readonly LockStatement[]): Promise<PeerId[]>
 }
 
-export function createLockExchange(
-  shell: () => LockExchangeDeps,
-  parts: Pick<Shell, 'rpcHandlers'>,
-  state: LockState
-): LockExchange {
+export function createLockExchange(shell: LockExchangeDeps, state: LockState): LockExchange {
   const known = () => new Map(statementsOf(state.table()).map((statement) => [statement.id, statement]))
   const digestOf = (ids: Iterable<string>): string =>
-    toHex(
-      shell()
-        .crypto.sha256(toUtf8([...ids].sort().join()))
-        .subarray(0, STATEMENT_ID_BYTES)
-    )
+    toHex(shell.crypto.sha256(toUtf8([...ids].sort().join())).subarray(0, STATEMENT_ID_BYTES))
   const read = (encoded: readonly Uint8Array[]): LockStatement[] =>
-    encoded.map((one) => readLockStatement(one, shell().network.id, shell().crypto))
-  const onlinePeers = () => onlineNodes(shell()).filter((peer) => peer !== shell().id)
+    encoded.map((one) => readLockStatement(one, shell.network.id, shell.crypto))
+  const onlinePeers = () => onlineNodes(shell).filter((peer) => peer !== shell.id)
 
-  serveQuery(parts, COMPARE, (digest) => {
+  serveQuery(shell, COMPARE, (digest) => {
     const ids = [...known().keys()]
     return digestOf(ids) === digest ? [] : ids.slice(0, IDS_MAX)
   })
-  serveQuery(parts, FETCH, (ids) => {
+  serveQuery(shell, FETCH, (ids) => {
     const statements = known()
     return ids.flatMap((one) => statements.get(one)?.bytes ?? [])
   })
-  serveQuery(parts, PUSH, async (encoded) => {
+  serveQuery(shell, PUSH, async (encoded) => {
     const statements = read(encoded)
     await state.learn(statements)
     const now = known()
@@ -74,7 +66,7 @@ export function createLockExchange(
 
   /** A node of an earlier release has no statements. */
   const ask = async <Request, Item>(peer: PeerId, query: RpcQuery<Request, Item[]>, request: Request) => {
-    const answer = await shell().transport.ask(peer, query.subject, encode(query.request, request))
+    const answer = await shell.transport.ask(peer, query.subject, encode(query.request, request))
     return answer === undefined ? [] : decode(query.response, answer)
   }
   const pullFrom = async (peer: PeerId): Promise<void> => {
@@ -85,13 +77,13 @@ export function createLockExchange(
   }
   return {
     async pull(peers = onlinePeers()) {
-      await callNodes(shell(), COMPARE, peers, pullFrom)
+      await callNodes(shell, COMPARE, peers, pullFrom)
     },
     async push(statements) {
       const refusing = new Set<PeerId>()
       for (const some of inPages(statements)) {
         const encoded = some.map((statement) => statement.bytes)
-        const { answers } = await queryNodes(shell(), PUSH, encoded, onlinePeers())
+        const { answers } = await queryNodes(shell, PUSH, encoded, onlinePeers())
         for (const [peer, hasAll] of answers) if (!hasAll) refusing.add(peer)
       }
       return [...refusing]

@@ -4,18 +4,25 @@ import { type ActiveLock, activeLocks, isGuardian } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import type { StateLock } from '../api/locks.ts'
 import { asCairnError } from '../base/errors.ts'
-import { isAmongFriends } from '../home/network.ts'
 import { background } from '../shell/background.ts'
 import type { Locks } from '../shell/locks.ts'
 import { ownKey } from '../shell/own-keys.ts'
-import type { Shell } from '../shell/shell.ts'
-import { createLockExchange, type LockExchangeDeps } from './exchange.ts'
-import { type LiftDeps, liftLocks } from './lift.ts'
-import { openLockFile } from './lock-file.ts'
-import { lockOwnStates, type OwnLocksDeps } from './own-locks.ts'
-import { createLockState, type LockStateDeps } from './state.ts'
+import type { Runtime } from '../shell/runtime.ts'
+import type { Sleepers } from '../shell/sleep.ts'
+import type { NodeRefs, Quotas, Reads, Siblings } from '../shell/subsystems.ts'
+import { createLockExchange } from './exchange.ts'
+import { liftLocks } from './lift.ts'
+import type { LockFile } from './lock-file.ts'
+import { lockOwnStates } from './own-locks.ts'
+import { createLockState } from './state.ts'
 
-type LocksDeps = LockStateDeps & LockExchangeDeps & OwnLocksDeps & LiftDeps
+interface LocksComponents extends Runtime {
+  readonly siblings: Siblings
+  readonly sleepers: Sleepers
+  readonly quotas: Quotas | undefined
+  readonly reads: Reads
+  readonly refs: NodeRefs
+}
 
 /** The first review after a start, and the interval of the later ones, ms. */
 const FIRST_REVIEW_MS = 60_000
@@ -36,25 +43,15 @@ const NO_LOCKS: Locks = {
   stop() {}
 }
 
-export async function openLocks(
-  shell: () => LocksDeps,
-  parts: Pick<Shell, 'home' | 'network' | 'crypto' | 'rpcHandlers'> & { warn(text: string): void }
-): Promise<Locks> {
-  const { home, network, crypto, warn } = parts
-  if (!isAmongFriends(network)) return NO_LOCKS
-  const file = await openLockFile({
-    home: home.path,
-    self: home.identity.id,
-    network: network.id,
-    crypto,
-    warn
-  })
+/** @param file undefined outside a network of friends */
+export function createLocks(shell: LocksComponents, file: LockFile | undefined): Locks {
+  if (file === undefined) return NO_LOCKS
   const state = createLockState(shell, file)
-  const exchange = createLockExchange(shell, parts, state)
+  const exchange = createLockExchange(shell, state)
   const viewOf = ({ chain: { owner }, state: { root, ...locked }, remainingMs }: ActiveLock): StateLock => ({
     ...locked,
     owner,
-    isOwn: ownKey(shell(), owner) !== undefined,
+    isOwn: ownKey(shell, owner) !== undefined,
     root: CID.decode(root),
     endsMs: remainingMs === undefined ? undefined : Date.now() + remainingMs
   })
@@ -69,7 +66,7 @@ export async function openLocks(
     try {
       while (isRequested) {
         isRequested = false
-        for await (const lock of lockOwnStates(shell(), state)) await exchange.push([lock])
+        for await (const lock of lockOwnStates(shell, state)) await exchange.push([lock])
       }
     } finally {
       isRunning = false
@@ -77,7 +74,7 @@ export async function openLocks(
   }
   const review = (): void => {
     isRequested = true
-    if (!isRunning) background(shell(), reviewWhileRequested())
+    if (!isRunning) background(shell, reviewWhileRequested())
   }
   const reviewAfter = (delayMs: number): void => {
     timer = setTimeout(() => {
@@ -88,7 +85,7 @@ export async function openLocks(
   const sync: Locks['sync'] = (peers) =>
     exchange.pull(peers).catch((error: unknown) => {
       const { code, message } = asCairnError(error)
-      if (code !== 'UNREACHABLE') shell().log('warn', `could not exchange the locks of backups: ${message}`)
+      if (code !== 'UNREACHABLE') shell.log('warn', `could not exchange the locks of backups: ${message}`)
     })
 
   return {
@@ -96,19 +93,19 @@ export async function openLocks(
     of: (owners) => activeOf(owners).map(viewOf),
     guardiansOf(owners) {
       const table = state.table()
-      const others = activeOf(owners).filter(({ chain }) => ownKey(shell(), chain.owner) === undefined)
+      const others = activeOf(owners).filter(({ chain }) => ownKey(shell, chain.owner) === undefined)
       const chains = [...new Set(others.map(({ chain }) => chain))]
       if (chains.length === 0) return undefined
       return [...table.memberSinceMs.keys()].filter((id) =>
         chains.every((chain) => isGuardian(table, chain, id, state.nodesOfPerson))
       )
     },
-    lift: (node) => liftLocks(shell(), { state, exchange }, node),
+    lift: (node) => liftLocks(shell, { state, exchange }, node),
     sync,
     review,
     start() {
       reviewAfter(FIRST_REVIEW_MS)
-      void sync(shell().transport.connectedPeers())
+      void sync(shell.transport.connectedPeers())
     },
     stop: () => clearTimeout(timer)
   }

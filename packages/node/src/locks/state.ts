@@ -26,23 +26,23 @@ export interface LockState {
   learn(statements: readonly LockStatement[]): Promise<void>
 }
 
-export function createLockState(shell: () => LockStateDeps, file: LockFile): LockState {
+export function createLockState(shell: LockStateDeps, file: LockFile): LockState {
   const { table } = file
-  const nodesOfPerson: NodesOfPerson = (node) => shell().quotas?.nodesOfPerson(node) ?? [node]
+  const nodesOfPerson: NodesOfPerson = (node) => shell.quotas?.nodesOfPerson(node) ?? [node]
   const current = (): LockTable => {
-    const { network, crypto } = shell()
-    const { online, offline } = allPeers(shell())
+    const { network, crypto } = shell
+    const { online, offline } = allPeers(shell)
     const hasNewMembers = advanceLockTable(table, Date.now(), [...online, ...offline])
     const expired = expiredLocks(table)
     for (const body of expired) learnStatement(table, signUnlock(body, network.id, crypto), nodesOfPerson)
-    if (table.chains.size > 0 && (hasNewMembers || expired.length > 0)) background(shell(), file.save())
+    if (table.chains.size > 0 && (hasNewMembers || expired.length > 0)) background(shell, file.save())
     return table
   }
   return {
     table: current,
     nodesOfPerson,
     async learn(statements) {
-      const { log, nameOf, during } = shell()
+      const { log, nameOf, during } = shell
       let hasChanged = false
       current()
       for (const statement of statements) {

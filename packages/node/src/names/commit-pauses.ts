@@ -18,7 +18,7 @@ import { within } from '../base/within.ts'
 import { background } from '../shell/background.ts'
 import { NO_CONTENT, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { State } from './ref-state.ts'
+import type { RefsState } from './ref-state.ts'
 
 type CommitPausesDeps = Pick<Shell, 'claimer' | 'core' | 'rpcHandlers' | 'refs'>
 
@@ -51,8 +51,8 @@ async function apply(
   return {}
 }
 
-export function pauseFor(state: State, { owner, name }: RefWant): NetworkPause {
-  const shell = state.shell()
+export function pauseFor(state: RefsState, { owner, name }: RefWant): NetworkPause {
+  const { shell } = state
   let id: string | undefined
   const send = (request: Decoded<typeof PAUSE.request>) =>
     Promise.all([apply(shell, request), queryNodes(shell, PAUSE, request)])
@@ -64,7 +64,7 @@ export function pauseFor(state: State, { owner, name }: RefWant): NetworkPause {
       await within(DRAIN_MS_MAX + 2 * distancesOf(shell.core).slackMs(), send({ name, id, isOver: false }))
     },
     end() {
-      if (id !== undefined) background(state.shell(), send({ name, id, isOver: true }))
+      if (id !== undefined) background(state.shell, send({ name, id, isOver: true }))
       id = undefined
     }
   }

@@ -5,11 +5,11 @@
 import { CairnError, isFinal, type RefEntry, type RefRecord } from '@cairn/core'
 import type { FinalRecords } from '../shell/subsystems.ts'
 import { readLatest } from './ref-reads.ts'
-import { ask, type State } from './ref-state.ts'
+import { ask, type RefsState } from './ref-state.ts'
 
 /** See `NodeRefs.finalRecord`. */
-export async function finalRecord(state: State, record: RefRecord): Promise<RefRecord | undefined> {
-  const best = state.shell().core.refs.table.stored.get(record.id)?.entry.best
+export async function finalRecord(state: RefsState, record: RefRecord): Promise<RefRecord | undefined> {
+  const best = state.shell.core.refs.table.stored.get(record.id)?.entry.best
   if (best?.record.hash === record.hash && isFinal(best)) return record
   try {
     return await readLatest(state, record, (entry) => entry.best?.record)
@@ -20,7 +20,11 @@ export async function finalRecord(state: State, record: RefRecord): Promise<RefR
 }
 
 /** A ref's entry with a final record as its best. Undefined if it is unknown or has no quorum. */
-export async function finalEntry(state: State, id: string, latest: boolean): Promise<RefEntry | undefined> {
+export async function finalEntry(
+  state: RefsState,
+  id: string,
+  latest: boolean
+): Promise<RefEntry | undefined> {
   const { entry } = await ask<'ref-read-finished'>(state, { type: 'ref-read', id, latest })
   const { best } = entry
   const record = best && (await finalRecord(state, best.record))
@@ -31,7 +35,7 @@ export async function finalEntry(state: State, id: string, latest: boolean): Pro
 
 /** See `NodeRefs.finalRecords`. */
 export async function finalRecords(
-  state: State,
+  state: RefsState,
   id: string,
   { latest = false } = {}
 ): Promise<FinalRecords | undefined> {

@@ -22,7 +22,7 @@ import { pinOf } from '../claims/pin-record.ts'
 import { type LossScanDeps, withLossScan } from './loss-scan.ts'
 import { change, createPinsState, type PinUpdatesDeps } from './pin-updates.ts'
 import { newPin } from './pins.ts'
-import { ask, type State } from './ref-state.ts'
+import { ask, type RefsState } from './ref-state.ts'
 
 export type ForkPinDeps = PinUpdatesDeps & LossScanDeps
 
@@ -36,8 +36,8 @@ const REUSED_MS = 3_600_000
  * Pins what a proposal gives up of a forked name.
  * @throws CairnError if that fails. The proposal must then not be made.
  */
-export async function retainForks(state: State, next: RefRecord): Promise<void> {
-  const shell = state.shell()
+export async function retainForks(state: RefsState, next: RefRecord): Promise<void> {
+  const { shell } = state
   let entry = knownEntry(shell.core.refs, next.id)
   const best = entry?.best?.record
   if (best === undefined || internalRefKind(next.name) !== undefined || hasPinMark(best.metadata)) return

@@ -12,16 +12,16 @@ import type { UploadTarget } from '../api/files.ts'
 import type { RefRequest } from '../api/refs.ts'
 import { hasOpenLog } from './log-marks.ts'
 import { readLatest } from './ref-reads.ts'
-import type { State } from './ref-state.ts'
+import type { RefsState } from './ref-state.ts'
 
 /** See `NodeRefs.raiseHorizon`. */
 export async function raiseHorizon(
-  state: State,
+  state: RefsState,
   record: RefRecord,
   sequence = claimSequence(record)
 ): Promise<void> {
-  const { refs, core } = state.shell()
-  if (hasOpenLog(state, record))
+  const { refs, core } = state.shell
+  if (hasOpenLog(state.shell, record))
     return await runTask((await refs.logs.attached).checkpoint(record.name, sequence))
   const entries = Object.fromEntries(record.metadata.map(({ key, value }) => [key, value]))
   const windowMs = horizonWindowMs(core.config)
@@ -32,18 +32,18 @@ export async function raiseHorizon(
 
 /** See `NodeRefs.fenceUpload`. */
 export async function fenceUpload(
-  state: State,
+  state: RefsState,
   { name, sequence }: Pick<UploadTarget, 'name' | 'sequence'>
 ): Promise<void> {
-  const ref = { owner: state.shell().claimer.id, name }
+  const ref = { owner: state.shell.claimer.id, name }
   const record = await readLatest(state, ref, ({ best }) => best?.record)
   if (record === undefined) await commitEmpty(state, name, { root: undefined, ifSequence: 0 })
   else if (isAboveHorizon(record, sequence)) await raiseHorizon(state, record, sequence)
 }
 
-async function commitEmpty({ shell }: State, name: string, request: RefRequest): Promise<void> {
+async function commitEmpty({ shell }: RefsState, name: string, request: RefRequest): Promise<void> {
   try {
-    await shell().refs.set(name, { ...request, settle: true }, shell().claimer, { claimGroup: true })
+    await shell.refs.set(name, { ...request, settle: true }, shell.claimer, { claimGroup: true })
   } catch (error) {
     if (!CairnError.is(error, 'REF_STALE') && !CairnError.is(error, 'REF_CONFLICT')) throw error
   }

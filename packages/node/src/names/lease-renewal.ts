@@ -35,6 +35,7 @@ type LeaseRenewalDeps = Pick<
   Shell,
   | 'id'
   | 'home'
+  | 'siblingSearch'
   | 'losses'
   | 'network'
   | 'crypto'
@@ -86,7 +87,7 @@ export function createLeaseRenewer(shell: LeaseRenewalDeps, siblings: Siblings):
   const stopped = new AbortController()
   const rules = shell.network.genesis?.rules
   const pause = (ms: number) => delay(ms, undefined, { signal: stopped.signal, ref: false })
-  const exchangeKeys = () => shell.during(serial('keys', siblings.exchangeKeys))
+  const exchangeKeys = () => shell.during(serial('keys', shell.siblingSearch.exchangeKeys))
   const round = async (request: Round, isByUser = false) => {
     // The leases of others must not wait for this node's deposit. Its failure is thrown afterwards.
     const exchanged = exchangeKeys()

@@ -2,13 +2,13 @@
 import { runTask } from '@cairn/blocks'
 import { LOG_MARK, type LogMark, logMarkOf, type RefBody } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
-import type { State } from './ref-state.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { RefsState } from './ref-state.ts'
 
 export function hasOpenLog(
-  { shell }: { shell(): Pick<ReturnType<State['shell']>, 'claimer'> },
+  { claimer }: Pick<Shell, 'claimer'>,
   { owner, metadata }: Pick<RefBody | RefView, 'owner' | 'metadata'>
 ) {
-  const { claimer } = shell()
   return claimer.shared && owner === claimer.id && logMarkOf(metadata) !== undefined
 }
 
@@ -21,8 +21,8 @@ export function withoutLogMark<T extends Pick<RefBody, 'metadata'>>(body: T): T 
  * Ends the log that a record names, for another update of its ref. Returns true if the log was empty, so that
  * the update can follow this very record, and a condition on its sequence still holds.
  */
-export async function endLog({ shell }: State, { name, epoch, metadata }: RefBody): Promise<boolean> {
-  const [log, mark] = [await shell().refs.logs.attached, logMarkOf(metadata) as LogMark]
+export async function endLog({ shell }: RefsState, { name, epoch, metadata }: RefBody): Promise<boolean> {
+  const [log, mark] = [await shell.refs.logs.attached, logMarkOf(metadata) as LogMark]
   if (epoch === mark.epoch && (await runTask(log.seal(name, mark)))) return true
   await runTask(log.readClosed(name))
   return false

@@ -23,19 +23,15 @@ import { asCairnError } from '../base/errors.ts'
 import { parseCid, rootsOf } from '../claims/trees.ts'
 import type { MirrorFile, MirrorFiles } from '../home/mirror-files.ts'
 import { monotonicMs } from '../shell/loop.ts'
-import type { Shell } from '../shell/shell.ts'
-import type { NodeMirrors, RefName } from '../shell/subsystems.ts'
-import {
-  createMarks,
-  freeRest,
-  holdAll,
-  type Marks,
-  type MirrorWalkDeps,
-  type Walked
-} from './mirror-walk.ts'
-import { type PromotionDeps, promote } from './promotion.ts'
+import type { Runtime } from '../shell/runtime.ts'
+import type { NodeMirrors, NodeRefs, Reads, RefName } from '../shell/subsystems.ts'
+import { createMarks, freeRest, holdAll, type Marks, type Walked } from './mirror-walk.ts'
+import { promote } from './promotion.ts'
 
-type MirrorsDeps = MirrorWalkDeps & PromotionDeps & Pick<Shell, 'eventsProcessed' | 'usable'>
+interface MirrorsComponents extends Runtime {
+  readonly reads: Reads
+  readonly refs: NodeRefs
+}
 
 /** Minimum lag, ms, which bounds the polling rate. */
 const LAG_MS_MIN = 1_000
@@ -54,7 +50,7 @@ interface Work {
 
 /** State shared by the functions below. */
 interface State {
-  shell(): MirrorsDeps
+  readonly shell: MirrorsComponents
   files: MirrorFiles
   works: Map<string, Work>
   /** The highest generation with which each mirror claimed blocks, also of removed ones. */
@@ -63,19 +59,19 @@ interface State {
   dropping: Map<string, Promise<void>>
 }
 
-export function createNodeMirrors(shell: () => MirrorsDeps, files: MirrorFiles): NodeMirrors {
+export function createNodeMirrors(shell: MirrorsComponents, files: MirrorFiles): NodeMirrors {
   const generations = new Map(files.found.map(({ id, kept: saved }) => [id, saved.generation]))
   const state: State = { shell, files, works: new Map(), generations, dropping: new Map() }
   return {
     add: (ref, request = {}) => addMirror(state, ref, request),
-    list: () => [...shell().core.mirrors.byId.values()].map((mirror) => viewOf(state, mirror)),
+    list: () => [...shell.core.mirrors.byId.values()].map((mirror) => viewOf(state, mirror)),
     async remove(ref) {
       await endMirror(state, knownMirror(state, ref).id)
     },
     async promote(ref, request = {}) {
-      shell().usable()
+      shell.usable()
       const mirror = knownMirror(state, ref)
-      const promotion = await promote(shell(), mirror, request)
+      const promotion = await promote(shell, mirror, request)
       // The new ref has claimed the blocks, so the mirror's claims may end.
       if (promotion.type === 'promoted') await endMirror(state, mirror.id)
       return promotion
@@ -83,7 +79,7 @@ export function createNodeMirrors(shell: () => MirrorsDeps, files: MirrorFiles):
     perform: (action) => perform(state, action),
     start() {
       for (const { id, kept: saved, removed } of files.found) {
-        if (removed === undefined) shell().dispatch({ type: 'mirror', id, kept: saved })
+        if (removed === undefined) shell.dispatch({ type: 'mirror', id, kept: saved })
         else if (removed === 'ending') background(state, dropMirror(state, { id, kept: saved }))
       }
     },
@@ -94,12 +90,12 @@ export function createNodeMirrors(shell: () => MirrorsDeps, files: MirrorFiles):
 }
 
 function mirrorOf({ shell }: State, id: string): Mirror | undefined {
-  return shell().core.mirrors.byId.get(id)
+  return shell.core.mirrors.byId.get(id)
 }
 
 /** @throws CairnError NOT_FOUND */
 function knownMirror(state: State, ref: RefName): Mirror {
-  const mirror = mirrorOf(state, refId(ref, state.shell().crypto.sha256))
+  const mirror = mirrorOf(state, refId(ref, state.shell.crypto.sha256))
   if (mirror === undefined) throw noMirror(ref.name)
   return mirror
 }
@@ -111,9 +107,7 @@ function workOf({ works }: State, id: string): Work {
 }
 
 function background({ shell }: State, work: Promise<void>): void {
-  void shell()
-    .during(work)
-    .catch((error: unknown) => shell().log('error', asCairnError(error).message))
+  void shell.during(work).catch((error: unknown) => shell.log('error', asCairnError(error).message))
 }
 
 function perform(state: State, action: Exclude<MirrorAction, { type: 'mirror-poll' }>): void {
@@ -151,11 +145,11 @@ function checkOptions(lagMs: number, leaseMs: number | undefined): void {
 async function addMirror(state: State, ref: RefName, request: MirrorRequest): Promise<MirrorView> {
   const { shell, files, dropping, generations } = state
   const { lagMs = MIRROR_LAG_MS, leaseMs } = request
-  shell().usable()
+  shell.usable()
   checkOptions(lagMs, leaseMs)
-  const id = refId({ ...ref, name: checkRefName(ref.name) }, shell().crypto.sha256)
+  const id = refId({ ...ref, name: checkRefName(ref.name) }, shell.crypto.sha256)
   await dropping.get(id)
-  if (mirrorOf(state, id) === undefined && shell().core.mirrors.byId.size >= MIRRORS_MAX) {
+  if (mirrorOf(state, id) === undefined && shell.core.mirrors.byId.size >= MIRRORS_MAX) {
     throw new CairnError('FULL', `this node has ${MIRRORS_MAX} mirrors already`, {
       hint: 'remove one: cairn mirror rm NAME'
     })
@@ -163,8 +157,8 @@ async function addMirror(state: State, ref: RefName, request: MirrorRequest): Pr
   const generation = generations.get(id) ?? 0
   const saved: KeptMirror = { ref, lagMs, leaseMs, generation, complete: undefined }
   await files.persist({ id, kept: { ...saved, ...savedStateOf(mirrorOf(state, id)) }, removed: undefined })
-  shell().dispatch({ type: 'mirror', id, kept: saved })
-  await shell().eventsProcessed()
+  shell.dispatch({ type: 'mirror', id, kept: saved })
+  await shell.eventsProcessed()
   return viewOf(state, mirrorOf(state, id) as Mirror)
 }
 
@@ -174,8 +168,8 @@ async function endMirror(state: State, id: string): Promise<void> {
   const mirror = mirrorOf(state, id)
   if (mirror === undefined) return
   generations.set(id, Math.max(mirror.generation, generations.get(id) ?? 0))
-  state.shell().dispatch({ type: 'unmirror', id })
-  await state.shell().eventsProcessed() // a busy node processes the event later
+  state.shell.dispatch({ type: 'unmirror', id })
+  await state.shell.eventsProcessed() // a busy node processes the event later
   await state.dropping.get(id)
 }
 
@@ -191,16 +185,16 @@ async function fetchRoot(state: State, action: Action<'mirror-fetch'>): Promise<
   const event = { type: 'mirror-fetched', id, generation } as const
   try {
     const walk = { id, generation, roots: rootsOf(record), signal, marks }
-    const { totals, isAll } = await holdAll(shell(), { ...walk, onProgress: (now) => (work.walked = now) })
+    const { totals, isAll } = await holdAll(shell, { ...walk, onProgress: (now) => (work.walked = now) })
     // Unreadable blocks may become available again, so nothing is collected until the next update.
     work.marks = isAll ? marks : undefined
-    shell().dispatch({ ...event, outcome: { type: 'complete', ...totals } })
+    shell.dispatch({ ...event, outcome: { type: 'complete', ...totals } })
   } catch (error) {
     if (signal.aborted) return
     const { code, message: reason } = asCairnError(error)
     const isLost = code === 'NO_PROVIDER' || code === 'BLOCK_CORRUPT'
-    shell().log('warn', `the mirror of ${record.name} could not fetch sequence ${record.sequence}: ${reason}`)
-    shell().dispatch({ ...event, outcome: { type: isLost ? 'lost' : 'failed', reason } })
+    shell.log('warn', `the mirror of ${record.name} could not fetch sequence ${record.sequence}: ${reason}`)
+    shell.dispatch({ ...event, outcome: { type: isLost ? 'lost' : 'failed', reason } })
   } finally {
     work.walked = undefined
   }
@@ -212,17 +206,17 @@ async function persistMirror(state: State, { id, kept: saved }: Action<'mirror-p
   generations.set(id, generation)
   try {
     await files.persist({ id, kept: saved, removed: undefined })
-    shell().dispatch({ type: 'mirror-persisted', id, generation })
+    shell.dispatch({ type: 'mirror-persisted', id, generation })
   } catch (error) {
     const failed = asCairnError(error).message
-    shell().log('error', `could not save a mirror's state: ${failed}`)
-    shell().dispatch({ type: 'mirror-persisted', id, generation, failed })
+    shell.log('error', `could not save a mirror's state: ${failed}`)
+    shell.dispatch({ type: 'mirror-persisted', id, generation, failed })
   }
 }
 
 /** Ends the mirror's claims on blocks outside its last complete fetch; with `all`, on every block. */
 async function freeBlocks(state: State, { id, generation, all }: Action<'mirror-free'>): Promise<void> {
-  const shell = state.shell()
+  const { shell } = state
   const { marks, abort } = workOf(state, id)
   const walk = { id, generation, signal: abort.signal }
   try {
@@ -246,7 +240,7 @@ async function dropMirror(state: State, { id, kept: saved }: Pick<MirrorFile, 'i
   const gone = { id, kept: { ...saved, generation, complete: undefined } }
   await files.persist({ ...gone, removed: 'ending' })
   const { signal } = new AbortController()
-  await freeRest(state.shell(), { id, generation, signal }, () => false)
+  await freeRest(state.shell, { id, generation, signal }, () => false)
   await files.persist({ ...gone, removed: 'ended' })
 }
 
@@ -263,7 +257,7 @@ function noMirror(name: string): CairnError {
 function viewOf({ shell, works }: State, mirror: Mirror): MirrorView {
   const walked = works.get(mirror.id)?.walked
   const { ref, complete, best, target, phase, reason, lagMs, leaseMs, leasedUntilMs } = mirror
-  const nowMs = monotonicMs() - shell().core.stalledMs
+  const nowMs = monotonicMs() - shell.core.stalledMs
   const { updates, ms, lastReplyMs } = mirrorLag(mirror, nowMs)
   const view: MirrorView = { ...ref, phase, lag: { wantedMs: lagMs, ms: Math.round(ms) } }
   if (leaseMs !== undefined) {

@@ -3,11 +3,12 @@ import { runTask } from '@cairn/blocks'
 import { CairnError, distancesOf, type LogMark, logMarkOf, type RefRecord } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
 import { within } from '../base/within.ts'
+import type { RefFiles } from '../home/ref-files.ts'
 import type { AttachedLog, BucketLogs } from '../shell/subsystems.ts'
 import { hasOpenLog } from './log-marks.ts'
 import { hasPayloadSpace } from './payload-space.ts'
 import { getRef } from './ref-reads.ts'
-import { type State, votersOnline } from './ref-state.ts'
+import { type RefsComponents, type RefsState, votersOnline } from './ref-state.ts'
 
 /** Time that a stopping node spends on closing its logs, at most, ms. */
 const STOP_MS = 2_000
@@ -16,11 +17,10 @@ const CHECKPOINT_MS = 3_000
 /** Logs that one listing checks. Further buckets are listed as of their last checkpoint. */
 const LISTED_LOGS_MAX = 32
 
-export function createBucketLogs({ shell, files }: State): BucketLogs {
+export function createBucketLogs(shell: RefsComponents, files: RefFiles): BucketLogs {
   const { promise: attached, resolve } = Promise.withResolvers<AttachedLog>()
   let log: AttachedLog | undefined
-  const closeAll = async () =>
-    shell().claimer.shared ? await runTask((await attached).closeAll()) : undefined
+  const closeAll = async () => (shell.claimer.shared ? await runTask((await attached).closeAll()) : undefined)
   return {
     attached,
     closeAll,
@@ -35,27 +35,27 @@ export function createBucketLogs({ shell, files }: State): BucketLogs {
       ...files.logs,
       logBlocks: files.logBlocks,
       releaseBlocks: files.releaseBlocks,
-      hasSpace: () => hasPayloadSpace(shell(), files)
+      hasSpace: () => hasPayloadSpace(shell, files)
     }
   }
 }
 
 /** A record with all acknowledged writes. Without `latest`, it may be that of the last checkpoint. */
-export async function withLogFolded(state: State, found: RefView | undefined, latest: boolean) {
-  if (found === undefined || !hasOpenLog(state, found)) return found
+export async function withLogFolded(state: RefsState, found: RefView | undefined, latest: boolean) {
+  if (found === undefined || !hasOpenLog(state.shell, found)) return found
   return latest ? await readFolded(state, found) : ((await tryReadFolded(state, found)) ?? found)
 }
 
 /** Lists names again if some had entries in their logs. */
 export async function listFolded<Listing>(
-  state: State,
+  state: RefsState,
   list: () => Promise<Listing>,
   recordsOf: (listing: Listing) => readonly LoggedRef[]
 ): Promise<Listing> {
   const listing = await list()
-  const open = recordsOf(listing).filter((record) => hasOpenLog(state, record))
+  const open = recordsOf(listing).filter((record) => hasOpenLog(state.shell, record))
   if (open.length === 0) return listing
-  const { seemsFolded } = await state.shell().refs.logs.attached
+  const { seemsFolded } = await state.shell.refs.logs.attached
   const unsure = open
     .filter(({ metadata }) => !seemsFolded(logMarkOf(metadata) as LogMark))
     .slice(0, LISTED_LOGS_MAX)
@@ -65,14 +65,14 @@ export async function listFolded<Listing>(
 
 type LoggedRef = Pick<RefRecord | RefView, 'owner' | 'name' | 'hash' | 'metadata'>
 
-async function readFolded(state: State, ref: LoggedRef): Promise<RefView | undefined> {
-  await runTask((await state.shell().refs.logs.attached).checkpoint(ref.name))
+async function readFolded(state: RefsState, ref: LoggedRef): Promise<RefView | undefined> {
+  await runTask((await state.shell.refs.logs.attached).checkpoint(ref.name))
   return await getRef(state, ref, true)
 }
 
 /** Undefined if there seems to be no need, or the checkpoint fails. */
-async function tryReadFolded(state: State, ref: LoggedRef): Promise<RefView | undefined> {
-  const shell = state.shell()
+async function tryReadFolded(state: RefsState, ref: LoggedRef): Promise<RefView | undefined> {
+  const { shell } = state
   const { online, voters } = votersOnline(shell, ref)
   const { seemsFolded } = await shell.refs.logs.attached
   if (2 * online <= voters || seemsFolded(logMarkOf(ref.metadata) as LogMark)) return undefined

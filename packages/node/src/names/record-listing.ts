@@ -46,7 +46,7 @@ export async function listRecords(
     }
   }
   const { logged = [], folded = [] } = Object.groupBy(records.filter(isWanted), (record) =>
-    record.root !== undefined && hasOpenLog({ shell: () => shell }, record) ? 'logged' : 'folded'
+    record.root !== undefined && hasOpenLog(shell, record) ? 'logged' : 'folded'
   )
   const names = folded.map(describe)
   while (logged.length > 0) names.push(...(await Promise.all(logged.splice(0, LOGS_AT_ONCE).map(fold))))

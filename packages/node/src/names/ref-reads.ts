@@ -12,32 +12,32 @@ import {
 } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
 import type { RefName } from '../shell/subsystems.ts'
-import { type ActionOf, ask, type RefStateDeps, type State, votersOnline } from './ref-state.ts'
+import { type ActionOf, ask, type RefStateDeps, type RefsState, votersOnline } from './ref-state.ts'
 import { claimAndPropose, renewRef } from './ref-updates.ts'
 import { viewOf } from './ref-views.ts'
 
 type RefReadsDeps = RefStateDeps
 
-function readEntry(state: State, ref: RefName, latest: boolean): Promise<ActionOf<'ref-read-finished'>> {
-  const id = refId({ owner: ref.owner, name: checkRefName(ref.name) }, state.shell().crypto.sha256)
+function readEntry(state: RefsState, ref: RefName, latest: boolean): Promise<ActionOf<'ref-read-finished'>> {
+  const id = refId({ owner: ref.owner, name: checkRefName(ref.name) }, state.shell.crypto.sha256)
   return ask<'ref-read-finished'>(state, {
     type: 'ref-read',
     id,
     latest,
     owner: ref.owner,
-    own: ref.owner === state.shell().id
+    own: ref.owner === state.shell.id
   })
 }
 
-export async function getRef(state: State, ref: RefName, latest: boolean): Promise<RefView | undefined> {
-  if (latest) return await readLatest(state, ref, (entry) => entry.best && viewOf(state.shell(), entry, true))
+export async function getRef(state: RefsState, ref: RefName, latest: boolean): Promise<RefView | undefined> {
+  if (latest) return await readLatest(state, ref, (entry) => entry.best && viewOf(state.shell, entry, true))
   const { entry, quorum } = await readEntry(state, ref, false)
-  return entry.best && viewOf(state.shell(), entry, quorum)
+  return entry.best && viewOf(state.shell, entry, quorum)
 }
 
 /** @param answer is called with an entry whose best record is final */
 export async function readLatest<T extends object | undefined>(
-  state: State,
+  state: RefsState,
   ref: RefName,
   answer: (entry: RefEntry) => T
 ): Promise<T> {
@@ -56,15 +56,14 @@ export async function readLatest<T extends object | undefined>(
       return outcome
     },
     *settle() {
-      if (failure !== undefined || ref.owner !== state.shell().claimer.id) return false
+      if (failure !== undefined || ref.owner !== state.shell.claimer.id) return false
       return (yield* promiseTask(renewRef(state, ref))).type === 'acknowledged'
     },
     answer
   })
   const view = await runTask(reading)
-  if (view === 'no-quorum') throw unreadable(state.shell(), ref)
-  if (view === 'split')
-    throw failure === undefined ? split(ref.name) : unconfirmed(state.shell(), ref, failure)
+  if (view === 'no-quorum') throw unreadable(state.shell, ref)
+  if (view === 'split') throw failure === undefined ? split(ref.name) : unconfirmed(state.shell, ref, failure)
   return view
 }
 

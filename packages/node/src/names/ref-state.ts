@@ -2,37 +2,20 @@
 import { quorumCount, type RefAction, type RefEvent, refId } from '@cairn/core'
 import { lostRelayOf } from '../health/connectivity.ts'
 import type { RefFiles } from '../home/ref-files.ts'
-import type { Shell } from '../shell/shell.ts'
-import type { RefName } from '../shell/subsystems.ts'
+import type { NodeClaims } from '../shell/claims.ts'
+import type { Runtime } from '../shell/runtime.ts'
+import type { Sleepers } from '../shell/sleep.ts'
+import type { NodeRefs, Reads, RefName, Uploads } from '../shell/subsystems.ts'
 
-export type RefStateDeps = Pick<
-  Shell,
-  | 'id'
-  | 'home'
-  | 'sleep'
-  | 'network'
-  | 'crypto'
-  | 'claimer'
-  | 'secrets'
-  | 'trusted'
-  | 'core'
-  | 'store'
-  | 'transport'
-  | 'rpcHandlers'
-  | 'uploads'
-  | 'reads'
-  | 'refs'
-  | 'claims'
-  | 'changed'
-  | 'events'
-  | 'coreRequests'
-  | 'dispatch'
-  | 'recordForeground'
-  | 'during'
-  | 'usable'
-  | 'nameOf'
-  | 'log'
->
+export interface RefsComponents extends Runtime {
+  readonly sleepers: Sleepers
+  readonly uploads: Uploads
+  readonly reads: Reads
+  readonly claims: NodeClaims
+}
+
+/** An update may cause others, such as the pin of a fork, so the parts also get the whole API. */
+export type RefStateDeps = RefsComponents & { readonly refs: NodeRefs }
 
 export type ActionOf<T extends RefAction['type']> = RefAction & { type: T }
 type CoreRequest =
@@ -47,8 +30,8 @@ interface Waiting {
   reject(error: unknown): void
 }
 
-export interface State {
-  shell(): RefStateDeps
+export interface RefsState {
+  readonly shell: RefStateDeps
   files: RefFiles
   /** Pending requests to the core, by id. */
   waiting: Map<number, Waiting>
@@ -56,12 +39,12 @@ export interface State {
 }
 
 /** Sends a request to the core, and resolves with the answering action of type `T`. */
-export function ask<T extends RefAction['type']>(state: State, query: CoreRequest): Promise<ActionOf<T>> {
-  state.shell().usable()
+export function ask<T extends RefAction['type']>(state: RefsState, query: CoreRequest): Promise<ActionOf<T>> {
+  state.shell.usable()
   const request = state.nextRequest++
   const { promise, resolve, reject } = Promise.withResolvers<RefAction>()
   state.waiting.set(request, { resolve, reject })
-  state.shell().dispatch({ ...query, request } as RefEvent)
+  state.shell.dispatch({ ...query, request } as RefEvent)
   return promise as Promise<ActionOf<T>>
 }
 

@@ -37,7 +37,7 @@ import { type NetworkPause, pauseFor } from './commit-pauses.ts'
 import { hasExpired } from './expiry.ts'
 import { retainForks } from './fork-pins.ts'
 import { endLog, hasOpenLog, withoutLogMark } from './log-marks.ts'
-import { type ActionOf, ask, type State, votersOnline } from './ref-state.ts'
+import { type ActionOf, ask, type RefsState, votersOnline } from './ref-state.ts'
 import { outcomeView, rootText, updateOf } from './ref-views.ts'
 import { withReplacementTime } from './replacement-time.ts'
 
@@ -54,11 +54,11 @@ interface Attempt extends RefUpdateOptions {
 }
 
 export async function setRef(
-  state: State,
+  state: RefsState,
   name: string,
   { request, by, updateOptions }: Change
 ): Promise<RefUpdate> {
-  const shell = state.shell()
+  const { shell } = state
   if (isReserved(name, request, updateOptions)) {
     throw new CairnError('BAD_NAME', `the name ${name} is reserved`, { hint: 'choose another name' })
   }
@@ -85,11 +85,11 @@ function isReserved(
 }
 
 export async function proposeRef(
-  state: State,
+  state: RefsState,
   bytes: Uint8Array,
   { name, updateOptions }: { name: string | undefined; updateOptions: RefUpdateOptions }
 ): Promise<RefOutcome> {
-  const shell = state.shell()
+  const { shell } = state
   const record = readRef(bytes, shell.network.id, shell.crypto)
   // Expelled nodes keep this key. Members sign with it themselves, and never need to propose through the API.
   if (shell.claimer.shared && record.owner === shell.claimer.id) {
@@ -120,11 +120,11 @@ export async function proposeRef(
 
 /** Runs an update, with the claims that a new replication factor needs before and after it. */
 async function update(
-  state: State,
+  state: RefsState,
   want: RefWant,
   options: Pick<Claimer, 'crypto'> & Omit<Attempt, 'replicaChange'>
 ): Promise<RefResult> {
-  const replicaChange = state.shell().claims.beginReplicaChange(refId(want, options.crypto.sha256))
+  const replicaChange = state.shell.claims.beginReplicaChange(refId(want, options.crypto.sha256))
   const attempt = { ...options, replicaChange }
   let result: RefResult | undefined
   try {
@@ -147,7 +147,7 @@ function isReplicaSetting(want: RefWant): want is RefWant & { replicas: number }
 
 /** Only an update lowers the claims of a name with a lifetime. If this one fails, the next does it. */
 async function lowerClaims(
-  state: State,
+  state: RefsState,
   { owner, name, sequence }: RefRecord,
   { crypto, replicaChange }: Pick<Claimer, 'crypto'> & Attempt
 ): Promise<RefResult | undefined> {
@@ -157,14 +157,14 @@ async function lowerClaims(
     return result.type === 'acknowledged' ? result : undefined
   } catch (error) {
     const { message } = asCairnError(error)
-    state.shell().log('warn', `${fromRefName(name)} keeps its copies until its next update: ${message}`)
+    state.shell.log('warn', `${fromRefName(name)} keeps its copies until its next update: ${message}`)
     return undefined
   }
 }
 
 /** Drives the core's writer through draft, sign and propose until it ends. */
 async function runWriter(
-  state: State,
+  state: RefsState,
   want: RefWant,
   { crypto, ...updateOptions }: Pick<Claimer, 'crypto'> & Attempt
 ): Promise<RefResult> {
@@ -192,7 +192,7 @@ async function runWriter(
 
 /** @param updateOptions `isForClient`: a client verifies and signs the draft, and re-creates a name itself */
 export async function draftOf(
-  state: State,
+  state: RefsState,
   want: RefWant,
   updateOptions: RefUpdateOptions & { isForClient?: boolean }
 ): Promise<ActionOf<'ref-drafted'>['draft']> {
@@ -200,19 +200,19 @@ export async function draftOf(
   if (draft.type !== 'draft') return draft
   const before = draft.chain.at(-1)?.record
   if (updateOptions.hasMergedForks !== true) checkInternalForksRetained(before, draft.body)
-  const isOpen = before !== undefined && hasOpenLog(state, before)
+  const isOpen = before !== undefined && hasOpenLog(state.shell, before)
   const retainsMark = updateOptions.foldsLog === true || (isOpen && leavesLogIntact(want))
   if (isOpen && !retainsMark && !(await endLog(state, before)))
     return await draftOf(state, want, updateOptions)
   const body = updateOptions.isForClient ? draft.body : await bodyToSign(state, want, draft)
   const next = retainsMark ? body : withoutLogMark(body)
   const update = { before, next, want }
-  return { ...draft, body: await guardDraft(state.shell(), update, updateOptions) }
+  return { ...draft, body: await guardDraft(state.shell, update, updateOptions) }
 }
 
 /** The draft, without what it has inherited from a name that was removed or has expired. */
 async function bodyToSign(
-  { shell }: State,
+  { shell }: RefsState,
   want: RefWant,
   { body, chain }: Draft & { type: 'draft' }
 ): Promise<RefBody> {
@@ -220,17 +220,17 @@ async function bodyToSign(
   if (last === undefined || !mayCreateName(want)) return body
   const { record: former, receipts } = last
   const isRemovedOrExpired =
-    former.root === undefined || (await hasExpired(shell(), { ...former, receipts: [...receipts.values()] }))
-  return isRemovedOrExpired ? recreatedBody(body, { want, former, replicas: shell().network.replicas }) : body
+    former.root === undefined || (await hasExpired(shell, { ...former, receipts: [...receipts.values()] }))
+  return isRemovedOrExpired ? recreatedBody(body, { want, former, replicas: shell.network.replicas }) : body
 }
 
 /** Claims what a record retains, proposes it, and releases what it no longer retains. */
 async function vote(
-  state: State,
+  state: RefsState,
   record: RefRecord,
   { added, onProgress, replicaChange, pause }: Attempt
 ): Promise<ActionOf<'ref-updated'>['outcome']> {
-  const shell = state.shell()
+  const { shell } = state
   const { outcome } = await claimAndPropose(state, record, added, replicaChange)
   if (outcome.type !== 'acknowledged') return outcome
   shell.claims.uploads.clients.onCommitted(record, added)
@@ -243,19 +243,19 @@ async function vote(
   }
   // Only this node can end its own claims, and there may be no later update to trigger that.
   else if (!shell.claimer.shared && record.owner !== shell.id) {
-    background(state.shell(), shell.claims.releaseRecord(record))
+    background(state.shell, shell.claims.releaseRecord(record))
   }
   return outcome
 }
 
 /** Proposes a record after storing and claiming its blocks. */
 export async function claimAndPropose(
-  state: State,
+  state: RefsState,
   record: RefRecord,
   added: RefUpdateOptions['added'],
   replicaChange?: ReplicaChange
 ): Promise<ActionOf<'ref-updated'>> {
-  const shell = state.shell()
+  const { shell } = state
   const best = bestRef(shell.core.refs, record.id)
   const last = replicaChange === undefined ? best : await replicaChange.onProposal(record, best)
   await shell.claims.claimProposal(record, last, added)
@@ -264,14 +264,14 @@ export async function claimAndPropose(
 
 /** @param handover another owner's proposal, which this node can only send again */
 export async function renewRef(
-  state: State,
+  state: RefsState,
   { owner, name, handover }: RefName & { handover?: RefRecord }
 ): Promise<RefResult> {
   if (handover !== undefined) {
     const { outcome } = await ask<'ref-updated'>(state, { type: 'ref-propose', record: handover })
     return outcome.type === 'refused' ? { type: 'conflict', rivals: [handover] } : outcome
   }
-  const shell = state.shell()
+  const { shell } = state
   const { crypto } = owner === shell.id ? shell : shell.claimer
   return await update(state, reconfigurationOf(shell.core.refs, { owner, name }, shell.core.holders), {
     crypto

@@ -16,6 +16,7 @@ import type { RefRecordView } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import { background } from '../shell/background.ts'
+import { explainingExclusion } from '../shell/exclusion.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { ClaimsAction, NodeRefs, RefName } from '../shell/subsystems.ts'
 import { servePauses } from './commit-pauses.ts'
@@ -25,7 +26,7 @@ import { latestNames, namesIn, recordsIn } from './listing.ts'
 import { createBucketLogs, listFolded, withLogFolded } from './open-logs.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { getRef } from './ref-reads.ts'
-import { type ActionOf, ask, type RefStateDeps, type State } from './ref-state.ts'
+import { type ActionOf, ask, type RefsComponents, type RefsState } from './ref-state.ts'
 import { draftOf, proposeRef, renewRef, setRef } from './ref-updates.ts'
 import { changeOf, draftView, recordView } from './ref-views.ts'
 
@@ -39,27 +40,26 @@ const BEHIND_TEXT =
   'the names on this node are damaged or were restored from a backup. It votes again once it has copied ' +
   'them from a majority of the other nodes'
 
-export function createNodeRefs(shell: () => RefStateDeps, files: RefFiles): NodeRefs {
-  const state: State = { shell, files, waiting: new Map(), nextRequest: 1 }
+export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs {
   const renew = createRenewals(
     (ref: RefName) => renewRef(state, ref),
-    (text) => shell().log('warn', text),
-    { nowMs: monotonicMs, nameOf: (peer) => shell().nameOf(peer) }
+    (text) => shell.log('warn', text),
+    { nowMs: monotonicMs, nameOf: (peer) => shell.nameOf(peer) }
   )
   /** Every small write looks at its bucket's record. */
   const views = new WeakMap<RefRecord, RefRecordView>()
   let isBehind = false
   let timer: NodeJS.Timeout | undefined
-  return {
-    logs: createBucketLogs(state),
-    pauses: createCommitPauses(systemRuntime, () => distancesOf(shell().core).slackMs()),
+  const plain: NodeRefs = {
+    logs: createBucketLogs(shell, files),
+    pauses: createCommitPauses(systemRuntime, () => distancesOf(shell.core).slackMs()),
     async get(ref, { latest = false, leavesLog = false } = {}) {
       const found = await getRef(state, ref, latest)
       return leavesLog ? found : await withLogFolded(state, found, latest)
     },
-    async set(name, request, by = shell(), updateOptions = {}) {
+    async set(name, request, by = shell, updateOptions = {}) {
       // This node's vote carries the time, which may have jumped since the last scan, as after a suspension.
-      shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
+      shell.dispatch({ type: 'ref-clock', atMs: Date.now() })
       return await setRef(state, name, { request, by, updateOptions })
     },
     draft: async (want) => draftView(await draftOf(state, want, { isForClient: true })),
@@ -67,30 +67,30 @@ export function createNodeRefs(shell: () => RefStateDeps, files: RefFiles): Node
     async list(owner, { latest = false, checkpoints = false } = {}) {
       // For `latest`, a removal names the voters that may have created the name again.
       const list = () => ask<'refs-listed'>(state, { type: 'ref-list', owner, currentOnly: !latest })
-      const names = async () => namesIn(shell(), await list())
+      const names = async () => namesIn(shell, await list())
       if (!latest) return await (checkpoints ? listFolded(state, names, (all) => all) : names())
-      return await latestNames({ ...shell(), refs: { get: (ref) => getRef(state, ref, true) } }, list)
+      return await latestNames({ ...shell, refs: { get: (ref) => getRef(state, ref, true) } }, list)
     },
     records(owner, { currentOnly = false } = {}) {
       const list = async () => {
         const listed = await ask<'refs-listed'>(state, { type: 'ref-list', owner, currentOnly })
-        return { records: recordsIn(shell(), listed), responders: listed.responders }
+        return { records: recordsIn(shell, listed), responders: listed.responders }
       }
       return listFolded(state, list, ({ records }) => records)
     },
     local(ref) {
-      const record = bestRef(shell().core.refs, refId(ref, shell().crypto.sha256))
-      if (record !== undefined && !views.has(record)) views.set(record, recordView(shell(), record))
+      const record = bestRef(shell.core.refs, refId(ref, shell.crypto.sha256))
+      if (record !== undefined && !views.has(record)) views.set(record, recordView(shell, record))
       return record && views.get(record)
     },
     reconfigure: (ref) => renewRef(state, ref),
     perform(action) {
       if (action.type === 'persist-boot' && action.isBehind !== isBehind) {
         isBehind = action.isBehind
-        if (isBehind) shell().log('warn', BEHIND_TEXT)
-        else shell().log('info', 'this node has caught up on the names, and votes again')
+        if (isBehind) shell.log('warn', BEHIND_TEXT)
+        else shell.log('info', 'this node has caught up on the names, and votes again')
       }
-      if (action.type === 'renew-ref') background(state.shell(), renew(action))
+      if (action.type === 'renew-ref') background(shell, renew(action))
       else perform(state, action)
     },
     finalEntry: (id) => finalEntry(state, id, true),
@@ -99,40 +99,43 @@ export function createNodeRefs(shell: () => RefStateDeps, files: RefFiles): Node
     raiseHorizon: (record, sequence) => raiseHorizon(state, record, sequence),
     fenceUpload: (upload) => fenceUpload(state, upload),
     start() {
-      shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
-      servePauses(shell())
+      shell.dispatch({ type: 'ref-clock', atMs: Date.now() })
+      servePauses(state.shell)
       timer = setInterval(() => scan(state), SCAN_MS)
       timer.unref()
     },
     close(error) {
       clearInterval(timer)
-      for (const { id, bytes } of unkeptRefs(shell().core.refs)) files.persistSoon(id, bytes)
-      background(state.shell(), files.close())
+      for (const { id, bytes } of unkeptRefs(shell.core.refs)) files.persistSoon(id, bytes)
+      background(state.shell, files.close())
       for (const { reject } of state.waiting.values()) reject(error)
       state.waiting.clear()
     }
   }
+  const refs = explainingExclusion(plain, shell)
+  const state: RefsState = { shell: { ...shell, refs }, files, waiting: new Map(), nextRequest: 1 }
+  return refs
 }
 
 function perform(
-  state: State,
+  state: RefsState,
   action: Exclude<RefAction, { type: 'send' | 'renew-ref' } | ClaimsAction>
 ): void {
   const { files, waiting } = state
   switch (action.type) {
     case 'persist-ref':
-      if (action.awaited) background(state.shell(), confirm(state, action.token, persist(files, action)))
+      if (action.awaited) background(state.shell, confirm(state, action.token, persist(files, action)))
       else files.persistSoon(action.id, action.bytes)
       return
     case 'drop-ref':
-      background(state.shell(), files.drop(action.id))
+      background(state.shell, files.drop(action.id))
       return
     case 'persist-boot':
-      background(state.shell(), confirm(state, action.token, files.persistBoot(action.boot, action.bytes)))
+      background(state.shell, confirm(state, action.token, files.persistBoot(action.boot, action.bytes)))
       return
     case 'ref-changed':
-      state.shell().claims.observe(action.record)
-      state.shell().events.emit({ type: 'ref', ...changeOf(action), atMs: Date.now() })
+      state.shell.claims.observe(action.record)
+      state.shell.events.emit({ type: 'ref', ...changeOf(action), atMs: Date.now() })
       return
     default:
       waiting.get(action.request)?.resolve(action)
@@ -146,19 +149,19 @@ async function persist(files: RefFiles, { id, bytes, barrier }: ActionOf<'persis
 }
 
 /** Reports the end of a write to the core, if it has asked for that with a token. */
-async function confirm({ shell }: State, token: number | undefined, write: Promise<void>): Promise<void> {
+async function confirm({ shell }: RefsState, token: number | undefined, write: Promise<void>): Promise<void> {
   if (token === undefined) return await write
   try {
     await write
-    shell().dispatch({ type: 'ref-persisted', token, atMs: Date.now() })
+    shell.dispatch({ type: 'ref-persisted', token, atMs: Date.now() })
   } catch (error) {
     const failed = asCairnError(error).message
-    shell().log('error', `could not save a name: ${failed}`)
-    shell().dispatch({ type: 'ref-persisted', token, atMs: Date.now(), failed })
+    shell.log('error', `could not save a name: ${failed}`)
+    shell.dispatch({ type: 'ref-persisted', token, atMs: Date.now(), failed })
   }
 }
 
-function scan(state: State): void {
-  state.shell().dispatch({ type: 'ref-clock', atMs: Date.now() })
-  state.shell().claims.scan()
+function scan(state: RefsState): void {
+  state.shell.dispatch({ type: 'ref-clock', atMs: Date.now() })
+  state.shell.claims.scan()
 }

@@ -1,5 +1,5 @@
 /**
- * The names of siblings (`sibling-keys.ts`), which this node treats as its own. Its own name takes precedence
+ * The names of siblings (`sibling-search.ts`), which this node treats as its own. Its own name takes precedence
  * over a sibling's, and siblings rank by id.
  */
 import { CairnError, fromRefName, KEYS_BUCKET, type PeerId, refId } from '@cairn/core'
@@ -11,7 +11,10 @@ import { onlineNodes } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { NodeRefs, RefName, Siblings } from '../shell/subsystems.ts'
 
-export type SiblingNamesDeps = Pick<Shell, 'id' | 'refs' | 'claims' | 'core' | 'crypto' | 'home' | 'network'>
+export type SiblingNamesDeps = Pick<
+  Shell,
+  'id' | 'refs' | 'claims' | 'core' | 'crypto' | 'home' | 'network' | 'siblingSearch'
+>
 
 /**
  * The refs as buckets and callers use them: a name that this node lacks and a sibling has is the sibling's.
@@ -38,7 +41,7 @@ export function withSiblingNames(shell: SiblingNamesDeps, siblings: Siblings): N
     if (!isAmongFriends(shell.network) || name === KEYS_BUCKET) return
     const owners = [shell, ...siblings.signers()]
     if (owners.every((one) => refs.local({ owner: one.id, name })?.root === undefined))
-      await siblings.searchUnlessRecent()
+      await shell.siblingSearch.searchUnlessRecent()
   }
   return {
     ...refs,

@@ -33,7 +33,7 @@ const [MARKED, VISITED] = ['01', '02']
 
 /** Returns the function that stops the sweeps. */
 export function startTreeCacheSweeps(
-  shell: () => SweepDeps & OwnRecordsDeps & Pick<Shell, 'log'>,
+  shell: SweepDeps & OwnRecordsDeps & Pick<Shell, 'log'>,
   cache: OpenTreeCache
 ) {
   const stopped = new AbortController()
@@ -41,11 +41,11 @@ export function startTreeCacheSweeps(
     if (!cache.isEnabled()) return
     const { bytes, sweptMs } = await cache.table.totals()
     if (bytes < cache.bytesMax && Math.abs(Date.now() - sweptMs) < SWEEP_INTERVAL_MS) return
-    const { names } = await listOwnRecords(shell())
-    await sweepTreeCache(shell(), cache, names, stopped.signal)
+    const { names } = await listOwnRecords(shell)
+    await sweepTreeCache(shell, cache, names, stopped.signal)
   }
   const stop = runPeriodically(CHECK_INTERVAL_MS, sweepIfDue, (error) =>
-    shell().log('warn', `could not clean up the cache of folders: ${asCairnError(error).message}`)
+    shell.log('warn', `could not clean up the cache of folders: ${asCairnError(error).message}`)
   )
   return (): void => {
     stop()

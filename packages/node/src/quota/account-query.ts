@@ -28,7 +28,7 @@ interface AccountQuery<Answer> {
 
 /** Serves the query. Returns a function that collects the reports of the holders that have counted. */
 export function serveAccounts<Answer extends { isCounted: boolean }>(
-  shell: () => QueryDeps,
+  shell: QueryDeps,
   { rpcHandlers, charges }: Pick<QueryDeps, 'rpcHandlers'> & Pick<HolderQuotas, 'charges'>,
   { subject, response, answerTo }: AccountQuery<Answer>
 ): () => Promise<Report<Answer>[]> {
@@ -41,7 +41,7 @@ export function serveAccounts<Answer extends { isCounted: boolean }>(
   const reportTo = async (asker: PeerId) => {
     const { byOwner, share = 0 } = (await charges()) ?? {}
     const slots = Math.round(share * SLOTS)
-    return { answer: answerTo(asker, byOwner), slots, isReconciled: isReconciled(shell().core) }
+    return { answer: answerTo(asker, byOwner), slots, isReconciled: isReconciled(shell.core) }
   }
   serveQuery({ rpcHandlers }, withShare, (_, from) => reportTo(from))
   serveQuery({ rpcHandlers }, withoutShare, async (_, from) => {
@@ -54,16 +54,16 @@ export function serveAccounts<Answer extends { isCounted: boolean }>(
     )
   })
   return async () => {
-    const { id: self, core } = shell()
-    const sample = largestHolders(shell())
+    const { id: self, core } = shell
+    const sample = largestHolders(shell)
     const others = sample.map(([holder]) => holder).filter((holder) => holder !== self)
     const [{ answers, silent }, own] = await Promise.all([
-      queryNodes(shell(), withShare, {}, others),
+      queryNodes(shell, withShare, {}, others),
       reportTo(self)
     ])
     answers.set(self, own)
     const older = others.filter((holder) => !answers.has(holder) && !silent.includes(holder))
-    const { answers: olderAnswers } = await queryNodes(shell(), withoutShare, {}, older)
+    const { answers: olderAnswers } = await queryNodes(shell, withoutShare, {}, older)
     return sample.flatMap(([holder, currentShare]) => {
       const report = answers.get(holder)
       const answer = report?.answer ?? olderAnswers.get(holder)

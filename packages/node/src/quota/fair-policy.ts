@@ -41,17 +41,17 @@ interface Parts extends Pick<QueryDeps, 'rpcHandlers'>, Pick<HolderQuotas, 'char
   persons: Persons
 }
 
-export function fairPolicy(shell: () => QueryDeps, { rpcHandlers, charges, persons }: Parts): QuotaPolicy {
+export function fairPolicy(shell: QueryDeps, { rpcHandlers, charges, persons }: Parts): QuotaPolicy {
   const askHolders = serveAccounts(shell, { rpcHandlers, charges }, CHARGED)
-  const shares = (): FairShare[] => fairShares(offersOf(shell().core), persons, shell().core.config.replicas)
+  const shares = (): FairShare[] => fairShares(offersOf(shell.core), persons, shell.core.config.replicas)
   const limits = (): OwnerQuota => {
-    const { quotaBytes } = shareOf(shares(), shell().id)
+    const { quotaBytes } = shareOf(shares(), shell.id)
     return { bytes: quotaBytes, eventualBytes: quotaBytes }
   }
   return {
     limits,
     async report() {
-      const { id: self, core, nameOf } = shell()
+      const { id: self, core, nameOf } = shell
       const all = await askHolders()
       const reports = all.filter(({ isCatchingUp }) => !isCatchingUp)
       const usedBy = (nodes: readonly PeerId[]) =>

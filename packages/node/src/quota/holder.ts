@@ -51,16 +51,16 @@ export interface HolderQuotas extends Pick<Quotas, 'admit'>, Pick<Recounts, 'bas
 }
 
 export function createHolderQuotas(
-  shell: () => Ports,
+  shell: Ports,
   { accounts, known, refusal, isAmongFriends, saved }: HolderParts
 ): HolderQuotas {
   const isHeld = (slot: number): boolean => {
-    const { id, core } = shell()
+    const { id, core } = shell
     return actingHolders(core.holders, slot, core.config.replicas).includes(id)
   }
   const { refresh, basis } = scheduleRecounts(shell, { accounts, known, isHeld, saved })
   const currentShare = (): number => {
-    const { id, core } = shell()
+    const { id, core } = shell
     return slotShares(core.holders, core.config.replicas).get(id) ?? 0
   }
   /** Admitted, and not yet stored. */

@@ -4,28 +4,33 @@ import { chargeOf, freeQuota, quotaExceeded, seatHere, sized } from '@cairn/core
 import { nodesOfPerson } from '@cairn/core/internal'
 import type { CairnNode } from '../api/node.ts'
 import { isAmongFriends } from '../home/network.ts'
+import type { Runtime } from '../shell/runtime.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Quotas } from '../shell/subsystems.ts'
+import type { Quotas, Siblings } from '../shell/subsystems.ts'
 import { createAccounts } from './accounts.ts'
 import { fairPolicy } from './fair-policy.ts'
-import { withQuotaGate } from './gate.ts'
 import { createHolderQuotas } from './holder.ts'
 import { confirmedReport, leastCharge } from './owner.ts'
-import { createPersons, type PersonsDeps } from './persons.ts'
+import { createPersons } from './persons.ts'
 import type { QuotaPolicy } from './policy.ts'
 import { type SavedAccounts, saveAccounts } from './saved-accounts.ts'
 import { seatPolicy } from './seat-policy.ts'
 
-export function withQuotas(
-  shell: () => PersonsDeps & Pick<Shell, 'during' | 'losses'>,
-  parts: Pick<Shell, 'network' | 'store' | 'uploads' | 'rpcHandlers' | 'log' | 'home'>,
+interface QuotasComponents extends Runtime {
+  readonly siblings: Siblings
+}
+
+/** Every write must go to the returned store, which keeps the accounts. */
+export function createQuotas(
+  components: QuotasComponents,
   saved: SavedAccounts | undefined
-): Pick<Shell, 'store' | 'uploads' | 'quotas'> {
-  const { network, store, uploads, rpcHandlers } = parts
-  if (!network.personal) return { store, uploads, quotas: undefined }
-  const known = createPersons(shell, parts, saved?.persons)
+): Pick<Shell, 'store' | 'quotas'> {
+  const { network, store, rpcHandlers, home, log } = components
+  if (!network.personal) return { store, quotas: undefined }
+  const known = createPersons(components, saved?.persons)
   const { persons } = known
   const accounts = createAccounts(store, persons, { saved: saved?.totals })
+  const shell = { ...components, store: accounts.store }
   const refusal: QuotaPolicy['refusal'] = () => policy.refusal()
   const { admit, charges, basis } = createHolderQuotas(shell, {
     accounts,
@@ -41,19 +46,20 @@ export function withQuotas(
   const quotas: Quotas = {
     admit,
     exchangeSiblings: known.exchangeSiblings,
+    onProofs: known.onProofs,
     nodesOfPerson: (node) => nodesOfPerson(persons, node),
     limits: policy.limits,
     report: policy.report,
     confirm: () => confirmedReport(policy.report),
     measure: async () => (await policy.report()).quota,
-    leastCharge: (blocks, replicas) => leastCharge(shell(), blocks, replicas),
+    leastCharge: (blocks, replicas) => leastCharge(shell, blocks, replicas),
     async save() {
       const [counted, totals] = [basis(), accounts.totals()]
       if (counted === undefined || totals === undefined) return
-      await saveAccounts(parts.home.path, { ...counted, totals, persons }, (text) => parts.log('warn', text))
+      await saveAccounts(home.path, { ...counted, totals, persons }, (text) => log('warn', text))
     }
   }
-  return { store: accounts.store, uploads: withQuotaGate(uploads, quotas, parts), quotas }
+  return { store: accounts.store, quotas }
 }
 
 export function quotaApi({

@@ -34,7 +34,7 @@ interface RecountParts {
 }
 
 export function scheduleRecounts(
-  shell: () => RecountDeps,
+  shell: RecountDeps,
   { accounts, known, isHeld, saved }: RecountParts
 ): Recounts {
   let counted = saved && { basis: saved, personsVersion: known.version() }
@@ -47,11 +47,11 @@ export function scheduleRecounts(
     if (counted === undefined || counted.personsVersion !== known.version()) return undefined
     const { latestLoss, countedMs } = counted.basis
     const isRecent = Math.abs(Date.now() - countedMs) < COUNT_AGE_MS_MAX
-    return isRecent && latestLoss === shell().losses.history.latestLoss ? counted.basis : undefined
+    return isRecent && latestLoss === shell.losses.history.latestLoss ? counted.basis : undefined
   }
   /** A peer's sleep changes the placement, but not these slots. */
   const holdsCountedSlots = (): boolean => {
-    const { version } = shell().core.holders
+    const { version } = shell.core.holders
     if (version === checkedVersion) return true
     const balances = accounts.balances()
     for (let slot = 0; slot < SLOTS; slot++) if (balances?.isHeld(slot) !== isHeld(slot)) return false
@@ -60,9 +60,9 @@ export function scheduleRecounts(
   }
   const recount = async (): Promise<void> => {
     const startedMs = performance.now()
-    const { latestLoss } = shell().losses.history
+    const { latestLoss } = shell.losses.history
     const next = { basis: { latestLoss, countedMs: Date.now() }, personsVersion: known.version() }
-    await attempt(shell(), 'cannot count usage by owner', async () => {
+    await attempt(shell, 'cannot count usage by owner', async () => {
       await accounts.recount(isHeld)
       counted = next
       checkedVersion = -1
@@ -75,7 +75,7 @@ export function scheduleRecounts(
     async refresh() {
       const mayRecount = waiting === undefined && performance.now() >= earliestMs
       if (mayRecount && (basis() === undefined || !holdsCountedSlots()))
-        waiting = Promise.race([shell().during(recount()), delay(RECOUNT_WAIT_MS, 0, { ref: false })])
+        waiting = Promise.race([shell.during(recount()), delay(RECOUNT_WAIT_MS, 0, { ref: false })])
       await waiting
     }
   }

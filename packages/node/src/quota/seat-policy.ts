@@ -28,10 +28,10 @@ interface Parts extends Pick<QueryDeps, 'rpcHandlers'>, Pick<HolderQuotas, 'char
   rules: SeatRules
 }
 
-export function seatPolicy(shell: () => QueryDeps, { rpcHandlers, charges, rules }: Parts): QuotaPolicy {
+export function seatPolicy(shell: QueryDeps, { rpcHandlers, charges, rules }: Parts): QuotaPolicy {
   const askHolders = serveAccounts(shell, { rpcHandlers, charges }, CHARGED)
   const limits = (): OwnerQuota => {
-    const { id, core } = shell()
+    const { id, core } = shell
     const { seating } = core.holders
     const { replicas } = core.config
     return {
@@ -48,7 +48,7 @@ export function seatPolicy(shell: () => QueryDeps, { rpcHandlers, charges, rules
       return { quota: { usedBytes, ...limits() }, isProvisional: false }
     },
     refusal() {
-      const { id: self, core } = shell()
+      const { id: self, core } = shell
       const { seating } = core.holders
       const { capacity } = core.placementRecord
       const { replicas } = core.config

@@ -33,15 +33,15 @@ export function withExclusion<T>(shell: ExclusionDeps, error: T): T | CairnError
 /** The same refs, whose errors name an exclusion of this node, or a lockout of the ref's voters. */
 export function explainingExclusion(
   refs: NodeRefs,
-  shell: () => ExclusionDeps & Pick<Shell, 'id' | 'home'>
+  shell: ExclusionDeps & Pick<Shell, 'id' | 'home'>
 ): NodeRefs {
   const explain = (error: unknown, ref?: RefName): never => {
     if (!CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
     const voters = (ref && refs.local(ref))?.electorate.map(({ peer }) => peer)
-    const lockout = lockoutText(shell(), voters)
+    const lockout = lockoutText(shell, voters)
     const hint = `some nodes are ${lockout}`
     throw withExclusion(
-      shell(),
+      shell,
       lockout === undefined ? error : new CairnError(error.code, error.message, { hint })
     )
   }
@@ -49,9 +49,7 @@ export function explainingExclusion(
     ...refs,
     get: (ref, options) => refs.get(ref, options).catch((error) => explain(error, ref)),
     set: (name, update, by, options) =>
-      refs
-        .set(name, update, by, options)
-        .catch((error) => explain(error, { owner: (by ?? shell()).id, name })),
+      refs.set(name, update, by, options).catch((error) => explain(error, { owner: (by ?? shell).id, name })),
     list: (owner, options) => refs.list(owner, options).catch(explain)
   }
 }

@@ -15,7 +15,8 @@ import {
   struct
 } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
-import type { CoreAnswer, PendingRequest, Shell } from './shell.ts'
+import type { CoreAnswer, PendingRequest } from './runtime.ts'
+import type { Shell } from './shell.ts'
 
 export type CoreRequestDeps = Pick<Shell, 'coreRequests' | 'dispatch' | 'usable'>
 export type QueryDeps = CoreRequestDeps &

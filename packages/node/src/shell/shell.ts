@@ -1,30 +1,14 @@
 /**
- * The context of a running node: core, event loop, store, transport and subsystems. Only the wiring takes
- * all of it. Every other module declares the ports that it uses with `Pick`.
+ * A running node: its runtime and its subsystems, in the order in which `../running.ts` constructs them. Only
+ * the wiring and the API take all of it. A subsystem gets the components that it declares, and a function
+ * declares the ports that it uses with `Pick`.
  */
-import type { CairnError, Core, CoreEvent, Crypto, PeerId, TrustedHeaders } from '@cairn/core'
-import type { Store } from '@cairn/store'
-import type { Counters } from '../api/counters.ts'
-import type { NodeEvent } from '../api/node.ts'
-import type { Broadcast } from '../base/broadcast.ts'
-import type { Claimer } from '../home/claim-signer.ts'
-import type { Egress } from '../home/egress-limit.ts'
-import type { Home } from '../home/home.ts'
-import type { Losses } from '../home/loss-history.ts'
-import type { Network } from '../home/network.ts'
-import type { CompressionSetting, MinCopiesSetting } from '../home/network-settings.ts'
-import type { SetUploadRate } from '../home/upload-rate.ts'
-import type { LedgerSync } from '../net/ledger-sync.ts'
-import type { PrivateAdmission } from '../net/private-handshake.ts'
-import type { RpcResponder } from '../net/rpc.ts'
-import type { Send } from '../net/send.ts'
-import type { Transport } from '../net/transport-types.ts'
+import type { BulkServer } from '../net/bulk-server.ts'
 import type { NodeClaims } from './claims.ts'
 import type { Locks } from './locks.ts'
-import type { Sleep } from './sleep.ts'
+import type { Runtime } from './runtime.ts'
+import type { Sleep, Sleepers } from './sleep.ts'
 import type {
-  Clocks,
-  Damage,
   ExternalAddresses,
   Marks,
   NetworkScrubs,
@@ -32,98 +16,28 @@ import type {
   NodeRefs,
   Quotas,
   Reads,
+  SiblingSearch,
   Siblings,
   TreeCache,
-  Uploads,
-  WallClock
+  Uploads
 } from './subsystems.ts'
 
-export interface Shell {
-  readonly id: PeerId
-  readonly home: Home
-  /** Egress accounting and limits. */
-  readonly egress: Egress
-  readonly network: Network
-  readonly setUploadRate: SetUploadRate
-  readonly compression: CompressionSetting
-  readonly minCopies: MinCopiesSetting
-  /** Undefined in an open or public network. */
-  readonly privateNetwork: PrivateNetwork | undefined
-  readonly crypto: Crypto
-  /** Signs the claims of refs. */
-  readonly claimer: Claimer
+export interface Shell extends Runtime {
   readonly siblings: Siblings
-  /** The secrets of the encrypted buckets that this node serves. */
-  readonly secrets: () => Promise<readonly Uint8Array[]>
-  readonly core: Core
-  readonly store: Store
-  /** Incremented by every subsystem that does such work. */
-  readonly counters: Counters
-  readonly transport: Transport
-  /** Sends a control message to another node. */
-  readonly send: Send
-  readonly rpcHandlers: Map<string, RpcResponder>
-  readonly uploads: Uploads
+  readonly sleepers: Sleepers
   /** Only where each person owns their data: among friends, and in a public network. */
   readonly quotas: Quotas | undefined
-  readonly reads: Reads
   readonly treeCache: TreeCache
-  readonly damage: Damage
-  readonly losses: Losses
+  readonly uploads: Uploads
+  readonly reads: Reads
+  readonly blockServer: BulkServer
   readonly sleep: Sleep
-  readonly clocks: Clocks
-  readonly wallClock: WallClock
-  readonly outside: ExternalAddresses
-  readonly scrubs: NetworkScrubs
-  readonly refs: NodeRefs
   readonly claims: NodeClaims
+  readonly refs: NodeRefs
+  readonly siblingSearch: SiblingSearch
   readonly locks: Locks
   readonly marks: Marks
   readonly mirrors: NodeMirrors
-  readonly events: Broadcast<NodeEvent>
-  /** Headers of claims whose signature was verified. */
-  readonly trusted: TrustedHeaders
-  readonly coreRequests: Map<number, PendingRequest>
-  dispatch(event: CoreEvent): void
-  /** Resolves once the core has processed all events dispatched so far. */
-  eventsProcessed(): Promise<void>
-  /** Reports foreground traffic, so that repair is throttled. */
-  recordForeground(): void
-  /** Reports a change of the store. The core receives the new slot summaries soon. */
-  changed(): void
-  /** Speeds up the delivery of slot summaries, because a status request needs them. */
-  expediteSummaries(): void
-  /** A peer has started anti-entropy with the hash `root`. Its message waits for the returned promise. */
-  beforeCompare(by: PeerId, root: string): Promise<void> | undefined
-  /** Resolves once the core knows of all store changes made before the call. */
-  summariesDelivered(): Promise<void>
-  /** Tracks work that uses the disk, so that shutdown waits for it. */
-  during<T>(work: Promise<T>): Promise<T>
-  /** Resolves once the currently tracked work has ended. */
-  drained(): Promise<void>
-  /** @throws CairnError UNREACHABLE once shutdown has begun */
-  usable(): void
-  /** A node's display name. */
-  nameOf(peer: PeerId): string
-  log(level: 'info' | 'warn' | 'error', text: string): void
-  /** Stops the node because of a fatal error. */
-  fail(error: CairnError): void
+  readonly scrubs: NetworkScrubs
+  readonly outside: ExternalAddresses
 }
-
-export interface PrivateNetwork extends Pick<PrivateAdmission, 'gatekeeper' | 'refusals'> {
-  readonly sync: LedgerSync
-  /** The names of the nodes that revocations have taken off the roster during this run. */
-  readonly formerNames: Map<PeerId, string>
-}
-
-export interface PendingRequest {
-  resolve(answer: CoreAnswer): void
-  reject(error: CairnError): void
-  /** Performs the RPC of a query. Resolves with whether the node answered. */
-  call?: ((to: PeerId) => Promise<boolean>) | undefined
-}
-
-export type CoreAnswer = Extract<
-  import('@cairn/core').CoreAction,
-  { type: 'surveyed' | 'inquired' | 'at-risk-listed' | 'queried' | 'challenged' }
->

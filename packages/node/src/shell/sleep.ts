@@ -34,29 +34,18 @@ export interface ClaimRequest {
   readonly keys: readonly BlockKey[]
 }
 
-export interface Sleep {
+/** The copies on sleeping nodes, and the claims that wait for them. */
+export interface Sleepers {
   /** Whether any node of the network has announced that it sleeps. */
   isActive(): boolean
-  /** This node's own limit. */
-  readonly maxOfflineMs: number
-  /** Whether this node was off for several nights of the last week. */
-  isOftenOff(): boolean
-  /** Undefined for a node that has announced nothing. */
-  presenceOf(id: PeerId): NodePresence | undefined
-  uptime(): Promise<UptimeReport>
   /** The sleepers, each with its share of the loss token. */
-  sleepers(): Map<PeerId, string>
+  lossDigests(): Map<PeerId, string>
   /** The storing sleepers whose inventory has arrived only in part. They may have any block. */
   unlistedSleepers(): PeerId[]
   /** The blocks that no node lists as claimed. Empty unless every storing node has a complete inventory. */
   unlistedBlocks(keys: readonly BlockKey[]): Promise<Set<BlockKey>>
   /** Has no entry for a block that no sleeper has confirmed. */
   sleepingCopies(keys: readonly BlockKey[]): Promise<Map<BlockKey, ListedCopies>>
-  /**
-   * Counts the copies in the whole network, as if the nodes in `without` were lost. Undefined if no storing
-   * node is asleep, or if an online one has not delivered its inventory.
-   */
-  countCopies(without?: readonly PeerId[]): Promise<DurableCount | undefined>
   /**
    * Journals claims on blocks that only sleepers have, and tombstones that must follow such claims. They are
    * delivered when a holder wakes. Returns the keys that it has taken over.
@@ -67,6 +56,22 @@ export interface Sleep {
    * lists. They are delivered once such a holder has the block.
    */
   deferTombstones(request: ClaimRequest): Promise<void>
+}
+
+/** This node's presence, and its part in the exchange of inventories. */
+export interface Sleep {
+  /** This node's own limit. */
+  readonly maxOfflineMs: number
+  /** Whether this node was off for several nights of the last week. */
+  isOftenOff(): boolean
+  /** Undefined for a node that has announced nothing. */
+  presenceOf(id: PeerId): NodePresence | undefined
+  uptime(): Promise<UptimeReport>
+  /**
+   * Counts the copies in the whole network, as if the nodes in `without` were lost. Undefined if no storing
+   * node is asleep, or if an online one has not delivered its inventory.
+   */
+  countCopies(without?: readonly PeerId[]): Promise<DurableCount | undefined>
   start(): void
   onMember(member: Member, was: Member['state'] | undefined): void
   /** Call when the core has received the summaries of these slots. */
@@ -77,4 +82,6 @@ export interface Sleep {
   review(): void
   /** Call when this node turns out to have been restored. Its inventory then begins again. */
   renew(): void
+  /** Delivers the last batches of the inventory. Call before the core and the transport stop. */
+  farewell(): Promise<void>
 }

@@ -37,6 +37,7 @@ import type {
 } from '../api/node.ts'
 import type { RefDraft, RefOutcome, RefRecordView, RefRequest, RefUpdate, RefView } from '../api/refs.ts'
 import type { Claimer } from '../home/claim-signer.ts'
+import type { Identity } from '../home/identity.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import type { SharedJournal } from '../home/shared-journal.ts'
 
@@ -132,6 +133,10 @@ export interface Uploads {
 export interface Siblings {
   /** Their keys, in order of precedence. */
   signers(): readonly Claimer[]
+  add(key: Identity): Promise<void>
+}
+
+export interface SiblingSearch {
   /**
    * Looks for new siblings, and deposits this node's key if it is missing. Does nothing without an encryption
    * key, or unless each person owns their data. @throws TOO_FEW_REPLICAS
@@ -139,8 +144,6 @@ export interface Siblings {
   exchangeKeys(): Promise<void>
   /** Looks for new siblings, unless that was done a moment ago and no peer has been reached since. */
   searchUnlessRecent(): Promise<void>
-  /** Call with nodes that are proven to be one person's. If that is this user, looks for the unknown ones. */
-  onProofs(person: readonly PeerId[]): Promise<void>
   /** Call when a peer has connected or come online. It may have the key of a sibling. */
   onPeerReached(): void
 }
@@ -155,6 +158,8 @@ export interface QuotaReport {
 export interface Quotas {
   /** Proves this node's siblings to these peers, and learns theirs. Never rejects. */
   exchangeSiblings(peers: readonly PeerId[]): Promise<void>
+  /** Sets the function that learns of nodes that are proven to be one person's. The answer waits for it. */
+  onProofs(listener: (person: readonly PeerId[]) => Promise<void>): void
   /** A node and the siblings that it has proven. */
   nodesOfPerson(node: PeerId): readonly PeerId[]
   /** Reasons for refusing pushed blocks. The others count against their owners until `release`. */
@@ -359,6 +364,24 @@ export interface NodeRefs {
   /** Resumes the work of an earlier run. */
   start(): void
   close(error: CairnError): void
+}
+
+/** The part of the refs that claims and uploads use, although the refs are built on them. */
+export type RefAccess = Pick<
+  NodeRefs,
+  | 'get'
+  | 'list'
+  | 'records'
+  | 'finalEntry'
+  | 'finalRecord'
+  | 'finalRecords'
+  | 'set'
+  | 'raiseHorizon'
+  | 'fenceUpload'
+>
+
+export interface RefAccessDeps {
+  readonly refs: RefAccess
 }
 
 export type RefName = { owner: PeerId; name: string }

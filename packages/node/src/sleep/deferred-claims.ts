@@ -9,16 +9,11 @@
 import { randomUUID } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type BlockKey, CairnError, slotOf } from '@cairn/core'
-import { reachableHolders } from '@cairn/core/internal'
+import type { BlockKey } from '@cairn/core'
 import * as z from 'zod'
-import { coalesce } from '../base/batcher.ts'
 import { makeDirectory, readdirIfExists, readIfExists, writeAtomically } from '../base/files.ts'
-import type { Shell } from '../shell/shell.ts'
-import type { ClaimRequest, ListedCopies, Sleep } from '../shell/sleep.ts'
+import type { ClaimRequest, ListedCopies, Sleepers } from '../shell/sleep.ts'
 import type { Claimant } from '../shell/subsystems.ts'
-
-export type DeferredClaimsDeps = Pick<Shell, 'core' | 'uploads' | 'reads' | 'claimer' | 'siblings'>
 
 /**
  * Claims and tombstones that may wait, at about 150 bytes of memory each. Further claims fail, and the sweep
@@ -43,15 +38,18 @@ const file = z.object({
   claimants: z.tuple([claimant], claimant),
   keys: z.array(z.string().regex(/^[0-9a-f]+$/))
 })
-type Journal = Omit<z.infer<typeof file>, 'keys'> & { keys: BlockKey[] }
+export type Journal = Omit<z.infer<typeof file>, 'keys'> & { keys: BlockKey[] }
 
 export interface DeferredClaims {
-  defer: Sleep['deferClaims']
-  deferTombstones: Sleep['deferTombstones']
+  defer: Sleepers['deferClaims']
+  deferTombstones(request: ClaimRequest, copies: ReadonlyMap<BlockKey, ListedCopies>): Promise<void>
   /** The claims and tombstones that wait. */
   count(): number
-  /** Sends what can be sent now. @throws CairnError for the first that has failed, and stays */
-  deliver(): Promise<void>
+  /** By file name. */
+  readonly journals: ReadonlyMap<string, Journal>
+  hasClaimOn(key: BlockKey): boolean
+  /** Reduces a journal to these keys, because the others were delivered. */
+  retain(name: string, journal: Journal, keys: BlockKey[]): Promise<void>
 }
 
 interface State {
@@ -63,60 +61,19 @@ interface State {
   count: number
 }
 
-const isLive = ({ claimants }: Pick<Journal, 'claimants'> | ClaimRequest): boolean => claimants[0].live
+export const isLive = ({ claimants }: Pick<Journal, 'claimants'> | ClaimRequest): boolean => claimants[0].live
 
-function isListed({ isOnline, asleep, isOnGoneNode }: ListedCopies): boolean {
+export function isListed({ isOnline, asleep, isOnGoneNode }: ListedCopies): boolean {
   return isOnline || asleep.length > 0 || isOnGoneNode
 }
 
 export async function openDeferredClaims(
-  shell: () => DeferredClaimsDeps,
   home: string,
-  ports: {
-    copiesOf(keys: readonly BlockKey[]): Promise<Map<BlockKey, ListedCopies>>
-    warn(text: string): void
-  }
+  warn: (text: string) => void
 ): Promise<DeferredClaims> {
   const directory = join(home, 'deferred-claims')
   const state: State = { directory, journals: new Map(), waiting: new Map(), count: 0 }
-  await load(state, ports.warn)
-
-  /** A block that no node lists any more is lost, and needs no claim. */
-  const deliverClaims = async (name: string, journal: Journal): Promise<void> => {
-    const copies = [...(await ports.copiesOf(journal.keys))]
-    const reachable = copies.filter(([, { isOnline }]) => isOnline).map(([key]) => key)
-    if (reachable.length > 0) await send(shell(), { ...journal, keys: reachable })
-    const left = copies.filter(([, one]) => !one.isOnline && isListed(one))
-    await retain(
-      state,
-      name,
-      journal,
-      left.map(([key]) => key)
-    )
-  }
-  const deliverTombstones = async (name: string, journal: Journal): Promise<void> => {
-    const copies = await ports.copiesOf(journal.keys)
-    const isOutOfReach = (key: BlockKey): boolean => {
-      const listed = copies.get(key) as ListedCopies
-      const holders = reachableHolders(shell().core.holders, slotOf(key), journal.replicas)
-      return isListed(listed) && !listed.online.some((id) => holders.includes(id))
-    }
-    const { due = [], left = [] } = Object.groupBy(journal.keys, (key) =>
-      state.waiting.has(key) || isOutOfReach(key) ? 'left' : 'due'
-    )
-    if (due.length > 0) await send(shell(), { ...journal, keys: due })
-    await retain(state, name, journal, left)
-  }
-  const deliver = coalesce(async () => {
-    const failures: unknown[] = []
-    const claimsFirst = [...state.journals].sort(([, a], [, b]) => Number(isLive(b)) - Number(isLive(a)))
-    for (const [name, journal] of claimsFirst)
-      await (isLive(journal) ? deliverClaims : deliverTombstones)(name, journal).catch((error) =>
-        failures.push(error)
-      )
-    if (failures.length > 0) throw failures[0]
-  })
-
+  await load(state, warn)
   return {
     async defer(request, copies) {
       const isOnlyAsleep = (key: BlockKey) => copies.get(key)?.isOnline === false
@@ -125,13 +82,14 @@ export async function openDeferredClaims(
       await add(state, request, keys)
       return new Set(keys)
     },
-    async deferTombstones(request) {
-      const copies = [...(await ports.copiesOf(request.keys))]
-      const keys = copies.filter(([, one]) => isListed(one)).map(([key]) => key)
+    async deferTombstones(request, copies) {
+      const keys = [...copies].filter(([, one]) => isListed(one)).map(([key]) => key)
       if (keys.length > 0 && state.count + keys.length <= DEFERRED_MAX) await add(state, request, keys)
     },
     count: () => state.count,
-    deliver: () => deliver('')
+    journals: state.journals,
+    hasClaimOn: (key) => state.waiting.has(key),
+    retain: (name, journal, keys) => retain(state, name, journal, keys)
   }
 }
 
@@ -183,22 +141,4 @@ async function retain(state: State, name: string, journal: Journal, keys: BlockK
   if (keys.length > 0) return await save(state, name, { ...journal, keys })
   await rm(join(state.directory, name), { force: true })
   track(state, name, undefined)
-}
-
-/** A node that should hold a block and lacks it gets the bytes too, as in any commit. */
-async function send(
-  shell: DeferredClaimsDeps,
-  { upload, replicas, claimants, keys }: Journal
-): Promise<void> {
-  const [claim, ...otherClaims] = claimants.map((one) => claimantOf(shell, one)) as [Claimant, ...Claimant[]]
-  const options = { replicas, ack: 'quorum', claim, otherClaims } as const
-  const { absent } = await shell.uploads.claim(upload, keys, options)
-  for (const cid of claim.live ? absent : [])
-    await shell.uploads.put(upload, [{ cid, bytes: await shell.reads.get(cid) }], options)
-}
-
-function claimantOf({ claimer, siblings }: DeferredClaimsDeps, stored: Journal['claimants'][0]): Claimant {
-  const by = [claimer, ...siblings.signers()].find(({ id }) => id === stored.by)
-  if (by === undefined) throw new CairnError('NOT_FOUND', `this node has no key of ${stored.by}`)
-  return { ...stored, by } as Claimant
 }

@@ -23,10 +23,7 @@ export interface MissedTombstones {
   retry(): Promise<void>
 }
 
-export function createMissedTombstones(
-  shell: () => MissedTombstonesDeps,
-  table: InventoryTable
-): MissedTombstones {
+export function createMissedTombstones(shell: MissedTombstonesDeps, table: InventoryTable): MissedTombstones {
   const postponed = new Set<number>()
   const fetchAll = coalesce(async () => {
     const all = [...table.disputedSlots].sort((a, b) => a - b)
@@ -34,8 +31,8 @@ export function createMissedTombstones(
     for (const slot of all) postponed.add(slot)
     for (let at = 0; at < all.length; at += LISTED_SLOTS) {
       const slots = all.slice(at, at + LISTED_SLOTS)
-      const { byPeer, waitingSlots } = await disputedBlocks(shell(), table, slots)
-      for (const [peer, blocks] of byPeer) await takeClaims(shell(), peer, blocks)
+      const { byPeer, waitingSlots } = await disputedBlocks(shell, table, slots)
+      for (const [peer, blocks] of byPeer) await takeClaims(shell, peer, blocks)
       for (const slot of slots) if (!waitingSlots.has(slot)) postponed.delete(slot)
     }
   })

@@ -58,14 +58,12 @@ interface State {
 }
 
 export function createPublisher(
-  shell: () => PublisherDeps,
+  shell: PublisherDeps,
   table: InventoryTable,
   { announce, continuesLog }: { announce(): Announcement; continuesLog: boolean }
 ): Publisher {
   const state: State = {
-    get shell() {
-      return shell()
-    },
+    shell,
     table,
     announce,
     changed: new Set(),

@@ -18,7 +18,7 @@ import {
 import { onlineNodes } from '../shell/queries.ts'
 import { type Exchange, type PullOptions, serveExchange } from './exchange.ts'
 import type { MissedTombstones } from './missed-tombstones.ts'
-import { isActive, isMember, now, onlinePeers, report, type State } from './state.ts'
+import { isActive, isMember, now, onlinePeers, report, type SleepState } from './state.ts'
 
 /** Minimum interval between publications that nobody waits for, ms. */
 const PUBLISH_INTERVAL_MS = 2_000
@@ -32,8 +32,8 @@ const UNSERVED_PULLS_MAX = 3
  */
 const DELIVERY_INTERVAL = { minMs: 30_000, maxMs: 600_000, msPerBlock: 10 }
 
-export function startExchange(state: State): Exchange {
-  return serveExchange(state.shell(), state.table, {
+export function startExchange(state: SleepState): Exchange {
+  return serveExchange(state.shell, state.table, {
     isMember: (id) => isMember(state, id),
     sightings: () => reportSightings(now(state)),
     expectSightings(peer) {
@@ -42,7 +42,7 @@ export function startExchange(state: State): Exchange {
         const presence = now(state)
         const isNewContact = onlinePeers(state).includes(peer) && !presence.inContact.has(peer)
         if (onlinePeers(state).includes(peer)) recordContact(presence, peer)
-        const ofPeers = sightings.filter(({ id }) => id !== state.shell().id)
+        const ofPeers = sightings.filter(({ id }) => id !== state.shell.id)
         mergeSightings(presence, ofPeers, requestedMs)
         applySleepers(state)
         if (isNewContact) save(state) // the saved sighting may be days old, or missing
@@ -56,18 +56,18 @@ export function startExchange(state: State): Exchange {
     onApplied() {
       tick(state)
       fetchTombstones(state, 'fetch')
-      if (!state.table.sources().has(state.shell().id)) publishSoon(state)
+      if (!state.table.sources().has(state.shell.id)) publishSoon(state)
     },
     pullLater: (peer, options) => void pull(state, peer, options)
   })
 }
 
 /** Brings everything in line with the current time and membership. */
-export function tick(state: State): void {
+export function tick(state: SleepState): void {
   const { table, unsynced, pulling } = state
   const presence = now(state)
   if (state.exchange === undefined || !isActive(state)) return
-  const sources = [...table.sources().values()].filter(({ origin }) => origin !== state.shell().id)
+  const sources = [...table.sources().values()].filter(({ origin }) => origin !== state.shell.id)
   for (const { origin } of sources) if (!isMember(state, origin)) forget(state, origin)
   applySleepers(state)
   for (const peer of onlinePeers(state)) {
@@ -83,7 +83,7 @@ export function tick(state: State): void {
 }
 
 /** While a pull is due or running, the inventories may lack copies that were made long ago. */
-function repairShortages(state: State): void {
+function repairShortages(state: SleepState): void {
   if (state.exchange === undefined || state.pulling.size > 0) return
   const { inContact } = now(state)
   const peers = onlinePeers(state)
@@ -94,8 +94,8 @@ function repairShortages(state: State): void {
 }
 
 /** Gives the core the members that may sleep. */
-function applySleepers(state: State): void {
-  const shell = state.shell()
+function applySleepers(state: SleepState): void {
+  const { shell } = state
   const { holders, roster } = shell.core
   const presence = now(state)
   const online = new Set(onlineNodes(shell))
@@ -118,8 +118,8 @@ function applySleepers(state: State): void {
   publishSoon(state) // the loss digest may have changed
 }
 
-function reportGone(state: State, id: PeerId): void {
-  const shell = state.shell()
+function reportGone(state: SleepState, id: PeerId): void {
+  const { shell } = state
   shell.losses.departed(new Set([...onlineNodes(shell), ...shell.core.holders.maySleep]))
   const agoMs = lastSeenAgoMs(now(state), id)
   // A node that has just resumed has yet to hear what the others have seen.
@@ -129,7 +129,7 @@ function reportGone(state: State, id: PeerId): void {
 }
 
 /** Another node may have seen it later, or have its last batches. */
-export function onOffline(state: State, id: PeerId): void {
+export function onOffline(state: SleepState, id: PeerId): void {
   const wasInContact = now(state).inContact.delete(id)
   state.unsynced.delete(id)
   if (!isActive(state) || !wasInContact) return
@@ -137,21 +137,21 @@ export function onOffline(state: State, id: PeerId): void {
   for (const peer of onlinePeers(state).slice(0, 1)) state.unsynced.set(peer, 0)
 }
 
-function forget(state: State, id: PeerId): void {
+function forget(state: SleepState, id: PeerId): void {
   recordForgotten(now(state), id)
   save(state)
   state.table.remove(id).then(
     () => pushToAll(state), // an unchanged batch makes the peers pull, which gives them the sightings
-    (error: unknown) => report(state, `could not remove the inventory of ${state.shell().nameOf(id)}`, error)
+    (error: unknown) => report(state, `could not remove the inventory of ${state.shell.nameOf(id)}`, error)
   )
 }
 
-export function save(state: State): void {
+export function save(state: SleepState): void {
   state.savedMs = now(state).nowMs
   void state.presenceFile.save()
 }
 
-async function pull(state: State, peer: PeerId, options?: PullOptions): Promise<void> {
+async function pull(state: SleepState, peer: PeerId, options?: PullOptions): Promise<void> {
   const { exchange, unsynced, pulling } = state
   if (exchange === undefined) return
   const unserved = unsynced.get(peer) ?? 0
@@ -167,28 +167,28 @@ async function pull(state: State, peer: PeerId, options?: PullOptions): Promise<
     }
   } catch (error) {
     unsynced.set(peer, 0)
-    report(state, `could not fetch the inventories of ${state.shell().nameOf(peer)}`, error)
+    report(state, `could not fetch the inventories of ${state.shell.nameOf(peer)}`, error)
   } finally {
     pulling.delete(peer)
   }
   repairShortages(state)
 }
 
-function deliverClaims(state: State): void {
+function deliverClaims(state: SleepState): void {
   state.deliveredMs = now(state).nowMs
   if (state.deferred.count() === 0) return
-  state.deferred
-    .deliver()
+  state
+    .deliverDeferred()
     .catch((error: unknown) => report(state, 'deferred claims will be sent again', error))
 }
 
-function fetchTombstones(state: State, how: keyof MissedTombstones): void {
+function fetchTombstones(state: SleepState, how: keyof MissedTombstones): void {
   state.missedTombstones[how]().catch((error: unknown) =>
     report(state, 'could not fetch the tombstones of surplus replicas', error)
   )
 }
 
-export function publishSoon(state: State): void {
+export function publishSoon(state: SleepState): void {
   if (state.publishTimer !== undefined || state.exchange === undefined || !isActive(state)) return
   const publishNow = (): void => {
     state.publishTimer = undefined
@@ -199,30 +199,30 @@ export function publishSoon(state: State): void {
   state.publishTimer = setTimeout(publishNow, waitMs).unref()
 }
 
-async function publish(state: State): Promise<void> {
+async function publish(state: SleepState): Promise<void> {
   if (!(await state.publisher.publish())) return
   pushToAll(state)
   repairShortages(state)
 }
 
-export async function flush(state: State): Promise<void> {
-  await state.shell().summariesDelivered()
+export async function flush(state: SleepState): Promise<void> {
+  await state.shell.summariesDelivered()
   await publish(state)
 }
 
-function pushToAll(state: State): void {
+function pushToAll(state: SleepState): void {
   for (const peer of onlinePeers(state)) {
     state.exchange?.push(peer).catch((error: unknown) => {
       state.unsynced.set(peer, 0)
-      report(state, `could not send the inventory to ${state.shell().nameOf(peer)}`, error)
+      report(state, `could not send the inventory to ${state.shell.nameOf(peer)}`, error)
     })
   }
 }
 
 /** Confirms the last writes, which would otherwise not count until this node is back. */
-export async function pushLastBatches(state: State, exchange: Exchange): Promise<void> {
+export async function pushLastBatches(state: SleepState, exchange: Exchange): Promise<void> {
   try {
-    await state.shell().summariesDelivered()
+    await state.shell.summariesDelivered()
     const hasNews = await state.publisher.publish()
     if (!hasNews && performance.now() > state.publishedMs + PUBLISH_INTERVAL_MS) return
     await Promise.allSettled(onlinePeers(state).map(exchange.push))

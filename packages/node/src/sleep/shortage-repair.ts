@@ -93,14 +93,12 @@ interface State {
 
 /** @param republish has this node's inventory list these slots again */
 export function createShortageRepair(
-  shell: () => ShortageRepairDeps,
+  shell: ShortageRepairDeps,
   table: InventoryTable,
   republish: State['republish']
 ): ShortageRepair {
   const state: State = {
-    get shell() {
-      return shell()
-    },
+    shell,
     table,
     republish,
     due: new Map(),
@@ -115,7 +113,7 @@ export function createShortageRepair(
   }
   const reviewOnce = coalesce(() => review(state), REVIEW_INTERVAL_MS)
   return {
-    serve: () => serveQuery(shell(), KEYS, async ({ blocks }) => ({ blocks: await keysOf(shell(), blocks) })),
+    serve: () => serveQuery(shell, KEYS, async ({ blocks }) => ({ blocks: await keysOf(shell, blocks) })),
     onCaughtUp: () => holdBack(state, [[state.recent, HOLDER_WAIT_MS]]),
     review: () => reviewOnce('')
   }

@@ -2,65 +2,38 @@
  * Sleepers: wiring of presence, inventories and deferred claims (`core/src/sleep/README.md`). Until some node
  * announces that it sleeps, nothing is published or exchanged.
  */
-import { type BlockKey, isOnline, type PeerId } from '@cairn/core'
-import {
-  goneInMs,
-  isAsleep,
-  isOftenOff,
-  lastSeenAgoMs,
-  PRESENCE_TICK_MS,
-  sleepingStoringMembers
-} from '@cairn/core/internal'
+import { isOnline, type PeerId } from '@cairn/core'
+import { goneInMs, isOftenOff, lastSeenAgoMs, PRESENCE_TICK_MS } from '@cairn/core/internal'
 import { within } from '../base/within.ts'
 import { ownLossDigest } from '../health/loss-token.ts'
 import type { Sleep } from '../shell/sleep.ts'
-import { countCopies, listedCopies, unlistedBlocks } from './copies.ts'
-import { openDeferredClaims } from './deferred-claims.ts'
-import { openInventoryTable } from './inventory-table.ts'
+import { countCopies } from './copies.ts'
+import { createDelivery } from './deferred-delivery.ts'
 import { createMissedTombstones } from './missed-tombstones.ts'
-import { openPresenceFile } from './presence-file.ts'
 import { createPublisher } from './publisher.ts'
 import { flush, onOffline, publishSoon, pushLastBatches, save, startExchange, tick } from './schedule.ts'
 import { createShortageRepair } from './shortage-repair.ts'
-import { isActive, now, onlinePeers, report, type SleepDeps, type State } from './state.ts'
-import { openUptime } from './uptime.ts'
+import type { SleepFiles } from './sleep-files.ts'
+import { isActive, now, onlinePeers, report, type SleepComponents, type SleepState } from './state.ts'
+import { createUptimeRecord } from './uptime.ts'
 
 /** How long a stopping node tries to deliver its last batches, ms. */
 const FAREWELL_MS = 2_000
 
-export interface SleepOptions {
-  home: string
-  maxOfflineMs: number
-  /** Whether the last run stopped cleanly, and the stores are as it left them. */
-  isIntact: boolean
-  warn(text: string): void
-}
-
-/** The closing steps, which run in this order. */
-export interface SleepShutdown {
-  /** Needs the core and the transport. */
-  farewell(): Promise<void>
-  close(): Promise<void>
-}
-
-export async function openSleep(
-  shell: () => SleepDeps,
-  options: SleepOptions
-): Promise<Sleep & SleepShutdown> {
-  const { home, maxOfflineMs, isIntact, warn } = options
-  const table = await openInventoryTable(home, warn)
+export function createSleep(shell: SleepComponents, files: SleepFiles): Sleep {
+  const { table, presenceFile, deferred, maxOfflineMs, isIntact } = files
   const announce = () => {
-    const { capacity, zone, full } = shell().core.placementRecord
-    return { maxOfflineMs, capacity, zone, full, lossDigest: ownLossDigest(shell()) }
+    const { capacity, zone, full } = shell.core.placementRecord
+    return { maxOfflineMs, capacity, zone, full, lossDigest: ownLossDigest(shell) }
   }
-  const copiesOf = (keys: readonly BlockKey[]) => listedCopies(shell(), table, keys)
-  const state: State = {
+  const state: SleepState = {
     shell,
     maxOfflineMs,
-    presenceFile: await openPresenceFile(home, warn),
+    presenceFile,
     table,
     publisher: createPublisher(shell, table, { announce, continuesLog: isIntact }),
-    deferred: await openDeferredClaims(shell, home, { copiesOf, warn }),
+    deferred,
+    deliverDeferred: createDelivery(shell, table, deferred),
     missedTombstones: createMissedTombstones(shell, table),
     shortages: createShortageRepair(shell, table, (slots) =>
       ifActive(() => state.publisher.markChanged(slots))
@@ -74,7 +47,7 @@ export async function openSleep(
     savedMs: 0,
     deliveredMs: 0
   }
-  const uptime = await openUptime(shell, home, warn)
+  const uptime = createUptimeRecord(shell, files.uptime)
   const tickAll = (): void => {
     tick(state)
     if (isActive(state)) uptime.observe(now(state).inContact)
@@ -91,12 +64,8 @@ export async function openSleep(
       if (state.exchange !== undefined) tickAll()
       return uptime.report()
     },
-    deferClaims: state.deferred.defer,
-    async deferTombstones(request) {
-      if (isActive(state)) await state.deferred.deferTombstones(request)
-    },
     start() {
-      if (shell().core.roster === undefined) return // strangers cannot delay repair
+      if (shell.core.roster === undefined) return // strangers cannot delay repair
       state.exchange = startExchange(state)
       state.shortages.serve()
       uptime.serve()
@@ -108,7 +77,7 @@ export async function openSleep(
     },
     onMember({ id, state: memberState }, was) {
       if (state.exchange === undefined) return
-      if (id === shell().id) return publishSoon(state)
+      if (id === shell.id) return publishSoon(state)
       if (isOnline(memberState) === (was !== undefined && isOnline(was)) && memberState !== 'left') return
       if (isOnline(memberState)) state.unsynced.set(id, 0)
       else onOffline(state, id)
@@ -130,40 +99,21 @@ export async function openSleep(
       state.exchange = undefined
       clearTimeout(state.publishTimer)
       await Promise.all([state.presenceFile.save(), uptime.saved()])
-    },
-    close: () => table.close()
+    }
   }
 }
 
-function sleepViews(state: State) {
+function sleepViews(state: SleepState) {
   const { shell, table, maxOfflineMs } = state
   return {
     maxOfflineMs,
-    isActive: () => isActive(state),
     isOftenOff: () => isOftenOff(now(state)),
     presenceOf(id) {
-      const limitMs = id === shell().id ? maxOfflineMs : table.sources().get(id)?.announcement.maxOfflineMs
+      const limitMs = id === shell.id ? maxOfflineMs : table.sources().get(id)?.announcement.maxOfflineMs
       if (!limitMs) return undefined
       const presence = now(state)
-      const leftMs = shell().core.holders.maySleep.has(id) ? goneInMs(presence, id, limitMs) : 0
+      const leftMs = shell.core.holders.maySleep.has(id) ? goneInMs(presence, id, limitMs) : 0
       return { maxOfflineMs: limitMs, lastSeenAgoMs: lastSeenAgoMs(presence, id), goneInMs: leftMs }
-    },
-    sleepers() {
-      const asleep = [...table.sources().values()].filter(({ origin }) =>
-        isAsleep(shell().core.holders, origin)
-      )
-      return new Map(asleep.map(({ origin, announcement }) => [origin, announcement.lossDigest]))
-    },
-    unlistedSleepers: () =>
-      sleepingStoringMembers(shell().core.holders).filter(
-        (id) => table.sources().get(id)?.isComplete !== true
-      ),
-    unlistedBlocks: async (keys) =>
-      isActive(state) ? await unlistedBlocks(shell(), table, keys) : new Set(),
-    async sleepingCopies(keys) {
-      if (sleepingStoringMembers(shell().core.holders).length === 0) return new Map()
-      const copies = await listedCopies(shell(), table, keys)
-      return new Map([...copies].filter(([, { asleep }]) => asleep.length > 0))
     },
     async countCopies(without = []) {
       const { exchange } = state
@@ -172,7 +122,7 @@ function sleepViews(state: State) {
         flush: () => flush(state),
         pull: (peer: PeerId) => exchange.pull(peer, { isCounting: true })
       }
-      return await countCopies(shell(), table, ports, without).catch((error: unknown) => {
+      return await countCopies(shell, table, ports, without).catch((error: unknown) => {
         report(state, 'could not count the copies on sleeping nodes', error)
         return undefined
       })

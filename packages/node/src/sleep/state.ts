@@ -2,32 +2,33 @@
 import { CairnError, type PeerId } from '@cairn/core'
 import { advance, type Presence } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
-import type { LossTokenDeps } from '../health/loss-token.ts'
 import { onlineNodes } from '../shell/queries.ts'
-import type { Shell } from '../shell/shell.ts'
-import type { DeferredClaims, DeferredClaimsDeps } from './deferred-claims.ts'
-import type { Exchange, ExchangeDeps } from './exchange.ts'
+import type { Runtime } from '../shell/runtime.ts'
+import type { Sleepers } from '../shell/sleep.ts'
+import type { Reads, Siblings, Uploads } from '../shell/subsystems.ts'
+import type { DeferredClaims } from './deferred-claims.ts'
+import type { Exchange } from './exchange.ts'
 import type { InventoryTable } from './inventory-table.ts'
-import type { MissedTombstones, MissedTombstonesDeps } from './missed-tombstones.ts'
+import type { MissedTombstones } from './missed-tombstones.ts'
 import type { PresenceFile } from './presence-file.ts'
-import type { Publisher, PublisherDeps } from './publisher.ts'
-import type { ShortageRepair, ShortageRepairDeps } from './shortage-repair.ts'
+import type { Publisher } from './publisher.ts'
+import type { ShortageRepair } from './shortage-repair.ts'
 
-export type SleepDeps = ExchangeDeps &
-  PublisherDeps &
-  DeferredClaimsDeps &
-  MissedTombstonesDeps &
-  ShortageRepairDeps &
-  LossTokenDeps &
-  Pick<Shell, 'home' | 'privateNetwork'>
+export interface SleepComponents extends Runtime {
+  readonly siblings: Siblings
+  readonly sleepers: Sleepers
+  readonly uploads: Uploads
+  readonly reads: Reads
+}
 
-export interface State {
-  shell(): SleepDeps
+export interface SleepState {
+  readonly shell: SleepComponents
   readonly maxOfflineMs: number
   readonly presenceFile: PresenceFile
   readonly table: InventoryTable
   readonly publisher: Publisher
   readonly deferred: DeferredClaims
+  deliverDeferred(): Promise<void>
   readonly missedTombstones: MissedTombstones
   readonly shortages: ShortageRepair
   /** Set while the node runs. */
@@ -45,30 +46,30 @@ export interface State {
   deliveredMs: number
 }
 
-export function now({ presenceFile: { presence } }: State): Presence {
+export function now({ presenceFile: { presence } }: SleepState): Presence {
   advance(presence, Date.now())
   return presence
 }
 
 /** A node that has withdrawn its announcement is active until it has published that. */
-export function isActive({ maxOfflineMs, table }: State): boolean {
+export function isActive({ maxOfflineMs, table }: Pick<SleepState, 'maxOfflineMs' | 'table'>): boolean {
   return (
     maxOfflineMs > 0 ||
     [...table.sources().values()].some(({ announcement }) => announcement.maxOfflineMs > 0)
   )
 }
 
-export function onlinePeers({ shell }: State): PeerId[] {
-  return onlineNodes(shell()).filter((id) => id !== shell().id)
+export function onlinePeers({ shell }: SleepState): PeerId[] {
+  return onlineNodes(shell).filter((id) => id !== shell.id)
 }
 
-export function isMember({ shell }: State, id: PeerId): boolean {
-  const { core, privateNetwork } = shell()
+export function isMember({ shell }: SleepState, id: PeerId): boolean {
+  const { core, privateNetwork } = shell
   return core.roster?.removed.has(id) === false && privateNetwork?.gatekeeper.admits(id) !== false
 }
 
 /** A peer that is out of reach is tried again at the next tick. */
-export function report({ shell, exchange }: State, what: string, error: unknown): void {
+export function report({ shell, exchange }: SleepState, what: string, error: unknown): void {
   if (exchange !== undefined && !CairnError.is(error, 'UNREACHABLE'))
-    shell().log('warn', `${what}: ${asCairnError(error).message}`)
+    shell.log('warn', `${what}: ${asCairnError(error).message}`)
 }

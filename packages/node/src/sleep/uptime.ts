@@ -54,33 +54,40 @@ export interface UptimeRecord {
   saved(): Promise<void>
 }
 
-export async function openUptime(
-  shell: () => QueryDeps,
-  home: string,
-  warn: (text: string) => void
-): Promise<UptimeRecord> {
+export interface UptimeFile {
+  readonly path: string
+  readonly saved: UptimeTable | undefined
+}
+
+export async function openUptimeFile(home: string, warn: (text: string) => void): Promise<UptimeFile> {
   const path = join(home, 'uptime.json')
-  const uptime = createUptime(await read(path, warn))
+  return { path, saved: await read(path, warn) }
+}
+
+export function createUptimeRecord(shell: QueryDeps, { path, saved }: UptimeFile): UptimeRecord {
+  const uptime = createUptime(saved)
   const serial = serialQueue()
   const write = () => writeAtomically(path, `${JSON.stringify({ version: VERSION, ...uptime.table })}\n`)
   let resumedMs = 0
   return {
-    serve: () => serveQuery(shell(), UPTIME, () => uptime.table),
+    serve: () => serveQuery(shell, UPTIME, () => uptime.table),
     observe(inContact) {
-      const [{ id: self, core }, wallMs] = [shell(), Date.now()]
+      const [{ id: self, core }, wallMs] = [shell, Date.now()]
       if (Math.abs(wallMs - (uptime.observedMs ?? 0)) > SETTLING_MS) resumedMs = wallMs
       // A node of an older release is online without being in contact.
-      const online = new Set(wallMs - resumedMs > SETTLING_MS ? onlineNodes(shell()) : inContact)
+      const online = new Set(wallMs - resumedMs > SETTLING_MS ? onlineNodes(shell) : inContact)
       online.delete(self)
       const members = [...(core.roster?.nodes.keys() ?? [])].filter((id) => id !== self)
       // A server is often alone at night. A laptop that is alone is more likely to be without a connection.
-      const isWatching = online.size > 0 || connectivityOf(shell()).type === 'direct'
+      const isWatching = online.size > 0 || connectivityOf(shell).type === 'direct'
       if (!observeUptime(uptime, { wallMs, self, members, online, isWatching })) return
-      serial(write).catch((error: unknown) => warn(`could not save ${path}: ${asCairnError(error).message}`))
+      serial(write).catch((error: unknown) =>
+        shell.log('warn', `could not save ${path}: ${asCairnError(error).message}`)
+      )
     },
     async report() {
-      const peers = onlineNodes(shell()).filter((id) => id !== shell().id && uptime.table.rows.length > 0)
-      const { answers } = await queryNodes(shell(), UPTIME, {}, peers.slice(0, SLEEP_NODES_MAX))
+      const peers = onlineNodes(shell).filter((id) => id !== shell.id && uptime.table.rows.length > 0)
+      const { answers } = await queryNodes(shell, UPTIME, {}, peers.slice(0, SLEEP_NODES_MAX))
       const { lastHour, rows } = mergeUptimes(uptime.table, [...answers.values()])
       return { startMs: Math.max(0, lastHour + 1 - UPTIME_HOURS) * UPTIME_STEP_MS, nodes: rows }
     },

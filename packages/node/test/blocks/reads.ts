@@ -197,7 +197,7 @@ reads(
         }
       }
     } as unknown as Shell
-    const fetching = createReads(() => shell)
+    const fetching = createReads(shell)
     fetching.fetch({ type: 'fetch-blocks', transfer: 1, from: id, keys, purpose: 'repair', yields: true })
     await until(() => reported.some(({ type }) => type === 'fetch-finished'), 'the transfer ends')
     fetching.close(new CairnError('UNREACHABLE', 'done'))

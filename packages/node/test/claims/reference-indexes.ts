@@ -44,7 +44,7 @@ async function openHome(use: Use) {
     const full = new CairnError('FULL', 'no space left on device')
     return { ...table, write: (rows) => (disk.isFull ? Promise.reject(full) : table.write(rows)) }
   }
-  const open = () => openReferenceIndexes(() => shell, path, { limits: LIMITS, openTable })
+  const open = () => openReferenceIndexes(shell, path, { limits: LIMITS, openTable })
   let indexes = open()
   use({ [Symbol.asyncDispose]: () => indexes.close() })
   return {

@@ -70,10 +70,8 @@ function shellOf(
 }
 
 function writerOf(shell: Shell, home: string) {
-  return createTombstoneWriter(
-    () => shell,
-    openReferenceIndexes(() => shell, home),
-    () => assert.unreachable('the collector has miscounted')
+  return createTombstoneWriter(shell, openReferenceIndexes(shell, home), () =>
+    assert.unreachable('the collector has miscounted')
   )
 }
 

@@ -132,7 +132,7 @@ fsck(
       await putName(a, 'photos')
       await putName(a, 'removed')
       await a.refs.set('removed', { root: undefined }, ownerOf(a))
-      await eventually(() => waiting.size > 0, 'a collector waits for a mark')
+      await eventually(async () => waiting.size > 0, 'a collector waits for a mark')
       await writeClaims(b, 'photos', blocksOf(1), true)
       assert.equal(problemsOf(await completeFsck(a)), { missing: 0, unclaimed: 0, leaked: 1 })
       await [...waiting][0]?.leave()

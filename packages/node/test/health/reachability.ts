@@ -3,7 +3,7 @@ import { encode, list, optional, struct, text, u16 } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createExternalAddresses } from '../../src/health/reachability.ts'
-import type { PendingRequest } from '../../src/shell/shell.ts'
+import type { PendingRequest } from '../../src/shell/runtime.ts'
 
 const PORT = 4001
 const HOST = '/ip4/203.0.113.7'
@@ -38,7 +38,7 @@ function behindRouter(router: { isGranting: boolean; isForwarding?: boolean }) {
       ask: async () => encode(DIAL_BACK, { host: HOST, reached: router.isForwarding ? [PORT] : [] })
     }
   }
-  const addresses = createExternalAddresses(() => shell as never, true, {
+  const addresses = createExternalAddresses(shell as never, true, {
     async mapPorts(ports) {
       seen.requests++
       router.isForwarding = router.isGranting

@@ -4,7 +4,7 @@ import { CairnError, type RefAction, type RefEntry } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { finalRecords } from '../../src/names/final-records.ts'
-import type { State } from '../../src/names/ref-state.ts'
+import type { RefsState } from '../../src/names/ref-state.ts'
 
 const ID = 'photos'
 const VOTERS = ['a', 'b', 'c']
@@ -24,7 +24,7 @@ function entryOf(recordHash: string, votes: readonly string[]): RefEntry {
 
 /** The hash of the final record on a node that knows `local`, and whose quorum reads return `latest`. */
 async function finalHash(local: RefEntry, latest: RefEntry | undefined): Promise<string | undefined> {
-  const waiting: State['waiting'] = new Map()
+  const waiting: RefsState['waiting'] = new Map()
   const shell = {
     core: { refs: { table: { stored: new Map([[ID, { entry: local }]]) } } },
     crypto: { sha256: (bytes: Uint8Array) => hash('sha256', bytes, 'buffer') },
@@ -36,7 +36,7 @@ async function finalHash(local: RefEntry, latest: RefEntry | undefined): Promise
       else request?.resolve({ entry, quorum: true, begun: [] } as unknown as RefAction)
     }
   }
-  const state = { shell: () => shell, waiting, nextRequest: 1 } as unknown as State
+  const state = { shell, waiting, nextRequest: 1 } as unknown as RefsState
   return (await finalRecords(state, ID))?.best.hash
 }
 

@@ -17,10 +17,10 @@ function nodeWithUnknownSibling() {
     set: async (_name: string, _request: object, by?: { id: PeerId }) => seen.signers.push(by?.id)
   }
   const siblings = {
-    signers: () => (seen.searches > 0 ? [{ id: SIBLING }] : []),
-    searchUnlessRecent: async () => seen.searches++
+    signers: () => (seen.searches > 0 ? [{ id: SIBLING }] : [])
   }
-  const shell = { id: SELF, network: { personal: true }, refs }
+  const siblingSearch = { searchUnlessRecent: async () => seen.searches++ }
+  const shell = { id: SELF, network: { personal: true }, refs, siblingSearch }
   return {
     seen,
     names: withSiblingNames(shell as unknown as SiblingNamesDeps, siblings as unknown as Siblings)

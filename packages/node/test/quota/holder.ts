@@ -33,7 +33,7 @@ function holderWith(balances: Balances | undefined, quota = QUOTA): () => Promis
     payers: async () => [],
     recount: async () => {}
   }
-  const { admit } = createHolderQuotas(() => shell as never, {
+  const { admit } = createHolderQuotas(shell as never, {
     accounts: accounts as Accounts,
     known: { version: () => 0 } as never,
     refusal: () => (account, _, charge) => overFairShare(account, quota, charge),

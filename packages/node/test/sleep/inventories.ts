@@ -52,7 +52,7 @@ function publisherOf(table: InventoryTable, stored: ReadonlySet<BlockKey>, conti
     eventsProcessed: async () => undefined,
     summariesDelivered: async () => undefined
   } as unknown as PublisherDeps
-  return createPublisher(() => shell, table, { announce: () => announcement, continuesLog })
+  return createPublisher(shell, table, { announce: () => announcement, continuesLog })
 }
 
 async function passOn(from: InventoryTable, to: InventoryTable, batchesMax = Number.POSITIVE_INFINITY) {

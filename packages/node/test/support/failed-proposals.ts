@@ -10,19 +10,16 @@ import {
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { CairnNode } from '../../src/api/node.ts'
-import { shellOf } from './nodes.ts'
+import { interceptEvents, shellOf } from './nodes.ts'
 
 /** Fails the node's matching proposals before any voter sees them, until the result is called. */
 export function failProposals(node: CairnNode, matches: (record: RefRecord) => boolean): () => void {
-  const shell = shellOf(node)
-  const { dispatch } = shell
-  const failing: typeof dispatch = (event) => {
-    if (event.type !== 'ref-propose' || !matches(event.record)) return dispatch(event)
+  return interceptEvents(node, (event) => {
+    if (event.type !== 'ref-propose' || !matches(event.record)) return false
     const outcome = { type: 'failed', reason: 'the test fails this proposal' } as const
-    shell.refs.perform({ type: 'ref-updated', request: event.request, outcome })
-  }
-  Object.assign(shell, { dispatch: failing })
-  return () => void Object.assign(shell, { dispatch })
+    shellOf(node).refs.perform({ type: 'ref-updated', request: event.request, outcome })
+    return true
+  })
 }
 
 /** The distinct factors of a tree's blocks, by the latest claims on any node, sorted. 0 is unclaimed. */

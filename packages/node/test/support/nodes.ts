@@ -1,9 +1,11 @@
 /** In-process nodes on loopback, with temporary data directories. */
+
 import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Block, cidOf, keyOf } from '@cairn/blocks'
+import type { CoreEvent } from '@cairn/core'
 import { type BlockStat, openStore } from '@cairn/store'
 import type { CairnNode, NodeEvent } from '../../src/api/node.ts'
 import type { NodeOptions } from '../../src/api/options.ts'
@@ -46,13 +48,22 @@ export interface Nodes extends AsyncDisposable {
   stopAll(): Promise<void>
 }
 
-const shells = new WeakMap<CairnNode, () => Shell>()
+const shells = new WeakMap<CairnNode, Shell>()
+
+/** The functions that take an event away from a node's core by returning true. */
+const interceptors = new WeakMap<CairnNode, Set<(event: CoreEvent) => boolean>>()
+
+/** Intercepts the events of a node's subsystems, until the result is called. */
+export function interceptEvents(node: CairnNode, intercept: (event: CoreEvent) => boolean): () => void {
+  interceptors.get(node)?.add(intercept)
+  return () => void interceptors.get(node)?.delete(intercept)
+}
 
 /** The internals of a node that `openNodes` started. */
 export function shellOf(node: CairnNode): Shell {
   const shell = shells.get(node)
   if (shell === undefined) throw new RangeError('openNodes did not start this node')
-  return shell()
+  return shell
 }
 
 /** The names of the journals of a node's uploads, with or without a file. */
@@ -80,7 +91,8 @@ export async function openNodes(
   const at = (i: number) => nodes[i] as CairnNode
   const start = async (i: number, options: Partial<NodeOptions>, ways = hooks): Promise<CairnNode> => {
     const { config, ...rest } = options
-    let shell!: () => Shell
+    let shell!: Shell
+    const intercepting = new Set<(event: CoreEvent) => boolean>()
     const node = await createNodeWith(
       {
         home: home(i),
@@ -91,13 +103,16 @@ export async function openNodes(
       },
       {
         ...ways,
-        serve(honest, running) {
-          shell = running
-          return ways.serve?.(honest, running) ?? honest
+        onRunning(started) {
+          shell = started
+        },
+        wrapDispatch: (dispatch) => (event) => {
+          if (![...intercepting].some((intercept) => intercept(event))) dispatch(event)
         }
       }
     )
     shells.set(node, shell)
+    interceptors.set(node, intercepting)
     nodes[i] = node
     running.add(node)
     void node.closed.then(() => running.delete(node))

@@ -1,0 +1,32 @@
+/** What the inventories say about the copies on sleeping nodes. It needs no other subsystem. */
+import { isAsleep, sleepingStoringMembers } from '@cairn/core/internal'
+import type { Shell } from '../shell/shell.ts'
+import type { Sleepers } from '../shell/sleep.ts'
+import { listedCopies, unlistedBlocks } from './copies.ts'
+import type { SleepFiles } from './sleep-files.ts'
+import { isActive } from './state.ts'
+
+export function createSleepers(shell: Pick<Shell, 'id' | 'core'>, files: SleepFiles): Sleepers {
+  const { table, deferred } = files
+  const { core } = shell
+  return {
+    isActive: () => isActive(files),
+    lossDigests() {
+      const asleep = [...table.sources().values()].filter(({ origin }) => isAsleep(core.holders, origin))
+      return new Map(asleep.map(({ origin, announcement }) => [origin, announcement.lossDigest]))
+    },
+    unlistedSleepers: () =>
+      sleepingStoringMembers(core.holders).filter((id) => table.sources().get(id)?.isComplete !== true),
+    unlistedBlocks: async (keys) => (isActive(files) ? await unlistedBlocks(shell, table, keys) : new Set()),
+    async sleepingCopies(keys) {
+      if (sleepingStoringMembers(core.holders).length === 0) return new Map()
+      const copies = await listedCopies(shell, table, keys)
+      return new Map([...copies].filter(([, { asleep }]) => asleep.length > 0))
+    },
+    deferClaims: deferred.defer,
+    async deferTombstones(request) {
+      if (isActive(files))
+        await deferred.deferTombstones(request, await listedCopies(shell, table, request.keys))
+    }
+  }
+}
