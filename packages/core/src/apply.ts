@@ -22,6 +22,7 @@ import { relayTo } from './membership/routes.ts'
 import { step as membershipStep } from './membership/swim.ts'
 import { mirrorsOf, recordRead } from './mirrors/discovery.ts'
 import { onMirrorEvent, recheckMirrors } from './mirrors/mirrors.ts'
+import { isPeerOnline } from './placement/holders.ts'
 import { partitionOf } from './placement/partition.ts'
 import { receive } from './receive.ts'
 import { onRefEvent } from './refs/refs.ts'
@@ -208,9 +209,7 @@ function onWant(
   onServed(core, nowMs)
   if (ref !== undefined) recordRead(core.mirrorDirectory, ref, keys.length, nowMs)
   const advertised = ref === undefined ? [] : mirrorsOf(core.mirrorDirectory, ref, nowMs)
-  const online = advertised.filter(
-    (peer) => peer !== core.self && core.holders.standing.get(peer)?.online === true
-  )
+  const online = advertised.filter((peer) => peer !== core.self && isPeerOnline(core.holders, peer))
   for (const key of keys) {
     const request = { key, replicas, forwarder, purpose: 'read', notBeforeMs: nowMs } as const
     want(core.fetches, request, nowMs)

@@ -64,6 +64,7 @@ export type { RouteFailures } from './membership/state.ts'
 export {
   isAsleep,
   isFullEverywhere,
+  isPeerOnline,
   onlineStoringMembers,
   onlyCounted,
   reachableHolders,

@@ -14,7 +14,7 @@ import type { Listed } from './anti-entropy/messages.ts'
 import type { Reconciler } from './anti-entropy/state.ts'
 import { type BlockKey, type PeerId, slotOf } from './base/block.ts'
 import { DATA_LIMITS as LIMITS } from './base/limits.ts'
-import { type Holders, mayFetch } from './placement/holders.ts'
+import { type Holders, isPeerOnline, mayFetch } from './placement/holders.ts'
 import type { Shortage } from './sleep/shortages.ts'
 import {
   cancelQueuedRepairs,
@@ -128,6 +128,7 @@ function isBacklog({ wants, throttle }: Fetches, { entries }: Missing, nowMs: nu
 }
 
 /** Whether a holder of the slot is dead. A missing block is then unlikely to be a write still in flight. */
-function isUrgent({ placement, standing, maySleep }: Holders, slot: number, replicas: number): boolean {
-  return placement.order(slot, replicas).some((id) => !standing.get(id)?.online && !maySleep.has(id))
+function isUrgent(holders: Holders, slot: number, replicas: number): boolean {
+  const { placement, maySleep } = holders
+  return placement.order(slot, replicas).some((id) => !isPeerOnline(holders, id) && !maySleep.has(id))
 }

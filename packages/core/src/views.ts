@@ -15,7 +15,7 @@ import type { KeptMember } from './membership/state.ts'
 import { members } from './membership/swim.ts'
 import { isWorthMirroring } from './mirrors/discovery.ts'
 import type { MirrorContext } from './mirrors/mirrors.ts'
-import { onlineMembers } from './placement/holders.ts'
+import { isPeerOnline, onlineMembers } from './placement/holders.ts'
 import { eligibilityFor } from './refs/eligibility.ts'
 import { hasFeature } from './refs/features.ts'
 import { restoreDowntime, withDowntime } from './refs/friends.ts'
@@ -55,7 +55,7 @@ export function logView(core: Core, owner: PeerId, nowMs: () => number): LogView
   const { refs } = core
   const { table } = refs
   const idOf = (name: string) => refId({ owner, name }, table.crypto.sha256)
-  const isUp = (peer: PeerId) => core.holders.standing.get(peer)?.online === true
+  const isUp = (peer: PeerId) => isPeerOnline(core.holders, peer)
   // A leaving node has resigned before its votes move.
   const mayJoin = (peer: PeerId) =>
     isUp(peer) && refs.roster?.nodes.has(peer) === true && core.holders.standing.get(peer)?.full !== true
@@ -206,7 +206,7 @@ export function seatHere({ rounds, self, steppedMs, stalledMs }: Core): SeatPros
 /** Whether most seated nodes are online as seen from here, so that they see this node and renew its lease. */
 export function isLeaseRenewed({ rounds, holders, self }: Core): boolean {
   const seated = [...(rounds?.seats.seated.keys() ?? [])]
-  return 2 * seated.filter((id) => id === self || holders.standing.get(id)?.online).length > seated.length
+  return 2 * seated.filter((id) => id === self || isPeerOnline(holders, id)).length > seated.length
 }
 
 /** Adds the seats to the persisted member list, so that a network survives a complete shutdown. */

@@ -2,7 +2,7 @@
 import type { PeerId } from '../base/block.ts'
 import { type Member, offersSpace } from '../membership/member.ts'
 import type { Membership } from '../membership/state.ts'
-import type { Holders } from '../placement/holders.ts'
+import { type Holders, isPeerOnline } from '../placement/holders.ts'
 import { weightOf } from '../placement/rendezvous.ts'
 import { allowSleep, endSleep, type SleepingMember } from '../placement/sleepers.ts'
 import { directoryPhase } from '../refs/directory.ts'
@@ -43,8 +43,8 @@ export function restrictRoster(
   }
 }
 
-export function forgetOffline(roster: NodeRoster, { standing }: Holders, ids: readonly PeerId[]): void {
-  for (const id of ids) if (standing.get(id)?.online !== true) removeFromRoster(roster, id)
+export function forgetOffline(roster: NodeRoster, holders: Holders, ids: readonly PeerId[]): void {
+  for (const id of ids) if (!isPeerOnline(holders, id)) removeFromRoster(roster, id)
 }
 
 /** Lets these members sleep. One that this node has never met joins its roster. */

@@ -10,7 +10,7 @@ import type { DataConfig } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { FingerprintScheme, SlotSummary } from '../claims/fingerprint.ts'
-import { actingHolders, type Holders, onlineMembers } from '../placement/holders.ts'
+import { actingHolders, type Holders, isPeerOnline, onlineMembers } from '../placement/holders.ts'
 import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
 import { recordFullCoverage } from './coverage.ts'
 import { offerTo, onOffer, onSettled, recordSurplus, resetHandoff, scheduleOffer } from './handoff.ts'
@@ -265,7 +265,7 @@ function partnersOf(state: Reconciler, holders: Holders): Peer[] {
   if (online.length <= LIMITS.compareAll) {
     return online.filter((id) => id !== state.self).map((id) => peerOf(state, id))
   }
-  return [...state.peers.values()].filter(({ id, shares }) => shares && holders.standing.get(id)?.online)
+  return [...state.peers.values()].filter(({ id, shares }) => shares && isPeerOnline(holders, id))
 }
 
 function beginRound(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): CompareAction[] {

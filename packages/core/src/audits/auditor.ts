@@ -17,7 +17,13 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { pick, type Random, shuffle } from '../base/random.ts'
 import { createTokens } from '../base/store-requests.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
-import { actingHolders, type Holders, isDistrusted, onlineMembers } from '../placement/holders.ts'
+import {
+  actingHolders,
+  type Holders,
+  isDistrusted,
+  isPeerOnline,
+  onlineMembers
+} from '../placement/holders.ts'
 import { coHolders, convict, type Faults, onPossessionStatement, type View } from './faults.ts'
 import type { AuditAction, AuditMessageOf, Proven } from './messages.ts'
 import type { AuditOptions } from './prover.ts'
@@ -173,7 +179,7 @@ function beginAudit(
     }
     const peer = audits.queue.pop()
     if (peer === undefined) return []
-    const isAuditable = holders.standing.get(peer)?.online === true && !isDistrusted(holders, peer)
+    const isAuditable = isPeerOnline(holders, peer) && !isDistrusted(holders, peer)
     const partitions = isAuditable ? sample(audits, summaries, { peer, holders }) : []
     if (partitions.length > 0) return startSampling(audits, peer, partitions, nowMs)
   }

@@ -21,7 +21,7 @@ import type { Claimed, ClaimSyncMessage } from '../anti-entropy/messages.ts'
 import { forgetMergedClaims } from '../anti-entropy/reconciler.ts'
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
-import { reachableHolders } from '../placement/holders.ts'
+import { isPeerOnline, reachableHolders } from '../placement/holders.ts'
 import { type Attendance, type Attended, recordReportedAttendance } from './attendance.ts'
 import {
   type CollectAction,
@@ -126,8 +126,7 @@ export function gcTick(
 ): GcAction[] {
   const { holders, reconciler } = deps
   // A leaving member merges claims only after a stall: each changes a block that it must hand over again.
-  const acceptsClaims =
-    holders.standing.get(reconciler.self)?.online === true || nowMs < reconciler.refreshUntilMs
+  const acceptsClaims = isPeerOnline(holders, reconciler.self) || nowMs < reconciler.refreshUntilMs
   return [
     ...surplusTick(state.surplus, deps, nowMs),
     ...(acceptsClaims ? claimSyncTick(state.claiming) : []),

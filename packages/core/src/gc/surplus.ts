@@ -17,7 +17,14 @@ import type { Reconciler } from '../anti-entropy/state.ts'
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { actingHolders, type Holders, mayFetch, onlyCounted, sleepingHolders } from '../placement/holders.ts'
+import {
+  actingHolders,
+  type Holders,
+  isPeerOnline,
+  mayFetch,
+  onlyCounted,
+  sleepingHolders
+} from '../placement/holders.ts'
 import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
 import { type Fetches, want } from '../transfer/fetch.ts'
 import type { Writes } from '../transfer/write.ts'
@@ -98,7 +105,7 @@ export function surplusTick(state: Surplus, deps: GcContext, nowMs: number): Sur
   state.nextRoundMs = nowMs + config.releaseIntervalMs
   record(state, reconciler, nowMs)
   const isAtWork = state.gathering !== undefined || releases.copies.size > 0
-  if (isAtWork || !holders.standing.get(releases.self)?.online) return []
+  if (isAtWork || !isPeerOnline(holders, releases.self)) return []
   const partitions = readyPartitions(state, deps, nowMs)
   if (partitions.length === 0) {
     // Replicas that only await confirmation are rechecked soon; those in retention, less often.
@@ -241,7 +248,7 @@ export function onReleaseMessage(
   const { releases } = state
   if (message.type === 'promise') return onPromise(releases, from, message)
   // A leaving member's replicas will disappear, so it promises nothing.
-  if (!holders.standing.get(releases.self)?.online) return []
+  if (!isPeerOnline(holders, releases.self)) return []
   return onRelease(releases, from, message, ({ key, replicas }) => {
     const order = holders.placement.order(slotOf(key), replicas + LIMITS.standIns)
     const [own, other] = [order.indexOf(releases.self), order.indexOf(from)]
@@ -258,7 +265,7 @@ export function onCopiesVerified(
   nowMs: number
 ): (SurplusAction | ClaimSyncAction)[] {
   const { releases } = state
-  if (!holders.standing.get(releases.self)?.online) {
+  if (!isPeerOnline(holders, releases.self)) {
     releases.checks.delete(verified.token)
     return []
   }

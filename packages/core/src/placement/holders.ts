@@ -233,6 +233,11 @@ export function distrust(holders: Holders, id: PeerId, value: boolean): void {
   changed(holders)
 }
 
+/** A suspected member counts as online. One that is leaving or unknown does not. */
+export function isPeerOnline({ standing }: Pick<Holders, 'standing'>, id: PeerId): boolean {
+  return standing.get(id)?.online === true
+}
+
 export function isDistrusted({ distrusted }: Holders, id: PeerId): boolean {
   return distrusted.has(id)
 }
@@ -389,9 +394,10 @@ export function writeOrder(holders: Holders, slot: number, n: number): PeerId[] 
 }
 
 /** The full members after the first N. They may have stood in before they filled up. */
-export function fullStandIns({ placement, standing }: Holders, slot: number, n: number): PeerId[] {
+export function fullStandIns(holders: Holders, slot: number, n: number): PeerId[] {
+  const { placement, standing } = holders
   if (placement.size <= n) return []
-  const isFull = (id: PeerId) => standing.get(id)?.online === true && standing.get(id)?.full === true
+  const isFull = (id: PeerId) => isPeerOnline(holders, id) && standing.get(id)?.full === true
   return placement
     .order(slot, n + LIMITS.standIns)
     .slice(n)
@@ -415,10 +421,10 @@ export function isFullEverywhere(holders: Holders): boolean {
  * last: they have only blocks that they are still handing over.
  */
 export function readOrder(holders: Holders, slot: number): PeerId[] {
-  const { placement, everyone, standing } = holders
+  const { placement, everyone } = holders
   const order = placement.order(slot, LIMITS.readBreadth + sleepingStoringMembers(holders).length)
   if (onlineMembers(holders).length > onlineStoringMembers(holders).length) {
     order.push(...everyone.order(slot, LIMITS.readBreadth).filter((id) => !placement.has(id)))
   }
-  return order.filter((id) => standing.get(id)?.online)
+  return order.filter((id) => isPeerOnline(holders, id))
 }

@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { type Member, offersSpace } from '../membership/member.ts'
-import { addOrUpdate, changed, type Holders, removeMember } from './holders.ts'
+import { addOrUpdate, changed, type Holders, isPeerOnline, removeMember } from './holders.ts'
 import { weightOf } from './rendezvous.ts'
 
 /** A member that may sleep, with the terms that it has announced. */
@@ -12,13 +12,13 @@ export type SleepingMember = Pick<Member, 'id' | 'capacity' | 'zone' | 'full'>
 
 /** Replaces the set of members that may sleep. One that is offline and no longer in it is gone. */
 export function allowSleep(holders: Holders, members: readonly SleepingMember[]): void {
-  const { standing, maySleep } = holders
+  const { maySleep } = holders
   const ids = new Set(members.map(({ id }) => id))
   for (const id of maySleep) if (!ids.has(id)) endSleep(holders, id)
   for (const member of members) {
     const isNew = !maySleep.has(member.id)
     maySleep.add(member.id)
-    if (standing.get(member.id)?.online === true) continue
+    if (isPeerOnline(holders, member.id)) continue
     if (addSleeper(holders, member) || isNew) changed(holders)
   }
 }

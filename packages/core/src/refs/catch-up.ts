@@ -4,7 +4,7 @@
  * Each name then gets a floor (`rules/catch-up.ts`), and copying goes on for those that it still blocks.
  */
 import type { PeerId } from '../base/block.ts'
-import { onlineMembers } from '../placement/holders.ts'
+import { isPeerOnline, onlineMembers } from '../placement/holders.ts'
 import { canVote, hasLostState } from './eligibility.ts'
 import { ABSTAINED, isAbstention, type RefMessage } from './messages.ts'
 import { isRecovery, LOST_FLOOR } from './rules/ballot.ts'
@@ -152,8 +152,7 @@ function renewals(refs: Refs, { holders }: RefContext, { blocked }: CatchUp): Re
     // A new record would restart a lifetime.
     if (record === undefined || ballot.floor === LOST_FLOOR || record.lifetimeMs > 0) continue
     const { owner, name, electorate } = record
-    const isAvailableVoter = (peer: PeerId) =>
-      holders.standing.get(peer)?.online === true && canVote(refs, peer, id)
+    const isAvailableVoter = (peer: PeerId) => isPeerOnline(holders, peer) && canVote(refs, peer, id)
     if ((owner !== gc.shared && owner !== table.self) || !hasMajorities([electorate], isAvailableVoter))
       continue
     blocked.delete(id) // to the end of the queue

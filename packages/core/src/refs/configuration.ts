@@ -6,7 +6,7 @@
  * `electorateOf` instead.
  */
 import type { PeerId } from '../base/block.ts'
-import type { Holders } from '../placement/holders.ts'
+import { type Holders, isPeerOnline } from '../placement/holders.ts'
 import { type NodeRoster, rosterOrder } from './roster.ts'
 import { ELECTORATE_MAX, ELECTORATE_MIN, majorityOf, type RefRecord, refSlot } from './rules/record.ts'
 
@@ -16,8 +16,6 @@ interface View {
   /** Nodes that are catching up. They cannot vote yet, so they displace no voter that can. */
   behind?: readonly PeerId[]
 }
-
-const isOnline = ({ standing }: Holders, peer: PeerId) => standing.get(peer)?.online === true
 
 /**
  * Size of a configuration. It is odd where possible, because an even one needs one more vote and tolerates no
@@ -42,11 +40,11 @@ export function nextConfiguration(
   replicas: number,
   current: readonly PeerId[]
 ): PeerId[] {
-  const offline = current.filter((peer) => !isOnline(holders, peer) && !roster.removed.has(peer))
+  const offline = current.filter((peer) => !isPeerOnline(holders, peer) && !roster.removed.has(peer))
   const order = rosterOrder(roster, refSlot(id))
   const isLastChoice = (peer: PeerId) => behind.includes(peer) && !current.includes(peer)
   const online = order
-    .filter((peer) => isOnline(holders, peer))
+    .filter((peer) => isPeerOnline(holders, peer))
     .sort((a, b) => Number(isLastChoice(a)) - Number(isLastChoice(b)))
   const remaining = offline.length + current.filter((peer) => online.includes(peer)).length
   const voters = [...online, ...offline].slice(0, voterCount(replicas, Math.max(online.length, remaining)))
@@ -61,7 +59,8 @@ export function needsReconfiguration(
   { id, electorate }: Pick<RefRecord, 'id' | 'electorate'>,
   replicas: number
 ): boolean {
-  const online = (voters: readonly PeerId[]) => voters.filter((peer) => isOnline(view.holders, peer)).length
+  const online = (voters: readonly PeerId[]) =>
+    voters.filter((peer) => isPeerOnline(view.holders, peer)).length
   const onlineNow = online(electorate)
   if (onlineNow === electorate.length && onlineNow >= voterCount(replicas, view.roster.nodes.size))
     return false

@@ -4,6 +4,7 @@
  * is final once a majority of one group has voted for no such settlement.
  */
 import type { PeerId } from '../base/block.ts'
+import { isPeerOnline } from '../placement/holders.ts'
 import type { RefMessage } from './messages.ts'
 import { writeEntry } from './rules/entry.ts'
 import { hasFastPath, isFinal, isUnanimous, supersedes } from './rules/finality.ts'
@@ -64,7 +65,7 @@ export function confirm(
 
 const groupsOf = ({ record }: Update) => [...record.voters, record.electorate]
 const witnessesOf = (update: Update): PeerId[] => [...new Set(groupsOf(update).flat())]
-const isOnline = ({ holders }: RefContext, peer: PeerId) => holders.standing.get(peer)?.online === true
+const isOnline = ({ holders }: RefContext, peer: PeerId) => isPeerOnline(holders, peer)
 
 /** A settlement that supersedes the record needs a majority of each of these groups. */
 function hasMajority(update: Update, isCounted: (peer: PeerId) => boolean): boolean {

@@ -3,7 +3,7 @@
  * that changes the registrars gets a successor only after the new ones have adopted all names.
  */
 import type { PeerId } from '../base/block.ts'
-import type { Holders } from '../placement/holders.ts'
+import { type Holders, isPeerOnline } from '../placement/holders.ts'
 import { advanceAdoption, isAdopted } from './adoption.ts'
 import { needsReconfiguration, nextConfiguration } from './configuration.ts'
 import type { DirectoryMessage } from './directory-messages.ts'
@@ -30,10 +30,7 @@ const STAGGER_MS = 2_000
 /** Longest backoff between one node's attempts, ms. */
 const ATTEMPT_MAX_MS = 30_000
 
-const isOnline =
-  ({ standing }: Holders) =>
-  (peer: PeerId) =>
-    standing.get(peer)?.online === true
+const isOnline = (holders: Holders) => (peer: PeerId) => isPeerOnline(holders, peer)
 
 const rosterOf = ({ roster = createNodeRoster() }: Refs): NodeRoster => roster
 

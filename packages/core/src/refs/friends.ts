@@ -7,7 +7,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import type { KeptMember } from '../membership/state.ts'
-import { type Holders, isAsleep, onlineMembers } from '../placement/holders.ts'
+import { type Holders, isAsleep, isPeerOnline, onlineMembers } from '../placement/holders.ts'
 import { type NodeRoster, rosterOrder } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
 import { ELECTORATE_MIN, hasPinMark, type RefRecord, refSlot } from './rules/record.ts'
@@ -46,8 +46,6 @@ export function friendsView(
   return friends && { friends, table, holders }
 }
 
-const isOnline = ({ standing }: Holders, peer: PeerId) => standing.get(peer)?.online === true
-
 /** Adds an interval to the downtime of the offline nodes. A node that is alone may be cut off itself. */
 export function recordDowntime({ friends, holders }: FriendsView, intervalMs: number): void {
   if (onlineMembers(holders).length < 2) return
@@ -55,7 +53,7 @@ export function recordDowntime({ friends, holders }: FriendsView, intervalMs: nu
   const decay = 0.5 ** (intervalMs / DOWNTIME_HALVING_MS)
   for (const peer of downtimeMs.keys()) if (!roster.nodes.has(peer)) downtimeMs.delete(peer)
   for (const peer of roster.nodes.keys())
-    downtimeMs.set(peer, decay * (downtimeMs.get(peer) ?? 0) + (isOnline(holders, peer) ? 0 : intervalMs))
+    downtimeMs.set(peer, decay * (downtimeMs.get(peer) ?? 0) + (isPeerOnline(holders, peer) ? 0 : intervalMs))
 }
 
 /** The members to store for the next run, with their downtime. */
@@ -123,7 +121,7 @@ export function friendsConfiguration(
   const present = others.filter((peer) => holders.standing.has(peer))
   const servers = serversOf(view)
   const server = present.filter((peer) => servers.includes(peer)).slice(0, 1)
-  const isUp = (peer: PeerId) => isOnline(holders, peer)
+  const isUp = (peer: PeerId) => isPeerOnline(holders, peer)
   const isSibling = (peer: PeerId) => peer === owner || isOwnKey(table, peer)
   // Two machines that take turns with a name both keep their votes. An offline sibling that has never voted
   // beside this node may be the lost machine that it replaces.
@@ -149,18 +147,18 @@ export function needsFriendsConfiguration(
 ): boolean {
   const { table, holders } = view
   const { electorate, lifetimeMs, metadata } = record
-  if (!hasMajorities([electorate], (peer) => isOnline(holders, peer))) return false
+  if (!hasMajorities([electorate], (peer) => isPeerOnline(holders, peer))) return false
   const next = friendsConfiguration(view, record, electorate)
   // No ref is reconfigured for a sleeper, and none of the thousands of pins for a mere restart.
   const counts = (peer: PeerId) =>
-    hasPinMark(metadata) ? holders.standing.has(peer) : isOnline(holders, peer) || isAsleep(holders, peer)
+    hasPinMark(metadata) ? holders.standing.has(peer) : isPeerOnline(holders, peer) || isAsleep(holders, peer)
   if (next.filter(counts).length > electorate.filter(counts).length) return true
   // A reconfiguration restarts a lifetime.
   if (lifetimeMs > 0) return false
   const servers = serversOf(view)
   const gainsServer =
     !electorate.some((peer) => servers.includes(peer)) &&
-    next.some((peer) => servers.includes(peer) && isOnline(holders, peer))
+    next.some((peer) => servers.includes(peer) && isPeerOnline(holders, peer))
   const hasOtherSize = next.length === ELECTORATE_MIN && electorate.length !== ELECTORATE_MIN
   return hasOtherSize || gainsServer || (next.includes(table.self) && !electorate.includes(table.self))
 }

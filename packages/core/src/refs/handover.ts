@@ -5,7 +5,7 @@
  * may do the same, so this needs no key and no new rule of safety.
  */
 import type { PeerId } from '../base/block.ts'
-import type { Holders } from '../placement/holders.ts'
+import { type Holders, isPeerOnline } from '../placement/holders.ts'
 import { hasMajorities } from './rules/directory.ts'
 import type { RefEntry } from './rules/entry.ts'
 import { isInline } from './rules/inline.ts'
@@ -21,6 +21,6 @@ export function pendingHandover({ best, rivals }: RefEntry, self: PeerId): RefRe
   return record.electorate.some((peer) => !best.record.electorate.includes(peer)) ? record : undefined
 }
 
-export function canFinishHandover({ voters }: RefRecord, { standing }: Holders): boolean {
-  return hasMajorities(voters, (peer) => standing.get(peer)?.online === true)
+export function canFinishHandover({ voters }: RefRecord, holders: Holders): boolean {
+  return hasMajorities(voters, (peer) => isPeerOnline(holders, peer))
 }

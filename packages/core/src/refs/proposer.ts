@@ -4,6 +4,7 @@
  */
 
 import type { PeerId } from '../base/block.ts'
+import { isPeerOnline } from '../placement/holders.ts'
 import { confirm } from './confirmation.ts'
 import type { RefMessage } from './messages.ts'
 import { chainOf } from './rules/draft.ts'
@@ -79,7 +80,7 @@ export function advanceUpdate(refs: Refs, context: LoopbackContext, update: Upda
     const proposal = proposalOf(update)
     for (const to of targets) actions.push(...sendTo(refs, context, to, proposal))
   }
-  const isOnline = (peer: PeerId) => context.holders.standing.get(peer)?.online === true
+  const isOnline = (peer: PeerId) => isPeerOnline(context.holders, peer)
   const voteOutcome =
     refs.updates.get(request) === update ? outcomeOf(update, context.nowMs, isOnline) : undefined
   const { outcome, actions: confirming } = confirm(refs, context, update, voteOutcome)
@@ -163,7 +164,7 @@ function pushToLearners(
   const entry = knownRef(refs.table, id)?.entry
   if (entry === undefined) return []
   const { table } = refs
-  const isOnline = (peer: PeerId) => peer !== table.self && holders.standing.get(peer)?.online === true
+  const isOnline = (peer: PeerId) => peer !== table.self && isPeerOnline(holders, peer)
   const peers = new Set([...onlineLearners(table, holders, id), ...ownerNodes(table, id).filter(isOnline)])
   const to = [...peers].filter((peer) => !except.includes(peer))
   if (to.length === 0) return []

@@ -1,6 +1,6 @@
 /** The size of a name's quorum and how much of it is available, for failing fast and for error messages. */
 import type { PeerId } from '../base/block.ts'
-import type { Holders } from '../placement/holders.ts'
+import { type Holders, isPeerOnline } from '../placement/holders.ts'
 import { isRosterInForce } from './directory.ts'
 import { catchingUp } from './eligibility.ts'
 import { rosterVoters } from './quorum-read.ts'
@@ -15,7 +15,7 @@ import { directoryRecord, knownRef, slotLearners } from './table.ts'
  */
 export function quorumCount(refs: Refs, holders: Holders, id: string): QuorumCount {
   const { best, rivals = [] } = knownRef(refs.table, id)?.entry ?? {}
-  const isOnline = (peer: PeerId) => holders.standing.get(peer)?.online === true
+  const isOnline = (peer: PeerId) => isPeerOnline(holders, peer)
   const undecided = rivals
     .flatMap(({ record }) => record.voters)
     .find((group) => !hasMajorities([group], isOnline))

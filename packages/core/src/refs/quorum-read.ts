@@ -5,7 +5,7 @@
  */
 
 import type { PeerId } from '../base/block.ts'
-import { type Holders, onlineMembers } from '../placement/holders.ts'
+import { type Holders, isPeerOnline, onlineMembers } from '../placement/holders.ts'
 import { latencyScore, raiseLatency, recordLatency } from '../transfer/peer-load.ts'
 import { recordGap, rtoMs } from '../transfer/rto.ts'
 import { firstConfiguration } from './configuration.ts'
@@ -148,7 +148,7 @@ function queryMore(refs: Refs, context: RefContext, pending: QuorumRead): RefAct
   const { holders, nowMs } = context
   const targets = onlineLearners(refs.table, holders, id)
   const regular = regularVoters(refs, holders, pending)
-  targets.push(...regular.filter((peer) => holders.standing.get(peer)?.online === true))
+  targets.push(...regular.filter((peer) => isPeerOnline(holders, peer)))
   if (mustProveAbsence(refs, pending)) {
     const online = new Set(onlineMembers(holders))
     const first = [...firstVoters(refs.table, holders, id), ...(rosterVoters(refs, id) ?? [])]
@@ -274,8 +274,7 @@ export function quorumReadTick(refs: Refs, context: RefContext, pending: QuorumR
   if (countSelf(refs, context, pending)) more.push(...tryFinishRead(refs, context, pending, true))
   if (!refs.reads.has(pending.request)) return more
   if (nowMs >= pending.untilMs) {
-    const isLate = (peer: PeerId) =>
-      !hasAnswered(pending, peer) && holders.standing.get(peer)?.online === true
+    const isLate = (peer: PeerId) => !hasAnswered(pending, peer) && isPeerOnline(holders, peer)
     const isPending =
       pending.own === 'checking' ||
       awaitsVoters(refs, context, pending) ||

@@ -4,6 +4,7 @@
  * So any two such proposals share a group of voters, whatever rosters their writers had.
  */
 import type { PeerId } from '../base/block.ts'
+import { isPeerOnline } from '../placement/holders.ts'
 import type { DirectoryMessage } from './directory-messages.ts'
 import type { NameDirectory, Registration } from './directory-state.ts'
 import { eligibilityFor } from './eligibility.ts'
@@ -115,7 +116,7 @@ export function advanceRegistration(
   if (nowMs < registration.retryAtMs) return []
   const silent = [...new Set(groups.flat())].filter((peer) => !responders.has(peer))
   const mayAnswer = (peer: PeerId): boolean =>
-    holders.standing.get(peer)?.online === true && mayStillWrite(registration, peer, nowMs)
+    isPeerOnline(holders, peer) && mayStillWrite(registration, peer, nowMs)
   const isQuorumPossible = hasMajorities(groups, mayAnswer)
   if (nowMs >= startedMs + (isQuorumPossible ? QUORUM_TIMEOUT_MS : PROPOSE_TIMEOUT_MS)) {
     return end({ type: 'too-few', record, receipts: [], silent })

@@ -7,7 +7,7 @@
 
 import type { PeerId } from '../base/block.ts'
 import { predatesCorrection } from '../base/clock.ts'
-import { type Holders, isAsleep } from '../placement/holders.ts'
+import { type Holders, isAsleep, isPeerOnline } from '../placement/holders.ts'
 import { checkIntervalMs } from '../seats/leases.ts'
 import type { SeatRules } from '../seats/rules.ts'
 import type { KnownRef } from './rules/entry.ts'
@@ -36,7 +36,7 @@ export function siblingRoundMs(rules: SeatRules | undefined): number {
   return Math.min(ROUND_MAX_MS, Math.max(ROUND_MIN_MS, checkIntervalMs({ rules })))
 }
 
-const isOffline = ({ standing }: Holders, peer: PeerId): boolean => standing.get(peer)?.online !== true
+const isOffline = (holders: Holders, peer: PeerId): boolean => !isPeerOnline(holders, peer)
 
 /**
  * Whether this node must claim the blocks of a name. While its owner is online, they are charged to the owner

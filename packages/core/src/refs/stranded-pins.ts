@@ -5,16 +5,22 @@
  *
  * Voters that are merely offline strand nothing: on their side of a partition the pin may have been removed.
  */
+import type { PeerId } from '../base/block.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
 import type { NodeRoster } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
 import { hasPinMark, type RefRecord } from './rules/record.ts'
 
+/** Whether too few of these voters are still among the network's nodes to form a quorum. */
+export function isQuorumGone(voters: RefRecord['voters'], nodes: { has(peer: PeerId): boolean }): boolean {
+  return !hasMajorities(voters, (peer) => nodes.has(peer))
+}
+
 /** A removed pin counts too: without a quorum its removal is never final, and nothing is released. */
 export function isStrandedPin(roster: NodeRoster | undefined, record: RefRecord): boolean {
   const { metadata, electorate } = record
   if (roster === undefined || !hasPinMark(metadata)) return false
-  return !hasMajorities([electorate], (peer) => roster.nodes.has(peer))
+  return isQuorumGone([electorate], roster.nodes)
 }
 
 /**
@@ -24,7 +30,5 @@ export function isStrandedPin(roster: NodeRoster | undefined, record: RefRecord)
 export function isStrandedExpiringPin(holders: Holders, record: RefRecord): boolean {
   const { root, metadata, lifetimeMs, electorate } = record
   if (root === undefined || lifetimeMs === 0 || !hasPinMark(metadata)) return false
-  return (
-    !hasMajorities([electorate], (peer) => holders.standing.has(peer)) && onlineMembers(holders).length > 1
-  )
+  return isQuorumGone([electorate], holders.standing) && onlineMembers(holders).length > 1
 }

@@ -10,7 +10,13 @@ import type { Crypto } from '../base/crypto.ts'
 import { CairnError } from '../base/errors.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { evictOldest } from '../base/lru.ts'
-import { type Holders, onlineMembers, onlyCounted, reachableHolders } from '../placement/holders.ts'
+import {
+  type Holders,
+  isPeerOnline,
+  onlineMembers,
+  onlyCounted,
+  reachableHolders
+} from '../placement/holders.ts'
 import { votersIn } from '../placement/seating.ts'
 import { linkSiblings, nodesOfPerson, type Persons } from '../seats/persons.ts'
 import { type Ballot, newBallot, REF_STATE_VERSION, refStateCodec } from './rules/ballot.ts'
@@ -280,7 +286,7 @@ export function slotLearners(table: RefTable, holders: Holders, id: string): rea
 }
 
 export function onlineSlotLearners(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
-  return slotLearners(table, holders, id).filter((peer) => holders.standing.get(peer)?.online === true)
+  return slotLearners(table, holders, id).filter((peer) => isPeerOnline(holders, peer))
 }
 
 /**
@@ -349,7 +355,7 @@ export function electorateOf(
   const voterCount = voterCountFor(replicas)
   if (holders.everyone.size === 0) return []
   const order = (count: number) => votersIn(holders, refSlot(id), count)
-  const online = (count: number) => order(count).filter((peer) => isAlive(holders, peer))
+  const online = (count: number) => order(count).filter((peer) => isPeerOnline(holders, peer))
   const nearest = online(voterCount + LIMITS.standIns)
   const chosen = (nearest.length < voterCount ? online(holders.everyone.size) : nearest).slice(0, voterCount)
   if (chosen.length === voterCount || chosen.length % 2 === 1) return chosen
@@ -358,7 +364,6 @@ export function electorateOf(
 }
 
 const voterCountFor = (replicas: number) => Math.min(ELECTORATE_MAX, Math.max(ELECTORATE_MIN, replicas))
-const isAlive = ({ standing }: Holders, peer: PeerId) => standing.get(peer)?.online === true
 
 /**
  * Whether `electorateOf` would give more online voters, after a failure or a join. With
@@ -370,7 +375,7 @@ export function mayHaveMoreVoters(
   countsRecentlyOffline: boolean
 ): boolean {
   const remaining = electorate.filter((peer) =>
-    countsRecentlyOffline ? holders.standing.has(peer) : isAlive(holders, peer)
+    countsRecentlyOffline ? holders.standing.has(peer) : isPeerOnline(holders, peer)
   )
   return (
     remaining.length < Math.min(voterCountFor(replicas), onlyCounted(holders, onlineMembers(holders)).length)

@@ -4,12 +4,13 @@
  * was acknowledged by a node that was lost before it announced the commit. So the nodes finish the creation.
  * The pin is then listed, and its owner can remove it.
  */
-import type { Holders } from '../placement/holders.ts'
+import { type Holders, isPeerOnline } from '../placement/holders.ts'
 import type { NodeRoster } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
 import type { RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
 import { hasPinMark, type RefRecord } from './rules/record.ts'
+import { isQuorumGone } from './stranded-pins.ts'
 
 /** The latest proposal that would create this pin, or create it again after a removal. */
 export function unfinishedPin({ best, rivals }: RefEntry): RefRecord | undefined {
@@ -28,14 +29,14 @@ interface NetworkView {
 /** A public network has no roster. There, a voter is gone once placement has replaced it. */
 function areVotersGone({ voters }: RefRecord, { roster, holders }: NetworkView): boolean {
   const nodes = roster?.nodes ?? holders?.standing
-  return nodes !== undefined && !hasMajorities(voters, (peer) => nodes.has(peer))
+  return nodes !== undefined && isQuorumGone(voters, nodes)
 }
 
 /** False while the proposal waits for voters that are merely offline. */
 export function canFinishPin(proposal: RefRecord, view: NetworkView): boolean {
   const hasQuorum = hasMajorities(
     proposal.voters,
-    (peer) => view.holders?.standing.get(peer)?.online === true
+    (peer) => view.holders !== undefined && isPeerOnline(view.holders, peer)
   )
   return hasQuorum || areVotersGone(proposal, view)
 }

@@ -5,7 +5,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { type Runtime, sleep, type Task } from '../base/task.ts'
-import { type Holders, onlineMembers } from '../placement/holders.ts'
+import { type Holders, isPeerOnline, onlineMembers } from '../placement/holders.ts'
 import { catchingUp } from '../refs/eligibility.ts'
 import { hasMajorities } from '../refs/rules/directory.ts'
 import { recordsOf } from '../refs/rules/entry.ts'
@@ -64,7 +64,7 @@ function namesNeeding({ refs, holders }: Node, staying: readonly PeerId[]): Name
   const { self, stored } = refs.table
   // The last node takes the network with it.
   if ([...(refs.roster?.nodes.keys() ?? [])].every((peer) => peer === self)) return []
-  const isOnline = (peer: PeerId) => holders.standing.get(peer)?.online === true
+  const isOnline = (peer: PeerId) => isPeerOnline(holders, peer)
   const isStaying = (peer: PeerId) => peer !== self && isOnline(peer) && staying.includes(peer)
   const isGone = (peer: PeerId) => peer !== self && refs.roster?.removed.has(peer) === true
   return [...stored.values()].flatMap(({ entry }) => {

@@ -5,7 +5,14 @@
  */
 import { hasReachedHeadroom } from '../anti-entropy/headroom.ts'
 import type { PeerId } from '../base/block.ts'
-import { actingHolders, type Holders, isUncounted, isWriteTarget, writeOrder } from '../placement/holders.ts'
+import {
+  actingHolders,
+  type Holders,
+  isPeerOnline,
+  isUncounted,
+  isWriteTarget,
+  writeOrder
+} from '../placement/holders.ts'
 import type { BlockId } from './batch.ts'
 import { blocksOfSlot, type Census, type CensusEntry, type SlotRows } from './census.ts'
 
@@ -38,7 +45,7 @@ function shortCopies({ holders, origins }: ShortageView, entry: CensusEntry) {
     return node !== undefined && holders.standing.has(node) ? { node, replicas } : []
   })
   const nodes = listed.map(({ node }) => node)
-  const online = listed.filter(({ node }) => holders.standing.get(node)?.online)
+  const online = listed.filter(({ node }) => isPeerOnline(holders, node))
   // A sleeper may not know that the factor has changed.
   const replicas = Math.max(0, ...(online.length > 0 ? online : listed).map((copy) => copy.replicas))
   const copies = nodes.filter((node) => !isUncounted(holders, node)).length

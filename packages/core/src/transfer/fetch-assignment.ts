@@ -4,7 +4,7 @@
  */
 import { type PeerId, slotOf } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { type Holders, isWriteTarget, mayFetch, sleepingHolders } from '../placement/holders.ts'
+import { type Holders, isPeerOnline, isWriteTarget, mayFetch, sleepingHolders } from '../placement/holders.ts'
 import { isLineBound, lastProgressMs } from './fetch-progress.ts'
 import { backOff, endRead, endWant, timeOutRead } from './fetch-requests.ts'
 import type { FetchAction, Fetches } from './fetch-state.ts'
@@ -99,7 +99,7 @@ function knownReplicasOf({ config, self }: Fetches, holders: Holders, want: Want
   if (shortage !== undefined && shortage.copies > 1) return shortage.copies
   if (sources.size !== 1) return Math.max(2, sources.size)
   if (sleepingHolders(holders, slotOf(key), replicas).length > 0) return 2
-  const isOnline = (id: PeerId) => id !== self && holders.standing.get(id)?.online === true
+  const isOnline = (id: PeerId) => id !== self && isPeerOnline(holders, id)
   const others = holders.placement.order(slotOf(key), replicas).filter(isOnline).length
   return others <= 1 || nowMs >= sinceMs + config.settleMs + config.compareIdleMs ? 1 : 2
 }

@@ -1,5 +1,6 @@
 /** Wiring of a private network's shared tokens and sign-in codes to a running node. */
 import { bool, KEYS_BUCKET, type PeerId, struct, text } from '@cairn/core'
+import { isPeerOnline } from '@cairn/core/internal'
 import { peersOf } from '../health/peer-list.ts'
 import { sealingSecrets } from '../home/gatekeeper.ts'
 import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
@@ -45,7 +46,7 @@ export function sharedAccessOf(
     secret: () => sealingSecrets(privateNetwork.gatekeeper, secret)[0] as string,
     localVersion() {
       const ref = shell.refs.local({ owner: shell.claimer.id, name: KEYS_BUCKET })
-      const isOnline = (id: PeerId) => shell.core.holders.standing.get(id)?.online
+      const isOnline = (id: PeerId) => isPeerOnline(shell.core.holders, id)
       const voters = ref?.electorate.map(({ peer }) => peer) ?? []
       return voters.includes(shell.id) && voters.every(isOnline) ? `${ref?.root}` : undefined
     },

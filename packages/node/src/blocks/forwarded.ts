@@ -1,6 +1,7 @@
 /** A holder's part in a forwarded write: it fetches the blocks whose claims the writer has sent. */
 import { setMaxListeners } from 'node:events'
 import { CairnError, NOT_WANTED, type PeerId } from '@cairn/core'
+import { isPeerOnline } from '@cairn/core/internal'
 import { blockBuffers } from '@cairn/store'
 import type { OutEntry } from '../channels/frame.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -12,7 +13,7 @@ export async function fetchForwarded(
   { forwarder, bytes }: { forwarder: PeerId; bytes: number },
   gone: AbortSignal
 ): Promise<OutEntry[]> {
-  if (forwarder === id || core.holders.standing.get(forwarder)?.online !== true) return entries
+  if (forwarder === id || !isPeerOnline(core.holders, forwarder)) return entries
   const heads = await during(store.heads(entries.map(({ key }) => key)))
   const abort = new AbortController()
   const stop = (): void => abort.abort(NOT_WANTED)

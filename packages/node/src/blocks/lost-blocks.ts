@@ -4,6 +4,7 @@
  */
 import { keyOf } from '@cairn/blocks'
 import { CairnError, isUnreadable, type PeerId } from '@cairn/core'
+import { isPeerOnline } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import type { Shell } from '../shell/shell.ts'
 import { type ClaimCheckDeps, checkedClaims } from './known-claims.ts'
@@ -67,7 +68,7 @@ export async function isLost(
 
 export function otherNodes({ id, core: { refs, holders } }: Pick<Shell, 'id' | 'core'>): OtherNodes {
   if (refs.roster === undefined) return { online: [], offline: [] }
-  const isOnline = (peer: PeerId) => holders.standing.get(peer)?.online === true
+  const isOnline = (peer: PeerId) => isPeerOnline(holders, peer)
   // A node that is leaving is off the roster, but still has blocks.
   const others = [...new Set([...refs.roster.nodes.keys(), ...[...holders.standing.keys()].filter(isOnline)])]
   return {

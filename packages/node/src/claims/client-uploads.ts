@@ -5,7 +5,7 @@
  */
 import { keyOf, linksOf } from '@cairn/blocks'
 import { claimSequence, isSameClaim, type PeerId, type RefRecord, refId } from '@cairn/core'
-import { isAsleep } from '@cairn/core/internal'
+import { isAsleep, isPeerOnline } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import type { UploadTarget } from '../api/files.ts'
 import { holdUpload, type UploadHold } from '../blocks/download-holds.ts'
@@ -51,8 +51,7 @@ export function createClientUploads(state: ClaimsState, journals: DirectJournals
   /** A node that is gone may have had the only replicas. */
   const isDurable = ({ blocks }: ClientUpload): boolean => {
     const { id, core } = state.shell
-    const isPresent = (peer: PeerId) =>
-      core.holders.standing.get(peer)?.online || isAsleep(core.holders, peer)
+    const isPresent = (peer: PeerId) => isPeerOnline(core.holders, peer) || isAsleep(core.holders, peer)
     return [...blocks.holders].every((peer) => peer === id || isPresent(peer))
   }
   const close = (id: string, { claiming }: ClientUpload): Promise<unknown> => {

@@ -4,7 +4,7 @@
  * the name. By the time they are needed, other nodes may store it, so a private network searches all nodes.
  */
 import { bestRef, bytes, hex, list, type PeerId, ROOT_BYTES_MAX, struct, varint } from '@cairn/core'
-import { FALLBACKS_MAX, type NameState, onlineLearners, REFS_MAX } from '@cairn/core/internal'
+import { FALLBACKS_MAX, isPeerOnline, type NameState, onlineLearners, REFS_MAX } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import { type FallbackFiles, isSameList } from '../home/fallback-files.ts'
 import { NO_CONTENT, privatePeers, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
@@ -57,10 +57,10 @@ export function createFallbackCopies(shell: QueryDeps, files: FallbackFiles): Fa
       return { copies, isComplete: isComplete && silent.length === 0 }
     },
     async write(id, states, copies) {
-      const { standing } = shell.core.holders
+      const { holders } = shell.core
       const outdated = [...new Set([...learnersOf(shell, id), ...copies.keys()])].filter((peer) => {
         const copy = copies.get(peer)
-        return standing.get(peer)?.online && (copy === undefined || !isSameList(copy, states))
+        return isPeerOnline(holders, peer) && (copy === undefined || !isSameList(copy, states))
       })
       const { silent } = await queryNodes(shell, WRITE, { id, states: [...states] }, outdated)
       for (const peer of outdated) if (!silent.includes(peer)) copies.set(peer, states)

@@ -1,6 +1,6 @@
 /** The one-line reason in `status`: the state of replication, and what repair is doing or waiting for. */
 import { counted, isOnline, type Member, members, type PeerId, repairPausedFor, takersIn } from '@cairn/core'
-import { isFullEverywhere, sleepingStoringMembers } from '@cairn/core/internal'
+import { isFullEverywhere, isPeerOnline, sleepingStoringMembers } from '@cairn/core/internal'
 import type { Verdict } from '../api/node.ts'
 import { offlineNodes } from '../shell/node-list.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'
@@ -209,8 +209,8 @@ type Zoned = Pick<Member, 'id' | 'zone'>
  * seat.
  */
 function membersInPlacement({ core: { membership, holders, roster } }: StatusTextDeps): Zoned[] {
-  const { standing, placement } = holders
-  const online = members(membership).filter(({ id }) => standing.get(id)?.online && placement.has(id))
+  const { placement } = holders
+  const online = members(membership).filter(({ id }) => isPeerOnline(holders, id) && placement.has(id))
   return [
     ...online,
     ...sleepingStoringMembers(holders).map((id) => ({ id, zone: roster?.nodes.get(id)?.zone }))

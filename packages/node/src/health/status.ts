@@ -5,6 +5,7 @@
  */
 import type { DiskStatus } from '@cairn/blocks'
 import { catchingUp, type PeerId, type Tally } from '@cairn/core'
+import { isPeerOnline } from '@cairn/core/internal'
 import type { Forecast, NameProblem, Safety } from '../api/node.ts'
 import { listedNodes, offlineNodes } from '../shell/node-list.ts'
 import { namesOf } from '../shell/peer-names.ts'
@@ -117,7 +118,7 @@ function withOfflineCopies(shell: StatusDeps, safety: Safety): Safety {
 /** A voter that is catching up counts in no quorum, so one more loss may block names. */
 function withCatchUp(shell: StatusDeps, safety: Safety): Safety {
   const { refs, holders } = shell.core
-  const lagging = catchingUp(refs).filter((id) => holders.standing.get(id)?.online)
+  const lagging = catchingUp(refs).filter((id) => isPeerOnline(holders, id))
   if (lagging.length === 0) return safety
   const verdict = safety.verdict === 'healthy' ? 'under-replicated' : safety.verdict
   const names = namesOf(shell, lagging)

@@ -20,7 +20,7 @@ import {
   type SiblingContext,
   siblingRoundMs
 } from '@cairn/core'
-import { hasPinMark, isAsleep } from '@cairn/core/internal'
+import { hasPinMark, isAsleep, isPeerOnline } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { pinOf } from '../claims/pin-record.ts'
@@ -207,10 +207,7 @@ async function renewOne(
 /** The server now has this node's proposal, and completes it with a voter that wakes (`handover.ts`). */
 function willBeHandedOver({ holders, self }: SiblingContext, { owner, electorate }: RefRecord): boolean {
   const others = electorate.filter((peer) => peer !== owner && peer !== self)
-  return (
-    others.some((peer) => holders.standing.get(peer)?.online === true) &&
-    others.some((peer) => isAsleep(holders, peer))
-  )
+  return others.some((peer) => isPeerOnline(holders, peer)) && others.some((peer) => isAsleep(holders, peer))
 }
 
 /** Ends this node's claims on what another sibling has replaced or removed, and on what has expired. */

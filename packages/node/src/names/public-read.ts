@@ -1,4 +1,6 @@
 /** Reads of a name for API callers. "No such name" is only answered when a quorum confirms it. */
+
+import { isPeerOnline } from '@cairn/core/internal'
 import type { RefView } from '../api/refs.ts'
 import { parseCid } from '../claims/trees.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -21,6 +23,6 @@ export async function readConfirmingAbsence(
   if (found !== undefined || options.latest === true || ref.owner !== claimer.id) return found
   const isPin = parseCid(ref.name.split('~')[0] as string) !== undefined
   const roster = [...(core.refs.roster?.nodes.keys() ?? [])]
-  const isAnyOffline = roster.some((id) => core.holders.standing.get(id)?.online !== true)
+  const isAnyOffline = roster.some((id) => !isPeerOnline(core.holders, id))
   return isAnyOffline && !isPin ? await refs.get(ref, { latest: true }) : undefined
 }

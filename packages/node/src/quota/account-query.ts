@@ -4,6 +4,7 @@
  * 0.5.0 has only the answer itself, under another subject, and its owners divide that by the current share.
  */
 import { bool, type Codec, type PeerId, SLOTS, slotShares, struct, varint } from '@cairn/core'
+import { isPeerOnline } from '@cairn/core/internal'
 import { NO_CONTENT, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import { hasJustReturned, isReconciled } from './catching-up.ts'
 import type { HolderQuotas } from './holder.ts'
@@ -77,7 +78,7 @@ export function serveAccounts<Answer extends { isCounted: boolean }>(
 /** The online holders whose replicas count, with their current shares. */
 function largestHolders({ core: { holders, config } }: QueryDeps): [PeerId, number][] {
   return [...slotShares(holders, config.replicas)]
-    .filter(([id]) => holders.standing.get(id)?.online && holders.seating?.members.has(id) !== false)
+    .filter(([id]) => isPeerOnline(holders, id) && holders.seating?.members.has(id) !== false)
     .sort(([, a], [, b]) => b - a)
     .slice(0, HOLDERS_MAX)
 }

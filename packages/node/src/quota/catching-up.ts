@@ -4,6 +4,7 @@
  * behind, so both report that they differ. The owner then relies on those that were there all along.
  */
 import type { Core, PeerId } from '@cairn/core'
+import { isPeerOnline } from '@cairn/core/internal'
 
 /** A holder is trusted again after this time, ms, because a full one may never agree. An estimate. */
 const CATCH_UP_MS_MAX = 600_000
@@ -11,7 +12,7 @@ const CATCH_UP_MS_MAX = 600_000
 /** Whether anti-entropy has agreed with each online holder since this node last met it. */
 export function isReconciled({ reconciler, holders }: Pick<Core, 'reconciler' | 'holders'>): boolean {
   return [...reconciler.peers.values()].every(
-    ({ id, shares, agreedVersion }) => agreedVersion >= 0 || !shares || !holders.standing.get(id)?.online
+    ({ id, shares, agreedVersion }) => agreedVersion >= 0 || !shares || !isPeerOnline(holders, id)
   )
 }
 

@@ -3,6 +3,7 @@
  * waiting nor `cairn recover` is the remedy.
  */
 import { CairnError, credibleRefusal, isLockedOut, type PeerId } from '@cairn/core'
+import { isPeerOnline } from '@cairn/core/internal'
 import { exclusionError } from '../net/handshake-errors.ts'
 import type { Shell } from './shell.ts'
 import type { NodeRefs, RefName } from './subsystems.ts'
@@ -17,7 +18,7 @@ export function ownExclusion({ privateNetwork, core, nameOf }: ExclusionDeps): C
   const refusal = credibleRefusal(privateNetwork.refusals, {
     admission,
     roster,
-    isOnline: (id) => core.holders.standing.get(id)?.online === true
+    isOnline: (id) => isPeerOnline(core.holders, id)
   })
   return refusal && exclusionError(nameOf(refusal.by), refusal.reason, admission.readmits)
 }

@@ -6,6 +6,7 @@ import {
   countDurable,
   type DurableCount,
   isAsleep,
+  isPeerOnline,
   onlineStoringMembers,
   type SlotRows,
   type SourceState,
@@ -30,7 +31,7 @@ export async function listedCopies(
     const id = blockIdOf(key)
     const listing = rows.filter(({ parts }) => parts.some(({ ids }) => ids.includes(id)))
     const nodes = listing.flatMap(({ source }) => origins.get(source) ?? [])
-    const online = nodes.filter((node) => holders.standing.get(node)?.online === true)
+    const online = nodes.filter((node) => isPeerOnline(holders, node))
     return {
       asleep: nodes.filter((node) => isAsleep(holders, node) && !isUncounted(holders, node)),
       isOnline: online.length > 0,
@@ -114,7 +115,7 @@ function sourceStates({ core }: CopiesDeps, table: InventoryTable, without: read
   const { holders } = core
   const states = new Map<number, SourceState>()
   for (const { origin, number } of table.sources().values()) {
-    const isOnline = holders.standing.get(origin)?.online === true
+    const isOnline = isPeerOnline(holders, origin)
     if (!isOnline && !isAsleep(holders, origin)) continue
     const isExcluded = without.includes(origin) || isUncounted(holders, origin)
     states.set(number, isExcluded ? 'excluded' : isOnline ? 'online' : 'asleep')

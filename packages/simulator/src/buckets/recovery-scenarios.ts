@@ -15,6 +15,7 @@ import {
   suspend,
   type Task
 } from '@cairn/core'
+import { isPeerOnline } from '@cairn/core/internal'
 import { SHARED, setRef } from '../cluster/refs.ts'
 import type { RefDisk } from '../cluster/state.ts'
 import { hash256 } from '../engine/hash.ts'
@@ -51,8 +52,7 @@ function loseState({ world }: Stage, node: number, snapshot: RefDisk, seed: numb
 /** The names with this problem, as `cairn status` would report them from this node. */
 function reported({ world }: Stage, node: number, kind: 'no-quorum' | 'fork'): string[] {
   const { refs, holders } = world.cluster.cores[node] as Core
-  const votes = (peer: PeerId, id: string) =>
-    holders.standing.get(peer)?.online === true && canVote(refs, peer, id)
+  const votes = (peer: PeerId, id: string) => isPeerOnline(holders, peer) && canVote(refs, peer, id)
   return refProblems(refs.table.stored.values(), votes).flatMap(({ name, problem }) =>
     problem === kind ? name : []
   )
