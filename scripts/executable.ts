@@ -4,10 +4,9 @@
  *
  *   npm run executable -- --for linux-arm64    or win32-x64; macOS builds must be signed on a Mac
  *   npm run executable -- --out DIR
- *   npm run executable -- --root DIR           container root file system: executable, files and libraries
+ *   npm run executable -- --root DIR           a container's root file system instead, with the libraries
  */
-import { spawnSync } from 'node:child_process'
-import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -15,7 +14,6 @@ import { parseArgs } from 'node:util'
 import { layRoot } from './pack/empty-system.ts'
 import { layFolder } from './pack/folder.ts'
 import { inject } from './pack/inject.ts'
-import { dropLibatomic } from './pack/libatomic.ts'
 import { layBlake3, layLevel } from './pack/native.ts'
 import { nodeBinary } from './pack/node-binary.ts'
 import { PREFERRED, versionFor } from './runtimes.mjs'
@@ -40,6 +38,8 @@ if (values.root !== undefined && (system !== own || process.platform !== 'linux'
   process.stderr.write("hint: build it on Linux with the image's architecture, and without --for\n")
   process.exit(2)
 }
+// A single file cannot bring the libatomic that Node 26 needs on Linux. An image can.
+const major = system.startsWith('linux') && values.root === undefined ? PREFERRED[1] : PREFERRED[0]
 const scratch = mkdtempSync(join(tmpdir(), 'cairn-executable-'))
 try {
   const folder = join(scratch, 'files')
@@ -51,24 +51,15 @@ try {
   }
   const { version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as { version: string }
   const name = `cairn-${version}-${system}${system.startsWith('win32') ? '.exe' : ''}`
-  const out = join(resolve(values.out), name)
-  mkdirSync(resolve(values.out), { recursive: true })
-  const nodeVersion = versionFor(PREFERRED[0], system)
+  const directory = values.root === undefined ? resolve(values.out) : scratch
+  const out = join(directory, name)
+  mkdirSync(directory, { recursive: true })
+  const nodeVersion = versionFor(major, system)
   const binary = nodeBinary(nodeVersion, system, join(scratch, 'node'))
   const builder = system === own ? binary : nodeBinary(nodeVersion, own, join(scratch, 'builder'))
-  await inject({ root, folder, scratch, binary, builder: startable(builder, nodeVersion), isMac, out })
-  if (system.startsWith('linux')) dropLibatomic(out, nodeVersion)
+  await inject({ root, folder, scratch, binary, builder, isMac, out })
   if (values.root !== undefined) layRoot(out, resolve(values.root))
-  process.stdout.write(`${out}\n`)
+  process.stdout.write(`${values.root === undefined ? out : resolve(values.root, 'cairn')}\n`)
 } finally {
   rmSync(scratch, { recursive: true, force: true })
-}
-
-/** The machine that builds may lack libatomic too. */
-function startable(node: string, version: string): string {
-  if (process.platform !== 'linux' || spawnSync(node, ['--version']).status === 0) return node
-  const copy = join(scratch, 'startable')
-  copyFileSync(node, copy)
-  dropLibatomic(copy, version)
-  return copy
 }

@@ -1,5 +1,5 @@
-export const SUPPORTED: readonly [number, ...number[]]
-export const PREFERRED: readonly [number, ...number[]]
+export const SUPPORTED: readonly [number, number]
+export const PREFERRED: readonly [number, number]
 export function packageFor(system: string): string
 export function binaryFor(system: string): string
 export function versionFor(major: number, system: string): string

@@ -17,20 +17,23 @@ import { basename, join } from 'node:path'
 import { promisify } from 'node:util'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { layRoot, PREINSTALLED } from '../../scripts/pack/empty-system.ts'
+import { PREINSTALLED } from '../../scripts/pack/empty-system.ts'
 import { ROOT } from '../structure/tree.ts'
 import { finished, whileNodeRuns } from '../support/installed.ts'
 
 const run = promisify(execFile)
 const executable = suite('executable')
 
+async function build(...flags: string[]): Promise<string> {
+  const script = join(ROOT, 'scripts', 'executable.ts')
+  return (await run(process.execPath, [...process.execArgv, script, ...flags])).stdout.trim()
+}
+
 executable('the executable works as node and CLI without Node installed', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'executable-'))
   try {
-    const build = [...process.execArgv, join(ROOT, 'scripts', 'executable.ts'), '--out', folder]
-    const { stdout } = await run(process.execPath, build)
     const command = join(folder, 'box') // users may rename it
-    copyFileSync(stdout.trim(), command)
+    copyFileSync(await build('--out', folder), command)
     const position = { cwd: folder, env: { HOME: folder, PATH: join(folder, 'nothing') } }
     writeFileSync(join(folder, 'hello.txt'), 'hello\n')
 
@@ -47,8 +50,9 @@ executable('the executable works as node and CLI without Node installed', async 
     })
     const [unpacked = ''] = readdirSync(join(folder, '.cache', 'cairn')).filter((name) => name !== 'compiled')
     rmSync(join(folder, '.cache', 'cairn', unpacked, 'dist'), { recursive: true }) // as cache cleaners do
-    assert.match((await finished(command, ['version'], position)).stdout, /^cairn \d.*node 26\./)
-    await inImage(folder, command)
+    assert.match((await finished(command, ['version'], position)).stdout, /^cairn \d.*node 2[46]\./)
+    if (process.platform === 'linux') assert.not.match((await run('ldd', [command])).stdout, 'libatomic')
+    await inImage(folder)
   } finally {
     rmSync(folder, { recursive: true, force: true })
   }
@@ -66,13 +70,13 @@ mount -t proc proc "$root/proc"
 mount --bind "$volume" "$root/data"
 exec chroot --userspec="$user" "$root" /cairn "$@"`
 
-async function inImage(folder: string, command: string): Promise<void> {
+async function inImage(folder: string): Promise<void> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) {
     console.log('SKIPPED: only root on Linux can start it in a system of its own')
     return
   }
   const [root, volume, script] = [join(folder, 'root'), join(folder, 'volume'), join(folder, 'container')]
-  layRoot(command, root)
+  await build('--root', root)
   assert.not.ok(existsSync(join(root, 'bin')))
   for (const path of [join(root, 'proc'), volume]) mkdirSync(path)
   chownSync(volume, 1234, 1234)
@@ -97,10 +101,7 @@ async function inImage(folder: string, command: string): Promise<void> {
   assert.equal(addons.map((path) => basename(path)).sort(), ['blake3.node', 'level.node'])
   for (const addon of addons) await run('chroot', [root, `/${loader}`, '--list', `/${addon}`], { env })
   assert.ok(paths.some((path) => basename(path) === 'libnss_dns.so.2'))
-  assert.not.ok(
-    paths.some((path) => path.includes('libatomic')),
-    'the node has run without libatomic'
-  )
+  assert.match((await cairn('version')).stdout, /node 26\./)
 
   // Outside the image, the files are unpacked into the cache.
   rmSync(join(root, PREINSTALLED), { recursive: true })
