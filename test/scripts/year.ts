@@ -27,7 +27,7 @@ test('laptops keep their hours, and those beside a server never overlap', () => 
 
 test('a year has the full holiday and loss, and 35 days have every event and a quiet week', () => {
   assert.equal([YEAR.homecoming - YEAR.holiday, YEAR.replacement - YEAR.loss], [14, 30])
-  assert.is(quietWeeks(YEAR).length, 52 - 3 - 7)
+  assert.is(quietWeeks(YEAR).length, 52 - 3 - 9)
   assert.equal(storyOf(35), { days: 35, holiday: 7, homecoming: 12, census: 19, loss: 20, replacement: 30 })
   assert.equal(quietWeeks(storyOf(35)), [0])
 })

@@ -52,8 +52,11 @@ export interface Story {
 
 const HOLIDAY_DAYS = { min: 5, max: 14 }
 const REPLACEMENT_DAYS = { min: 10, max: 30 }
-/** The replacement fetches its copies in this time, so these days still belong to the loss. */
-const REFILL_DAYS = 14
+/**
+ * The replacement fetches its copies in this time, so these days still belong to the loss. With seven hours
+ * a day, its line needs more than three weeks.
+ */
+const REFILL_DAYS = 30
 
 /** From 35 days on, a run has a quiet week and every event. From 120 on, they have their full lengths. */
 export function storyOf(days: number): Story {

@@ -59,7 +59,8 @@ export function judgeRetention({ states, story }: Pick<Year, 'states' | 'story'>
     ({ expiredAt = endHour, removedAt = endHour }) => removedAt - expiredAt >= HOURS_PER_WEEK
   )
   const ages = states.map(({ savedAt, removedAt = endHour }) => (removedAt - savedAt) / HOURS_PER_DAY)
-  const text = `${late.length} of ${states.length}; the oldest stayed for ${Math.round(Math.max(...ages))} days`
+  const oldestDays = Math.round(Math.max(...ages))
+  const text = `${late.length} of ${states.length}; the oldest stayed for ${oldestDays} days`
   return { text, holds: late.length === 0 }
 }
 
