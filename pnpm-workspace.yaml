@@ -13,6 +13,7 @@ publicHoistPattern:
   - "@types/multicast-dns"
   - "@types/node"
   - "axe-core"
+  - "c8"
   - "esbuild"
   - "keyv"
   - "multiformats"

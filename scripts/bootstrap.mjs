@@ -11,8 +11,6 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { ensureBundle } from './cli-bundle.mjs'
 import { pinnedNode, preferredMajor } from './runtimes.mjs'
 
-/** pnpm 11 does not run on Node 20; 12 is a native binary and needs no Node at all. */
-const PNPM = 'pnpm@12.21.0'
 /** Number of trailing characters of the installer's output that are shown if it fails. */
 const SAID_CHARS = 8_000
 /** Timeout of the registry check, ms. npm and pnpm by themselves retry for minutes. */
@@ -36,14 +34,14 @@ function fail(message, next) {
   process.exit(1)
 }
 
-function bytesOf(path) {
-  return existsSync(path) ? readFileSync(path) : undefined
-}
-
-/** Compares with the copy of the lockfile that pnpm leaves behind. Asking pnpm takes a minute offline. */
+/**
+ * Compares with the copy of the lockfile that pnpm leaves behind. Asking pnpm takes a minute offline. The copy
+ * lacks the first document, which pins pnpm itself.
+ */
 function isInstalled() {
-  const installed = bytesOf(join(root, 'node_modules', '.pnpm', 'lock.yaml'))
-  return installed?.equals(readFileSync(join(root, 'pnpm-lock.yaml'))) === true
+  const copy = join(root, 'node_modules', '.pnpm', 'lock.yaml')
+  const lockfile = readFileSync(join(root, 'pnpm-lock.yaml'), 'utf8')
+  return existsSync(copy) && readFileSync(copy, 'utf8') === lockfile.split(/^---\r?\n/m).at(-1)
 }
 
 /** Runs a child process, forwards signals to it, and resolves to its exit code. */
@@ -76,12 +74,14 @@ function registryAnswers(shell) {
 async function install() {
   process.stderr.write('installing dependencies from pnpm-lock.yaml (once; later starts need no network)\n')
   const shell = process.platform === 'win32'
+  // pnpm 11 does not run on Node 20; 12 is a native binary and needs no Node at all.
+  const { packageManager } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   // Without a registry, the caches may still have everything.
   const offline = registryAnswers(shell) ? [] : ['--offline']
   const args = [
     ...offline,
     '--yes',
-    PNPM,
+    packageManager,
     'install',
     '--frozen-lockfile',
     '--reporter=append-only',
@@ -129,7 +129,10 @@ function nodeToUse() {
   )
 }
 
-const [entry, ...args] = process.argv.slice(2)
+const [entry, ...input] = process.argv.slice(2)
+// Unlike npm, pnpm passes on the `--` of `test -- ARGUMENTS`.
+const separator = process.env.npm_config_user_agent?.startsWith('pnpm/') ? input.indexOf('--') : -1
+const args = input.filter((_, i) => i !== separator)
 // An invite contains the network secret, and this process lives as long as the node.
 if (args.some((arg) => /^(?:join|--join(?:=.*)?)$/s.test(arg))) process.title = 'cairn join'
 if (entry === undefined) fail('no script given', 'node scripts/bootstrap.mjs SCRIPT [ARGUMENTS]')

@@ -132,7 +132,7 @@ async function runAll(some: readonly Check[]): Promise<void> {
 }
 
 function jobsOf({ node, suffix, files }: NodeRun, { background = false } = {}): (() => Promise<void>)[] {
-  const isExtended = background || choice === 'release'
+  const isExtended = background || choice === 'release' || process.env.TEST_COVERAGE !== undefined
   return batched(files).map((batch) => async () => {
     const limited = batch.map((file) => (isExtended ? { ...file, limitMs: EXTENDED_LIMIT_MS } : file))
     for await (const outcome of runFiles(limited, { root, node, running, background }))

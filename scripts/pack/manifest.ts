@@ -11,7 +11,7 @@ type Manifest = Record<string, unknown>
 export function manifest(root: string, repository: string | undefined): Manifest {
   const options = (...path: string[]): Manifest =>
     JSON.parse(readFileSync(join(root, ...path, 'package.json'), 'utf8')) as Manifest
-  const { private: _, scripts, files, ...published } = options()
+  const { private: _, packageManager, scripts, files, ...published } = options()
   return {
     ...published,
     ...(repository && {

@@ -152,7 +152,7 @@ function startWorker(file: TestFile, { node, root, background }: RunOptions, env
   const [program, ...args] = file.ownNetwork ? inOwnNetwork(command) : command
   const child = spawn(program, args, {
     cwd: root,
-    env,
+    env: { ...env, ...coverageEnv(env) },
     // Its own process group, so that all of it can be killed. Windows has none, and instead ends attached
     // children with their parent.
     detached: process.platform !== 'win32',
@@ -178,6 +178,16 @@ function startWorker(file: TestFile, { node, root, background }: RunOptions, env
   child.stderr?.setEncoding('utf8').on('data', append)
   if (background === true && child.pid !== undefined) lowerPriority(child.pid)
   return worker
+}
+
+/**
+ * Only the worker gets these, and drops them with its first assignment. V8 counts no branches in the code
+ * from a compile cache.
+ */
+function coverageEnv({ TEST_COVERAGE }: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
+  return TEST_COVERAGE === undefined
+    ? {}
+    : { NODE_V8_COVERAGE: TEST_COVERAGE, NODE_DISABLE_COMPILE_CACHE: '1' }
 }
 
 /** Where Linux schedules by session (autogroup), the worker's session needs the priority too. */

@@ -55,6 +55,7 @@ async function inClone(npx: string | undefined, use: (root: string, bin: string)
     copyFileSync(join(ROOT, 'scripts', name), join(root, 'scripts', name))
   }
   copyFileSync(join(ROOT, 'test', 'fixtures', 'entry.ts'), join(root, 'scripts', 'entry.ts'))
+  copyFileSync(join(ROOT, 'package.json'), join(root, 'package.json'))
   writeFileSync(join(root, 'pnpm-lock.yaml'), 'lockfileVersion: 9\n')
   if (npx !== undefined) {
     writeFileSync(join(root, 'bin', 'npx'), `#!/bin/sh\n${npx}\n`)

@@ -26,7 +26,8 @@ function isBelow(a: string, b: string): boolean {
 
 /** Every `name@version` of the lockfile's `packages:`. */
 function locked(lockfile: string): { name: string; version: string }[] {
-  const section = /^packages:\n([\s\S]*?)^\S/m.exec(lockfile)?.[1] ?? ''
+  const workspace = lockfile.split('\n---\n').at(-1) as string // an earlier document pins pnpm itself
+  const section = /^packages:\n([\s\S]*?)^\S/m.exec(workspace)?.[1] ?? ''
   return [...section.matchAll(/^ {2}'?((?:@[^/\s]+\/)?[^@\s]+)@([^:'(\s]+)'?:$/gm)].map(
     ([, name, version]) => ({ name: name as string, version: version as string })
   )

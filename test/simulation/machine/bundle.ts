@@ -2,10 +2,10 @@
  * The shipped sources and their libraries, compiled into one function whose parameters shadow Node's
  * globals. Each call is a fresh instance with module state of its own. No real global is patched.
  */
-import { readFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 import { compileFunction } from 'node:vm'
 import type * as client from '@cairn/client'
 import type { CairnNode, NodeOptions } from '@cairn/node'
@@ -87,10 +87,19 @@ function editing(edits: readonly Edit[]): Plugin {
   }
 }
 
+/** `npm run coverage` maps the counts of the program to the sources through this file. */
+function coverageFileOfProgram(): string | undefined {
+  const { TEST_COVERAGE: samples } = process.env
+  return samples === undefined ? undefined : join(samples, '..', 'simulated-cairn.js')
+}
+
 /** The program, with these edits of its sources. */
 export async function compile(edits: readonly Edit[] = []): Promise<Program> {
   tuneV8()
+  const coverageFile = edits.length === 0 ? coverageFileOfProgram() : undefined
   const { outputFiles } = await build({
+    ...(coverageFile && { outfile: coverageFile, sourcemap: 'inline', treeShaking: false }),
+    banner: { js: "'use strict';" },
     stdin: { contents: ENTRY, resolveDir: ROOT },
     absWorkingDir: ROOT,
     bundle: true,
@@ -107,8 +116,10 @@ export async function compile(edits: readonly Edit[] = []): Promise<Program> {
       'import.meta.resolve': 'require.resolve'
     }
   })
-  const source = `'use strict'; ${outputFiles[0]?.text}`
-  const run = compileFunction(source, ['entryPoints', ...GLOBALS], { filename: 'simulated-cairn.js' })
+  const source = outputFiles[0]?.text ?? ''
+  if (coverageFile !== undefined) writeFileSync(coverageFile, source)
+  const filename = coverageFile === undefined ? 'simulated-cairn.js' : pathToFileURL(coverageFile).href
+  const run = compileFunction(source, ['entryPoints', ...GLOBALS], { filename })
   return (globals) => {
     const entryPoints = {} as EntryPoints
     run(entryPoints, ...GLOBALS.map((name) => globals[name]))

@@ -1,6 +1,6 @@
 /**
- * The names of siblings (`sibling-search.ts`), which this node treats as its own. Its own name takes precedence
- * over a sibling's, and siblings rank by id.
+ * The names of siblings (`sibling-search.ts`), which this node treats as its own. Its own name takes
+ * precedence over a sibling's, and siblings rank by id.
  */
 import { CairnError, fromRefName, KEYS_BUCKET, type PeerId, refId } from '@cairn/core'
 import { hasMajorities } from '@cairn/core/internal'
