@@ -16,10 +16,9 @@ import { tuneV8 } from './v8-flags.ts'
 
 const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 
-const GLOBALS = `AbortSignal clearImmediate clearInterval clearTimeout console crypto Date fetch global
-  globalThis performance process require setImmediate setInterval setTimeout simulatedRandom WeakRef`.split(
-  /\s+/
-)
+const GLOBALS = `AbortSignal BroadcastChannel clearImmediate clearInterval clearTimeout console crypto Date
+  fetch global globalThis performance process require setImmediate setInterval setTimeout simulatedRandom
+  WeakRef`.split(/\s+/)
 
 /** Modules are evaluated when an entry point is first called. */
 const ENTRY = `Object.assign(entryPoints, {

@@ -68,6 +68,7 @@ export function requireOf(
   const { fs, promises } = fsOf(process)
   const builtIn: Record<string, () => object> = {
     child_process: () => childProcessOf(process, startCommand),
+    cluster: () => ({ isPrimary: true, on: nothing }),
     crypto: () => shared.crypto,
     dgram: () => ({
       createSocket() {

@@ -56,6 +56,7 @@ export function spawn(program: Program, machine: Machine, options: SpawnOptions 
   const globals: Record<string | symbol, unknown> = {
     ...timersOf(process),
     ...clocks,
+    BroadcastChannel: EventTarget, // libp2p's peer store listens for the lock requests of other threads
     console: new Console(nodeProcess.stdout, nodeProcess.stderr),
     crypto: crypto.webcrypto,
     fetch: fetchOf(process),

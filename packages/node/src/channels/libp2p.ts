@@ -8,8 +8,6 @@ import {
   type Ed25519PrivateKey,
   type Libp2p,
   type Logger,
-  type Peer,
-  type PeerId,
   setMaxListeners
 } from '@libp2p/interface'
 import { tcp } from '@libp2p/tcp'
@@ -21,7 +19,7 @@ import { withLastKnown } from '../base/interfaces.ts'
 import { readAddress } from './address.ts'
 import { CIRCUITS_PER_PEER_MAX, type RelayComponents } from './circuit-relay.ts'
 import { createHostLimit } from './host-limit.ts'
-import { lowCopyNoise, withCachedSignature } from './noise.ts'
+import { onePacketNoise } from './noise.ts'
 import { createPortDialler, type PortDialler } from './port-dialler.ts'
 import { withBatchedWindowUpdates } from './yamux-window.ts'
 
@@ -71,13 +69,13 @@ export async function makeLibp2p(options: {
   })
   const pending = createHostLimit(INBOUND_PENDING_PER_HOST_MAX)
   const releases = new WeakMap<object, () => void>()
-  const libp2p = await createLibp2p<Extensions>({
+  return await createLibp2p<Extensions>({
     start: false,
     ...(process.env.DEBUG === undefined && { logger: { forComponent: () => silent } }),
-    privateKey: withCachedSignature(options.privateKey),
+    privateKey: options.privateKey,
     addresses: { listen: [...options.listen] },
     transports: [tcp()],
-    connectionEncrypters: [lowCopyNoise()],
+    connectionEncrypters: [onePacketNoise],
     streamMuxers: [() => withBatchedWindowUpdates(muxers())],
     connectionManager: {
       maxConnections: CONNECTIONS_MAX,
@@ -123,8 +121,6 @@ export async function makeLibp2p(options: {
       relaying: (components) => ({ components })
     }
   })
-  disablePeerStore(libp2p)
-  return libp2p
 }
 
 /** No-op logger. libp2p creates a logger per connection and stream, which is costly even when disabled. */
@@ -134,17 +130,6 @@ const silent: Logger = Object.assign(() => {}, {
   trace() {},
   newScope: () => silent
 })
-
-/**
- * Disables libp2p's peer store. The membership table makes it redundant, and it costs 30 ms per start plus
- * some time per connection.
- */
-function disablePeerStore({ peerStore }: Libp2p<Extensions>): void {
-  const emptyPeer = async (id: PeerId): Promise<Peer> => {
-    return { id, addresses: [], protocols: [], metadata: new Map(), tags: new Map() }
-  }
-  Object.assign(peerStore, { get: emptyPeer, merge: emptyPeer, patch: emptyPeer })
-}
 
 /** Starts listening. @throws CairnError PORT_IN_USE, BAD_CONFIG */
 export async function startLibp2p(libp2p: Libp2p<Extensions>, addresses: readonly string[]): Promise<void> {

@@ -1,15 +1,15 @@
 import { noise } from '@chainsafe/libp2p-noise'
 import { generateKeyPair } from '@libp2p/crypto/keys'
-import type { MessageStream, SecuredConnection } from '@libp2p/interface'
+import type { SecuredConnection } from '@libp2p/interface'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { multiaddrConnectionPair } from '@libp2p/utils'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { lowCopyNoise, patchConnection, withCachedSignature } from '../../src/channels/noise.ts'
+import { onePacketNoise, patchConnection } from '../../src/channels/noise.ts'
 
-type Components = Parameters<ReturnType<typeof lowCopyNoise>>[0]
+type Components = Parameters<typeof onePacketNoise>[0]
 
-async function encrypter(make = lowCopyNoise()) {
+async function encrypter(make = onePacketNoise) {
   const privateKey = await generateKeyPair('Ed25519')
   const silent = Object.assign(() => {}, { enabled: false, error() {}, trace() {}, newScope: () => silent })
   const components = {
@@ -21,24 +21,15 @@ async function encrypter(make = lowCopyNoise()) {
   return make(components as unknown as Components)
 }
 
-async function pair(make = lowCopyNoise()): Promise<SecuredConnection[]> {
+async function pair(make = onePacketNoise): Promise<SecuredConnection[]> {
   const [here, there] = multiaddrConnectionPair()
   const [one, other] = await Promise.all([encrypter(), encrypter(make)])
   return await Promise.all([one.secureOutbound(here), other.secureInbound(there)])
 }
 
-function errorOf(connection: MessageStream): unknown {
-  const { decoder } = connection as unknown as { decoder: { lengthDecoder(bytes: Uint8Array): number } }
-  try {
-    return decoder.lengthDecoder(new Uint8Array(1))
-  } catch (error) {
-    return error
-  }
-}
+const packets = suite('noise')
 
-const frugal = suite('noise')
-
-frugal('messages of all lengths arrive intact, without creating an error for each', async () => {
+packets('messages of all lengths arrive intact, and a short one is one buffer', async () => {
   const [from, to] = (await pair()) as [SecuredConnection, SecuredConnection]
   const lengths = [1, 2, 255, 256, 70_000, 3]
   const wanted = lengths.reduce((sum, length) => sum + length, 0)
@@ -57,13 +48,10 @@ frugal('messages of all lengths arrive intact, without creating an error for eac
   )
   const { encrypt } = from.connection as unknown as { encrypt(bytes: Uint8Array): Iterable<Uint8Array> }
   assert.is([...encrypt.call(from.connection, new Uint8Array(100))].length, 1, 'TCP sends a message at once')
-  const error = errorOf(to.connection)
-  assert.ok(error instanceof RangeError)
-  assert.is(errorOf(to.connection), error)
   for (const { connection } of [from, to]) connection.abort(new Error('over'))
 })
 
-frugal('the unpatched library agrees on the same keys', async () => {
+packets('the unpatched library agrees on the same keys', async () => {
   const [from, to] = (await pair(noise())) as [SecuredConnection, SecuredConnection]
   const came = new Promise<Uint8Array>((resolve) => {
     to.connection.addEventListener('message', ({ data }) => resolve(data.subarray()))
@@ -73,20 +61,9 @@ frugal('the unpatched library agrees on the same keys', async () => {
   for (const { connection } of [from, to]) connection.abort(new Error('over'))
 })
 
-frugal('a cached signature is never returned for other bytes', async () => {
-  const key = await generateKeyPair('Ed25519')
-  const once = withCachedSignature(key)
-  for (const text of ['one', 'one', 'other', 'one']) {
-    const bytes = new TextEncoder().encode(text)
-    assert.ok(await key.publicKey.verify(bytes, await once.sign(bytes)), text)
-  }
+packets('a connection without the patched internals is used as it is', () => {
+  const secured = { connection: Object.freeze({}) } as SecuredConnection
+  assert.is(patchConnection(secured).connection, secured.connection)
 })
 
-frugal('a connection without the patched internals is used as it is', () => {
-  for (const connection of [{}, { decoder: Object.freeze({}) }]) {
-    const secured = { connection: Object.freeze(connection) } as SecuredConnection
-    assert.is(patchConnection(secured).connection, connection)
-  }
-})
-
-frugal.run()
+packets.run()
