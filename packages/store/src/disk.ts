@@ -54,6 +54,7 @@ import {
   type Volume
 } from './disks/volume.ts'
 import { Background, COMPACT_BYTES_PER_SECOND, type ScrubOptions } from './maintenance/background.ts'
+import { reclaimableBytesOf } from './maintenance/compact.ts'
 import { Conversion } from './maintenance/conversion.ts'
 import { DELETE_OPS, deleteOrphans } from './maintenance/orphans.ts'
 import { inUseMark, type Recovered, rebuildMark } from './maintenance/recover.ts'
@@ -403,6 +404,10 @@ export class DiskStore implements Volume {
 
   freeBytes(): number {
     return this.#freeSpace.free
+  }
+
+  reclaimableBytes(): number {
+    return reclaimableBytesOf(this.#segments)
   }
 
   scrubStatus(): ScrubStatus {

@@ -72,6 +72,7 @@ export function withBacklog(store: Store, backlog: BlockBacklog): Store {
     listMirrored: (options) => store.listMirrored(options),
     usage: () => store.usage(),
     freeBytes: () => freeBytesOf(store),
+    reclaimableBytes: () => store.reclaimableBytes?.() ?? 0,
     close: () => store.close()
   }
 }

@@ -127,7 +127,9 @@ async function review(state: State): Promise<void> {
   if (!storing.every((id) => table.sources().get(id)?.isComplete)) return await queue(state, [])
   const origins = new Map([...table.sources().values()].map(({ number, origin }) => [number, origin]))
   const nodes = { self: shell.id, holders, origins }
-  const space = { freeBytes: freeBytesOf(shell.store), capacity: shell.store.usage().capacity }
+  // A store that is in use compacts only what it must, so its free bytes stay close to the headroom.
+  const freeBytes = freeBytesOf(shell.store) + (shell.store.reclaimableBytes?.() ?? 0)
+  const space = { freeBytes, capacity: shell.store.usage().capacity }
   const view = { ...nodes, mayStandIn: hasSpaceToStandIn(nodes, table.census(), space) }
   followPlacement(state, view)
   takeChanges(state)

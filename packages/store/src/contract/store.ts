@@ -239,6 +239,8 @@ export interface Store {
   usage(): Usage
   /** Bytes that new blocks may still take. A store without it reserves nothing of its capacity. */
   freeBytes?(): number
+  /** Dead bytes that compaction frees once space is scarce. They are not among the free ones. */
+  reclaimableBytes?(): number
   close(): Promise<void>
 }
 

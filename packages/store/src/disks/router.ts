@@ -183,6 +183,10 @@ export class Router implements Store {
     return this.#set.accepting().reduce((total, { store }) => total + (store?.freeBytes?.() ?? 0), 0)
   }
 
+  reclaimableBytes(): number {
+    return this.#set.accepting().reduce((total, { store }) => total + (store?.reclaimableBytes?.() ?? 0), 0)
+  }
+
   close(): Promise<void> {
     this.#closed ??= this.#close()
     return this.#closed

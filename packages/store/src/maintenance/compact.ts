@@ -39,6 +39,14 @@ export function isScarce({ full, free, capacity }: FreeSpace, freeFraction = SCA
   return full || free < capacity * freeFraction
 }
 
+/** The dead bytes of the segments that are compacted when space is scarce. */
+export function reclaimableBytesOf(segments: ReadonlyMap<number, SegmentRow>): number {
+  let bytes = 0
+  for (const { size, live, sealed } of segments.values())
+    if (sealed && live <= IN_USE_MAX_SCARCE * size) bytes += size - live
+  return bytes
+}
+
 /** Compacts the segment with the lowest live fraction. Returns false if none is worth it. */
 export async function compactOne(context: CompactContext): Promise<boolean> {
   const scarce = isScarce(context.freeSpace)

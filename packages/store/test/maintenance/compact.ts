@@ -110,6 +110,22 @@ compact('dead bytes do not keep a store in its headroom, where repair waits', ()
   )
 )
 
+compact('dead bytes that only scarce space makes worth compacting are reported as reclaimable', () =>
+  inScratch((directory) =>
+    withStore({ directory, capacity: 64 * 1024 * 1024 }, async (store) => {
+      const entries = Array.from({ length: 100 }, (_, i) => entry(i, 300_000))
+      for (const one of entries) await store.put([one])
+      assert.is(store.reclaimableBytes(), 0)
+      const deleted = entries.filter((_, i) => i % 4 === 0).map(({ key }) => key)
+      await store.delete(deleted)
+      await store.compactNow()
+      // The open segment is not compacted, and holds a seventh of the blocks at most.
+      const share = store.reclaimableBytes() / (deleted.length * 300_000)
+      assert.ok(share > 0.8 && share < 1.1, `${share} of the deleted bytes`)
+    })
+  )
+)
+
 compact('a purge rewrites every segment with a deleted block, also after a rebuild', () =>
   inScratch(async (directory) => {
     const entries = MANY.slice(0, 20)
