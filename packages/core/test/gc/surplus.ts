@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createClaimSync } from '../../src/anti-entropy/claim-sync.ts'
 import { createReconciler } from '../../src/anti-entropy/reconciler.ts'
-import { slotOf } from '../../src/base/block.ts'
+import { type PeerId, slotOf } from '../../src/base/block.ts'
 import type { Copy } from '../../src/gc/release.ts'
 import {
   createSurplus,
@@ -73,6 +73,7 @@ function runTo({ state, around }: Context, untilMs: number, fromMs = 0): Surplus
 }
 
 const copyOf = (key: Copy['key']): Copy => ({ key, replicas: N, claims: CLAIMS })
+const releaseOf = (copies: Copy[]) => ({ type: 'release', runId: RUN_ID, attempt: 1, copies }) as const
 const types = (actions: readonly SurplusAction[]) => actions.map(({ type }) => type)
 
 /** A scene with an open release attempt. */
@@ -214,6 +215,32 @@ test('a release request makes a holder fetch a block that it lacks', () => {
   const none = { token: verify.token, known: new Map() }
   assert.equal(onCopiesVerified(one.state, createClaimSync(), one.around, none, 0), [])
   assert.equal([...(one.around.fetches.wants.byKey.get(keyIn(slot))?.sources ?? [])], [peer(1)])
+})
+
+test('a member that begins to leave while it verifies a replica promises nothing', () => {
+  const answersOf = (state: 'alive' | 'leaving') => {
+    const one = context(0)
+    const copy = copyOf(keyIn(0))
+    const message = releaseOf([copy])
+    const [verify] = onReleaseMessage(one.state, one.around, peer(1), message)
+    assert.ok(verify?.type === 'verify-copies')
+    become(one.holders, 0, { state })
+    const known = new Map([[copy.key, { held: true, claims: CLAIMS, replicas: N }]])
+    const actions = onCopiesVerified(one.state, createClaimSync(), one.around, { ...verify, known }, 0)
+    assert.is(one.state.releases.checks.size, 0)
+    return actions.map(({ type }) => type)
+  }
+  assert.equal([answersOf('alive'), answersOf('leaving')], [['send'], []])
+})
+
+test('of two members that ask each other to keep a replica, the one that is preferred keeps it', () => {
+  const one = opened()
+  const [holder] = actingHolders(one.holders, slotOf(one.key), N)
+  const message = releaseOf([copyOf(one.key)])
+  const ask = () => types(onReleaseMessage(one.state, one.around, holder as PeerId, message))
+  assert.equal(ask(), [], 'it gets no promise from a member that is about to delete its replica')
+  become(one.holders, [0, 1, 2, 3].map(peer).indexOf(holder as PeerId), { state: 'left' })
+  assert.equal(ask(), ['verify-copies'])
 })
 
 test('asks full holders that cannot confirm a slot, and tries every slot although some fail', () => {

@@ -14,6 +14,7 @@ import {
   LOCK_MS,
   type LockTable,
   learnStatement,
+  OWNER_CHAINS_MAX,
   statementsOf
 } from '../../src/locks/table.ts'
 import { cryptoOf, NETWORK, OWNER } from '../support/refs.ts'
@@ -160,6 +161,15 @@ locks('a statement is read as it was signed, and refused if any byte has changed
       (error: unknown) => CairnError.is(error)
     )
   }
+})
+
+locks('an owner with too many locked backups is refused another, and other owners are not', () => {
+  const table = tableWith()
+  const learn = (owner: PeerId, number: number) =>
+    learnStatement(table, { ...lockOf(1), owner, backup: `${number}` }, alone)
+  for (let number = 0; number < OWNER_CHAINS_MAX; number++) learn(OWNER, number)
+  assert.equal([learn(OWNER, OWNER_CHAINS_MAX), learn(FRIEND, 0)], ['full', 'learned'])
+  assert.is(activeLocks(table).length, OWNER_CHAINS_MAX + 1)
 })
 
 locks.run()

@@ -1,7 +1,7 @@
 // limit: 300 s
 /** The trash on real nodes: large and interrupted edits, and expiry with the time passed in. */
 import type { TrashEntry } from '@cairn/blocks'
-import { type AgreedTime, agreeOnTime, lastEdit, TRASH_LIFETIME_MS } from '@cairn/core'
+import { type AgreedTime, agreeOnTime, CairnError, lastEdit, TRASH_LIFETIME_MS } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
@@ -53,6 +53,31 @@ trash(
     assert.equal(names, ['.cairn-trash-0', '.cairn-trash-1', 'b'], 'hidden names are used again')
   })
 )
+
+trash('an entry that cannot be purged is reported, and the sweep goes on', async () => {
+  const nowMs = 1_000 * DAY_MS
+  const times = { createdMs: nowMs - TRASH_LIFETIME_MS - DAY_MS, lifetimeMs: TRASH_LIFETIME_MS }
+  const entryOf = (id: string) =>
+    ({ id, name: 'b', objects: 1, bytes: 1, ...times, expiresMs: nowMs - DAY_MS }) as TrashEntry
+  const lines: string[] = []
+  await sweepTrash({
+    entries: {
+      list: async () => [entryOf('first'), entryOf('second')],
+      async replace({ id }) {
+        if (id === 'first') throw new CairnError('TOO_FEW_REPLICAS', 'no quorum')
+        return true
+      }
+    },
+    agreedTime: async () => agreeOnTime([nowMs, nowMs, nowMs], 3) as AgreedTime,
+    hasTrustedPeers: () => true,
+    usable() {},
+    log: (level, text) => void lines.push(`${level}: ${text}`)
+  })
+  assert.match(
+    lines.join('\n'),
+    /^warn: cannot expire trash entry first .*no quorum\ninfo: .*second .*purged$/
+  )
+})
 
 trash('only a majority of clocks expires an entry, and a lone node distrusts a jump', async () => {
   const nowMs = 1_000 * DAY_MS

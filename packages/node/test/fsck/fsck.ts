@@ -2,7 +2,7 @@
 /** The consistency check on real nodes: without damage, with damage of each kind, and its repair. */
 import { randomBytes } from 'node:crypto'
 import { type Block, CHUNK_BYTES, type FsckReport, fileBlocks, keyOf } from '@cairn/blocks'
-import { claimSequence, type PeerId, refId } from '@cairn/core'
+import { CairnError, claimSequence, type PeerId, refId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
@@ -139,6 +139,27 @@ fsck(
     } finally {
       nextMark.resolve([])
     }
+  })
+)
+
+fsck(
+  'a repair that cannot claim a block for its name leaves the leaked claim that protects it',
+  scoped(async (use) => {
+    const net = use(await openNodes(3))
+    const [a, b] = net.nodes as [CairnNode, CairnNode]
+    const { leaf } = await putName(a, 'photos')
+    await putName(a, 'other')
+    await assertConsistent(a)
+    await writeClaims(b, 'other', [leaf], true)
+    await writeClaims(b, 'photos', [leaf], false)
+    const { uploads } = shellOf(a)
+    const { put } = uploads
+    uploads.put = () => Promise.reject(new CairnError('FULL', 'the test refuses this claim'))
+    const failed = await completeFsck(a, { repair: true })
+    uploads.put = put
+    assert.equal([failed.verdict, failed.repaired], ['inconsistent', 0], JSON.stringify(failed))
+    assert.equal(problemsOf(await completeFsck(a)), { missing: 0, unclaimed: 1, leaked: 1 })
+    assert.is((await completeFsck(a, { repair: true })).repaired, 2)
   })
 )
 

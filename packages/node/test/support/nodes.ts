@@ -66,6 +66,18 @@ export function shellOf(node: CairnNode): Shell {
   return shell
 }
 
+/** A test with a shorter grace period waits for the collection of garbage. */
+const QUICK_GRACE_MS = 5_000
+
+/** A pause lasts 75 times as long as the last mark, which on a loaded machine exceeds any test's patience. */
+function skipMarkPauses({ marks }: Shell): void {
+  const { confirmGarbage } = marks
+  marks.confirmGarbage = (due) => {
+    marks.expedite()
+    return confirmGarbage(due)
+  }
+}
+
 /** The names of the journals of a node's uploads, with or without a file. */
 export const uploadJournalsOf = (node: CairnNode): Promise<string[]> => shellOf(node).uploads.journal.files()
 
@@ -105,6 +117,7 @@ export async function openNodes(
         ...ways,
         onRunning(started) {
           shell = started
+          if (shell.core.config.collectGraceMs < QUICK_GRACE_MS) skipMarkPauses(shell)
         },
         wrapDispatch: (dispatch) => (event) => {
           if (![...intercepting].some((intercept) => intercept(event))) dispatch(event)
