@@ -35,8 +35,8 @@ function fail(message, next) {
 }
 
 /**
- * Compares with the copy of the lockfile that pnpm leaves behind. Asking pnpm takes a minute offline. The copy
- * lacks the first document, which pins pnpm itself.
+ * Compares with the copy of the lockfile that pnpm leaves behind. Asking pnpm takes a minute offline. The
+ * copy lacks the first document, which pins pnpm itself.
  */
 function isInstalled() {
   const copy = join(root, 'node_modules', '.pnpm', 'lock.yaml')

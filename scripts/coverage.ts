@@ -1,6 +1,6 @@
 /**
- * `npm run coverage [-- ARGUMENTS]`: runs tests as `npm test` does, and reports the lines of the packages that
- * they have run. It measures the processes of the test files, with their simulated nodes, but not the
+ * `npm run coverage [-- ARGUMENTS]`: runs tests as `npm test` does, and reports the lines of the packages
+ * that they have run. It measures the processes of the test files, with their simulated nodes, but not the
  * processes that those start.
  */
 import { spawnSync } from 'node:child_process'

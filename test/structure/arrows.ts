@@ -9,6 +9,7 @@ import { ARROWS, filesBelow, manifestOf, none, PACKAGES, ROOT, textOf } from './
 /** Packages that are run as commands or used by the compiler, and never imported. */
 const TOOLS = new Set([
   '@biomejs/biome',
+  'c8',
   'postject',
   'esbuild',
   'typescript',

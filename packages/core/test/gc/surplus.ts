@@ -73,7 +73,11 @@ function runTo({ state, around }: Context, untilMs: number, fromMs = 0): Surplus
 }
 
 const copyOf = (key: Copy['key']): Copy => ({ key, replicas: N, claims: CLAIMS })
-const releaseOf = (copies: Copy[]) => ({ type: 'release', runId: RUN_ID, attempt: 1, copies }) as const
+function releaseOf(key: Copy['key']) {
+  const copies = [{ key, replicas: N, claims: CLAIMS }]
+  return { type: 'release', runId: RUN_ID, attempt: 1, copies } as const
+}
+
 const types = (actions: readonly SurplusAction[]) => actions.map(({ type }) => type)
 
 /** A scene with an open release attempt. */
@@ -221,7 +225,7 @@ test('a member that begins to leave while it verifies a replica promises nothing
   const answersOf = (state: 'alive' | 'leaving') => {
     const one = context(0)
     const copy = copyOf(keyIn(0))
-    const message = releaseOf([copy])
+    const message = releaseOf(copy.key)
     const [verify] = onReleaseMessage(one.state, one.around, peer(1), message)
     assert.ok(verify?.type === 'verify-copies')
     become(one.holders, 0, { state })
@@ -236,7 +240,7 @@ test('a member that begins to leave while it verifies a replica promises nothing
 test('of two members that ask each other to keep a replica, the one that is preferred keeps it', () => {
   const one = opened()
   const [holder] = actingHolders(one.holders, slotOf(one.key), N)
-  const message = releaseOf([copyOf(one.key)])
+  const message = releaseOf(one.key)
   const ask = () => types(onReleaseMessage(one.state, one.around, holder as PeerId, message))
   assert.equal(ask(), [], 'it gets no promise from a member that is about to delete its replica')
   become(one.holders, [0, 1, 2, 3].map(peer).indexOf(holder as PeerId), { state: 'left' })
