@@ -114,7 +114,7 @@ async function run(sandbox: Sandbox, machine: string, command: string) {
   return { exit, printed }
 }
 
-async function stay(sandbox: Sandbox, machine: string, command: string): Promise<void> {
+async function stay(sandbox: Sandbox, machine: string, command: string, shown = ''): Promise<void> {
   const one = shell(sandbox, machine, `exec ${typed(sandbox, command).replace(/^npx /, '')}`)
   sandbox.running.push({
     async stop() {
@@ -123,8 +123,9 @@ async function stay(sandbox: Sandbox, machine: string, command: string): Promise
     }
   })
   const finished = one.exited.then((exit) => assert.unreachable(`it ended with ${exit}: ${one.printed()}`))
-  // The S3 address follows the rest of the banner in a write of its own.
-  const ready = / --s3(?: |$)/.test(command) ? /^ *S3 +http/m : /is up/
+  // The S3 address follows the rest of the banner, and the key follows once it is committed.
+  const s3Line = shown.includes('S3 key') ? /^ *S3 key/m : /^ *S3 +http/m
+  const ready = / --s3(?: |$)/.test(command) ? s3Line : /is up/
   const up = new Promise<void>((resolve) => {
     one.child.stdout.on('data', () => ready.test(one.printed()) && resolve())
   })
@@ -148,7 +149,7 @@ async function take(sandbox: Sandbox, step: Step): Promise<void> {
     return
   }
   const { machine, command, shown, line } = step
-  if (FOREGROUND.test(command)) return stay(sandbox, machine, command)
+  if (FOREGROUND.test(command)) return stay(sandbox, machine, command, shown)
   sandbox.isDetached ||= /\bcairn start -d\b/.test(command)
   sandbox.hasCluster ||= /\bcluster start\b/.test(command)
   const startedMs = performance.now()
