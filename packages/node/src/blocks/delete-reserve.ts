@@ -6,7 +6,7 @@ import { type BlockKey, blockKeyCodec, createLru, decode, encode, list, type Pee
 import type { Entry } from '@cairn/store'
 import type { Shell } from '../shell/shell.ts'
 
-export type DeleteReserveDeps = Pick<Shell, 'id' | 'network' | 'store' | 'transport' | 'rpcHandlers'>
+type DeleteReserveDeps = Pick<Shell, 'id' | 'network' | 'store' | 'transport' | 'rpcHandlers'>
 
 const SUBJECT = 'delete reserve'
 /** Keys per announcement. A commit of 1,000 deletes rewrites a few thousand nodes at most. */

@@ -3,7 +3,7 @@ import { actingHolders, type BlockKey, type SettledBlock, slotOf } from '@cairn/
 import type { Shell } from '../shell/shell.ts'
 import type { ClaimRequest, ListedCopies } from '../shell/sleep.ts'
 
-export type SleepingCopiesDeps = Pick<Shell, 'core' | 'sleepers'>
+type SleepingCopiesDeps = Pick<Shell, 'core' | 'sleepers'>
 
 const ASLEEP_REASON = 'its only copies are on sleeping nodes'
 

@@ -9,7 +9,7 @@ import type { Answer } from '../net/bulk-server.ts'
 import type { Shell } from '../shell/shell.ts'
 import { withReserve } from './delete-reserve.ts'
 
-export type StoringDeps = Pick<Shell, 'core' | 'store' | 'dispatch' | 'log'>
+type StoringDeps = Pick<Shell, 'core' | 'store' | 'dispatch' | 'log'>
 
 /** Stores entries with distinct keys. Returns their outcomes in order, once they are durable. */
 export async function storeEntries(shell: StoringDeps, entries: readonly Entry[]): Promise<Answer> {

@@ -26,7 +26,7 @@ import { isComplete, type PartialMark, resumeMark } from './mark-resume.ts'
 import { type MarkScope, type MarkScopesDeps, scopesOf } from './mark-scopes.ts'
 import { type MarkWalk, type MarkWalkDeps, markScope } from './mark-walk.ts'
 
-export type MarkDeps = MarkWalkDeps & MarkScopesDeps & RecordListingDeps
+type MarkDeps = MarkWalkDeps & MarkScopesDeps & RecordListingDeps
 
 /** Unclaimed blocks per read of the store. */
 const PAGE_BLOCKS = 1_024

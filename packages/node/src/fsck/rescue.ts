@@ -10,7 +10,7 @@ import { asCairnError } from '../base/errors.ts'
 import { NO_CONTENT, onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import { type ClaimWalkDeps, restoreAllClaims } from './claim-walk.ts'
 
-export type RescueDeps = QueryDeps & ClaimWalkDeps
+type RescueDeps = QueryDeps & ClaimWalkDeps
 
 const CLAIM_AGAIN = { subject: 'claim-again', request: NO_CONTENT, response: NO_CONTENT }
 

@@ -21,7 +21,7 @@ import {
 import type { Shell } from '../shell/shell.ts'
 import type { LockState } from './state.ts'
 
-export type LockExchangeDeps = QueryDeps & Pick<Shell, 'network' | 'crypto'>
+type LockExchangeDeps = QueryDeps & Pick<Shell, 'network' | 'crypto'>
 
 /** The ids in one response, which fit the 1 MiB of a message. */
 const IDS_MAX = 65_536

@@ -8,7 +8,7 @@ import type { Shell } from '../shell/shell.ts'
 import type { LockExchange } from './exchange.ts'
 import type { LockState } from './state.ts'
 
-export type LiftDeps = OwnKeysDeps & Pick<Shell, 'network' | 'crypto' | 'nameOf' | 'log'>
+type LiftDeps = OwnKeysDeps & Pick<Shell, 'network' | 'crypto' | 'nameOf' | 'log'>
 
 export async function liftLocks(
   shell: LiftDeps,

@@ -23,7 +23,7 @@ import { type OwnKeysDeps, ownKey, ownKeyIds } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { LockState } from './state.ts'
 
-export type OwnLocksDeps = OwnKeysDeps &
+type OwnLocksDeps = OwnKeysDeps &
   StateCopiesDeps &
   Pick<Shell, 'id' | 'core' | 'refs' | 'network' | 'secrets'>
 

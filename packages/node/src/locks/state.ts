@@ -13,7 +13,7 @@ import { background } from '../shell/background.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { LockFile } from './lock-file.ts'
 
-export type LockStateDeps = Pick<
+type LockStateDeps = Pick<
   Shell,
   'id' | 'core' | 'home' | 'network' | 'crypto' | 'quotas' | 'nameOf' | 'during' | 'log'
 >

@@ -19,7 +19,7 @@ import { cidSet } from '../base/cid-set.ts'
 import { isLeaf } from '../blocks/dag.ts'
 import type { Shell } from '../shell/shell.ts'
 
-export type MirrorWalkDeps = Pick<
+type MirrorWalkDeps = Pick<
   Shell,
   'id' | 'network' | 'crypto' | 'store' | 'reads' | 'changed' | 'during' | 'log'
 >

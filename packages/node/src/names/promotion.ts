@@ -25,7 +25,7 @@ import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type BucketGuardDeps, withDerivedMarks } from './bucket-guard.ts'
 
-export type PromotionDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs' | 'dispatch'> & BucketGuardDeps
+type PromotionDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs' | 'dispatch'> & BucketGuardDeps
 
 /** Timeout for the mirror's sweep to finish, ms. A large index takes seconds. */
 const SETTLE_MS = 60_000

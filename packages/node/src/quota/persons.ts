@@ -6,7 +6,7 @@ import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Quotas } from '../shell/subsystems.ts'
 
-export type PersonsDeps = QueryDeps & Pick<Shell, 'network' | 'crypto' | 'siblings'>
+type PersonsDeps = QueryDeps & Pick<Shell, 'network' | 'crypto' | 'siblings'>
 
 const proofsCodec = list(struct({ id: peerIdCodec, signature: fixed(SIGNATURE_BYTES) }), SIBLINGS_MAX)
 /** The time that a sibling may take to find the sender's key, ms. A silent node delays a listing by 2 s. */

@@ -39,7 +39,7 @@ import { NO_CONTENT, type QueryDeps, queryNodes, type RpcQuery, serveQuery } fro
 import type { Shell } from '../shell/shell.ts'
 import type { InventoryTable } from './inventory-table.ts'
 
-export type ExchangeDeps = QueryDeps & Pick<Shell, 'network' | 'crypto'>
+type ExchangeDeps = QueryDeps & Pick<Shell, 'network' | 'crypto'>
 
 /** A page is closed at this size, bytes, or at this many batches. */
 const PAGE = { bytes: 64 * 1024, batches: 512 }

@@ -11,7 +11,7 @@ import { checkedClaims, type KnownClaimsDeps } from '../blocks/known-claims.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { InventoryTable } from './inventory-table.ts'
 
-export type MissedTombstonesDeps = KnownClaimsDeps & Pick<Shell, 'changed'>
+type MissedTombstonesDeps = KnownClaimsDeps & Pick<Shell, 'changed'>
 
 /** Slots per read of the store. */
 const LISTED_SLOTS = 256

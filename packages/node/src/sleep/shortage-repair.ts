@@ -37,7 +37,7 @@ import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { InventoryTable } from './inventory-table.ts'
 
-export type ShortageRepairDeps = QueryDeps & Pick<Shell, 'store'>
+type ShortageRepairDeps = QueryDeps & Pick<Shell, 'store'>
 
 /** Shortages that the core is given at a time: minutes of a home line. */
 const QUEUED_MAX = 512
