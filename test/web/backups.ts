@@ -53,11 +53,23 @@ function liftLimit(space: Space): void {
 
 const row = (page: Page, text: string) => page.getByRole('listitem').filter({ hasText: text })
 
+/** The node names the home folder after the field has got the focus, and just before the user types. */
+async function typeOverHomeFolder(page: Page, path: string): Promise<void> {
+  const { promise: hasFocus, resolve } = Promise.withResolvers<void>()
+  await page.route('**/v1/local/folders', (route) => hasFocus.then(() => route.continue()), { times: 1 })
+  await press(button(page, 'Add a folder'))
+  const field = page.getByRole('textbox', { name: 'Folder' })
+  await field.focus()
+  resolve()
+  await button(page, 'Parent folder').waitFor()
+  await page.keyboard.insertText(path)
+  assert.is(await field.inputValue(), path)
+}
+
 async function createBackup(page: Page, user: string): Promise<void> {
   await page.getByText('No backups yet').waitFor()
   await press(button(page, 'New backup'))
-  await press(button(page, 'Add a folder'))
-  await page.getByRole('textbox', { name: 'Folder' }).fill(user)
+  await typeOverHomeFolder(page, user)
   await button(page, 'Documents').waitFor()
   await press(button(page, 'Documents'))
   await button(page, 'cache [old]').waitFor()

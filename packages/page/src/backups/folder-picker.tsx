@@ -1,6 +1,6 @@
 /** The choice of a folder on this machine, by typing its path or by walking to it. */
 import { ChevronRight, CornerLeftUp } from 'lucide'
-import { useRef, useState } from 'preact/hooks'
+import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useLoaded } from '../controls/action.tsx'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
 import { FileIcon, Icon } from '../controls/icon.tsx'
@@ -17,11 +17,17 @@ interface PickerProps {
 
 /** Its form field `folder` has the path. */
 export function FolderPicker({ path, onChange, absentText }: PickerProps) {
+  const field = useRef<HTMLInputElement>(null)
   const list = useRef<HTMLFieldSetElement>(null)
   const { value, error } = useLoaded(
     (signal) => local('folders', { path: path || undefined }, signal),
     [path]
   )
+  // The home folder arrives when the user may be about to type, which must replace it.
+  const suggestion = path === undefined ? value?.path : undefined
+  useLayoutEffect(() => {
+    if (suggestion !== undefined) field.current?.setSelectionRange(0, suggestion.length)
+  }, [suggestion])
   const entry = (label: string, target: string, isUp = false) => (
     <button
       key={target}
@@ -42,11 +48,12 @@ export function FolderPicker({ path, onChange, absentText }: PickerProps) {
       <label>
         Folder
         <input
+          ref={field}
           name="folder"
           required
           autocomplete="off"
           spellcheck={false}
-          value={path ?? value?.path ?? ''}
+          value={path ?? suggestion ?? ''}
           onInput={({ currentTarget }) => onChange(currentTarget.value)}
         />
       </label>
