@@ -6,6 +6,7 @@ import { keyOf } from '@cairn/blocks'
 import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { compile } from './machine/bundle.ts'
 import { takeCensus } from './oracle/census.ts'
 import type { Files, Host } from './scenario/host.ts'
 import { formThree, randomFiles, untilConnected, untilHealthy, untilOffline } from './scenario/network.ts'
@@ -107,31 +108,56 @@ forks('two pins of the same content, made apart under different titles, both sta
   })
 )
 
+/** A forced recovery of `photos` on `c` meets a later put that has released some of its blocks. */
+async function recoverBesideRelease(sim: Simulation) {
+  const hosts = await formThree(sim)
+  const [a, b, c] = hosts
+  const put = (files: Files) => {
+    a.writeFiles('/photos', files)
+    return a.cairn('put /photos --name photos --replicas 2 --keep 0')
+  }
+  const files = randomFiles(sim, 'photo', 24, 2_000)
+  await put(files)
+  await untilHealthy(sim, c)
+  c.setLine({ isCut: true })
+  await untilOffline(sim, c, [a, b])
+  await c.withClient('recover photos', ({ refs }) => refs.set('photos', 'same', { recover: true }))
+  await c.withClient('update photos', ({ refs }) => refs.set('photos', 'same'))
+  await put({ ...files, ...randomFiles(sim, 'photo', 10, 2_000) })
+  await sim.sleep(30 * SECOND)
+
+  c.setLine({ isCut: false })
+  await untilConnected(sim, hosts)
+  await untilForked(sim, a)
+  return { hosts, files }
+}
+
 forks('a recovered state gets back the blocks that the other side has released meanwhile', () =>
   simulate(SEED, async (sim) => {
-    const [a, b, c] = await formThree(sim)
-    const put = (files: Files) => {
-      a.writeFiles('/photos', files)
-      return a.cairn('put /photos --name photos --replicas 2 --keep 0')
-    }
-    const files = randomFiles(sim, 'photo', 24, 2_000)
-    await put(files)
-    await untilHealthy(sim, c)
-    c.setLine({ isCut: true })
-    await untilOffline(sim, c, [a, b])
-    await c.withClient('recover photos', ({ refs }) => refs.set('photos', 'same', { recover: true }))
-    await c.withClient('update photos', ({ refs }) => refs.set('photos', 'same'))
-    await put({ ...files, ...randomFiles(sim, 'photo', 10, 2_000) })
-    await sim.sleep(30 * SECOND)
-
-    c.setLine({ isCut: false })
-    await untilConnected(sim, [a, b, c])
-    await untilForked(sim, a)
+    const { hosts, files } = await recoverBesideRelease(sim)
+    const [a, b] = hosts
     await a.cairn('ref resolve photos')
-    for (const host of [a, b, c]) await host.cairn('gc --now')
+    for (const host of hosts) await host.cairn('gc --now')
     await b.cairn('get photos --output /restored')
     assert.equal(b.readFiles('/restored'), files)
   })
 )
+
+forks('a mark that runs before those blocks are claimed again retains them, and reports no bug', async () => {
+  const withoutForkClaims = {
+    file: 'node/src/claims/commit-claims.ts',
+    find: 'const { best, forks } = records',
+    put: 'return true; const { best, forks } = records'
+  }
+  const scenario = async (sim: Simulation): Promise<void> => {
+    const { hosts, files } = await recoverBesideRelease(sim)
+    const [a, b] = hosts
+    await a.cairn('gc --now')
+    assert.is(await a.metric('cairn_gc_rescued_blocks_total'), 0)
+    await b.cairn('get photos --output /restored')
+    assert.equal(b.readFiles('/restored'), files)
+  }
+  await simulate(SEED, scenario, await compile([withoutForkClaims]))
+})
 
 forks.run()

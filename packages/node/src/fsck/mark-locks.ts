@@ -29,7 +29,7 @@ export async function markLocks(
     const gap: MarkGap = { reason: `a locked backup of ${owner} ${problem}`, claimants, isLimited: false }
     result.gaps.push({ ...gap, isAsleep })
   }
-  const findings: Findings = { reached: new Map(), unreadable: [] }
+  const findings: Findings = { reached: new Set(), unreadable: [] }
   try {
     await findBelow(walk, scope, { reach: 'current', roots: scope.locks.map(({ root }) => root) }, findings)
   } catch (error) {
@@ -38,7 +38,7 @@ export async function markLocks(
     result.hidden = undefined
     return
   }
-  for (const candidate of findings.reached.keys()) withhold(candidate, 'doubtful')
+  for (const candidate of findings.reached) withhold(candidate, 'doubtful')
   if (findings.reached.size > 0)
     result.doubt ??= `they belong to a locked backup of ${owner}. Each lock ends 14 days after the removal`
   const obstacle = findings.unreadable.length > 0 ? await obstacleAmong(walk, findings.unreadable) : undefined

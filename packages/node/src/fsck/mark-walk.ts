@@ -10,7 +10,13 @@ import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import { type LostBlocksDeps, lostAmong } from '../blocks/lost-blocks.ts'
 import { hex, walkTrees } from '../blocks/tree-walk.ts'
-import { claimantsOf, hasSameRecords, type NameReadDeps, readName } from '../claims/checked-names.ts'
+import {
+  claimantsOf,
+  hasSameRecords,
+  type NameReadDeps,
+  type ReadName,
+  readName
+} from '../claims/checked-names.ts'
 import { reachesBelow, rootsByReach } from '../claims/trees.ts'
 import { type AllPeersDeps, allPeers } from '../health/all-peers.ts'
 import { titleOf } from '../health/name-status.ts'
@@ -48,7 +54,7 @@ export interface ScopeResult {
 
 /** What the trees of one name contain. */
 export interface Findings {
-  readonly reached: Map<Candidate, Reach>
+  readonly reached: Set<Candidate>
   readonly unreadable: { cid: CID; reach: Reach; error: CairnError }[]
 }
 
@@ -91,10 +97,10 @@ async function markName(walk: MarkWalk, scope: MarkScope, listed: Retention, res
     findings = await findCandidates(walk, scope, latest)
   }
 
-  const doubt = doubtOf(record, latest.state === 'stable')
-  for (const [candidate, reach] of findings.reached) {
-    // The blocks of a fork are claimed late.
-    withhold(candidate, doubt === undefined && reach !== 'fork' ? 'retained' : 'doubtful')
+  const doubt = doubtOf(latest)
+  for (const candidate of findings.reached) {
+    // Each side of a fork may have released blocks of the other, which are claimed again a little later.
+    withhold(candidate, doubt === undefined && latest.forks.length === 0 ? 'retained' : 'doubtful')
     result.doubt ??= doubt
   }
   if (findings.reached.size > 0) result.underclaimed.push(record)
@@ -106,14 +112,15 @@ async function markName(walk: MarkWalk, scope: MarkScope, listed: Retention, res
 }
 
 /** Why a record that is listed may rightly have unclaimed blocks. */
-function doubtOf({ name, lifetimeMs }: RefRecord, isFinal: boolean): string | undefined {
-  if (!isFinal) return `${titleOf(name)} may still need them, and has no quorum. Start the offline nodes`
+function doubtOf({ record: { name, lifetimeMs }, state }: ReadName): string | undefined {
+  if (state !== 'stable')
+    return `${titleOf(name)} may still need them, and has no quorum. Start the offline nodes`
   // A majority of its holders ends a lifetime without a new record.
   return lifetimeMs > 0 ? `${titleOf(name)} needs them until it has expired on every node` : undefined
 }
 
 async function findCandidates(walk: MarkWalk, scope: MarkScope, name: Retention): Promise<Findings> {
-  const findings: Findings = { reached: new Map(), unreadable: [] }
+  const findings: Findings = { reached: new Set(), unreadable: [] }
   for (const [reach, roots] of rootsByReach(name)) await findBelow(walk, scope, { reach, roots }, findings)
   return findings
 }
@@ -138,7 +145,7 @@ export async function findBelow(
         findings.unreadable.push({ cid, reach: reachOf(keyOf(cid)), error: readError })
       }
       const candidate = candidates.get(keyOf(cid))
-      if (candidate !== undefined && !findings.reached.has(candidate)) findings.reached.set(candidate, reach)
+      if (candidate !== undefined) findings.reached.add(candidate)
     }
   }
 }
