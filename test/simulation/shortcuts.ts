@@ -53,7 +53,7 @@ const SHORTCUTS: Record<string, Shortcut> = {
       find: 'if (added === undefined) return',
       put: 'return'
     },
-    metric: 'cairn_peer_requests_total',
+    metric: 'cairn_blocks_read_total',
     async prepare(sim, [host]) {
       await host!.s3('PUT', '/bkt')
       return async () => {
