@@ -18,7 +18,7 @@ import {
   untilConnected
 } from './scenario/network.ts'
 import { droppedClaims, wrongTombstones } from './scenario/sabotage.ts'
-import { MINUTE, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
+import { DAY, MINUTE, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const GRACE_MS = 10 * MINUTE
@@ -181,6 +181,36 @@ test('a small store frees garbage after the grace period, with one mark on each 
     await sim.sleep(MINUTE)
     assert.is(takeCensus(hosts).copiesOf({ files }), 0)
     assert.is(await sumOf(hosts, 'cairn_gc_marks_total'), before + hosts.length)
+  }))
+
+test('among friends a small deletion causes no mark until it is four days old, or gc --now is run', () =>
+  simulate(SEED, async (sim) => {
+    const hosts = ['a', 'b', 'c'].map((name) => sim.host(name))
+    const [a, b, c] = hosts as [Host, Host, Host]
+    await formFriendsNetwork(
+      sim,
+      hosts.map((host) => [host, CAPACITY])
+    )
+    const files = randomFiles(sim, 'note', 1, 5_000)
+    a.writeFiles('/videos', randomFiles(sim, 'video', 2, 200_000))
+    a.writeFiles('/notes', files)
+    for (const name of ['videos', 'notes']) await a.cairn(`put /${name} --name ${name} --no-encrypt`)
+    await a.cairn('rm notes --permanent')
+    await sim.sleep(GRACE_MS + MINUTE)
+    assert.is(await sumOf(hosts, 'cairn_gc_marks_total'), 0)
+
+    await collect([a])
+    assert.equal(
+      hosts.map((host) => takeCensus([host]).copiesOf({ files })),
+      [0, 1, 1]
+    )
+    await c.shutDown()
+    sim.jump(2 * DAY)
+    await c.start('start')
+    await untilConnected(sim, hosts)
+    sim.jump(2 * DAY)
+    const isFreed = () => takeCensus([b, c]).copiesOf({ files }) === 0
+    await sim.until('the others have freed the notes', isFreed, 3 * GRACE_MS)
   }))
 
 test('a mark that takes longer than the grace period frees garbage although more keeps coming', async () => {

@@ -39,6 +39,7 @@ export {
   MARK_CANDIDATES_MAX,
   type MarkGap,
   markSchedule,
+  mayWaitForBatch,
   SLEEPING_FOLDER_WAIT_MS,
   type Verdict,
   verdictOf,

@@ -4,17 +4,17 @@ import type { Command } from 'commander'
 import { count, plural, safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 
-const OTHER_NODES =
-  'Any other nodes collect theirs after the grace period, or at once with cairn --home DIR gc --now.'
+const OTHER_NODES = 'Any other nodes collect theirs automatically, or at once with cairn --home DIR gc --now.'
 
 export function addGc(root: Command, program: Program): void {
   root
     .command('gc')
     .summary('show or collect unreferenced blocks')
     .description(
-      'Every node garbage-collects removed data automatically after a few minutes. This command shows how ' +
-        'much garbage one node still holds. With --now the node collects it at once, if the other holders ' +
-        'agree, drops its surplus replicas, and compacts the files that contained them.'
+      'Every node garbage-collects removed data automatically after a few minutes, or among friends within ' +
+        'days. This command shows how much garbage one node still holds. With --now the node collects it at ' +
+        'once, if the other holders agree, drops its surplus replicas, and compacts the files that contained ' +
+        'them.'
     )
     .option('--dry-run', 'only report the amount (default)')
     .option('--now', 'collect now, skipping the grace period')
@@ -58,7 +58,7 @@ function text(result: GcResult, now: boolean): string {
   if (blocks === 0 && (inProgress || failedNodes)) return 'nothing to collect yet'
   if (blocks === 0) return 'nothing to collect: every block on this node is in use'
   const found = `${plural(blocks, 'unreferenced block')} (${size(bytes)}) on this node`
-  if (!now) return `${found}: will be collected after the grace period, or by cairn gc --now`
+  if (!now) return `${found}: will be collected automatically, or at once by cairn gc --now`
   const left = blocks - collected
   if (left === 0) return `${found}: collected. ${OTHER_NODES}`
   if (withheldBecause !== undefined)

@@ -22,6 +22,11 @@ const LIFETIME_MS_MIN = 60_000
 const SHORTAGE_SHARE = 0.95
 /** How long such a node lets garbage wait for folders on sleepers, ms. Other holders have marked by then. */
 export const SLEEPING_FOLDER_WAIT_MS = 7 * 86_400_000
+/** The share of the stored bytes that makes a batch of garbage, and the longest wait for one, ms. */
+const BATCH_SHARE = 0.05
+const BATCH_WAIT_MS = 4 * 86_400_000
+/** The share of the capacity from which garbage does not wait. The rest is for the repair of a lost disk. */
+const BATCHING_CAPACITY_SHARE = 0.7
 
 /**
  * `garbage` may be deleted. `retained`: a final record reaches the block, so its claims are wrong.
@@ -127,6 +132,19 @@ export function markSchedule(
 export function hasBacklog(candidates: Candidates): boolean {
   if (candidates.size < MARK_CANDIDATES_MAX) return false
   return [...candidates.values()].filter(({ verdict }) => verdict === 'garbage').length > candidates.size / 2
+}
+
+/**
+ * A mark fetches the folders of all its names, however little it frees. Daily backups leave a little garbage
+ * every day, so on home lines a mark for each would cost more than the backups. The wait ends long before the
+ * other holders' tombstones expire.
+ */
+export function mayWaitForBatch(
+  usage: { full: boolean; bytes: number; diskBytes: number; capacity: number },
+  garbage: { bytes: number; ageMs: number }
+): boolean {
+  const hasSpace = !isShortOfSpace(usage) && usage.bytes < BATCHING_CAPACITY_SHARE * usage.capacity
+  return hasSpace && garbage.bytes < BATCH_SHARE * usage.bytes && garbage.ageMs < BATCH_WAIT_MS
 }
 
 export function isShortOfSpace(usage: { full: boolean; diskBytes: number; capacity: number }): boolean {

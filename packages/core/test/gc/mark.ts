@@ -8,6 +8,7 @@ import {
   isShortOfSpace,
   type MarkGap,
   markSchedule,
+  mayWaitForBatch,
   verdictOf,
   withhold
 } from '../../src/gc/mark.ts'
@@ -119,6 +120,16 @@ test('a node is short of space from 95 % of its capacity, or once it has refused
   assert.is(isShortOfSpace({ full: false, diskBytes: 94, capacity: 100 }), false)
   assert.is(isShortOfSpace({ full: false, diskBytes: 95, capacity: 100 }), true)
   assert.is(isShortOfSpace({ full: true, diskBytes: 10, capacity: 100 }), true)
+})
+
+test('garbage waits for a batch only while it is little and young, and the node has space', () => {
+  const usage = { full: false, bytes: 600, diskBytes: 850, capacity: 1_000 }
+  const garbage = { bytes: 29, ageMs: 95 * HOUR_MS }
+  assert.is(mayWaitForBatch(usage, garbage), true)
+  for (const change of [{ bytes: 30 }, { ageMs: 96 * HOUR_MS }])
+    assert.is(mayWaitForBatch(usage, { ...garbage, ...change }), false, JSON.stringify(change))
+  for (const change of [{ full: true }, { bytes: 700 }, { diskBytes: 950 }])
+    assert.is(mayWaitForBatch({ ...usage, ...change }, garbage), false, JSON.stringify(change))
 })
 
 test.run()

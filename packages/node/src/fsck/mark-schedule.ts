@@ -1,7 +1,7 @@
 /**
  * The schedule of this node's marks. One runs only when the collector is about to delete a block that the
  * last mark has not judged. The collector waits meanwhile. After a long mark it first deletes what that has
- * confirmed, and then waits for the pause.
+ * confirmed, and then waits for the pause. Among friends it also waits for a batch (`mark-batching.ts`).
  */
 import { counted } from '@cairn/core'
 import {
@@ -26,6 +26,7 @@ import type { Runtime } from '../shell/runtime.ts'
 import type { Sleepers } from '../shell/sleep.ts'
 import type { Marks, NodeRefs, Quotas, Reads, Siblings, Uploads } from '../shell/subsystems.ts'
 import { type Mark, runMark } from './mark.ts'
+import { batchWaitOf } from './mark-batching.ts'
 import { createRescues } from './rescue.ts'
 
 interface MarksComponents extends Runtime {
@@ -74,21 +75,29 @@ export function createMarks(shell: MarksComponents): Marks {
 
   const pauseLeftMs = (): number =>
     isExpedited || isShortOfSpace(shell.store.usage()) ? 0 : (backlogMs ?? nextMs) - performance.now()
-  const pause = async (): Promise<void> => {
-    while (pauseLeftMs() > 0) {
+  const waitOut = async (leftMs: () => number): Promise<void> => {
+    while (leftMs() > 0) {
       signal.throwIfAborted()
       const woken = new Promise<void>((resolve) => {
         endPause = resolve
       })
-      await within(Math.min(SPACE_CHECK_MS, pauseLeftMs()), woken)
+      await within(Math.min(SPACE_CHECK_MS, leftMs()), woken)
     }
     signal.throwIfAborted()
-    isExpedited = false
+  }
+  /** Resolves to false at once if these blocks need not wait. */
+  const waitForBatch = async (due: readonly KnownCopy[]): Promise<boolean> => {
+    const mayWait = await batchWaitOf(shell, due)
+    const leftMs = (): number => (!isExpedited && mayWait() ? Number.POSITIVE_INFINITY : 0)
+    if (leftMs() === 0) return false
+    await waitOut(leftMs)
+    return true
   }
   const mark = async (due: readonly KnownCopy[]): Promise<LastMark> => {
     last = undefined
     clearTimeout(expiry)
-    await pause()
+    await waitOut(pauseLeftMs)
+    isExpedited = false
     startedMs = performance.now()
     try {
       const result = await runMark(shell, due, { earlier: partial, signal })
@@ -126,7 +135,10 @@ export function createMarks(shell: MarksComponents): Marks {
     return nowMs < earlier.offeredByMs && pauseLeftMs() > 0
   }
   const confirm = async (due: readonly KnownCopy[]): Promise<KnownCopy[]> => {
-    const used = last !== undefined && serves(last, due) ? last : await mark(due)
+    const serving = last !== undefined && serves(last, due) ? last : undefined
+    // The holders' agreement is outdated after the wait, so the mark is left to the collector's next offer.
+    if (serving === undefined && (await waitForBatch(due))) return []
+    const used = serving ?? (await mark(due))
     const byVerdict = Map.groupBy(due, (copy): Verdict | undefined => verdictOf(used.candidates, copy))
     await raiseAlarm(shell, used, byVerdict.get('retained') ?? [])
     const isAnyWithheld = byVerdict.has('retained') || byVerdict.has('doubtful')
