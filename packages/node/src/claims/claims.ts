@@ -1,5 +1,5 @@
 /** Entry point of the claims subsystem: creates its parts, and routes each call to its stage. */
-import { bestRef, type RefRecord, refId, toReplace } from '@cairn/core'
+import { bestRef, createLru, type RefRecord, refId, toReplace } from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
 import { titleOf } from '../health/name-status.ts'
 import { background } from '../shell/background.ts'
@@ -26,6 +26,9 @@ import { createReplicaChanges } from './replica-changes.ts'
 import type { ClaimingState, ClaimsComponents, ClaimsState } from './state.ts'
 import { createTombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
+
+/** Names whose last release is remembered. Any other looks up its whole history again. */
+const RELEASED_HISTORIES_MAX = 1_024
 
 export function createNodeClaims(shell: ClaimsComponents): NodeClaims {
   const home = shell.home.path
@@ -111,6 +114,7 @@ function createState(shell: ClaimsComponents, home: string, onMiscount: (id: str
     indexes,
     tombstones,
     claimedRoots,
+    releasedHistories: createLru({ max: RELEASED_HISTORIES_MAX }),
     fallbacks: createNameFallbacks({ shell, home, claimedRoots, tombstones })
   }
 }

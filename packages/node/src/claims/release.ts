@@ -11,6 +11,7 @@ import {
   rootsAboveHorizon,
   toHex
 } from '@cairn/core'
+import { includesRoot } from '@cairn/core/internal'
 import type { OnWork } from '../api/node.ts'
 import type { FinalRecords } from '../shell/subsystems.ts'
 import { handOverRoots } from './collector-handover.ts'
@@ -47,8 +48,28 @@ export async function releaseRecord(
   if (plan === undefined) return { waitsForHorizon: false } // a pin that relies on the claims of its upload
   // Also if nothing is released yet: other nodes must know the fallbacks before this one can be lost.
   await fallbacks.review(record)
-  const released = await releaseLoggedRoots(state, { best: record, forks }, plan.roots)
+  const released = await releaseHistory(state, { best: record, forks }, plan.roots)
   await fallbacks.freeDeleted(record, forks)
+  return released
+}
+
+/**
+ * A history has up to 16 roots, and each costs a lookup on its holders. Without a shared key, a node logs every
+ * root that it claims, also one that returns. So a root of the history needs only one release.
+ */
+async function releaseHistory(
+  state: ClaimsState,
+  records: FinalRecords,
+  history: readonly Uint8Array[]
+): Promise<Released> {
+  const { shell, releasedHistories } = state
+  const { id } = records.best
+  const finished = releasedHistories.get(id) ?? []
+  const unfinished = history.filter((root) => !includesRoot(finished, root))
+  const released = await releaseLoggedRoots(state, records, unfinished)
+  const isFinished = !shell.claimer.shared && !released.waitsForHorizon && records.forks.length === 0
+  if (isFinished) releasedHistories.set(id, history)
+  else releasedHistories.delete(id)
   return released
 }
 

@@ -1,4 +1,5 @@
 /** The parts that the stages of a claim's life share. `claims.ts` creates them. */
+import type { Lru } from '@cairn/core'
 import type { Runtime } from '../shell/runtime.ts'
 import type { Sleepers } from '../shell/sleep.ts'
 import type { Reads, RefAccess, Siblings, Uploads } from '../shell/subsystems.ts'
@@ -22,6 +23,8 @@ export interface ClaimsState {
   readonly fallbacks: NameFallbacks
   readonly tombstones: TombstoneWriter
   readonly indexes: ReferenceIndexes
+  /** By the id of a name: the roots of its history at the last release that has ended all their claims. */
+  readonly releasedHistories: Lru<string, readonly Uint8Array[]>
 }
 
 /** The state of the stages that are built on the direct uploads, which are built on the release. */
