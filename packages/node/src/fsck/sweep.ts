@@ -10,6 +10,7 @@ import {
   CairnError,
   createLru,
   isMirrorClaim,
+  type PeerId,
   type Register,
   SLOTS
 } from '@cairn/core'
@@ -139,14 +140,18 @@ async function* unreachedClaims(
 function claimantFinder(shell: SweepDeps, names: readonly Retention[], result: SweepResult) {
   const byId = new Map(names.map((name) => [name.record.id, name]))
   const byUpload = pinsByUpload(names)
-  let removedByUpload: Promise<Map<string, Retention>> | undefined
-  /** The records of removed pins accumulate for ever, so they are listed only if a claim may be theirs. */
-  const pinOfUpload = async (upload: string): Promise<Retention | undefined> => {
+  const removedByOwner = new Map<PeerId, Promise<Map<string, Retention>>>()
+  const listRemoved = async (owner: PeerId): Promise<Map<string, Retention>> => {
+    const { names: all } = await listRecords(shell, undefined, { owner })
+    return pinsByUpload(all.filter(({ trees }) => trees.length === 0))
+  }
+  /** The records of removed pins accumulate for ever, so only those are listed that may have a claim. */
+  const pinOfUpload = async (owner: PeerId, id: string): Promise<Retention | undefined> => {
+    const upload = `${owner} ${id}`
     if (byUpload.has(upload)) return byUpload.get(upload)
-    removedByUpload ??= listRecords(shell).then(({ names: all }) =>
-      pinsByUpload(all.filter(({ trees }) => trees.length === 0))
-    )
-    return (await removedByUpload).get(upload)
+    const removed = removedByOwner.get(owner) ?? listRemoved(owner)
+    removedByOwner.set(owner, removed)
+    return (await removed).get(upload)
   }
   /**
    * A removed or expired name is not listed. One that exists has not been walked, so its claims cannot be
@@ -162,8 +167,7 @@ function claimantFinder(shell: SweepDeps, names: readonly Retention[], result: S
     const proof = (await shell.store.known(key))?.claims.find((one) => one.claimant === claimant)?.proof
     if (proof === undefined) return undefined // the block has just been deleted
     const { kind, owner, id, sequence } = changeOf(shell, proof)
-    const name =
-      kind === 'ref' ? (byId.get(id) ?? (await readUnlisted(id))) : await pinOfUpload(`${owner} ${id}`)
+    const name = kind === 'ref' ? (byId.get(id) ?? (await readUnlisted(id))) : await pinOfUpload(owner, id)
     return name && { claim: { kind, owner, id, sequence }, name }
   }
   const known = createLru<string, Promise<Claimant | undefined>>({ max: SUSPECTS_MAX })

@@ -24,14 +24,14 @@ export interface RecordListing {
 /**
  * Includes removed names, unless `isWanted` leaves them out. The latest objects of a bucket are only in its
  * log, so this folds them into its root.
- * @param options `currentOnly` saves listing the removed names that retain nothing
+ * @param options `currentOnly` saves listing the removed names that retain nothing; `owner`, those of others
  */
 export async function listRecords(
   shell: RecordListingDeps,
   isWanted: (record: RefRecord) => boolean = () => true,
-  options: { currentOnly?: boolean } = {}
+  { owner, ...options }: { owner?: PeerId; currentOnly?: boolean } = {}
 ): Promise<RecordListing> {
-  const { records, responders } = await shell.refs.records(undefined, options)
+  const { records, responders } = await shell.refs.records(owner, options)
   const unfolded: string[] = []
   const describe = (record: RefRecord): Retention =>
     retentionOf(record, forksOf(shell.core.refs.table.stored.get(record.id)?.entry))
