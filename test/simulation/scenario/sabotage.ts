@@ -30,8 +30,8 @@ export function wrongTombstones(probability: number): Edit {
 export function droppedClaims(probability: number): Edit {
   return {
     file: 'node/src/claims/commit-claims.ts',
-    find: 'const missing = await claimTrees(shell, plan)',
-    put: `const missing = Math.random() < ${probability} ? 0 : await claimTrees(shell, plan)`
+    find: 'const missing = await claimTrees(',
+    put: `const missing = Math.random() < ${probability} ? 0 : await claimTrees(`
   }
 }
 

@@ -100,8 +100,22 @@ async function claimByWalk(
   await log.replace(plan.logged)
   // No other node has these blocks yet, and the walk needs them.
   if (added !== undefined) await batchWriter(shell, plan, added)(added.blocks)
-  const missing = await claimTrees(shell, plan)
+  const missing = await claimTrees(shell, hasVotes(shell, record) ? toFinish(plan) : plan)
   if (mayBeLost && missing === 0) losses.reclaimed.set(record.id, loss)
+}
+
+function hasVotes({ core }: CommitState['shell'], { id, hash }: RefRecord): boolean {
+  const rivals = core.refs.table.stored.get(id)?.entry.rivals ?? []
+  return rivals.some(({ record, receipts }) => record.hash === hash && receipts.size > 0)
+}
+
+/**
+ * An undecided proposal must be finished before any other update, and its proposer has claimed its blocks.
+ * They may have been lost with that node, which must not block the name for good.
+ */
+function toFinish(plan: Holding): Holding {
+  const proposed = plan.roots.filter((root) => !includesRoot(plan.except, root))
+  return { ...plan, incomplete: [...plan.incomplete, ...proposed] }
 }
 
 /** See `NodeClaims.claimCommitted`. */
