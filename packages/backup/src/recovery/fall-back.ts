@@ -8,6 +8,7 @@ import { type Client, type Damage, rootsKept } from '@cairn/client'
 import { CairnError, isUnreadable } from '@cairn/core'
 import { SET_BACK_MARK, setBackMarkOf } from '@cairn/core/internal'
 import { blocksOf, find } from '../states/dag.ts'
+import { backupRef } from '../states/record.ts'
 import { statesOf } from '../states/states.ts'
 import { digestsFor } from './digest-order.ts'
 
@@ -43,7 +44,7 @@ export async function fallBack(
   options: Parameters<Client['salvage']>[1]
 ): Promise<Fallback | undefined> {
   const { client, signal } = job
-  const [now] = await client.refs.list({ name, signal })
+  const now = await backupRef(client, name, signal)
   if (now?.root === undefined || !(await isTopLost(job, `${now.root}`))) return undefined
   const earlier = await earlierState(job, name, damage)
   if (earlier === undefined) return undefined

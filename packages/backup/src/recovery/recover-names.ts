@@ -74,23 +74,27 @@ export async function recoverNames(
     await salvageAll(job, options)
   } else for (const ref of names) rowOf(job, ref)
   const rows = [...job.rows.values()]
-  if (rows.length > 0) await finishRows({ ...job, client: await host.reader() }, rows, options)
+  if (rows.length > 0) await finishRows(job, rows, options)
   return rows
 }
 
 /** The steps that need the user's keys: the plain names, and the fallbacks to earlier states. */
-async function finishRows(job: Recovery, rows: readonly RecoveryRow[], options: SalvageOptions) {
+async function finishRows(keyless: Recovery, rows: readonly RecoveryRow[], options: SalvageOptions) {
+  const job = { ...keyless, client: await keyless.reader() }
   const readable = await job.client.refs.list({ all: true, signal: job.signal })
-  const plainNames = new Map(readable.map(({ hiddenAs, name }) => [hiddenAs, name]))
-  for (const row of rows) row.name = plainNames.get(row.name) ?? row.name
+  const plainNames = new Map(readable.flatMap(({ hiddenAs, name }) => (hiddenAs ? [[hiddenAs, name]] : [])))
+  // With the keys, these spellings mean the encrypted name. Another person may have the plain one.
+  const shadowed = new Set(plainNames.values())
   for (const row of rows) {
+    const reader = shadowed.has(row.name) ? keyless : job
+    row.name = plainNames.get(row.name) ?? row.name
     const { name, damage } = row
     if (damage === undefined) continue
     await attempt(
       job,
       () => row,
       async () => {
-        row.fallback = await fallBack(job, name, damage, options)
+        row.fallback = await fallBack(reader, name, damage, options)
       }
     )
   }
