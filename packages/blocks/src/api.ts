@@ -72,6 +72,8 @@ export interface Pin {
   createdMs: number
   /** Lifetime of the pin from its last change, ms. 0 means unlimited. */
   lifetimeMs: number
+  /** In a listing: a recovery has found that it had lost blocks. */
+  isDamaged?: boolean
 }
 
 export type Verdict = 'healthy' | 'under-replicated' | 'at-risk' | 'lost'

@@ -73,7 +73,7 @@ async function recover({ out, signal, ...session }: Session, command: Command): 
   const reader = () => (withKeys ??= session.client())
   const host = { client, reader, signal, onEvent: (event: RecoveryEvent) => show(out, event) }
   const rows = await recoverNames(host, { ...options, isConfirmed: yes })
-  const job: Output = { out, signal, client, discardRanges: options.discardRanges }
+  const job: Output = { out, signal, client, ...options }
   await printRows({ ...job, client: rows.length === 0 ? client : await reader() }, rows)
   if (yes) return conclude(job, rows)
   if (rows.length === 0) return reportAllQuorums(job)
@@ -149,7 +149,7 @@ async function printRows(job: Output, rows: readonly RecoveryRow[]): Promise<voi
 }
 
 /** @throws the first failure of a name, or else DATA_LOST for a new loss */
-function conclude({ out, discardRanges }: Output, rows: readonly RecoveryRow[]): void {
+function conclude({ out, discardRanges, accept }: Output, rows: readonly RecoveryRow[]): void {
   const recovered = rows.filter((row) => row.recovered)
   const names = plural(recovered.filter(({ name }) => name !== DIRECTORY_NAME).length, 'name')
   const directory = recovered.some(({ name }) => name === DIRECTORY_NAME) ? ' and the directory of names' : ''
@@ -169,7 +169,7 @@ function conclude({ out, discardRanges }: Output, rows: readonly RecoveryRow[]):
     throw dataLost(
       damaged.map(labelOf),
       damaged.flatMap(({ damage }) => damage ?? []),
-      { discardRanges }
+      { discardRanges, accept }
     )
   if (recovered.length === 0) out.info(rows.length === 0 ? 'Nothing to recover.' : 'Nothing more to recover.')
 }

@@ -69,7 +69,8 @@ async function countBackups(session: Session, stored: Listing, network: Network)
   for (const backup of latestBackups(stored, network, Date.now())) {
     let copies = copiesByNetwork(backup, network)
     try {
-      if (!hasAllCopies(network)) copies = copiesByCount(backup, await client.status(backup.root, { signal }))
+      if (!hasAllCopies(backup, network))
+        copies = copiesByCount(backup, await client.status(backup.root, { signal }))
     } catch (error) {
       session.signal.throwIfAborted()
       // The sentence then says that the copies were not counted.

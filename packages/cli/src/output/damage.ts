@@ -6,6 +6,8 @@ import { momentText, operand, plural, safe } from './format.ts'
 export interface Remedies {
   /** The command had `--discard-lost-ranges`. */
   discardRanges: boolean
+  /** It had `--accept-losses`. */
+  accept?: boolean | undefined
 }
 
 export function damageText(name: string, damage: Damage, { discardRanges }: Remedies): string {
@@ -54,17 +56,20 @@ export function lostTopText(name: string, fallback?: { state: string; isSet: boo
 export function dataLost(
   names: readonly string[],
   damages: readonly Damage[],
-  { discardRanges }: Remedies
+  { discardRanges, accept }: Remedies
 ): CairnError {
   const discard = '; listings stop at a lost key range until you add --discard-lost-ranges'
   const hasRanges =
     !discardRanges &&
     damages.some(({ ranges }) => ranges.some(({ revertedToMs }) => revertedToMs === undefined))
+  const advice = accept
+    ? 'store the lost data again if you have it; the loss is accepted'
+    : 'store the lost data again, delete it, or add --accept-losses'
   return new CairnError(
     'DATA_LOST',
     `data was lost in ${names.join(', ')}; everything else can be used again`,
     {
-      hint: `store the lost data again, delete it, or add --accept-losses${hasRanges ? discard : ''}`
+      hint: hasRanges ? advice + discard : advice
     }
   )
 }

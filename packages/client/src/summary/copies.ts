@@ -1,7 +1,7 @@
 /** The latest state of each backup, and its copies. A count reads all folders, so it is the last resort. */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import type { DagStatus, Pin } from '@cairn/blocks/api'
-import { BACKUP_STATE_LABEL, backupReportOf } from '@cairn/core'
+import { BACKUP_STATE_LABEL, backupReportOf, DAMAGED_MARK } from '@cairn/core'
 import { writerOf } from '../names/put-metadata.ts'
 import type { Ref } from '../names/ref-types.ts'
 import { goneMachines, storingMachines } from './machines.ts'
@@ -20,11 +20,11 @@ export function latestBackups({ refs, pins }: Listing, network: Network, nowMs: 
   const { status, peers } = network
   const nodeOf = (id: string | undefined) => peers.find((peer) => peer.id === id)?.id
   const latest = new Map<string, LatestBackup>()
-  for (const { name: label = '', root, replicas, owner } of pins) {
+  for (const { name: label = '', root, replicas, owner, isDamaged } of pins) {
     const [, name, day, hour, minute, second] = BACKUP_STATE_LABEL.exec(label) ?? []
     const atMs = Date.parse(`${day}T${hour}:${minute}:${second}Z`)
     if (name !== undefined && atMs < nowMs + FUTURE_MS && atMs > (latest.get(name)?.atMs ?? 0))
-      latest.set(name, { name, root, atMs, replicas, source: nodeOf(owner), unread: 0 })
+      latest.set(name, { name, root, atMs, replicas, source: nodeOf(owner), unread: 0, ...markOf(isDamaged) })
   }
   for (const ref of refs) {
     const { name, root, replicas } = ref
@@ -35,10 +35,15 @@ export function latestBackups({ refs, pins }: Listing, network: Network, nowMs: 
     if (isLocked && status.quota === undefined && source !== status.id) continue
     const { atMs, unread } = report
     if (state !== undefined && state.atMs > atMs && !state.root.equals(root)) state.source ??= source
-    else latest.set(name, { name: isLocked ? undefined : name, root, atMs, replicas, source, unread })
+    else {
+      const mark = markOf(DAMAGED_MARK in ref.metadata)
+      latest.set(name, { name: isLocked ? undefined : name, root, atMs, replicas, source, unread, ...mark })
+    }
   }
   return [...latest.values()]
 }
+
+const markOf = (isDamaged = false): Pick<LatestBackup, 'isDamaged'> => (isDamaged ? { isDamaged } : {})
 
 /** The fewest copies that any block has. */
 export function leastCopies({ byCopies, wanted }: Pick<DagStatus, 'byCopies' | 'wanted'>): number {
@@ -46,9 +51,9 @@ export function leastCopies({ byCopies, wanted }: Pick<DagStatus, 'byCopies' | '
   return least === -1 ? wanted : least
 }
 
-/** Whether the status proves that every block has its copies, so that no backup needs a count. */
-export function hasAllCopies({ status }: Network): boolean {
-  return status.verdict === 'healthy' || status.areBlocksHealthy === true
+/** Whether the status proves that every block of the backup has its copies, so that it needs no count. */
+export function hasAllCopies({ isDamaged }: LatestBackup, { status }: Network): boolean {
+  return isDamaged !== true && (status.verdict === 'healthy' || status.areBlocksHealthy === true)
 }
 
 /**
@@ -59,9 +64,9 @@ export function hasAllCopies({ status }: Network): boolean {
 export function copiesByNetwork(backup: LatestBackup, network: Network): Copies | undefined {
   const { status } = network
   const onSource = Number(storingMachines(network).some(({ id }) => id === backup.source))
-  if (hasAllCopies(network)) return { total: backup.replicas, elsewhere: backup.replicas - onSource }
+  if (hasAllCopies(backup, network)) return { total: backup.replicas, elsewhere: backup.replicas - onSource }
   const total = Math.min(backup.replicas, leastCopies(status))
-  const isCounted = status.verdict !== 'lost' && status.repairing.blocks > 0
+  const isCounted = backup.isDamaged !== true && status.verdict !== 'lost' && status.repairing.blocks > 0
   if (!isCounted || goneMachines(network).length > 0 || total <= onSource) return undefined
   return { total, elsewhere: total - onSource, isBound: true }
 }

@@ -14,6 +14,8 @@ export interface LatestBackup {
   source: string | undefined
   /** Entries that its last run could not read. */
   unread: number
+  /** A recovery has found that it had lost blocks. The network is healthy once that loss is accepted. */
+  isDamaged?: boolean
 }
 
 /** The copies of the block of a state that has the fewest. */

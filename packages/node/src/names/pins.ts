@@ -78,7 +78,10 @@ export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] =
   return {
     async list(owner) {
       const refs = await (owner === undefined ? ownRefs(shell, siblings()) : shell.refs.list(owner))
-      return refs.flatMap((ref) => pinOf(ref) ?? [])
+      return refs.flatMap((ref) => {
+        const pin = pinOf(ref)
+        return pin === undefined ? [] : { ...pin, ...(DAMAGED_MARK in ref.metadata && { isDamaged: true }) }
+      })
     },
     async replicasOf(root) {
       const wanted = (await state.locations.of(root)).map(({ pin }) => pin.replicas)

@@ -31,7 +31,8 @@ export const pin = shapeOf<Pin>()(
     bytes: number,
     digests: cid.optional(),
     createdMs: atMs,
-    lifetimeMs: number.describe('0 means forever')
+    lifetimeMs: number.describe('0 means forever'),
+    isDamaged: z.boolean().optional().describe('in a listing: a recovery has found that it had lost blocks')
   }),
   'Pin'
 )

@@ -85,7 +85,7 @@ export async function updateSummary(
 
 async function recount(client: Client, network: Network, backups: readonly LatestBackup[]): Promise<void> {
   const presence = presenceOf(network)
-  const needed = hasAllCopies(network) ? [] : backups
+  const needed = backups.filter((backup) => !hasAllCopies(backup, network))
   const roots = new Set(needed.map(({ root }) => `${root}`))
   counts.value = new Map([...counts.value].filter(([root]) => roots.has(root)))
   for (const backup of needed) {
