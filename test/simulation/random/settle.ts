@@ -4,7 +4,7 @@
  */
 import { createRandom } from '../machine/random.ts'
 import { Violation } from '../oracle/violation.ts'
-import type { Host } from '../scenario/host.ts'
+import { DATA_DIRECTORY, type Host } from '../scenario/host.ts'
 import { join, peersOf, untilConnected, untilHealthy, untilOffline, verdictOf } from '../scenario/network.ts'
 import { DAY, SECOND } from '../scenario/simulate.ts'
 import { setReplicas } from './administration.ts'
@@ -33,6 +33,8 @@ import type { Writer } from './write.ts'
 
 /** For the nodes to exchange what they missed, before anybody reads. */
 export const CATCH_UP_MS = 15 * SECOND
+/** A node tries to update the name of a pending state every 35 s. */
+const PUBLICATION_MS = 45 * SECOND
 
 /** The lifetime of the pins that retain the losing side of a fork. */
 const FORK_PIN_MS = 30 * DAY
@@ -111,7 +113,8 @@ async function resolveForks(run: Run, host: Host): Promise<void> {
   const { sim, oracle, otherPerson } = run
   oracle.nameStates.mayExpire(oracle.endOfLifetime(FORK_PIN_MS))
   await otherPerson?.host.cairn(`ref resolve ${BACKUP}`, { exit: [0, EXIT.usage] })
-  for (const name of namesOf(run))
+  const otherBackups = [...run.otherBackups].flatMap((name) => [name, `${name}@partial`])
+  for (const name of [...namesOf(run), ...otherBackups])
     await host.cairn(`ref resolve ${name}`, { exit: [0, EXIT.usage, EXIT.notFound] })
   sim.jump(DAY)
   oracle.releaseExpired()
@@ -151,6 +154,11 @@ async function readAll(writer: Writer): Promise<void> {
   await checkListed(run, host)
 }
 
+/** A backup without a quorum is an unfinished write, until its node has updated the name. */
+function hasPendingState(host: Host): boolean {
+  return Object.keys(host.readFiles(`${DATA_DIRECTORY}/backups`)).some((file) => file.endsWith('.pending'))
+}
+
 /** Once a node says HEALTHY, everything must have all its copies. */
 export async function untilReplicated(run: Run, host: Host): Promise<void> {
   const { sim, oracle, network } = run
@@ -185,6 +193,7 @@ export async function settle(run: Run, remedy: Remedy, label: string): Promise<v
   run.hasRaisedFactor = false
   if (network.buckets !== 'none' && host.s3Key === undefined) await addS3Key(run, host)
   await freeQuota({ run, host, label })
+  if (membersOf(run).some(hasPendingState)) await run.sim.sleep(PUBLICATION_MS)
   await readAll({ run, host, label })
   if (needsRecovery) await recover(run, host, '--discard-lost-ranges --accept-losses')
   await untilReplicated(run, host)
