@@ -11,7 +11,10 @@ import { filesBelow, none, PACKAGES, textOf } from './tree.ts'
 
 /** Files that need wall time, by reason: `PACKAGE/PATH` below the package's `src`. */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
-  'the length of a suspension, which the monotonic clock may leave out': ['node/blocks/attendance.ts'],
+  'the length of a suspension, which the monotonic clock may leave out': [
+    'node/blocks/attendance.ts',
+    'node/fsck/mark-batching.ts'
+  ],
   'timestamps that are stored or sent': [
     'blocks/text/zip-date.ts',
     'blocks/trash/batches.ts',

@@ -11,10 +11,10 @@ export function addGc(root: Command, program: Program): void {
     .command('gc')
     .summary('show or collect unreferenced blocks')
     .description(
-      'Every node garbage-collects removed data automatically after a few minutes, or among friends within ' +
-        'days. This command shows how much garbage one node still holds. With --now the node collects it at ' +
-        'once, if the other holders agree, drops its surplus replicas, and compacts the files that contained ' +
-        'them.'
+      'Every node garbage-collects removed data automatically after a few minutes, or among friends ' +
+        'within days. This command shows how much garbage one node still holds. With --now the node ' +
+        'collects it at once, if the other holders agree, drops its surplus replicas, and compacts the ' +
+        'files that contained them.'
     )
     .option('--dry-run', 'only report the amount (default)')
     .option('--now', 'collect now, skipping the grace period')

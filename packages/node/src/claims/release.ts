@@ -54,8 +54,8 @@ export async function releaseRecord(
 }
 
 /**
- * A history has up to 16 roots, and each costs a lookup on its holders. Without a shared key, a node logs every
- * root that it claims, also one that returns. So a root of the history needs only one release.
+ * A history has up to 16 roots, and each costs a lookup on its holders. Without a shared key, a node logs
+ * every root that it claims, also one that returns. So a root of the history needs only one release.
  */
 async function releaseHistory(
   state: ClaimsState,
