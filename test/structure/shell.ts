@@ -7,7 +7,15 @@ import { filesBelow, none, textOf } from './tree.ts'
 
 const SOURCES = 'packages/node/src'
 const API = ['cairn-node.ts', 'health-api.ts', 'pins-api.ts', 'refs-api.ts']
-const WIRING = [...API, 'disk.ts', 'node.ts', 'perform.ts', 'running.ts', 'shell/shell.ts']
+const WIRING = [
+  ...API,
+  'disk.ts',
+  'node.ts',
+  'participation.ts',
+  'perform.ts',
+  'running.ts',
+  'shell/shell.ts'
+]
 /** Any use but an import, `Pick<Shell, …>` and `Shell['port']`. */
 const WHOLE = /\bShell\b(?<!(?:Pick<\s*|import (?:type )?\{[^{}]*)Shell)(?!\[)/g
 

@@ -12,15 +12,10 @@ import {
   DEFAULTS,
   dialRoutes,
   isError,
-  type PeerId,
   shortestRoundTripMs
 } from '@cairn/core'
 import { observersOf } from '@cairn/core/internal'
 import { type AccessSync, startAccessSync } from './access/access-sync.ts'
-import { serveRoster } from './admin/expel.ts'
-import { serveForget, shareForgotten } from './admin/forget.ts'
-import { expelFormerIdentity } from './admin/former-identity.ts'
-import { serveSettings, shareSettings } from './admin/network-settings.ts'
 import type { CairnNode, NodeEvent } from './api/node.ts'
 import type { NodeOptions } from './api/options.ts'
 import { broadcast } from './base/broadcast.ts'
@@ -37,14 +32,7 @@ import { coreOf } from './core-setup.ts'
 import { openDisk } from './disk.ts'
 import { transportEvents } from './events.ts'
 import { measureClocks } from './health/clock-skew.ts'
-import { serveDeferredRepair } from './health/deferred-repair.ts'
 import { recordFirstContact } from './health/lease-watch.ts'
-import { serveLossReports } from './health/loss-token.ts'
-import { serveNameStatus } from './health/name-status.ts'
-import { serveNodeUsage } from './health/node-usage.ts'
-import { servePathChecks } from './health/path-check.ts'
-import { serveReachability } from './health/reachability.ts'
-import { serveTraffic } from './health/traffic.ts'
 import { openWallClock } from './health/wall-clock.ts'
 import { withBacklog } from './home/backlog-store.ts'
 import { createBlockBacklog } from './home/block-backlog.ts'
@@ -71,20 +59,13 @@ import {
 import { openUploadRate } from './home/upload-rate.ts'
 import { openLockFile } from './locks/lock-file.ts'
 import { awaitHandover } from './names/join-handover.ts'
-import { createLeaseRenewer } from './names/lease-renewal.ts'
-import { followCopies } from './names/replication-factor.ts'
 import { openSiblings } from './names/sibling-keys.ts'
 import type { BulkServer } from './net/bulk-server.ts'
-import {
-  announceAddressChanges,
-  createDiscoveredPeers,
-  joinNetwork,
-  mustBeDialled,
-  otherSeeds
-} from './net/joining.ts'
+import { createDiscoveredPeers, joinNetwork, mustBeDialled, otherSeeds } from './net/joining.ts'
 import { syncLedgers } from './net/ledger-sync.ts'
 import { timeoutFactorOf } from './net/timeouts.ts'
 import { openTransport } from './net/transport.ts'
+import { goOnline, serveRequests, startParticipating, startRenewal, syncWith } from './participation.ts'
 import { perform } from './perform.ts'
 import { followLedger, openPrivateAdmission, refusalAt } from './private-network.ts'
 import { takeSavedAccounts } from './quota/saved-accounts.ts'
@@ -181,15 +162,7 @@ async function start(
   })
   ending.add(async () => events.end())
   const early = earlyEvents()
-  const emitLine = withoutRepeats(
-    (level, text) => events.emit({ type: 'log', level, text, atMs: Date.now() }),
-    () => performance.now()
-  )
-  const log: Shell['log'] = (level, text) => {
-    // Nobody listens during the start. A line from then must not suppress its repetition.
-    const isInterruption = level === 'warn' && ending.hasStarted() && text.includes(STOPPED)
-    if (events.listeners() > 0 && !isInterruption) emitLine(level, text)
-  }
+  const log = logOf(events, ending)
   const running = createStartup<Shell>()
   const counters = createCounters()
   const compression = await openCompressionSetting(home.path, notices)
@@ -350,29 +323,12 @@ async function start(
   })
   running.value = shell
   hooks.onRunning?.(shell)
-  serveReachability(shell)
-  servePathChecks(shell)
-  serveNameStatus(shell)
-  serveLossReports(shell)
-  serveNodeUsage(shell)
-  serveDeferredRepair(shell)
-  serveTraffic(shell)
-  serveForget(shell)
-  serveRoster(shell)
-  const learning = serveSettings(shell)
+  const learning = serveRequests(shell)
   followLedger(shell)
   early.opened(shell.dispatch)
   disk.opened(shell)
-  shell.dispatch({ type: 'ref-forget-nodes', ids: shell.home.forgotten.ids() })
-  shell.dispatch({ type: 'remember', members: members.filter(({ id }) => gatekeeper?.admits(id) !== false) })
-  ending.add(() => {
-    shell.dispatch({ type: 'stopping' })
-    return withinLimit(shell.eventsProcessed())
-  })
-  shell.sleep.start()
-  ending.add(() => withinLimit(shell.sleep.farewell()))
-  for (const event of summaries.splice(0)) shell.dispatch(event)
-  shell.dispatch({ type: 'join', addresses })
+  const admitted = members.filter(({ id }) => gatekeeper?.admits(id) !== false)
+  goOnline(shell, ending, { members: admitted, summaries: summaries.splice(0), addresses })
   accessSync = startAccessSync(shell, syncedAccess)
   const { stop: stopSync } = accessSync
   ending.add(() => withinLimit(stopSync()))
@@ -397,6 +353,18 @@ async function start(
   })
 }
 
+function logOf(events: Shell['events'], ending: Shutdown): Shell['log'] {
+  const emitLine = withoutRepeats(
+    (level, text) => events.emit({ type: 'log', level, text, atMs: Date.now() }),
+    () => performance.now()
+  )
+  return (level, text) => {
+    // Nobody listens during the start. A line from then must not suppress its repetition.
+    const isInterruption = level === 'warn' && ending.hasStarted() && text.includes(STOPPED)
+    if (events.listeners() > 0 && !isInterruption) emitLine(level, text)
+  }
+}
+
 /** What the transport asks of the core's membership. Until the node runs, it knows nothing. */
 function membershipPorts(running: Startup<Shell>) {
   const membership = () => running.value?.core.membership
@@ -417,23 +385,6 @@ function membershipPorts(running: Startup<Shell>) {
   } satisfies Partial<Parameters<typeof openTransport>[0]>
 }
 
-/** Exchanges with a peer that has connected what gossip does not carry. */
-function syncWith(shell: Shell, peer: PeerId): void {
-  shareForgotten(shell, peer)
-  shareSettings(shell, peer)
-  shell.siblingSearch.onPeerReached()
-  void shell.locks.sync([peer])
-  if (shell.siblings.signers().length > 0) void shell.quotas?.exchangeSiblings([peer])
-}
-
-/** Starts the renewal of the names of the user's other nodes. */
-async function startRenewal(shell: Shell, ending: Shutdown, hasJoined: boolean) {
-  const renewer = createLeaseRenewer(shell, shell.siblings)
-  ending.add(async () => renewer.stop())
-  await renewer.start(hasJoined)
-  return renewer
-}
-
 interface EgressParts extends Pick<Shell, 'home' | 'log'> {
   settings: Settings
   ending: Shutdown
@@ -449,23 +400,6 @@ function egressOf({ home, settings, log, ending }: EgressParts): Egress {
     })
   )
   return egress
-}
-
-/** Starts address announcements, and resumes mirrors and names. */
-async function startParticipating(shell: Shell, ending: Shutdown): Promise<void> {
-  const stay = announceAddressChanges(shell.transport, shell.dispatch)
-  ending.add(async () => stay())
-  shell.mirrors.start()
-  shell.changed()
-  shell.claims.start()
-  shell.refs.start()
-  shell.locks.start()
-  ending.add(async () => shell.locks.stop())
-  const stopExpelling = await expelFormerIdentity(shell)
-  ending.add(async () => stopExpelling())
-  const unfollow = followCopies(shell)
-  ending.add(async () => unfollow())
-  await shell.eventsProcessed() // otherwise a busy node would not know its own mirrors yet
 }
 
 /** Buffers events until the core exists. */
