@@ -21,12 +21,10 @@ export async function withPlainNames<T extends Safety>(status: T, decryptName: D
       nameProblems.push(problem)
       continue
     }
-    const command = problem.command.replace(refNameArgument(hiddenAs), () =>
-      refNameArgument(toRefName(title))
-    )
-    const message = problem.message
-      .replace(problem.command, () => command)
-      .replace(problem.title, () => title)
+    const withPlainArgument = (text: string): string =>
+      text.replaceAll(refNameArgument(hiddenAs), () => refNameArgument(toRefName(title)))
+    const command = withPlainArgument(problem.command)
+    const message = withPlainArgument(problem.message).replace(problem.title, () => title)
     nameProblems.push({ ...problem, title, command, message })
   }
   return { ...status, reason, nameProblems }
