@@ -11,7 +11,7 @@ import { membersOf, type Run, workersOf } from './run.ts'
 import { areConnected } from './sleep-checks.ts'
 import type { Writer } from './write.ts'
 
-const BALLAST = 'ballast'
+export const BALLAST = 'ballast'
 /** The bytes of `SMALL_CAPACITY`, and those of them that a store reserves for its own use. */
 const DISK = { bytes: 32 * 1024 * 1024, reservedBytes: 6_500_000 }
 const HEADROOM_FROM_PERCENT = 90

@@ -8,7 +8,7 @@ import { DATA_DIRECTORY, type Host } from '../scenario/host.ts'
 import { join, peersOf, untilConnected, untilHealthy, untilOffline, verdictOf } from '../scenario/network.ts'
 import { DAY, SECOND } from '../scenario/simulate.ts'
 import { setReplicas } from './administration.ts'
-import { makeSpaceIfAdvised } from './ballast.ts'
+import { BALLAST, makeSpaceIfAdvised } from './ballast.ts'
 import { EXIT } from './exit-codes.ts'
 import { readFolder, storeFolder } from './folders.ts'
 import { checkListings } from './listings.ts'
@@ -114,7 +114,7 @@ async function resolveForks(run: Run, host: Host): Promise<void> {
   oracle.nameStates.mayExpire(oracle.endOfLifetime(FORK_PIN_MS))
   await otherPerson?.host.cairn(`ref resolve ${BACKUP}`, { exit: [0, EXIT.usage] })
   const otherBackups = [...run.otherBackups].flatMap((name) => [name, `${name}@partial`])
-  for (const name of [...namesOf(run), ...otherBackups])
+  for (const name of [...namesOf(run), ...otherBackups, ...(run.network.fullPercent ? [BALLAST] : [])])
     await host.cairn(`ref resolve ${name}`, { exit: [0, EXIT.usage, EXIT.notFound] })
   sim.jump(DAY)
   oracle.releaseExpired()
