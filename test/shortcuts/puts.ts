@@ -135,6 +135,16 @@ test('the caches change neither the result of a put nor what it stores', async (
   assert.ok(cachedFiles > 0, 'the stat cache was never used')
 })
 
+test('an unchanged single file without digests gets no digest record', () =>
+  simulate(1, async (sim) => {
+    const machines = await startMachines(sim)
+    const file = sim.random.bytes(70_000)
+    for (const host of [machines.cached, machines.plain]) editFolder(host, '/data', { file })
+    settleFiles(sim)
+    const line = 'put --digests none /data/file --name data --no-encrypt'
+    assert.equal([await compareRuns(machines, line), await compareRuns(machines, line)], [0, 1])
+  }))
+
 test('a switch to encryption succeeds although an earlier state has been collected', () =>
   simulate(1, async (sim) => {
     const host = sim.host('a')

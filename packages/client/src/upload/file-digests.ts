@@ -55,7 +55,7 @@ export async function* digestedBlocks(
   const computed = inOrder([...names, ...(expected?.names ?? [])])
   if (computed.length === 0) {
     const root = yield* treeBlocks(tree, { ...options, onFile: (path, file) => onFile?.(path, file, {}) })
-    return loose ? { ...root, loose } : root
+    return { ...bareRoot(root), ...(loose ? { loose } : {}) }
   }
   const digester = createDigester(computed)
   const record = names.length === 0 ? undefined : createRecordWriter(named)
@@ -105,7 +105,7 @@ export async function* digestedBlocks(
     const digests = record?.end()
     yield* record?.drain() ?? []
     return {
-      ...next.value,
+      ...bareRoot(next.value),
       ...(digests === undefined ? {} : { digests }),
       ...(loose ? { loose } : {})
     }
@@ -114,6 +114,9 @@ export async function* digestedBlocks(
     await digester.close()
   }
 }
+
+/** The root of a single known file is that file, whose `digests` would pass for a digest record. */
+const bareRoot = ({ cid, size, dagSize }: Root): Root => ({ cid, size, dagSize })
 
 interface ImportedFile {
   path: readonly string[]
