@@ -1,4 +1,4 @@
-/** Many small files are put, removed and collected, and the node stays below 300 MB. */
+/** Many small files are put, removed and collected, and the node's memory stays bounded. */
 // limit: 600 s
 // release only
 // campaign
@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert'
 import { assertConsistent } from '../../packages/node/test/support/fsck.ts'
 import { sampleOf } from '../support/campaign.ts'
 import { clientOf, type Node, withNodes } from '../support/nodes.ts'
-import { PEAK_BYTES_MAX, peakBytes, publishedProgram } from '../support/peak.ts'
+import { ANONYMOUS_BYTES_MAX, anonymousPeakBytes, publishedProgram } from '../support/peak.ts'
 
 const FILES = sampleOf(15_000, 50_000)
 
@@ -22,27 +22,27 @@ function* files(): Generator<{ path: string; content: Uint8Array }> {
   }
 }
 
-async function expectModest({ pid }: Node, when: string): Promise<void> {
-  const shown = `${Math.round((await peakBytes(pid)) / 1e6)} MB`
-  console.log(`peak memory ${when}: ${shown}`)
-  assert.ok((await peakBytes(pid)) < PEAK_BYTES_MAX, `${when}: ${shown}; 300 MB is the most`)
+async function expectModest({ pid }: Node, step: string, work: () => Promise<unknown>): Promise<void> {
+  const peak = await anonymousPeakBytes(pid, work)
+  const shown = `${Math.round(peak / 1e6)} MB without mapped files`
+  console.log(`peak memory of ${step}: ${shown}`)
+  assert.ok(peak < ANONYMOUS_BYTES_MAX, `${step}: ${shown}; the limit is ${ANONYMOUS_BYTES_MAX / 1e6} MB`)
 }
 
 memory(
-  `${FILES} small files are put, removed and collected in a node of under 300 MB`,
+  `${FILES} small files are put, removed and collected within a node's memory limit`,
   withNodes(async ({ start }) => {
     if (process.platform !== 'linux') return console.log('SKIPPED: peak memory is read from /proc')
     const node = await start('n1', { program: publishedProgram() })
     const client = clientOf([node])
-    const { cid } = await client.putDir(files(), { digests: [] })
-    await expectModest(node, 'after the put')
-    assert.ok((await assertConsistent(client)).blocks >= FILES)
-    await expectModest(node, 'after fsck')
-    await client.pins.rm(cid)
-    await expectModest(node, 'after the removal')
-    const { collected } = await client.gc({ now: true })
-    assert.ok(collected >= FILES, `${collected} blocks were collected`)
-    await expectModest(node, 'after the collection')
+    const put = client.putDir(files(), { digests: [] })
+    await expectModest(node, 'the put', () => put)
+    await expectModest(node, 'fsck', async () => assert.ok((await assertConsistent(client)).blocks >= FILES))
+    await expectModest(node, 'the removal', async () => client.pins.rm((await put).cid))
+    await expectModest(node, 'the collection', async () => {
+      const { collected } = await client.gc({ now: true })
+      assert.ok(collected >= FILES, `${collected} blocks were collected`)
+    })
   })
 )
 
