@@ -11,7 +11,7 @@ import { nameInline } from './names/inline-create.ts'
 import { readConfirmingAbsence } from './names/public-read.ts'
 import { wantOf } from './names/ref-updates.ts'
 import type { Shell } from './shell/shell.ts'
-import type { Siblings } from './shell/subsystems.ts'
+import type { Siblings } from './shell/subsystems/people.ts'
 
 /**
  * Unnamed data is retained by a ref named after its CID. Pointing that ref elsewhere would release the data,

@@ -20,7 +20,7 @@ import { titleOf } from '../health/name-status.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { inquire, type QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefName } from '../shell/subsystems.ts'
+import type { RefName } from '../shell/subsystems/reads.ts'
 
 type DecommissionDeps = QueryDeps & Pick<Shell, 'home' | 'refs' | 'summariesDelivered' | 'drained'>
 

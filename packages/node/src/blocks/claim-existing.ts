@@ -4,7 +4,7 @@ import { actingHolders, type BlockKey, slotOf } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Outcome, PutOptions } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { OpenUpload } from '../shell/subsystems.ts'
+import type { OpenUpload } from '../shell/subsystems/direct-uploads.ts'
 import { replicasOf } from './uploads.ts'
 
 /**

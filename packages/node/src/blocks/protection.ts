@@ -10,7 +10,7 @@ import type { Upload } from '../api/node.ts'
 import { isAmongFriends } from '../home/network.ts'
 import { background } from '../shell/background.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { OpenUpload } from '../shell/subsystems.ts'
+import type { OpenUpload } from '../shell/subsystems/direct-uploads.ts'
 import { holdDownload } from './download-holds.ts'
 import { uploadIdleMsOf } from './uploads.ts'
 

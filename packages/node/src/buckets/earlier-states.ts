@@ -4,7 +4,7 @@ import { bestRef, refId } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { LossScan } from '../names/loss-scan.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefName } from '../shell/subsystems.ts'
+import type { RefName } from '../shell/subsystems/reads.ts'
 
 export interface EarlierState {
   readonly root: CID

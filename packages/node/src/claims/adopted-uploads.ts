@@ -4,7 +4,7 @@ import { type AllPeersDeps, allPeers, knowsAllPeers } from '../health/all-peers.
 import { offlineNodes } from '../shell/node-list.ts'
 import { onlineNodes } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefAccessDeps } from '../shell/subsystems.ts'
+import type { RefAccessDeps } from '../shell/subsystems/names.ts'
 
 type AdoptedUploadsDeps = AllPeersDeps & RefAccessDeps & Pick<Shell, 'claimer'>
 

@@ -10,7 +10,7 @@ import {
 } from '@cairn/core'
 import { type Retention, SKEW_MARGIN_MS } from '@cairn/core/internal'
 import type { Shell } from '../shell/shell.ts'
-import type { RefAccessDeps } from '../shell/subsystems.ts'
+import type { RefAccessDeps } from '../shell/subsystems/names.ts'
 import { retentionOf } from './trees.ts'
 
 export type NameReadDeps = RefAccessDeps

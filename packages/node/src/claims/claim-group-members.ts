@@ -9,7 +9,8 @@ import { mayLackEntries } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import type { RefRecordView, RefView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefAccessDeps, RefName } from '../shell/subsystems.ts'
+import type { RefAccessDeps } from '../shell/subsystems/names.ts'
+import type { RefName } from '../shell/subsystems/reads.ts'
 import { type GroupEntry, readIndex } from './claim-group-index.ts'
 
 type GroupMembersDeps = RefAccessDeps

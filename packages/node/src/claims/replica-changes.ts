@@ -22,7 +22,7 @@ import { type KnownClaimsDeps, knownClaims } from '../blocks/known-claims.ts'
 import { otherNodes } from '../blocks/lost-blocks.ts'
 import type { NodeClaims, ReplicaChange } from '../shell/claims.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefAccessDeps } from '../shell/subsystems.ts'
+import type { RefAccessDeps } from '../shell/subsystems/names.ts'
 import { openReplicaIntents, type ReplicaIntents } from './replica-intents.ts'
 import { nameClaimer, rootsOf } from './trees.ts'
 

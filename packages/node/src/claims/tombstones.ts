@@ -24,7 +24,7 @@ import { type AllPeersDeps, allPeers, knowsAllPeers } from '../health/all-peers.
 import type { Claimer } from '../home/claim-signer.ts'
 import { isAmongFriends } from '../home/network.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefAccessDeps } from '../shell/subsystems.ts'
+import type { RefAccessDeps } from '../shell/subsystems/names.ts'
 import { checkGroupRelease } from './claim-group-members.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
 import { uploadFor } from './trees.ts'

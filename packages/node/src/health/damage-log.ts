@@ -10,7 +10,7 @@ import type { Store } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
 import { readIfExists, writeAtomically } from '../base/files.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Damage } from '../shell/subsystems.ts'
+import type { Damage } from '../shell/subsystems/reads.ts'
 
 const FILE = 'damage.json'
 const VERSION = 1

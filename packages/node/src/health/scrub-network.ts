@@ -10,7 +10,7 @@ import { hasOneOwner } from '@cairn/core/internal'
 import type { CairnNode, MemberScrub, ScrubProgress } from '../api/node.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { NetworkScrubs } from '../shell/subsystems.ts'
+import type { NetworkScrubs } from '../shell/subsystems/reads.ts'
 
 type ScrubNetworkDeps = Pick<Shell, 'id' | 'network' | 'core' | 'send' | 'usable' | 'nameOf' | 'log'>
 

@@ -28,7 +28,7 @@ import {
 import { hasPinMark } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import type { Shell } from '../shell/shell.ts'
-import type { RefUpdateOptions } from '../shell/subsystems.ts'
+import type { RefUpdateOptions } from '../shell/subsystems/names.ts'
 
 export type BucketGuardDeps = Pick<Shell, 'claimer' | 'reads' | 'secrets'>
 

@@ -28,7 +28,8 @@ import { recordOfView } from '../claims/trees.ts'
 import { addKeyNames } from '../home/key-names.ts'
 import { isAmongFriends } from '../home/network.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefName, Siblings } from '../shell/subsystems.ts'
+import type { Siblings } from '../shell/subsystems/people.ts'
+import type { RefName } from '../shell/subsystems/reads.ts'
 import { setPinRef } from './pin-updates.ts'
 
 type LeaseRenewalDeps = Pick<

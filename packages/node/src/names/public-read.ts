@@ -4,7 +4,7 @@ import { isPeerOnline } from '@cairn/core/internal'
 import type { RefView } from '../api/refs.ts'
 import { parseCid } from '../claims/trees.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefName } from '../shell/subsystems.ts'
+import type { RefName } from '../shell/subsystems/reads.ts'
 import { checkInReach, type SiblingNamesDeps } from './siblings.ts'
 
 /**

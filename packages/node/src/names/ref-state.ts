@@ -5,7 +5,9 @@ import type { RefFiles } from '../home/ref-files.ts'
 import type { NodeClaims } from '../shell/claims.ts'
 import type { Runtime } from '../shell/runtime.ts'
 import type { Sleepers } from '../shell/sleep.ts'
-import type { NodeRefs, Reads, RefName, Uploads } from '../shell/subsystems.ts'
+import type { NodeRefs } from '../shell/subsystems/names.ts'
+import type { Reads, RefName } from '../shell/subsystems/reads.ts'
+import type { Uploads } from '../shell/subsystems/uploads.ts'
 
 export interface RefsComponents extends Runtime {
   readonly sleepers: Sleepers

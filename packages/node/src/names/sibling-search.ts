@@ -13,7 +13,8 @@ import { serialQueue } from '../base/serial-queue.ts'
 import type { Identity } from '../home/identity.ts'
 import { isAmongFriends } from '../home/network.ts'
 import type { Runtime } from '../shell/runtime.ts'
-import type { NodeRefs, Quotas, SiblingSearch, Siblings } from '../shell/subsystems.ts'
+import type { NodeRefs } from '../shell/subsystems/names.ts'
+import type { Quotas, SiblingSearch, Siblings } from '../shell/subsystems/people.ts'
 import { escrowOf } from './key-escrow.ts'
 
 interface SiblingSearchComponents extends Runtime {

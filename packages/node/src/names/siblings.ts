@@ -9,7 +9,9 @@ import { isAmongFriends } from '../home/network.ts'
 import { offlineNodes } from '../shell/node-list.ts'
 import { onlineNodes } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { NodeRefs, RefName, Siblings } from '../shell/subsystems.ts'
+import type { NodeRefs } from '../shell/subsystems/names.ts'
+import type { Siblings } from '../shell/subsystems/people.ts'
+import type { RefName } from '../shell/subsystems/reads.ts'
 
 export type SiblingNamesDeps = Pick<
   Shell,

@@ -17,7 +17,8 @@ import type { SizedBlock } from '../api/node.ts'
 import { attempt } from '../base/errors.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Quotas, Uploads } from '../shell/subsystems.ts'
+import type { Quotas } from '../shell/subsystems/people.ts'
+import type { Uploads } from '../shell/subsystems/uploads.ts'
 
 /** Age at which the estimate is renewed beside a put, ms. A guess. */
 const ESTIMATE_MS = 30_000

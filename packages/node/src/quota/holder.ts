@@ -14,7 +14,7 @@ import {
 } from '@cairn/core'
 import { shareWithSurplus } from '@cairn/core/internal'
 import type { Shell } from '../shell/shell.ts'
-import type { Quotas } from '../shell/subsystems.ts'
+import type { Quotas } from '../shell/subsystems/people.ts'
 import { type Accounts, addTo, type Balances } from './accounts.ts'
 import type { KnownPersons } from './persons.ts'
 import type { QuotaPolicy } from './policy.ts'

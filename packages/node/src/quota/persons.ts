@@ -4,7 +4,7 @@ import { linkSiblings, type Persons, SIBLINGS_MAX, siblingStatement } from '@cai
 import { asCairnError } from '../base/errors.ts'
 import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Quotas } from '../shell/subsystems.ts'
+import type { Quotas } from '../shell/subsystems/people.ts'
 
 type PersonsDeps = QueryDeps & Pick<Shell, 'network' | 'crypto' | 'siblings'>
 

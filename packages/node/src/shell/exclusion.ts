@@ -6,7 +6,8 @@ import { CairnError, credibleRefusal, isLockedOut, type PeerId } from '@cairn/co
 import { isPeerOnline } from '@cairn/core/internal'
 import { exclusionError } from '../net/handshake-errors.ts'
 import type { Shell } from './shell.ts'
-import type { NodeRefs, RefName } from './subsystems.ts'
+import type { NodeRefs } from './subsystems/names.ts'
+import type { RefName } from './subsystems/reads.ts'
 
 export type ExclusionDeps = Pick<Shell, 'privateNetwork' | 'core' | 'nameOf'>
 

@@ -8,19 +8,12 @@ import type { NodeClaims } from './claims.ts'
 import type { Locks } from './locks.ts'
 import type { Runtime } from './runtime.ts'
 import type { Sleep, Sleepers } from './sleep.ts'
-import type {
-  ExternalAddresses,
-  Marks,
-  NetworkScrubs,
-  NodeMirrors,
-  NodeRefs,
-  Quotas,
-  Reads,
-  SiblingSearch,
-  Siblings,
-  TreeCache,
-  Uploads
-} from './subsystems.ts'
+import type { Marks } from './subsystems/marks.ts'
+import type { NodeMirrors, NodeRefs } from './subsystems/names.ts'
+import type { Quotas, SiblingSearch, Siblings } from './subsystems/people.ts'
+import type { NetworkScrubs, Reads, TreeCache } from './subsystems/reads.ts'
+import type { ExternalAddresses } from './subsystems/surroundings.ts'
+import type { Uploads } from './subsystems/uploads.ts'
 
 export interface Shell extends Runtime {
   readonly siblings: Siblings

@@ -10,7 +10,8 @@ import * as assert from 'uvu/assert'
 import { openTreeCache, readsWithCache, uploadsWithCache } from '../../src/blocks/tree-cache.ts'
 import { sweepTreeCache } from '../../src/names/tree-cache-sweep.ts'
 import type { Shell } from '../../src/shell/shell.ts'
-import type { Reads, Uploads } from '../../src/shell/subsystems.ts'
+import type { Reads } from '../../src/shell/subsystems/reads.ts'
+import type { Uploads } from '../../src/shell/subsystems/uploads.ts'
 
 const test = suite('tree cache')
 
