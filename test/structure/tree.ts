@@ -69,6 +69,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'channels',
     'home',
     'net',
+    'shell/subsystems',
     'shell',
     'blocks',
     'quota',
