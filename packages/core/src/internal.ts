@@ -155,7 +155,14 @@ export {
   personUsageText,
   shareOf
 } from './seats/fair-share.ts'
-export { linkSiblings, nodesOfPerson, type Persons, payersAmong, siblingStatement } from './seats/persons.ts'
+export {
+  linkSiblings,
+  nodesOfPerson,
+  type Persons,
+  payersAmong,
+  personsAmong,
+  siblingStatement
+} from './seats/persons.ts'
 export { isNewcomerRefusal, overFairShare, shareWithSurplus } from './seats/quota.ts'
 export * from './sleep/batch.ts'
 export * from './sleep/census.ts'

@@ -9,7 +9,7 @@ import { offersSpace } from '../membership/member.ts'
 import type { Membership } from '../membership/state.ts'
 import type { Holders } from '../placement/holders.ts'
 import { WEIGHT_QUANTUM_BYTES } from '../placement/rendezvous.ts'
-import { nodesOfPerson, type Persons } from './persons.ts'
+import { type Persons, personsAmong } from './persons.ts'
 
 /** A person's nodes, the bytes that they offer, and the quota in bytes of content, before replication. */
 export interface FairShare {
@@ -68,8 +68,7 @@ export function fairShares(
   persons: Persons,
   replicas: number
 ): FairShare[] {
-  const groups = new Set([...offers.keys()].map((id) => nodesOfPerson(persons, id)))
-  const offering = [...groups]
+  const offering = personsAmong(persons, offers.keys())
     .map((nodes) => ({ nodes, offeredBytes: nodes.reduce((sum, id) => sum + (offers.get(id) ?? 0), 0) }))
     .sort((a, b) => a.offeredBytes - b.offeredBytes)
   let left = usableBytes(offers.values(), replicas)

@@ -23,6 +23,12 @@ export function nodesOfPerson(persons: Persons, node: PeerId): readonly PeerId[]
   return persons.get(node) ?? [node]
 }
 
+/** The nodes of each person that has one of these, once. */
+export function personsAmong(persons: Persons, nodes: Iterable<PeerId>): (readonly PeerId[])[] {
+  const groups = [...nodes].map((id) => nodesOfPerson(persons, id))
+  return [...new Map(groups.map((group) => [group.toSorted().join(), group])).values()]
+}
+
 /** Records proven siblings. Nodes that were linked before keep their order. Returns whether that is news. */
 export function linkSiblings(persons: Persons, node: PeerId, siblings: readonly PeerId[]): boolean {
   const proven = new Set([...siblings.filter((id) => id !== node), node])

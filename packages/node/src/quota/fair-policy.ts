@@ -17,6 +17,7 @@ import {
   overFairShare,
   type Persons,
   type PersonUsage,
+  personsAmong,
   shareOf
 } from '@cairn/core/internal'
 import type { QueryDeps } from '../shell/queries.ts'
@@ -69,7 +70,7 @@ export function fairPolicy(shell: QueryDeps, { rpcHandlers, charges, persons }: 
       }
       const current = shares()
       // The data of those who were expelled or have left stays, and so they stay in the list.
-      const former = [...new Set([...(core.roster?.removed ?? [])].map((id) => nodesOfPerson(persons, id)))]
+      const former = personsAmong(persons, core.roster?.removed ?? [])
         .filter((nodes) => !nodes.some((id) => core.roster?.nodes.has(id)))
         .map((nodes) => usageOf({ nodes, offeredBytes: 0 }))
       return {
