@@ -38,6 +38,8 @@ for (const flag of ['--no-encrypt', '--encrypt']) {
       await a.cairn(`${backup} --json`, { exit: 6, prints: /"unchanged":\{"files":4,/ })
       await a.cairn(backup, { exit: 6, prints: /nothing has changed since/ })
       await a.cairn('get letters -o /stale', { prints: /letters has a newer state, letters@/ })
+      const stale = await a.cairn('verify /letters letters', { exit: 7, prints: /not at the latest state/ })
+      await a.cairn(stale.stderr.split('run: cairn ')[1]?.split('\n')[0] ?? '', { prints: /identical/ })
       await a.cairn('restore letters --target /pending', { prints: /restoring letters@.*has no quorum/s })
       assert.equal(a.readFiles('/pending'), second)
 

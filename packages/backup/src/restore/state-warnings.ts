@@ -53,14 +53,32 @@ async function checkState(context: Context, what: string): Promise<void> {
     const [latest, ref] = [latestState(states, Date.now()), await backupRef(client, name, signal)]
     const restored = states.find(({ root }) => root.equals(ref?.root))
     if (restored !== undefined) await warnIfIncomplete(context, restored, ref)
-    // A backup without a quorum saves its state, and leaves the name at the previous one.
-    if (latest === undefined || restored === undefined || restored.atMs >= latest.atMs) continue
+    if (latest === undefined || !isBehind(restored, latest)) continue
     const newer = operand(latest.name + what.slice(name.length))
     reporter.warn(
       `restored ${safe(restored.name)}, but ${safe(name)} has a newer state, ${safe(latest.name)}.\n` +
         `  To restore that one, run: cairn restore --target PATH ${newer}`
     )
   }
+}
+
+/** A backup without a quorum saves its state, and leaves the name at the previous one. */
+function isBehind(named: BackupState | undefined, latest: BackupState): named is BackupState {
+  return named !== undefined && named.atMs < latest.atMs
+}
+
+/** `NAME[/PATH]` with the latest state in place of the name, if that is newer than the state with `root`. */
+export async function newerStateOf(
+  context: Context,
+  what: string,
+  root: BackupState['root']
+): Promise<string | undefined> {
+  for (const [name, states] of await allBackups(await context.client(), context.signal)) {
+    if (!`${what}/`.startsWith(`${name}/`)) continue
+    const [latest, named] = [latestState(states, Date.now()), states.find((one) => one.root.equals(root))]
+    if (latest !== undefined && isBehind(named, latest)) return latest.name + what.slice(name.length)
+  }
+  return undefined
 }
 
 /** Only the last run's record has the paths. */

@@ -10,11 +10,13 @@ import {
   coverageOf,
   describePart,
   find,
+  newerStateOf,
   resolveState,
   uncoveredEntries
 } from '@cairn/backup/internal'
 import type { ProofResult } from '@cairn/client'
 import { CairnError } from '@cairn/core'
+import { operand } from '@cairn/core/internal'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { count, plural, safe, size, table } from '../output/format.ts'
@@ -61,6 +63,13 @@ async function verifyPath(
   const found = await find(what, client, signal)
   const { cid } = found
   const coverage = await coverageOf(session, what, found)
+  const newer = coverage && (await newerStateOf(session, what, found.root))
+  if (newer !== undefined) {
+    const command = `cairn verify ${operand(path)} ${operand(newer)}`
+    out.warn(
+      `${safe(what)} is not at the latest state of its backup.\n  To compare with that one, run: ${command}`
+    )
+  }
   const ignores = coverage && uncoveredEntries(coverage, home)
   const hidden = command.opts<{ hidden?: boolean }>().hidden ?? coverage?.settings.hidden ?? false
   const onFile = (files: number): void => out.live.show(() => `verifying: ${plural(files, 'file')}`)
