@@ -78,6 +78,7 @@ export function startRuntime(
     options: () => ({ scheme: core.reconciler.scheme, secret }),
     surplusShare: isAmongFriends(network) ? FRIENDS_SURPLUS_SHARE : undefined
   })
+  const names = new Map(savedNames)
   const runtime: Runtime = {
     ...resources,
     ...lifetimeOf(ending),
@@ -87,7 +88,8 @@ export function startRuntime(
     dispatch: loop.dispatch,
     eventsProcessed: loop.taken,
     recordForeground: throttled(SERVED_MS, () => loop.dispatch({ type: 'served' })),
-    nameOf: (peer) => currentNameOf(resources, peer) ?? savedNames.get(peer) ?? nameOf(peer),
+    nameOf: (peer) => currentNameOf(resources, peer) ?? names.get(peer) ?? nameOf(peer),
+    recordName: (peer, name) => void names.set(peer, name),
     transport: countingTransport(transport, counters),
     send: createSend({
       send(to, bytes, message) {

@@ -26,7 +26,7 @@ import { type Crypto, SIGNATURE_BYTES } from '../base/crypto.ts'
 import { CairnError } from '../base/errors.ts'
 import { MEMBER_LIMITS } from '../base/limits.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
-import { peerIdCodec } from '../membership/member.ts'
+import { nodeNameCodec, peerIdCodec } from '../membership/member.ts'
 import { replicasCodec } from '../placement/partition.ts'
 import { LOSS_TOKEN_BYTES } from '../safety/loss-token.ts'
 
@@ -66,7 +66,8 @@ export type Row = Decoded<typeof rowCodec>
 export const announcementCodec = struct({
   /** How long the node may be offline before it counts as gone. With 0 it never sleeps. */
   maxOfflineMs: varint,
-  /** Its part in placement, for the nodes that have not met it since they started. */
+  /** Its name and its part in placement, for the nodes that have not met it since they started. */
+  name: optional(nodeNameCodec),
   capacity: varint,
   zone: optional(text(4 * MEMBER_LIMITS.zoneChars)),
   full: bool,

@@ -12,6 +12,7 @@ function randomBatch(random: Random): Batch {
   })
   const announcement = {
     maxOfflineMs: 1,
+    name: 'laptop',
     capacity: 2,
     zone: 'attic',
     full: false,

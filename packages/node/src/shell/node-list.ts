@@ -10,17 +10,25 @@ export function listedNodes(shell: Pick<Shell, 'core' | 'home' | 'nameOf'>): Mem
 /** Offline nodes that have neither left nor been forgotten. */
 export function offlineNodes({ core, home }: Pick<Shell, 'core' | 'home'>): PeerId[] {
   const missed = missedMembers(core.membership).map(({ id }) => id)
-  return missed.filter((id) => !home.forgotten.has({ id, state: 'dead' }))
+  const offline = new Set([...missed, ...onlyOnRoster(core)])
+  return [...offline].filter((id) => !home.forgotten.has({ id, state: 'dead' }))
+}
+
+/** The roster may have more nodes than membership remembers, such as a sleeper that this node never met. */
+function onlyOnRoster({ membership, roster }: Shell['core']): PeerId[] {
+  return [...(roster?.nodes.keys() ?? [])].filter(
+    (id) => id !== membership.self && !membership.table.known.has(id)
+  )
 }
 
 /** Includes the forgotten nodes. */
-export function allNodes({ core: { membership, roster }, nameOf }: Pick<Shell, 'core' | 'nameOf'>): Member[] {
+export function allNodes({ core, nameOf }: Pick<Shell, 'core' | 'nameOf'>): Member[] {
+  const { membership } = core
   const unknown = { incarnation: 0, capacity: 0, full: false, version: '', zone: undefined, http: undefined }
   // Of a node that has not been seen since this node started, only the id and addresses are known.
-  // The roster may have more nodes than membership remembers. Names wait for them until they are forgotten.
   const missed = new Map(missedMembers(membership).map(({ id, addresses }) => [id, addresses]))
-  const remembered = [...new Set([...missed.keys(), ...(roster?.nodes.keys() ?? [])])]
-    .filter((id) => id !== membership.self && !membership.table.known.has(id))
+  const remembered = [...new Set([...missed.keys(), ...onlyOnRoster(core)])]
+    .filter((id) => !membership.table.known.has(id))
     .map(
       (id): Member => ({ ...unknown, id, addresses: missed.get(id) ?? [], name: nameOf(id), state: 'dead' })
     )

@@ -72,6 +72,8 @@ interface Diagnostics {
   log(level: 'info' | 'warn' | 'error', text: string): void
   /** A node's display name. */
   nameOf(peer: PeerId): string
+  /** Remembers a node's name for the time in which gossip does not report it. */
+  recordName(peer: PeerId, name: string | undefined): void
 }
 
 interface Peers {

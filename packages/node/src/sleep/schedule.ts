@@ -104,7 +104,9 @@ function applySleepers(state: SleepState): void {
     return online.has(origin) || goneInMs(presence, origin, maxOfflineMs) > 0
   }
   const isSmall = (roster?.nodes.size ?? 0) <= SLEEP_NODES_MAX
-  const members = [...state.table.sources().values()]
+  const sources = [...state.table.sources().values()]
+  for (const { origin, announcement } of sources) shell.recordName(origin, announcement.name)
+  const members = sources
     .filter((source) => isSmall && maySleep(source))
     .map(({ origin: id, announcement: { capacity, zone, full } }) => ({ id, capacity, zone, full }))
   const applied = JSON.stringify(members)

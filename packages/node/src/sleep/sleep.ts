@@ -23,8 +23,8 @@ const FAREWELL_MS = 2_000
 export function createSleep(shell: SleepComponents, files: SleepFiles): Sleep {
   const { table, presenceFile, deferred, maxOfflineMs, isIntact } = files
   const announce = () => {
-    const { capacity, zone, full } = shell.core.placementRecord
-    return { maxOfflineMs, capacity, zone, full, lossDigest: ownLossDigest(shell) }
+    const { name, capacity, zone, full } = shell.core.placementRecord
+    return { maxOfflineMs, name, capacity, zone, full, lossDigest: ownLossDigest(shell) }
   }
   const state: SleepState = {
     shell,

@@ -15,6 +15,7 @@ const NETWORK = '7'.repeat(32)
 const crypto = { sign: () => new Uint8Array(64), verify: () => true }
 const announcement = {
   maxOfflineMs: 1,
+  name: undefined,
   capacity: 1,
   zone: undefined,
   full: false,
