@@ -11,9 +11,10 @@ export function addForget(root: Command, program: Program): void {
     .argument('<NAME|ID>', 'a node that `cairn peers` shows as dead or asleep')
     .summary('remove a dead node from the list')
     .description(
-      'Removes the node from the lists of all nodes, also those that are offline now (in a public network, ' +
-        'of this node only), until it comes back. If it was asleep, its copies stop counting and are ' +
-        'replaced. To keep a node out for good, use cairn expel.'
+      'Removes the node from the list until it comes back. In a private network that applies to all nodes, ' +
+        'also those that are offline now; among friends and in a public network, only to this one. If it ' +
+        'was asleep, its copies stop counting on all nodes, and are replaced. To keep a node out for good, ' +
+        'use cairn expel.'
     )
     .action(act(program, forget))
 }
