@@ -1,9 +1,9 @@
-/** Schedule of the updates that no user asks for: new voters for idle refs, and unfinished creations. */
+/** Schedule of the updates that no user asks for: new voters for idle refs, and unfinished proposals. */
 import type { Holders } from '../placement/holders.ts'
 import { needsReconfiguration } from './configuration.ts'
 import { isUnlisted } from './expiry.ts'
 import { friendsView, needsFriendsConfiguration, serversOf } from './friends.ts'
-import { canFinishHandover, pendingHandover } from './handover.ts'
+import { canProposeAgain, pendingHandover, pendingRemoval } from './open-proposals.ts'
 import { isListed } from './rules/directory.ts'
 import type { RefEntry } from './rules/entry.ts'
 import { soleVoterOf } from './rules/promotion.ts'
@@ -19,7 +19,7 @@ const RENEWALS_MAX = 8
 /** First and longest backoff after a reconfiguration that changed nothing, ms. */
 const RENEW_RETRY_MS = 2_000
 const RENEW_RETRY_MAX_MS = 60_000
-/** The time that the proposer of a pin or a handover has before another node finishes it, ms. */
+/** The time that the proposer of a pin, a handover or a removal has before a node finishes it, ms. */
 const FINISH_AFTER_MS = 10_000
 
 /** Reconfigurations that are due, among the refs that this node is responsible for. */
@@ -36,22 +36,23 @@ export function dueReconfigurations(refs: Refs, context: RefContext): RefAction[
     const record = pin ?? entry.best?.record ?? abandonedCreation(refs, entry)
     if (record === undefined || busy.has(id)) continue
     const handover = friends && record.owner !== table.self ? pendingHandover(entry, table.self) : undefined
+    const proposal = handover ?? pendingRemoval(entry, table.self)
     const isOwnWork = (): boolean =>
       (pin === undefined
         ? isReconfigurationDue(refs, context, record)
         : canFinishPin(pin, { roster, holders })) && isResponsibleFor(refs, holders, record)
-    if (!(handover === undefined ? isOwnWork() : canFinishHandover(handover, holders))) {
+    if (!(proposal === undefined ? isOwnWork() : canProposeAgain(proposal, holders))) {
       refs.renewals.delete(id)
       toReconfigure.ids.delete(id)
       continue
     }
-    if ((pin ?? handover) !== undefined && !refs.renewals.has(id))
+    if ((pin ?? proposal) !== undefined && !refs.renewals.has(id))
       refs.renewals.set(id, { atMs: nowMs + FINISH_AFTER_MS, waitMs: RENEW_RETRY_MS })
     const { atMs, waitMs } = refs.renewals.get(id) ?? { atMs: nowMs, waitMs: RENEW_RETRY_MS }
     if (nowMs < atMs) continue
     const nextWaitMs = Math.min(2 * waitMs, RENEW_RETRY_MAX_MS)
     refs.renewals.set(id, { atMs: nowMs + waitMs, waitMs: nextWaitMs })
-    actions.push({ type: 'renew-ref', owner: record.owner, name: record.name, ...(handover && { handover }) })
+    actions.push({ type: 'renew-ref', owner: record.owner, name: record.name, ...(proposal && { proposal }) })
     if (actions.length === RENEWALS_MAX) break
   }
   return actions

@@ -87,7 +87,7 @@ export type RefAction =
   | { type: 'ref-drafted'; request: number; draft: Draft | { type: 'unknown' } }
   | { type: 'ref-updated'; request: number; outcome: UpdateOutcome | { type: 'failed'; reason: string } }
   /** Reconfigure this ref by the update that `reconfigurationOf` describes. */
-  | { type: 'renew-ref'; owner: PeerId; name: string; handover?: RefRecord }
+  | { type: 'renew-ref'; owner: PeerId; name: string; proposal?: RefRecord }
   | { type: 'ref-changed'; record: RefRecord; forks: RefRecord[] }
 
 export interface QuorumRead {

@@ -205,7 +205,7 @@ async function renewOne(
   })
 }
 
-/** The server now has this node's proposal, and completes it with a voter that wakes (`handover.ts`). */
+/** The server now has this proposal, and completes it with a voter that wakes (`open-proposals.ts`). */
 function willBeHandedOver({ holders, self }: SiblingContext, { owner, electorate }: RefRecord): boolean {
   const others = electorate.filter((peer) => peer !== owner && peer !== self)
   return others.some((peer) => isPeerOnline(holders, peer)) && others.some((peer) => isAsleep(holders, peer))

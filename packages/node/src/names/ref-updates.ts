@@ -263,14 +263,14 @@ export async function claimAndPropose(
   return await ask<'ref-updated'>(state, { type: 'ref-propose', record })
 }
 
-/** @param handover another owner's proposal, which this node can only send again */
+/** @param proposal an undecided one, which this node only sends again */
 export async function renewRef(
   state: RefsState,
-  { owner, name, handover }: RefName & { handover?: RefRecord }
+  { owner, name, proposal }: RefName & { proposal?: RefRecord }
 ): Promise<RefResult> {
-  if (handover !== undefined) {
-    const { outcome } = await ask<'ref-updated'>(state, { type: 'ref-propose', record: handover })
-    return outcome.type === 'refused' ? { type: 'conflict', rivals: [handover] } : outcome
+  if (proposal !== undefined) {
+    const { outcome } = await ask<'ref-updated'>(state, { type: 'ref-propose', record: proposal })
+    return outcome.type === 'refused' ? { type: 'conflict', rivals: [proposal] } : outcome
   }
   const { shell } = state
   const { crypto } = owner === shell.id ? shell : shell.claimer
