@@ -69,7 +69,6 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'channels',
     'home',
     'net',
-    'shell/subsystems',
     'shell',
     'blocks',
     'quota',

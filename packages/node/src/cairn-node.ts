@@ -45,8 +45,8 @@ import { pinsApi } from './pins-api.ts'
 import { quotaApi } from './quota/quotas.ts'
 import { refsApi } from './refs-api.ts'
 import { readCounters } from './shell/counters.ts'
+import type { Siblings } from './shell/people.ts'
 import type { Shell } from './shell/shell.ts'
-import type { Siblings } from './shell/subsystems/people.ts'
 
 export interface Lifecycle extends HealthParts {
   readonly notes: readonly string[]

@@ -10,8 +10,8 @@ import { withExpiry } from './names/expiry.ts'
 import { nameInline } from './names/inline-create.ts'
 import { readConfirmingAbsence } from './names/public-read.ts'
 import { wantOf } from './names/ref-updates.ts'
+import type { Siblings } from './shell/people.ts'
 import type { Shell } from './shell/shell.ts'
-import type { Siblings } from './shell/subsystems/people.ts'
 
 /**
  * Unnamed data is retained by a ref named after its CID. Pointing that ref elsewhere would release the data,

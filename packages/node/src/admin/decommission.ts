@@ -19,8 +19,8 @@ import type { LeaveOptions } from '../api/node.ts'
 import { titleOf } from '../health/name-status.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { inquire, type QueryDeps } from '../shell/queries.ts'
+import type { RefName } from '../shell/reads.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefName } from '../shell/subsystems/reads.ts'
 
 type DecommissionDeps = QueryDeps & Pick<Shell, 'home' | 'refs' | 'summariesDelivered' | 'drained'>
 

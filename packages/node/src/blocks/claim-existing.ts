@@ -3,8 +3,8 @@ import { keyOf } from '@cairn/blocks'
 import { actingHolders, type BlockKey, slotOf } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Outcome, PutOptions } from '../api/node.ts'
+import type { OpenUpload } from '../shell/direct-uploads.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { OpenUpload } from '../shell/subsystems/direct-uploads.ts'
 import { replicasOf } from './uploads.ts'
 
 /**

@@ -5,7 +5,7 @@
  */
 import { createLru } from '@cairn/core'
 import { type Compressed, type Compressor, createCompressor } from '@cairn/store'
-import type { Pending } from '../shell/subsystems/uploads.ts'
+import type { Pending } from '../shell/uploads.ts'
 
 /** Uploads whose backoff is remembered. The direct uploads to one name count as one. */
 const UPLOADS_MAX = 1_024

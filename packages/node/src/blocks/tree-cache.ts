@@ -16,9 +16,9 @@ import { batched } from '../base/batcher.ts'
 import { unlessHung } from '../base/disk-reserve.ts'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueue } from '../base/serial-queue.ts'
+import type { Reads, TreeCache } from '../shell/reads.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Reads, TreeCache } from '../shell/subsystems/reads.ts'
-import type { Uploads } from '../shell/subsystems/uploads.ts'
+import type { Uploads } from '../shell/uploads.ts'
 
 /** A backup of 500 GB in a million files needs about 0.5 GB, and each further state what it has changed. */
 export const TREE_CACHE_BYTES_MAX = 4 * 1024 * 1024 * 1024

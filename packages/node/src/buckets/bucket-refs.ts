@@ -10,9 +10,9 @@ import { coalesce } from '../base/batcher.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { blocksBelow } from '../claims/trees.ts'
 import { removedIfExpired } from '../names/expiry.ts'
+import type { RefUpdateOptions } from '../shell/names.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefUpdateOptions } from '../shell/subsystems/names.ts'
-import type { Pending, WriteMode } from '../shell/subsystems/uploads.ts'
+import type { Pending, WriteMode } from '../shell/uploads.ts'
 import type { BucketRef } from './trees.ts'
 
 export type BucketRefsDeps = Pick<Shell, 'claimer' | 'reads' | 'refs'>

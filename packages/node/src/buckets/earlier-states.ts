@@ -3,8 +3,8 @@ import { isDamagedFile } from '@cairn/blocks/internal'
 import { bestRef, refId } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { LossScan } from '../names/loss-scan.ts'
+import type { RefName } from '../shell/reads.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefName } from '../shell/subsystems/reads.ts'
 
 export interface EarlierState {
   readonly root: CID

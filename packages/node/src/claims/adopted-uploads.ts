@@ -1,10 +1,10 @@
 /** Lookup of the uploads on whose claims pins rely (`refs/rules/inherited-uploads.ts` in the core). */
 import { knowEveryPin, uploadsInUse } from '@cairn/core/internal'
 import { type AllPeersDeps, allPeers, knowsAllPeers } from '../health/all-peers.ts'
+import type { RefAccessDeps } from '../shell/names.ts'
 import { offlineNodes } from '../shell/node-list.ts'
 import { onlineNodes } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefAccessDeps } from '../shell/subsystems/names.ts'
 
 type AdoptedUploadsDeps = AllPeersDeps & RefAccessDeps & Pick<Shell, 'claimer'>
 

@@ -9,8 +9,8 @@ import {
   type RefRecord
 } from '@cairn/core'
 import { type Retention, SKEW_MARGIN_MS } from '@cairn/core/internal'
+import type { RefAccessDeps } from '../shell/names.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefAccessDeps } from '../shell/subsystems/names.ts'
 import { retentionOf } from './trees.ts'
 
 export type NameReadDeps = RefAccessDeps

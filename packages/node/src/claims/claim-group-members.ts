@@ -8,9 +8,9 @@ import { CairnError, groupOfPin, type RefRecord } from '@cairn/core'
 import { mayLackEntries } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import type { RefRecordView, RefView } from '../api/refs.ts'
+import type { RefAccessDeps } from '../shell/names.ts'
+import type { RefName } from '../shell/reads.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefAccessDeps } from '../shell/subsystems/names.ts'
-import type { RefName } from '../shell/subsystems/reads.ts'
 import { type GroupEntry, readIndex } from './claim-group-index.ts'
 
 type GroupMembersDeps = RefAccessDeps

@@ -14,8 +14,8 @@ import {
   type RefRecord
 } from '@cairn/core'
 import { droppedDigests, hasPinMark, includesRoot } from '@cairn/core/internal'
-import type { FinalRecords } from '../shell/subsystems/names.ts'
-import type { Added } from '../shell/subsystems/uploads.ts'
+import type { FinalRecords } from '../shell/names.ts'
+import type { Added } from '../shell/uploads.ts'
 import type { RootLog } from './claimed-roots.ts'
 import type { ClaimingState } from './state.ts'
 import { batchWriter, claimTrees } from './tree-claims.ts'

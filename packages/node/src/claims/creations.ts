@@ -5,7 +5,7 @@
  */
 import { keyOf } from '@cairn/blocks'
 import { claimSequence } from '@cairn/core'
-import type { Creations } from '../shell/subsystems/direct-uploads.ts'
+import type { Creations } from '../shell/direct-uploads.ts'
 import type { DirectJournal, DirectJournals } from './direct-journals.ts'
 import type { ClaimsState } from './state.ts'
 

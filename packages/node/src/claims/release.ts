@@ -13,7 +13,7 @@ import {
 } from '@cairn/core'
 import { includesRoot } from '@cairn/core/internal'
 import type { OnWork } from '../api/node.ts'
-import type { FinalRecords } from '../shell/subsystems/names.ts'
+import type { FinalRecords } from '../shell/names.ts'
 import { handOverRoots } from './collector-handover.ts'
 import type { ClaimsState } from './state.ts'
 import { nameClaimer } from './trees.ts'

@@ -15,7 +15,7 @@ import {
   UPLOAD_LIVE
 } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
-import type { Claimant } from '../shell/subsystems/uploads.ts'
+import type { Claimant } from '../shell/uploads.ts'
 import type { ReadName } from './checked-names.ts'
 import { rootsOf, uploadFor } from './trees.ts'
 

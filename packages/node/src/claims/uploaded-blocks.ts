@@ -8,8 +8,8 @@ import type { CID } from 'multiformats/cid'
 import type { Outcome } from '../api/node.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { isLeaf } from '../blocks/dag.ts'
-import type { ClaimedByUpload } from '../shell/subsystems/direct-uploads.ts'
-import type { Pending } from '../shell/subsystems/uploads.ts'
+import type { ClaimedByUpload } from '../shell/direct-uploads.ts'
+import type { Pending } from '../shell/uploads.ts'
 
 /** Concurrent reads of the nodes that were claimed without their bytes. */
 const READS_MAX = 64

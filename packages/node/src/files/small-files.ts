@@ -7,7 +7,7 @@
 import { type Block, createGroupCommit, type GroupCommit } from '@cairn/blocks'
 import { omitUndefined } from '@cairn/core'
 import type { PutFileOptions } from '../api/files.ts'
-import type { OpenUpload } from '../shell/subsystems/direct-uploads.ts'
+import type { OpenUpload } from '../shell/direct-uploads.ts'
 import { type CommitDelay, createCommitDelay } from './commit-delay.ts'
 
 /** Limits of one shared upload. */

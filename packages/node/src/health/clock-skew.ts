@@ -7,7 +7,7 @@ import { CairnError, createLru, decode, type PeerId, varint } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import { callNodes, type QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Clocks } from '../shell/subsystems/surroundings.ts'
+import type { Clocks } from '../shell/surroundings.ts'
 
 /** Skew that triggers a warning, ms. Well above response times and the error of NTP. */
 const SKEW_WARNING_MS = 2 * 60_000

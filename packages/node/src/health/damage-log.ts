@@ -9,8 +9,8 @@ import type { BlockKey } from '@cairn/core'
 import type { Store } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
 import { readIfExists, writeAtomically } from '../base/files.ts'
+import type { Damage } from '../shell/reads.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Damage } from '../shell/subsystems/reads.ts'
 
 const FILE = 'damage.json'
 const VERSION = 1

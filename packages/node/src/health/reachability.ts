@@ -10,7 +10,7 @@ import { mapPorts } from '../net/port-mapping.ts'
 import type { Timing } from '../shell/loop.ts'
 import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { ExternalAddresses } from '../shell/subsystems/surroundings.ts'
+import type { ExternalAddresses } from '../shell/surroundings.ts'
 
 type ReachabilityDeps = QueryDeps & Pick<Shell, 'network' | 'during'>
 

@@ -9,8 +9,8 @@ import { members, type PeerId, SCRUB_RUN_BYTES, type ScrubMessage } from '@cairn
 import { hasOneOwner } from '@cairn/core/internal'
 import type { CairnNode, MemberScrub, ScrubProgress } from '../api/node.ts'
 import { asCairnError } from '../base/errors.ts'
+import type { NetworkScrubs } from '../shell/reads.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { NetworkScrubs } from '../shell/subsystems/reads.ts'
 
 type ScrubNetworkDeps = Pick<Shell, 'id' | 'network' | 'core' | 'send' | 'usable' | 'nameOf' | 'log'>
 

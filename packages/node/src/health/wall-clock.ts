@@ -11,7 +11,7 @@ import { serialQueue } from '../base/serial-queue.ts'
 import { within } from '../base/within.ts'
 import { readTime, writeTime } from '../home/time-file.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { WallClock } from '../shell/subsystems/surroundings.ts'
+import type { WallClock } from '../shell/surroundings.ts'
 
 const FILE = 'latest-time'
 /** Peers whose clocks are read. With this node's own, the median of five survives two wrong clocks. */

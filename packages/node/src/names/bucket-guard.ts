@@ -27,8 +27,8 @@ import {
 } from '@cairn/core'
 import { hasPinMark } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
+import type { RefUpdateOptions } from '../shell/names.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefUpdateOptions } from '../shell/subsystems/names.ts'
 
 export type BucketGuardDeps = Pick<Shell, 'claimer' | 'reads' | 'secrets'>
 

@@ -3,7 +3,7 @@
  * would need the blocks that any other record had released.
  */
 import { CairnError, isFinal, type RefEntry, type RefRecord } from '@cairn/core'
-import type { FinalRecords } from '../shell/subsystems/names.ts'
+import type { FinalRecords } from '../shell/names.ts'
 import { readLatest } from './ref-reads.ts'
 import { ask, type RefsState } from './ref-state.ts'
 

@@ -27,9 +27,9 @@ import { pinOf } from '../claims/pin-record.ts'
 import { recordOfView } from '../claims/trees.ts'
 import { addKeyNames } from '../home/key-names.ts'
 import { isAmongFriends } from '../home/network.ts'
+import type { Siblings } from '../shell/people.ts'
+import type { RefName } from '../shell/reads.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Siblings } from '../shell/subsystems/people.ts'
-import type { RefName } from '../shell/subsystems/reads.ts'
 import { setPinRef } from './pin-updates.ts'
 
 type LeaseRenewalDeps = Pick<

@@ -4,7 +4,7 @@ import { CairnError, distancesOf, type LogMark, logMarkOf, type RefRecord } from
 import type { RefView } from '../api/refs.ts'
 import { within } from '../base/within.ts'
 import type { RefFiles } from '../home/ref-files.ts'
-import type { AttachedLog, BucketLogs } from '../shell/subsystems/names.ts'
+import type { AttachedLog, BucketLogs } from '../shell/names.ts'
 import { hasOpenLog } from './log-marks.ts'
 import { hasPayloadSpace } from './payload-space.ts'
 import { getRef } from './ref-reads.ts'

@@ -3,8 +3,8 @@
 import { isPeerOnline } from '@cairn/core/internal'
 import type { RefView } from '../api/refs.ts'
 import { parseCid } from '../claims/trees.ts'
+import type { RefName } from '../shell/reads.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { RefName } from '../shell/subsystems/reads.ts'
 import { checkInReach, type SiblingNamesDeps } from './siblings.ts'
 
 /**

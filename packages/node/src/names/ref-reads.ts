@@ -11,7 +11,7 @@ import {
   refId
 } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
-import type { RefName } from '../shell/subsystems/reads.ts'
+import type { RefName } from '../shell/reads.ts'
 import { type ActionOf, ask, type RefStateDeps, type RefsState, votersOnline } from './ref-state.ts'
 import { claimAndPropose, renewRef } from './ref-updates.ts'
 import { viewOf } from './ref-views.ts'

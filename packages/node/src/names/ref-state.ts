@@ -3,11 +3,11 @@ import { quorumCount, type RefAction, type RefEvent, refId } from '@cairn/core'
 import { lostRelayOf } from '../health/connectivity.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import type { NodeClaims } from '../shell/claims.ts'
+import type { NodeRefs } from '../shell/names.ts'
+import type { Reads, RefName } from '../shell/reads.ts'
 import type { Runtime } from '../shell/runtime.ts'
 import type { Sleepers } from '../shell/sleep.ts'
-import type { NodeRefs } from '../shell/subsystems/names.ts'
-import type { Reads, RefName } from '../shell/subsystems/reads.ts'
-import type { Uploads } from '../shell/subsystems/uploads.ts'
+import type { Uploads } from '../shell/uploads.ts'
 
 export interface RefsComponents extends Runtime {
   readonly sleepers: Sleepers

@@ -1,8 +1,8 @@
 /** The keys of the siblings that this node has found (`sibling-search.ts`), saved in its data directory. */
 import type { Claimer } from '../home/claim-signer.ts'
 import { cryptoOf, type Identity } from '../home/identity.ts'
+import type { Siblings } from '../shell/people.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Siblings } from '../shell/subsystems/people.ts'
 import { readSiblings, saveSibling } from './key-escrow.ts'
 
 const signerOf = (key: Identity): Claimer => ({ id: key.id, crypto: cryptoOf(key), shared: false })

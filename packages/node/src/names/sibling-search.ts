@@ -12,9 +12,9 @@ import { SIBLINGS_MAX } from '@cairn/core/internal'
 import { serialQueue } from '../base/serial-queue.ts'
 import type { Identity } from '../home/identity.ts'
 import { isAmongFriends } from '../home/network.ts'
+import type { NodeRefs } from '../shell/names.ts'
+import type { Quotas, SiblingSearch, Siblings } from '../shell/people.ts'
 import type { Runtime } from '../shell/runtime.ts'
-import type { NodeRefs } from '../shell/subsystems/names.ts'
-import type { Quotas, SiblingSearch, Siblings } from '../shell/subsystems/people.ts'
 import { escrowOf } from './key-escrow.ts'
 
 interface SiblingSearchComponents extends Runtime {

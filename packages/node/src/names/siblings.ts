@@ -6,12 +6,12 @@ import { CairnError, fromRefName, KEYS_BUCKET, type PeerId, refId } from '@cairn
 import { hasMajorities } from '@cairn/core/internal'
 import type { RefView } from '../api/refs.ts'
 import { isAmongFriends } from '../home/network.ts'
+import type { NodeRefs } from '../shell/names.ts'
 import { offlineNodes } from '../shell/node-list.ts'
+import type { Siblings } from '../shell/people.ts'
 import { onlineNodes } from '../shell/queries.ts'
+import type { RefName } from '../shell/reads.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { NodeRefs } from '../shell/subsystems/names.ts'
-import type { Siblings } from '../shell/subsystems/people.ts'
-import type { RefName } from '../shell/subsystems/reads.ts'
 
 export type SiblingNamesDeps = Pick<
   Shell,

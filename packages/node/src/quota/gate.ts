@@ -16,9 +16,9 @@ import { isNewcomerRefusal } from '@cairn/core/internal'
 import type { SizedBlock } from '../api/node.ts'
 import { attempt } from '../base/errors.ts'
 import { serialQueue } from '../base/serial-queue.ts'
+import type { Quotas } from '../shell/people.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Quotas } from '../shell/subsystems/people.ts'
-import type { Uploads } from '../shell/subsystems/uploads.ts'
+import type { Uploads } from '../shell/uploads.ts'
 
 /** Age at which the estimate is renewed beside a put, ms. A guess. */
 const ESTIMATE_MS = 30_000

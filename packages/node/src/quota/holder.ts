@@ -13,8 +13,8 @@ import {
   slotShares
 } from '@cairn/core'
 import { shareWithSurplus } from '@cairn/core/internal'
+import type { Quotas } from '../shell/people.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Quotas } from '../shell/subsystems/people.ts'
 import { type Accounts, addTo, type Balances } from './accounts.ts'
 import type { KnownPersons } from './persons.ts'
 import type { QuotaPolicy } from './policy.ts'

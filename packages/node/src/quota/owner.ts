@@ -3,8 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { keyOf } from '@cairn/blocks'
 import { chargeOf, estimateUsage } from '@cairn/core'
 import type { SizedBlock } from '../api/node.ts'
+import type { QuotaReport } from '../shell/people.ts'
 import { INQUIRY_KEYS, inquire, type QueryDeps } from '../shell/queries.ts'
-import type { QuotaReport } from '../shell/subsystems/people.ts'
 import type { Report } from './account-query.ts'
 
 /** The wait for returning holders before a refusal, and its polling interval, ms. A few rounds. */

@@ -2,9 +2,9 @@
 import { type Decoded, fixed, list, type PeerId, peerIdCodec, SIGNATURE_BYTES, struct } from '@cairn/core'
 import { linkSiblings, type Persons, SIBLINGS_MAX, siblingStatement } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
+import type { Quotas } from '../shell/people.ts'
 import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Quotas } from '../shell/subsystems/people.ts'
 
 type PersonsDeps = QueryDeps & Pick<Shell, 'network' | 'crypto' | 'siblings'>
 

@@ -1,6 +1,6 @@
 /** What the quotas of a public network and those among friends differ in. */
 import type { OwnerQuota, PeerId } from '@cairn/core'
-import type { Quotas } from '../shell/subsystems/people.ts'
+import type { Quotas } from '../shell/people.ts'
 
 /**
  * The reason to refuse `charge` more bytes from an owner.

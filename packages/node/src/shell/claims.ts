@@ -2,9 +2,9 @@
 import type { Holding, PeerId, RefRecord } from '@cairn/core'
 import type { Leak, NameState } from '@cairn/core/internal'
 import type { OnWork } from '../api/node.ts'
-import type { DirectUploads } from './subsystems/direct-uploads.ts'
-import type { ClaimsAction, FinalRecords } from './subsystems/names.ts'
-import type { Added } from './subsystems/uploads.ts'
+import type { DirectUploads } from './direct-uploads.ts'
+import type { ClaimsAction, FinalRecords } from './names.ts'
+import type { Added } from './uploads.ts'
 
 /** The part that the replication factor plays in one update. */
 export interface ReplicaChange {

@@ -5,9 +5,9 @@
 import { CairnError, credibleRefusal, isLockedOut, type PeerId } from '@cairn/core'
 import { isPeerOnline } from '@cairn/core/internal'
 import { exclusionError } from '../net/handshake-errors.ts'
+import type { NodeRefs } from './names.ts'
+import type { RefName } from './reads.ts'
 import type { Shell } from './shell.ts'
-import type { NodeRefs } from './subsystems/names.ts'
-import type { RefName } from './subsystems/reads.ts'
 
 export type ExclusionDeps = Pick<Shell, 'privateNetwork' | 'core' | 'nameOf'>
 

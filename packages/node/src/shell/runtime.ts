@@ -19,8 +19,8 @@ import type { PrivateAdmission } from '../net/private-handshake.ts'
 import type { RpcResponder } from '../net/rpc.ts'
 import type { Send } from '../net/send.ts'
 import type { Transport } from '../net/transport-types.ts'
-import type { Damage } from './subsystems/reads.ts'
-import type { WallClock } from './subsystems/surroundings.ts'
+import type { Damage } from './reads.ts'
+import type { WallClock } from './surroundings.ts'
 
 export interface Runtime extends Keys, Settings, EventLoop, Lifetime, Diagnostics, Peers, Storage {}
 

@@ -6,14 +6,14 @@
 import type { BulkServer } from '../net/bulk-server.ts'
 import type { NodeClaims } from './claims.ts'
 import type { Locks } from './locks.ts'
+import type { Marks } from './marks.ts'
+import type { NodeMirrors, NodeRefs } from './names.ts'
+import type { Quotas, SiblingSearch, Siblings } from './people.ts'
+import type { NetworkScrubs, Reads, TreeCache } from './reads.ts'
 import type { Runtime } from './runtime.ts'
 import type { Sleep, Sleepers } from './sleep.ts'
-import type { Marks } from './subsystems/marks.ts'
-import type { NodeMirrors, NodeRefs } from './subsystems/names.ts'
-import type { Quotas, SiblingSearch, Siblings } from './subsystems/people.ts'
-import type { NetworkScrubs, Reads, TreeCache } from './subsystems/reads.ts'
-import type { ExternalAddresses } from './subsystems/surroundings.ts'
-import type { Uploads } from './subsystems/uploads.ts'
+import type { ExternalAddresses } from './surroundings.ts'
+import type { Uploads } from './uploads.ts'
 
 export interface Shell extends Runtime {
   readonly siblings: Siblings

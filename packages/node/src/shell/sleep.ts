@@ -2,7 +2,7 @@
 import type { BlockKey, Member, PeerId } from '@cairn/core'
 import type { DurableCount } from '@cairn/core/internal'
 import type { UptimeReport } from '../api/node.ts'
-import type { Claimant } from './subsystems/uploads.ts'
+import type { Claimant } from './uploads.ts'
 
 /** What the inventories say of one block. */
 export interface ListedCopies {

@@ -13,7 +13,7 @@ import type { BlockKey } from '@cairn/core'
 import * as z from 'zod'
 import { makeDirectory, readdirIfExists, readIfExists, writeAtomically } from '../base/files.ts'
 import type { ClaimRequest, ListedCopies, Sleepers } from '../shell/sleep.ts'
-import type { Claimant } from '../shell/subsystems/uploads.ts'
+import type { Claimant } from '../shell/uploads.ts'
 
 /**
  * Claims and tombstones that may wait, at about 150 bytes of memory each. Further claims fail, and the sweep

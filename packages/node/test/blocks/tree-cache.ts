@@ -9,9 +9,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openTreeCache, readsWithCache, uploadsWithCache } from '../../src/blocks/tree-cache.ts'
 import { sweepTreeCache } from '../../src/names/tree-cache-sweep.ts'
+import type { Reads } from '../../src/shell/reads.ts'
 import type { Shell } from '../../src/shell/shell.ts'
-import type { Reads } from '../../src/shell/subsystems/reads.ts'
-import type { Uploads } from '../../src/shell/subsystems/uploads.ts'
+import type { Uploads } from '../../src/shell/uploads.ts'
 
 const test = suite('tree cache')
 

@@ -18,7 +18,7 @@ import { createBucketRefs } from '../../src/buckets/bucket-refs.ts'
 import { type Committer, createCommitter } from '../../src/buckets/committer.ts'
 import { createBucketTrees } from '../../src/buckets/trees.ts'
 import type { Shell } from '../../src/shell/shell.ts'
-import type { Added } from '../../src/shell/subsystems/uploads.ts'
+import type { Added } from '../../src/shell/uploads.ts'
 import { NO_LOGS } from '../support/bucket-log.ts'
 import { codeOf } from '../support/peers.ts'
 

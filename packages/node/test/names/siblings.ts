@@ -3,8 +3,8 @@ import type { PeerId } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type SiblingNamesDeps, withSiblingNames } from '../../src/names/siblings.ts'
-import type { Siblings } from '../../src/shell/subsystems/people.ts'
-import type { RefName } from '../../src/shell/subsystems/reads.ts'
+import type { Siblings } from '../../src/shell/people.ts'
+import type { RefName } from '../../src/shell/reads.ts'
 
 const [SELF, SIBLING] = ['self', 'sibling'] as [PeerId, PeerId]
 

@@ -2,9 +2,9 @@
 import type { BlockKey, OwnerQuota, PeerId } from '@cairn/core'
 import type { PersonUsage } from '@cairn/core/internal'
 import type { Entry } from '@cairn/store'
-import type { SizedBlock } from '../../api/node.ts'
-import type { Claimer } from '../../home/claim-signer.ts'
-import type { Identity } from '../../home/identity.ts'
+import type { SizedBlock } from '../api/node.ts'
+import type { Claimer } from '../home/claim-signer.ts'
+import type { Identity } from '../home/identity.ts'
 
 /** The other nodes that have this node's encryption key. */
 export interface Siblings {

@@ -2,9 +2,9 @@
 import type { Ack } from '@cairn/blocks'
 import type { BlockKey, CairnError, Change, CoreAction } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { Outcome, PutBlock, PutOptions } from '../../api/node.ts'
-import type { Claimer } from '../../home/claim-signer.ts'
-import type { SharedJournal } from '../../home/shared-journal.ts'
+import type { Outcome, PutBlock, PutOptions } from '../api/node.ts'
+import type { Claimer } from '../home/claim-signer.ts'
+import type { SharedJournal } from '../home/shared-journal.ts'
 
 export type Settled = CoreAction & { type: 'put-settled' }
 

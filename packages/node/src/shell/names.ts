@@ -11,12 +11,12 @@ import type {
   RefRecord,
   RefWant
 } from '@cairn/core'
-import type { UploadTarget } from '../../api/files.ts'
-import type { MirrorRequest, PromoteRequest, Promotion } from '../../api/mirrors.ts'
-import type { OnWork } from '../../api/node.ts'
-import type { RefDraft, RefOutcome, RefRecordView, RefRequest, RefUpdate, RefView } from '../../api/refs.ts'
-import type { Claimer } from '../../home/claim-signer.ts'
-import type { RefFiles } from '../../home/ref-files.ts'
+import type { UploadTarget } from '../api/files.ts'
+import type { MirrorRequest, PromoteRequest, Promotion } from '../api/mirrors.ts'
+import type { OnWork } from '../api/node.ts'
+import type { RefDraft, RefOutcome, RefRecordView, RefRequest, RefUpdate, RefView } from '../api/refs.ts'
+import type { Claimer } from '../home/claim-signer.ts'
+import type { RefFiles } from '../home/ref-files.ts'
 import type { RefName } from './reads.ts'
 import type { Added } from './uploads.ts'
 

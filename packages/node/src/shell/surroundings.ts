@@ -1,6 +1,6 @@
 /** What a node learns from its peers about its own clock and address. */
 import type { PeerId } from '@cairn/core'
-import type { NodeClock } from '../../api/node.ts'
+import type { NodeClock } from '../api/node.ts'
 
 /** `NodeClock`, and its verdict by the last reading of the peers' clocks, for callers that cannot wait. */
 export interface WallClock extends NodeClock {

@@ -2,7 +2,7 @@
 import type { BlockKey, CairnError, CoreAction, PeerId, ScrubMessage } from '@cairn/core'
 import type { StoredBytes } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
-import type { DamageStatus, GetBlockOptions, NetworkScrub, ScrubOptions } from '../../api/node.ts'
+import type { DamageStatus, GetBlockOptions, NetworkScrub, ScrubOptions } from '../api/node.ts'
 
 export type RefName = { owner: PeerId; name: string }
 

@@ -1,8 +1,8 @@
 /** Uploads that claim their blocks for a name, before the name has them. */
 import type { BlockKey, RefRecord } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { DirectUpload, UploadTarget } from '../../api/files.ts'
-import type { ClaimForOptions, Outcome, PutOptions } from '../../api/node.ts'
+import type { DirectUpload, UploadTarget } from '../api/files.ts'
+import type { ClaimForOptions, Outcome, PutOptions } from '../api/node.ts'
 import type { Added, Pending, WriteMode } from './uploads.ts'
 
 /** An upload that has begun. Its blocks stay claimed until it ends. */
