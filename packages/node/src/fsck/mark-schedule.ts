@@ -187,13 +187,13 @@ function hasJudged({ candidates, isChallenged }: LastMark, due: readonly KnownCo
 }
 
 /**
- * A node that has slept may get a tombstone before the claims that it has missed. Anti-entropy brings them.
+ * The holders may have claims that this node lacks: it has slept and got the tombstone first, or its replica
+ * is surplus, because the name wants fewer copies than the upload made.
  */
 async function hasMissedClaims(
   shell: MarksComponents,
   blocks: readonly Pick<KnownCopy, 'key'>[]
 ): Promise<boolean> {
-  if (!shell.sleepers.isActive()) return false
   for (const { key } of blocks.slice(0, LOOKUPS_MAX))
     if ((await claimedReplicas(shell, key)) === undefined) return false
   return true
