@@ -163,6 +163,8 @@ export function playEverydayUse(seed: number, program?: Program): Promise<void> 
     }
     await untilHealthy(sim, run.user)
     await playEvent(run, { type: 'remove' })
+    // The days of a backup's last lock count from the owner's next scan.
+    await sim.sleep(2 * SCAN_MS)
     await outlastLifetimes(run)
     await sim.until('all blocks of the name are freed', () => isAllFreed(run), MINUTE)
   }

@@ -34,7 +34,8 @@ export class BackupStates {
   prune(title: string, root: string): void {
     const isPruned = (entry: Entry): boolean =>
       this.includes(entry) && entry.title === title && entry.content.root === root
-    const early = this.#ledger.entries.find((entry) => isPruned(entry) && !this.#mayExpire(entry))
+    const mayGo = (entry: Entry): boolean => this.#mayExpire(entry) || this.#isRepeated(entry)
+    const early = this.#ledger.entries.find((entry) => isPruned(entry) && !mayGo(entry))
     if (early !== undefined)
       throw new Violation('retained data stays', `${describe(early)} was pruned before it had expired`)
     this.#ledger.release(isPruned)
@@ -43,6 +44,13 @@ export class BackupStates {
   /** A run has failed, and may have removed states without reporting them. */
   mayHavePruned(): void {
     this.#ledger.doubt((entry) => this.#mayExpire(entry))
+  }
+
+  /** Unchanged runs without a quorum replace each other's states. An older and a newer one have the root. */
+  #isRepeated({ title = '', content }: Entry): boolean {
+    const same = this.#ledger.entries.filter((one) => this.includes(one) && one.content.root === content.root)
+    const titles = same.flatMap((one) => one.title ?? [])
+    return titles.some((one) => one < title) && titles.some((one) => one > title)
   }
 
   /** Titles sort by time. The run that saved the state is among those counted. */

@@ -1,6 +1,7 @@
 /** Data that makes the disks of a run 60 to 90 % full, and the space that must remain beside it. */
 import type { NodeStatus } from '@cairn/client'
 import { createRandom } from '../machine/random.ts'
+import { takeCensus } from '../oracle/census.ts'
 import { Violation } from '../oracle/violation.ts'
 import type { Files, Host } from '../scenario/host.ts'
 import { MINUTE, SECOND } from '../scenario/simulate.ts'
@@ -11,7 +12,7 @@ import { membersOf, type Run, workersOf } from './run.ts'
 import { areConnected } from './sleep-checks.ts'
 import type { Writer } from './write.ts'
 
-export const BALLAST = 'ballast'
+const BALLAST = 'ballast'
 /** The bytes of `SMALL_CAPACITY`, and those of them that a store reserves for its own use. */
 const DISK = { bytes: 32 * 1024 * 1024, reservedBytes: 6_500_000 }
 const HEADROOM_FROM_PERCENT = 90
@@ -21,11 +22,18 @@ const FILE_BYTES = 250_000
 const NEW_FILES = 4
 /** Surplus replicas on a full disk are trimmed within this time. */
 const TRIMMING_MS_MAX = 10 * MINUTE
+/** Longer than the pauses between two moves. */
+const RESTING_MS = 30 * SECOND
 const RETRY_MS = 30 * SECOND
 
 function filesOf(label: string, count: number): Files {
   const random = createRandom(label)
   return Object.fromEntries(Array.from({ length: count }, (_, i) => [`file${i}`, random.bytes(FILE_BYTES)]))
+}
+
+/** Among friends each role has its own, because two machines of one person share their names. */
+export function ballastNameOf({ network, roles }: Run, host: Host): string {
+  return network.kind === 'friends' ? `${BALLAST}${roles.findIndex((role) => role.host === host)}` : BALLAST
 }
 
 /** Among friends no quota suffices for all of it, so each stores a share. */
@@ -38,7 +46,8 @@ export async function storeBallast(run: Run): Promise<void> {
   const count = (bytesPerDisk * storing.length) / network.replicas / owners.length / FILE_BYTES
   for (const { host } of owners) {
     host.writeFiles(`/${BALLAST}`, filesOf(`${BALLAST} ${host.name}`, Math.round(count)))
-    const { stdout: root } = await host.cairn(`put /${BALLAST} --name ${BALLAST} --no-encrypt --only-cid`)
+    const name = ballastNameOf(run, host)
+    const { stdout: root } = await host.cairn(`put /${BALLAST} --name ${name} --no-encrypt --only-cid`)
     host.writeFiles(`/${BALLAST}`, {})
     oracle.ballast.push({ files: {}, root })
   }
@@ -60,8 +69,20 @@ export async function makeSpaceIfAdvised(run: Run, host: Host): Promise<void> {
   if (!isAdvised) return
   oracle.ballast.length = 0
   for (const owner of network.kind === 'friends' ? membersOf(run) : [host])
-    await owner.cairn(`rm ${BALLAST} --yes`, { exit: [0, EXIT.notFound] })
+    await owner.cairn(`rm ${ballastNameOf(run, owner)} --yes`, { exit: [0, EXIT.notFound] })
   await collectEverywhere(run)
+}
+
+/** On nearly full disks, copies still move from stand-ins to their holders after the status is HEALTHY. */
+export async function untilCopiesRest(run: Run): Promise<void> {
+  const { sim, oracle } = run
+  if (oracle.ballast.length === 0) return
+  const blockCounts = (): string => sim.hosts.map(takeCensus(sim.hosts).blockCountOf).join()
+  await sim.until('no copy moves any more', async () => {
+    const before = blockCounts()
+    await sim.sleep(RESTING_MS)
+    return blockCounts() === before
+  })
 }
 
 /** Once all nodes are back, a put gets all its copies again, and needs no other command for that. */

@@ -8,7 +8,7 @@ import { DATA_DIRECTORY, type Host } from '../scenario/host.ts'
 import { join, peersOf, untilConnected, untilHealthy, untilOffline, verdictOf } from '../scenario/network.ts'
 import { DAY, SECOND } from '../scenario/simulate.ts'
 import { setReplicas } from './administration.ts'
-import { BALLAST, makeSpaceIfAdvised } from './ballast.ts'
+import { ballastNameOf, makeSpaceIfAdvised, untilCopiesRest } from './ballast.ts'
 import { EXIT } from './exit-codes.ts'
 import { readFolder, storeFolder } from './folders.ts'
 import { checkListings } from './listings.ts'
@@ -114,7 +114,8 @@ async function resolveForks(run: Run, host: Host): Promise<void> {
   oracle.nameStates.mayExpire(oracle.endOfLifetime(FORK_PIN_MS))
   await otherPerson?.host.cairn(`ref resolve ${BACKUP}`, { exit: [0, EXIT.usage] })
   const otherBackups = [...run.otherBackups].flatMap((name) => [name, `${name}@partial`])
-  for (const name of [...namesOf(run), ...otherBackups, ...(run.network.fullPercent ? [BALLAST] : [])])
+  const ballast = run.network.fullPercent ? [ballastNameOf(run, host)] : []
+  for (const name of [...namesOf(run), ...otherBackups, ...ballast])
     await host.cairn(`ref resolve ${name}`, { exit: [0, EXIT.usage, EXIT.notFound] })
   sim.jump(DAY)
   oracle.releaseExpired()
@@ -168,6 +169,7 @@ export async function untilReplicated(run: Run, host: Host): Promise<void> {
   await sim.sleep(CATCH_UP_MS)
   await checkAgreement(run)
   oracle.checkHealthy(host, network.replicas)
+  await untilCopiesRest(run)
   await checkListings(run, host)
   oracle.markAllReplicated()
   run.isCalm = true
