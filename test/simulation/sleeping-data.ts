@@ -60,6 +60,7 @@ test('a restore names the machines to switch on, delivers the rest, and can wait
 
     const asleep = /machines that are asleep: (bob|cat)\b/
     const { stderr } = await reader.cairn('restore plain --target /resumed', { exit: 5, prints: asleep })
+    assert.match(stderr, 'or add --wait')
     for (const command of ['ls secret', 'cat plain/film', 'get secret -o /none'])
       await reader.cairn(command, { exit: 5, prints: asleep })
     await reader.cairn('restore plain --target /none --wait --timeout 20s', {

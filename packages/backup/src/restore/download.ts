@@ -55,7 +55,9 @@ export async function download(
   const until = waiting?.until ?? ((task) => task())
   const job = { client, what, options, sleepers, waiting }
   const retaining = waiting === undefined ? client : withRetainedNodes(client)
-  const top = await until(() => readTop(context, { ...job, client: retaining }))
+  const top = await until(() => readTop(context, { ...job, client: retaining })).catch((error: unknown) => {
+    throw options.wait === false ? withWaitHint(error) : error
+  })
   const target = await targetOf(options.target, called ?? top.name, top.type)
   const failed = obstacles(context.reporter)
   const write = (onUnwritable: OnUnwritable) =>
@@ -70,6 +72,12 @@ export async function download(
   const elapsedMs = performance.now() - startedMs
   const checked = options.check ? await checkFiles(context, client, { what, target }) : undefined
   return { cid: top.cid, path: target, ...written, ...checked, tookMs: Math.round(elapsedMs) }
+}
+
+function withWaitHint(error: unknown): unknown {
+  if (!CairnError.is(error) || sleepingBlockOf(error) === undefined) return error
+  const hint = 'switch on one of those machines, and run the command again, or add --wait'
+  return new CairnError(error.code, error.message, { hint, cause: error })
 }
 
 /** Reads the top file or folder, without which nothing can be written. */
