@@ -140,4 +140,28 @@ test(
   })
 )
 
+for (const [cause, release] of Object.entries({
+  'its removal': ['ref rm docs'],
+  'its expiry': ['ref set docs docs --lifetime 20d'],
+  'a put without --keep': ['put /other --name docs --keep 0']
+})) {
+  test(
+    `a name that is rolled back to a pinned state is not LOST for the digests that ${cause} has released`,
+    onTwoNodes(async (sim, a) => {
+      a.writeFiles('/other', randomFiles(sim, 'letter', 3, 20_000))
+      const { cid, digests } = await json(a, 'put /docs --name docs')
+      await a.cairn(`pin add ${cid}`)
+      for (const line of release) await a.cairn(line)
+      await collect(sim, 32 * DAY)
+      assert.is(copiesOf(sim, digests), 0)
+      if (cause === 'a put without --keep') await a.cairn('ref set docs docs --keep 3')
+      await a.cairn('ref rollback docs 1', { prints: /digests.+cannot be read/ })
+      assert.is(JSON.parse((await a.cairn('fsck --json', { exit: 'any' })).stdout).missing, 0)
+      await collect(sim, 9 * DAY)
+      await a.cairn('status', { prints: /HEALTHY/ })
+      await a.cairn('sums docs --compute', { prints: /letter0/ })
+    })
+  )
+}
+
 test.run()

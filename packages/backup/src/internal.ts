@@ -47,7 +47,7 @@ export {
 } from './policy/settings.ts'
 export { machineTimeZone, parseTimeZone } from './policy/time-zone.ts'
 export { meter } from './progress/meter.ts'
-export { digestsFor } from './recovery/digest-order.ts'
+export { digestsFor, rollbackMetadata } from './recovery/digest-order.ts'
 export { type Fallback, fallBack, isTopLost } from './recovery/fall-back.ts'
 export { hasLosses, type RecoveryEvent, type RecoveryRow, recoverNames } from './recovery/recover-names.ts'
 export { bypassVoters, offlineVoters, onlineNodes, votersToBypass } from './recovery/voters.ts'

@@ -1,6 +1,13 @@
 /** `cairn ref log|diff|rollback`: the history of a name. */
 
-import { blocksOf, diffTrees, digestsFor, find, parseNameAtState, resolveState } from '@cairn/backup/internal'
+import {
+  blocksOf,
+  diffTrees,
+  find,
+  parseNameAtState,
+  resolveState,
+  rollbackMetadata
+} from '@cairn/backup/internal'
 import { parseStateTitle } from '@cairn/blocks/internal'
 import { type Client, type Pin, type RefState, rootsKept, splitOwner, type TrashEntry } from '@cairn/client'
 import { CairnError, DEDUP_KEY, isReplacedVersion, lastEdit } from '@cairn/core'
@@ -136,11 +143,15 @@ async function rollback(
     )
   }
   // A name that has ended passes nothing on by itself, and a rollback is meant to bring it back as it was.
-  const { replicas, lifetimeMs, keep, metadata } = now
+  const { replicas, lifetimeMs, keep } = now
   const hide = now.hiddenAs !== undefined
-  const settings = (now.root === undefined || now.expired) && { replicas, lifetimeMs, keep, metadata, hide }
-  const update = { ...settings, ...digestsFor(now, to.root), ifSequence: now.sequence, signal }
-  const set = await refs.set(name, to.root, update)
+  const settings = (now.root === undefined || now.expired) && { replicas, lifetimeMs, keep, hide }
+  const { lacksDigests, ...metadata } = await rollbackMetadata({ client, signal }, now, to.root)
+  const set = await refs.set(name, to.root, { ...settings, ...metadata, ifSequence: now.sequence, signal })
   out.result(set, () => refLine(set))
   out.info(`restored state ${to.sequence}; ${acknowledgedBy(set.receipts)}`)
+  if (lacksDigests)
+    out.warn(
+      `the stored digests of this state cannot be read; compute them: cairn sums ${operand(name)} --compute`
+    )
 }

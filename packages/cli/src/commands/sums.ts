@@ -11,7 +11,7 @@ import {
   parseDigestNames
 } from '@cairn/blocks'
 import type { Client, WithDigests } from '@cairn/client'
-import { CairnError, toHex } from '@cairn/core'
+import { CairnError, isUnreadable, toHex } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { operand, plural } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -50,7 +50,8 @@ async function sums({ out, signal, ...session }: Session, what: string, command:
   const parsed = parseDagPath(what)
   const rootName = parsed.path.at(-1) ?? parsed.cid
   let missing = 0
-  for await (const file of client.digests(await resolveState(what, client, signal), { signal })) {
+  const state = await resolveState(what, client, signal)
+  for await (const file of filesOf(client, state, { compute, signal })) {
     const path = file.path.length === 0 ? rootName : file.path.join('/')
     const digests = await complete(client, file, { algorithm, compute, signal })
     for (const name of algorithm) {
@@ -67,6 +68,26 @@ async function sums({ out, signal, ...session }: Session, what: string, command:
       hint: `compute the missing ones: cairn sums --compute ${operand(what)}`
     }
   )
+}
+
+/** With `compute`, a digest record that cannot be read is no obstacle: the remaining files come without it. */
+async function* filesOf(
+  client: Client,
+  state: string,
+  { compute, signal }: { compute: boolean; signal: AbortSignal }
+): AsyncGenerator<WithDigests> {
+  let listed = 0
+  try {
+    for await (const file of client.digests(state, { signal })) {
+      listed++
+      yield file
+    }
+  } catch (error) {
+    if (!compute || !isUnreadable(error)) throw error
+    let walked = 0
+    for await (const entry of client.walk(state, { signal }))
+      if (entry.type === 'file' && ++walked > listed) yield { ...entry, digests: {} }
+  }
 }
 
 /** Combines stored digests, the digest in the CID and, with `compute`, those from reading the file. */
