@@ -8,7 +8,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { compile, type Program } from './machine/bundle.ts'
 import { takeCensus } from './oracle/census.ts'
-import { DATA_DIRECTORY, type Host } from './scenario/host.ts'
+import { DATA_DIRECTORY, type Files, type Host } from './scenario/host.ts'
 import {
   formFriendsNetwork,
   formNetwork,
@@ -236,5 +236,44 @@ test('a mark that takes longer than the grace period frees garbage although more
   }
   await simulate(SEED, scenario, await compile([slowMark]))
 })
+
+for (const retainsFiles of [true, false]) {
+  const outcome = retainsFiles ? 'saves the blocks that it still has' : 'frees the blocks that it has dropped'
+  test(`the mark of a name that changes after the listing ${outcome}`, async () => {
+    const pauseAfterListing = {
+      file: 'node/src/fsck/mark.ts',
+      find: '  const absent = absentNodes(shell, listing)',
+      put: `shell.log('warn', 'the mark has listed the names')
+        await new Promise((resolve) => setTimeout(resolve, ${MINUTE}))
+        const absent = absentNodes(shell, listing)`
+    }
+    const scenario = async (sim: Simulation): Promise<void> => {
+      sim.mayLackClaims = true
+      const host = sim.host('a')
+      await formNetwork(sim, [[host, `${CAPACITY} --replicas 1`]])
+      // The states share this folder, so the walk of the listed record has visited it.
+      const files = randomFiles(sim, 'album/video', 3, 150_000)
+      const put = async (content: Files): Promise<void> => {
+        host.writeFiles('/docs', { ...content, diary: sim.random.bytes(100) })
+        await host.cairn('put /docs --name docs --keep 0')
+        await sim.sleep(5 * SECOND)
+      }
+      for (let i = 0; i < 2; i++) await put(files)
+      await host.cairn('fsck', { exit: 'any', prints: /unclaimed/ })
+
+      const collection = host.cairn('gc --now')
+      await sim.until('the mark has begun', () =>
+        host.log.some((line) => line.includes('has listed the names'))
+      )
+      await put(retainsFiles ? files : {})
+      await collection
+      await collect([host]) // the release of the update has changed the claims that the first mark judged
+      for (const body of Object.values(files))
+        assert.is(takeCensus([host]).copiesOf({ files: { body } }), retainsFiles ? 1 : 0, 'copies')
+      assert.is(/still needed by .*docs/.test(host.log.join('\n')), retainsFiles, 'a rescue is reported')
+    }
+    await simulate(SEED, scenario, await compile([wrongTombstones(1), pauseAfterListing]))
+  })
+}
 
 test.run()
