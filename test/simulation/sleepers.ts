@@ -269,6 +269,7 @@ test('in a private network only a node with the setting sleeps, and doctor advis
     assert.is(a.machine.disk.lookup(`${DATA_DIRECTORY}/inventories`), undefined)
     await laptop.shutDown()
     await laptop.start('start --max-offline 3d')
+    assert.match(laptop.log.join('\n'), 'replaced only after it has been offline for 3 d')
     await untilConnected(sim, [a, b, c, laptop])
     a.writeFiles('/docs', randomFiles(sim, 'file', 30, 3_000))
     await a.cairn('put /docs --name docs')

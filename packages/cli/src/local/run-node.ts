@@ -117,7 +117,7 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
       await recordMount(plan.home, node.name).catch((error: Error) => {
         out.info(`could not record the mount point, so an unmounted disk will go unnoticed: ${error.message}`)
       })
-      report(node, servers, { startedMs, out, offer })
+      report(node, servers, { startedMs, out, offer: [...sleepLines(plan), ...offer] })
       if (s3) void reportS3(s3, out).catch((error: Error) => out.warn(`S3 has no key yet: ${error.message}`))
       endLog = out.logInBackground(plan.home)
       const own = logEvents(node.events(), log)
@@ -259,6 +259,11 @@ function diskLines({ disks, home }: CairnNode): string[] {
   const used = disks.list().filter(({ state }) => state !== 'drained')
   if (used.every(({ path }) => path === home)) return []
   return used.map(({ path, capacity, state }) => `  disk       ${safe(path)}, ${size(capacity)}, ${state}`)
+}
+
+function sleepLines({ maxOfflineMs = 0 }: NodePlan): string[] {
+  if (maxOfflineMs === 0) return []
+  return [`  sleep      its copies are replaced only after it has been offline for ${duration(maxOfflineMs)}`]
 }
 
 function report(
