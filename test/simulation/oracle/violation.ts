@@ -14,6 +14,7 @@ const SEVERITY_BY_GUARANTEE = {
   'no advice discards acknowledged writes': 'loss',
   'storing again heals': 'loss',
   'HEALTHY is earned': 'untrue status',
+  'LOST means a loss': 'untrue status',
   'copies are counted': 'untrue status',
   'all agree on who sleeps': 'untrue status',
   'sleeping data is not lost': 'untrue status',

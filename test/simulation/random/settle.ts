@@ -164,7 +164,10 @@ function hasPendingState(host: Host): boolean {
 export async function untilReplicated(run: Run, host: Host): Promise<void> {
   const { sim, oracle, network } = run
   await makeSpaceIfAdvised(run, host)
-  await untilHealthy(sim, host)
+  await untilHealthy(sim, host).catch(async (error: unknown) => {
+    if ((await verdictOf(host)) !== 'lost') throw error
+    throw new Violation('LOST means a loss', `${host.name} says LOST, although everything has been read`)
+  })
   // A write in flight is no shortage, so HEALTHY may come a moment before the last copy.
   await sim.sleep(CATCH_UP_MS)
   await checkAgreement(run)
