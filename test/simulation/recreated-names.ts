@@ -57,6 +57,24 @@ test(
 )
 
 test(
+  'content that was collected and is stored again stays when its segment is compacted',
+  onTwoNodes(async (sim, a) => {
+    // A deletion marker is rewritten only while an older segment exists.
+    a.writeFiles('/video', randomFiles(sim, 'clip', 6, 1_000_000))
+    await a.cairn('put /video --name video')
+    const { cid } = await json(a, 'put /docs --name docs')
+    await a.cairn('rm docs --yes')
+    await sim.sleep(MINUTE)
+    sim.jump(DAY)
+    await sim.until('the blocks are collected', () => copiesOf(sim, cid) === 0)
+    await a.cairn('put /docs --name docs')
+    await collect(sim)
+    assert.is(copiesOf(sim, cid), 2)
+    await a.cairn('get docs --output /restored')
+  })
+)
+
+test(
   'the content of an expired name or pin stays when it is stored again',
   onTwoNodes(async (sim, a, b) => {
     const { cid } = await json(a, 'put /docs --name docs --lifetime 1d --keep 3')

@@ -1,7 +1,7 @@
 /** Sizes and claims of blocks, from the index alone. Copies that were found corrupt count as absent. */
 import { type BlockKey, isMirrored, isMirrorsOnly, type KeyRange, sharedClaims } from '@cairn/core'
 import type { Catalog } from '../catalog/catalog.ts'
-import { logicalSize, type Row } from '../catalog/row.ts'
+import { isOrphaned, logicalSize, type Row } from '../catalog/row.ts'
 import { replicasOf } from '../contract/claims.ts'
 import type { BlockHead, KnownHead } from '../contract/store.ts'
 
@@ -23,7 +23,7 @@ export class HeadReader {
     const rows = await this.#catalog.rows(keys)
     return keys.map((key, i) => {
       const row = rows[i]
-      if (row === undefined || this.#isLost(key)) return undefined
+      if (row === undefined || isOrphaned(row) || this.#isLost(key)) return undefined
       const claims = sharedClaims(row.claims)
       return { key, held: row.block !== undefined, replicas: replicasOf(claims), claims }
     })

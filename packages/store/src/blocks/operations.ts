@@ -109,6 +109,12 @@ export interface Effect {
   deletion?: Position | 'here'
 }
 
+/**
+ * The segment of a part whose group is not laid out yet. The next operation on its key may be planned before
+ * that, and must find the part after every position in the log, where it will be.
+ */
+const PENDING_SEGMENT = 2 ** 31 - 1
+
 /** `undefined` when the operation changes nothing. @throws CairnError NOT_FOUND, FULL */
 export function effectOf(op: Op, row: Row | undefined): Effect | undefined {
   switch (op.type) {
@@ -193,8 +199,8 @@ function put(op: PutOp, row: Row | undefined): Effect | undefined {
 
 function unpositioned({ length: size }: Uint8Array, uncompressedSize: number | undefined): RowBlock {
   return uncompressedSize === undefined
-    ? { segment: 0, offset: 0, size }
-    : { segment: 0, offset: 0, size, uncompressedSize }
+    ? { segment: PENDING_SEGMENT, offset: 0, size }
+    : { segment: PENDING_SEGMENT, offset: 0, size, uncompressedSize }
 }
 
 function notStored(key: BlockKey): never {
@@ -233,6 +239,7 @@ function collect({ key, claims }: Op & { type: 'collect' }, row: Row | undefined
 export function tombstonesStart({ block, claims }: Row): Position | undefined {
   if (block === undefined || !isUnclaimed(claims) || claims.some(isMirrorClaim)) return undefined
   const first = claims.reduce((min, claim) => (isBefore(claim, min) ? claim : min))
+  if (first.segment === PENDING_SEGMENT) return undefined
   return isBefore(block, first) ? { segment: first.segment, offset: first.offset } : undefined
 }
 
@@ -283,7 +290,7 @@ function withoutPosition(
     sequence,
     live,
     replicas,
-    segment: 0,
+    segment: PENDING_SEGMENT,
     offset: 0,
     length: proof.length,
     crc: 0,
@@ -299,7 +306,8 @@ function move(op: Op & { type: 'move' }, row: Row | undefined): Effect | undefin
   const moves = from !== undefined && bytes !== undefined && row.block !== undefined && isAt(row.block, from)
   const claims = op.proofs.flatMap((moved) => {
     const stored = row.claims.find(({ claimant }) => claimant === moved.claimant)
-    return stored !== undefined && isAt(stored, moved) ? [{ claim: { ...stored }, proof: moved.proof }] : []
+    if (stored === undefined || !isAt(stored, moved)) return []
+    return [{ claim: { ...stored, segment: PENDING_SEGMENT }, proof: moved.proof }]
   })
   if (!moves && claims.length === 0) return undefined
   const after: Row = {

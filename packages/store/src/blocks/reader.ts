@@ -16,7 +16,7 @@ import {
   withoutSignature
 } from '@cairn/core'
 import type { Catalog } from '../catalog/catalog.ts'
-import { logicalSize, type Row, type RowClaim, type RowPart } from '../catalog/row.ts'
+import { isOrphaned, logicalSize, type Row, type RowClaim, type RowPart } from '../catalog/row.ts'
 import { replicasOf } from '../contract/claims.ts'
 import type { BlockStat, HeldBlock, KnownBlock, KnownCopy } from '../contract/store.ts'
 import { isErrno } from '../segments/disk-errors.ts'
@@ -185,7 +185,7 @@ export class Reader {
   /** Like `stat`, but includes collected blocks, which have tombstones and no bytes. */
   async known(key: BlockKey): Promise<KnownBlock | undefined> {
     const row = await this.#context.catalog.row(key)
-    if (row === undefined) return undefined
+    if (row === undefined || isOrphaned(row)) return undefined
     if (row.block !== undefined) {
       const stat = await this.stat(key)
       return stat && { key, held: true, replicas: stat.replicas, claims: stat.claims }
@@ -202,7 +202,7 @@ export class Reader {
     const known: (KnownBlock | undefined)[] = []
     for (const [i, key] of keys.entries()) {
       const row = rows[i]
-      const isPresent = row !== undefined && !this.#losing.has(key)
+      const isPresent = row !== undefined && !isOrphaned(row) && !this.#losing.has(key)
       const claims = isPresent ? await this.#claims(sharedClaims(row.claims), proofs) : undefined
       const stored = row?.block !== undefined
       // Retry individually if a proof is corrupt or was moved by compaction.

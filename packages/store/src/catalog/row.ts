@@ -10,6 +10,7 @@ import {
   isMirrorClaim,
   isMirrored,
   isMirrorsOnly,
+  isUnclaimed,
   sharedClaims,
   slotOf
 } from '@cairn/core'
@@ -261,6 +262,14 @@ export function rowStat(key: BlockKey, row: Row | undefined): RowStat | undefine
     claims,
     mirrored: claims !== row.claims && isMirrored(row.claims)
   }
+}
+
+/**
+ * Whether the row has live claims, but no block. It must count as absent, or repair would take the block for
+ * stored. A lost segment leaves such rows, and so did the compaction of releases up to 0.5.1.
+ */
+export function isOrphaned({ block, claims }: Row): boolean {
+  return block === undefined && !isUnclaimed(claims)
 }
 
 /** The remainder of a row after deleting everything before the position. */

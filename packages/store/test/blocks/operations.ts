@@ -3,6 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { effectOf, split } from '../../src/blocks/operations.ts'
 import type { Row } from '../../src/catalog/row.ts'
+import type { KnownCopy } from '../../src/contract/store.ts'
 import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
 
 const plan = suite('effectOf')
@@ -84,6 +85,24 @@ plan('a relocated deletion covers only its original range', () => {
   const quiet = effectOf({ type: 'bury', key, before: { segment: 1, offset: 0 } }, HELD)
   assert.is(quiet?.after, HELD)
   assert.is(effectOf({ type: 'bury', key, before: { segment: 3, offset: 0 } }, HELD)?.after, undefined)
+})
+
+plan('a relocated deletion spares what is written just before it, and has no position yet', () => {
+  const proofs = [{ ...HELD_CLAIM, proof: new Uint8Array(1) }]
+  const moved = effectOf({ type: 'move', key, from: { segment: 2, offset: 4096 }, bytes, proofs }, HELD)
+  const put = effectOf({ type: 'put', key, bytes, claims: [sampleClaim('02')] }, undefined)
+  for (const row of [moved?.after, put?.after]) {
+    assert.ok(row?.block)
+    assert.is(effectOf({ type: 'bury', key, before: { segment: 2, offset: 100 } }, row)?.after, row)
+  }
+})
+
+plan('a collection does not end at a tombstone that has no position yet', () => {
+  const claims = [sampleClaim('01', { sequence: 6, live: false })]
+  const ended = effectOf({ type: 'put', key, claims }, HELD)?.after
+  const others = new Set<KnownCopy>()
+  assert.is(effectOf({ type: 'leave', key, claims, others }, ended), undefined)
+  assert.is(others.size, 1)
 })
 
 plan('an effect with many proofs is split into several with the same final row', () => {
