@@ -108,6 +108,7 @@ export function onOffer(
     else if (headroomAllows({ state, holders, peer, nowMs }, value))
       queueList(peer, { partition, blocks: value.blocks }, true)
   }
+  for (const value of alike) peer.waitingOffers.delete(partitionOf(value))
   const actions = requestListings(state, peer, { canRepair, nowMs })
   if (alike.length > 0) {
     actions.push({ type: 'send', to: peer.id, message: { type: 'settled', summaries: alike } })

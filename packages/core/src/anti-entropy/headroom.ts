@@ -47,10 +47,12 @@ export function headroomAllows(context: RoundContext, theirs: SlotSummary): bool
   if (!state.isNearlyFull || isExempt(state, holders, peer, theirs)) return true
   if (!mustSaveLastReplica(state, holders, peer, theirs)) return false
   const partition = partitionOf(theirs)
-  const postponed = peer.listed.get(partition)
+  const isOffer = !actingHolders(holders, theirs.slot, theirs.replicas).includes(peer.id)
+  const listed = isOffer ? peer.waitingOffers : peer.listed
+  const postponed = listed.get(partition)
   if (postponed?.fingerprint === theirs.fingerprint)
     return haveOthersReported(context, theirs, postponed.untilMs - WRITE_WAIT_MS)
-  postponeListing(peer, partition, theirs.fingerprint, nowMs + WRITE_WAIT_MS)
+  postponeListing({ listed }, partition, theirs.fingerprint, nowMs + WRITE_WAIT_MS)
   return false
 }
 

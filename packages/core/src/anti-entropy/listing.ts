@@ -278,7 +278,7 @@ function hasUnmergedClaims({ claims }: Peer, theirs: Claimed): boolean {
 
 /** Gives repair time before the slot is listed again with this fingerprint. */
 export function postponeListing(
-  { listed }: Peer,
+  { listed }: Pick<Peer, 'listed'>,
   partition: Partition,
   fingerprint: string,
   untilMs: number

@@ -91,6 +91,11 @@ export interface Peer {
   /** Partitions whose missing blocks are being fetched, and until when they are not listed again. */
   readonly listed: Map<Partition, { fingerprint: string; untilMs: number }>
   /**
+   * Offers that a nearly full member waits to list, as they may be of a last replica. They are apart from
+   * `listed`, which every round clears of the partitions that the peer does not hold.
+   */
+  readonly waitingOffers: Map<Partition, { fingerprint: string; untilMs: number }>
+  /**
    * How often a partition was listed by range since it began to differ, and the peer's fingerprint at which
    * that last found nothing.
    */
@@ -213,6 +218,7 @@ export function createPeer(id: PeerId): Peer {
     differsSinceMs: new Map(),
     covered: new Map(),
     listed: new Map(),
+    waitingOffers: new Map(),
     rangeListings: new Map(),
     claims: new Map(),
     digests: new Uint8Array(GROUPS * GROUP_DIGEST_BYTES),

@@ -105,4 +105,11 @@ headroom('a nearly full member takes over the replicas of a leaving one, and no 
   assert.equal(blockCounts(nodes), [4, 4, 4, 4])
 })
 
+headroom('two nearly full holders fetch a last replica that is on no holder', () => {
+  const nodes = nearlyFull(4)
+  retain(nodes[3], blocks(4))
+  compareFor(nodes, RUN_MS)
+  assert.equal(blockCounts(nodes), [4, 4, 0, 4])
+})
+
 headroom.run()
