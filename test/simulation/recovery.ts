@@ -24,6 +24,7 @@ import { SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const FLAGS = '--capacity 64MiB'
+const VERSIONING = '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>'
 
 async function formHomes(sim: Simulation) {
   const [relay, a, b, c] = [sim.host('relay'), sim.host('a'), sim.host('b'), sim.host('c')]
@@ -101,6 +102,33 @@ recovery('an accepted loss does not hide a later one in the same name', () =>
     }
   })
 )
+
+for (const flag of ['--encrypt', '--no-encrypt'])
+  recovery(`an empty bucket (${flag}) that has lost its index is reported, and can be listed again`, () =>
+    simulate(SEED, async (sim) => {
+      const [a, b] = [sim.host('a'), sim.host('b')]
+      await formNetwork(sim, [
+        [a, '--capacity 0 --replicas 1'],
+        [b, FLAGS]
+      ])
+      const addKey = async () => JSON.parse((await a.cairn('s3 keys add --private --json')).stdout)
+      await a.cairn('key phrase')
+      a.s3Key = await addKey()
+      await a.cairn(`s3 bucket mail ${flag}`)
+      await a.s3('PUT', '/mail?versioning', { body: VERSIONING })
+      await sim.sleep(15 * SECOND)
+      b.replaceDisk()
+      await untilOffline(sim, a, [b])
+      await a.cairn('forget b')
+      await join(sim.host('c'), a, FLAGS)
+
+      await a.cairn('recover --yes', { exit: 7, prints: /mail: 1 block lost/ })
+      await a.cairn('recover --yes --discard-lost-ranges')
+      await a.cairn('recover --yes')
+      a.s3Key = await addKey()
+      await a.s3('GET', '/mail?versions')
+    })
+  )
 
 recovery('a removed pin gets new voters once most of its own are forgotten', () =>
   simulate(SEED, async (sim) => {

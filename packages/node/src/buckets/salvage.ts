@@ -242,7 +242,8 @@ async function rebuildBucket(
       update
     )
     job.isNew ||= isNew
-    job.rebuilt = rebuilt.length
+    // A new node may also equal a block of an earlier state, such as the empty root. That repairs nothing.
+    job.rebuilt = rebuilt.filter(({ cid }) => scan.isCounted(cid)).length
     return { losses, after: { ...after, root } }
   } finally {
     await empty?.release()

@@ -26,6 +26,8 @@ export interface LossScan {
   /** Those of the blocks that are in none of the walked trees. */
   outside(cids: readonly CID[]): Promise<CID[]>
   isLost(cid: CID): boolean
+  /** Whether it is among the lost blocks of the retained trees. */
+  isCounted(cid: CID): boolean
   count(): number
   /** The lost blocks of all walked trees. */
   lost(): LostBlocks
@@ -47,9 +49,11 @@ export function withLossScan<T>(
 function createLossScan(shell: LossScanDeps, set: ScratchSet, { gone, signal }: ScanOptions): LossScan {
   const lost = cidSet()
   let summary = NO_LOST_BLOCKS
-  let count = 0
-  const addLost = (cid: CID): void => {
-    if (lost.add(cid)) summary = withLostBlock(summary, keyOf(cid))
+  const counted = cidSet()
+  const addLost = (cid: CID, isRetained: boolean): void => {
+    if (!lost.add(cid)) return
+    summary = withLostBlock(summary, keyOf(cid))
+    if (isRetained) counted.add(cid)
   }
   const entryOf = (cid: CID) => FOUND + keyOf(cid)
   const scan = createBlockScan({ ...shell, reads: shell.reads.uncached }, set, {
@@ -62,25 +66,22 @@ function createLossScan(shell: LossScanDeps, set: ScratchSet, { gone, signal }: 
       throw readError // with `confirmMissing`, a gap is a folder that exists and cannot be read now
     }
   })
-  const walk = async (roots: readonly CID[]): Promise<void> => {
+  const walk = async (roots: readonly CID[], isRetained: boolean): Promise<void> => {
     for await (const blocks of scan.blocksBelow(roots, '')) {
       await set.add(blocks.map(({ cid }) => entryOf(cid)))
-      for (const { cid, held } of blocks) if (!held) addLost(cid)
+      for (const { cid, held } of blocks) if (!held) addLost(cid, isRetained)
     }
   }
   return {
-    async add(roots) {
-      const before = lost.size
-      await walk(roots)
-      count += lost.size - before
-    },
-    addOthers: walk,
+    add: (roots) => walk(roots, true),
+    addOthers: (roots) => walk(roots, false),
     async outside(cids) {
       const isFound = await set.has(cids.map(entryOf))
       return cids.filter((_, i) => !isFound[i])
     },
     isLost: (cid) => lost.has(cid),
-    count: () => count,
+    isCounted: (cid) => counted.has(cid),
+    count: () => counted.size,
     lost: () => summary
   }
 }
