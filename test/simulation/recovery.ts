@@ -130,6 +130,30 @@ for (const flag of ['--encrypt', '--no-encrypt'])
     })
   )
 
+recovery('a friend that was restored from a snapshot catches up on names for which it does not vote', () =>
+  simulate(SEED, async (sim) => {
+    const hosts = Array.from({ length: 7 }, (_, i) => sim.host(`n${i}`))
+    await formFriendsNetwork(
+      sim,
+      hosts.map((host) => [host, FLAGS])
+    )
+    for (const host of hosts) {
+      host.writeFiles('/notes', randomFiles(sim, 'note', 1, 2_000))
+      await host.cairn('put /notes --name notes')
+    }
+    for (const restored of hosts.slice(4, 6)) {
+      const snapshot = restored.machine.disk.snapshot()
+      await restored.cairn('put /notes --name later')
+      await sim.sleep(15 * SECOND)
+      restored.replaceDisk(snapshot)
+      await restored.start('start')
+      await untilConnected(sim, hosts)
+      await sim.sleep(15 * SECOND)
+      await restored.cairn('fsck')
+    }
+  })
+)
+
 recovery('a removed pin gets new voters once most of its own are forgotten', () =>
   simulate(SEED, async (sim) => {
     const [a, b, c] = [sim.host('a'), sim.host('b'), sim.host('c')]

@@ -77,11 +77,13 @@ export function catchUpTick(refs: Refs, context: RefContext): RefAction[] {
   return [...actions, ...requests, ...(isWaiting || voter.isBehind ? [] : renewals(refs, context, catchUp))]
 }
 
-/** In a public network only fellow voters are copied. */
+/** Without a roster, only fellow voters are copied, and the voters of the names that are still blocked. */
 function onlineSources({ table, roster, voter }: Refs, { holders }: RefContext): PeerId[] {
-  return onlineMembers(holders).filter((peer) => {
-    return peer !== table.self && (roster !== undefined || voter.witnesses.has(peer))
-  })
+  const peers = onlineMembers(holders).filter((peer) => peer !== table.self)
+  if (roster !== undefined) return peers
+  const blocked = [...(voter.catchUp?.blocked ?? [])].flatMap((id) => table.stored.get(id)?.entry ?? [])
+  const needed = new Set(blocked.flatMap(openGroups).flat())
+  return peers.filter((peer) => voter.witnesses.has(peer) || needed.has(peer))
 }
 
 function sourcesFor({ table }: Refs, { finished }: CatchUp, id: string): Sources {
