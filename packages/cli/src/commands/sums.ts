@@ -70,7 +70,7 @@ async function sums({ out, signal, ...session }: Session, what: string, command:
   )
 }
 
-/** With `compute`, a digest record that cannot be read is no obstacle: the remaining files come without it. */
+/** With `compute`, an unreadable digest record is no obstacle: the remaining files come without it. */
 async function* filesOf(
   client: Client,
   state: string,
