@@ -7,7 +7,8 @@
  *     MD5 (NAME) = HEX
  *     SHA256 (NAME) = HEX
  *
- * Files are in walk order. Version 1 of the format stays readable.
+ * Files are in walk order. A file without digests has no entry. Releases up to 0.6.0 could write its first
+ * line alone, which a reader skips. Version 1 of the format stays readable.
  */
 import { CID } from 'multiformats/cid'
 import { parseCid } from '../dag/cid.ts'
@@ -39,13 +40,14 @@ export function recordCids(value: string | undefined): CID[] {
   })
 }
 
+/** Empty for a file without digests, because only their lines have its path. */
 export function encodeDigested({ path, cid, size, digests }: Digested): string {
-  let text = `# ${textOfCid(cid.bytes)} ${size}\n`
+  let sums = ''
   for (const name of DIGEST_NAMES) {
     const hex = digests[name]
-    if (hex !== undefined) text += `${formatSum({ path, name, hex }, { tag: true })}\n`
+    if (hex !== undefined) sums += `${formatSum({ path, name, hex }, { tag: true })}\n`
   }
-  return text
+  return sums === '' ? '' : `# ${textOfCid(cid.bytes)} ${size}\n${sums}`
 }
 
 /** Streams the files of a record. @throws CairnError BAD_DAG if it is malformed */
@@ -59,7 +61,7 @@ export async function* readRecord(
       if (`${line}\n` !== RECORD_HEADER) badDag('not a digest record that this version can read')
       first = false
     } else if (line.startsWith('# ')) {
-      if (pending !== undefined) yield digestedOf(pending)
+      if (pending?.sums.length) yield digestedOf(pending)
       pending = { ...headOf(line), sums: [] }
     } else {
       const sum = parseSum(line)
@@ -68,7 +70,7 @@ export async function* readRecord(
     }
   }
   if (first) badDag('an empty digest record')
-  if (pending !== undefined) yield digestedOf(pending)
+  if (pending?.sums.length) yield digestedOf(pending)
 }
 
 function headOf(line: string): { cid: CID; size: number } {

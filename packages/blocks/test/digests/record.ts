@@ -78,6 +78,17 @@ record('is a checksum file that cksum from coreutils can verify', async () => {
   }
 })
 
+record(
+  'a file without digests gets no entry, and the bare header of an earlier release is skipped',
+  async () => {
+    const [first, second] = (await files()) as [Digested, Digested]
+    assert.is(encodeDigested({ ...first, digests: {} }), '')
+    const bare = `# ${first.cid} ${first.size}\n`
+    const found = await all([toUtf8(RECORD_HEADER + bare + encodeDigested(second) + bare)])
+    assert.equal(found.map(plain), [plain(second)])
+  }
+)
+
 record('an invalid record is refused, never read as empty', async () => {
   const cid = cidOf(toUtf8('abc'))
   const hex = '0'.repeat(32)
@@ -86,7 +97,6 @@ record('an invalid record is refused, never read as empty', async () => {
     'hello\n',
     '# cairn-digests 2\n',
     `${RECORD_HEADER}MD5 (a) = ${hex}\n`,
-    `${RECORD_HEADER}# ${cid} 3\n`,
     `${RECORD_HEADER}# ${cid} 3\nMD5 (a) = ${hex}\nSHA1 (b) = ${hex}00000000\n`,
     `${RECORD_HEADER}# ${cid} 3\nMD5 (a) = ${hex}`,
     `${RECORD_HEADER}# ${cid}\nMD5 (a) = ${hex}\n`

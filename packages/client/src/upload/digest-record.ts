@@ -27,7 +27,7 @@ export interface RecordWriter {
   add(file: Digested): void
   /** Removes and returns the blocks that are complete, children first. */
   drain(): UploadBlock[]
-  /** Completes all blocks. Returns undefined if there was no file. */
+  /** Completes all blocks. Returns undefined if no file had a digest. */
   end(): Root['cid'] | undefined
 }
 
@@ -63,8 +63,10 @@ export function createRecordWriter(options: { hash?: HashName }): RecordWriter {
   }
   return {
     add(file) {
+      const entry = encodeDigested(file)
+      if (entry === '') return
       isEmpty = false
-      text += encodeDigested(file)
+      text += entry
       if (text.length < LEAF_CHARS_MIN) return
       if (quickHash(file.path) % LEAF_ODDS !== 0 && text.length < LEAF_CHARS_MAX) return
       endLeaf()

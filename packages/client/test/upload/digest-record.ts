@@ -39,4 +39,8 @@ test('a file that is added or removed changes only a few blocks', () => {
   }
 })
 
+test('files without digests make no record', () => {
+  assert.is(write([{ ...fileAt('known'), digests: {} }]).blocks.size, 0)
+})
+
 test.run()
