@@ -1,4 +1,4 @@
-/** `cairn backup ls|versions|find|diff|rewrite|rm`: the commands that read or remove stored states. */
+/** `cairn backup ls|versions|find|diff`: the commands that read stored states. */
 import {
   type BackupDetails,
   blocksOf,
@@ -12,10 +12,6 @@ import {
   listStates,
   listVersions,
   parseNameAtState,
-  plainStatesText,
-  removeBackup,
-  rewrite,
-  rivalText,
   savedMsOf,
   scheduleText,
   settingsText,
@@ -24,15 +20,11 @@ import {
   warnOfExposedKeys
 } from '@cairn/backup/internal'
 import { CairnError } from '@cairn/core'
-import type { Command } from 'commander'
-import { printChange, printChanges } from '../output/changes.ts'
+import { printChanges } from '../output/changes.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, quoted, safe, size } from '../output/format.ts'
-import { GC_DELAY_NOTICE } from '../output/refs.ts'
-import { confirm } from '../session/confirm.ts'
 import type { Session } from '../session/session.ts'
 import { reportLockedStates, reportRemovedStates } from './backup-locks.ts'
-import { trashedText } from './rm-locked.ts'
 
 const ago = (ms: number): string => `${duration(Math.max(0, Date.now() - ms))} ago`
 
@@ -116,28 +108,6 @@ export async function printMatches(
     session.out.result(file, () => `${size(file.size).padStart(8)}  ${safe(file.path)}`)
 }
 
-export async function rewriteStates(session: Session, name: string, command: Command): Promise<void> {
-  const { out } = session
-  const {
-    exclude,
-    dryRun = false,
-    yes = false
-  } = command.opts<{ exclude: string[]; dryRun?: boolean; yes?: boolean }>()
-  await rewrite(session, name, {
-    exclude,
-    onMatch: (path) => printChange(out, { path, what: 'removed' }),
-    async confirm(consequence) {
-      if (dryRun) out.info(`Dry run, nothing changed. Otherwise ${consequence}`)
-      else if (!yes) await confirm(session, consequence)
-      return !dryRun
-    },
-    onRewritten: (change) => out.result(change, () => `rewrote ${safe(change.title)}`)
-  })
-  if (dryRun) return
-  out.info(`Later runs exclude these paths too. ${GC_DELAY_NOTICE}`)
-  await reportRemovedStates(session, (one) => one === name)
-}
-
 /** Compares a state with another or with the latest. A name alone compares its last two states. */
 export async function diffStates(session: Session, first: string, second: string | undefined): Promise<void> {
   const { out, signal } = session
@@ -159,21 +129,4 @@ async function lastTwoStates({ signal, ...session }: Session, name: string): Pro
       hint: latest ? 'to compare it with its folder, back up with --dry-run' : 'cairn backup ls'
     })
   )
-}
-
-export async function remove(session: Session, name: string, command: Command): Promise<void> {
-  const { out } = session
-  const { removed, left, rival, trashEntry } = await removeBackup(session, name, {
-    isPermanent: command.opts().permanent === true,
-    onProgress: (done, total) => out.live.show(() => `${done} of ${plural(total, 'state')} removed`)
-  })
-  out.result(
-    { name, states: removed },
-    () => `no longer kept: ${safe(name)}, and ${plural(removed, 'state')} of it`
-  )
-  if (rival !== undefined)
-    out.warn(`no states were removed: ${rivalText(rival)}.\n  To remove a state: cairn rm TITLE`)
-  if (left > 0) out.info(plainStatesText(name, left))
-  if (trashEntry !== undefined) out.info(trashedText(trashEntry))
-  else if ((await reportRemovedStates(session, (one) => one === name)) === 0) out.info(GC_DELAY_NOTICE)
 }

@@ -21,16 +21,9 @@ import { duration, plural, safe } from '../output/format.ts'
 import { confirm } from '../session/confirm.ts'
 import { collect, isWebhookUrl, parseCount, parseDuration, parseName } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import {
-  diffStates,
-  printBackups,
-  printMatches,
-  printStates,
-  printVersions,
-  remove,
-  rewriteStates
-} from './backup-list.ts'
+import { diffStates, printBackups, printMatches, printStates, printVersions } from './backup-list.ts'
 import { unlock } from './backup-locks.ts'
+import { remove, rewriteStates } from './backup-removal.ts'
 import { flagsOf, runBackup, runDry } from './backup-run.ts'
 import { schedule, unschedule } from './backup-schedule.ts'
 import { replicasOption } from './options.ts'

@@ -1,0 +1,49 @@
+/** `cairn backup rewrite|rm`: the commands that remove files from states, or a whole backup. */
+import { plainStatesText, removeBackup, rewrite, rivalText } from '@cairn/backup/internal'
+import type { Command } from 'commander'
+import { printChange } from '../output/changes.ts'
+import { plural, safe } from '../output/format.ts'
+import { GC_DELAY_NOTICE } from '../output/refs.ts'
+import { confirm } from '../session/confirm.ts'
+import type { Session } from '../session/session.ts'
+import { reportRemovedStates } from './backup-locks.ts'
+import { trashedText } from './rm-locked.ts'
+
+export async function rewriteStates(session: Session, name: string, command: Command): Promise<void> {
+  const { out } = session
+  const {
+    exclude,
+    dryRun = false,
+    yes = false
+  } = command.opts<{ exclude: string[]; dryRun?: boolean; yes?: boolean }>()
+  await rewrite(session, name, {
+    exclude,
+    onMatch: (path) => printChange(out, { path, what: 'removed' }),
+    async confirm(consequence) {
+      if (dryRun) out.info(`Dry run, nothing changed. Otherwise ${consequence}`)
+      else if (!yes) await confirm(session, consequence)
+      return !dryRun
+    },
+    onRewritten: (change) => out.result(change, () => `rewrote ${safe(change.title)}`)
+  })
+  if (dryRun) return
+  out.info(`Later runs exclude these paths too. ${GC_DELAY_NOTICE}`)
+  await reportRemovedStates(session, (one) => one === name)
+}
+
+export async function remove(session: Session, name: string, command: Command): Promise<void> {
+  const { out } = session
+  const { removed, left, rival, trashEntry } = await removeBackup(session, name, {
+    isPermanent: command.opts().permanent === true,
+    onProgress: (done, total) => out.live.show(() => `${done} of ${plural(total, 'state')} removed`)
+  })
+  out.result(
+    { name, states: removed },
+    () => `no longer kept: ${safe(name)}, and ${plural(removed, 'state')} of it`
+  )
+  if (rival !== undefined)
+    out.warn(`no states were removed: ${rivalText(rival)}.\n  To remove a state: cairn rm TITLE`)
+  if (left > 0) out.info(plainStatesText(name, left))
+  if (trashEntry !== undefined) out.info(trashedText(trashEntry))
+  else if ((await reportRemovedStates(session, (one) => one === name)) === 0) out.info(GC_DELAY_NOTICE)
+}
