@@ -137,6 +137,8 @@ export interface DagStatus extends Safety {
   /** Up to 100 blocks that have no replica. */
   lost: CID[]
   holders: (Holding & { state: Member['state'] })[]
+  /** Set if only sleeping nodes have some of its folders, so that the blocks below those are not counted. */
+  isPartial?: true
 }
 
 /** The estimated and the actual duration of a repair. */

@@ -10,6 +10,7 @@ import type { Context } from '../api/context.ts'
 import type { RetentionRules } from '../api/options.ts'
 import { shrunkText } from '../policy/messages.ts'
 import { applyRetention, type DatedState, isMisdated, shrunkFrom } from '../policy/retention.ts'
+import { copiesOf, uncountedNodes } from '../states/copies.ts'
 import { isLocked, ownLocks } from '../states/locks.ts'
 import { rivalBackup, rivalPauseText } from '../states/rivals.ts'
 import {
@@ -108,23 +109,15 @@ async function withoutSafest(
 
 /**
  * Counts the copies of the earlier states. The result has no name if none has more than the new state, and is
- * undefined if they cannot be counted. A node that has announced a limit is asleep or gone, and so no
- * obstacle.
+ * undefined if they cannot be counted.
  */
 async function findSafest(
   context: Context,
   states: readonly BackupState[],
   shortage: Shortage
 ): Promise<{ name?: string } | undefined> {
-  const { reporter, signal } = context
-  const client = await context.client()
-  const peers = await client.peers()
-  const offline = peers
-    .filter(
-      ({ state, maxOfflineMs }) => state === 'suspect' || (state === 'dead' && maxOfflineMs === undefined)
-    )
-    .map(({ name }) => name)
-  const storing = peers.filter(({ state, capacity }) => state !== 'left' && capacity > 0)
+  const { reporter } = context
+  const offline = await uncountedNodes(context)
   if (offline.length > 0) {
     reporter.warn(
       'no old states were removed: the new state lacks copies, and those of the old ones cannot be counted ' +
@@ -133,13 +126,21 @@ async function findSafest(
     )
     return undefined
   }
+  const peers = await (await context.client()).peers()
+  const storing = peers.filter(({ state, capacity }) => state !== 'left' && capacity > 0)
   let safest: { name?: string; replicas: number } = shortage
   for (const { root, name } of states) {
     if (safest.replicas >= storing.length) break // no state can have more copies
-    const { byCopies, wanted } = await client.status(root, { signal })
-    const replicas = byCopies.findIndex((blocks) => blocks > 0)
-    if (replicas > safest.replicas) safest = { name, replicas }
-    if (safest.replicas >= wanted) break
+    const count = await copiesOf(context, root)
+    if (count === undefined) {
+      reporter.warn(
+        `no old states were removed: the new state lacks copies, and those of ${safe(name)} cannot be ` +
+          'counted while its nodes are asleep.\n  A later run removes them.'
+      )
+      return undefined
+    }
+    if (count.copies > safest.replicas) safest = { name, replicas: count.copies }
+    if (safest.replicas >= count.wanted) break
   }
   return safest
 }

@@ -149,6 +149,7 @@ async function dagStatus(
     ...total,
     repairing,
     ...(hasSleepers(shell) && { unavailable }),
+    ...(hasSleepingFolder && { isPartial: true }),
     ...(absent.length > 0 && { absent }),
     etaSeconds: etaMs === undefined ? undefined : Math.ceil(etaMs / 1_000),
     holders: [...byHolder].map(([peer, blocks]) => {

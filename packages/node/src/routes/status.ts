@@ -138,7 +138,8 @@ const dagStatus = shapeOf<DagStatus>()(
     ...safety,
     root: cid,
     lost: z.array(cid),
-    holders: z.array(z.object({ ...holder, state: memberState }))
+    holders: z.array(z.object({ ...holder, state: memberState })),
+    isPartial: z.literal(true).optional().describe('blocks below folders on sleeping nodes are not counted')
   }),
   'DagStatus'
 )
