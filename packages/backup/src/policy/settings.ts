@@ -8,6 +8,11 @@ import type { RememberedOptions, RetentionRules } from '../api/options.ts'
 import type { Skipped } from '../api/results.ts'
 
 export interface BackupSettings extends RememberedOptions {
+  /**
+   * The patterns that `backup rewrite` has removed from the states, as gitignore lines for the top of the
+   * tree. Every run applies them after `exclude`, until `--no-exclude` lifts them.
+   */
+  purged?: string[]
   /** The `createdMs` of the schedule whose options were applied. They apply once, so later flags stay. */
   scheduleMs?: number
   /** An implausible time between two runs. It pauses retention until `cairn backup redate` removes it. */

@@ -16,13 +16,12 @@ import { writeRecord } from '../policy/schedules.ts'
 import { type BackupRun, type BackupSettings, settingsText } from '../policy/settings.ts'
 import { blocksOf } from '../states/dag.ts'
 import { warnOfExposedKeys } from '../states/exposed-keys.ts'
-import { partialOf, removePartial } from '../states/partial.ts'
+import { removeObsoletePartial } from '../states/partial.ts'
 import { absolutePaths, isForeignPlainName, nameTakenError } from '../states/plain-name.ts'
 import { readBackupRecord, withBackupRecord } from '../states/record.ts'
 import {
   addState,
   type BackupState,
-  isShared,
   latestState,
   nextStateMs,
   originalOf,
@@ -208,23 +207,6 @@ async function save(context: Context, plan: Plan): Promise<Saved> {
   return {
     state,
     pruning: { name, states, added, shortage, receipts, retention, timeZone, gapMs, allowShrink }
-  }
-}
-
-/** In a private network, a plain partial state beside an encrypted backup may be another person's. */
-async function removeObsoletePartial(context: Context, name: string, isEncrypted: boolean): Promise<void> {
-  const { reporter, signal } = context
-  try {
-    const client = await context.client()
-    const partial = await partialOf(client, name, signal)
-    if (partial === undefined) return
-    if (isEncrypted && partial.hiddenAs === undefined && (await isShared(client))) return
-    await removePartial(client, name, signal)
-  } catch (error) {
-    if (!CairnError.is(error)) throw error
-    reporter.warn(
-      `the next run removes the partial state, because this one could not: ${safe(error.message)}`
-    )
   }
 }
 

@@ -6,7 +6,9 @@
 import type { Client, Ref } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { operand, safe } from '@cairn/core/internal'
+import type { Context } from '../api/context.ts'
 import { backupRef } from './record.ts'
+import { isShared } from './states.ts'
 
 const SUFFIX = '@partial'
 /** The metadata key that distinguishes a partial state from a user's name with that suffix. */
@@ -75,6 +77,27 @@ export async function removePartial(client: Client, name: string, signal: AbortS
   await client.refs.rm(partialNameOf(name), { signal }).catch((error: unknown) => {
     if (!CairnError.is(error, 'NOT_FOUND')) throw error // a simultaneous run has removed it
   })
+}
+
+/** In a private network, a plain partial state beside an encrypted backup may be another person's. */
+export async function removeObsoletePartial(
+  context: Context,
+  name: string,
+  isEncrypted: boolean
+): Promise<void> {
+  const { reporter, signal } = context
+  try {
+    const client = await context.client()
+    const partial = await partialOf(client, name, signal)
+    if (partial === undefined) return
+    if (isEncrypted && partial.hiddenAs === undefined && (await isShared(client))) return
+    await removePartial(client, name, signal)
+  } catch (error) {
+    if (!CairnError.is(error)) throw error
+    reporter.warn(
+      `the next run removes the partial state, because this one could not: ${safe(error.message)}`
+    )
+  }
 }
 
 export const partialText = (name: string): string =>
