@@ -1,6 +1,6 @@
 /**
- * The work that an extraction defers until all files are written: symlinks, and the attributes of
- * directories. Full batches are compressed. Neighbouring paths share most of their text, so an entry then
+ * The work that an extraction defers until all files are written: symlinks, and the attributes and syncs
+ * of directories. Full batches are compressed. Neighbouring paths share most of their text, so an entry then
  * takes a few dozen bytes, however long its path is.
  */
 import { constants, deflateRawSync, inflateRawSync } from 'node:zlib'

@@ -1,5 +1,5 @@
 /**
- * The file system calls that a walk or a restore makes for each directory. In the thread pool each costs
+ * The file system calls that a walk or a restore makes for each entry. In the thread pool each costs
  * several times as much, and the wait splits the blocks of small files into many requests.
  */
 import fs from 'node:fs'
@@ -7,7 +7,7 @@ import { setImmediate as nextTick } from 'node:timers/promises'
 
 export type DirectoryCalls = Pick<typeof fs.promises, (typeof NAMES)[number]>
 
-const NAMES = ['readdir', 'stat', 'lstat', 'readlink', 'mkdir', 'chmod', 'lutimes'] as const
+const NAMES = ['readdir', 'stat', 'lstat', 'readlink', 'mkdir', 'chmod', 'lutimes', 'rename'] as const
 /** Synchronous calls after which signals and sockets get a turn. */
 const CALLS_PER_TICK = 32
 

@@ -1,4 +1,4 @@
-/** The directories and symlinks of an extraction. Their attributes, and symlinks themselves, are deferred. */
+/** The directories and symlinks of an extraction. Symlinks, attributes and syncs are deferred. */
 
 import { readlink, symlink, unlink } from 'node:fs/promises'
 import { CairnError } from '@cairn/core'
@@ -29,7 +29,7 @@ export async function makeDirectory(job: Job, path: string, stored: Attributes |
       attributes = { mode, ...attributes }
     }
   }
-  if (attributes !== undefined) job.deferred.add({ path, attributes })
+  job.deferred.add({ path, attributes })
   job.written.directories++
   job.options.onProgress?.({ path, type: 'directory', bytes: 0, kept: 0, done: true })
 }

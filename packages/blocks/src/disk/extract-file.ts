@@ -10,7 +10,8 @@ import { onDisk } from './error.ts'
 import { partName } from './file-names.ts'
 import { diskPath } from './path.ts'
 import type { FileWrite } from './postponed.ts'
-import { finishPart, localPart, openPart, READ_AHEAD_PER_FILE, sameContent, statOf } from './resume.ts'
+import { renameWithRetry } from './rename.ts'
+import { localPart, openPart, PART_MODE, READ_AHEAD_PER_FILE, sameContent, statOf } from './resume.ts'
 import { isZeros, setAttributes, writeAll } from './write-file.ts'
 import { conflictError, type FileEntry, type Job, leaveOut, postpone, skipUnwritable } from './write-job.ts'
 import { isFree, SMALL_BYTES, writeSmall } from './write-small.ts'
@@ -71,22 +72,26 @@ function isSmall({ options }: Job, { cid, leaf = cid, size }: FileEntry): boolea
 }
 
 /** Returns false if the file, or a partial download of it, already exists. */
-async function writeSmallSync(job: Job, path: string, entry: FileEntry): Promise<boolean> {
-  const { cid, leaf = cid, size, attributes } = entry
+async function writeSmallSync(job: Job, write: FileWrite): Promise<boolean> {
+  const { path, entry } = write
+  const { cid, leaf = cid, size } = entry
   if (!isFree(path)) return false
   const bytes = await bytesAt(leaf, job.getBlock)
   if (leaf !== cid && bytes.length !== size) return false // the general path reports that
   if (job.failure !== undefined) throw job.failure.error
-  if (!writeSmall(path, join(dirname(path), partName(cid, basename(path))), bytes, attributes)) return false
-  job.written.files++
-  report(job, path, bytes.length, 0, true)
+  const part = partOf(write)
+  if (!writeSmall(path, part, bytes, partModeOf(entry))) return false
+  const { length } = bytes
   if (!isInlined(leaf)) job.options.done?.(bytes)
+  await finishPart(job, write, part)
+  job.written.files++
+  report(job, path, length, 0, true)
   return true
 }
 
 async function writeFile(job: Job, write: FileWrite): Promise<void> {
   const { path, entry } = write
-  if (isSmall(job, entry) && (await writeSmallSync(job, path, entry))) return
+  if (isSmall(job, entry) && (await writeSmallSync(job, write))) return
   const { cid, attributes } = entry
   const existing = await statOf(path)
   if (existing?.isSymbolicLink() && job.options.overwrite !== true)
@@ -94,7 +99,8 @@ async function writeFile(job: Job, write: FileWrite): Promise<void> {
   if (existing?.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a directory')
   const isSame = existing?.isFile() === true && (await sameContent(write, path, cid, existing.size))
   if (isSame && job.claimInode(existing, attributes)) {
-    await setAttributes(path, attributes)
+    // Whatever wrote the file may not have synced it.
+    await job.sync({ path, change: () => setAttributes(path, attributes, job.calls) })
     job.written.files++
     report(job, path, existing.size, existing.size, true)
     return
@@ -104,8 +110,8 @@ async function writeFile(job: Job, write: FileWrite): Promise<void> {
       hint: 'move it away, choose another target (-o), or replace it with --force'
     })
   }
-  const part = join(dirname(path), partName(cid, basename(path)))
-  const file = await onDisk(path, () => openPart(part, attributes?.mode === undefined ? 0o666 : 0o600))
+  const part = partOf(write)
+  const file = await onDisk(path, () => openPart(part, partModeOf(entry)))
   try {
     const end = await fill(job, write, file)
     await onDisk(path, () => file.truncate(end))
@@ -117,9 +123,29 @@ async function writeFile(job: Job, write: FileWrite): Promise<void> {
   } finally {
     await onDisk(path, () => file.close())
   }
-  await finishPart(write, part, path, entry)
+  await finishPart(job, write, part)
   job.written.files++
   report(job, path, 0, 0, true)
+}
+
+const partOf = ({ path, entry }: FileWrite): string =>
+  join(dirname(path), partName(entry.cid, basename(path)))
+
+const partModeOf = ({ attributes }: FileEntry): number => (attributes?.mode === undefined ? 0o666 : PART_MODE)
+
+/** Syncs a complete part and renames it. Succeeds if another process has put the same content there first. */
+async function finishPart(job: Job, write: FileWrite, part: string): Promise<void> {
+  const { path, entry } = write
+  const change = () => setAttributes(part, entry.attributes, job.calls)
+  const rename = isSmall(job, entry) && process.platform !== 'win32' ? job.calls.rename : renameWithRetry
+  try {
+    await job.sync({ path, part, change })
+    await onDisk(path, () => rename(diskPath(part), diskPath(path)))
+  } catch (error) {
+    const existing = CairnError.is(error, 'NOT_FOUND') ? await statOf(path) : undefined
+    if (existing?.isFile() !== true || !(await sameContent(write, path, entry.cid, existing.size)))
+      throw error
+  }
 }
 
 function report(job: Job, path: string, bytes: number, reused: number, done: boolean): void {

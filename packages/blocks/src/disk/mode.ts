@@ -1,5 +1,4 @@
 /** `chmod` that tolerates file systems without modes (FAT, exFAT). */
-import { fchmodSync } from 'node:fs'
 import { chmod, stat } from 'node:fs/promises'
 import { isError } from '@cairn/core'
 import { systemCode } from './error.ts'
@@ -15,15 +14,6 @@ export async function setMode(fsPath: string | Buffer, mode: number, change = ch
   } catch (cause) {
     if (!mayLackModes(cause) || !(await isOwnedByUser(fsPath))) throw cause
     return false
-  }
-}
-
-/** Like `setMode`, for an open file that this process has created. */
-export function setModeOfNew(file: number, mode: number): void {
-  try {
-    fchmodSync(file, mode)
-  } catch (cause) {
-    if (!mayLackModes(cause)) throw cause
   }
 }
 

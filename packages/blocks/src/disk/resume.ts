@@ -5,16 +5,18 @@ import { constants, type Stats } from 'node:fs'
 import { type FileHandle, lstat, open, unlink } from 'node:fs/promises'
 import { BLOCK_BYTES_MAX, CairnError, isError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { Attributes } from '../dag/attributes.ts'
 import { CODECS, type GetBlock, verifyBlock } from '../dag/cid.ts'
 import { type FilePart, readParts } from '../dag/read-file.ts'
 import { diskError, onDisk, systemCode } from './error.ts'
+import { setMode } from './mode.ts'
 import { diskPath } from './path.ts'
-import { renameWithRetry } from './rename.ts'
-import { readAt, setAttributes } from './write-file.ts'
+import { readAt } from './write-file.ts'
 
 /** Read-ahead per file, in blocks. */
 export const READ_AHEAD_PER_FILE = 16
+
+/** The mode of a part until it gets that of its file. */
+export const PART_MODE = 0o600
 
 export async function statOf(path: string): Promise<Stats | undefined> {
   try {
@@ -30,23 +32,10 @@ export async function openPart(part: string, mode: number): Promise<FileHandle> 
   const fsPath = diskPath(part)
   // A hard link, symlink or pipe is not a partial download: unlink it instead of writing through it.
   if (existing !== undefined && (!existing.isFile() || existing.nlink !== 1)) await unlink(fsPath)
+  // A restore that ended during the sync has left the part with its final mode.
+  else if (existing !== undefined && (existing.mode & PART_MODE) !== PART_MODE)
+    await setMode(fsPath, PART_MODE)
   return await open(fsPath, constants.O_RDWR | constants.O_CREAT | constants.O_NOFOLLOW, mode)
-}
-
-/** Renames a completed file into place. Succeeds if another process has put the same content there first. */
-export async function finishPart(
-  job: { getBlock: GetBlock },
-  part: string,
-  path: string,
-  { cid, attributes }: { cid: CID; attributes?: Attributes | undefined }
-): Promise<void> {
-  try {
-    await setAttributes(part, attributes)
-    await onDisk(path, () => renameWithRetry(diskPath(part), diskPath(path)))
-  } catch (error) {
-    const existing = CairnError.is(error, 'NOT_FOUND') ? await statOf(path) : undefined
-    if (existing?.isFile() !== true || !(await sameContent(job, path, cid, existing.size))) throw error
-  }
 }
 
 /** The leaf, if the file already has its bytes at the right offset. */

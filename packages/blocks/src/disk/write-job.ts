@@ -10,6 +10,7 @@ import { type DirectoryCalls, directoryCalls } from './directory-calls.ts'
 import { isEntryError } from './error.ts'
 import { type aliasTest, type FileWrite, POSTPONED_MAX, type Postponed } from './postponed.ts'
 import { inodeClaims } from './shared-inodes.ts'
+import { createSync, type Sync } from './syncs.ts'
 
 export interface WriteProgress {
   /** The path on disk. */
@@ -93,6 +94,7 @@ export interface Job {
   readonly target: string
   readonly options: WriteTreeOptions
   readonly calls: DirectoryCalls
+  readonly sync: Sync
   readonly running: Set<Promise<void>>
   /** The running writes that are not synchronous. */
   runningLarge: number
@@ -124,6 +126,7 @@ export function startJob(getBlock: GetBlock, target: string, options: WriteTreeO
     target,
     options,
     calls: directoryCalls(options.atOnce),
+    sync: createSync(options.atOnce),
     running: new Set(),
     runningLarge: 0,
     runningBytes: 0,

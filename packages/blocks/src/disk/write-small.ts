@@ -1,23 +1,9 @@
-/**
- * Synchronous write of a small file, which is cheaper than thread pool calls. It writes a temporary file and
- * renames it, so the final name never holds partial content.
- */
-import {
-  closeSync,
-  constants,
-  ftruncateSync,
-  futimesSync,
-  lstatSync,
-  openSync,
-  renameSync,
-  writeSync
-} from 'node:fs'
+/** Synchronous write of a small file's part, which is cheaper than thread pool calls. */
+import { closeSync, constants, ftruncateSync, lstatSync, openSync, writeSync } from 'node:fs'
 import { isError } from '@cairn/core'
-import type { Attributes } from '../dag/attributes.ts'
 import { diskError } from './error.ts'
-import { setModeOfNew } from './mode.ts'
 import { diskPath } from './path.ts'
-import { isZeros, timeText } from './write-file.ts'
+import { isZeros } from './write-file.ts'
 
 /** The same limit as for synchronous reads. */
 export const SMALL_BYTES = 512 * 1024
@@ -36,26 +22,19 @@ export function isFree(path: string): boolean {
  * @param part the temporary name
  * @returns false if the temporary file already exists; it is left unchanged
  */
-export function writeSmall(
-  path: string,
-  part: string,
-  bytes: Uint8Array,
-  { mode, mtime }: Attributes = {}
-): boolean {
-  const fsPath = diskPath(part)
+export function writeSmall(path: string, part: string, bytes: Uint8Array, mode: number): boolean {
   try {
-    const file = openSync(fsPath, NEW, mode === undefined ? 0o666 : 0o600)
+    const file = openSync(diskPath(part), NEW, mode)
     try {
-      if (isZeros(bytes)) ftruncateSync(file, bytes.length)
-      else
-        for (let done = 0; done < bytes.length; )
-          done += writeSync(file, bytes, done, bytes.length - done, done)
-      if (mode !== undefined) setModeOfNew(file, mode)
-      if (mtime !== undefined) futimesSync(file, timeText(mtime), timeText(mtime))
+      // ext4 starts to write a file when it is closed after a truncation to zero (`auto_da_alloc`). Otherwise
+      // each sync would allocate the file's blocks, and need a journal commit of its own.
+      const isHole = isZeros(bytes)
+      ftruncateSync(file, isHole ? bytes.length : 0)
+      for (let done = 0; !isHole && done < bytes.length; )
+        done += writeSync(file, bytes, done, bytes.length - done, done)
     } finally {
       closeSync(file)
     }
-    renameSync(fsPath, diskPath(path))
     return true
   } catch (cause) {
     if (isError(cause) && 'code' in cause && cause.code === 'EEXIST') return false

@@ -2,20 +2,22 @@
  * Safe, resumable extraction of a tree to disk.
  * Containment: names are validated, each directory is checked not to be a symlink before use, files are
  * opened without following symlinks, and symlinks are created last.
- * Resumption: a file is written as `.cairn-….part` and renamed when complete, so a process crash never leaves
- * a partial file under its final name (a power failure can: nothing is synced). The part's name derives from
- * the CID and file name, so a rerun fetches only the missing blocks. An existing file is kept if it is
- * identical; otherwise it is FILE_EXISTS, unless `overwrite` is set. With `retry`, the entries that no node
- * provides are postponed, and written in later rounds.
+ * Durability: a file is written as `.cairn-….part`, synced, and then renamed, so not even a power failure
+ * leaves a partial file under its final name. Directories are synced last.
+ * Resumption: the part's name derives from the CID and file name, so a rerun fetches only the missing blocks.
+ * An existing file is kept if it is identical; otherwise it is FILE_EXISTS, unless `overwrite` is set. With
+ * `retry`, the entries that no node provides are postponed, and written in later rounds.
  */
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { GetBlock } from '../dag/cid.ts'
 import { type ResumableWalkOptions, resumableWalk, type WalkEntry } from '../tree/walk.ts'
+import type { DeferredEntry } from './deferred.ts'
 import { deferSymlink, makeDirectory, makeSymlink } from './extract-entries.ts'
 import { startFile } from './extract-file.ts'
 import { aliasTest, byFolder, retainingNodes } from './postponed.ts'
+import { inBatches } from './syncs.ts'
 import { targetPathOf } from './target-path.ts'
 import { setAttributes } from './write-file.ts'
 import {
@@ -35,7 +37,7 @@ const RESUMED_READ_AHEAD = 64
 
 /**
  * Extracts `cid` to `target`, as a file or a directory tree. The parent directory must exist, and `target`
- * must not be a symlink.
+ * must not be a symlink. Once it resolves, all that it has written is on the disk.
  * @throws CairnError UNSAFE_PATH (for unwritable names, after all others are written), FILE_EXISTS, BAD_DAG;
  * errors of `getBlock`
  */
@@ -52,15 +54,23 @@ export async function writeTree(
     for (const { path, attributes } of job.unlocked.reverse()) await setAttributes(path, attributes)
     throw error
   }
-  // the deepest first: a change inside a directory changes its time, and its mode may forbid changes
-  for (const { path, attributes } of job.deferred.reversed()) {
-    if (job.failedLinks.has(path)) continue
-    await setAttributes(path, attributes, job.calls).catch((error: unknown) =>
-      skipUnwritable(job, path, error)
-    )
-  }
+  await finishDirectories(job)
   job.skipped.check()
   return job.written
+}
+
+/** Sets the deferred attributes, and syncs every directory that may have a new entry. */
+async function finishDirectories(job: Job): Promise<void> {
+  const finish = async ({ path, target, attributes }: DeferredEntry): Promise<void> => {
+    const change = () => setAttributes(path, attributes, job.calls)
+    if (target === undefined) await job.sync({ path, change })
+    else if (!job.failedLinks.has(path)) await job.sync({ path: dirname(path), change })
+  }
+  // the deepest first: a change inside a directory changes its time, and its mode may forbid changes
+  await inBatches(job.deferred.reversed(), (entry) =>
+    finish(entry).catch((error: unknown) => skipUnwritable(job, entry.path, error))
+  )
+  await job.sync({ path: dirname(job.target) })
 }
 
 async function writeEntries(job: Job, cid: CID): Promise<void> {
