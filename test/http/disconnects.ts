@@ -8,7 +8,7 @@ import { ROUTES, S3_OPERATIONS } from '@cairn/gateway'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { seededDraw } from '../../packages/gateway/test/support/pieces.ts'
-import { ID, rightHeaders } from '../../packages/gateway/test/support/served.ts'
+import { ID, rightHeaders, withToken } from '../../packages/gateway/test/support/served.ts'
 import { seedsOr } from '../../packages/simulator/test/support/seeds.ts'
 import { someBytes } from '../support/data.ts'
 import {
@@ -36,7 +36,12 @@ async function requestsTo({ node, urls }: Servers): Promise<RawRequest[]> {
     path,
     ...FORMATS.map((format) => `${path}?format=${format}`)
   ])
-  const downloads = paths.map((path) => ({ method: 'GET', url: urls.files + path, body: Buffer.alloc(0) }))
+  const downloads = paths.map((path) => ({
+    method: 'GET',
+    url: urls.files + path,
+    headers: withToken(node),
+    body: Buffer.alloc(0)
+  }))
   const s3 = S3_OPERATIONS.map(({ route }) => {
     const [method = '', path = ''] = route
       .replace('/bucket', '/plain')

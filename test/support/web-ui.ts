@@ -175,7 +175,7 @@ export interface Served {
   signIn(): Promise<string>
 }
 
-/** A node that needs a token even for reads, as it does when it serves other machines. */
+/** A node that needs a token even for reads by CID, as it does when it serves other machines. */
 export async function withServedNode(
   use: (served: Served) => Promise<void>,
   {

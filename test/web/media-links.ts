@@ -41,10 +41,9 @@ test('links play at each server, and a download that does not fit says so', () =
       const encrypted = (await owner.link('private/a.wav', { server: url })).url
 
       await inBrowser(encrypted, async ({ page, requests }) => {
-        const urls = [
-          ...[url, links.url, files.url].map((server) => server + plain),
-          `${files.url}/name/plain/a.wav`
-        ]
+        const byName = `${files.url}/name/plain/a.wav`
+        const urls = [...[url, links.url, files.url].map((server) => server + plain), byName]
+        await page.context().setHTTPCredentials({ username: '', password: node.token })
         for (const one of [...urls, encrypted]) assert.is(await durationAt(page, one), SECONDS, one)
 
         await page.evaluate(exhaustBlobSpace)

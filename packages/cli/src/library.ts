@@ -38,7 +38,7 @@ export interface ServeNodeOptions {
   origins?: readonly string[]
   /** Host names accepted in addition to loopback names and `host`. */
   hosts?: readonly string[]
-  /** Whether reads need no token. By default only on loopback. */
+  /** Whether reads by CID need no token. By default only on loopback. */
   freeReads?: boolean
 }
 

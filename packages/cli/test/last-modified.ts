@@ -17,7 +17,8 @@ test('only its own date, or one after its return, validates an object that has r
     assert.is((await cairn('ref', 'set', 'live', 'saved')).exit, 0)
     const files = await serveFiles(node, { port: 0 })
     const statusAfter = async (hours: number): Promise<number> => {
-      const headers = { 'if-modified-since': new Date(modifiedMs + hours * HOUR_MS).toUTCString() }
+      const since = new Date(modifiedMs + hours * HOUR_MS).toUTCString()
+      const headers = { authorization: `Bearer ${node.token}`, 'if-modified-since': since }
       return (await fetch(`${files.url}/name/live/a`, { method: 'HEAD', headers })).status
     }
     try {

@@ -8,7 +8,7 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import { isPersonal } from '@cairn/core/internal'
 import type { CairnNode } from '@cairn/node'
 import { matchRoute, originOf } from '@cairn/node/routes'
-import { isTokenValid, limitFailures } from './http/bearer-token.ts'
+import { isTokenValid, limitFailures, tokenOf } from './http/bearer-token.ts'
 import { HEARTBEAT_TIMING, type HeartbeatTiming, sendWithHeartbeat } from './http/heartbeat.ts'
 import { isWildcard, LOOPBACK } from './http/host.ts'
 import {
@@ -55,7 +55,7 @@ const EXPOSED = 'allow, content-disposition, etag, retry-after, www-authenticate
 const SERVED = [...DEFINITIONS, ...LOCAL_ROUTES]
 
 export interface ServeOptions extends ListenOptions, Pick<MetricsOptions, 'schedules'> {
-  /** Whether reads need no token. By default only on loopback. */
+  /** Whether reads by CID need no token. By default only on loopback. Names and listings always need one. */
   freeReads?: boolean
   /** Whether the web UI encrypts what it stores. In a public network it always does. */
   encrypt?: boolean
@@ -177,7 +177,7 @@ async function dispatch(guard: Guard, context: ServerContext): Promise<void> {
   if (principal !== undefined) {
     // A received command gets its answer: an expulsion, for example, ends the sign-in that requested it.
     const isCommand = route.kind !== 'stream' && route.method !== 'GET'
-    closeWhenRevoked(res, async () => (isCommand && req.complete) || isTokenValid(context.node, req))
+    closeWhenRevoked(res, async () => (isCommand && req.complete) || isTokenValid(context.node, tokenOf(req)))
   }
   if (route.name === 'hint' && wantsPage(req)) return sendPage(context)
   const request = { params, query: (url as URL).searchParams, readJson: (max: number) => readJson(req, max) }

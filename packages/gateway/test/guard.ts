@@ -6,13 +6,13 @@ import * as assert from 'uvu/assert'
 import { ROUTES, type Route } from '../src/index.ts'
 import {
   ask,
-  CID_TEXT,
   collect,
   during,
   errorOf,
   rightHeaders,
   type Served,
-  urlOf
+  urlOf,
+  withToken
 } from './support/served.ts'
 
 const guard = suite('guard')
@@ -21,8 +21,8 @@ type Wrong = 'no token' | 'bad token' | 'foreign origin' | 'null origin' | 'rebi
 
 /** The expected status of each fault on a route. Undefined where it is not a fault. */
 const EXPECTED: Record<Wrong, (route: Route) => number | undefined> = {
-  'no token': ({ access }) => (access === 'token' ? 401 : undefined),
-  'bad token': ({ access }) => (access === 'token' ? 401 : undefined),
+  'no token': ({ access }) => (access === 'open' || access === 'by-cid' ? undefined : 401),
+  'bad token': ({ access }) => (access === 'open' || access === 'by-cid' ? undefined : 401),
   'foreign origin': () => 403,
   'null origin': () => 403,
   'rebinding host': () => 403,
@@ -48,52 +48,14 @@ function withWrong(wrong: Wrong, headers: Record<string, string>, host: string):
   }
 }
 
-guard('only these routes answer without the token, and none of them changes anything', () => {
-  const open = ROUTES.filter(({ access }) => access !== 'token').map(
-    ({ method, path }) => `${method} ${path}`
-  )
-  const reads = [
-    '/',
-    '/page/:file',
-    '/healthz',
-    '/readyz',
-    '/openapi.json',
-    '/v1/docs',
-    '/metrics',
-    '/v1/node',
-    '/v1/status',
-    '/v1/status/:cid',
-    '/v1/peers',
-    '/v1/clock',
-    '/v1/upload-settings',
-    '/v1/lending',
-    '/v1/locks',
-    '/v1/disks',
-    '/v1/pins',
-    '/v1/usage',
-    '/v1/gc',
-    '/v1/refs',
-    '/v1/refs/:owner/:name',
-    '/v1/mirrors',
-    '/v1/buckets',
-    '/v1/buckets/:name/objects',
-    '/v1/trash',
-    '/v1/nodes/uptime',
-    '/v1/nodes/usage',
-    '/v1/nodes/traffic',
-    '/v1/thumbnails/:cid',
-    '/v1/encrypted-thumbnails/:id',
-    '/v1/history'
-  ].map((path) => `GET ${path}`)
+guard('only these routes answer without a token, and none of them shows a name or a root', () => {
+  const withAccess = (wanted: Route['access']) =>
+    ROUTES.filter(({ access }) => access === wanted).map(({ method, path }) => `${method} ${path}`)
+  const fixed = ['/', '/page/:file', '/healthz', '/readyz', '/openapi.json', '/v1/docs']
   // These need a code or a link, which only an authorized client gets.
-  const byLink = [
-    'POST /v1/sign-in',
-    'POST /v1/content/:cid',
-    'GET /v1/content/:key/*path',
-    'GET /open/*path',
-    'GET /ipfs/:cid'
-  ]
-  assert.equal(open.sort(), [...reads, ...byLink, 'GET /v1/events', 'POST /v1/blocks'].sort())
+  const byLink = ['POST /v1/sign-in', 'GET /v1/content/:key/*path', 'GET /open/*path', 'GET /ipfs/:cid']
+  assert.equal(withAccess('open').sort(), [...fixed.map((path) => `GET ${path}`), ...byLink].sort())
+  assert.equal(withAccess('by-cid').sort(), ['GET /v1/node', 'POST /v1/blocks'])
 })
 
 guard('every route refuses every invalid request and accepts a valid one', async () => {
@@ -111,18 +73,18 @@ guard('every route refuses every invalid request and accepts a valid one', async
 
 /** One GET of each route without parameters, and its status without a token. */
 async function withoutToken(at: Served): Promise<Record<string, number>> {
-  const asks = ['/', '/healthz', '/v1/status', `/v1/status/${CID_TEXT}`].map(async (path) => {
+  const asks = ['/', '/healthz', '/v1/node', '/v1/refs'].map(async (path) => {
     return [path, (await ask(at.url + path)).status] as const
   })
   return Object.fromEntries(await Promise.all(asks))
 }
 
 guard(
-  'on a public address, reads need a token too',
+  'on a public address, reads by CID need a token too',
   during(
     async (at) => {
       const answers = await withoutToken(at)
-      assert.equal(answers, { '/': 200, '/healthz': 200, '/v1/status': 401, [`/v1/status/${CID_TEXT}`]: 401 })
+      assert.equal(answers, { '/': 200, '/healthz': 200, '/v1/node': 401, '/v1/refs': 401 })
       const blocks = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"cids":[]}' }
       assert.is((await ask(`${at.url}/v1/blocks`, blocks)).status, 401)
       const headers = { authorization: `Bearer ${at.node.token}` }
@@ -133,11 +95,12 @@ guard(
 )
 
 guard(
-  'free reads can be enabled on a public address',
-  during(async (at) => assert.is((await withoutToken(at))['/v1/status'], 200), {
-    host: '0.0.0.0',
-    freeReads: true
-  })
+  'free reads can be enabled on a public address, and open no name',
+  during(
+    async (at) =>
+      assert.equal(await withoutToken(at), { '/': 200, '/healthz': 200, '/v1/node': 200, '/v1/refs': 401 }),
+    { host: '0.0.0.0', freeReads: true }
+  )
 )
 
 async function refuses(
@@ -209,10 +172,13 @@ guard(
 guard(
   'an unknown event type is refused with the list of known types',
   during(async (at) => {
-    const wrong = await ask(`${at.url}/v1/events?types=member,repairs`)
+    const wrong = await ask(`${at.url}/v1/events?types=member,repairs`, { headers: withToken(at.node) })
     assert.is(wrong.status, 400)
     assert.match(wrong.body, /repairs.*the types are member, repair,/)
-    assert.is((await ask(`${at.url}/v1/events?types=member,%20repair`)).status, 200)
+    assert.is(
+      (await ask(`${at.url}/v1/events?types=member,%20repair`, { headers: withToken(at.node) })).status,
+      200
+    )
   })
 )
 
@@ -268,7 +234,7 @@ guard(
       status = (await guess(at.node.token)).status
     }
     assert.is(status, 503)
-    assert.is((await ask(`${at.url}/v1/status`)).status, 200)
+    assert.is((await ask(`${at.url}/v1/node`)).status, 200)
   })
 )
 

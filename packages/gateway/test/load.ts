@@ -17,7 +17,8 @@ import {
   send,
   served,
   someBlocks,
-  until
+  until,
+  withToken
 } from './support/served.ts'
 
 const load = suite('a server under load')
@@ -117,7 +118,7 @@ load('close waits for a running response, but not for idle connections', async (
   const { hostname, port } = new URL(at.url)
   const silent = connect(Number(port), hostname).on('error', () => {})
   await new Promise((resolve) => silent.once('connect', resolve))
-  const answer = fetch(`${at.url}/v1/status/${CID_TEXT}`)
+  const answer = fetch(`${at.url}/v1/status/${CID_TEXT}`, { headers: withToken(node) })
   await begun.promise
   await (await fetch(`${at.url}/healthz`)).text() // leaves a connection kept alive
   const closed = at.close()

@@ -5,7 +5,18 @@ import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { loneNode } from './support/lone.ts'
-import { ask, CID_TEXT, collect, during, errorOf, ID, send, someBlocks, until } from './support/served.ts'
+import {
+  ask,
+  CID_TEXT,
+  collect,
+  during,
+  errorOf,
+  ID,
+  send,
+  someBlocks,
+  until,
+  withToken
+} from './support/served.ts'
 import { serveNode } from './support/splitting.ts'
 
 const serve = suite('serveNode')
@@ -71,7 +82,7 @@ serve(
     const root = a.cid.toString()
     const pin = await post(`/v1/uploads/${ID}/finish`, { root, name: 'a.bin', bytes: 1_000, blocks: 1 })
     assert.is(JSON.parse(pin.body).root, root)
-    const pins = JSON.parse((await ask(`${at.url}/v1/pins`)).body).pins
+    const pins = JSON.parse((await ask(`${at.url}/v1/pins`, { headers })).body).pins
     assert.equal([pins[0].root, pins[0].name, pins[0].upload], [root, 'a.bin', ID])
     const unpin = async (query: string) =>
       (await ask(`${at.url}/v1/pins/${root}${query}`, { method: 'DELETE', headers })).status
@@ -95,14 +106,19 @@ serve(
       requested.push(rest)
       return statusOf(root)
     }
+    const headers = withToken(at.node)
     const lost = 'without=node:amber-fox&without=zone:x'
     for (const path of ['', `?${lost}`, `/${CID_TEXT}`, `/${CID_TEXT}?replicas=2&${lost}`]) {
-      assert.is((await ask(`${at.url}/v1/status${path}`)).status, 200)
+      assert.is((await ask(`${at.url}/v1/status${path}`, { headers })).status, 200)
     }
     const without = ['node:amber-fox', 'zone:x']
     assert.equal(requested, [{}, { without }, {}, { without, replicas: 2 }])
     for (const wrong of [`without=${'x'.repeat(70)}`, Array(257).fill('without=a').join('&'), 'replicas=0']) {
-      assert.is((await ask(`${at.url}/v1/status/${CID_TEXT}?${wrong}`)).status, 400, wrong.slice(0, 40))
+      assert.is(
+        (await ask(`${at.url}/v1/status/${CID_TEXT}?${wrong}`, { headers })).status,
+        400,
+        wrong.slice(0, 40)
+      )
     }
   })
 )
@@ -134,7 +150,10 @@ serve(
   'events are streamed as NDJSON, filtered by type',
   during(async (at) => {
     const stop = new AbortController()
-    const response = await fetch(`${at.url}/v1/events?types=log`, { signal: stop.signal })
+    const response = await fetch(`${at.url}/v1/events?types=log`, {
+      headers: withToken(at.node),
+      signal: stop.signal
+    })
     at.node.emit({ type: 'repair', blocks: 1, bytes: 1, left: 0, atMs: 1 })
     at.node.emit({ type: 'log', level: 'info', text: 'hello', atMs: 2 })
     const reader = (response.body as ReadableStream<Uint8Array>).getReader()

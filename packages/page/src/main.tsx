@@ -15,7 +15,7 @@ import { Restore } from './sections/restore.tsx'
 import { SignIn, SignInPage } from './sections/sign-in.tsx'
 import { namesError } from './state/names.ts'
 import { startSession } from './state/session.ts'
-import { client, connectionError, mayPut, node, route, signInError } from './state/state.ts'
+import { client, connectionError, mayPut, node, route, signInError, token } from './state/state.ts'
 import { hashOf, hashOfSection, SECTIONS, type Section, type View } from './text/route.ts'
 import { clock } from './text/times.ts'
 import { sentence } from './text/verdict.ts'
@@ -25,7 +25,7 @@ const ICONS = { Files: Folder, Buckets: Database, Backups: Archive, Nodes: Serve
 
 function Page() {
   if (client.value === undefined) return null
-  if (connectionError.value?.needsToken !== true) return <Console />
+  if (token.value !== undefined && connectionError.value?.needsToken !== true) return <Console />
   return (
     <>
       {mayPut.value && <TopBar hasVerdict={false} />}

@@ -46,7 +46,7 @@ export async function detach(
   if (tls !== undefined) out.info(`TLS certificate: ${tls.certFile}\nSHA-256 fingerprint: ${tls.fingerprint}`)
   out.info(`Log: ${log}\nStop the node with cairn stop; start it at boot with cairn service install.`)
   if (files !== undefined) {
-    out.info(`Files: ${files} (anyone who can reach it can read all unencrypted data, without a token)`)
+    out.info(`Files: ${files} (anyone who can reach it can read unencrypted content by its CID)`)
   }
   if (links !== undefined) out.info(`Share links: ${linkServerText(links)}`)
   for (const line of offer ?? []) out.info(line)

@@ -179,7 +179,7 @@ function servingFlags(command: Command): Command {
       )
     )
   tlsFlags(command)
-    .option('--free-reads', 'allow reads over HTTP without a token')
+    .option('--free-reads', 'allow reads by CID without a token, also from other machines')
     .option(
       '--origin <ORIGIN>',
       'allow requests from this web origin, e.g. https://app.example (repeatable)',
@@ -197,7 +197,7 @@ function servingFlags(command: Command): Command {
     .addOption(
       settable(
         '--files [ADDRESS]',
-        'serve unencrypted files by URL, without a token (default: 127.0.0.1:7490)',
+        'serve unencrypted files by URL; names need a token (default: 127.0.0.1:7490)',
         parseFilesAddress
       ).preset('true')
     )

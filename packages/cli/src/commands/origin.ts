@@ -9,8 +9,8 @@ export function addOrigin(root: Command, program: Program): void {
     .summary('manage allowed web origins (CORS): add, ls, rm')
     .description(
       'A web page can call this node only if its origin is allowed: by this command, by ' +
-        '`cairn start --origin`, or by `origin` in cairn.toml. It can read what local programs can ' +
-        'read without a token; everything else needs a token.'
+        '`cairn start --origin`, or by `origin` in cairn.toml. It still needs a token for ' +
+        'everything but reads by CID.'
     )
     .helpCommand(false)
   origin

@@ -30,7 +30,7 @@ export function addToken(root: Command, program: Program): void {
     .addOption(
       new Option(
         '--may <RIGHT>',
-        'read, put, name:NAME to update that name, or add:BUCKET to add new keys only (repeatable)'
+        'read, put, read:NAME to read that name, name:NAME to update it, or add:BUCKET to add new keys only (repeatable)'
       )
         .argParser((text, all) => [...((all as string[] | undefined) ?? []), ...parseScopes(text)])
         .makeOptionMandatory()

@@ -23,7 +23,7 @@ export const HTTP_PORT = 7401
 
 export interface ServersPlan extends ServingPlan {
   home: string
-  /** Allow reads over HTTP without a token. */
+  /** Allow reads by CID without a token. */
   freeReads?: boolean
   s3StaleReads?: boolean
   s3Variables?: S3Variables

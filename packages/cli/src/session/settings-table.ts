@@ -146,7 +146,7 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
   freeReads: {
     type: 'boolean',
     without: 'only from this machine',
-    about: 'Allow reads over HTTP without a token',
+    about: 'Allow reads by CID without a token',
     example: 'true'
   },
   origin: {
@@ -158,7 +158,7 @@ export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefini
   files: {
     type: 'true, port or address',
     without: 'off',
-    about: 'Serve unencrypted files by URL, without a token',
+    about: 'Serve unencrypted files by URL; names need a token',
     example: 'true'
   },
   links: {

@@ -67,8 +67,10 @@ export function withHiddenNames(all: InliningRefs, secrets: readonly Uint8Array[
   }
   const get: Refs['get'] = async (name, options) => {
     const hidden = await find(name, options).catch(async (error: unknown) => {
-      // Ruling out the encrypted form needs a quorum. A read that may be stale settles for the plain name.
-      if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || options?.latest === true) throw error
+      // Ruling out the encrypted form needs a quorum. A read that may be stale settles for the plain name,
+      // and so does a token that may read only that.
+      const mayBeStale = CairnError.is(error, 'TOO_FEW_REPLICAS') && options?.latest !== true
+      if (!mayBeStale && !CairnError.is(error, 'FORBIDDEN')) throw error
       const ref = await undefinedIfNotFound(refs.get(name, options))
       if (ref?.root === undefined) throw error
       return { name, ref, hasForks: false, isExpired: false }

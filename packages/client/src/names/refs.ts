@@ -178,7 +178,8 @@ async function resolveTarget(
     try {
       return await resolveName(segments.slice(0, length).join('/'), segments.slice(length), getOne)
     } catch (error) {
-      if (!CairnError.is(error, 'NOT_FOUND')) throw error
+      // A token for the name `a/b` may not look up `a`.
+      if (!CairnError.is(error, 'NOT_FOUND') && !CairnError.is(error, 'FORBIDDEN')) throw error
       missing ??= error
     }
   }

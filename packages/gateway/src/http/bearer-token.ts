@@ -9,7 +9,8 @@ const FAILURES_REGAINED_PER_S = 5
 /** Limit on tracked addresses. The one with the oldest failure is evicted. */
 const ADDRESSES_MAX = 1_024
 
-export type TokenCheck = (req: IncomingMessage) => Promise<Principal>
+/** @param presented by default the request's bearer token */
+export type TokenCheck = (req: IncomingMessage, presented?: string) => Promise<Principal>
 
 /**
  * Returns the function that authenticates a request. It throws CairnError UNAUTHORIZED for a missing, unknown
@@ -20,8 +21,7 @@ export function createTokenCheck(
   nowMs: () => number
 ): TokenCheck {
   const limit = limitFailures(nowMs)
-  return async (req) => {
-    const presented = tokenOf(req)
+  return async (req, presented = tokenOf(req)) => {
     if (presented === undefined) throw new CairnError('UNAUTHORIZED', 'this request needs a token', { hint })
     const found = await limit(req, () => credentials.authenticate(presented))
     if (found !== undefined) return found
@@ -33,13 +33,19 @@ export function tokenOf({ headers }: IncomingMessage): string | undefined {
   return /^bearer +(\S+) *$/i.exec(headers.authorization ?? '')?.[1]
 }
 
+/** The password of Basic authentication, which is how browsers and media players can send a token. */
+export function passwordOf({ headers }: IncomingMessage): string | undefined {
+  const [, encoded = ''] = /^basic +(\S+) *$/i.exec(headers.authorization ?? '') ?? []
+  return /:(.+)/.exec(Buffer.from(encoded, 'base64').toString())?.[1]
+}
+
 /** Whether the token of an accepted request still works. @throws CairnError if the node cannot tell */
 export async function isTokenValid(
   { credentials }: Pick<CairnNode, 'credentials'>,
-  req: IncomingMessage
+  token: string | undefined
 ): Promise<boolean> {
   try {
-    return (await credentials.authenticate(tokenOf(req) ?? '')) !== undefined
+    return (await credentials.authenticate(token ?? '')) !== undefined
   } catch (error) {
     if (CairnError.is(error, 'UNAUTHORIZED')) return false
     throw error

@@ -51,7 +51,7 @@ const BODY = z.strictObject({
 // A read in spite of its method: the list of CIDs does not fit a URL.
 export const BLOCK_DOWNLOAD_ROUTE = streamRoute('blocks', 'POST /v1/blocks', {
   summary: 'Returns blocks as a CAR, in the order requested; compressed only if Accept names that type.',
-  access: 'read',
+  access: 'by-cid',
   query: z.object({
     verify: z
       .enum(['node', 'reader'])

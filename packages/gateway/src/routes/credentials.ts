@@ -1,9 +1,19 @@
 /** Routes of the credentials that replace a token: S3 access keys, sign-in codes and links. */
 import { parseCid } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
-import { CREDENTIAL_FIELDS, checkIssuedHere, flag, LAST_USE, number, text } from '@cairn/node/routes'
+import {
+  CREDENTIAL_FIELDS,
+  checkIssuedHere,
+  flag,
+  LAST_USE,
+  number,
+  type Principal,
+  text
+} from '@cairn/node/routes'
 import * as z from 'zod'
+import { tokenOf } from '../http/bearer-token.ts'
 import { isFromLocalPage } from '../http/local-authority.ts'
+import { checkScope } from '../http/token-scopes.ts'
 import { noSuchKey } from '../s3/access-keys.ts'
 import { jsonRoute, streamRoute } from './route.ts'
 
@@ -123,7 +133,7 @@ export const CREDENTIAL_ROUTES = [
   }),
   jsonRoute('link-content', 'POST /v1/content/:cid', {
     summary: 'Creates an expiring link that opens one file or folder without a token.',
-    access: 'read',
+    scopes: ['read', 'read-name'],
     query: z.object({
       path: text
         .max(4_096)
@@ -135,7 +145,7 @@ export const CREDENTIAL_ROUTES = [
         .min(1)
         .max(LINK_LIFETIME_MS_MAX)
         .exactOptional()
-        .describe('default: one week'),
+        .describe('default: one week; the link of a restricted token ends with that token'),
       title: text
         .min(1)
         .max(1_024)
@@ -143,7 +153,13 @@ export const CREDENTIAL_ROUTES = [
         .describe('lists the link under this title, and makes it revocable')
     }),
     response: z.object({ path: text, untilMs: number }),
-    run: ({ server, params, query }) => server.links.add(parseCid(params.cid), query)
+    run({ server, req, principal, params, query }) {
+      const { may, expiresMs } = principal as Principal
+      // A page's visitors hold its token, and must not fill the node's list of links.
+      if (query.title !== undefined) checkScope({ may }, ['read'])
+      const issuer = may.includes('all') ? undefined : { token: tokenOf(req) as string, expiresMs }
+      return server.links.add(parseCid(params.cid), { ...query, issuer })
+    }
   }),
   streamRoute('content', 'GET /v1/content/:key/*path', {
     summary: 'Opens a link: a file as it is, a folder as a zip, or as a page in a browser.',

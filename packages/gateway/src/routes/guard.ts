@@ -25,7 +25,7 @@ const FORM_TYPES = ['application/x-www-form-urlencoded', 'multipart/form-data', 
 
 export interface GuardOptions {
   node: Pick<CairnNode, 'credentials' | 'access'>
-  /** Whether reads need no token. */
+  /** Whether reads by CID need no token. Names and listings always need one. */
   freeReads: boolean
   /** Origins of other pages that may use the API, as `https://example.org`. */
   origins: readonly string[]
@@ -71,7 +71,7 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
     },
     async authorize(req, match) {
       const { access, may: scopes } = match.route
-      const needsToken = access === 'token' || (access === 'read' && !options.freeReads)
+      const needsToken = access === 'by-cid' ? !options.freeReads : access !== 'open'
       const principal = needsToken ? await checkToken(req) : undefined
       if (principal !== undefined) checkScope(principal, scopes, targetName(match))
       if (match.route.path.startsWith(LOCAL_PREFIX)) await checkLocalAuthority(req, options.localKeys)
@@ -86,7 +86,7 @@ async function checkLocalAuthority(req: IncomingMessage, keys: LocalKeys | undef
   throw noLocalAuthority()
 }
 
-/** The name that a route updates, in its stored form. File routes take the user-facing form. */
+/** The name that a route reads or updates, in its stored form. File routes take the user-facing form. */
 function targetName({ route, params: { name } }: Match): string | undefined {
   return name !== undefined && route.path.startsWith('/name/') ? toRefName(name) : name
 }

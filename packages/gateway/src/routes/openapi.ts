@@ -85,7 +85,7 @@ function operationOf(
 function securityOf({ access, may }: Route): Record<string, readonly string[]>[] {
   const tokens =
     may.length === 0 ? [{ token: ['all'] }] : may.map((need) => ({ token: need === 'any' ? [] : [need] }))
-  return access === 'read' ? [{}, ...tokens] : tokens
+  return access === 'by-cid' ? [{}, ...tokens] : tokens
 }
 
 const PARAMETERS: Readonly<Record<string, string>> = {

@@ -2,13 +2,14 @@
  * Signed links, which open one file or folder at this node without a token, like the presigned URLs of S3.
  * The web UI plays and downloads through them. The root CID, the path and the expiry are encrypted and
  * authenticated (AES-GCM under a key derived from the node's token), so a link cannot be edited to open
- * anything else.
+ * anything else. A link that a restricted token has requested works only as long as that token.
  */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { parseCid } from '@cairn/blocks'
 import type { CairnNode } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
+import { isTokenValid } from '../http/bearer-token.ts'
 import { closeWhenRevoked } from '../http/revocation.ts'
 import { disconnectSignal } from '../http/streams.ts'
 import { parseAddress } from '../web/address.ts'
@@ -28,18 +29,25 @@ interface Grant {
   untilMs: number
   /** Present in a revocable link, which works only while the node lists this id. */
   id?: string
+  /** The restricted token that requested the link. */
+  token?: string
   /** The heading of the page of a root, which has no name in `path`. */
   name?: string
   /** Version 0.1.0 signed only the root, so its links open nothing but a root that is a single file. */
   isFileOnly?: boolean
 }
 
+interface LinkOptions {
+  path?: string
+  lifetimeMs?: number
+  title?: string
+  /** The restricted token that requests the link. */
+  issuer?: { token: string; expiresMs: number | undefined } | undefined
+}
+
 export interface ContentLinks {
   /** @throws CairnError TOO_LARGE if the node lists too many links */
-  add(
-    cid: CID,
-    options?: { path?: string; lifetimeMs?: number; title?: string }
-  ): Promise<{ path: string; untilMs: number }>
+  add(cid: CID, options?: LinkOptions): Promise<{ path: string; untilMs: number }>
   /** @throws CairnError NOT_FOUND */
   send(request: { req: IncomingMessage; res: ServerResponse }): Promise<void>
 }
@@ -51,15 +59,20 @@ export function createContentLinks(
 ): ContentLinks {
   const limit = createLimiter()
   const key = createHmac('sha256', node.token).update('content-link/2').digest()
+  const isValid = async ({ untilMs, id, token }: Grant): Promise<boolean> =>
+    untilMs >= epochMs() &&
+    (id === undefined || node.links.has(id)) &&
+    (token === undefined || (await isTokenValid(node, token)))
   return {
-    async add(cid, { path = '', lifetimeMs = DEFAULT_LIFETIME_MS, title } = {}) {
+    async add(cid, { path = '', lifetimeMs = DEFAULT_LIFETIME_MS, title, issuer } = {}) {
       await node.clock.check('create a link')
       const [id, createdMs] = [randomBytes(ID_BYTES).toString('hex'), epochMs()]
-      const untilMs = createdMs + lifetimeMs
+      const untilMs = Math.min(createdMs + lifetimeMs, issuer?.expiresMs ?? Number.POSITIVE_INFINITY)
       const grant = {
         cid: `${cid}`,
         path: path === '' ? [] : path.split('/'),
         untilMs,
+        ...(issuer && { token: issuer.token }),
         ...(title === undefined ? {} : { id }),
         ...(title === undefined || path !== '' ? {} : { name: title })
       }
@@ -74,14 +87,12 @@ export function createContentLinks(
       const [, token = '', label = '', rest = ''] =
         /^\/v1\/content\/([^/]+)\/([^/?]*)(.*)$/.exec(req.url ?? '') ?? []
       const grant = token.startsWith(PREFIX) ? decrypt(token, key) : legacyGrant(token, label, node.token)
-      const isRevoked = grant?.id !== undefined && !node.links.has(grant.id)
-      if (grant === undefined || isRevoked || !(grant.untilMs >= epochMs()) || !isLabel(label, grant))
+      if (grant === undefined || !isLabel(label, grant) || !(await isValid(grant)))
         return await sendDeadLink({ req, res })
       await node.clock.check('tell whether the link has expired')
-      // A link without an id only starts a download of the web UI, like a presigned URL.
-      const { id, untilMs } = grant
-      if (id !== undefined) closeWhenRevoked(res, async () => node.links.has(id) && untilMs >= epochMs())
-      const { path, name: title, isFileOnly } = grant
+      // A link without an id or a token only starts a download of the web UI, like a presigned URL.
+      if (grant.id !== undefined || grant.token !== undefined) closeWhenRevoked(res, () => isValid(grant))
+      const { path, untilMs, name: title, isFileOnly } = grant
       const content = {
         root: parseCid(grant.cid),
         path,

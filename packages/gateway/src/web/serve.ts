@@ -1,13 +1,13 @@
 /**
  * File gateway server. It has its own origin and sandboxes stored pages, so they can reach neither the node's
- * API nor each other's storage. Without a token it is read-only.
+ * API nor each other's storage. Without a token it serves only reads by CID, and share links.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isInlined } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { originOf } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
-import { createTokenCheck, isTokenValid, type TokenCheck } from '../http/bearer-token.ts'
+import { createTokenCheck, isTokenValid, passwordOf, type TokenCheck, tokenOf } from '../http/bearer-token.ts'
 import { HEARTBEAT_TIMING, type HeartbeatTiming } from '../http/heartbeat.ts'
 import { hostName, isAddress, LOOPBACK } from '../http/host.ts'
 import { inBrackets, type Listening, type ListenOptions } from '../http/listen.ts'
@@ -28,7 +28,7 @@ import { createShareLinks, type ShareLinks } from './share-links.ts'
 
 export const FILES_PORT = 7_490
 
-/** Anyone who can reach the server can read. */
+/** Anyone who can reach the server can read content whose CID they know. Names need a token. */
 export interface ServeFilesOptions extends ListenOptions {
   /** 7490 by default. 0 takes a free port. */
   port?: number
@@ -72,6 +72,8 @@ export async function serveFiles(site: Site, options: ServeFilesOptions = {}): P
   )
 }
 
+const CHALLENGE = 'Basic realm="Cairn: enter a token as the password"'
+const READ_HINT = 'create one with cairn token add --may read:NAME, and send it as a bearer token or password'
 const METHODS = 'GET, HEAD, OPTIONS'
 const HEADERS_ALLOWED = 'access-control-allow-headers'
 const READABLE = {
@@ -93,18 +95,37 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   if (method === 'OPTIONS') {
     res.writeHead(204)
     res.end()
-  } else if (method === 'GET' || method === 'HEAD')
+  } else if (method === 'GET' || method === 'HEAD') {
+    if ('name' in address.root) await authorizeRead(state, address.root.name, { req, res })
     await state.limitReads(res, signal, () => read(state, address, { req, res, signal }))
-  else if ((method === 'PUT' || method === 'DELETE') && 'name' in address.root) {
+  } else if ((method === 'PUT' || method === 'DELETE') && 'name' in address.root) {
     const principal = await state.checkToken(req)
     checkScope(principal, method === 'PUT' ? ['name', 'add'] : ['name'], address.root.name)
-    closeWhenRevoked(res, () => isTokenValid(state.site, req))
+    closeWhenRevoked(res, () => isTokenValid(state.site, tokenOf(req)))
     const change = { req, res, principal, nowMs: Date.now(), heartbeat: state.heartbeat }
     await changeFile(state.site, address, change)
   } else {
     const allow = 'cid' in address.root ? METHODS : `${METHODS}, PUT, DELETE`
     throw new HttpError(405, `${method} is not allowed here`, { allow })
   }
+}
+
+/**
+ * Only reads accept Basic authentication, because a browser sends such a password with the requests of every
+ * page. @throws HttpError, CairnError FORBIDDEN
+ */
+async function authorizeRead(
+  { site, checkToken }: ServerState,
+  name: string,
+  { req, res }: { req: IncomingMessage; res: ServerResponse }
+): Promise<void> {
+  const token = tokenOf(req) ?? passwordOf(req)
+  const principal = await checkToken(req, token).catch((error: unknown) => {
+    if (!CairnError.is(error, 'UNAUTHORIZED')) throw error
+    throw new HttpError(401, `${error.message}\n${READ_HINT}`, { 'www-authenticate': CHALLENGE }, error)
+  })
+  checkScope(principal, ['read', 'read-name'], name)
+  closeWhenRevoked(res, () => isTokenValid(site, token))
 }
 
 /** @throws HttpError */

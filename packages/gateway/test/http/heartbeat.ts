@@ -1,5 +1,6 @@
 /** Keep-alive for responses whose work outlasts the client's timeout for the first byte. */
 // limit: 120 s
+
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { buffer } from 'node:stream/consumers'
@@ -8,6 +9,7 @@ import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { loneNode } from '../support/lone.ts'
+import { withToken } from '../support/served.ts'
 import { serveNode } from '../support/splitting.ts'
 
 const late = suite('slow responses')
@@ -32,7 +34,7 @@ async function asking(accept: string, use: (requested: Request) => Promise<void>
   }
   const serving = await serveNode(node, { onStop: () => {}, patience: IMPATIENT })
   try {
-    const answer = await fetch(`${serving.url}/v1/usage`, { headers: { accept } })
+    const answer = await fetch(`${serving.url}/v1/usage`, { headers: { accept, ...withToken(node) } })
     const body = answer.body as ReadableStream<Uint8Array<ArrayBuffer>>
     const reader = body.pipeThrough(new TextDecoderStream()).getReader()
     const end: Request['end'] = (how) => ('value' in how ? resolve(how.value) : reject(how.error))
@@ -137,7 +139,7 @@ late('a quick result is plain JSON with its own status', async () => {
   const node = loneNode()
   const serving = await serveNode(node, { onStop: () => {} })
   try {
-    const headers = { accept: 'application/x-ndjson, application/json' }
+    const headers = { accept: 'application/x-ndjson, application/json', ...withToken(node) }
     const good = await fetch(`${serving.url}/v1/pins`, { headers })
     assert.is(good.headers.get('content-type'), 'application/json')
     assert.equal(await good.json(), { pins: [], all: true })

@@ -8,6 +8,7 @@ import { createBucketMetrics } from '../../src/routes/bucket-metrics.ts'
 import { createMetrics } from '../../src/routes/metrics.ts'
 import { METRICS_TYPE, textOf } from '../../src/routes/metrics-format.ts'
 import { type Lone, loneNode } from '../support/lone.ts'
+import { withToken } from '../support/served.ts'
 import { serveNode } from '../support/splitting.ts'
 
 const metrics = suite('createMetrics')
@@ -232,7 +233,7 @@ metrics('the response is valid while the repair ETA is unknown', async () => {
   node.status = async () => ({ ...(await status()), etaSeconds: undefined })
   const serving = await serveNode(node, { onStop: () => {} })
   try {
-    const answer = await fetch(`${serving.url}/metrics`)
+    const answer = await fetch(`${serving.url}/metrics`, { headers: withToken(node) })
     assert.is(answer.headers.get('content-type'), METRICS_TYPE)
     const output = read(await answer.text())
     assert.not.ok(output.has('cairn_network_safe_in_seconds'))

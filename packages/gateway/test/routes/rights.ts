@@ -17,7 +17,7 @@ interface At {
   tokenThatMay(...may: Right[]): Promise<string>
 }
 
-/** Serves a node as another machine sees it: reads need a token there. */
+/** Serves a node as another machine sees it: reads by CID need a token there. */
 async function during(work: (at: At) => Promise<void>, options: Partial<ServeOptions> = {}): Promise<void> {
   const node = loneNode()
   let stops = 0
@@ -89,9 +89,13 @@ const SENDS = [
   'POST /v1/uploads/:id/end'
 ]
 const BY_CID = ['POST /v1/prove/:cid', 'POST /v1/content/:cid', 'POST /v1/encrypted-thumbnails/:id']
+/** The listing has only the token's names: see test/client/read-scope.ts. */
+const OF_ANY_NAME = ['GET /v1/refs', 'POST /v1/blocks', 'POST /v1/content/:cid']
 /** The routes that a token with one permission opens. It must open no other. */
 const OPENED: Record<Right, string[]> = {
   read: [...ANY, ...READS.map((path) => `GET ${path}`), 'POST /v1/blocks', ...BY_CID],
+  'read:photos': [...ANY, ...OF_ANY_NAME, 'GET /v1/refs/:owner/:name', 'GET /v1/buckets/:name/objects'],
+  'read:photo': [...ANY, ...OF_ANY_NAME],
   put: [
     ...ANY,
     ...SENDS,
@@ -161,19 +165,19 @@ rights('a foreign origin gets only the reason for its refusal until it is allowe
   const headers = { origin: 'https://app.example' }
   await during(
     async ({ ask, node }) => {
-      const preflight = await ask('/v1/status', { method: 'OPTIONS', headers })
+      const preflight = await ask('/v1/node', { method: 'OPTIONS', headers })
       assert.is(preflight.status, 204, 'the browser asks on, and gets the reason')
-      const refused = await ask('/v1/status', { headers })
+      const refused = await ask('/v1/node', { headers })
       assert.equal(
         [refused.status, refused.headers.get('access-control-allow-origin')],
         [403, 'https://app.example']
       )
       assert.match(refused.body, /pages of .*app\.example.* may not use this node.*cairn origin add/)
       await node.access.origins.add('https://app.example')
-      assert.is((await ask('/v1/status', { headers })).status, 200)
+      assert.is((await ask('/v1/node', { headers })).status, 200)
       await node.access.origins.remove('https://app.example')
-      assert.is((await ask('/v1/status', { headers })).status, 403)
-      assert.is((await ask('/v1/status', { headers: { origin: 'http://localhost:5173' } })).status, 200)
+      assert.is((await ask('/v1/node', { headers })).status, 403)
+      assert.is((await ask('/v1/node', { headers: { origin: 'http://localhost:5173' } })).status, 200)
     },
     { freeReads: true, origins: ['HTTP://localhost:5173/'] }
   )

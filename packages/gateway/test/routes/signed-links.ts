@@ -1,10 +1,12 @@
 // limit: 180 s
+
 import { createHmac } from 'node:crypto'
 import { applyChanges, cidOf, directoryBlocks, emptyBucket, fileBlocks, keyOf } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Lone, loneNode } from '../support/lone.ts'
+import { withToken } from '../support/served.ts'
 import { serveNode } from '../support/splitting.ts'
 
 async function storeFolder(node: Lone, files: Record<string, string>): Promise<CID> {
@@ -71,7 +73,8 @@ links('a link to one file opens nothing else, and a link of 0.1.0 opens no folde
   try {
     const root = await storeFolder(node, { 'a b.txt': 'hi', 'secret.txt': 'no' })
     const made = await fetch(`${serving.url}/v1/content/${root}?path=a+b.txt&lifetimeMs=60000`, {
-      method: 'POST'
+      method: 'POST',
+      headers: withToken(node)
     })
     const { path, untilMs } = (await made.json()) as { path: string; untilMs: number }
     assert.is(await (await fetch(serving.url + path)).text(), 'hi')
@@ -103,7 +106,10 @@ links('no response to a link with a path reveals the root CID', async () => {
       node.blocks.set(keyOf(block.cid), block.bytes)
     const folder = await storeFolder(node, { 'secret.txt': 'no' })
     const statusOf = async (root: CID, below: string, init: RequestInit = {}): Promise<number> => {
-      const made = await fetch(`${serving.url}/v1/content/${root}?path=${below}`, { method: 'POST' })
+      const made = await fetch(`${serving.url}/v1/content/${root}?path=${below}`, {
+        method: 'POST',
+        headers: withToken(node)
+      })
       const answer = await fetch(serving.url + ((await made.json()) as { path: string }).path, init)
       assert.not.match(JSON.stringify([...answer.headers]) + (await answer.text()), `${root}`)
       return answer.status
@@ -124,7 +130,10 @@ links('a browser gets a page for a folder and for a dead link; a program gets a 
   const serving = await serveNode(node, { onStop: () => {} })
   try {
     const root = await storeFolder(node, { 'b10.txt': 'ten', 'b9.txt': 'nine', 'a.txt': '', 'b11.txt': '' })
-    const made = await fetch(`${serving.url}/v1/content/${root}`, { method: 'POST' })
+    const made = await fetch(`${serving.url}/v1/content/${root}`, {
+      method: 'POST',
+      headers: withToken(node)
+    })
     const link = serving.url + ((await made.json()) as { path: string }).path
     const dead = link.replace('/v2.', '/v2.A')
     const answerTo = async (url: string, init?: RequestInit): Promise<string> => {

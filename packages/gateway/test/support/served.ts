@@ -93,10 +93,14 @@ export function urlOf(base: string, route: Route): string {
   return base + route.path.replace(':cid', CID_TEXT).replace(':id', ID)
 }
 
+export function withToken({ token }: { token: string }): { authorization: string } {
+  return { authorization: `Bearer ${token}` }
+}
+
 /** The headers with which a request to the route passes the guard. */
 export function rightHeaders(route: Route, token: string): Record<string, string> {
   return {
-    ...(route.access === 'token' ? { authorization: `Bearer ${token}` } : {}),
+    ...(route.access === 'open' ? {} : withToken({ token })),
     ...(route.body === 'json' ? { 'content-type': 'application/json' } : {}),
     ...(route.body === 'car' ? { 'content-type': 'application/vnd.ipld.car' } : {})
   }

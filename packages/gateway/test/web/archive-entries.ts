@@ -25,11 +25,11 @@ archives('keys that are not file paths are listed in a report, and the archive i
     for (const { cid, bytes } of changed.blocks) node.blocks.set(keyOf(cid), bytes)
     roots.set('odd', changed.root)
     const archive = async (format: string) =>
-      Buffer.from(await (await fetch(`${url}/name/odd?format=${format}`)).arrayBuffer())
+      Buffer.from(await (await change('GET', `/name/odd?format=${format}`)).arrayBuffer())
     const [zip, tar] = [await archive('zip'), await archive('tar')]
     assert.is(zip.readUInt32BE(zip.length - 22), 0x504b0506, 'the zip ends with its central directory')
     const socket = connect(Number(new URL(url).port), '127.0.0.1')
-    socket.write('GET /name/odd?format=zip HTTP/1.0\r\nHost: localhost\r\n\r\n')
+    socket.write(`GET /ipfs/${changed.root}?format=zip HTTP/1.0\r\nHost: localhost\r\n\r\n`)
     assert.match(
       `${await buffer(socket)}`,
       `content-length: ${zip.length}\r\n`,

@@ -8,6 +8,7 @@ import {
   type TreeEntry,
   treeBlocks
 } from '@cairn/blocks'
+import type { Right } from '@cairn/node'
 import * as dagCbor from '@ipld/dag-cbor'
 import { unpackTar } from 'modern-tar'
 import { CID } from 'multiformats/cid'
@@ -209,25 +210,25 @@ serve('a file is put under a name, read there, and removed', async () => {
     const put = await change('PUT', '/name/photos/2024/a%20b.txt', 'one')
     assert.is(put.status, 200)
     const { cid, etag } = (await put.json()) as { cid: string; etag: string }
-    const at = `${url}/name/photos/2024/a%20b.txt`
-    const got = await fetch(at)
+    const at = '/name/photos/2024/a%20b.txt'
+    const got = await change('GET', at)
     assert.is(got.headers.get('content-type'), 'text/plain; charset=utf-8')
     assert.is(got.headers.get('cache-control'), 'no-cache')
     assert.is(got.headers.get('etag'), `"${etag}"`)
     assert.is(await got.text(), 'one')
     assert.is(await (await fetch(`${url}/ipfs/${cid}`)).text(), 'one')
-    assert.match(await (await fetch(`${url}/name/photos/`)).text(), '<a href="/name/photos/2024">2024</a>')
+    assert.match(await (await change('GET', '/name/photos/')).text(), '<a href="/name/photos/2024">2024</a>')
 
     const spaced = await change('PUT', '/name/web%20site/a%20b.txt', 'one')
     const { name, key } = (await spaced.json()) as { name: string; key: string }
     assert.equal([name, key], ['web site', 'a b.txt'], 'as it was typed')
-    assert.is(await (await fetch(`${url}/name/web%20site/a%20b.txt`)).text(), 'one')
-    assert.match(await (await fetch(`${url}/name/no%20site/`)).text(), /there is no name no site/)
+    assert.is(await (await change('GET', '/name/web%20site/a%20b.txt')).text(), 'one')
+    assert.match(await (await change('GET', '/name/no%20site/')).text(), /there is no name no site/)
 
     const stale = await change('PUT', '/name/photos/2024/a%20b.txt', 'two', { 'if-match': '"0"' })
     assert.is(stale.status, 412)
     assert.is((await change('DELETE', '/name/photos/2024/a%20b.txt')).status, 204)
-    assert.is((await fetch(at)).status, 404)
+    assert.is((await change('GET', at)).status, 404)
   })
 })
 
@@ -245,7 +246,7 @@ serve('a slow write gets its headers early and its result as JSON', async () => 
       const stale = (await (await change('PUT', '/name/photos/a', 'two', lines)).text()).trim().split('\n')
       assert.match(stale.at(-1) as string, /PRECONDITION_FAILED/)
       await (await change('DELETE', '/name/photos/a')).text()
-      assert.is((await fetch(`${url}/name/photos/a`)).status, 404)
+      assert.is((await change('GET', '/name/photos/a')).status, 404)
     },
     { patience: timeoutFactor }
   )
@@ -278,11 +279,37 @@ serve('writes need a token, and foreign pages can read only by CID', async () =>
       assert.is(await readable(`/ipfs/${await storeTree(node, {})}/`, 'null'), '*')
 
       const port = new URL(url).port
-      assert.is(await statusOf(`${url}/name/photos/a`, { headers: { host: `rebound.example:${port}` } }), 403)
-      assert.is(await statusOf(`${url}/name/photos/a`, { headers: { host: `localhost:${port}` } }), 200)
+      assert.is(
+        await statusOf(`${url}/ipfs/${root}/a`, { headers: { host: `rebound.example:${port}` } }),
+        403
+      )
+      assert.is(await statusOf(`${url}/ipfs/${root}/a`, { headers: { host: `localhost:${port}` } }), 200)
     },
     { origins: ['https://app.example'] }
   )
 })
+
+serve('a read by name needs a token for that name, and a refusal reveals nothing', () =>
+  withSite(async ({ node, url, change, roots }) => {
+    await change('PUT', '/name/photos/a', 'one')
+    const tokenThatMay = async (right: Right) => (await node.access.tokens.add({ may: [right] })).token
+    const basic = (token: string) => `Basic ${btoa(`anyone:${token}`)}`
+    const statusWith = (authorization: string, method = 'GET') =>
+      statusOf(`${url}/name/photos/a`, { method, headers: { authorization } })
+    for (const path of ['photos/', 'photos/a', 'photos?format=car', 'absent/', `${node.id}/photos/`]) {
+      const answer = await fetch(`${url}/name/${path}`)
+      assert.is(answer.status, 401, path)
+      assert.match(answer.headers.get('www-authenticate') ?? '', /^Basic /)
+      assert.not.match(JSON.stringify([...answer.headers]) + (await answer.text()), `${roots.get('photos')}`)
+    }
+    const expected = { read: 200, 'read:photos': 200, 'read:photo': 403, 'add:photos': 403, put: 403 }
+    for (const [right, status] of Object.entries(expected)) {
+      const token = await tokenThatMay(right as Right)
+      assert.equal([await statusWith(`Bearer ${token}`), await statusWith(basic(token))], [status, status])
+    }
+    assert.is(await statusWith(basic('wrong')), 401)
+    assert.is(await statusWith(basic(node.token), 'DELETE'), 401, 'a browser would send it for any page')
+  })
+)
 
 serve.run()

@@ -3,9 +3,10 @@ import type { LinkServers } from '@cairn/core/internal'
 
 /**
  * A token's permission. `read`: read everything that needs no encryption key. `put`: store files and pins.
- * `name:photos`: modify that name. `add:photos`: store objects under free keys of that bucket.
+ * `read:photos`: read that name, and content whose CID the holder knows. `name:photos`: modify that name.
+ * `add:photos`: store objects under free keys of that bucket.
  */
-export type Right = 'read' | 'put' | `name:${string}` | `add:${string}`
+export type Right = 'read' | 'put' | `read:${string}` | `name:${string}` | `add:${string}`
 
 export interface AccessToken {
   /** Identifies the token for listing and removal. It grants no access. */

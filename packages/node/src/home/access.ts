@@ -23,7 +23,9 @@ export interface AccessRecord {
 const storedToken = z.object({
   id: z.string(),
   hash: z.string(),
-  may: z.array(z.union([z.enum(['read', 'put']), z.templateLiteral(['name:', z.string()])])),
+  may: z.array(
+    z.union([z.enum(['read', 'put']), z.templateLiteral([z.enum(['read:', 'name:']), z.string()])])
+  ),
   /** Releases before 0.5.0 ignore this field, but would not start with such a scope in `may`. */
   mayAdd: z.array(z.templateLiteral(['add:', z.string()])).optional(),
   createdMs: z.int(),

@@ -22,7 +22,10 @@ export const LAST_USE = atMs.optional().describe('the latest use on any node; ab
 const tokenFields = {
   id: text,
   may: z.array(
-    z.union([z.enum(['read', 'put', 'all']), z.templateLiteral([z.enum(['name:', 'add:']), z.string()])])
+    z.union([
+      z.enum(['read', 'put', 'all']),
+      z.templateLiteral([z.enum(['read:', 'name:', 'add:']), z.string()])
+    ])
   ),
   createdMs: atMs,
   expiresMs: atMs.optional(),
@@ -106,10 +109,11 @@ export const ACCESS_ROUTES = [
 function parseScope(input: string): Right {
   const scope = input.trim()
   if (scope === 'read' || scope === 'put') return scope
+  if (scope.startsWith('read:')) return `read:${toRefName(scope.slice(5))}`
   if (scope.startsWith('name:')) return `name:${toRefName(scope.slice(5))}`
   if (scope.startsWith('add:')) return `add:${toRefName(scope.slice(4))}`
   throw new CairnError('BAD_REQUEST', `${JSON.stringify(input)} is not a token scope`, {
-    hint: 'use read, put, name:NAME for write access to one name, or add:BUCKET for new keys only'
+    hint: 'use read, put, read:NAME or name:NAME to read or write one name, or add:BUCKET for new keys only'
   })
 }
 

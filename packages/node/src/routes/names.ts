@@ -13,7 +13,7 @@ import * as z from 'zod'
 import type { RefDraft, RefOutcome, RefRecordView, RefRequest, RefUpdate, RefView } from '../api/index.ts'
 import { blocksIn } from '../blocks/small-car.ts'
 import { parseOwner } from './owner.ts'
-import { BODY_BYTES_MAX, type NodeContext, route } from './route.ts'
+import { BODY_BYTES_MAX, mayRead, type NodeContext, route } from './route.ts'
 import {
   ACK,
   atMs,
@@ -108,8 +108,9 @@ const proposed = shapeOf<RefOutcome>()(
 
 export const NAME_ROUTES = [
   route('refs', 'GET /v1/refs', {
-    summary: 'Lists all names.',
+    summary: 'Lists the names that the token may read.',
     access: 'read',
+    scopes: ['read', 'read-name'],
     query: z.object({
       owner: QUERY_TEXT.describe('self, or the id of a key'),
       name: QUERY_TEXT,
@@ -117,18 +118,18 @@ export const NAME_ROUTES = [
       deltas: DELTAS
     }),
     response: z.object({ self: peer, refs: z.array(refRecord) }),
-    async run({ node, query: { owner, name, metadataKey, deltas } }) {
+    async run({ node, principal, query: { owner, name, metadataKey, deltas } }) {
       const all = await node.refs.list(owner === undefined ? undefined : parseOwner(owner, node.id))
-      const refs = all.filter(
-        (one) => one.name === (name ?? one.name) && (metadataKey === undefined || metadataKey in one.metadata)
-      )
+      const refs = all
+        .filter((one) => mayRead(principal, one.name) && one.name === (name ?? one.name))
+        .filter(({ metadata }) => metadataKey === undefined || metadataKey in metadata)
       return { self: node.id, refs: deltas === '1' ? refs : await foldedRefs(node, refs) }
     }
   }),
   route('ref', 'GET /v1/refs/:owner/:name', {
     summary: 'Reads a name. The response is empty if it does not exist.',
     access: 'read',
-    scopes: ['read', 'name'],
+    scopes: ['read', 'read-name', 'name'],
     query: z.object({ latest: QUERY_TEXT.describe('1: read from a quorum of the voters'), deltas: DELTAS }),
     response: z.object({ ref: ref.optional() }),
     async run({ node, params, query }) {

@@ -87,7 +87,7 @@ export const NODE_ROUTES = [
   // Every client requests this first, whatever its scopes, so it must not contact other nodes.
   route('node', 'GET /v1/node', {
     summary: 'Identity, version and disk usage of this node.',
-    access: 'read',
+    access: 'by-cid',
     scopes: ['any'],
     response: z.object({
       id: peer,

@@ -6,7 +6,7 @@ import { CairnError, fromRefName } from '@cairn/core'
 import * as z from 'zod'
 import type { OpenBucket } from '../api/index.ts'
 import { isHidden } from './bucket-access.ts'
-import { type NodeContext, type Principal, route } from './route.ts'
+import { mayRead, type NodeContext, route } from './route.ts'
 import { cid, flag, number, text } from './schemas.ts'
 
 /** Entries per response, as in S3. */
@@ -20,7 +20,7 @@ const entry = z.union([
 export const OBJECTS_ROUTE = route('objects', 'GET /v1/buckets/:name/objects', {
   summary: 'Looks up a key of a plain bucket in a private network, or lists its keys.',
   access: 'read',
-  scopes: ['read', 'name', 'add'],
+  scopes: ['read', 'read-name', 'name', 'add'],
   query: z.object({
     key: text.exactOptional().describe('returns only this key'),
     prefix: text.exactOptional(),
@@ -29,7 +29,7 @@ export const OBJECTS_ROUTE = route('objects', 'GET /v1/buckets/:name/objects', {
     limit: text
       .regex(/^\d+$/, 'must be a number')
       .exactOptional()
-      .describe(`at most ${PAGE_MAX} are returned; a token without the scope read must pass 0`)
+      .describe(`at most ${PAGE_MAX} are returned; a token that may only write must pass 0`)
   }),
   response: z.object({
     kind: z
@@ -40,7 +40,11 @@ export const OBJECTS_ROUTE = route('objects', 'GET /v1/buckets/:name/objects', {
   }),
   async run({ node, params, principal, query: { key, limit = PAGE_MAX, ...range } }) {
     // A writer needs the kind, so that it uploads no plain bytes for an encrypted bucket.
-    if (key !== undefined || Number(limit) > 0) checkMayRead(principal)
+    if ((key !== undefined || Number(limit) > 0) && !mayRead(principal, params.name)) {
+      throw new CairnError('FORBIDDEN', 'this token may write to the bucket, but not read it', {
+        hint: `create another that also has --may read:${params.name}`
+      })
+    }
     const bucket = await openPlain(node, fromRefName(params.name))
     if (typeof bucket === 'string') return { kind: bucket }
     if (key !== undefined) return { kind: 'plain', entries: [(await bucket.get(key)) ?? []].flat() }
@@ -48,14 +52,6 @@ export const OBJECTS_ROUTE = route('objects', 'GET /v1/buckets/:name/objects', {
     return { kind: 'plain', ...(await bucket.page({ ...range, limit: Math.min(Number(limit), PAGE_MAX) })) }
   }
 })
-
-/** @param principal undefined if reads need no token @throws CairnError FORBIDDEN */
-function checkMayRead(principal: Principal | undefined): void {
-  if (principal === undefined || principal.may.some((scope) => scope === 'all' || scope === 'read')) return
-  throw new CairnError('FORBIDDEN', 'this token may write to the bucket, but not read it', {
-    hint: 'create another that also has --may read'
-  })
-}
 
 /** The keys of an encrypted bucket stay secret, even if this node can decrypt them. */
 async function openPlain(

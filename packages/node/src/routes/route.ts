@@ -14,10 +14,11 @@ type Method = 'GET' | 'POST' | 'PUT' | 'DELETE'
 export type { Principal }
 
 /**
- * A scope that a route accepts: any token, `read`, `put`, or `name` or `add` for the name in its path. A
- * route that accepts `add` must itself refuse all but additions (`add-only.ts`).
+ * A scope that a route accepts: any token, `read`, `put`, or `read-name`, `name` or `add` for the name in its
+ * path. A route that accepts `add` must itself refuse all but additions (`add-only.ts`). One that accepts
+ * `read-name` without a name in its path must reveal no other name, and no CID that the caller did not give.
  */
-export type Scope = 'any' | 'read' | 'put' | 'name' | 'add'
+export type Scope = 'any' | 'read' | 'put' | 'read-name' | 'name' | 'add'
 
 /** A route, as the guard sees it. */
 export interface Route {
@@ -28,10 +29,11 @@ export interface Route {
   /** `:name` matches one segment, and a final `*name` all the remaining ones. */
   path: string
   /**
-   * `open` needs only a valid Host and Origin. `token` also needs a bearer token, and so does `read` if the
-   * API is reachable from other machines.
+   * `open` needs only a valid Host and Origin. `read` and `token` also need a bearer token, and differ in
+   * their default scopes. `by-cid` needs one unless the server allows free reads, so it must reveal no name,
+   * and no CID that does not follow from those in the request.
    */
-  access: 'open' | 'read' | 'token'
+  access: 'open' | 'by-cid' | 'read' | 'token'
   /** The scopes of restricted tokens that grant access. Empty: only full access. */
   may: readonly Scope[]
   /** `file`: any bytes, of any type. */
@@ -78,14 +80,14 @@ interface ValidRequest<Line, Query, Body> {
 interface RouteSpec<Request, Query, Body> extends RouteDoc<Query, Body> {
   /** `token` by default. */
   access?: Route['access']
-  /** By default `read` for a route with that access, and otherwise only full access. */
+  /** By default those of `DEFAULT_SCOPES`. */
   scopes?: readonly Scope[]
   /** `BODY_BYTES_MAX` by default. */
   bodyBytesMax?: number
   run(request: Request): unknown
 }
 
-const DEFAULT_SCOPES = { open: ['any'], read: ['read'], token: [] } as const
+const DEFAULT_SCOPES = { open: ['any'], 'by-cid': ['read', 'read-name'], read: ['read'], token: [] } as const
 
 /** Defines a route by its name, its method and path, and the rest. A `stream` route reads its body itself. */
 export type RouteBuilder<Context, Kind> = <
@@ -152,6 +154,11 @@ export function checkIssuedHere({ node, principal }: Omit<NodeContext, 'work'>, 
   throw new CairnError('FORBIDDEN', `only a token that ${node.name} issued may ${action}`, {
     hint: `run the command on ${node.name}, or sign in with cairn open there`
   })
+}
+
+/** @param name as its record stores it */
+export function mayRead(principal: Principal | undefined, name: string): boolean {
+  return principal?.may.some((scope) => ['all', 'read', `read:${name}`].includes(scope)) === true
 }
 
 /** @throws CairnError BAD_REQUEST */

@@ -63,7 +63,9 @@ const SCOPES: Record<string, string> = { all: 'full access', put: 'upload' }
 async function listTokens(): Promise<Credential[]> {
   return (await connected().tokens.list()).map((token) => {
     const { id, label, may, local, signIn, expiresMs } = token
-    const scopes = may.map((scope) => SCOPES[scope] ?? fromRefName(scope.replace(/^name:/, 'write ')))
+    const scopes = may.map(
+      (scope) => SCOPES[scope] ?? fromRefName(scope.replace(/^name:/, 'write ').replace(/^read:/, 'read '))
+    )
     return {
       id,
       icon: signIn ? MonitorSmartphone : KeySquare,
@@ -278,9 +280,9 @@ function NewToken() {
       <label>
         Permission
         <select name="may">
-          <option value="read">read</option>
+          <option value="read">read everything</option>
           <option value="put">upload</option>
-          <option value="read put">read and upload</option>
+          <option value="read put">read everything, and upload</option>
         </select>
       </label>
     </NewCredential>

@@ -50,7 +50,7 @@ export function Files() {
   )
   const empty = (
     <Empty icon={FolderOpen} title="No files yet">
-      {mayPut.value ? 'Drop files or folders here to upload them.' : 'Sign in to upload files.'}
+      {mayPut.value ? 'Drop files or folders here to upload them.' : 'This token may not upload files.'}
     </Empty>
   )
   return (

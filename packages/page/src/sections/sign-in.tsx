@@ -20,13 +20,19 @@ export function SignIn() {
   return <ActionButton action={{ label: 'Sign in', icon: LogIn, run }} />
 }
 
-/** Replaces the UI when the node requires a token for reads. */
+/** Replaces the UI until the browser has a token that may read. */
 export function SignInPage() {
   const { run, isBusy, status } = useAction()
   return (
     <form class="card gate" onSubmit={onSubmit((field) => run(() => signIn(field('token'))))}>
       <img src="/page/icon.svg" width={40} height={40} alt="" />
       <h1>Sign in to Cairn</h1>
+      {rights.value.may.length > 0 && (
+        <p role="alert">
+          The web UI needs a token that may <code>read</code> or <code>put</code>. This one may only{' '}
+          {rights.value.may.join(', ')}.
+        </p>
+      )}
       <TokenField />
       {status}
       <button type="submit" class="primary" disabled={isBusy}>
