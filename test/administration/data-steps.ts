@@ -13,7 +13,7 @@ export const DATA_STEPS: Steps = {
     await retry('ref set site-second site')
     await run('ref rollback site')
     await retry('ref set site site --keep 0 --lifetime 30d')
-    await remove('ref rm site-copy')
+    await remove('ref rm site-copy --permanent')
     first.expectAt('site')
     second.expectAt('site-second')
   },
@@ -33,19 +33,19 @@ export const DATA_STEPS: Steps = {
     await retry(`pin add ${cid} --title other --replicas 3`)
     await retry(`pin add ${cid} --title other --replicas 2`)
     await run(`car export ${cid} --output ${path}.car`)
-    await remove(`pin rm ${cid} --all`)
+    await remove(`pin rm ${cid} --all --permanent`)
     await retry(`car import ${path}.car`)
     expectAt(cid)
   },
   async backups({ tree, retry, remove, run, home }) {
     const [first, second] = [await tree('monday'), await tree('tuesday')]
-    await retry(`backup run ${first.path} --name docs`)
+    await retry(`backup run ${first.path} --name docs --no-encrypt`)
     first.expectAt(JSON.parse(await run('ref get docs --latest --json')).root)
-    await retry(`backup run ${second.path} --name docs`)
+    await retry(`backup run ${second.path} --name docs --no-encrypt`)
     second.expectAt('docs')
-    await retry(`backup run ${first.path} --name old-docs`)
+    await retry(`backup run ${first.path} --name old-docs --no-encrypt`)
     await writeFile(join(first.path, 'private'), 'private')
-    await retry(`backup run ${first.path} --name old-docs`)
+    await retry(`backup run ${first.path} --name old-docs --no-encrypt`)
     await remove('backup rewrite old-docs --exclude private --yes')
     await remove('backup rm old-docs')
     await retry('backup redate docs --yes')
@@ -83,7 +83,7 @@ export const DATA_STEPS: Steps = {
     await retry('mirror add mirrored --wait')
     expectAt(JSON.parse(await run('mirror promote mirrored --name promoted --json')).ref.root)
     await retry('ref share promoted')
-    await remove('rm mirrored')
+    await remove('rm mirrored --permanent')
     await remove('mirror rm busy')
   },
   async recovery({ tree, retry, run }) {

@@ -58,7 +58,7 @@ async function costsOf(tree: string, flags: string[]): Promise<Record<'backup' |
     await backUp() // the first collection of a name counts its references, once
     const backup = await measure(net, backUp)
     const [, , oldest] = await cairn('backup', 'ls', 'b')
-    return { backup, removal: await measure(net, () => cairn('rm', `${oldest?.name}`)) }
+    return { backup, removal: await measure(net, () => cairn('rm', `${oldest?.name}`, '--permanent')) }
   } finally {
     await server.close()
     await net[Symbol.asyncDispose]()

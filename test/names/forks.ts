@@ -137,7 +137,7 @@ forks(
     assert.match((await user.succeed(0, 'recover', '--yes')).stderr, /not seen since this node started/)
     await user.recoverOwnKey('keyed')
     await writeAll(0, 'ours')
-    await user.succeed(0, 'rm', 'removed')
+    await user.succeed(0, 'rm', 'removed', '--permanent')
     await restart(net, 1, 2)
     await untilForked(net, 8)
     const hasLogPin = async () =>
@@ -189,11 +189,11 @@ forks(
     await eventually(async () => (await net.at(0).status()).verdict === 'healthy', 'nothing is left to do')
 
     const [, label = ''] =
-      /To free the space: cairn rm (\S+)$/m.exec(printed.get('secret')?.stderr ?? '') ?? []
+      /To free the space: cairn rm (\S+) --permanent$/m.exec(printed.get('secret')?.stderr ?? '') ?? []
     assert.is(parseForkLabel(label)?.name, 'secret')
     assert.match((await user.succeed(0, 'ref', 'log', 'secret')).stdout, label)
     assert.is((await user.succeed(0, 'cat', `${label}/theirs`)).stdout, contentOf('theirs'))
-    await user.succeed(0, 'rm', label.replaceAll("'", ''))
+    await user.succeed(0, 'rm', label.replaceAll("'", ''), '--permanent')
     assert.is((await net.at(0).pins()).length, pins.length - 1)
   })
 )

@@ -153,7 +153,7 @@ recovery(
     assert.is(again.exit, 6, `stored with two of three copies: ${again.stderr}`)
     assert.is((await run('get', 'plain', '-o', join(folder, 'again'))).exit, 0)
     for (const name of ['photos', 'plain', 'secret'])
-      assert.is((await run('rm', name, '--yes')).exit, 0, name)
+      assert.is((await run('rm', name, '--yes', '--permanent')).exit, 0, name)
     s3.destroy()
   })
 )

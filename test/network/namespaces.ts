@@ -45,7 +45,7 @@ across('a node joins by invite, transfers a file, and leaves gracefully', async 
   const cat = await cairn(['cat', cid], { env: { CAIRN_HOME: near.home } })
   assert.is(cat.stdout, 'from the other side')
   const refused = await cairn(['leave', '--json'], there)
-  assert.is(refused.exit, 6, `one copy of two would be left: ${refused.stdout}${refused.stderr}`)
+  assert.is(refused.exit, 11, `one copy of two would be left: ${refused.stdout}${refused.stderr}`)
   const left = await cairn(['leave', '--force', '--json'], there)
   assert.is(left.exit, 6, `it left, and says what is short now: ${left.stdout}${left.stderr}`)
   assert.is(await far.exited, 0)

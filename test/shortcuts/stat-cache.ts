@@ -19,7 +19,6 @@ function withFolder(files: Files, scenario: (host: Host, sim: Simulation) => Pro
   return simulate(1, async (sim) => {
     const host = sim.host('a')
     await host.start('start --replicas 1 --capacity 64MiB')
-    await host.cairn('key phrase')
     host.writeFiles('/docs', files)
     await scenario(host, sim)
   })

@@ -51,7 +51,7 @@ test('the roots in the backlog are freed, unless the name retains them', async (
     await a.cairn('get site --output /restored')
     assert.equal(a.readFiles('/restored'), { ...shared, ...oldest })
 
-    await a.cairn('rm site')
+    await a.cairn('rm site --permanent')
     await untilFreed([shared, oldest])
     await sim.until('the backlog is empty', () => !hasBacklog(a))
   }

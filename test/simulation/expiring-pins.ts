@@ -32,7 +32,7 @@ async function pinAtNight(sim: Simulation) {
   await sim.sleep(15 * SECOND)
   for (const host of [a, b]) await switchOff(sim, host)
   await owner.cairn(`pin add ${root} --lifetime 1d`)
-  await owner.cairn('rm photos --yes')
+  await owner.cairn('rm photos --yes --permanent')
   return { a, b, owner, voter, phrase, files }
 }
 

@@ -11,7 +11,7 @@ import { DAY, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const FLAGS = '--capacity 64MiB'
-const NO_QUORUM = { exit: 6, prints: /no quorum/ }
+const NO_QUORUM = { exit: 11, prints: /no quorum/ }
 
 async function formPair(sim: Simulation) {
   const [a, b] = [sim.host('a'), sim.host('b')]
@@ -42,7 +42,7 @@ async function removePin(sim: Simulation, hosts: readonly [Host, Host]): Promise
   const [host] = hosts
   const pinnedRoot = async () => /baf\w+/.exec((await host.cairn('pin ls --json')).stdout)?.[0]
   await sim.until('the pin is listed', async () => (await pinnedRoot()) !== undefined)
-  await host.cairn(`pin rm ${await pinnedRoot()}`)
+  await host.cairn(`pin rm ${await pinnedRoot()} --permanent`)
   sim.jump(2 * DAY)
   await sim.sleep(30 * SECOND)
   for (const one of hosts) await one.cairn('gc --now')
@@ -79,7 +79,7 @@ creations('such a name is recovered while another node is merely off', () =>
     await join(sim.host('d'), a, FLAGS)
     await switchOff(sim, c)
 
-    await a.cairn('ref recover misspelt --yes', { exit: 6, prints: /cannot tell whether it exists/ })
+    await a.cairn('ref recover misspelt --yes', { exit: 11, prints: /cannot tell whether it exists/ })
     await a.cairn('recover --yes', { prints: /photos/ })
     await a.cairn('ref get photos --latest')
   })

@@ -20,7 +20,7 @@ test('it is finished as soon as the node has a quorum again, also after a restar
     await a.cairn('put /photos --name photos')
     a.setLine({ isCut: true })
     await untilOffline(sim, b, [a])
-    await a.cairn('rm photos', { exit: 6, prints: /the outcome is unknown/ })
+    await a.cairn('rm photos --permanent', { exit: 11, prints: /the outcome is unknown/ })
     await a.shutDown()
 
     a.setLine({ isCut: false })

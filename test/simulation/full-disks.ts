@@ -20,7 +20,7 @@ fullDisks('an update fails soon if most voters cannot write, and they log that o
 
     const { scheduler } = sim.world
     const startedMs = scheduler.nowMs
-    await a.cairn('ref set photos photos --keep 3', { exit: 6, prints: /no quorum/ })
+    await a.cairn('ref set photos photos --keep 3', { exit: 11, prints: /no quorum/ })
     assert.ok(scheduler.nowMs - startedMs < 15 * SECOND, `it took ${scheduler.nowMs - startedMs} ms`)
     assert.is(b.log.filter((line) => line.includes('could not save a name')).length, 1)
 
@@ -38,7 +38,7 @@ fullDisks('the creation of a name fails as soon, and succeeds once there is spac
 
     const { scheduler } = sim.world
     const startedMs = scheduler.nowMs
-    await a.cairn('ref set copy photos', { exit: 6, prints: /no quorum/ })
+    await a.cairn('ref set copy photos', { exit: 11, prints: /no quorum/ })
     assert.ok(scheduler.nowMs - startedMs < 20 * SECOND, `it took ${scheduler.nowMs - startedMs} ms`)
 
     for (const host of [b, c]) host.setWriteError(undefined)

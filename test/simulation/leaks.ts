@@ -100,7 +100,7 @@ leaks('a stand-in hands its old tombstones over soon after the holders have retu
     a.writeFiles('/scans', files)
     await a.cairn('put /scans --name scans --replicas 2')
     for (const host of [b, c]) await switchOff(sim, host)
-    await a.cairn('rm scans --yes')
+    await a.cairn('rm scans --yes --permanent')
     await a.cairn('gc --now')
     sim.jump(9 * DAY)
     await sim.sleep(15 * SECOND)
@@ -157,7 +157,7 @@ leaks("among friends, fsck frees a lost machine's pin that has expired since", (
       ann.writeFiles('/photos', files)
       const { stdout: root } = await ann.cairn('put /photos --name photos --only-cid --no-encrypt')
       await ann.cairn(`pin add ${root} --lifetime ${lifetime}`)
-      await ann.cairn('rm photos --yes')
+      await ann.cairn('rm photos --yes --permanent')
       return { files }
     }
     const [expired, current] = [await pinFor('1d'), await pinFor('30d')]

@@ -44,7 +44,7 @@ lostRelay('a new server reunites the homes, at the old address or at another', (
     await untilOffline(sim, a, [first, b])
     const status = await a.cairn('status', { exit: [6, 7], prints: /bkt: no quorum.+Replace a lost relay/ })
     assert.not.match(status.stdout, /cairn (ref )?recover/)
-    await a.cairn('ref get bkt --latest', { exit: 6, prints: /try: .+Replace a lost relay/ })
+    await a.cairn('ref get bkt --latest', { exit: 11, prints: /try: .+Replace a lost relay/ })
     await join(first, a, FLAGS)
     await untilConnected(sim, [first, a, b])
     assert.is(await untilServed(b, 'GET'), 'before')

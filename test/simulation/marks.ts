@@ -111,7 +111,7 @@ test('a pin from the night survives the loss of its node, and a restart of the o
     await sim.until('both have the record of the pin', () => [b, c].every(hasPin))
     for (const host of [b, c]) await host.shutDown()
     await startBoth()
-    await b.cairn('rm photos')
+    await b.cairn('rm photos --permanent')
     await collect([b, c])
     assert.is(takeCensus(sim.hosts).copiesOf({ files, root }), 2)
   }))
@@ -125,7 +125,7 @@ async function putOnlyOn(sim: Simulation, writer: Host, holder: Host): Promise<v
   }
   for (let root = ''; root === '' || !isOnlyThere(root); ) {
     writer.writeFiles('/scratch', randomFiles(sim, 'draft', 2, 20_000))
-    if (root !== '') await writer.cairn(`rm ${name}`)
+    if (root !== '') await writer.cairn(`rm ${name} --permanent`)
     root = (await writer.cairn(`put /scratch --name ${name} --replicas 1 --only-cid`)).stdout
   }
 }
@@ -139,7 +139,7 @@ async function hideFolder(sim: Simulation, capacity: string, { onC = false } = {
   const files = randomFiles(sim, 'photo', 2, 20_000)
   a.writeFiles('/photos', files)
   await a.cairn('put /photos --name photos')
-  await a.cairn('rm photos')
+  await a.cairn('rm photos --permanent')
   return { a, b, c, d, files }
 }
 
@@ -175,7 +175,7 @@ test('a small store frees garbage after the grace period, with one mark on each 
     await a.cairn('put /photos --name photos')
     await collect(hosts)
     const before = await sumOf(hosts, 'cairn_gc_marks_total')
-    await a.cairn('rm photos')
+    await a.cairn('rm photos --permanent')
     await sim.sleep(GRACE_MS - 30 * SECOND)
     assert.is(await sumOf(hosts, 'cairn_gc_marks_total'), before)
     await sim.sleep(MINUTE)
@@ -226,7 +226,7 @@ test('a mark that takes longer than the grace period frees garbage although more
       const files = randomFiles(sim, 'photo', 2, 2_000)
       host.writeFiles('/photos', files)
       await host.cairn('put /photos --name photos')
-      await host.cairn('rm photos')
+      await host.cairn('rm photos --permanent')
       await sim.sleep(GRACE_MS / 3)
       return files
     }

@@ -189,7 +189,7 @@ test(
   afterLossOfVideo(async (sim, a, files) => {
     await save(sim, a, 'put /docs --name rescue --no-encrypt', files)
     await untilHealthy(sim, a)
-    await a.cairn('ref rm rescue')
+    await a.cairn('ref rm rescue --permanent')
     await sim.sleep(30 * SECOND)
     assert.is(await copiesAfterCollection(sim, files), 3)
   })

@@ -25,8 +25,8 @@ const FAILING_REQUESTS: ((host: Host) => Promise<unknown>)[] = [
   (host) => host.s3('PUT', '/bkt/small', { body: 'new', status: 503 }),
   (host) => host.s3('PUT', '/bkt/large', { body: Buffer.alloc(200_000, host.name), status: 503 }),
   (host) => host.s3('GET', '/bkt/small', { status: 503 }),
-  (host) => host.cairn('put /new --name docs --no-encrypt', { exit: 6, prints: /no quorum/ }),
-  (host) => host.cairn('ref get docs --latest', { exit: 6, prints: /no quorum/ })
+  (host) => host.cairn('put /new --name docs --no-encrypt', { exit: 11, prints: /no quorum/ }),
+  (host) => host.cairn('ref get docs --latest', { exit: 11, prints: /no quorum/ })
 ]
 
 async function within(sim: Simulation, limitMs: number, work: () => Promise<unknown>): Promise<void> {

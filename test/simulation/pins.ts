@@ -43,7 +43,7 @@ pins('after a partition the longer lifetime wins, and a removal frees the space'
     await untilHealthy(sim, a)
     await sim.sleep(10 * SECOND)
 
-    await b.cairn(`pin rm ${root}`)
+    await b.cairn(`pin rm ${root} --permanent`)
     for (const host of hosts) await host.cairn('gc --now')
     assert.is(takeCensus(hosts).copiesOf({ files }), 0)
   })
@@ -72,7 +72,7 @@ pins('a pin from the night protects its blocks without a quorum, and outlives it
     await untilConnected(sim, [relay, b, c])
     await sim.sleep(60 * SECOND)
     await b.cairn('pin ls', { prints: /trip/ })
-    await b.cairn('rm photos')
+    await b.cairn('rm photos --permanent')
     for (const host of [b, c]) await host.cairn('gc --now', { exit: 'any' })
     assert.is(takeCensus(sim.hosts).copiesOf({ files, root }), 2)
 
@@ -109,7 +109,7 @@ pins('a pin whose node is killed between its claims and its vote keeps no space'
     await untilConnected(sim, hosts)
     assert.not.match((await a.cairn('pin ls')).stdout, root)
 
-    await a.cairn('rm photos')
+    await a.cairn('rm photos --permanent')
     const copiesAfterCollection = async (): Promise<number> => {
       for (const host of hosts) await host.cairn('gc --now')
       return takeCensus(hosts).copiesOf({ files })

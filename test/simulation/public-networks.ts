@@ -112,8 +112,8 @@ strangers('a replacement machine that is cut off creates no second name beside t
     await sim.sleep(3 * SECOND)
     cat.setLine({ isCut: true })
     await sim.sleep(60 * SECOND)
-    for (const name of names) await cat.cairn(`put /notes --name ${name}`, { exit: 6, prints: /no quorum/ })
-    for (const name of names) await cat.cairn(`rm ${name}`, { exit: 6 })
+    for (const name of names) await cat.cairn(`put /notes --name ${name}`, { exit: 11, prints: /no quorum/ })
+    for (const name of names) await cat.cairn(`rm ${name} --permanent`, { exit: 11 })
   })
 )
 

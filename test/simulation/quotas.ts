@@ -71,7 +71,7 @@ quotas('a refused put is resumed after a restart, a smaller put and a removal', 
       const { quota } = await ann.api<NodeStatus>('/v1/status')
       const keptBytes = quota!.usedBytes! - 8e6
       assert.ok(keptBytes > 4e6 && keptBytes <= 12e6, `${keptBytes} bytes of the refused put are left`)
-      await ann.cairn('rm old')
+      await ann.cairn('rm old --permanent')
       await ann.cairn('trash purge --all --yes')
       await ann.cairn('gc --now')
 
@@ -93,7 +93,7 @@ quotas('holders that return do not count what was removed while they were off', 
       await put(sim, ann, 'small', 2)
       for (const host of others) await host.shutDown()
       await untilOffline(sim, ann, others)
-      await ann.cairn('rm old')
+      await ann.cairn('rm old --permanent')
       await ann.cairn('gc --now', { exit: 'any' })
       const megabytes = async () =>
         Math.round((await ann.api<NodeStatus>('/v1/status')).quota!.usedBytes! / 1e6)

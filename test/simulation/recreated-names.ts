@@ -47,10 +47,10 @@ test(
     }
     const { cid } = await json(a, 'put /docs --name docs --replicas 1 --lifetime 1d --keep 4')
     const before = await settings()
-    await a.cairn('ref rm docs')
+    await a.cairn('ref rm docs --permanent')
     await a.cairn('ref rollback docs')
     assert.equal(await settings(), before)
-    await a.cairn('ref rm docs')
+    await a.cairn('ref rm docs --permanent')
     await a.cairn(`ref set docs ${cid}`)
     assert.equal(await settings(), { replicas: 2, lifetimeMs: 0, keep: 1, digests: undefined })
   })
@@ -63,7 +63,7 @@ test(
     a.writeFiles('/video', randomFiles(sim, 'clip', 6, 1_000_000))
     await a.cairn('put /video --name video')
     const { cid } = await json(a, 'put /docs --name docs')
-    await a.cairn('rm docs --yes')
+    await a.cairn('rm docs --yes --permanent')
     await sim.sleep(MINUTE)
     sim.jump(DAY)
     await sim.until('the blocks are collected', () => copiesOf(sim, cid) === 0)
@@ -86,7 +86,7 @@ test(
     await collect(sim, 3 * DAY)
     assert.is(copiesOf(sim, cid), 2)
     await a.cairn(`pin add ${cid}`)
-    await a.cairn('ref rm docs')
+    await a.cairn('ref rm docs --permanent')
     await collect(sim, 3 * DAY)
     assert.is(copiesOf(sim, cid), 2)
   })
@@ -159,7 +159,7 @@ test(
 )
 
 for (const [cause, release] of Object.entries({
-  'its removal': ['ref rm docs'],
+  'its removal': ['ref rm docs --permanent'],
   'its expiry': ['ref set docs docs --lifetime 20d'],
   'a put without --keep': ['put /other --name docs --keep 0']
 })) {

@@ -105,7 +105,7 @@ test('the earlier states of a backup stay claimed when its latest state is lost'
 
     // The rebuilt index releases a state as usual.
     const [{ root, files }] = states
-    await bob.cairn(`pin rm ${root}`)
+    await bob.cairn(`pin rm ${root} --permanent`)
     await collect(sim)
     await collect(sim)
     assert.is(takeCensus([bob, cat]).copiesOf({ files }), 0)

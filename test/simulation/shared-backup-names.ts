@@ -44,9 +44,9 @@ shared('an encrypted backup removes no state of a plain one', () =>
     await bob.cairn('ref get docs')
 
     // His states outlive his name, which lets her create the encrypted one again.
-    await bob.cairn('rm docs')
+    await bob.cairn('rm docs --permanent')
     await backUp(sim, ann, '--encrypt --keep-last 1')
-    await ann.cairn('rm docs')
+    await ann.cairn('rm docs --permanent')
     await ann.cairn('backup rm docs --permanent', { prints: /2 states with an unencrypted title/ })
     assert.equal(await listedRoots(bob), his, 'without his name')
   })

@@ -153,7 +153,7 @@ test("status reports a name that two machines have created, and the losses of a 
     await sim.until('the two names are reported', async () => (await verdictOf(laptop)) === 'at-risk')
     await laptop.cairn('status', { exit: 'any', prints: /cairn rm NAME.*cairn ref set NEW_NAME notes/s })
     await laptop.cairn('ref set laptop-notes notes')
-    await laptop.cairn('rm notes')
+    await laptop.cairn('rm notes --permanent')
     for (const host of [ann, laptop]) await untilHealthy(sim, host)
     await laptop.cairn('get notes --output /theirs')
     assert.equal(laptop.readFiles('/theirs'), ann.readFiles('/note'))

@@ -181,7 +181,7 @@ test('a claim on blocks that only sleepers have is delivered when they wake', ()
     await untilAsleep(sim, [server, ann], friends)
 
     await ann.cairn(`ref set copy ${root}`)
-    await ann.cairn('rm docs --yes')
+    await ann.cairn('rm docs --yes --permanent')
     await ann.cairn('gc --now', { exit: 'any' })
     await ann.shutDown()
     await ann.start('start')

@@ -57,16 +57,16 @@ stale('a removal undoes no put, pin or backup of the other side, and is not undo
 
     await cutOff(sim, laptop, [a, b])
     await a.cairn('backup rm docs --permanent')
-    for (const root of Object.values(roots)) await a.cairn(`pin rm ${root}`)
-    await laptop.cairn(`pin rm ${mailRoot}`)
+    for (const root of Object.values(roots)) await a.cairn(`pin rm ${root} --permanent`)
+    await laptop.cairn(`pin rm ${mailRoot} --permanent`)
     await laptop.cairn('backup /docs --name docs', { exit: 6, prints: /backup saved/ })
     await put(laptop, '/scans')
     await laptop.cairn(`pin add ${roots.notes}`)
     await put(a, '/mail')
-    await laptop.cairn(`pin rm ${mapsRoot}`)
+    await laptop.cairn(`pin rm ${mapsRoot} --permanent`)
     await a.cairn(`pin add ${mapsRoot}`)
     // Each side creates this pin, so the removal seems to follow the other side's record.
-    await laptop.cairn(`pin rm ${await put(laptop, '/songs')}`)
+    await laptop.cairn(`pin rm ${await put(laptop, '/songs')} --permanent`)
     const songsRoot = await put(a, '/songs')
     await reconnect(sim, laptop)
 

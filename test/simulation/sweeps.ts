@@ -68,7 +68,7 @@ test('among friends, the holders offer the leaks of a name and a pin until their
     const [pinned, replaced] = [await put(''), await put(' --name photos --keep 0')]
     await owner.cairn('rm photos --permanent --yes')
     const retained = await put(' --name photos')
-    await owner.cairn(`pin rm ${pinned.root}`)
+    await owner.cairn(`pin rm ${pinned.root} --permanent`)
     const leakedFiles = () =>
       [pinned, replaced]
         .flatMap(({ files }) => Object.values(files))

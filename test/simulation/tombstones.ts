@@ -49,7 +49,7 @@ test('a laptop drops old tombstones once a friend that it never meets has been o
       )
       ann.writeFiles('/old', randomFiles(sim, 'old', 5, 20_000))
       await ann.cairn('put /old --name old')
-      await ann.cairn('rm old')
+      await ann.cairn('rm old --permanent')
       for (const host of [ann, server, bob]) await host.cairn('gc --now')
       for (const host of [ann, bob]) await switchOff(sim, host)
       sim.jump(9 * DAY)

@@ -52,7 +52,7 @@ test(
 
     // The next run of this backup drops the digest record that it has inherited.
     await succeed('backup', folder, '--name', 'recreated-backup')
-    await succeed('rm', 'lost', '--yes')
+    await succeed('rm', 'lost', '--yes', '--permanent')
     await healed(nodes, LIMIT_MS)
   })
 )

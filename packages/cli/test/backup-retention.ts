@@ -152,7 +152,7 @@ test('a wrong clock removes nothing and shifts no later title, and redate resume
     assert.match((await shifted(30)).stderr, "clock is 30 d ahead of the nodes'")
     const refused = await shifted(-9_000)
     assert.match(refused.stderr, "backup NOT saved: this machine's clock shows")
-    assert.is(refused.exit, 1)
+    assert.is(refused.exit, 11)
     await b.addStates(Date.now() - 9_000 * DAY_MS) // as an earlier release would have saved it
     const paused = await b.run()
     assert.match(paused.stderr, 'and 1 more have an implausible date')

@@ -158,7 +158,7 @@ test("another node's state is retained when replaced; a backup without a quorum 
     }
     const remote = ['backup', tree, '--name', 'e', '--home', join(folder, 'other'), '--node', url]
     const failed = await inProcess(remote, node.token)
-    assert.is(failed.exit, 1, 'no local node could update the name later')
+    assert.is(failed.exit, 11, 'no local node could update the name later')
     assert.match(failed.stderr, /backup NOT saved/)
     assert.not.match(failed.stderr, /nothing has changed/)
     assert.is((await cairn('cat', 'etc/a.txt')).stdout, 'host 2', 'a plain name is readable without a quorum')

@@ -51,7 +51,8 @@ async function afterAbsence(scope: Scope): Promise<void> {
   assert.match((await cairn('status')).stdout, /lease may have expired.*cairn recover --yes/)
   assert.is((await cairn('recover', '--yes')).exit, 7)
   await putFile()
-  for (const { exit, stderr } of [await backUp(), await cairn('rm', 'a.txt')]) assert.is(exit, 0, stderr)
+  for (const { exit, stderr } of [await backUp(), await cairn('rm', 'a.txt', '--permanent')])
+    assert.is(exit, 0, stderr)
   assert.is((await cairn('cat', 'docs@latest/a.txt')).stdout, 'a')
   while ((await verdict()) !== 'healthy') await delay(POLL_MS)
 }
@@ -73,7 +74,7 @@ async function storeAgain(scope: Scope): Promise<void> {
   await scope.restart(loseLease)
   await writeFile(join(tree, 'new.txt'), 'new')
   await store()
-  await run('ref', 'rm', 'docs') // so that only the claims of the state remain
+  await run('ref', 'rm', 'docs', '--permanent') // so that only the claims of the state remain
   await run('gc', '--now')
   for (const name of ['docs@latest', 'same']) await run('get', name, '-o', join(scope.folder, name))
 }

@@ -110,7 +110,7 @@ start('two nodes connect by invite, one leaves, the other stops', async () => {
     assert.match(again.stderr, /LOCKED[\s\S]*try: /)
 
     const stays = await run('two', 'leave')
-    assert.is(stays.exit, 6, stays.stderr)
+    assert.is(stays.exit, 11, stays.stderr)
     assert.is(stays.stdout, '')
     assert.match(stays.stderr, /\d+ blocks? would have only 1 copy left without it/)
     const left = await run('two', 'leave', '--force')

@@ -47,6 +47,54 @@ trash('several paths are restored after the name was replaced and its blocks col
   })
 )
 
+trash('every command that removes a whole name or pin can be undone after a collection', () =>
+  inBothScopes(async (scope) => {
+    const { folder, put, node } = scope
+    const must = async (...args: string[]) => {
+      const { exit, stdout, stderr } = await scope.cairn(...args)
+      assert.is(exit, 0, `${args.join(' ')}: ${stderr}`)
+      return stdout
+    }
+    const file = join(folder, 'note')
+    for (const command of [['rm'], ['ref', 'rm'], ['pin', 'rm']]) {
+      const text = `removed by ${command.join(' ')}`
+      await writeFile(file, text)
+      const root = await put(file, ...(command[0] === 'pin' ? [] : ['--name', 'note']))
+      const target = command[0] === 'pin' ? root : 'note'
+      const { id } = JSON.parse(await must(...command, target, '--json')).trash
+      await must('gc', '--now')
+      await must('trash', 'restore', id)
+      assert.is(await must('cat', 'note'), text)
+      await must(...command, target, '--permanent')
+      assert.equal(await node.client.trash.list(), [])
+    }
+  })
+)
+
+trash('a name comes back with its own metadata and key, and a bucket with its versions', () =>
+  inScope(async ({ folder, cairn, put, node }) => {
+    const root = await put(join(folder, 'tree'))
+    await node.client.refs.set('site', root, { metadata: { colour: 'red' }, keep: 4 })
+    await node.client.bucket('b').put('a', 'first')
+    await node.buckets.updateSettings('b', () => ({ versioning: 'enabled' }))
+    await node.client.bucket('b').put('a', 'second')
+    const usage = await node.client.bucket('b').usage()
+    assert.is((await cairn('rm', 'site', 'b', '--yes')).exit, 0)
+    assert.is((await cairn('trash', 'restore', 'site')).exit, 0)
+    const { metadata, keep } = await node.client.refs.get('site')
+    assert.equal([metadata.colour, keep], ['red', 4])
+    assert.equal(await node.client.bucket('b').usage(), usage)
+    assert.match((await cairn('ref', 'set', 'b', root)).stderr, 'it is a bucket with versioning')
+
+    await cairn('key', 'new', 'mine')
+    await cairn('ref', 'set', 'signed', root, '--key', 'mine')
+    assert.is((await cairn('rm', 'signed', '--key', 'mine')).exit, 0)
+    assert.match((await cairn('trash', 'restore', 'signed')).stderr, 'belongs to the signing key')
+    assert.is((await cairn('trash', 'restore', 'signed', '--key', 'mine')).exit, 0)
+    assert.match((await cairn('ref', 'get', 'signed', '--key', 'mine')).stdout, root)
+  })
+)
+
 trash('an object that only S3 decrypts cannot be read, but can be removed, restored and moved', () =>
   inScope(async ({ cairn, folder, node }) => {
     const { buckets, client } = node

@@ -213,7 +213,7 @@ export function clientOver(
     },
     refs: retainingRefs({ ...deps, refs }),
     bucket: (name) => withCheckedBucket(createBucket({ ...deps, refs: readable }, name)),
-    trash: lazyTrash({ ...deps, refs: readable }),
+    trash: lazyTrash({ ...deps, refs: readable, keyId: key?.id }),
     locks: {
       list: async (options) => (await loadLocks()).list(options),
       lift: async (node, options) => (await loadLocks()).lift(node, options)

@@ -37,8 +37,7 @@ export function createMember(name: string, { command }: Namespace, directory: st
       execFile(...command(program, args), { timeout: COMMAND_TIMEOUT_MS }, (error, stdout, stderr) => {
         const exit = error === null ? 0 : error.code
         const text = `${stderr} ${stdout}`
-        // A put that failed for lack of copies exits with 6 too.
-        if (accepted.includes(exit) && !text.includes('"error":')) resolve({ exit: Number(exit), stdout })
+        if (accepted.includes(exit)) resolve({ exit: Number(exit), stdout })
         else reject(new Error(`exit code ${exit}: ${text.replace(/\s+/g, ' ')}`))
       })
     })

@@ -70,7 +70,8 @@ export async function startRun(sim: Simulation, seed: number): Promise<Run> {
     hosts.map((host) => [host, '--capacity 256MiB'])
   )
   const user = hosts[0]!
-  await user.cairn('key phrase')
+  // A confirmed phrase would encrypt every backup.
+  if (tool !== 'backup') await user.cairn('key phrase')
   if (tool === 'put with a key') await user.cairn(`key new ${KEY}`)
   if (tool === 'bucket') user.s3Key = JSON.parse((await user.cairn('s3 keys add --private --json')).stdout)
   const random = createRandom(`${seed} everyday`)

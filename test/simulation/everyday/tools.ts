@@ -45,7 +45,7 @@ async function save(host: Host, command: string, files: Files, flags = ''): Prom
 function put(options: string): Tool {
   return {
     options,
-    removal: `ref rm ${NAME}`,
+    removal: `ref rm ${NAME} --permanent`,
     termsOf: (settings) => termsOf(settings, 1),
     statesOf: ({ keep = 1 }) => keep + 1,
     create: (host, files, settings) =>
@@ -67,7 +67,7 @@ const backup: Tool = {
 
 const bucket: Tool = {
   options: '',
-  removal: `rm ${NAME} --yes`,
+  removal: `rm ${NAME} --yes --permanent`,
   termsOf: (settings) => termsOf(settings, 0),
   statesOf: () => 1,
   async create(host, files, settings) {

@@ -69,7 +69,7 @@ export async function makeSpaceIfAdvised(run: Run, host: Host): Promise<void> {
   if (!isAdvised) return
   oracle.ballast.length = 0
   for (const owner of network.kind === 'friends' ? membersOf(run) : [host])
-    await owner.cairn(`rm ${ballastNameOf(run, owner)} --yes`, { exit: [0, EXIT.notFound] })
+    await owner.cairn(`rm ${ballastNameOf(run, owner)} --yes --permanent`, { exit: [0, EXIT.notFound] })
   await collectEverywhere(run)
 }
 

@@ -39,6 +39,7 @@ export const DRAWN: Readonly<Record<string, Trait>> = {
   'pin add --title': 'pin',
   'pin add --lifetime': 'pin-expiring',
   'pin rm': 'unpin',
+  'pin rm --permanent': 'unpin',
   'pin rm --title': 'unpin',
   'pin rm --all': 'free-quota',
   share: 'share',

@@ -31,7 +31,7 @@ export async function playFolderWork(writer: Writer, work: FolderWork): Promise<
       return void (await readFolder(writer.run, writer.host, work.name))
     case 'remove':
       writer.run.oracle.nameStates.release(work.name)
-      return void (await remove(writer, work.name, `rm ${work.name}`))
+      return void (await remove(writer, work.name, `rm ${work.name} --permanent`))
     case 'raise-keep':
       return await raiseKeep(writer, work.name)
     default: {

@@ -122,8 +122,8 @@ async function unpin({ run, host }: Writer): Promise<void> {
 }
 
 function removalOf({ root, name }: ListedPin): string {
-  if (name?.startsWith('link to ')) return `rm ${root}`
-  return name === undefined ? `pin rm ${root}` : `pin rm ${root} --title ${name}`
+  if (name?.startsWith('link to ')) return `rm ${root} --permanent`
+  return name === undefined ? `pin rm ${root} --permanent` : `pin rm ${root} --title ${name} --permanent`
 }
 
 /** Backup states are among them. */

@@ -26,7 +26,7 @@ export async function freeQuota({ run, host }: Writer): Promise<void> {
   const fillers = run.fillers.splice(0)
   for (const pin of fillers) {
     run.oracle.ledger.release((entry) => entry === pin)
-    const { exit } = await tryCommand(host, `pin rm ${pin.content.root} --all`)
+    const { exit } = await tryCommand(host, `pin rm ${pin.content.root} --all --permanent`)
     if (exit !== 0 && exit !== EXIT.notFound) run.fillers.push(pin)
   }
   if (fillers.length > 0) await collectEverywhere(run)

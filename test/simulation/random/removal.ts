@@ -32,9 +32,9 @@ async function removeName(run: Run, host: Host, name: string): Promise<void> {
   }
   const isBackup = name === BACKUP || run.schedules.has(name) || run.otherBackups.has(name)
   const { exit } = await host.cairn(
-    isBackup ? `backup rm ${name} --permanent` : `rm ${name} --yes`,
+    isBackup ? `backup rm ${name} --permanent` : `rm ${name} --yes --permanent`,
     MAY_BE_ABSENT
   )
   // A removal that was cut short, or undone in part, may have left the name without states.
-  if (isBackup && exit !== 0) await host.cairn(`rm ${name}`, MAY_BE_ABSENT)
+  if (isBackup && exit !== 0) await host.cairn(`rm ${name} --permanent`, MAY_BE_ABSENT)
 }

@@ -16,6 +16,8 @@ export interface BackupHost {
   secret(): Promise<Uint8Array | undefined>
   /** Creates the encryption key unless it exists. Resolves with whether it is new. */
   createSecret(): Promise<boolean>
+  /** Whether the user has noted the key's recovery phrase. A new backup is then encrypted in any network. */
+  isPhraseConfirmed?(): Promise<boolean>
   /** The ids of all signing keys. */
   signingKeyIds(): Promise<string[]>
   /** Whether a node runs in the data directory, now or at times. Only that can update a name later. */
@@ -34,4 +36,6 @@ export interface Reporter {
 export interface Context extends BackupHost {
   readonly signal: AbortSignal
   readonly reporter: Reporter
+  /** Called before a new backup would be stored unencrypted. Resolves with whether the phrase is confirmed now. */
+  offerEncryption?(): Promise<boolean>
 }

@@ -29,7 +29,7 @@ export type BackupDetails = Awaited<ReturnType<typeof detailsOf>>
 
 const lostText = (name: string): string =>
   `${safe(name)} has lost data. Run the backup again, which heals the states whose files you still have. ` +
-  'Then list the states again, and remove those that are still marked with cairn rm STATE'
+  'Then list the states again, and remove those that are still marked with cairn rm STATE --permanent'
 
 const unsafeText = (latest: BackupState, survivor: BackupState | undefined): string =>
   `${safe(latest.name)} is no success yet: some of its blocks are only on the machine that saved it.\n` +

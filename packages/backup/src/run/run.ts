@@ -325,7 +325,8 @@ async function putWithoutName(
 ): Promise<Uploaded> {
   const { encrypt } = await encryptionFor(context, {
     name: requested === undefined ? plan.options.name : undefined,
-    encrypt: requested
+    encrypt: requested,
+    isBackup: true
   })
   return await uploadSources(context, plan.sources, {
     ...plan.put,

@@ -1,11 +1,14 @@
 /**
  * Encryption choice for a write. Precedence: the flag, the current state of the name, `cairn.toml`, then the
- * kind of network. A name with encrypted content is never downgraded without `--no-encrypt`.
+ * kind of network. In a private network, a new backup is encrypted if the user has noted the recovery phrase.
+ * A name with encrypted content is never downgraded without `--no-encrypt`.
  */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import { BACKUP_SETTINGS, backupReportOf, CairnError } from '@cairn/core'
 import { isPersonal, safe } from '@cairn/core/internal'
 import type { Context, Reporter } from '../api/context.ts'
+import { partialOf } from '../states/partial.ts'
+import { statesOf } from '../states/states.ts'
 
 /** Creates the key on first use, and warns before anything is encrypted that its loss is final. */
 export async function needSecret({
@@ -32,20 +35,41 @@ export interface EncryptionChoice {
   isNewlyEncrypted: boolean
 }
 
+interface Write {
+  name?: string | undefined
+  encrypt?: boolean | undefined
+  isBackup?: boolean | undefined
+}
+
 /** @throws CairnError WRONG_SECRET if the name is encrypted and this data directory has no key */
 export async function encryptionFor(
   context: Context,
-  { name, encrypt: flag }: { name?: string | undefined; encrypt?: boolean | undefined }
+  { name, encrypt: flag, isBackup = false }: Write
 ): Promise<EncryptionChoice> {
   const before = name === undefined || flag === false ? undefined : await isNameEncrypted(context, name, flag)
   if (before !== true || flag !== undefined) {
-    const encrypt = await encrypts(context, flag ?? context.defaults.encrypt)
+    const requested = flag ?? context.defaults.encrypt
+    const mayBeNewBackup = isBackup && name !== undefined && before === undefined && requested === undefined
+    const encrypt =
+      (await encrypts(context, requested)) || (mayBeNewBackup && (await encryptsIfNew(context, name)))
     return { encrypt, isNewlyEncrypted: encrypt && before === false }
   }
   if ((await context.secret()) !== undefined) return { encrypt: true, isNewlyEncrypted: false }
   throw new CairnError('WRONG_SECRET', `${safe(name ?? '')} is encrypted, and this machine has no key`, {
     hint: 'restore the key with cairn key recover, or add --no-encrypt to store it unencrypted'
   })
+}
+
+/** A backup that has states stays as it is, also after the removal of its name. */
+async function encryptsIfNew(context: Context, name: string): Promise<boolean> {
+  const { signal } = context
+  const client = await context.client()
+  const [states, partial] = await Promise.all([
+    statesOf(client, name, signal),
+    partialOf(client, name, signal)
+  ])
+  if (states.length > 0 || partial !== undefined) return false
+  return (await context.isPhraseConfirmed?.()) || ((await context.offerEncryption?.()) ?? false)
 }
 
 async function isNameEncrypted(

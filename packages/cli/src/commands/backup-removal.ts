@@ -7,7 +7,7 @@ import { GC_DELAY_NOTICE } from '../output/refs.ts'
 import { confirm } from '../session/confirm.ts'
 import type { Session } from '../session/session.ts'
 import { reportRemovedStates } from './backup-locks.ts'
-import { trashedText } from './rm-locked.ts'
+import { trashedText } from './rm-roots.ts'
 
 export async function rewriteStates(session: Session, name: string, command: Command): Promise<void> {
   const { out } = session

@@ -17,11 +17,11 @@ import { omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { outputOfCommand } from '../local/command-input.ts'
 import { printChange } from '../output/changes.ts'
-import { describeFailure, EXIT, printFailure, SAVED } from '../output/failure.ts'
+import { describeFailure, EXIT, printFailure } from '../output/failure.ts'
 import { safe } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import type { GlobalOptions, Session } from '../session/session.ts'
-import { confirmPhrase, remindOfPhrase } from './backup-phrase.ts'
+import { confirmPhrase, offerEncryption, remindOfPhrase } from './backup-phrase.ts'
 import { report, restoreHint } from './put-report.ts'
 
 export interface BackupFlags
@@ -73,7 +73,11 @@ export async function runBackup(
       event.type === 'saved'
         ? printSaved(out, flags.name, sources, event.state)
         : session.reporter.emit(event)
-    const context = { ...session, reporter: { ...session.reporter, emit } }
+    const context = {
+      ...session,
+      reporter: { ...session.reporter, emit },
+      offerEncryption: () => offerEncryption(session)
+    }
     const result = await backUp(context, paths, optionsOf(flags), {
       input: sources.root === '-' ? stdin() : undefined,
       onStart: () => remindOfPhrase(session),
@@ -95,9 +99,8 @@ function exitOf({ skipped, copies, wantedCopies, isPending }: SavedState): numbe
 
 function fail(out: Output, outcome: string, error: unknown): number {
   const failure = describeFailure(error)
-  const exit = SAVED.includes(failure.exit) ? EXIT.failure : failure.exit
-  printFailure({ ...failure, message: `${outcome}: ${failure.message}`, exit }, out)
-  return exit
+  printFailure({ ...failure, message: `${outcome}: ${failure.message}` }, out)
+  return failure.exit
 }
 
 function printSaved(out: Output, name: string, sources: Sources, state: SavedState): void {

@@ -6,7 +6,6 @@ import {
   type BackupSettings,
   backupRef,
   checkNotOwn,
-  encryptionFor,
   firstRunMs,
   machineTimeZone,
   readBackupRecord,
@@ -27,7 +26,7 @@ import { hasNode, readRunning } from '../session/home.ts'
 import { readSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 import { keyOf } from '../session/settings.ts'
-import { confirmPhrase } from './backup-phrase.ts'
+import { prepareEncryption } from './backup-phrase.ts'
 import { type BackupFlags, flagsOf } from './backup-run.ts'
 
 /** The most entries that a new schedule searches for hidden ones, so that it returns at once. */
@@ -47,13 +46,10 @@ export async function schedule(session: Session, inputs: string[], command: Comm
   const paths = isCommand ? inputs : inputs.map((input) => resolve(input))
   // The command before the backup may create its folder, such as a snapshot.
   const sources = isCommand || before !== undefined ? undefined : await checkedSources(paths, home)
-  // Create the key now, while the user can see the warning about its recovery phrase.
   const isRunning = (await readRunning(home)) !== undefined
-  const encrypt = flags.encrypt ?? session.settings.encrypt
-  const isKnown = isRunning || encrypt !== undefined
-  if (isKnown && (await encryptionFor(session, { encrypt })).encrypt) await confirmPhrase(session)
   const { name } = flags
   const ref = isRunning ? await backupRef(await session.client(), name, session.signal) : undefined
+  await prepareEncryption(session, { encrypt: flags.encrypt, isRunning, isNew: ref === undefined })
   const remembered = (await readBackupRecord(ref?.metadata, await readSecret(home))).settings
   const settings = { ...remembered, ...settingsOf(flags) }
   const hidden = await previewHidden(sources, settings, home).catch((error: unknown) => {

@@ -179,7 +179,7 @@ function backupFlags(command: Command): Command {
     )
     .option('--stdin-from-command', 'run the arguments as a command, and save its output if it exits with 0')
     .option('--no-cache', 'also read files that look unchanged')
-    .option('--encrypt', 'encrypt on this machine; later backups stay encrypted')
+    .option('--encrypt', 'encrypt on this machine (default for a new backup after cairn key phrase)')
     .option('--no-encrypt', 'store unencrypted, even if the last backup was encrypted')
     .option('--hidden', 'include hidden files')
     .option('--no-hidden', 'leave out hidden files (default)')

@@ -74,6 +74,7 @@ async function recover(session: Session, from: string): Promise<number> {
   const { home, out } = session
   const { secretOf } = await import('@cairn/client')
   await writeSecret(home, secretOf(await readPhrase(out, from)))
+  await markPhraseSeen(home)
   out.result({ recovered: true }, () => 'Key restored.')
   out.info('List your data with cairn ls. Restore each signing key with cairn key new NAME.')
   return await renewAfterRecovery(session)

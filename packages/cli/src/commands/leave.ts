@@ -15,9 +15,9 @@ export function addLeave(root: Command, program: Program): void {
     .summary('hand over this node’s data and leave the network for good')
     .description(
       'The node hands over its data, leaves the network and stops. To come back later, use stop instead. ' +
-        'If the others cannot hold enough copies or keep a quorum, it stays and exits with 6, or with 7 ' +
-        'if data would be lost. With --force it leaves anyway. --force and --dry-run use the same exit ' +
-        'codes.'
+        'If the others cannot hold enough copies or keep a quorum, it stays and exits with 11, or with 7 ' +
+        'if data would be lost. With --force it leaves anyway. --force and --dry-run exit with 6 if copies ' +
+        'would be missing, and with 7 if data would be lost.'
     )
     .action(act(program, leave))
 }

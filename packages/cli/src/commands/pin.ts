@@ -3,11 +3,18 @@ import { CairnError, isRefName, omitUndefined } from '@cairn/core'
 import { isAutomaticPin } from '@cairn/core/internal'
 import type { Command } from 'commander'
 import { count, duration, operand, plural, safe, size } from '../output/format.ts'
-import { GC_DELAY_NOTICE } from '../output/refs.ts'
 import { parseReplicas } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { lifetimeOption } from './options.ts'
-import { checkUnlocked, forceOption, selectedPins, trashLocked } from './rm-locked.ts'
+import { checkUnlocked, forceOption } from './rm-locked.ts'
+import {
+  noPinError,
+  permanentOption,
+  removeRoots,
+  reportRemoval,
+  selectedPins,
+  trashField
+} from './rm-roots.ts'
 
 export function addPin(root: Command, program: Program): void {
   const pin = root.command('pin').summary('retain content by CID: add, ls, rm').helpCommand(false)
@@ -20,7 +27,7 @@ export function addPin(root: Command, program: Program): void {
     .option('--title <TEXT>', 'label to show in lists')
     .action(act(program, addOne))
   pin.command('ls').summary('list pins').action(act(program, listPins))
-  removalFlags(pin.command('rm').argument('<CID|NAME[/PATH]>').summary('remove a pin')).action(
+  removalFlags(pin.command('rm').argument('<CID|NAME[/PATH]>').summary('move a pin to the trash')).action(
     act(program, removePin)
   )
 }
@@ -29,6 +36,7 @@ export interface RemovalFlags {
   title?: string
   all?: boolean
   force?: boolean
+  permanent?: boolean
 }
 
 export function removalFlags(command: Command): Command {
@@ -36,6 +44,7 @@ export function removalFlags(command: Command): Command {
     .option('--title <TEXT>', 'remove the pin with this title (each title is a separate pin)')
     .option('--all', 'remove all your pins of the content, whatever their titles')
     .addOption(forceOption())
+    .addOption(permanentOption())
 }
 
 async function addOne(session: Session, what: string, command: Command): Promise<void> {
@@ -79,21 +88,21 @@ export async function listPins(session: Session): Promise<void> {
 }
 
 async function removePin(session: Session, what: string, command: Command): Promise<void> {
-  const { title, all, force } = command.opts<RemovalFlags>()
+  const { out, signal } = session
+  const flags = command.opts<RemovalFlags>()
   const client = await session.client()
-  const cid = await client.locate(what, { signal: session.signal })
-  const pins = selectedPins(await client.pins.list({ signal: session.signal }), cid, { title, all })
-  if (await checkUnlocked(session, client, { what, root: cid, labels: pins }, force))
-    return await trashLocked(session, client, { names: [], pins })
-  try {
-    await client.pins.rm(cid, { ...omitUndefined({ name: title }), all: all === true })
-  } catch (error) {
-    // A name is not a pin: point the user to the command that removes names.
-    if (!CairnError.is(error, 'NOT_FOUND') || !isRefName(what) || what === `${cid}`) throw error
+  const root = await client.locate(what, { signal })
+  const selection = { root, title: flags.title, all: flags.all }
+  const pins = selectedPins(await client.pins.list({ signal }), selection)
+  if (pins.length === 0) {
+    const error = noPinError(selection)
+    if (!isRefName(what) || what === `${root}`) throw error
     throw new CairnError('NOT_FOUND', error.message, {
       hint: `to remove the name: cairn rm ${operand(what)}`
     })
   }
-  session.out.result({ removed: cid.toString() }, () => `no longer pinned: ${cid}`)
-  session.out.info(GC_DELAY_NOTICE)
+  await checkUnlocked(session, client, { what, root, labels: pins }, flags.force)
+  const entry = await removeRoots(session, client, [{ type: 'pins', pins, selection }], flags)
+  out.result({ removed: `${root}`, ...trashField(entry) }, () => `no longer pinned: ${root}`)
+  reportRemoval(out, entry)
 }

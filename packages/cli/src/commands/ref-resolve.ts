@@ -63,7 +63,7 @@ function retainedText(pin: Pin): string {
   return [
     `the other side is kept${until} as ${safe(label)}`,
     `  To read it: cairn get ${root} -o ${parseForkLabel(label)?.suffix.slice(1)}`,
-    `  To free the space: cairn rm ${operand(label)}`
+    `  To free the space: cairn rm ${operand(label)} --permanent`
   ].join('\n')
 }
 

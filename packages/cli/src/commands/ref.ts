@@ -2,7 +2,7 @@
 
 import { warnOfNameCollisions } from '@cairn/backup/internal'
 import { type Client, type RefSetOptions, type RefState, splitOwner } from '@cairn/client'
-import { CairnError, isTrashName, omitUndefined } from '@cairn/core'
+import { isTrashName, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { duration, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
@@ -14,6 +14,7 @@ import { addRefHistory } from './ref-history.ts'
 import { resolveForks } from './ref-resolve.ts'
 import { targetOf } from './ref-target.ts'
 import { checkUnlocked, forceOption } from './rm-locked.ts'
+import { permanentOption, readToRemove, removeRoots, reportRemoval, trashField } from './rm-roots.ts'
 
 export function addRef(root: Command, program: Program): void {
   const ref = root
@@ -55,8 +56,9 @@ export function addRef(root: Command, program: Program): void {
   ref
     .command('rm')
     .argument('<NAME>')
-    .summary('remove a name')
+    .summary('move a name to the trash')
     .addOption(forceOption())
+    .addOption(permanentOption())
     .action(act(program, removeRef))
   ref
     .command('watch')
@@ -174,18 +176,13 @@ async function listRefs({ out, signal, ...session }: Session, command: Command):
 async function removeRef(session: Session, name: string, command: Command): Promise<void> {
   const { out, signal } = session
   const client = await session.client()
-  // Read first: removing a name that never existed would create a tombstone.
-  const ref = await client.refs.get(name, { signal })
-  const { root, sequence } = ref
-  if (root === undefined) {
-    throw new CairnError('NOT_FOUND', `${name} was already removed, at sequence ${sequence}`, {
-      hint: 'list the names with cairn ref ls'
-    })
-  }
-  await checkUnlocked(session, client, { what: name, root, labels: [ref] }, command.opts().force)
-  const removed = await client.refs.rm(name, { signal })
-  out.result(removed, () => refLine(removed))
+  const ref = await readToRemove(session, client, name, command.opts())
+  await checkUnlocked(session, client, { what: name, root: ref.root, labels: [ref] }, command.opts().force)
+  const entry = await removeRoots(session, client, [{ type: 'name', ref }], command.opts())
+  const removed = await client.refs.get(ref.hiddenAs ?? name, { owner: ref.owner, signal })
+  out.result({ ...removed, ...trashField(entry) }, () => refLine(removed))
   out.info(acknowledgedBy(removed.receipts))
+  reportRemoval(out, entry)
 }
 
 async function watchRef({ out, signal, ...session }: Session, typed: string): Promise<void> {

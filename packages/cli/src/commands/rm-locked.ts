@@ -1,12 +1,12 @@
 /**
  * Guard of removals in a private network, where any node may remove anything. What this machine cannot
- * decrypt is probably another person's, so removing it needs `--force`, and it goes to the trash.
+ * decrypt is probably another person's, so removing it needs `--force`.
  */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
-import type { Client, Pin, Ref, TrashEntry } from '@cairn/client'
+import type { Client, Pin } from '@cairn/client'
 import { CairnError, isUnreadable } from '@cairn/core'
 import { Option } from 'commander'
-import { momentText, safe } from '../output/format.ts'
+import { safe } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
 
 export const forceOption = (): Option => new Option('--force', 'also remove what this machine cannot decrypt')
@@ -17,20 +17,18 @@ export const isHidden = ({ name }: Labelled): boolean => name?.startsWith(HIDDEN
 
 /**
  * @param target the root, and the name or pins that would be removed
- * @returns whether this machine cannot decrypt it
- * @throws CairnError WRONG_SECRET if so, unless `force` is set
+ * @throws CairnError WRONG_SECRET if this machine cannot decrypt it, unless `force` is set
  */
 export async function checkUnlocked(
   { signal }: Session,
   client: Client,
   { what, root, labels }: { what: string; root: Pin['root']; labels: readonly Labelled[] },
   force = false
-): Promise<boolean> {
-  if (labels.length === 0 || (await client.node()).network.owner === undefined) return false
+): Promise<void> {
+  if (force || labels.length === 0 || (await client.node()).network.owner === undefined) return
   // The root of a link has a key of its own, so its label decides.
   const isOwn = labels.every(({ hiddenAs }) => hiddenAs !== undefined)
-  if (isOwn || !(labels.some(isHidden) || (await needsOtherKey(client, root, signal)))) return false
-  if (force) return true
+  if (isOwn || !(labels.some(isHidden) || (await needsOtherKey(client, root, signal)))) return
   const message = `nothing was removed: this machine cannot decrypt ${safe(what)}`
   throw new CairnError('WRONG_SECRET', message, {
     hint: "it may be another person's. If it is yours: cairn key recover\nto remove it anyway, add --force"
@@ -47,31 +45,4 @@ async function needsOtherKey(client: Client, root: Pin['root'], signal: AbortSig
     if (isUnreadable(error) || CairnError.is(error, 'BAD_DAG')) return false
     throw error
   }
-}
-
-/** The pins of a root that a removal with these options selects. */
-export function selectedPins<T extends Pin>(
-  pins: readonly T[],
-  root: Pin['root'],
-  { title, all }: { title?: string | undefined; all?: boolean | undefined }
-): T[] {
-  const ofRoot = pins.filter((pin) => pin.root.equals(root))
-  const isOnly = title === undefined && ofRoot.length === 1
-  return all || isOnly ? ofRoot : ofRoot.filter(({ name }) => name === title)
-}
-
-export function trashedText({ id, expiresMs }: TrashEntry): string {
-  return `It stays in the trash until ${momentText(expiresMs)}. To undo: cairn trash restore ${id}`
-}
-
-export async function trashLocked(
-  { out, signal }: Session,
-  client: Client,
-  roots: { names: Ref[]; pins: Pin[] },
-  lifetimeMs?: number
-): Promise<void> {
-  const entry = await client.trash.remove(roots, { signal, ...(lifetimeMs && { lifetimeMs }) })
-  for (const { name, root } of [...roots.names, ...roots.pins])
-    out.result({ removed: `${root}`, name }, () => `no longer kept: ${safe(name ?? '-')}  ${root}`)
-  out.info(trashedText(entry))
 }

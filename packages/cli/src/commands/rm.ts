@@ -3,17 +3,16 @@
 import { statesOf } from '@cairn/backup/internal'
 import { encryptedRoot } from '@cairn/blocks'
 import { parseStateTitle } from '@cairn/blocks/internal'
-import type { Client, Meant, Pin, Ref } from '@cairn/client'
+import type { Client, Meant, Pin, TrashEntry } from '@cairn/client'
 import { CairnError, RULES_MARK, TRASH_LIFETIME_MS_MAX } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { plural, quoted, safe } from '../output/format.ts'
-import { GC_DELAY_NOTICE } from '../output/refs.ts'
 import { confirm } from '../session/confirm.ts'
 import { parseDuration } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { reportRemovedStates } from './backup-locks.ts'
 import { type RemovalFlags, removalFlags } from './pin.ts'
-import { checkUnlocked, isHidden, selectedPins, trashLocked } from './rm-locked.ts'
+import { checkUnlocked } from './rm-locked.ts'
 import {
   type ExistingPath,
   existingPath,
@@ -22,6 +21,15 @@ import {
   type TrashFlags
 } from './rm-objects.ts'
 import { checkBucketOwner, checkOwner } from './rm-owner.ts'
+import {
+  noPinError,
+  type RootToRemove,
+  readToRemove,
+  removeRoots,
+  reportRemoval,
+  selectedPins,
+  trashField
+} from './rm-roots.ts'
 
 export function addRm(root: Command, program: Program): void {
   const command = root
@@ -29,28 +37,37 @@ export function addRm(root: Command, program: Program): void {
     .argument('<NAME[/PATH]|CID...>')
     .summary('remove a name, files within it, or a pin')
     .description(
-      'Remove names, pins, or files and folders within a name. Files and folders go to the trash, ' +
-        'and cairn trash restore brings them back.'
+      'Remove names, pins, or files and folders within a name. They go to the trash, ' +
+        'and cairn trash restore brings them back. A share link is revoked for good.'
     )
   removalFlags(command)
     .option('--yes', 'do not ask before removing a versioned bucket')
-    .option('--lifetime <TIME>', 'how long removed files stay in the trash (default: 7d)', (text) =>
-      parseDuration(text, 'a lifetime', TRASH_LIFETIME_MS_MAX)
+    .addOption(
+      new Option('--lifetime <TIME>', 'how long it stays in the trash (default: 7d)')
+        .argParser((text) => parseDuration(text, 'a lifetime', TRASH_LIFETIME_MS_MAX))
+        .conflicts('permanent')
     )
-    .addOption(new Option('--permanent', 'do not put anything in the trash').conflicts('lifetime'))
     .action(act(program, remove))
 }
+
+type RmFlags = RemovalFlags & TrashFlags & { yes?: boolean }
+
+interface Argument {
+  what: string
+  resolved: Meant
+}
+
+type Removal = Argument & RootToRemove
 
 /** Every argument is resolved before anything is removed. The paths of one name are one step. */
 async function remove(session: Session, args: string[], command: Command): Promise<void> {
   const { signal } = session
-  const flags = command.opts<Removal['flags'] & TrashFlags>()
+  const flags = command.opts<RmFlags>()
   if (flags.lifetime === 0)
     throw new CairnError('BAD_REQUEST', 'the lifetime must be above 0', { hint: 'use --permanent instead' })
   const client = await session.client()
   const paths: ExistingPath[] = []
-  const others: Removal[] = []
-  const locked = { names: [] as Ref[], pins: [] as Pin[] }
+  const removals: Removal[] = []
   let pins: Promise<Pin[]> | undefined
   const allPins = () => (pins ??= Promise.resolve(client.pins.list({ signal })))
   for (const what of new Set(args)) {
@@ -62,41 +79,86 @@ async function remove(session: Session, args: string[], command: Command): Promi
         continue
       }
     } else if (flags.title === undefined && !flags.all) await checkOwner(client, resolved, signal)
-    const { root, path, ref, pin } = resolved
-    const isName = ref !== undefined && isEntireName(what, resolved, flags)
-    const selection = { title: flags.title ?? pin?.name, all: flags.all }
-    const labels = isName ? [ref] : path.length > 0 ? [] : selectedPins(await allPins(), root, selection)
-    const isLocked = await checkUnlocked(session, client, { what, root, labels }, flags.force)
-    // A bucket, whose name is not encrypted, has settings and versions that the trash would not restore.
-    if (!isLocked || flags.permanent || (isName && !isHidden(ref)))
-      others.push({ what, resolved, flags, session })
-    else if (isName) locked.names.push(await client.refs.get(ref.name, { signal }))
-    else locked.pins.push(...(labels as Pin[]).filter((one) => !locked.pins.includes(one)))
+    const { ref } = resolved
+    const target =
+      ref !== undefined && isEntireName(what, resolved, flags)
+        ? await nameToRemove(session, client, { what, name: ref.name }, flags)
+        : await pinsToRemove(session, client, { what, resolved, pins: await allPins() }, flags)
+    removals.push({ what, resolved, ...target })
   }
-  if (locked.names.length + locked.pins.length > 0) await trashLocked(session, client, locked, flags.lifetime)
   for (const group of Map.groupBy(paths, ({ ref }) => `${ref.owner}/${ref.name}`).values())
     await removeObjects(session, client, group, flags)
-  for (const removal of others) await removeNameOrPin(client, removal)
+  if (removals.length === 0) return
+  const entry = await removeRoots(session, client, removals, flags)
+  let lockedStates = 0
+  for (const removal of removals) lockedStates += await report(session, client, { removal, entry }, flags)
+  if (entry !== undefined || lockedStates === 0) reportRemoval(session.out, entry)
 }
 
-async function removeNameOrPin(client: Client, removal: Removal): Promise<void> {
-  const { what, resolved, flags } = removal
-  const { out, signal } = removal.session
-  const removed = await removeResolved(client, removal)
-  const name = removed.name === undefined ? '' : `${safe(removed.name)}  `
-  out.result(removed, () => `no longer kept: ${name}${removed.removed}`)
-  const states = resolved.ref === undefined ? [] : await statesOf(client, resolved.ref.name, signal)
-  if (removed.name === resolved.ref?.name && states.length > 0) {
+async function nameToRemove(
+  session: Session,
+  client: Client,
+  { what, name }: { what: string; name: string },
+  flags: RmFlags
+): Promise<RootToRemove> {
+  const ref = await readToRemove(session, client, name, flags)
+  await checkUnlocked(session, client, { what, root: ref.root, labels: [ref] }, flags.force)
+  if (ref.metadata[RULES_MARK] === 'versioning' && flags.yes !== true)
+    await confirm(session, `${safe(name)} is a versioned bucket. All its versions will be removed with it.`)
+  return { type: 'name', ref }
+}
+
+/** @throws CairnError NOT_FOUND, BAD_REQUEST */
+async function pinsToRemove(
+  session: Session,
+  client: Client,
+  { what, resolved, pins: allPins }: Argument & { pins: readonly Pin[] },
+  { title: requested, all, force }: RmFlags
+): Promise<RootToRemove> {
+  const { signal } = session
+  const { path, ref, pin } = resolved
+  const isWhole = path.length === 0
+  const root = isWhole ? resolved.root : await client.locate([resolved.root, ...path].join('/'), { signal })
+  const sequence = sequenceIn(what, resolved)
+  const retainedAs = ref !== undefined && sequence !== undefined ? `${ref.name}@${sequence}` : undefined
+  const selection = { root, title: isWhole ? (requested ?? pin?.name ?? retainedAs) : requested, all }
+  const pins = selectedPins(allPins, selection)
+  if (pins.length === 0) {
+    const retainedBy = ref?.name ?? (await nameOf(client, `${root}`, signal))
+    if (retainedBy === undefined) throw noPinError(selection)
+    throw new CairnError('NOT_FOUND', `${what} has no pin of its own: it is part of ${retainedBy}`, {
+      hint: `to remove the whole name: cairn rm ${quoted(retainedBy)}`
+    })
+  }
+  if (isWhole) await checkUnlocked(session, client, { what, root, labels: pins }, force)
+  return { type: 'pins', pins, selection }
+}
+
+/** Resolves with the number of removed states that a lock still retains outside the trash. */
+async function report(
+  session: Session,
+  client: Client,
+  { removal, entry }: { removal: Removal; entry: TrashEntry | undefined },
+  flags: RmFlags
+): Promise<number> {
+  const { out, signal } = session
+  const { what, resolved } = removal
+  const { root, title: name } =
+    removal.type === 'name' ? { root: removal.ref.root, title: removal.ref.name } : removal.selection
+  out.result(
+    { removed: `${root}`, name, ...trashField(entry) },
+    () => `no longer kept: ${name === undefined ? '' : `${safe(name)}  `}${root}`
+  )
+  const states = removal.type === 'name' ? await statesOf(client, removal.ref.name, signal) : []
+  if (states.length > 0) {
     const still = `still kept of its backups: ${plural(states.length, 'state')}`
     out.info(`${still}; to remove them too: cairn backup rm ${quoted(what)}`)
   }
-  if (isPart(resolved, flags)) {
+  if (isPart(resolved, flags))
     out.info(`removed its pin only; repeat the command to remove it from ${safe(resolved.ref.name)}`)
-  }
-  const backup = parseStateTitle(resolved.pin?.name ?? removed.name)?.name
-  const locked =
-    backup === undefined ? 0 : await reportRemovedStates(removal.session, (one) => one === backup)
-  if (locked === 0) out.info(GC_DELAY_NOTICE)
+  const backup = parseStateTitle(resolved.pin?.name ?? name)?.name
+  if (backup === undefined || entry !== undefined) return 0
+  return await reportRemovedStates(session, (one) => one === backup)
 }
 
 /** True if the argument is a path within a name and no option selects a pin. */
@@ -138,48 +200,6 @@ async function isPinned(
     return undefined
   })
   return pins.some((pin) => pin.name === undefined && cid?.equals(pin.root))
-}
-
-interface Removal {
-  what: string
-  resolved: Meant
-  flags: RemovalFlags & { yes?: boolean }
-  session: Session
-}
-
-async function removeResolved(
-  client: Client,
-  { what, resolved, flags, session }: Removal
-): Promise<{ removed: string; name?: string }> {
-  const { title, all = false, yes = false } = flags
-  const { signal } = session
-  const { root, path, ref, pin } = resolved
-  const sequence = sequenceIn(what, resolved)
-  if (ref !== undefined && isEntireName(what, resolved, flags)) {
-    const { metadata } = await client.refs.get(ref.name, { signal })
-    if (metadata[RULES_MARK] === 'versioning' && !yes) {
-      await confirm(
-        session,
-        `${safe(ref.name)} is a versioned bucket. All its versions will be removed with it.`
-      )
-    }
-    await client.refs.rm(ref.name, { signal })
-    return { removed: `${root}`, name: ref.name }
-  }
-  const cid = path.length === 0 ? root : await client.locate([root, ...path].join('/'), { signal })
-  const retainedAs = ref !== undefined && sequence !== undefined ? `${ref.name}@${sequence}` : undefined
-  const label = path.length === 0 ? (title ?? pin?.name ?? retainedAs) : title
-  try {
-    await client.pins.rm(cid, { ...(label === undefined || all ? {} : { name: label }), all })
-  } catch (error) {
-    if (!CairnError.is(error, 'NOT_FOUND')) throw error
-    const retainedBy = ref?.name ?? (await nameOf(client, `${cid}`, signal))
-    if (retainedBy === undefined) throw error
-    throw new CairnError('NOT_FOUND', `${what} has no pin of its own: it is part of ${retainedBy}`, {
-      hint: `to remove the whole name: cairn rm ${quoted(retainedBy)}`
-    })
-  }
-  return { removed: `${cid}`, ...(label === undefined ? {} : { name: label }) }
 }
 
 /** The name that points to this CID, if any. */

@@ -37,9 +37,10 @@ export function addStatus(root: Command, program: Program): void {
     .argument('[CID]')
     .summary('show the health of the network, or of one CID')
     .description(
-      'Exits with 6 if copies or a quorum are missing or a name has forked, and with 7 if data is lost.'
+      'Exits with 6 if copies or a quorum are missing or a name has forked, and with 7 if data is lost. ' +
+        'Otherwise it exits with 1 if a backup has failed, is overdue or is incomplete.'
     )
-    .option('--strict', 'also fail, with 1, if a backup has failed, is overdue or is incomplete')
+    .option('--strict', 'the same as without it')
     .option('--ready', 'only check that the local node can serve requests, as a health check')
     .action(act(program, status))
 }
@@ -58,8 +59,7 @@ async function status(session: Session, text: string | undefined, command: Comma
     const [summary] = summaries
     const report = { ...seen, summary, backupProblems: backups, ...(lostFiles.length > 0 && { lostFiles }) }
     out.report(report, () => networkText(out, seen, { lostFiles, backups, summaries }))
-    const isFailure = command.opts().strict === true && backups.length > 0
-    return EXITS[seen.verdict] || (isFailure ? EXIT.failure : EXIT.ok)
+    return EXITS[seen.verdict] || (backups.length > 0 ? EXIT.failure : EXIT.ok)
   }
   const dag = await client.status(await resolveState(text, client, signal), { signal })
   if (dag.verdict === 'lost' && dag.holders.length > 0) {

@@ -15,7 +15,7 @@ export function addTrash(root: Command, program: Program): void {
     .command('trash')
     .summary('undo deletions: ls, restore, purge')
     .description(
-      'Files that cairn rm or the web UI deletes or moves, and removed backups, stay for seven days; ' +
+      'What cairn rm or the web UI removes or moves, and removed backups, stay for seven days; ' +
         'among friends, backups stay for 14. Deleted files use space until then, unless they are purged.'
     )
     .helpCommand(false)

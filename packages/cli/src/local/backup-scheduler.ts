@@ -174,7 +174,7 @@ async function publishPending(options: Scheduler): Promise<boolean> {
     if (options.running.has(name)) continue
     const signer = key === undefined ? [] : [`--key=${key}`]
     const { exit, error } = await runCommand(options, name, [...signer, 'backup', 'publish', '--', name])
-    if (exit === EXIT.ok || exit === EXIT.underReplicated) continue // done, or still no quorum
+    if (exit === EXIT.ok || exit === EXIT.noQuorum) continue
     options.out.warn(`cannot update the name ${safe(name)}: ${safeProse(error ?? `exit code ${exit}`)}`)
   }
   return pending.size > 0

@@ -75,7 +75,7 @@ export async function confirmState(
 async function testRestore(runner: BackupRunner, schedule: Schedule, runs: Runs): Promise<void> {
   const { home, out } = runner
   const { exit, error = `exit code ${exit}` } = await check(runner, schedule, 'sample')
-  if (exit === EXIT.underReplicated) return
+  if (exit === EXIT.underReplicated || exit === EXIT.noQuorum) return
   const sampleError = exit === EXIT.ok ? undefined : error
   await writeRecord(home, 'runs', { ...runs, sampledMs: Date.now(), sampleError })
   if (sampleError === undefined) out.info(`backup ${safe(runs.name)}: a test restore has passed`)

@@ -20,6 +20,8 @@ export const EXIT = {
   quota: 9,
   /** Stored, except for files that could not be read. */
   incomplete: 10,
+  /** Too few nodes answered, so a write was refused or is unconfirmed. */
+  noQuorum: 11,
   /** 128 + SIGINT, as shells report it. */
   interrupted: 130,
   terminated: 143
@@ -36,11 +38,12 @@ export const EXIT_MEANINGS: Readonly<Record<(typeof EXIT)[keyof typeof EXIT], st
   3: 'no node reachable',
   4: 'not found',
   5: 'timeout, or no online node has the data',
-  6: 'under-replicated: too few copies, or no quorum for a name',
+  6: 'under-replicated: stored, but with too few copies',
   7: 'integrity check failed',
   8: 'permission denied',
   9: 'out of space',
   10: 'stored, except for what is listed',
+  11: 'no quorum, or too few nodes: a write was refused or is unconfirmed',
   130: 'interrupted (Ctrl-C)',
   143: 'terminated (SIGTERM)'
 }

@@ -39,7 +39,7 @@ export function replacedText(name: string, { bytes, sequence, pin, reason, forei
     ...(foreign === true
       ? ['  Both nodes share one set of names: use a different name on each machine.']
       : []),
-    `  To undo: ${undo}    To free the space: ${remove}`
+    `  To undo: ${undo}    To free the space: ${remove} --permanent`
   ].join('\n')
 }
 

@@ -5,7 +5,7 @@ import type { Client, ClientOptions, RefKey, WorkProgress } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { findTargets, hasNode, homePath, type Target } from './home.ts'
 import { keyIds, readSeed, refMemory } from './keys.ts'
-import { createSecret, readSecret } from './secret.ts'
+import { createSecret, isPhraseConfirmed, readSecret } from './secret.ts'
 import { readSettings, type Settings } from './settings.ts'
 import { readTrusted } from './trust.ts'
 
@@ -46,6 +46,7 @@ export async function openHost(
     signingKey,
     secret: () => readSecret(home),
     createSecret: () => createSecret(home),
+    isPhraseConfirmed: () => isPhraseConfirmed(home),
     signingKeyIds: () => keyIds(home),
     hasNode: () => hasNode(home),
     targets() {

@@ -2,7 +2,7 @@
  * The user's encryption key, created on first use in `HOME/keys/secret` (mode 0600). Encrypted data cannot be
  * read without it.
  */
-import { randomBytes } from 'node:crypto'
+import { hash, randomBytes } from 'node:crypto'
 import { open, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { SECRET_BYTES } from '@cairn/blocks'
@@ -14,6 +14,8 @@ import { makeKeysFolder } from './keys.ts'
 const secretFile = (home: string): string => join(home, 'keys', 'secret')
 /** An empty file that exists from the creation of the key until the user has seen its phrase. */
 const unseenFile = (home: string): string => join(home, 'keys', 'phrase-unseen')
+/** The hash of the key whose phrase the user has seen or typed. A key of an earlier release has neither file. */
+const confirmedFile = (home: string): string => join(home, 'keys', 'phrase-confirmed')
 
 /** Undefined if there is no key yet. @throws CairnError BAD_CONFIG */
 export async function readSecret(home: string): Promise<Uint8Array | undefined> {
@@ -106,7 +108,17 @@ export async function isPhraseUnseen(home: string): Promise<boolean> {
   return (await ifExists(readFile(unseenFile(home)))) !== undefined
 }
 
+/** Whether somebody is known to have the phrase. Only then may Cairn encrypt without being asked to. */
+export async function isPhraseConfirmed(home: string): Promise<boolean> {
+  const secret = await readSecret(home)
+  const confirmed = await ifExists(readFile(confirmedFile(home), 'utf8'))
+  return secret !== undefined && confirmed === hash('sha256', secret)
+}
+
 export async function markPhraseSeen(home: string): Promise<void> {
+  const secret = await readSecret(home)
+  if (secret !== undefined && !(await isPhraseConfirmed(home)))
+    await writeFile(confirmedFile(home), hash('sha256', secret), { mode: 0o600, flush: true })
   await rm(unseenFile(home), { force: true })
 }
 

@@ -45,7 +45,7 @@ test('commands run around a backup, only a success pings, and a failure heads th
         status.stdout,
         /^HEALTHY {2}BACKUPS NEED ATTENTION .*\n.*"b" has failed.*\n {2}! the backup b has failed: .*no space/
       )
-      assert.equal([status.exit, (await cairn('status', '--strict')).exit, pings], [0, 1, []])
+      assert.equal([status.exit, (await cairn('status', '--strict')).exit, pings], [1, 1, []])
 
       await runWith(`cp -r '${join(folder, 'tree')}' '${snapshot}'`)
       assert.equal([(await cairn('status', '--strict')).exit, pings], [0, ['/alive']])

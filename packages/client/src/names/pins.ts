@@ -41,6 +41,11 @@ export interface Pins {
   rm(cid: CID | string, which?: { name?: string; all?: boolean }): Promise<void>
 }
 
+/** Whether the pin is that of a share link, so that its removal revokes the link. */
+export function isLinkPin({ lifetimeMs, name = '' }: Pick<Pin, 'lifetimeMs' | 'name'>): boolean {
+  return lifetimeMs > 0 && /^link( to |$)/.test(name)
+}
+
 export function createPins(
   nodes: Nodes,
   cidAt: (target: CID | string, signal?: AbortSignal) => Promise<CID>,

@@ -26,8 +26,12 @@ import type { Signalled } from '../nodes/types.ts'
 import type { PutDependencies } from './importer.ts'
 import { startPut } from './put.ts'
 
-/** `refs` takes names as the nodes see them. */
-export type TrashDependencies = PutDependencies & { refs: InliningRefs }
+export interface TrashDependencies extends PutDependencies {
+  /** It takes names as the nodes see them. */
+  refs: InliningRefs
+  /** The client's signing key, if it has one. */
+  keyId?: string | undefined
+}
 
 export interface RemovedRoots {
   names: readonly Ref[]
@@ -35,8 +39,9 @@ export interface RemovedRoots {
 }
 
 const LIST_NAME = 'removed.json'
-/** The metadata that describes a name's content. The rest belongs to its history, which is not restored. */
-const CONTENT_KEYS = /^(put|backup.*)$/
+/** The metadata that belongs to a name's earlier records, and is not restored. */
+const HISTORY_KEYS =
+  /^(dedup|digests|inline|alone|restated|bucket\.(checked|edit|horizon|log)|(damaged|recovered|root)(\..*)?)$/
 
 /** The collector of a removed name commits a record of its own, which can come between a read and a swap. */
 const SWAPS_MAX = 5
@@ -50,16 +55,20 @@ interface Item {
   lifetimeMs: number
   keep?: number
   metadata?: Record<string, string>
+  /** The signing key that owns the name, unless a node or the network does. */
+  keyId?: string | undefined
 }
 
 /** Stores the entry first, so an interruption loses nothing. Resolves with the node's reply. */
 export async function trashRoots(
   deps: TrashDependencies,
-  { names, pins }: RemovedRoots,
+  { names, pins: listed }: RemovedRoots,
   { lifetimeMs, signal }: Signalled & { lifetimeMs?: number | undefined }
 ): Promise<unknown> {
+  // Several machines of one person may have the same pin, and one request removes it from all.
+  const pins = [...new Map(listed.map((pin) => [`${pin.root} ${pin.name}`, pin])).values()]
   const oldestFirst = pins.toSorted((a, b) => a.createdMs - b.createdMs)
-  const items = [...names.map(itemOfName), ...oldestFirst.map(itemOfPin)]
+  const items = [...names.map((ref) => itemOfName(ref, deps.keyId)), ...oldestFirst.map(itemOfPin)]
   const [first] = items
   if (first === undefined) throw new RangeError('nothing to remove')
   const summary = {
@@ -84,16 +93,22 @@ export async function trashRoots(
       { cause, hint }
     )
   })
-  for (const { name, hiddenAs = name, root } of names)
-    await deps.refs.rm(hiddenAs, { ifMatch: `${root}`, signal })
+  for (const [removed, { name, hiddenAs = name, root }] of names.entries()) {
+    await deps.refs.rm(hiddenAs, { ifMatch: `${root}`, signal }).catch(async (error: unknown) => {
+      // After any other failure the name may be gone, and the entry must stay.
+      if (removed === 0 && CairnError.is(error, 'OBJECT_LOCKED'))
+        await deps.nodes.anyJson({ method: 'DELETE', path: `/v1/trash/${summary.id}`, signal })
+      throw error
+    })
+  }
   for (const { root, name, hiddenAs = name } of pins)
     await deps.pins.rm(root, omitUndefined({ name: hiddenAs }))
   return entry
 }
 
-function itemOfName(ref: Ref): Item {
+function itemOfName(ref: Ref, keyId: string | undefined): Item {
   const { name, hiddenAs = name, root, replicas, lifetimeMs, keep } = ref
-  const metadata = Object.fromEntries(Object.entries(ref.metadata).filter(([key]) => CONTENT_KEYS.test(key)))
+  const metadata = Object.fromEntries(Object.entries(ref.metadata).filter(([key]) => !HISTORY_KEYS.test(key)))
   const [digests] = retainedRecords(ref)
   if (digests !== undefined) metadata.digests = `${digests}`
   return {
@@ -104,7 +119,8 @@ function itemOfName(ref: Ref): Item {
     replicas,
     lifetimeMs,
     keep,
-    metadata
+    metadata,
+    keyId: ref.owner === keyId ? keyId : undefined
   }
 }
 
@@ -151,12 +167,13 @@ export async function restoreRoots(
   { signal }: Signalled
 ): Promise<Restored> {
   const items = await itemsOf(deps, entry.root, { signal })
+  for (const item of items) checkKey(item, deps.keyId)
   const pinned = new Set(items.flatMap(({ kind, root }) => (kind === 'pin' ? root : [])))
   const skippedKeys: string[] = []
   let present = 0
   // Pins come first, because they need no quorum of a lost machine's voters.
   const pinsFirst = items.toSorted((a, b) => Number(b.kind === 'pin') - Number(a.kind === 'pin'))
-  for (const { kind, name, root, bytes: _, ...terms } of pinsFirst) {
+  for (const { kind, name, root, bytes: _, keyId: __, ...terms } of pinsFirst) {
     if (kind === 'pin' || name === undefined) {
       await deps.pins.add(root, { ...omitUndefined({ name }), ...terms, hide: false, signal })
       continue
@@ -176,6 +193,15 @@ export async function restoreRoots(
     skipped: skippedKeys.length,
     skippedKeys
   }
+}
+
+/** A name that another key restores would be another name. @throws CairnError UNAUTHORIZED */
+function checkKey({ kind, keyId }: Item, clientKeyId: string | undefined): void {
+  if (kind === 'pin' || keyId === clientKeyId) return
+  const owner = keyId === undefined ? 'no signing key' : `the signing key ${keyId}`
+  throw new CairnError('UNAUTHORIZED', `nothing was restored: the name belongs to ${owner}`, {
+    hint: keyId === undefined ? 'repeat the command without --key' : 'repeat the command with --key NAME'
+  })
 }
 
 /** Resolves with the name's root if it already has one. */

@@ -4,7 +4,10 @@
  */
 import { hintAsCall } from './hints.ts'
 
-/** The manual's error reference is generated from this table: each code needs a one-line doc comment. */
+/**
+ * The manual's error reference is generated from this table: each code needs a one-line doc comment. No error
+ * has the exit code 6 or 10, because those tell a script that its data is stored.
+ */
 const KINDS = {
   // Content
   /** The bytes of an uploaded block do not match its CID. */
@@ -53,9 +56,9 @@ const KINDS = {
   /** The node is overloaded or the resource is in use; retry later. */
   BUSY: { status: 503, exit: 1, retryable: true },
   /** Fewer nodes than required acknowledged a write. */
-  TOO_FEW_REPLICAS: { status: 503, exit: 6, retryable: true },
+  TOO_FEW_REPLICAS: { status: 503, exit: 11, retryable: true },
   /** Most nodes did not answer, so replacing the network secret could lock out nodes that joined them. */
-  NO_MAJORITY: { status: 409, exit: 6, retryable: true },
+  NO_MAJORITY: { status: 409, exit: 11, retryable: true },
   /** The operation would remove the last replica of some blocks. */
   LAST_COPY: { status: 409, exit: 7, retryable: false },
   // Names and buckets
@@ -72,7 +75,7 @@ const KINDS = {
   /** The write would exceed the bucket's quota, or yours in a public network. */
   QUOTA_EXCEEDED: { status: 507, exit: 9, retryable: false },
   /** The request needs the time, but the clock is implausible, or object lock lacks a second clock. */
-  CLOCK_UNCONFIRMED: { status: 503, exit: 6, retryable: true },
+  CLOCK_UNCONFIRMED: { status: 503, exit: 11, retryable: true },
   // Storage
   /** There is not enough free space or quota. */
   FULL: { status: 507, exit: 9, retryable: true },

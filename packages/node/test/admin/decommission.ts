@@ -79,7 +79,7 @@ departure(
     await upload.put(blocks)
     await upload.finish(root.cid, { name: 'photos', blocks: 1, bytes: 10_000 })
     const error = await failureOf(net.at(2).leave())
-    assert.equal([error.code, error.exit], ['TOO_FEW_REPLICAS', 6])
+    assert.equal([error.code, error.exit], ['TOO_FEW_REPLICAS', 11])
     assert.match(error.message, /5 blocks would have only 2 copies left without it \(photos\)/)
     const state = (id: string) =>
       net

@@ -1,4 +1,5 @@
 /** Actions on names and pins themselves: earlier states, bucket settings, replacement and removal. */
+import type { Ref } from '@cairn/client'
 import { CairnError, counted } from '@cairn/core'
 import { History, Replace, Settings, Trash } from 'lucide'
 import { useState } from 'preact/hooks'
@@ -52,13 +53,33 @@ export function replaceAction(name: string, kind: 'files' | 'folder'): Action {
   return { label: 'Replace contents', icon: Replace, run: () => chooseFiles(kind, replace) }
 }
 
-export async function removeEntry({ ref, root, pin, route: { title } }: NameEntry): Promise<void> {
+/** Removes it for good. */
+export async function removeEntry(entry: NameEntry): Promise<void> {
+  const { ref, root, pin, route } = entry
   if (ref === undefined) return await connected(reader).pins.rm(root, pin?.name ? { name: pin.name } : {})
+  await checkOwner(entry)
+  await connected().refs.rm(route.title, { signal: AbortSignal.timeout(REMOVE_MS) })
+}
+
+/** A removal is by name alone, and must not hit another owner's name of the same spelling. */
+async function checkOwner({ ref, route: { title } }: NameEntry): Promise<void> {
+  if (ref === undefined) return
   const { refs } = connected()
-  // The removal is by name alone, and must not hit another owner's name of the same spelling.
   if (!(await refs.owners()).includes(ref.owner) || (await refs.get(title)).owner !== ref.owner)
     throw new Error(`"${ref.name}" belongs to ${ref.owner}. Only its owner can remove it.`)
-  await refs.rm(title, { signal: AbortSignal.timeout(REMOVE_MS) })
+}
+
+/** The list may be older than a name, so each name is read again. */
+async function trashEntries(entries: readonly NameEntry[]): Promise<void> {
+  const { refs, trash } = connected()
+  const names: Ref[] = []
+  for (const entry of entries) {
+    await checkOwner(entry)
+    const { ref } = entry
+    if (ref !== undefined) names.push(await refs.get(ref.hiddenAs ?? ref.name, { latest: true }))
+  }
+  const pins = entries.flatMap(({ pin }) => pin ?? [])
+  await trash.remove({ names: names.filter(({ root }) => root !== undefined), pins })
 }
 
 /** Any other failure does not count, because lost content must stay removable. */
@@ -77,7 +98,8 @@ function needsOtherKey({ isLocked, root }: NameEntry, signal: AbortSignal): Prom
 function Remove({ entries }: { entries: readonly NameEntry[] }) {
   const [needsForce, setNeedsForce] = useState(entries.some(({ isLocked }) => isLocked))
   const isPrivate = node.value?.network.owner !== undefined
-  const isTrashed = ({ isLocked }: NameEntry): boolean => isLocked && isPrivate
+  // A restricted token cannot put whole names in the trash.
+  const [isPermanent, setIsPermanent] = useState(!isOwner.value)
   const remove = async (): Promise<'stay' | undefined> => {
     const signal = AbortSignal.timeout(REMOVE_MS)
     if (
@@ -89,12 +111,8 @@ function Remove({ entries }: { entries: readonly NameEntry[] }) {
       return 'stay'
     }
     try {
-      for (const entry of entries) {
-        const { ref, pin } = entry
-        if (isTrashed(entry))
-          await connected().trash.remove({ names: ref ? [ref] : [], pins: pin ? [pin] : [] })
-        else await removeEntry(entry)
-      }
+      if (isPermanent) for (const entry of entries) await removeEntry(entry)
+      else await trashEntries(entries)
       if (typeof route.value !== 'string') location.hash = hashOfSection('Files')
       return undefined
     } finally {
@@ -103,12 +121,18 @@ function Remove({ entries }: { entries: readonly NameEntry[] }) {
   }
   return (
     <Dialog title={`Remove ${described(entries)}?`} action="Remove" isDanger submit={remove}>
-      {entries.every(isTrashed) ? (
-        <p>It can be restored under Deleted items for seven days.</p>
-      ) : (
+      {isPermanent ? (
         <p>
           It is removed from all nodes, and does not go to the trash. Data that other names also use stays.
         </p>
+      ) : (
+        <p>It can be restored under Deleted items for seven days.</p>
+      )}
+      {isOwner.value && (
+        <label class="choice">
+          <input type="checkbox" onChange={(event) => setIsPermanent(event.currentTarget.checked)} />
+          Delete permanently, to free its space
+        </label>
       )}
       {entries.some((entry) => pinnedStates(entry).length > 0) && (
         <p>Its earlier states stay and use space. They appear as separate rows, where you can remove them.</p>

@@ -1,7 +1,7 @@
 /** List of names and pins, with their replica counts while the network is not healthy. */
 import { HIDDEN_PREFIX, type TrashEntry, trashEntryOf } from '@cairn/blocks'
 import { type Pin, putFacts, type Ref } from '@cairn/client'
-import { writerOf } from '@cairn/client/internal'
+import { isLinkPin, writerOf } from '@cairn/client/internal'
 import { BUCKET_CREATED, backupReportOf, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { computed, signal } from '@preact/signals'
 import { nameLines } from '../text/activity.ts'
@@ -62,7 +62,7 @@ export const REST_FACTOR = 10
 
 /** The pin behind a share link. */
 export function isShareLink({ pin }: NameEntry): boolean {
-  return pin !== undefined && pin.lifetimeMs > 0 && /^link( to |$)/.test(pin.name ?? '')
+  return pin !== undefined && isLinkPin(pin)
 }
 
 export function entryAt({ at, id, title }: Route): NameEntry | undefined {
