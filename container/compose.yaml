@@ -3,6 +3,7 @@
 #   CAIRN_JOIN=$(docker compose exec -T one /cairn --quiet invite) docker compose up -d
 #   docker compose exec one /cairn status
 # After that, `docker compose up -d` is enough, because each node remembers its network.
+# The invite expires after seven days, so repeat the second command for a node that has lost its volume.
 x-node: &node
   image: cairn
   restart: unless-stopped

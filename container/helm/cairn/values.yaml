@@ -14,7 +14,7 @@ image:
 # Lets pod 0 create the network while the invite Secret does not exist and no other pod runs a node.
 createNetwork: true
 invite:
-  # The Secret whose key `invite` holds the output of `cairn invite`. Default: NAME-invite.
+  # The Secret whose key `invite` holds the output of `cairn invite --expires never`. Default: NAME-invite.
   secretName: ""
   # If set, the chart creates that Secret. Otherwise create it yourself. An invite can contain commas, at which
   # --set splits its value, so use --set-file invite.value=FILE.

@@ -47,6 +47,7 @@ expel('an open network has no secret to replace, and no limited invites', async 
       ]) {
         assert.match((await cairn(...args)).stderr, 'this network has no secret')
       }
+      assert.is((await cairn('invite')).exit, 0)
     },
     { open: true, replicas: 1 }
   )

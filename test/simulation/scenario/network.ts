@@ -9,9 +9,9 @@ const LEASE_MINUTES = 6
 /** Long enough to replace an offline voter. */
 export const REPLACEMENT_MS = 25 * SECOND
 
-/** The new node serves S3 if the inviting one does. */
+/** The new node serves S3 if the inviting one does. The invite has no expiry, because clocks may be wrong. */
 export async function join(host: Host, via: Host, flags = ''): Promise<void> {
-  const { stdout: invite } = await via.cairn('invite')
+  const { stdout: invite } = await via.cairn('invite --expires never')
   const s3 = via.s3Key === undefined ? '' : '--s3'
   await host.start(words(`join ${invite} --name ${host.name}`, LISTEN, s3, flags))
   host.s3Key = via.s3Key

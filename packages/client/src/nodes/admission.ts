@@ -43,7 +43,7 @@ export function admissionCalls(nodes: Pick<Nodes, 'json' | 'anyJson'>, first: No
     async invite({ signal, lifetimeMs, once } = {}) {
       const isLimited = lifetimeMs !== undefined || once
       const message = isLimited
-        ? nodes.json(first, jsonPost('/v1/invites', { lifetimeMs, once }, signal))
+        ? nodes.anyJson(jsonPost('/v1/invites', { lifetimeMs, once }, signal))
         : nodes.anyJson({ path: '/v1/invite', signal })
       return toText(await message, 'invite')
     },
