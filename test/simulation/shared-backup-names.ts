@@ -67,10 +67,12 @@ shared('simultaneous runs both succeed, and their states get different titles', 
       }
     }
 
-    // The two sides of a partition can still choose one title, which then selects neither state.
+    // The two sides of a partition can still choose one label, which stays the title of the first state.
     const [first, second] = [await backUp(sim, a), await backUp(sim, a)]
     await a.cairn(`pin add ${second.root} --title ${first.title}`)
-    await a.cairn(`get ${first.title} --output /restored`, { exit: 2, prints: new RegExp(`${first.root}`) })
+    await b.cairn(`get ${first.title} --output /first`)
+    await b.cairn(`get ${first.title}~${second.root.slice(-8)} --output /second`)
+    assert.equal([b.readFiles('/first'), b.readFiles('/second')], [first.files, second.files])
   })
 )
 

@@ -23,7 +23,7 @@ export type {
 export { createHashIndex } from './memory/hash-index.ts'
 export { isDamagedFile } from './salvage/damage.ts'
 export { droppedFiles } from './salvage/deleted-files.ts'
-export { parseStateTitle } from './text/state-title.ts'
+export { labelOfTitle, longTitleOf, parseStateTitle, stateTitles } from './text/state-title.ts'
 export { zipDateOf } from './text/zip-date.ts'
 export { type CarSection, COMPRESSED_CAR_TYPE } from './tree/car.ts'
 export type { DirectoryLayout } from './tree/directory.ts'

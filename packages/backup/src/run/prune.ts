@@ -15,6 +15,7 @@ import { isLocked, ownLocks } from '../states/locks.ts'
 import { rivalBackup, rivalPauseText } from '../states/rivals.ts'
 import {
   type BackupState,
+  countedAs,
   latestState,
   originalOf,
   removeState,
@@ -158,9 +159,9 @@ export async function expiredStates(context: Context, pruning: Pruning): Promise
   if (own.length < pruning.states.length)
     reporter.info(plainStatesText(name, pruning.states.length - own.length))
   const earlier = await withFileBytes(context, own)
-  // A repeated state displaces no other, and expires with its original.
-  const originals = earlier.filter((state) => originalOf(state, earlier) === state)
-  const states = added === undefined ? originals : [added, ...originals]
+  // A state that counts as another displaces none, and expires with that one.
+  const distinct = earlier.filter((state) => countedAs(state, earlier) === state)
+  const states = added === undefined ? distinct : [added, ...distinct]
   const larger = allowShrink ? undefined : shrunkFrom(states)
   if (larger !== undefined) reporter.warn(shrunkText(states[0]?.bytes ?? 0, larger))
   if (retention === undefined) {
@@ -177,7 +178,7 @@ export async function expiredStates(context: Context, pruning: Pruning): Promise
     return []
   }
   if (held.length > 0) reporter.info(`Keeping ${counted(held.length, 'extra state')} until then.`)
-  return earlier.filter((state) => expired.includes(originalOf(state, earlier)))
+  return earlier.filter((state) => expired.includes(countedAs(state, earlier)))
 }
 
 export const plainStatesText = (name: string, count: number): string =>

@@ -1,12 +1,13 @@
 /**
  * Backup states: pins titled `NAME@2026-01-31T120000`. Times are UTC, so titles sort chronologically.
+ * The `name` of a state is its title, which no other state has; `stateTitles` has the rule.
  *
  * In a private network, a person who cannot see an encrypted name may use the same name in plain text. A
  * title that this machine has decrypted is its user's, but a plain one beside it may be that person's.
  */
 
 import { createOpener, HIDDEN_PREFIX } from '@cairn/blocks'
-import { parseStateTitle } from '@cairn/blocks/internal'
+import { labelOfTitle, longTitleOf, parseStateTitle, stateTitles } from '@cairn/blocks/internal'
 import { type Client, type Pin, type Ref, splitOwner } from '@cairn/client'
 import { BACKUP_SETTINGS, CairnError, isUnreadable, omitUndefined } from '@cairn/core'
 import { operand } from '@cairn/core/internal'
@@ -53,6 +54,17 @@ export function originalOf(state: BackupState, states: readonly BackupState[]): 
   return state.upload !== '' && previous?.root.equals(state.root) ? originalOf(previous, states) : state
 }
 
+/**
+ * The state for which retention takes this one. States with one time count once, as the largest of them: a
+ * rewrite that has not finished leaves a state beside its replacement. A repetition counts as its original.
+ * @param states newest first
+ */
+export function countedAs(state: BackupState, states: readonly BackupState[]): BackupState {
+  const original = originalOf(state, states)
+  const simultaneous = states.filter((one) => one.atMs === original.atMs && originalOf(one, states) === one)
+  return simultaneous.reduce((largest, one) => (one.bytes >= largest.bytes ? one : largest))
+}
+
 /** The states of each backup of one owner, by default the user, newest first. */
 export async function allBackups(
   client: Client,
@@ -61,20 +73,21 @@ export async function allBackups(
 ): Promise<Map<string, BackupState[]>> {
   const backups = new Map<string, BackupState[]>()
   const seen = new Set<string>()
-  for await (const pin of client.pins.list({ signal, ...omitUndefined({ owner }) })) {
-    const title = parseStateTitle(pin.name)
+  const pins = await client.pins.list({ signal, ...omitUndefined({ owner }) })
+  for (const [pin, name] of stateTitles(pins)) {
+    const title = parseStateTitle(name)
     if (title === undefined) continue
     const states = backups.get(title.name) ?? []
     backups.set(title.name, states)
     // Two machines of one person can each have this pin. It is one state, and a removal ends both.
     const id = `${pin.root} ${pin.hiddenAs ?? pin.name}`
-    if (!seen.has(id)) states.push({ ...pin, atMs: title.atMs } as BackupState)
+    if (!seen.has(id)) states.push({ ...pin, name, atMs: title.atMs })
     seen.add(id)
   }
   for (const [name, states] of backups) {
     states.sort((a, b) => (a.name < b.name ? 1 : -1))
     // An encrypted name hides the plain one, as in all other commands.
-    if (isMixed(states) && isMixed(await sharedNames(client, name, signal)))
+    if (isMixed(states) && (await hasPlainNamesake(client, name, signal)))
       backups.set(name, states.filter(isDecrypted))
   }
   return backups
@@ -89,6 +102,11 @@ const isMixed = (all: readonly Named[]): boolean => all.some(isDecrypted) && !al
 /** The encrypted and the plain name with this spelling, if they exist and several people can own them. */
 async function sharedNames(client: Client, name: string, signal: AbortSignal): Promise<Ref[]> {
   return (await isShared(client)) ? await liveNames(client, name, signal) : []
+}
+
+/** Whether another person has a plain name that is spelled like the user's encrypted one. */
+export async function hasPlainNamesake(client: Client, name: string, signal: AbortSignal): Promise<boolean> {
+  return isMixed(await sharedNames(client, name, signal))
 }
 
 export async function isShared(client: Client): Promise<boolean> {
@@ -141,8 +159,9 @@ interface NewState extends Pick<BackupState, 'root' | 'atMs' | 'replicas'> {
 }
 
 /**
- * Pins a new state, and returns its time. Simultaneous runs may choose the same title. Each lists the states
- * after it has added its own, so at least one sees the other, and moves to a later second.
+ * Pins a new state, and returns its time. Simultaneous runs may choose the same label, and each then reports it
+ * as its title. So each lists the states after it has added its own: at least one sees the other, and moves to
+ * a later second.
  */
 export async function addState(client: Client, state: NewState, signal: AbortSignal): Promise<number> {
   const { name, root, hide, replicas } = state
@@ -151,7 +170,7 @@ export async function addState(client: Client, state: NewState, signal: AbortSig
   for (let titles = 1; titles < TITLES_MAX; titles++) {
     const title = titleAt(name, atMs)
     const states = await statesOf(client, name, signal)
-    const rivals = states.filter((other) => other.name === title && !other.root.equals(root))
+    const rivals = states.filter((other) => other.atMs === atMs && !other.root.equals(root))
     if (rivals.length === 0) break
     const rank = rivals.filter((other) => `${other.root}` < `${root}`).length
     atMs = nextStateMs(states, atMs + 1_000) + rank * 1_000
@@ -167,7 +186,7 @@ export async function removeState(
   { root, name }: Pick<BackupState, 'root' | 'name'>
 ): Promise<boolean> {
   try {
-    await client.pins.rm(root, { name })
+    await client.pins.rm(root, { name: labelOfTitle(name) })
     return true
   } catch (error) {
     if (CairnError.is(error, 'NOT_FOUND')) return false
@@ -225,7 +244,7 @@ export async function withFileBytes<T extends Sized>(
 /**
  * Finds the state with the title `NAME@2026-12-25T120000`, or for another spelling of a time the last one
  * made until then. It reads only pins, so it works while names have no quorum. Undefined for other text.
- * @throws CairnError NOT_FOUND if every state is later than the time; BAD_REQUEST if several have the title
+ * @throws CairnError NOT_FOUND if every state is later than the time
  */
 export async function findState(
   text: string,
@@ -236,22 +255,18 @@ export async function findState(
   if (wanted === undefined) return undefined
   const { name, untilMs, isTitle, path } = wanted
   const states = await statesToRead(client, name, signal)
-  const state = states.find(({ atMs }) => atMs <= untilMs)
-  if (isTitle && state?.name !== titleAt(name, untilMs)) return undefined
-  const roots = new Set(states.flatMap((one) => (isTitle && one.name === state?.name ? `${one.root}` : [])))
-  if (roots.size > 1) {
-    const message = `${roots.size} states were saved as ${state?.name} by different machines`
-    throw new CairnError('BAD_REQUEST', message, {
-      hint: `use one of their CIDs instead: ${[...roots].join(', ')}`
-    })
-  }
+  const title = text.slice(0, text.length - path.length)
+  const state = states.find((one) => (isTitle ? hasTitle(one, title) : one.atMs <= untilMs))
   if (state !== undefined) return { state, path }
-  if (states.length === 0) return undefined
-  const time = text.slice(name.length + 1, text.length - path.length)
+  if (isTitle || states.length === 0) return undefined
+  const time = title.slice(name.length + 1)
   throw new CairnError('NOT_FOUND', `${name} has no state from ${time} or earlier`, {
     hint: `list its states: cairn backup ls ${operand(name)}`
   })
 }
+
+const hasTitle = ({ name, root }: BackupState, title: string): boolean =>
+  title === name || title === longTitleOf(labelOfTitle(name), root)
 
 /** A date, or a word such as `yesterday`. Only backups accept those. */
 export function parseNameAtState(text: string): NameAtTime | undefined {

@@ -1,4 +1,5 @@
 /** `NAME@TIME/path`: the spellings of a time that select a backup state or a bucket's past. */
+import { parseStateTitle } from '@cairn/blocks/internal'
 import { CairnError } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
 import { latestPlausibleMs } from '../policy/retention.ts'
@@ -7,7 +8,7 @@ import { machineTimeZone, startOfDayMs } from '../policy/time-zone.ts'
 const DAY = String.raw`(\d{4})[-.](\d\d?)[-.](\d\d?)`
 const CLOCK = String.raw`[T _-](\d\d?)(?:[:-]?(\d\d)(?:[:-]?(\d\d)(\.\d+)?)?)?`
 const ZONE = String.raw` ?(?:Z|UTC|([+-]\d\d):?(\d\d)?)`
-const AT_TIME = new RegExp(`^(.+?)@${DAY}(?:${CLOCK}(?:${ZONE})?)?(/.*)?$`, 'is')
+const AT_TIME = new RegExp(`^(.+?)@${DAY}(?:${CLOCK}(?:${ZONE}|~\\w+)?)?(/.*)?$`, 'is')
 const AT_RELATIVE_TIME =
   /^(.+?)@(?:latest|now|(today|yesterday)|(\d{1,4}) ?(h|d|w)(?:ours?|ays?|eeks?)?[ .-]ago)(\/.*)?$/is
 const HOURS = { h: 1, d: 24, w: 7 * 24 }
@@ -36,7 +37,9 @@ export function parseNameAtTime(text: string): NameAtTime | undefined {
   const untilMs = Date.parse(`${date}T${clock}${zone === undefined ? 'Z' : `${zone}:${zoneMinutes}`}`)
   if (name === undefined || Number.isNaN(untilMs)) return undefined
   if (!new Date(date).toISOString().startsWith(date)) return undefined // Date rolls 02-30 over into March
-  return { name, untilMs, isTitle: text === `${name}@${date}T${hour}${minute}${second}${path}`, path }
+  const written = text.slice(0, text.length - path.length)
+  const isTitle = parseStateTitle(written) !== undefined
+  return isTitle || !written.includes('~', name.length) ? { name, untilMs, isTitle, path } : undefined
 }
 
 /** `latest`, `now`, `today`, `yesterday` and `3 days ago`. Days end at midnight on this machine. */

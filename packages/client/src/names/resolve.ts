@@ -2,6 +2,7 @@
  * Resolution of user input such as `photos/2024` to a name, or else to a pin's label. Both may contain
  * slashes, like the path after them: an exact match wins, and otherwise the shortest existing prefix.
  */
+import { longTitleOf, stateTitles } from '@cairn/blocks/internal'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Pin } from '../nodes/types.ts'
@@ -53,6 +54,16 @@ export function keyAsTyped(target: string, path: readonly string[]): string | un
 
 const segmentsOf = (text: string): string[] => text.split('/').filter((segment) => segment !== '')
 
+/** Each title with a pin that it selects. Only the titles of backup states are unique. */
+function* titledPins(pins: readonly Pin[]): Generator<[string, Pin]> {
+  const states = stateTitles(pins)
+  for (const pin of pins) {
+    const { name: label = '', root } = pin
+    if (states.has(pin)) yield [longTitleOf(label, root), pin]
+    if ((states.get(pin) ?? label) === label) yield [label, pin]
+  }
+}
+
 async function findByLabel(
   pins: Pick<Pins, 'list'>,
   argument: string,
@@ -63,8 +74,8 @@ async function findByLabel(
   // Segment count of the best title so far; 0 for an exact match of the whole input.
   let best = Number.POSITIVE_INFINITY
   let found: Pin[] = []
-  for await (const pin of pins.list({ ...whose, signal })) {
-    const title = segmentsOf((pin.name ?? '').normalize('NFC'))
+  for (const [text, pin] of titledPins(await pins.list({ ...whose, signal }))) {
+    const title = segmentsOf(text.normalize('NFC'))
     const rank = title.length === typed.length ? 0 : title.length
     if (title.length === 0 || rank > best || title.some((segment, i) => segment !== typed[i])) continue
     if (rank < best) found = []
