@@ -55,6 +55,32 @@ test('a state is a success once it has left the laptop, and is tested a month la
     await ann.cairn('backup sample docs', { exit: 7, prints: /differs from its backup/ })
   }))
 
+test('a rewrite at night releases no state, and finishes once the friends have had their turns', () =>
+  simulate(SEED, async (sim) => {
+    const [ann, bob, cat] = await formLaptops(sim)
+    const files = { ...randomFiles(sim, 'letter', 1, 20_000), secret: sim.random.bytes(20_000) }
+    ann.writeFiles('/docs', files)
+    const [title] = /^docs@\S+/m.exec((await ann.cairn('backup /docs --name docs')).stdout) ?? []
+    await sim.sleep(MINUTE)
+    await Promise.all([bob.shutDown(), cat.shutDown()])
+    await untilOffline(sim, ann, [bob, cat])
+    const rewrite = 'backup rewrite docs --exclude /secret --yes'
+    await ann.cairn(rewrite, { exit: 11, prints: /are still in docs@.* only 1 of the 3 copies/ })
+    await ann.cairn(`restore ${title} --target /before`)
+    assert.equal(ann.readFiles('/before'), files)
+
+    for (const friend of [bob, cat]) {
+      await friend.start('start')
+      await untilConnected(sim, [ann, friend])
+      await sim.sleep(2 * MINUTE)
+      await friend.shutDown()
+      await untilOffline(sim, ann, [friend])
+    }
+    await ann.cairn(rewrite)
+    await ann.cairn('backup ls docs', { prints: /\b1 state\./ })
+    await ann.cairn('backup find secret', { exit: 4 })
+  }))
+
 test('after a month switched off, a first backup continues, also inside a large file', () =>
   simulate(SEED, async (sim) => {
     const [ann, bob] = await formLaptops(sim)

@@ -29,14 +29,14 @@ async function saveThree({ cairn, folder }: Scope, ...flags: string[]): Promise<
   return titles
 }
 
-test("rewrite leaves a user's own name that is spelled like the partial state", () =>
+test("rewrite leaves a user's own name that is spelled like its staging name", () =>
   inScope(async (scope) => {
     const { cairn, folder } = scope
     await saveThree(scope, '--no-encrypt')
-    await cairn('put', join(folder, 'in/docs/note'), '--name', 'b@partial')
+    await cairn('put', join(folder, 'in/docs/note'), '--name', 'b@rewrite')
     const refused = await cairn('backup', 'rewrite', 'b', '--exclude', '/private', '--yes')
-    assert.match(refused.stderr, 'nothing was changed, because the name b@partial is in use')
-    assert.is((await cairn('cat', 'b@partial')).stdout, 'the third')
+    assert.match(refused.stderr, 'nothing was changed, because the name b@rewrite is in use')
+    assert.is((await cairn('cat', 'b@rewrite')).stdout, 'the third')
   }))
 
 test('find lists each version of a file once, with the newest state that has it', () =>

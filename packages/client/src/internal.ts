@@ -2,7 +2,7 @@
 
 export { BACKUP_RECORD, openBackupRecord } from './names/backup-record.ts'
 export { isLinkPin } from './names/pins.ts'
-export { provenRoot, writerOf } from './names/put-metadata.ts'
+export { provenRoot, withPutOf, writerOf } from './names/put-metadata.ts'
 export {
   copiesByCount,
   copiesByNetwork,

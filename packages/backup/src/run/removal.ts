@@ -1,10 +1,11 @@
-/** Removal of a whole backup: its name, its states and its schedule. */
+/** Removal of a whole backup: its name, its states, its partial state and its schedule. */
 import { CairnError } from '@cairn/core'
 import { LOCK_MS, networkKind } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { removeRecord } from '../policy/schedules.ts'
-import { partialOf, removePartial } from '../states/partial.ts'
+import { foreignPartialText } from '../states/partial.ts'
 import { rivalBackup, rivalError } from '../states/rivals.ts'
+import { PARTIAL, removeSideName, STAGING, sideNamesOf } from '../states/side-names.ts'
 import { backupToRemove, isDecrypted, removeState } from '../states/states.ts'
 
 interface RemovalOptions {
@@ -22,10 +23,10 @@ export async function removeBackup(
   const { signal } = context
   const client = await context.client()
   const { names, states: found, left } = await backupToRemove(context, name)
-  const partial = await partialOf(client, name, signal)
-  // A plain one beside an encrypted backup may be another person's.
-  const hasPartial = partial !== undefined && (isDecrypted(partial) || !found.some(isDecrypted))
-  if (found.length === 0 && !hasPartial) {
+  const backup = { name, isEncrypted: [...names, ...found].some(isDecrypted) }
+  const partials = await sideNamesOf(client, backup, PARTIAL, signal)
+  const staged = await sideNamesOf(client, backup, STAGING, signal)
+  if (found.length + partials.own.length + staged.own.length === 0) {
     throw new CairnError('NOT_FOUND', `there is no backup of ${name}`, {
       hint: 'list backups with cairn backup ls; remove other data with cairn rm NAME'
     })
@@ -37,15 +38,22 @@ export async function removeBackup(
   const { id, network } = await client.node()
   const isAmongFriends = networkKind(network) === 'friends'
   const owners = isAmongFriends ? [id, ...(network.siblings ?? [])] : network.owner ? [network.owner] : []
+  // Without a state, the name is no backup's.
+  const trashed = { names: [...(found.length > 0 ? names : []), ...partials.own], pins: states }
   const isTrashed =
-    !isPermanent && found.length > 0 && owners.length > 0 && names.every((ref) => owners.includes(ref.owner))
+    !isPermanent &&
+    trashed.names.length + states.length > 0 &&
+    owners.length > 0 &&
+    trashed.names.every((ref) => owners.includes(ref.owner))
   // Among friends the locks retain the blocks for that long anyway.
   const terms = { signal, ...(isAmongFriends && { lifetimeMs: LOCK_MS }) }
-  const entry = isTrashed ? await client.trash.remove({ names, pins: states }, terms) : undefined
+  const entry = isTrashed ? await client.trash.remove(trashed, terms) : undefined
   if (await removeRecord(context.home, 'schedule', name))
     context.reporter.info('Its schedule is removed too, and does not return from the trash.')
   for (const kind of ['runs', 'pending'] as const) await removeRecord(context.home, kind, name)
-  if (hasPartial) await removePartial(client, name, signal)
+  for (const ref of [...staged.own, ...(entry === undefined ? partials.own : [])])
+    await removeSideName(client, ref, signal)
+  if (partials.foreign.length > 0) context.reporter.warn(foreignPartialText(name))
   if (entry === undefined && found.length > 0) {
     // The states go last: as long as one is left, an interrupted removal can be repeated.
     if (names.length > 0) await client.refs.rm(name, { signal })
@@ -54,5 +62,5 @@ export async function removeBackup(
       await removeState(client, state)
     }
   }
-  return { removed: states.length, left, rival, trashEntry: entry }
+  return { removed: states.length, hadPartial: partials.own.length > 0, left, rival, trashEntry: entry }
 }

@@ -1,222 +1,214 @@
 /**
- * Removal of paths from all states of a backup, as by `restic rewrite --forget`. Only folders are stored
- * again. The old states go last, so an interrupted rewrite loses nothing, and can be repeated.
+ * Removal of paths from all states of a backup, as by `restic rewrite --forget`. Each state gets a replacement
+ * with its label, and is removed only once that is as well copied. Until then it keeps its title, and both
+ * count as one for retention. So a rewrite that stops at any step loses nothing, and can be repeated.
  */
-import { dirname } from 'node:path'
-import { type Digests, type GetBlock, readFile, stat, type TreeEntry, textOfCid, walk } from '@cairn/blocks'
-import type { Client, Kept, PutOptions, Ref } from '@cairn/client'
-import { backupReportOf, CairnError, counted } from '@cairn/core'
+import { labelOfTitle } from '@cairn/blocks/internal'
+import { CairnError, counted } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { excludingPaths } from '../files/ignore-rules.ts'
-import { METADATA_FILE, metadataWithout } from '../files/posix-metadata.ts'
-import { commonParent } from '../files/sources.ts'
+import { type CopyComparison, compareCopies } from '../states/copies.ts'
 import { blocksOf } from '../states/dag.ts'
-import { backupOfPartial, PARTIAL_METADATA, partialNameOf, removePartial } from '../states/partial.ts'
-import {
-  backupRef,
-  readBackupRecord,
-  skippedOf,
-  withBackupRecord,
-  withRenamedRoots
-} from '../states/record.ts'
+import { foreignPartialText, savePartial } from '../states/partial.ts'
 import { rivalBackup, rivalError } from '../states/rivals.ts'
+import { removeSideName } from '../states/side-names.ts'
+import { isDecrypted, removeState } from '../states/states.ts'
+import { folderOf, rememberPurged, replaceRoot } from './rewrite-name.ts'
 import {
-  type BackupState,
-  isDecrypted,
-  isShared,
-  removeState,
-  statesOf,
-  statesUnderRetention
-} from '../states/states.ts'
-import { diffTrees } from '../states/tree-diff.ts'
+  type AffectedTree,
+  findAffected,
+  type StoredBackup,
+  storedBackup,
+  type Tree,
+  titlesOf
+} from './rewrite-plan.ts'
+import { checkStagingName, type Rewriting, removeStagingName, stage } from './rewrite-tree.ts'
 
-type Cid = BackupState['root']
+/** The time to remove the staging name after a failure or an interruption, ms. A user is waiting. */
+const CLEANUP_MS = 5_000
+/** The most titles in a message. */
+const LISTED_MAX = 5
 
 export interface RewriteOptions {
   exclude: string[]
+  isDryRun: boolean
   /** Called once for each file that some state will lose. */
   onMatch(path: string): void
-  /** Resolves with false, or rejects, to leave the states as they are. */
-  confirm(consequence: string): Promise<boolean>
-  onRewritten(change: { title: string; root: Cid }): void
+  /** Rejects to leave the states as they are. */
+  confirm(consequence: string): Promise<void>
+  /** There is no root if nothing was left of a partial state. */
+  onRewritten(change: { title: string; root?: Tree['root'] }): void
 }
 
-interface Job {
-  context: Context
-  client: Client
-  name: string
-  getBlock: GetBlock
-  /** True also for all that is below an excluded folder. */
-  isExcluded(path: readonly string[], isDirectory: boolean): boolean
+interface Job extends Rewriting, RewriteOptions {
+  backup: StoredBackup
+  /** The roots that this rewrite has searched or made. */
+  knownRoots: Set<string>
 }
 
-/** @throws CairnError NOT_FOUND if no state has a matching file */
+/** A tree that stays, because its replacement is not known to be as well copied. */
+interface Waiting {
+  tree: Tree
+  comparison: Exclude<CopyComparison, { type: 'as-well-copied' }>
+}
+
+/**
+ * Resolves only if no state of the backup has the paths any more, or for a dry run.
+ * @throws CairnError NOT_FOUND if no state has a matching file; TOO_FEW_REPLICAS if replacements lack copies
+ */
 export async function rewrite(context: Context, name: string, options: RewriteOptions): Promise<void> {
-  const { signal } = context
-  const client = await context.client()
-  const ref = await backupRef(client, name, signal)
-  const states = await statesUnderRetention(context, name, await statesOf(client, name, signal))
-  if (ref?.root === undefined || states.length === 0)
-    throw new CairnError('NOT_FOUND', `${safe(name)} is no backup with a state`, { hint: 'cairn backup ls' })
-  const rival = await rivalBackup(context, name, states)
-  if (rival !== undefined) throw rivalError(rival, 'remove one of the two names first')
-  await checkPartialName(context, name, ref)
-  const { sources } = await readBackupRecord(ref.metadata, await context.secret())
-  const isExcluded = excludingPaths(options.exclude, sources ? commonParent(sources) : dirname(context.home))
-  const job = { context, client, name, getBlock: blocksOf(client, signal), isExcluded }
-
-  const { affected, files } = await findAffected(job, states, options.onMatch)
+  const { reporter, signal } = context
+  const job = await startJob(context, name, options)
+  const { affected, files } = await findAffected(job.backup.trees, job)
+  await warnOfUnsearched(job, affected)
   if (files === 0) {
+    if (!options.isDryRun) await removeStagingName(job, signal) // that of a rewrite that was killed
     throw new CairnError('NOT_FOUND', `no state of ${safe(name)} has a file that matches`, {
       hint: 'case matters here; cairn backup find PATTERN shows the paths in the states'
     })
   }
-  const from = counted(affected.length, 'state')
+  const from = counted(affected.flatMap(titlesOf).length, 'state')
   const consequence = `${counted(files, 'file')} will be removed for good from ${from}.`
-  if (!(await options.confirm(consequence))) return
+  if (options.isDryRun) return reporter.info(`Dry run, nothing changed. Otherwise ${consequence}`)
+  await options.confirm(consequence)
 
-  const renamed = new Map<string, Cid>()
-  for (const state of affected) {
-    const { replicas, name: title } = state
-    // A name claims only what each update adds. An earlier partial state may have the paths too.
-    const root = await putWithout(job, state, { name: partialNameOf(name), metadata: PARTIAL_METADATA })
-    await client.pins.add(root, { name: title, hide: state.hiddenAs !== undefined, replicas, signal })
-    renamed.set(`${state.root}`, root)
-  }
-  await updateName(job, { ref, states, renamed, exclude: options.exclude })
-  for (const state of affected) {
-    await removeState(client, state)
-    options.onRewritten({ title: state.name, root: renamed.get(`${state.root}`) as Cid })
-  }
-  await removePartial(client, name, signal)
+  // First, so that no run adds a state with these paths while the rewrite is unfinished.
+  if (job.backup.ref !== undefined && (await rememberPurged(job, options.exclude)))
+    reporter.info('Later runs exclude these paths too, until one has --no-exclude.')
+  else reporter.warn('the patterns cannot be remembered for later runs; add them to a .cairnignore file')
+  const waiting = await replaceAll(job, affected)
+  if (waiting.length > 0) throw waitingError(waiting)
+  await checkNewTrees(job)
 }
 
-/** The rewritten trees pass through the partial state, which is then removed. So it must be this backup's. */
-async function checkPartialName(context: Context, name: string, ref: Ref): Promise<void> {
+async function startJob(context: Context, name: string, options: RewriteOptions): Promise<Job> {
   const client = await context.client()
-  const other = await backupRef(client, partialNameOf(name), context.signal)
-  if (other?.root === undefined) return
-  const mayBeForeign = isDecrypted(ref) && !isDecrypted(other) && (await isShared(client))
-  if (backupOfPartial(other) !== undefined && !mayBeForeign) return
-  throw new CairnError('BAD_NAME', `nothing was changed, because the name ${safe(other.name)} is in use`, {
-    hint: 'a rewrite needs that name for a moment; give its content another name, or have its owner remove it'
-  })
-}
-
-async function findAffected(
-  { getBlock, isExcluded }: Job,
-  states: readonly BackupState[],
-  onMatch: (path: string) => void
-) {
-  const affected: BackupState[] = []
-  const [all, current] = [new Set<string>(), new Set<string>()]
-  let files = 0
-  for (const [i, state] of states.entries()) {
-    for await (const { path, what } of diffTrees(states[i - 1]?.root, state.root, getBlock)) {
-      if (path === METADATA_FILE) continue
-      if (what !== 'changed') files += what === 'added' ? 1 : -1
-      if (path === '' || !isExcluded(path.split('/'), false)) continue
-      if (what === 'removed') current.delete(path)
-      else current.add(path)
-      if (!all.has(path)) onMatch(path)
-      all.add(path)
-    }
-    if (current.size === 0) continue
-    if (current.size === files) {
-      throw new CairnError(
-        'BAD_REQUEST',
-        `nothing was changed, because all files of ${safe(state.name)} match`,
-        {
-          hint: 'check the pattern; to remove a whole state, run cairn rm STATE'
-        }
-      )
-    }
-    affected.push(state)
+  const backup = await storedBackup(context, name)
+  const { trees, ref } = backup
+  if (trees.length === 0)
+    throw new CairnError('NOT_FOUND', `${safe(name)} is no backup with a state`, { hint: 'cairn backup ls' })
+  const states = trees.flatMap((tree) => tree.states)
+  const rival = await rivalBackup(context, name, states)
+  if (rival !== undefined) throw rivalError(rival, 'remove one of the two names first')
+  const job = {
+    ...options,
+    context,
+    client,
+    backup,
+    getBlock: blocksOf(client, context.signal),
+    isExcluded: excludingPaths(options.exclude, await folderOf(context, ref)),
+    knownRoots: new Set(trees.map(({ root }) => `${root}`))
   }
-  return { affected, files: all.size }
+  await checkStagingName(job)
+  return job
 }
 
-interface NameUpdate {
-  ref: Ref
-  states: readonly BackupState[]
-  renamed: ReadonlyMap<string, Cid>
-  exclude: string[]
-}
-
-/**
- * The name gets the same treatment, and remembers the patterns, so that the next run leaves the paths out.
- */
-async function updateName(job: Job, { ref, states, renamed, exclude }: NameUpdate): Promise<void> {
-  const { context, name } = job
-  const state = states.find(({ root }) => root.equals(ref.root))
-  if (state === undefined)
-    return context.reporter.warn(
-      `the name ${safe(name)} points to no state, so it may still have those files`
+/** Names what belongs to no state of the user's, and so may keep the files. */
+async function warnOfUnsearched({ context, client, backup }: Job, affected: readonly Tree[]): Promise<void> {
+  const { reporter, signal } = context
+  const { name, ref, trees, foreignStates, foreignPartials } = backup
+  if (foreignStates > 0) {
+    reporter.warn(
+      `not searched: ${counted(foreignStates, 'state')} with an unencrypted title, because another person ` +
+        `may have a backup named ${safe(name)}.\n  To remove a state: cairn rm TITLE --permanent`
     )
-  const secret = await context.secret()
-  const record = await readBackupRecord(ref.metadata, secret)
-  const { unread, hidden } = skippedOf(ref, record) ?? {}
-  const run = {
-    changes: { exclude: [...new Set([...(record.settings.exclude ?? []), ...exclude])] },
-    skipped: {
-      unread: { count: unread?.count ?? 0, paths: [] },
-      hidden: { count: hidden?.count ?? 0, paths: [] }
-    },
-    sources: record.sources,
-    ...(backupReportOf(ref) ?? { atMs: state.atMs, allowShrink: false })
   }
-  const previous = withRenamedRoots(ref.metadata, renamed)
-  await putWithout(job, state, {
-    name,
-    ifSequence: ref.sequence,
-    amend: (metadata, { root, encrypted: encrypt }) =>
-      withBackupRecord(metadata, { previous, root, encrypt, secret, run })
+  if (foreignPartials > 0) reporter.warn(foreignPartialText(name))
+  if (ref !== undefined && trees.every((tree) => tree.ref === undefined))
+    reporter.warn(`the name ${safe(name)} points to no state, so it may still have those files`)
+  const labels = new Map(affected.map((tree) => [`${tree.root}`, titlesOf(tree).map(labelOfTitle)]))
+  const others = (await client.pins.list({ signal })).filter(
+    ({ root, name: label = '' }) => labels.get(`${root}`)?.includes(label) === false
+  )
+  if (others.length === 0) return
+  reporter.warn(
+    `these pins are no states, and keep the files: ${listed(others.map((pin) => pin.name ?? `${pin.root}`))}.\n` +
+      '  To remove one: cairn rm TITLE --permanent'
+  )
+}
+
+async function replaceAll(job: Job, trees: readonly AffectedTree[]): Promise<Waiting[]> {
+  const { reporter, signal } = job.context
+  const waiting: Waiting[] = []
+  try {
+    // An update would pin what another node has left under that name.
+    await removeStagingName(job, signal)
+    for (const tree of trees) {
+      const comparison = await replace(job, tree)
+      if (comparison.type !== 'as-well-copied') waiting.push({ tree, comparison })
+    }
+    return waiting
+  } catch (error) {
+    reporter.warn(
+      `the rewrite of ${safe(job.backup.name)} has not finished. No state is lost, but some may still have ` +
+        'the files.\n  Run the same command again.'
+    )
+    throw error
+  } finally {
+    await removeStagingName(job, signal.aborted ? AbortSignal.timeout(CLEANUP_MS) : signal).catch(
+      (error: Error) => reporter.warn(`its staging name stays until the next rewrite: ${safe(error.message)}`)
+    )
+  }
+}
+
+/** The replacement stays pinned even if it lacks copies, so that sleeping machines can fetch it. */
+async function replace(job: Job, tree: AffectedTree): Promise<CopyComparison> {
+  const { context, client, backup, onRewritten } = job
+  const { signal } = context
+  const { root: original, states, ref, partial } = tree
+  if (tree.isEmptied && partial !== undefined) {
+    await removeSideName(client, partial, signal)
+    onRewritten({ title: partial.name })
+    return { type: 'as-well-copied' }
+  }
+  const staged = await stage(job, tree)
+  const { cid: root, isEncrypted } = staged
+  job.knownRoots.add(`${root}`)
+  for (const state of states) {
+    const { name: title, replicas, lifetimeMs } = state
+    const terms = { name: labelOfTitle(title), hide: isDecrypted(state), replicas, lifetimeMs }
+    await client.pins.add(root, { ...terms, signal })
+  }
+  const comparison = await compareCopies(context, { replacement: root, original })
+  if (comparison.type !== 'as-well-copied') return comparison
+
+  if (ref !== undefined) await replaceRoot(job, original, staged)
+  if (partial !== undefined) {
+    const metadata = staged.ref?.metadata ?? {}
+    const terms = { isEncrypted, replicas: partial.replicas, replaces: original }
+    await savePartial(client, backup.name, { root, metadata, ...terms }, signal)
+  }
+  for (const state of states) await removeState(client, state)
+  for (const title of titlesOf(tree)) onRewritten({ title, root })
+  return comparison
+}
+
+function waitingError(waiting: readonly Waiting[]): CairnError {
+  const [{ comparison }] = waiting as [Waiting]
+  const reason =
+    comparison.type === 'fewer-copies'
+      ? `a replacement has only ${comparison.copies} of the ${comparison.originalCopies} copies of its original`
+      : `the copies of the replacements cannot be counted, since ${safe(comparison.reason)}`
+  const titles = listed(waiting.flatMap(({ tree }) => titlesOf(tree)))
+  return new CairnError('TOO_FEW_REPLICAS', `the files are still in ${titles}: ${reason}`, {
+    hint: 'run the same command again once the other machines have been online'
   })
 }
 
-async function putWithout(job: Job, state: BackupState, ref: NonNullable<PutOptions['ref']>): Promise<Cid> {
-  const { context, client, name } = job
-  const { signal } = context
-  const { root, replicas } = state
-  const encrypt = await client.isEncrypted(root, { signal })
-  const kept = await client.kept(name, { signal, pin: state })
-  const options = { encrypt, replicas, signal, chunker: 'cdc', ack: 'all', ...(kept && { kept }) } as const
-  const entries = entriesWithout(job, root, encrypt ? kept?.encrypted : kept)
-  return (await client.putDir(entries, { ...options, ref: { ...ref, replicas, keep: 0 } })).cid
+/** A run that began before the rewrite does not know the patterns. @throws CairnError BUSY */
+async function checkNewTrees(job: Job): Promise<void> {
+  const { trees } = await storedBackup(job.context, job.backup.name)
+  const added = trees.filter(({ root }) => !job.knownRoots.has(`${root}`))
+  const { affected } = await findAffected(added, { ...job, onMatch() {} })
+  if (affected.length === 0) return
+  const titles = listed(affected.flatMap(titlesOf))
+  throw new CairnError('BUSY', `the files are still in ${titles}, which a run has saved meanwhile`, {
+    hint: 'run the same command again'
+  })
 }
 
-/** A file whose blocks are not known to be retained is fetched, and stored again. */
-async function* entriesWithout(
-  { context, client, getBlock, isExcluded }: Job,
-  root: Cid,
-  retained: Kept | Kept['encrypted']
-): AsyncGenerator<TreeEntry, void> {
-  const digests = new Map<string, Digests>()
-  for await (const file of client.digests(root, { signal: context.signal }))
-    digests.set(`${file.cid}`, file.digests)
-  const isRetained = (cid: Cid) =>
-    retained !== undefined &&
-    ('sequence' in retained ? retained.has(cid) : retained.has(textOfCid(cid.bytes)))
-  for await (const entry of walk(root, getBlock)) {
-    const { path, cid } = entry
-    const isMetadata = path.join('/') === METADATA_FILE
-    if (!isMetadata && isExcluded(path, entry.type === 'directory')) continue
-    if (entry.type !== 'file') {
-      yield entry
-      continue
-    }
-    const content = { [Symbol.asyncIterator]: () => readFile(cid, getBlock) }
-    if (isMetadata) yield { ...entry, content: [await metadataWithout(content, isExcluded)] }
-    else if (!isRetained(cid)) yield { ...entry, content }
-    else {
-      const known = {
-        cid,
-        size: entry.size,
-        dagSize: (await stat(cid, getBlock)).dagSize,
-        digests: digests.get(`${cid}`)
-      }
-      yield { type: 'file', path, content, size: entry.size, known }
-    }
-  }
+function listed(titles: readonly string[]): string {
+  const more = titles.length > LISTED_MAX ? ` and ${titles.length - LISTED_MAX} more` : ''
+  return safe(titles.slice(0, LISTED_MAX).join(', ')) + more
 }

@@ -4,19 +4,14 @@
  * the backup. A name, unlike a pin, claims only what each update adds.
  */
 import type { Client, Ref } from '@cairn/client'
-import { CairnError } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import { operand, safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
-import { backupRef } from './record.ts'
-import { isShared } from './states.ts'
+import { PARTIAL, removeSideName, sideNamesOf } from './side-names.ts'
 
-const SUFFIX = '@partial'
-/** The metadata key that distinguishes a partial state from a user's name with that suffix. */
-const MARK = 'backup.partial'
+const { suffix: SUFFIX, mark: MARK } = PARTIAL
 /** The fields of a put's facts without its proof of copies, which only holds for the backup's own name. */
 const PUT_FIELDS = 4
-
-export const PARTIAL_METADATA = { [MARK]: '1' }
 
 export const partialNameOf = (name: string): string => name + SUFFIX
 
@@ -32,17 +27,8 @@ export function backupOfPartialPath(text: string): string | undefined {
   return end > 0 ? text.slice(0, end) : undefined
 }
 
-/** The ref with the name of a partial state, whatever it is. A name may be too long for the suffix. */
-function refNamedPartial(client: Client, name: string, signal: AbortSignal): Promise<Ref | undefined> {
-  return backupRef(client, partialNameOf(name), signal).catch((error: unknown) => {
-    if (!CairnError.is(error, 'BAD_NAME')) throw error
-    return undefined
-  })
-}
-
 export async function partialOf(client: Client, name: string, signal: AbortSignal): Promise<Ref | undefined> {
-  const ref = await refNamedPartial(client, name, signal)
-  return ref !== undefined && backupOfPartial(ref) !== undefined ? ref : undefined
+  return (await sideNamesOf(client, { name, isEncrypted: false }, PARTIAL, signal)).own[0]
 }
 
 /** A tree that is stored, with the metadata that the backup's name would have got for it. */
@@ -51,35 +37,31 @@ export interface PartialTree {
   metadata: Ref['metadata']
   isEncrypted: boolean
   replicas: number | undefined
+  /** The root that the partial state must still have. */
+  replaces?: Ref['root']
 }
 
-/** @throws CairnError BAD_NAME if a user has that name; TOO_FEW_REPLICAS */
+/** @throws CairnError BAD_NAME if a user or another person's backup has that name; TOO_FEW_REPLICAS */
 export async function savePartial(
   client: Client,
   name: string,
-  { root, metadata: { put, digests }, isEncrypted, replicas }: PartialTree,
+  { root, metadata: { put, digests }, isEncrypted, replicas, replaces }: PartialTree,
   signal: AbortSignal
 ): Promise<void> {
-  const before = await refNamedPartial(client, name, signal)
-  if (before?.root !== undefined && backupOfPartial(before) === undefined)
-    throw new CairnError('BAD_NAME', `the name ${safe(before.name)} is in use`)
+  const { own, foreign, unrelated } = await sideNamesOf(client, { name, isEncrypted }, PARTIAL, signal)
+  if (own.length === 0 && foreign.length + unrelated.length > 0)
+    throw new CairnError('BAD_NAME', `the name ${safe(partialNameOf(name))} is in use`)
   const [record] = isEncrypted ? [] : (digests?.split(' ') ?? [])
   const metadata = {
-    ...PARTIAL_METADATA,
+    [MARK]: '1',
     ...(put && { put: put.split(' ').slice(0, PUT_FIELDS).join(' ') }),
     ...(record && { digests: record })
   }
-  const terms = { hide: isEncrypted, keep: 0, ...(replicas !== undefined && { replicas }) }
+  const terms = { hide: isEncrypted, keep: 0, ...omitUndefined({ replicas, ifMatch: replaces?.toString() }) }
   await client.refs.set(partialNameOf(name), root, { ...terms, metadata, signal })
 }
 
-export async function removePartial(client: Client, name: string, signal: AbortSignal): Promise<void> {
-  await client.refs.rm(partialNameOf(name), { signal }).catch((error: unknown) => {
-    if (!CairnError.is(error, 'NOT_FOUND')) throw error // a simultaneous run has removed it
-  })
-}
-
-/** In a private network, a plain partial state beside an encrypted backup may be another person's. */
+/** Call it once a run has finished. */
 export async function removeObsoletePartial(
   context: Context,
   name: string,
@@ -88,10 +70,9 @@ export async function removeObsoletePartial(
   const { reporter, signal } = context
   try {
     const client = await context.client()
-    const partial = await partialOf(client, name, signal)
-    if (partial === undefined) return
-    if (isEncrypted && partial.hiddenAs === undefined && (await isShared(client))) return
-    await removePartial(client, name, signal)
+    const { own, foreign } = await sideNamesOf(client, { name, isEncrypted }, PARTIAL, signal)
+    for (const partial of own) await removeSideName(client, partial, signal)
+    if (foreign.length > 0) reporter.warn(foreignPartialText(name))
   } catch (error) {
     if (!CairnError.is(error)) throw error
     reporter.warn(
@@ -103,3 +84,7 @@ export async function removeObsoletePartial(
 export const partialText = (name: string): string =>
   `a run of ${safe(name)} has not finished. The next run continues it.\n` +
   `  To restore its files so far: cairn restore --target PATH ${operand(partialNameOf(name))}`
+
+export const foreignPartialText = (name: string): string =>
+  `the unencrypted partial state ${safe(partialNameOf(name))} stays, because it may be another person's.\n` +
+  `  If it is yours, remove it: cairn rm ${operand(partialNameOf(name))} --permanent`

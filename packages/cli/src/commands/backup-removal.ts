@@ -18,22 +18,25 @@ export async function rewriteStates(session: Session, name: string, command: Com
   } = command.opts<{ exclude: string[]; dryRun?: boolean; yes?: boolean }>()
   await rewrite(session, name, {
     exclude,
+    isDryRun: dryRun,
     onMatch: (path) => printChange(out, { path, what: 'removed' }),
     async confirm(consequence) {
-      if (dryRun) out.info(`Dry run, nothing changed. Otherwise ${consequence}`)
-      else if (!yes) await confirm(session, consequence)
-      return !dryRun
+      if (!yes) await confirm(session, consequence)
     },
-    onRewritten: (change) => out.result(change, () => `rewrote ${safe(change.title)}`)
+    onRewritten: (change) =>
+      out.result(
+        change,
+        () => `${change.root === undefined ? 'no longer kept:' : 'rewrote'} ${safe(change.title)}`
+      )
   })
   if (dryRun) return
-  out.info(`Later runs exclude these paths too. ${GC_DELAY_NOTICE}`)
+  out.info(GC_DELAY_NOTICE)
   await reportRemovedStates(session, (one) => one === name)
 }
 
 export async function remove(session: Session, name: string, command: Command): Promise<void> {
   const { out } = session
-  const { removed, left, rival, trashEntry } = await removeBackup(session, name, {
+  const { removed, hadPartial, left, rival, trashEntry } = await removeBackup(session, name, {
     isPermanent: command.opts().permanent === true,
     onProgress: (done, total) => out.live.show(() => `${done} of ${plural(total, 'state')} removed`)
   })
@@ -41,6 +44,7 @@ export async function remove(session: Session, name: string, command: Command): 
     { name, states: removed },
     () => `no longer kept: ${safe(name)}, and ${plural(removed, 'state')} of it`
   )
+  if (hadPartial) out.info('Its partial state is removed too.')
   if (rival !== undefined)
     out.warn(`no states were removed: ${rivalText(rival)}.\n  To remove a state: cairn rm TITLE`)
   if (left > 0) out.info(plainStatesText(name, left))

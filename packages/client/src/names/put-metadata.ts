@@ -24,6 +24,15 @@ export function putMetadataOf(
   return { [KEY]: [cid, size, Date.now(), writer, proof].join(' ').trim() }
 }
 
+/** Gives the facts of a put to a root that takes the place of its own. Its proof does not hold for that. */
+export function withPutOf(
+  metadata: Ref['metadata'],
+  { cid, size }: { cid: CID; size: number }
+): Ref['metadata'] {
+  const [, , putMs, writer = ''] = (metadata[KEY] ?? '').split(' ')
+  return putMs === undefined ? metadata : { ...metadata, [KEY]: [cid, size, putMs, writer].join(' ').trim() }
+}
+
 /** The node or key that put the current root. Undefined after `refs.set`, and for puts by version 0.1.0. */
 export function writerOf({ root, metadata }: Pick<Ref, 'root' | 'metadata'>): string | undefined {
   const [cid, , , writer] = (metadata[KEY] ?? '').split(' ')
