@@ -184,11 +184,10 @@ export class DiskStore implements Volume {
   async start({ orphans, losses }: Recovered): Promise<void> {
     await this.#measure()
     await this.#freeSpace.ballast(performance.now())
-    this.#freeSpace.opening = true
     await this.#background.salvage(losses)
     if (losses.length > 0) await this.#measure()
     if (orphans) await deleteOrphans(this.#catalog, this.#writer)
-    this.#freeSpace.opening = false
+    this.#freeSpace.opened([...this.#segments.values()].reduce((most, { size }) => Math.max(most, size), 0))
     this.#background.start()
     this.#conversion.resume()
   }

@@ -1,6 +1,7 @@
 /**
  * Capacity accounting and write admission. Some space is reserved so that a full store can still delete and
  * compact. Ballast files guarantee that space even if the file system fills up before the store does.
+ * A store whose capacity was lowered gets the same reserve on top of what it holds.
  */
 import { randomFillSync } from 'node:crypto'
 import { mkdir, open, rm, writeFile } from 'node:fs/promises'
@@ -75,8 +76,10 @@ export class FreeSpace {
   #tombstoneBudget = 0
   /** Deletes are borrowing from the compaction reserve, so their tombstones may too. */
   #isUsingReserve = false
-  /** While the store opens, its few writes are admitted even if the capacity was lowered. */
-  opening = false
+  /** The bytes beyond the capacity that deletes may use, until the store has shrunk to fit. */
+  #excess = 0
+  /** The further bytes that compaction may use. Unlimited for the few writes while the store opens. */
+  #compactionExcess = Number.POSITIVE_INFINITY
 
   constructor(directory: string, capacity: number) {
     if (!Number.isSafeInteger(capacity) || capacity < CAPACITY_MIN) {
@@ -124,9 +127,20 @@ export class FreeSpace {
     return this.#ballast === 0 || (this.#refused > 0 && this.free < this.#refused)
   }
 
+  /**
+   * Ends the opening. If the content leaves less than the reserve, the writes that free space are measured
+   * against the capacity that it would just fill. Segments of a larger capacity need more space to compact.
+   */
+  opened(largestSegmentBytes: number): void {
+    const neededCapacity = (this.used + this.#reserve) / (1 - TOMBSTONE_RESERVE)
+    this.#excess = Math.max(0, neededCapacity - this.capacity)
+    this.#compactionExcess = Math.max(0, largestSegmentBytes - this.segmentBytesMax)
+  }
+
   /** Whether `bytes` more may be written. */
   admits(bytes: number, purpose: Purpose): boolean {
-    if (purpose === 'free') return this.opening || this.used + bytes <= this.capacity
+    if (this.free > 0) this.#excess = 0
+    if (purpose === 'free') return this.used + bytes <= this.capacity + this.#excess + this.#compactionExcess
     if (purpose === 'delete') this.#isUsingReserve = true
     else if (this.free > 0) this.#isUsingReserve = false
     if (purpose === 'end') return this.#admitsTombstones(bytes, 0)
@@ -140,7 +154,7 @@ export class FreeSpace {
   /** @param reserved bytes that must remain for tombstones */
   #admitsTombstones(bytes: number, reserved: number): boolean {
     const borrowed = this.#isUsingReserve || this.#unreserved < 0 ? this.segmentBytesMax * BORROWED : 0
-    if (this.#ballast > 0) return bytes + reserved <= this.#unreserved + borrowed
+    if (this.#ballast > 0) return bytes + reserved <= this.#unreserved + this.#excess + borrowed
     if (bytes + Math.min(reserved, this.#ballastBytes / 4) > this.#tombstoneBudget) return false
     this.#tombstoneBudget -= bytes
     return true

@@ -13,7 +13,7 @@ import type { CompactContext } from '../../src/maintenance/evacuate.ts'
 import { RateLimiter } from '../../src/maintenance/rate-limiter.ts'
 import { createStoreCounters } from '../../src/segments/counters.ts'
 import { Files } from '../../src/segments/files.ts'
-import { SEGMENT_KEYS_MAX } from '../../src/segments/free-space.ts'
+import { CAPACITY_MIN, SEGMENT_KEYS_MAX } from '../../src/segments/free-space.ts'
 import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
 import {
   entry,
@@ -51,6 +51,24 @@ compact('compaction keeps live data and frees the rest, and a rebuild agrees', (
       assert.is(store.usage().blocks, KEPT.length)
       for (const { key } of KEPT) assert.is((await store.stat(key))?.claims.length, 2)
       for (const key of GONE) assert.is(await store.stat(key), undefined)
+    })
+  })
+)
+
+compact('a store whose capacity was lowered below its content deletes, and shrinks to fit', () =>
+  inScratch(async (directory) => {
+    const entries = Array.from({ length: 48 }, (_, i) => entry(i, 1_000_000))
+    await withStore({ directory, capacity: 32 * CAPACITY_MIN }, (store) => store.put(entries))
+    await withStore({ directory, capacity: CAPACITY_MIN }, async (store) => {
+      const gone = entries.slice(12).map(({ key }) => ({
+        key,
+        claims: [{ ...sampleClaim('01'), sequence: 2, live: false }]
+      }))
+      await store.put(gone)
+      await store.collect(gone)
+      await store.compactNow()
+      await store.put([entry(100, 1_000_000)])
+      assert.ok(store.usage().diskBytes <= CAPACITY_MIN)
     })
   })
 )

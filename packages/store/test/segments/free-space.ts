@@ -15,6 +15,7 @@ async function withFreeSpace(
   await inScratch(async (directory) => {
     const available = new FreeSpace(directory, capacity)
     await available.ballast(0)
+    available.opened(0)
     await work(available, directory)
   })
 }
@@ -55,6 +56,26 @@ groups('deletes borrow part of the reserve, and leave space for their tombstones
     assert.is(capacity.admits(100_000, 'end'), true)
     assert.is(capacity.admits(3_000_000, 'free'), true)
   })
+)
+
+groups(
+  'a store above its capacity admits deletes and compaction within a reserve, at any excess',
+  async () => {
+    const largest = 256 * 2 ** 20
+    for (const times of [0.9, 1, 2, 1_000]) {
+      await withFreeSpace(CAPACITY_MIN, async (capacity) => {
+        capacity.segments = times * CAPACITY_MIN
+        capacity.opened(largest)
+        assert.is(capacity.admits(1_000, 'store'), false)
+        assert.is(capacity.admits(1_000_000, 'delete'), true)
+        assert.is(capacity.admits(capacity.segments / 256, 'end'), true)
+        assert.is(capacity.admits(largest, 'free'), true)
+        assert.is(capacity.admits(capacity.segments / 4, 'delete'), false)
+        capacity.segments = 0
+        assert.is(capacity.admits(CAPACITY_MIN, 'delete'), false, 'once it fits, the capacity holds again')
+      })
+    }
+  }
 )
 
 groups('a store is full until the rejected size fits', () =>
