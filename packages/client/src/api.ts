@@ -318,7 +318,8 @@ export interface Client extends AdminCalls, AdmissionCalls {
    */
   gc(options?: Signalled & { now?: boolean }): Promise<GcResult>
   /**
-   * Decommissions the first node. With `force`, it leaves without handing over its replicas.
+   * Decommissions the first node. With `force`, it leaves without handing over its replicas. If the
+   * handover fails, the signal aborts or the connection ends, the node stays a full member.
    * @throws unless forced, TOO_FEW_REPLICAS or LAST_COPY if the other nodes cannot hold enough replicas
    */
   leave(options?: Signalled & { onProgress?: (left: LeaveProgress) => void; force?: boolean }): Promise<void>

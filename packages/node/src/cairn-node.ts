@@ -11,7 +11,7 @@ import { depart } from './admin/decommission.ts'
 import { expelNode, revokeInvites } from './admin/expel.ts'
 import { createLinkServers } from './admin/link-servers.ts'
 import { setCompression, setMinCopies } from './admin/network-settings.ts'
-import type { CairnNode } from './api/node.ts'
+import type { CairnNode, LeaveOptions } from './api/node.ts'
 import { VERSION } from './base/version.ts'
 import { serveAttendance } from './blocks/attendance.ts'
 import { serveDeleteReserve } from './blocks/delete-reserve.ts'
@@ -243,17 +243,25 @@ function flowOf({ uploads, transport, reads, core }: Shell): ReturnType<CairnNod
   }
 }
 
-/** Concurrent callers share one decommissioning. A forced leave does not wait for it. */
+/**
+ * One departure runs at a time. A later caller shares its success, and otherwise begins a departure of its
+ * own, so that no caller fails with another's signal. A forced leave does not wait.
+ */
 function leaving(shell: Shell, stop: Lifecycle['stop']): CairnNode['leave'] {
   let pending: Promise<void> | undefined
-  return async (options = {}) => {
-    if (options.force === true) await depart(shell, options)
-    else {
-      pending ??= depart(shell, options).finally(() => {
-        pending = undefined
-      })
-      await pending
+  const departOnce = async (options: LeaveOptions): Promise<void> => {
+    while (pending !== undefined) {
+      const [{ status }] = await Promise.allSettled([pending])
+      if (status === 'fulfilled') return
     }
+    pending = depart(shell, options).catch((error: unknown) => {
+      pending = undefined
+      throw error
+    })
+    await pending
+  }
+  return async (options = {}) => {
+    await (options.force === true ? depart(shell, options) : departOnce(options))
     await stop()
   }
 }

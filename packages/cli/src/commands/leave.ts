@@ -7,6 +7,8 @@ import { duration, plural, safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { belowText, EXITS } from './status.ts'
 
+const STAYS = 'the node stays in the network, unless it had just finished leaving; see cairn status'
+
 export function addLeave(root: Command, program: Program): void {
   root
     .command('leave')
@@ -16,10 +18,11 @@ export function addLeave(root: Command, program: Program): void {
     .description(
       'The node hands over its data, leaves the network and stops. To come back later, use stop instead. ' +
         'If the others cannot hold enough copies or keep a quorum, it stays and exits with 11, or with 7 ' +
-        'if data would be lost. With --force it leaves anyway. --force and --dry-run exit with 6 if copies ' +
-        'would be missing, and with 7 if data would be lost.'
+        'if data would be lost. It also stays if this command is interrupted. With --force it leaves ' +
+        'anyway. --force and --dry-run exit with 6 if copies would be missing, and with 7 if data would ' +
+        'be lost.'
     )
-    .action(act(program, leave))
+    .action(act(program, leave, { again: STAYS }))
 }
 
 async function leave(session: Session, command: Command): Promise<number> {

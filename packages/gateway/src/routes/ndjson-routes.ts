@@ -187,13 +187,13 @@ export const NDJSON_ROUTES = [
     }
   }),
   streamRoute('leave', 'POST /v1/leave', {
-    summary: 'Hands over the data of this node and leaves the network.',
+    summary: 'Hands over the data of this node and leaves the network. A disconnect cancels the handover.',
     query: z.object({ force: QUERY_TEXT.describe('if present, leaves without handing over data') }),
     response: { lines: z.object({ left: flag, done: flag }) },
     run({ node, server, res, query }) {
-      // Leaving continues if the client disconnects. Clients without heartbeat support skip leading blanks.
-      const leave = async ({ onProgress }: WorkContext): Promise<object> => {
-        await node.leave({ onProgress, force: 'force' in query })
+      // The node stays if the client disconnects. Clients without heartbeat support skip leading blanks.
+      const leave = async (work: WorkContext): Promise<object> => {
+        await node.leave({ ...work, force: 'force' in query })
         stopAfter(res, server)
         return { left: true }
       }

@@ -1,7 +1,7 @@
 /**
  * Decommissioning. Repair moves this node's blocks to the other nodes; this module waits for that, reports
- * progress and gives up if it stalls. The node stays if the others cannot keep N copies. A forced leave skips
- * both the check and the wait.
+ * progress and gives up if it stalls. The node stays if the others cannot keep N copies. A departure that
+ * fails or is aborted makes the node a full member again. A forced leave skips both the check and the wait.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { promiseTask, runTask, systemRuntime } from '@cairn/blocks'
@@ -22,7 +22,8 @@ import { inquire, type QueryDeps } from '../shell/queries.ts'
 import type { RefName } from '../shell/reads.ts'
 import type { Shell } from '../shell/shell.ts'
 
-type DecommissionDeps = QueryDeps & Pick<Shell, 'home' | 'refs' | 'summariesDelivered' | 'drained'>
+type DecommissionDeps = QueryDeps &
+  Pick<Shell, 'home' | 'refs' | 'summariesDelivered' | 'drained' | 'eventsProcessed'>
 
 /** Polling interval during the handover, ms. */
 const POLL_MS = 200
@@ -45,9 +46,18 @@ export async function depart(shell: DecommissionDeps, options: LeaveOptions): Pr
     if (departure.verdict === 'stay') throw await tooFewReplicas(shell, departure)
   }
   shell.dispatch({ type: 'leave' })
-  // blocks that are still being received may get a receipt, and then must be handed over, too
-  await shell.drained()
-  if (options.force !== true) await awaitHandover(shell, options)
+  try {
+    // blocks that are still being received may get a receipt, and then must be handed over, too
+    await shell.drained()
+    if (options.force !== true) {
+      await awaitHandover(shell, options)
+      options.signal?.throwIfAborted()
+    }
+  } catch (error) {
+    shell.dispatch({ type: 'stay' })
+    await shell.eventsProcessed()
+    throw error
+  }
   // A node with a failed disk must still be able to leave.
   await shell.home.saveLeft().catch((error: Error) => {
     shell.log('error', `could not record the departure, so a restart would rejoin: ${error.message}`)
@@ -78,12 +88,8 @@ async function awaitHandover(
     shell.usable()
     const departure = mayLeave(shell.core)
     const { verdict, left } = departure
-    if (verdict === 'stay') {
-      // Other nodes began to leave, died or became full in the meantime.
-      const error = tooFewReplicas(shell, departure)
-      shell.dispatch({ type: 'stay' })
-      throw await error
-    }
+    // Other nodes began to leave, died or became full in the meantime.
+    if (verdict === 'stay') throw await tooFewReplicas(shell, departure)
     onProgress?.(left)
     if (verdict === 'go' && (await othersStay(shell))) return await replaceAsVoter(shell, signal)
     if (left.blocks < fewestBlocks) {
@@ -120,13 +126,7 @@ async function replaceAsVoter(shell: DecommissionDeps, signal: AbortSignal | und
     reconfigure: (ref) => promiseTask(reconfigure(shell, ref))
   })
   const titles = (await runTask(handover)).map(({ name }) => titleOf(name))
-  if (titles.length === 0) {
-    return await shell.refs.logs.closeAll().catch((error: unknown) => {
-      shell.dispatch({ type: 'stay' })
-      throw error
-    })
-  }
-  shell.dispatch({ type: 'stay' })
+  if (titles.length === 0) return await shell.refs.logs.closeAll()
   const named = titles.slice(0, NAMES_SHOWN_MAX).join(', ')
   const what = `${counted(titles.length, 'name')} would have no quorum (${named})`
   throw new CairnError('TOO_FEW_REPLICAS', `${shell.nameOf(shell.id)} can't leave: ${what}`, {
@@ -150,7 +150,7 @@ async function reconfigure(shell: DecommissionDeps, ref: RefName): Promise<void>
 function stalled(blocks: number): CairnError {
   return new CairnError(
     'TOO_FEW_REPLICAS',
-    `the handover stalled, and ${counted(blocks, 'block')} would be left behind`,
+    `the handover stalled, and ${counted(blocks, 'block')} would be left behind, so the node stays`,
     {
       hint: 'the other nodes are full or offline: add space and leave again, or stop and keep the disk'
     }

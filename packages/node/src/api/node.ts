@@ -418,8 +418,7 @@ export interface CairnNode {
   /**
    * Decommissions the node: announces its departure, hands over its replicas, and stops. Resolves once it has
    * stopped. Without `force`, the node stays if the others cannot meet the replication factor. If the signal
-   * aborts or the handover stalls, the node keeps running and hands over what it can; calling `leave` again
-   * resumes, and a restart cancels the departure.
+   * aborts or the handover stalls, the node stays too. A node that stays is a full member again.
    * @throws CairnError TOO_FEW_REPLICAS if it stays or made no progress for `stallMs`, LAST_COPY if some
    * blocks would have no replica left
    */

@@ -121,7 +121,7 @@ departure(
 )
 
 departure(
-  'a stalled or aborted handover fails, and the node remains in the leaving state',
+  'a stalled or aborted handover fails, and the node is a full member again',
   scoped(async (use) => {
     // The other takes nothing for so long that the wait is over first.
     const slow = { config: { compareIntervalMs: 20_000, compareChangedMs: 20_000, compareIdleMs: 20_000 } }
@@ -130,15 +130,22 @@ departure(
     const stalled = await failureOf(net.at(1).leave({ stallMs: 500 }))
     assert.is(stalled.code, 'TOO_FEW_REPLICAS')
     assert.match(stalled.message, /\d+ blocks would be left behind/)
+    const stateAt = (i: number) =>
+      net
+        .at(i)
+        .peers()
+        .find(({ id }) => id === net.at(1).id)?.state
+    assert.is(stateAt(1), 'alive')
     const abort = new AbortController()
-    const supplied = codeOf(net.at(1).leave({ signal: abort.signal }))
-    abort.abort(new CairnError('TIMEOUT', 'enough'))
-    assert.is(await supplied, 'TIMEOUT')
-    const own = net
-      .at(1)
-      .peers()
-      .find(({ self }) => self)
-    assert.is(own?.state, 'leaving')
+    const onProgress = () => abort.abort(new CairnError('TIMEOUT', 'enough'))
+    const calls = [net.at(1).leave({ signal: abort.signal, onProgress }), net.at(1).leave({ stallMs: 200 })]
+    assert.equal(
+      await Promise.all(calls.map(codeOf)),
+      ['TIMEOUT', 'TOO_FEW_REPLICAS'],
+      'each has its own end'
+    )
+    assert.is(stateAt(1), 'alive')
+    await until(() => stateAt(0) === 'alive')
     const stopped = codeOf(net.at(1).leave())
     await net.at(1).stop()
     assert.is(await stopped, 'UNREACHABLE', 'a stop ends the wait')
