@@ -44,6 +44,9 @@ test('a killed import resumes into an encrypted bucket, and each outcome has its
       })
       Object.assign(process.env, { AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret })
       const args = ['import', 's3://photos', 'copy', '--endpoint', server.url]
+      const planned = await cairn(...args, '--dry-run', '--delete')
+      assert.match(planned.stdout, 'copy: 3 to copy, 0 already here, 0 to delete')
+      assert.is((await cairn('ls', 'copy')).exit, 4)
       const env = cleanEnv({ CAIRN_HOME: join(folder, 'home'), CAIRN_NODE: url, CAIRN_TOKEN: node.token })
       const killed = spawn(process.execPath, [COMMAND, ...args, '--encrypt'], {
         env,

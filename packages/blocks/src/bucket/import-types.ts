@@ -21,6 +21,8 @@ export interface ImportRequest {
   encrypt?: boolean
   /** Deletes the imported versions that the source no longer has. */
   delete?: boolean
+  /** Writes nothing. The findings name what would be deleted, and `copied` counts what the target lacks. */
+  dryRun?: boolean
   /** Also reads every version from both sides, and compares the bytes. */
   verify?: boolean
   /** Accepts a source unlike that of earlier imports, and lets older objects replace newer. */

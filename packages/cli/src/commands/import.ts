@@ -33,6 +33,7 @@ interface Flags extends SourceFlags {
   accessKey?: string
   sseCKeyFile?: string
   delete?: boolean
+  dryRun?: boolean
   verify?: boolean
   force?: boolean
 }
@@ -56,6 +57,7 @@ export function addImport(root: Command, program: Program): void {
     .option('--ca-bundle <FILE>', 'PEM certificates to trust for the source (AWS_CA_BUNDLE)')
     .option('--sse-c-key-file <FILE>', 'the key of objects with SSE-C, as 32 bytes or in base64')
     .option('--delete', 'delete imported objects and versions that the source no longer has')
+    .option('-n, --dry-run', 'list what would be deleted, count what would be copied, and change nothing')
     .option('--verify', 'also read everything from both sides, and compare the bytes')
     .option('--force', 'accept a source unlike that of earlier imports, and let older objects replace newer')
     .option('--encrypt', 'encrypt the new bucket')
@@ -68,6 +70,7 @@ async function importBucket(session: Session, url: string, target: string | unde
   const {
     accessKey: accessKeyId,
     delete: isDeleting,
+    dryRun,
     verify,
     force,
     sseCKeyFile,
@@ -83,20 +86,23 @@ async function importBucket(session: Session, url: string, target: string | unde
   })
   if (sseCKeyFile !== undefined) source.customerKey = await readCustomerKey(sseCKeyFile)
   const encrypt = await encrypts(session, setting(session, command, 'encrypt'))
-  out.info(`Importing s3://${bucket} from ${safe(source.endpoint ?? 'AWS')} into ${safe(name)}`)
+  out.info(
+    `${dryRun ? 'Planning the import of' : 'Importing'} s3://${bucket} from ${safe(source.endpoint ?? 'AWS')} into ${safe(name)}`
+  )
   const { phase: _, ...result } = await client
     .importBucket(name, {
       source,
       encrypt,
       signal,
-      ...omitUndefined({ delete: isDeleting, verify, force }),
+      ...omitUndefined({ delete: isDeleting, dryRun, verify, force }),
       onProgress: progressDisplay(out),
-      onFinding: (finding) => out.result(finding, () => findingText(finding))
+      onFinding: (finding) => out.result({ ...finding, dryRun }, () => findingText(finding, dryRun))
     })
     .catch(withResumeHint)
   const { omitted, mismatch, stale } = result.findings
-  out.result({ name, complete: omitted + mismatch === 0, ...result }, () => summaryText(name, result))
-  if (!verify && result.unchanged + result.updated > 0)
+  if (dryRun) out.result({ name, dryRun, ...result }, () => planText(name, result))
+  else out.result({ name, complete: omitted + mismatch === 0, ...result }, () => summaryText(name, result))
+  if (!dryRun && !verify && result.unchanged + result.updated > 0)
     out.info('The bytes of objects from earlier runs were not read again; --verify compares them.')
   if (stale > 0 && !isDeleting)
     out.warn(`the source no longer has ${versionsText(stale)}; --delete removes them from Cairn too`)
@@ -133,9 +139,15 @@ function bucketOf(url: string): string {
 
 const versionsText = (number: number): string => plural(number, 'object or version', 'objects and versions')
 
-function findingText({ kind, key, versionId, message }: ImportFinding): string {
+function findingText({ kind, key, versionId, message }: ImportFinding, isDryRun = false): string {
+  const label = isDryRun && kind === 'deleted' ? 'would delete' : LABELS[kind]
   const version = versionId === undefined ? '' : ` (version ${versionId})`
-  return safe(`${LABELS[kind]}: ${key === undefined ? '' : `${key}${version}: `}${message}`)
+  return safe(`${label}: ${key === undefined ? '' : `${key}${version}: `}${message}`)
+}
+
+function planText(name: string, { copied, unchanged, findings }: Omit<ImportProgress, 'phase'>): string {
+  const counts = `${count(copied)} to copy, ${count(unchanged)} already here, ${count(findings.deleted)} to delete`
+  return `${safe(name)}: ${counts}\nThis was a dry run, so nothing has changed.`
 }
 
 function summaryText(name: string, result: Omit<ImportProgress, 'phase'>): string {

@@ -2,7 +2,7 @@
  * Signed reads from the source bucket, with retries. It uses node:http, because `fetch` would decompress
  * bodies and resolve the dots in keys. Redirects are never followed.
  */
-import { Agent, type IncomingMessage, request } from 'node:http'
+import { Agent, type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http'
 import { Agent as TlsAgent } from 'node:https'
 import { buffer } from 'node:stream/consumers'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -31,11 +31,13 @@ export class SourceError extends Error {
   override readonly name = 'SourceError'
   readonly status: number
   readonly code: string
+  readonly headers: IncomingHttpHeaders
 
-  constructor(status: number, code: string, message: string) {
+  constructor(status: number, code: string, message: string, headers: IncomingHttpHeaders = {}) {
     super(message)
     this.status = status
     this.code = code
+    this.headers = headers
   }
 
   get isTransient(): boolean {
@@ -111,7 +113,7 @@ export function connect(source: ImportSource, signal: AbortSignal, delayMs = FIR
     if (status >= 200 && status < 300) return response
     const text = (await readDocument(response)).toString()
     const expected = `${headers['x-amz-bucket-region'] ?? fieldOf(text, 'Region') ?? region}`
-    if (!isFirst || expected === region || !/^[\w-]+$/.test(expected)) throw errorOf(source, status, text)
+    if (!isFirst || expected === region || !/^[\w-]+$/.test(expected)) throw errorOf(source, response, text)
     region = expected
     return await attempt(one)
   }
@@ -162,14 +164,15 @@ function fieldOf(text: string, name: string): string | undefined {
   return new RegExp(`<${name}>([^<]{1,${MESSAGE_CHARS_MAX}})`).exec(text)?.[1]
 }
 
-function errorOf({ bucket }: ImportSource, status: number, text: string): Error {
+function errorOf({ bucket }: ImportSource, response: IncomingMessage, text: string): Error {
+  const { statusCode: status = 0, headers } = response
   const code = fieldOf(text, 'Code') ?? (status === 404 && text === '' ? EMPTY_404 : `HTTP ${status}`)
   const message = `the source answered ${[code, fieldOf(text, 'Message') ?? []].flat().join(': ')}`
   if (BAD_CREDENTIALS.test(code))
     return new CairnError('FORBIDDEN', message, { hint: "check the source's access key and secret" })
   if (code === 'NoSuchBucket')
     return new CairnError('NOT_FOUND', `the source has no bucket ${bucket}`, { hint: 'check the name' })
-  return new SourceError(status, code, message)
+  return new SourceError(status, code, message, headers)
 }
 
 function unreachable({ origin }: URL, cause: unknown): CairnError {

@@ -124,6 +124,10 @@ export async function* listHistories(lister: Lister): AsyncGenerator<History, vo
   if (current !== undefined) yield historyOf(lister, current)
 }
 
+/** The history of an object without versions. */
+export const historyOfOne = (lister: Lister, version: SourceVersion): History =>
+  historyOf(lister, { newest: version, boundaries: [], oldest: [version] })
+
 interface Segments {
   newest: SourceVersion
   /** The id of the last version of each segment but the oldest. */

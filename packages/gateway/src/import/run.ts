@@ -1,6 +1,6 @@
 /**
- * Import of a bucket from another S3 server: count the source, copy the settings and every key's history, and
- * find what the source has deleted. The target is its checkpoint, so a repeated run resumes or catches up.
+ * Import of a bucket from another S3 server: count the source, plan what to delete, copy the settings and every
+ * key's history, and then delete. The target is its checkpoint, so a repeated run resumes or catches up.
  */
 import { setMaxListeners } from 'node:events'
 import type { ImportFinding, ImportProgress, ImportRequest } from '@cairn/blocks'
@@ -10,10 +10,10 @@ import { S3Error } from '../s3/errors.ts'
 import { connect, SourceError } from './connection.ts'
 import { customerKeyFor } from './customer-key.ts'
 import type { Job } from './job.ts'
-import { listHistories, listSource, PAGE_ENTRIES } from './listing.ts'
+import { type History, historyOfOne, listHistories, listSource, PAGE_ENTRIES } from './listing.ts'
 import { importFirstSettings, importLastSettings, readProtection } from './settings.ts'
-import { handleStale } from './stale.ts'
-import { prepareTarget } from './target.ts'
+import { HIDDEN_OBJECTS, handleStale, makePlan, type Plan, reportStale } from './stale.ts'
+import { checkTarget, hasTarget, prepareTarget, withCopies } from './target.ts'
 import { importKey } from './versions.ts'
 
 /** Keys in progress. Their commits are shared, and their uploads divide a fixed amount of memory. */
@@ -105,21 +105,53 @@ async function run(request: ImportRequest, options: ImportOptions, progress: Imp
       progress.listed++
       progress.listedBytes += size
     }
+    if (request.dryRun === true) return await dryRun(job, request)
     await prepareTarget(job, request)
+    const plan = await planOf(job)
     await importFirstSettings(job, protection)
     progress.phase = 'copying'
-    await importKeys(job, failure)
+    await importKeys(job, plan, failure)
     progress.phase = 'comparing'
-    await handleStale(job, request.delete === true)
+    await handleStale(job, plan, request.delete === true)
     await importLastSettings(job, protection)
   } finally {
     connection.close()
   }
 }
 
+async function planOf(job: Job, isNewTarget = false): Promise<Plan> {
+  const { connection, progress } = job
+  progress.phase = 'comparing'
+  const plan = isNewTarget ? { stale: [], unlisted: [] } : await makePlan(job)
+  for (const { size } of plan.unlisted) {
+    progress.listed++
+    progress.listedBytes += size
+  }
+  if (connection.isMinio() || plan.unlisted.length > 0)
+    await job.report({ kind: 'notice', message: HIDDEN_OBJECTS })
+  return plan
+}
+
+/** Counts the versions that the target lacks and has, and reports the plan. It writes nothing. */
+async function dryRun(job: Job, request: ImportRequest): Promise<void> {
+  const { progress } = job
+  const isNewTarget = !(await hasTarget(job))
+  if (!isNewTarget) await checkTarget(job, request)
+  const plan = await planOf(job, isNewTarget)
+  for (const versions of isNewTarget ? [] : [listSource(job), plan.unlisted])
+    for await (const _ of withCopies(job, versions)) progress.unchanged++
+  progress.copied = Math.max(0, progress.listed - progress.unchanged)
+  await reportStale(job, plan, request.delete === true)
+}
+
+async function* historiesOf(job: Job, { unlisted }: Plan): AsyncGenerator<History, void> {
+  yield* listHistories(job)
+  for (const version of unlisted) yield historyOfOne(job, version)
+}
+
 /** The first fatal error stops all workers. */
-async function importKeys(job: Job, failure: AbortController): Promise<void> {
-  const histories = listHistories(job)
+async function importKeys(job: Job, plan: Plan, failure: AbortController): Promise<void> {
+  const histories = historiesOf(job, plan)
   const work = async (): Promise<void> => {
     for await (const history of histories) await importKey(job, history)
   }

@@ -14,7 +14,7 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import { changeSettings } from '../s3/settings-change.ts'
 import { findImported, importIdFor, importIdOf } from './identity.ts'
 import type { Job } from './job.ts'
-import { listKey, listSource } from './listing.ts'
+import { listKey, listSource, type SourceVersion } from './listing.ts'
 
 /** The target's versions. Each page is read from a new snapshot, because old ones are collected. */
 async function readTargetPage(job: Job, options: VersionListOptions = {}): Promise<ObjectVersion[]> {
@@ -33,11 +33,27 @@ export async function* listTarget(job: Job): AsyncGenerator<ObjectVersion, void>
   }
 }
 
-/** The source's objects, policy, lock and lifecycle rules must not reach an unrelated bucket. */
+export async function hasTarget({ buckets, bucket }: Job): Promise<boolean> {
+  try {
+    await buckets.snapshot(bucket)
+    return true
+  } catch (error) {
+    if (CairnError.is(error, 'NOT_FOUND')) return false
+    throw error
+  }
+}
+
 export async function prepareTarget(job: Job, request: ImportRequest): Promise<void> {
+  const { buckets, bucket } = job
+  await buckets.create(bucket, omitUndefined({ encrypt: request.encrypt }))
+  const { isNewSource } = await checkTarget(job, request)
+  if (isNewSource) await changeSettings(buckets, bucket, { importedFrom: serverOf(request) })
+}
+
+/** The source's objects, policy, lock and lifecycle rules must not reach an unrelated bucket. */
+export async function checkTarget(job: Job, request: ImportRequest): Promise<{ isNewSource: boolean }> {
   const { buckets, bucket, sourceBucket } = job
   const { encrypt } = request
-  await buckets.create(bucket, omitUndefined({ encrypt }))
   const hint = `choose another name: cairn import s3://${sourceBucket} NAME`
   const page = await readTargetPage(job)
   if (page.length > 0 && page.every((entry) => importIdOf(sourceBucket, entry) === undefined))
@@ -54,8 +70,7 @@ export async function prepareTarget(job: Job, request: ImportRequest): Promise<v
       hint: 'check the endpoint; if this source is the right one, add --force'
     })
   }
-  if (!isGuarded || importedFrom === undefined)
-    await changeSettings(buckets, bucket, { importedFrom: serverOf(request) })
+  return { isNewSource: !isGuarded || importedFrom === undefined }
 }
 
 /** Without a user name or password, because it is stored. Bucket names of AWS are global. */
@@ -71,22 +86,25 @@ async function sourceDoubt(job: Job, request: ImportRequest, importedFrom: strin
   // A server may have several addresses, but its outdated replica shares versions too.
   if (request.delete === true && (importedFrom ?? server) !== server)
     return `${job.bucket} was imported from ${importedFrom}, not from ${server}`
-  if (await sharesVersion(job)) return undefined
+  if (!(await withCopies(job, listSource(job)).next()).done) return undefined
   if (importedFrom === server && !job.isVersioned && (await hasAllImportedKeys(job))) return undefined
   const origin = importedFrom === undefined ? 'before' : `from ${importedFrom}`
   return `the source has none of the objects that were imported ${origin}`
 }
 
-async function sharesVersion(job: Job): Promise<boolean> {
+/** The versions that the target has a copy of. */
+export async function* withCopies(
+  job: Job,
+  versions: AsyncIterable<SourceVersion> | Iterable<SourceVersion>
+): AsyncGenerator<SourceVersion, void> {
   const { buckets, bucket, sourceBucket } = job
   let view = viewOfSnapshot(await buckets.snapshot(bucket))
   let lookups = 0
-  for await (const version of listSource(job)) {
+  for await (const version of versions) {
     const id = importIdFor(sourceBucket, version)
-    if (await findImported(view, { sourceBucket, key: version.key, id })) return true
+    if (await findImported(view, { sourceBucket, key: version.key, id })) yield version
     if (++lookups % job.pageEntries === 0) view = viewOfSnapshot(await buckets.snapshot(bucket))
   }
-  return false
 }
 
 /** True of a bucket whose objects are all overwritten between two runs, such as nightly dumps. */

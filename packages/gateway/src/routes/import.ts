@@ -37,6 +37,7 @@ const request = z.strictObject({
   }),
   encrypt: flag.exactOptional(),
   delete: flag.exactOptional().describe('delete the imported versions that the source no longer has'),
+  dryRun: flag.exactOptional().describe('only report what would be copied and deleted'),
   force: flag.exactOptional().describe('accept a source unlike that of earlier imports, and older objects'),
   verify: flag.exactOptional().describe('read every version from both sides, and compare the bytes')
 })

@@ -229,6 +229,8 @@ test(
     await own.copyObject({ Bucket, Key: 'copy', CopySource: `${Bucket}/d` })
     const conflict = 'omitted c: the key has been written in Cairn, and was not replaced'
     assert.equal((await pair.run()).findings, [conflict, 'stale a: the source no longer has it'])
+    const planned = await pair.run({ delete: true, dryRun: true })
+    assert.equal(planned, { counts: [1, 0, 3, 0], findings: ['deleted a: the source no longer has it'] })
     assert.is(await textOf(own, 'a'), 'a')
     assert.equal((await pair.run({ delete: true })).findings, [
       'deleted a: the source no longer has it',
@@ -267,6 +269,49 @@ test(
     await assertSame(pair)
   })
 )
+
+/** MinIO's listings while `a` is an object. Only a page of one entry shows a key below it. */
+const hiding: Fault = (url, body) => {
+  if (!/list-type|versions/.test(url) || /list-type.*max-keys=1&/.test(url)) return body
+  const entries = /<(Contents|Version|DeleteMarker)><Key>a(\/|%2F).*?<\/\1>/g
+  return Buffer.from(body.toString().replace(entries, ''))
+}
+
+for (const isVersioned of [false, true]) {
+  test(
+    `a copy is deleted only if the source denies having its key (versioned: ${isVersioned})`,
+    withPair(async (pair) => {
+      const [s3, own] = [pair.source.owner, pair.target.owner]
+      if (isVersioned) await setVersioning(s3, 'Enabled')
+      for (const key of ['a', 'a/changed', 'a/marked', 'a/same', 'a/unclear']) await put(s3, key)
+      await put(s3, 'a/empty', '')
+      const { VersionId } = await put(s3, 'a/gone')
+      await pair.run()
+      await put(s3, 'a/changed', 'new')
+      await s3.deleteObject({ Bucket, Key: 'a/gone', VersionId })
+      await s3.deleteObject({ Bucket, Key: 'a/marked' })
+      pair.fault = (url, body, res) => {
+        if (!url.endsWith('/a/unclear')) return hiding(url, body, res)
+        res.statusCode = 404
+        return Buffer.from('<h1>Not Found</h1>')
+      }
+      const keysOf = ({ findings }: { findings: string[] }, kind: string) =>
+        findings.flatMap((text) => new RegExp(`^${kind} (\\S+):`).exec(text)?.[1] ?? [])
+      const [planned, done] = [
+        await pair.run({ delete: true, dryRun: true }),
+        await pair.run({ delete: true })
+      ]
+      assert.equal(planned.findings, done.findings)
+      assert.equal(keysOf(done, 'deleted'), isVersioned ? ['a/gone'] : ['a/gone', 'a/marked'])
+      const doubted = isVersioned ? ['a/changed', 'a/empty', 'a/marked', 'a/same'] : []
+      assert.equal(keysOf(done, 'omitted'), [...doubted, 'a/unclear'])
+      const texts = await Promise.all(
+        ['changed', 'empty', 'same', 'unclear'].map((one) => textOf(own, `a/${one}`))
+      )
+      assert.equal(texts, [isVersioned ? 'a/changed' : 'new', '', 'a/same', 'a/unclear'])
+    })
+  )
+}
 
 test(
   'broken downloads resume, and bytes that do not give the ETag are not stored',
