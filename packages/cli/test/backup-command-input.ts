@@ -18,7 +18,10 @@ test('the output of a command becomes a state only if the command succeeds', () 
       const flags = ['--name', 'db', '--stdin-from-command', '--home', home, '--node', url]
       return inProcess(['backup', ...first, ...flags, '--', ...command], node.token)
     }
-    assert.is((await run([], dump('whole', ''))).exit, 0)
+    assert.is(
+      (await run([], ['sh', '-c', 'printf wh; printf ol >/dev/stdout; printf e 2>/dev/stderr'])).exit,
+      0
+    )
     const failures: [string[], RegExp][] = [
       [dump('half', 'process.exitCode = 3'), /NOT saved: .* exited with 3/],
       [dump('half', "process.kill(process.pid, 'SIGKILL')"), /NOT saved: .* (was ended by|exited with)/],

@@ -43,7 +43,7 @@ export interface Schedule {
   /** Shell commands that run around each backup. They exist only in this file, and no route sets them. */
   before?: string | undefined
   after?: string | undefined
-  /** A URL that is requested after each success. */
+  /** A URL that is requested after each complete success. */
   ping?: string | undefined
   /** The node starts no run until the user resumes it. It still becomes overdue. */
   isPaused?: boolean | undefined
@@ -57,6 +57,8 @@ export interface Runs {
   successMs?: number | undefined
   /** The start of a later backup, whose state was not yet on other machines. */
   unconfirmedMs?: number | undefined
+  /** The last saved backup could not read some files. */
+  isIncomplete?: boolean | undefined
   /** The time of the last conclusive test restore, and why it failed. */
   sampledMs?: number | undefined
   sampleError?: string | undefined

@@ -68,6 +68,8 @@ After=network-online.target time-sync.target
 ${runAs === undefined ? '' : `User=${runAs}\n`}ExecStart=${command.map(quoteForUnit).join(' ')}
 Restart=on-failure
 RestartSec=5
+# Only the node gets SIGTERM, so that the command after a backup can finish.
+KillMode=mixed
 TimeoutStopSec=30
 LimitNOFILE=65536
 

@@ -1,11 +1,9 @@
 /** Runs a program of the user in the background, within a time limit. */
-import { once } from 'node:events'
 import { CairnError } from '@cairn/core'
+import { startProgram } from './program-streams.ts'
 
 /** The end of a program's stderr that its error repeats. */
 const STDERR_CHARS = 500
-/** The wait for stderr after a program has exited, ms. A daemon that it has started may keep that open. */
-const STDERR_MS = 500
 
 export interface ProgramOptions {
   limitMs: number
@@ -16,46 +14,45 @@ export interface ProgramOptions {
   env?: Record<string, string>
   /** Stops the program, like the limit. */
   signal?: AbortSignal
+  /** The time that it may still run after the signal, ms. With it, the program also starts after the signal. */
+  graceMs?: number
 }
 
-/** @throws CairnError INTERNAL unless it exits with 0; the system's error if it cannot be started */
+/** @throws CairnError INTERNAL unless it exits with 0; as `startProgram` does */
 export async function runProgram(
   program: string,
   args: readonly string[],
-  { limitMs, input = '', shell = false, env, signal }: ProgramOptions
+  { limitMs, input = '', shell = false, env, signal, graceMs = 0 }: ProgramOptions
 ): Promise<void> {
-  const { spawn } = await import('node:child_process')
-  signal?.throwIfAborted()
+  if (graceMs === 0) signal?.throwIfAborted()
   // In a process group of its own, so that the timeout stops every process of a pipeline.
   const detached = process.platform !== 'win32'
   const options = { shell, detached, windowsHide: true, env: { ...process.env, ...env } }
-  const child = spawn(program, args, { ...options, stdio: ['pipe', 'ignore', 'pipe'] })
-  let stderr = ''
-  child.stderr.setEncoding('utf8').on('data', (text: string) => {
-    stderr = (stderr + text).slice(-STDERR_CHARS)
+  const streams = { input, stdout: 'ignore', stderr: 'pipe' } as const
+  const { child, stderr, ended } = await startProgram(program, args, { ...options, ...streams })
+  let lastOutput = ''
+  stderr?.setEncoding('utf8').on('data', (text: string) => {
+    lastOutput = (lastOutput + text).slice(-STDERR_CHARS)
   })
-  child.stdin.on('error', () => {}) // a child may exit without reading its input
-  child.stdin.end(input)
   const kill = (why: string): void => {
-    stderr = why
-    child.stderr.destroy()
+    // What a finished program has left running, such as a database, is not ours to stop.
+    if (child.exitCode !== null || child.signalCode !== null) return
+    lastOutput = why
+    stderr?.destroy()
     try {
       process.kill(detached ? -(child.pid as number) : (child.pid as number), 'SIGKILL')
     } catch {
       // it has just exited
     }
   }
-  const onAbort = (): void => kill('it was interrupted')
-  let timer = setTimeout(() => kill(`no result within ${limitMs / 1_000} s`), limitMs)
+  const timers = [setTimeout(kill, limitMs, `no result within ${limitMs / 1_000} s`)]
+  const onAbort = (): void => void timers.push(setTimeout(kill, graceMs, 'it was interrupted'))
+  if (signal?.aborted) onAbort()
   signal?.addEventListener('abort', onAbort)
-  child.once('exit', () => {
-    clearTimeout(timer)
-    timer = setTimeout(() => child.stderr.destroy(), STDERR_MS)
-  })
-  const [code, killedBy] = await once(child, 'close').finally(() => {
-    clearTimeout(timer)
+  const { code, killedBy } = await ended.finally(() => {
+    for (const timer of timers) clearTimeout(timer)
     signal?.removeEventListener('abort', onAbort)
   })
   if (code !== 0)
-    throw new CairnError('INTERNAL', `${program} failed (${code ?? killedBy}): ${stderr.trim()}`)
+    throw new CairnError('INTERNAL', `${program} failed (${code ?? killedBy}): ${lastOutput.trim()}`)
 }

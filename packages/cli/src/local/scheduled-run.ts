@@ -17,8 +17,8 @@ import { callWebhook } from './webhook.ts'
 
 /** The time limit of a command before or after a backup, ms. It suffices for the dump of a large database. */
 const HOOK_MS = 12 * 3_600_000
-/** That of the command after a backup while the node stops, ms. */
-const STOPPING_HOOK_MS = 3_000
+/** The time that the command after a backup still gets when the node or the run is stopped, ms. */
+const AFTER_GRACE_MS = 3_000
 
 export async function runBackup(
   runner: BackupRunner,
@@ -39,12 +39,13 @@ export async function runBackup(
     name,
     attemptMs: startedMs,
     unconfirmedMs: startedMs,
+    isIncomplete: exit === EXIT.incomplete,
     failures: 0,
     error: undefined
   }
   const runs = await confirmState(runner, schedule, saved, exit === EXIT.ok)
   const remarks = [
-    ...(exit === EXIT.incomplete ? ['incomplete'] : []),
+    ...(saved.isIncomplete ? ['incomplete'] : []),
     ...(runs.unconfirmedMs === undefined ? [] : ['not on another machine yet'])
   ]
   out.info(`backup ${safe(name)} saved${remarks.length === 0 ? '' : `, but ${remarks.join(', and ')}`}`)
@@ -52,7 +53,10 @@ export async function runBackup(
     await testRestore(runner, schedule, runs)
 }
 
-/** Records a saved run, as a success if its state would survive the loss of this machine. */
+/**
+ * Records a saved run, as a success if its state would survive the loss of this machine. Only a complete
+ * success pings, so that the monitor reports files that stay unread.
+ */
 export async function confirmState(
   runner: BackupRunner,
   schedule: Schedule,
@@ -63,9 +67,9 @@ export async function confirmState(
   const isSafe = hasAllCopies || (await check(runner, schedule, 'confirm')).exit === EXIT.ok
   const runs = isSafe ? { ...saved, successMs: saved.unconfirmedMs, unconfirmedMs: undefined } : saved
   await writeRecord(runner.home, 'runs', runs)
-  if (isSafe && ping !== undefined) {
+  if (isSafe && runs.isIncomplete !== true && ping !== undefined) {
     await callWebhook(ping, { method: 'GET' }).catch(({ message }: Error) =>
-      runner.out.warn(`backup ${safe(name)}: could not ping ${new URL(ping).host}: ${safeProse(message)}`)
+      runner.out.warn(`backup ${safe(name)}: the ping has failed: ${safeProse(message)}`)
     )
   }
   return runs
@@ -93,11 +97,16 @@ type Outcome = Awaited<ReturnType<typeof runCommand>>
 async function runWithHooks(runner: BackupRunner, schedule: Schedule): Promise<Outcome> {
   const { signal } = runner
   const { name, before, after } = schedule
-  const errorOf = async (when: string, command: string | undefined, env: Record<string, string> = {}) => {
+  const errorOf = async (
+    when: 'before' | 'after',
+    command: string | undefined,
+    env: Record<string, string> = {}
+  ) => {
     if (command === undefined) return undefined
-    const limit = signal.aborted ? { limitMs: STOPPING_HOOK_MS } : { limitMs: HOOK_MS, signal }
     return await runProgram(command, [], {
-      ...limit,
+      limitMs: HOOK_MS,
+      signal,
+      graceMs: when === 'after' ? AFTER_GRACE_MS : 0,
       shell: true,
       env: { CAIRN_BACKUP_NAME: name, ...env }
     }).then(
@@ -115,6 +124,8 @@ async function runWithHooks(runner: BackupRunner, schedule: Schedule): Promise<O
     const error = await errorOf('after', after, {
       CAIRN_BACKUP_EXIT: `${signal.aborted ? EXIT.terminated : outcome.exit}`
     })
+    // An interrupted run records no failure, but what the first command has stopped may still be stopped.
+    if (signal.aborted && error !== undefined) runner.out.warn(`backup ${safe(name)}: ${safeProse(error)}`)
     outcome.error ??= error
   }
   signal.throwIfAborted() // an interrupted run has not failed, and is due again at the next start

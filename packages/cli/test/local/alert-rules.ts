@@ -12,6 +12,7 @@ import { watchNode } from '../../src/local/alert-monitor.ts'
 import { type ActiveAlerts, type NodeSnapshot, noticesDue } from '../../src/local/alert-rules.ts'
 import { hasDesktop, notificationCommand } from '../../src/local/desktop-notification.ts'
 import { until } from '../../src/local/processes.ts'
+import { callWebhook } from '../../src/local/webhook.ts'
 import { inTempFolder } from '../support/run.ts'
 
 const MINUTE = 60_000
@@ -158,6 +159,38 @@ notices('credentials in the URL are sent as basic authentication', async () => {
     assert.is(authorization, `Basic ${btoa('ann:p@ss')}`)
   } finally {
     server.close()
+  }
+})
+
+notices('a command can open its standard streams by their paths', async () => {
+  const [deliver] = deliveries({ command: 'echo >/dev/stdout && cat /dev/stdin >/dev/stderr; exit 3' })
+  assert.match((await deliver?.(NOTICE).catch(String)) ?? '', /failed \(3\): full$/)
+})
+
+notices('a webhook follows the redirects that keep its method, and names any other failure', async () => {
+  const requests: string[] = []
+  const server = createServer((req, res) => {
+    requests.push(`${req.method} ${req.url} ${req.headers.authorization !== undefined}`)
+    const [, status, ...rest] = `${req.url}`.split('/')
+    const location = rest[0] === 'other' ? `http://${hostOf(other)}/200` : `/${rest.join('/')}`
+    res.writeHead(Number(status), { connection: 'close', location }).end()
+  })
+  const other = createServer((req, res) => server.emit('request', req, res))
+  const hostOf = (one: typeof server) => `127.0.0.1:${(one.address() as AddressInfo).port}`
+  for (const one of [server, other]) await new Promise<void>((resolve) => one.listen(0, '127.0.0.1', resolve))
+  const call = (method: 'GET' | 'POST', path: string) =>
+    callWebhook(`http://ann:secret@${hostOf(server)}${path}`, { method }).then(() => 'sent', String)
+  try {
+    assert.equal([await call('GET', '/301/302/other'), await call('POST', '/308/200')], ['sent', 'sent'])
+    const [gets, posts] = [requests.slice(0, 3), requests.slice(3)]
+    assert.equal(gets, ['GET /301/302/other true', 'GET /302/other true', 'GET /200 false'])
+    assert.equal(posts, ['POST /308/200 true', 'POST /200 true'])
+    assert.match(await call('POST', '/301/200'), 'answered 301, a redirect to')
+    assert.match(await call('GET', '/301'.repeat(9)), 'after 5 redirects')
+    server.removeAllListeners('request').on('request', (req) => req.destroy())
+    assert.match(await call('GET', '/200'), 'cannot be reached: socket hang up')
+  } finally {
+    for (const one of [server, other]) one.close()
   }
 })
 

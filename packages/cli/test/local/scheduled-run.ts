@@ -1,14 +1,16 @@
 // limit: 120 s
 /** One scheduled run against a real node: its commands, its ping, and how `status` reports it. */
 import { once } from 'node:events'
-import { readFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
+import { readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { readRecord } from '@cairn/backup/internal'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { runBackup } from '../../src/local/scheduled-run.ts'
+import { until } from '../../../node/test/support/peers.ts'
+import { confirmState, runBackup } from '../../src/local/scheduled-run.ts'
 import { writeRunning } from '../../src/session/home.ts'
 import { inScope } from '../support/scope.ts'
 
@@ -39,7 +41,7 @@ test('commands run around a backup, only a success pings, and a failure heads th
       await runBackup(runner, schedule, await readRecord(home, 'runs', 'b'))
     }
     try {
-      await runWith('echo no space >&2; exit 3')
+      await runWith('echo no space >/dev/stderr; exit 3')
       const status = await cairn('status')
       assert.match(
         status.stdout,
@@ -51,9 +53,33 @@ test('commands run around a backup, only a success pings, and a failure heads th
       assert.equal([(await cairn('status', '--strict')).exit, pings], [0, ['/alive']])
       assert.is((await cairn('cat', 'b/a.txt')).stdout, 'a')
       assert.is(await readFile(log, 'utf8'), 'b 1\nb 0\n')
+
+      // An incomplete run does not ping, also if its copies are confirmed later.
+      const schedule = await readRecord(home, 'schedule', 'b')
+      assert.ok(schedule)
+      const saved = { name: 'b', attemptMs: 1, unconfirmedMs: 1, failures: 0, isIncomplete: true }
+      await confirmState(runner, schedule, saved, true)
+      assert.equal(pings, ['/alive'])
     } finally {
       server.close()
     }
+  }))
+
+test('the command after a backup gets a grace period when the node stops', () =>
+  inScope(async ({ folder, url }) => {
+    const stop = new AbortController()
+    const warnings: string[] = []
+    const out = { info() {}, warn: (text: string) => void warnings.push(text) }
+    const [started, stopped, ended] = ['started', 'stopped', 'ended'].map((name) => join(folder, name))
+    const after = `touch '${started}'; until [ -e '${stopped}' ]; do sleep 0.05; done; touch '${ended}'; sleep 600`
+    const schedule = { name: 'b', path: folder, everyMs: 1, createdMs: 0, args: [], before: 'false', after }
+    const run = runBackup({ home: folder, url, out, signal: stop.signal }, schedule, undefined).catch(String)
+    await until(() => existsSync(`${started}`))
+    stop.abort()
+    await writeFile(`${stopped}`, '')
+    assert.match(`${await run}`, 'AbortError')
+    assert.ok(existsSync(`${ended}`))
+    assert.match(warnings.join(), /the command after the backup: .*it was interrupted/)
   }))
 
 test.run()
