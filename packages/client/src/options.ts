@@ -171,6 +171,7 @@ const CALLS: Calls<Client> = {
       delete: true,
       verify: true,
       force: true,
+      dryRun: true,
       onFinding: true
     }
   ],
