@@ -6,6 +6,7 @@ export { checkReadableObject, isEncryptedByS3, WRAPPED_KEY_HEADER } from './buck
 export { pathClashOf } from './bucket/path-clash.ts'
 export { leftOut } from './bucket/paths.ts'
 export { CLAIM_GROUP_ENTRIES } from './dag/names.ts'
+export { descriptionIn } from './dag/unixfs.ts'
 export { isPacked } from './encryption/access.ts'
 export { type AccessTable, createAccessTable } from './encryption/access-table.ts'
 export { decryptingLeaves, encryptedFileOver } from './encryption/object-file.ts'

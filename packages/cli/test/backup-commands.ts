@@ -18,7 +18,8 @@ for (const flags of [['--no-preserve'], ['--encrypt', '--owners']]) {
   test(`the dry run, the summary and the diff agree on what changed: ${flags}`, () =>
     inScope(async ({ cairn, folder }) => {
       const tree = join(folder, 'tree')
-      const backUp = (...more: string[]) => cairn('backup', tree, '--name', 'b', ...flags, ...more)
+      const backUp = (...more: string[]) =>
+        cairn('backup', tree, '--name', 'b', '--no-hidden', ...flags, ...more)
       const json = async (...args: string[]) => jsonLines((await cairn('--json', ...args)).stdout)
       assert.match((await backUp('-n')).stdout, 'nothing saved: 5 new files, 0 changed')
       assert.equal([await json('ls'), await readSecret(join(folder, 'home'))], [[], undefined])

@@ -79,17 +79,17 @@ test('every machine uses the remembered retention and selection, until flags cha
     )
   }))
 
-test('nodes cannot read the settings of an encrypted backup, and too many patterns are reported', () =>
+test('nodes cannot read the settings of an encrypted backup', () =>
   inScope(async (scope) => {
     const b = backupIn(scope)
     await writeFile(join(b.tree, '.diary'), 'x')
     const patterns = (count: number) => Array.from({ length: count }, (_, i) => `--exclude=diary-${i}`)
     await b.run('--encrypt', '--exclude', 'new*', ...patterns(100))
     await b.run()
-    assert.equal(await b.files(), ['version'])
+    assert.equal(await b.files(), ['.diary', 'version'])
     assert.not.match(JSON.stringify((await b.client.refs.list()).map(({ metadata }) => metadata)), 'diary')
-    assert.match((await b.run('--keep', '7', ...patterns(1_000))).stderr, 'too long to be remembered')
-    assert.match((await b.run()).stderr, 'Later backups also use: --keep-last 7\n')
+    await b.run('--keep', '7', ...patterns(1_000))
+    assert.match((await b.run()).stderr, /Later backups also use: --keep-last 7 .* --exclude diary-999\n/)
   }))
 
 test('the states and the schedule of version 0.2.0 keep their retention', () =>
@@ -110,7 +110,7 @@ test('the states and the schedule of version 0.2.0 keep their retention', () =>
     assert.is((await b.states()).length, 34, 'the schedule does not undo the later change')
     assert.match(log, `removed ${oldest}, which expired under --keep-last 34`)
     assert.match(log, 'the backup b left out 1 hidden entry (.ssh)')
-    assert.match((await scope.cairn('backup', 'ls')).stderr, 'left out 1 hidden entry (.ssh)')
+    assert.match((await scope.cairn('backup', 'ls')).stderr, 'left out 1 hidden entry;')
     const scheduled = await scope.cairn('backup', 'schedule', b.tree, '--name', 'b', '--every', '1d')
     assert.match(scheduled.stderr, 'hidden files are left out, such as .ssh')
     await writeFile(join(b.tree, 'version'), '')

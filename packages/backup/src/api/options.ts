@@ -10,7 +10,7 @@ export interface RetentionRules {
   yearly?: number | undefined
 }
 
-/** The metadata that a backup records, and a restore applies, only on request. */
+/** The metadata that a restore applies only on request. A backup records it on request, or if root runs it. */
 export interface MetadataOptions {
   hardLinks?: boolean
   /** Numeric user and group ids. */
@@ -24,7 +24,7 @@ export interface RememberedOptions extends MetadataOptions {
   retention?: RetentionRules
   /** The time zone of the retention's days, weeks, months and years. Default: UTC. */
   timeZone?: string
-  /** Whether hidden files are included. Default: false. */
+  /** Whether hidden files are included. Default: true, except for an unencrypted backup from before 0.7.0. */
   hidden?: boolean
   /** Patterns as in `.gitignore`. They replace the earlier ones. */
   exclude?: string[]
@@ -54,8 +54,10 @@ export interface RestoreOptions extends MetadataOptions {
   target: string
   /** Overwrites existing files that differ. */
   force?: boolean
-  /** Like `force`, and then deletes what the state lacks, except for entries that the backup leaves out. */
+  /** Like `force`, and then deletes what the state lacks, as far as it is known to cover the target. */
   delete?: boolean
+  /** Confirms `delete` for a target that the state was not made from, or a state without a description. */
+  yes?: boolean
   /** Reads the written files back, and compares them with their stored digests. */
   check?: boolean
   /** Waits for machines that are asleep, instead of failing once the rest is restored. */

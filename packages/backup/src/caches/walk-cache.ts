@@ -53,12 +53,13 @@ export function createFingerprint({ ignoreInode = false }: Pick<StatCacheId, 'ig
   }
 }
 
-/** The content that no stats stand for: a symlink's target, or a file that the backup itself has made. */
+/** The content that no stats stand for: a symlink's target, or what the backup itself has added. */
 function contentText(entry: TreeEntry): string {
   if (entry.type === 'symlink') return Buffer.from(entry.target).toString('hex')
-  if (entry.type !== 'file' || !Array.isArray(entry.content)) return ''
+  const pieces = entry.type === 'file' ? entry.content : entry.description && [entry.description]
+  if (!Array.isArray(pieces)) return ''
   const hash = createHash('sha256')
-  for (const piece of entry.content) hash.update(piece)
+  for (const piece of pieces) hash.update(piece)
   return hash.digest('hex')
 }
 

@@ -14,6 +14,7 @@ import {
   type WriteProgress,
   type WriteTreeOptions
 } from '@cairn/blocks/fs'
+import { syncPaths } from '@cairn/blocks/internal/node'
 import { CairnError, counted } from '@cairn/core'
 import type { Reporter } from '../api/context.ts'
 import type { MetadataOptions } from '../api/options.ts'
@@ -92,11 +93,15 @@ export async function applyMetadata(
 ): Promise<number> {
   const { links, owners, xattrs = {}, specialBits = {} } = await readMetadata(target)
   let skipped = 0
+  const changed = new Set<string>()
   for (const [first = '', ...others] of flags.hardLinks === true ? links : []) {
     const digest = await digestWithin(target, first)
     for (const other of others) {
       if (digest === undefined || digest !== (await digestWithin(target, other))) skipped++
-      else await replaceByLink(join(target, first), join(target, other))
+      else {
+        await replaceByLink(join(target, first), join(target, other))
+        changed.add(dirname(join(target, other)))
+      }
     }
   }
   const checked: string[] = []
@@ -107,7 +112,11 @@ export async function applyMetadata(
       if (skipsRoot && path === '') continue
       const stats = statsWithin(target, path, checked)
       if (stats === undefined) skipped++
-      else if (stats.uid !== uid || stats.gid !== gid) lchownSync(diskPath(join(target, path)), uid, gid)
+      else if (stats.uid !== uid || stats.gid !== gid) {
+        lchownSync(diskPath(join(target, path)), uid, gid)
+        // A symlink cannot be opened, and is synced with its folder.
+        changed.add(stats.isSymbolicLink() ? dirname(join(target, path)) : join(target, path))
+      }
     }
   }
   // After the owners, because a change of owner clears these bits, and capabilities.
@@ -115,12 +124,15 @@ export async function applyMetadata(
     const stats = statsWithin(target, path)
     const mode = stats?.isFile() === true && (stats.mode & PERMISSION_BITS) | (bits & SPECIAL_BITS)
     if (mode === false || !(await setMode(diskPath(join(target, path)), mode))) skipped++
+    else changed.add(join(target, path))
   }
   for (const [path, values] of Object.entries(flags.xattrs === true ? xattrs : {})) {
     if (skipsRoot && path === '') continue
     const isPlain = statsWithin(target, path)?.isSymbolicLink() === false
     if (!isPlain || !(await writeXattrs(join(target, path), values))) skipped++
+    else changed.add(join(target, path))
   }
+  await syncPaths(changed)
   return skipped
 }
 

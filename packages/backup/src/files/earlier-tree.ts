@@ -25,7 +25,8 @@ export type Versions = readonly Cid[]
 export type Reuse = (path: Path, cid: Cid) => KnownFile | undefined
 
 export interface EarlierTree {
-  versionsAt(path: Path): Promise<Versions>
+  /** The version of a path in one state, if it has one. */
+  versionsAt(root: Cid, path: Path): Promise<Versions>
   /** The entries of a directory, sorted by name. */
   childrenOf(versions: Versions): Promise<Map<string, Versions>>
   /** Yields an entry and all below it at `path`, depth first. */
@@ -34,30 +35,25 @@ export interface EarlierTree {
   textOf(cid: Cid, length: number): Promise<string | undefined>
 }
 
-/**
- * @param findRoots returns the roots, newest first. Most runs need none.
- * @param onFailure called for each part that cannot be fetched, which is then left out
- */
-export function earlierTree(
-  findRoots: () => Promise<Versions>,
-  getBlock: GetBlock,
-  onFailure: (error: CairnError) => void
-): EarlierTree {
-  /** The directories above the last lookup, since a walk asks for neighbours in a row. */
-  const open: { name: string | undefined; children: Map<string, Versions> }[] = []
-  let roots: Versions | undefined
+/** A leaf is not fetched, so its node has no size. */
+export async function nodeOf(cid: Cid, getBlock: GetBlock) {
+  return readNode(cid, cid.code === CODECS.raw ? new Uint8Array(0) : await getBlock(cid))
+}
+
+/** @param onFailure called for each part that cannot be fetched, which is then left out */
+export function earlierTree(getBlock: GetBlock, onFailure: (error: CairnError) => void): EarlierTree {
+  /** For each root, the directories above its last lookup, since a walk asks for neighbours in a row. */
+  const opened = new Map<Cid, { name: string | undefined; children: Map<string, Versions> }[]>()
   const fail = (error: unknown): undefined => {
     if (!CairnError.is(error)) throw error
     onFailure(error)
   }
-  const nodeOf = async (cid: Cid) =>
-    readNode(cid, cid.code === CODECS.raw ? new Uint8Array(0) : await getBlock(cid))
 
   async function childrenOf(versions: Versions): Promise<Map<string, Versions>> {
     const children = new Map<string, Versions>()
     for (const directory of versions) {
       try {
-        const { type } = await nodeOf(directory)
+        const { type } = await nodeOf(directory, getBlock)
         if (type === 'file' || type === 'symlink') continue
         for await (const { name, cid } of readDirectory(directory, getBlock)) {
           const newer = children.get(name) ?? []
@@ -83,7 +79,7 @@ export function earlierTree(
   async function textAt(directory: Cid, path: Path): Promise<string | undefined> {
     try {
       const cid = await resolvePath(directory, path, getBlock)
-      if ((await nodeOf(cid)).type !== 'file') return undefined
+      if ((await nodeOf(cid, getBlock)).type !== 'file') return undefined
       return await textOf(cid, MARKER_BYTES_MAX)
     } catch (error) {
       return CairnError.is(error, 'NOT_FOUND') ? undefined : fail(error)
@@ -96,7 +92,7 @@ export function earlierTree(
     const content = { [Symbol.asyncIterator]: () => readFile(cid, getBlock) }
     const known = reuse?.(path, cid)
     if (known !== undefined) return yield { type: 'file', path, content, known, size: known.size }
-    const node = await nodeOf(cid).catch(fail)
+    const node = await nodeOf(cid, getBlock).catch(fail)
     if (node === undefined) return
     const entry = { path, ...(node.attributes && { attributes: node.attributes }) }
     if (node.type === 'symlink') return yield { type: 'symlink', ...entry, target: node.target }
@@ -111,9 +107,10 @@ export function earlierTree(
     for (const [name, child] of children) yield* entriesOf(child, [...path, name], reuse)
   }
 
-  async function versionsAt(path: Path): Promise<Versions> {
-    roots ??= await findRoots()
-    let versions = roots
+  async function versionsAt(root: Cid, path: Path): Promise<Versions> {
+    const open = opened.get(root) ?? []
+    opened.set(root, open)
+    let versions: Versions = [root]
     for (const [depth, name] of path.entries()) {
       let directory = open[depth]
       if (directory === undefined || directory.name !== path[depth - 1]) {

@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join, resolve, sep } from 'node:path'
+import { pathBelow } from './sources.ts'
 
 const segmentsOf = (path: string): string[] => resolve(path).normalize('NFC').replace(/\/$/, '').split(sep)
 
@@ -21,4 +22,20 @@ export function gitignoreLine(argument: string, root: string): string {
     .map((_, i, all) => `${all.slice(i).join('/')}/`)
     .find((tail) => path.startsWith(tail) && path !== tail)
   return negation + (prefix === undefined ? line : `/${path.slice(prefix.length)}`)
+}
+
+/**
+ * Gitignore lines for a tree whose top has moved up or down, because a path was added to its backup or taken
+ * from it. A line for a path outside the new tree stays as it is.
+ */
+export function withMovedTop(lines: readonly string[], from: string, to: string): string[] {
+  const literal = (names: string[]) => names.map((name) => `/${name.replace(/[\\*?[]/g, '\\$&')}`).join('')
+  const [added, removed] = [literal(pathBelow(to, from) ?? []), literal(pathBelow(from, to) ?? [])]
+  return lines.map((line) => {
+    const [, negation = '', pattern = ''] = /^(!?)(.*)$/s.exec(line) ?? []
+    const matchesAnywhere = !/\/./.test(pattern) || pattern.startsWith('**/')
+    if (matchesAnywhere || added + removed === '') return line
+    const path = added + pattern.replace(/^\/?/, '/')
+    return negation + (path.startsWith(`${removed}/`) ? path.slice(removed.length) : path)
+  })
 }

@@ -10,13 +10,18 @@ import type { Reporter } from '../api/context.ts'
 import type { RememberedOptions } from '../api/options.ts'
 import type { Skipped } from '../api/results.ts'
 import { type Boundary, boundaryTest, CACHE_TAG } from './boundaries.ts'
-import { IGNORE_FILE, ignoring } from './ignore-rules.ts'
+import { excludingPaths, IGNORE_FILE, ignoring, type RecordedRules } from './ignore-rules.ts'
 import { type OwnKind, ownDirectories } from './own-directories.ts'
-import { METADATA_FILE } from './posix-metadata.ts'
+import { METADATA_FILE, type MetadataRecording } from './posix-metadata.ts'
+import { pathBelow } from './sources.ts'
 import { losesXattrs } from './xattrs.ts'
 
-export interface SelectionOptions extends Omit<RememberedOptions, 'retention' | 'timeZone'> {
+export interface SelectionOptions
+  extends Omit<RememberedOptions, 'retention' | 'timeZone'>,
+    MetadataRecording {
   strict?: boolean
+  /** Gitignore lines for the top of the tree. They need `root`. */
+  purged?: string[]
 }
 
 export interface Unread {
@@ -32,6 +37,10 @@ export interface FileSelection {
   dataDirectories(): string[]
   /** The unreadable and the hidden entries so far, with paths relative to the root. */
   skipped(): Skipped
+  /** The rules that the walk has applied so far, and the folders whose content it has left out. */
+  omissions(): { rules: RecordedRules[]; folders: string[] }
+  /** The path of an entry in the tree, joined by slashes. */
+  treePathOf(onDisk: string): string
   /** Passes a walk through. `files` is then the number of its files and symlinks that could be read. */
   counting(walk: AsyncIterable<TreeEntry>): AsyncIterable<TreeEntry>
   files(): number
@@ -50,18 +59,33 @@ const UNREAD_MAX = 100_000
 
 /**
  * @param home the data directory in use
- * @param root the walked path, to notice extended attributes that are not stored
+ * @param root the top of the tree, on disk
  */
 export function selectFiles(
-  { hidden = false, exclude = [], preserve = false, strict = false, ...recorded }: SelectionOptions,
+  {
+    hidden = false,
+    exclude = [],
+    purged = [],
+    preserve = false,
+    strict = false,
+    ...options
+  }: SelectionOptions,
   { home, root }: { home: string; root?: string }
 ): FileSelection {
+  const recorded = { ...options.impliedMetadata, ...options }
   const leftOut: LeftOut[] = []
   const unread: Unread[] = []
   const unmatched = new Set<string>()
   const own: { path: string; why: OwnKind }[] = []
   const { kindOf, isKey } = ownDirectories(home)
-  const rulesOf = ignoring(exclude, unmatched)
+  const rules: RecordedRules[] = []
+  const namesOf = (onDisk: string): string[] => pathBelow(root ?? '', onDisk) ?? []
+  const treePathOf = (onDisk: string): string => namesOf(onDisk).join('/')
+  const rulesOf = ignoring(exclude, {
+    unmatched,
+    onRules: (onDisk, found) => rules.push({ folder: treePathOf(onDisk), ...found })
+  })
+  const isPurged = purged.length === 0 || root === undefined ? undefined : excludingPaths(purged, root)
   const boundaryAt = boundaryTest(recorded)
   const boundaries: { path: string; why: Boundary }[] = []
   let files = 0
@@ -87,10 +111,11 @@ export function selectFiles(
           return (name) => why !== 'a cache' || name !== CACHE_TAG
         }
         const isIgnored = await rulesOf(path, onDisk)
-        if (isKey === undefined) return isIgnored
+        if (isKey === undefined && isPurged === undefined) return isIgnored
+        const folder = namesOf(onDisk)
         return (name, isDirectory) => {
-          if (isIgnored(name, isDirectory)) return true
-          if (isDirectory || !isKey(join(onDisk, name))) return false
+          if (isIgnored(name, isDirectory) || isPurged?.([...folder, name], isDirectory)) return true
+          if (isDirectory || isKey?.(join(onDisk, name)) !== true) return false
           own.push({ path: join(onDisk, name), why: 'keys' })
           return true
         }
@@ -121,6 +146,8 @@ export function selectFiles(
       })
       return { unread: summary(unread), hidden: summary(leftOut.filter(({ why }) => why === 'hidden')) }
     },
+    omissions: () => ({ rules, folders: [...boundaries, ...own].map(({ path }) => treePathOf(path)) }),
+    treePathOf,
     async *counting(walk) {
       for await (const entry of walk) {
         const unreadBefore = unread.length

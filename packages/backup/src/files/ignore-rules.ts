@@ -5,7 +5,7 @@
 
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
-import type { WalkPathOptions } from '@cairn/blocks/fs'
+import type { Ignores, WalkPathOptions } from '@cairn/blocks/fs'
 import { ifExists, readText } from '@cairn/blocks/internal/node'
 import { gitignoreLine } from './exclude-patterns.ts'
 import { bytesOf, type Pattern, parsePattern } from './glob.ts'
@@ -18,13 +18,25 @@ interface Rules {
   readonly patterns: readonly Pattern[]
 }
 
-/**
- * The ignore test for one walk, which must visit directories depth first.
- * @param unmatched ends up with the arguments that excluded nothing, and the files' lines that never can
- */
+/** The lines that a walk has applied to one folder and all below it. */
+export interface RecordedRules {
+  /** Its path in the tree, joined by slashes. */
+  folder: string
+  lines: string[]
+  /** True for those of `--exclude`, and absent for a `.cairnignore` file. */
+  isExclusion?: true
+}
+
+export interface RuleObserver {
+  /** Ends up with the arguments that excluded nothing, and the files' lines that never can. */
+  unmatched?: Set<string>
+  onRules?(onDisk: string, rules: Omit<RecordedRules, 'folder'>): void
+}
+
+/** The ignore test for one walk, which must visit directories depth first. */
 export function ignoring(
   exclude: readonly string[],
-  unmatched = new Set<string>()
+  { unmatched = new Set(), onRules }: RuleObserver = {}
 ): NonNullable<WalkPathOptions['ignores']> {
   let above: Rules[] = []
   let lines: string[] = []
@@ -35,9 +47,16 @@ export function ignoring(
     const text = statSync(file, { throwIfNoEntry: false }) && (await ifExists(readText(file)))
     above = above.filter(({ depth }) => depth < path.length)
     if (text === undefined && above.length + exclude.length === 0) return () => false
-    if (text !== undefined) above.push({ depth: path.length, patterns: patternsOf(linesOf(text)) })
+    if (text !== undefined) {
+      const own = linesOf(text).filter((line) => parsePattern(line) !== undefined)
+      above.push({ depth: path.length, patterns: patternsOf(own) })
+      onRules?.(onDisk, { lines: own })
+    }
     for (const line of text?.match(/^\.\.?\/.*/gm) ?? []) unmatched.add(line)
-    if (path.length === 0) lines = exclude.map((argument) => gitignoreLine(argument, onDisk))
+    if (path.length === 0 && exclude.length > 0) {
+      lines = exclude.map((argument) => gitignoreLine(argument, onDisk))
+      onRules?.(onDisk, { lines, isExclusion: true })
+    }
     const rulesOf = (some: string[]) => (some.length === 0 ? [] : [{ depth: 0, patterns: patternsOf(some) }])
     const rules = [...above, ...rulesOf(lines)].reverse()
     const single: Rules[][] = []
@@ -52,6 +71,22 @@ export function ignoring(
       }
       return true
     }
+  }
+}
+
+/** The ignore test of an earlier walk, for each folder of its tree. It reads nothing from the disk. */
+export function ignoringAsRecorded(
+  recorded: readonly RecordedRules[]
+): (folder: readonly string[]) => Ignores {
+  const byFolder = Map.groupBy(recorded, ({ folder }) => folder)
+  return (folder) => {
+    const [exclusions, files]: [Rules[], Rules[]] = [[], []]
+    for (let depth = folder.length; depth >= 0; depth--) {
+      for (const { lines, isExclusion } of byFolder.get(folder.slice(0, depth).join('/')) ?? [])
+        (isExclusion === true ? exclusions : files).push({ depth, patterns: patternsOf(lines) })
+    }
+    const [rules, directory] = [[...exclusions, ...files], folder.map(bytesOf)]
+    return (name, isDirectory) => isIgnored(rules, [...directory, bytesOf(name)], isDirectory)
   }
 }
 

@@ -11,7 +11,7 @@ import { safe } from '@cairn/core/internal'
 import type { Reporter } from '../api/context.ts'
 import { earlierTree, type Reuse, type Versions } from './earlier-tree.ts'
 import type { SystemMounts } from './mount-tables.ts'
-import { type ListedDirectory, trackMounts } from './mounts.ts'
+import { type Identify, type ListedDirectory, type Mount, trackMounts } from './mounts.ts'
 import { type InheritedEntry, METADATA_FILE } from './posix-metadata.ts'
 import { pathBelow, type Sources, walkSources } from './sources.ts'
 
@@ -21,13 +21,19 @@ const NOT_MOUNTED = 'its disk is not mounted; if it is gone for good, run the ba
 /** The most that is read of an earlier metadata file: just below the longest string of V8. */
 const METADATA_BYTES_MAX = 500 * 1024 * 1024
 
+export interface EarlierState {
+  root: Versions[number]
+  /** The folder on disk that its root stands for. It moves when a path is added to the backup. */
+  folder: string
+  /** Its mount points, relative to that folder. */
+  mounts: readonly Mount[]
+}
+
 export interface EarlierStates {
   /** The states that may have the last version of an entry, newest first. */
-  roots(): Promise<Versions>
-  /** The folder on disk that their roots stand for. It moves when a path is added to the backup. */
-  folder: string
-  /** The recorded mount points, relative to that folder. */
-  mounts: readonly string[]
+  states: readonly EarlierState[]
+  /** Set if one of them could not be read, so that it may have a disk that nobody expects. */
+  failure: CairnError | undefined
 }
 
 export interface LastVersions {
@@ -36,29 +42,38 @@ export interface LastVersions {
   /** The text of the newest earlier metadata file. */
   metadata(): Promise<string | undefined>
   /** Call these after the walk. */
-  mounts(): string[]
+  mounts(): Mount[]
   hasAll(): boolean
   report(reporter: Reporter): void
 }
 
 export function lastVersions(
-  sources: Sources & SystemMounts,
-  states: EarlierStates,
+  sources: Sources & SystemMounts & { identify: Identify },
+  { states, failure: unreadState }: EarlierStates,
   getBlock: GetBlock
 ): LastVersions {
   const { root } = sources
   let failure: CairnError | undefined
-  const onFailure = (error: CairnError): void => {
+  const earlier = earlierTree(getBlock, (error) => {
     failure ??= error
-  }
-  const earlier = earlierTree(states.roots, getBlock, onFailure)
-  const recorded = states.mounts.map((mount) => pathBelow(root, join(states.folder, mount))?.join('/') ?? '')
-  const expected = new Set([...recorded.filter((mount) => mount !== ''), ...sources.absent])
-  const tracker = trackMounts([...expected], sources.mounted)
-  const earlierPathOf = (path: Path) => pathBelow(states.folder, join(root, ...path))
+  })
+  const recorded = states.flatMap(({ folder, mounts }) =>
+    mounts.map((mount) => ({ ...mount, path: pathBelow(root, join(folder, mount.path))?.join('/') ?? '' }))
+  )
+  const expected = [
+    ...recorded.filter(({ path }) => path !== ''),
+    ...sources.absent.map((path) => ({ path }))
+  ]
+  const tracker = trackMounts(expected, sources.mounted, sources.identify)
+  const pathIn = ({ folder }: EarlierState, path: Path) => pathBelow(folder, join(root, ...path))
   const versionsAt = async (path: Path): Promise<Versions> => {
-    const earlierPath = earlierPathOf(path)
-    return earlierPath === undefined ? [] : await earlier.versionsAt(earlierPath)
+    const versions: Versions[number][] = []
+    for (const state of states) {
+      const earlierPath = pathIn(state, path)
+      const [cid] = earlierPath === undefined ? [] : await earlier.versionsAt(state.root, earlierPath)
+      if (cid !== undefined && !versions.some((one) => one.equals(cid))) versions.push(cid)
+    }
+    return versions
   }
   /** The unreadable entries and absent disks of which the state has a last version. */
   let replaced = 0
@@ -80,7 +95,10 @@ export function lastVersions(
         if (!hasEntries && ignores?.(path.at(-1) as string, entry.type === 'directory')) return false
         hasEntries = true
         hasFiles ||= entry.type !== 'directory'
-        yield { ...entry, earlierPath: earlierPathOf(entry.path)?.join('/') }
+        yield {
+          ...entry,
+          earlierPath: (pathIn(states[0] as EarlierState, entry.path) ?? entry.path).join('/')
+        }
       }
       if (mount !== undefined && (hasFiles || failure !== undefined)) reportAbsent(mount, hasFiles)
       return hasEntries
@@ -152,14 +170,23 @@ export function lastVersions(
   return {
     walk,
     async metadata() {
-      const [cid] = await earlier.versionsAt([METADATA_FILE])
-      return cid && (await earlier.textOf(cid, METADATA_BYTES_MAX))
+      for (const state of states) {
+        const [cid] = await earlier.versionsAt(state.root, [METADATA_FILE])
+        if (cid !== undefined) return await earlier.textOf(cid, METADATA_BYTES_MAX)
+      }
+      return undefined
     },
     mounts: tracker.mounts,
-    hasAll: () => failure === undefined,
+    hasAll: () => (failure ?? unreadState) === undefined,
     report(reporter) {
       if (replaced > 0)
         reporter.info(`The state has the last stored version of ${grouped(replaced)} of them.`)
+      if (failure === undefined && unreadState !== undefined) {
+        reporter.warn(
+          `could not read the previous state, so an absent disk may go unnoticed: ${safe(unreadState.message)}\n` +
+            '  No old states are removed until it can be read. If it is lost, run once with --allow-shrink.'
+        )
+      }
       if (failure === undefined) return
       reporter.warn(
         `could not fetch the last stored version of every unreadable entry: ${safe(failure.message)}\n` +

@@ -1,8 +1,8 @@
 /**
  * The mount tables of Linux, for what the devices of directories cannot show: a bind mount within one file
- * system, and a disk that should be mounted. Other systems have neither table.
+ * system, a disk that should be mounted, and which disk a device is. Other systems have none of them.
  */
-import { readdir, readFile, realpath } from 'node:fs/promises'
+import { readdir, readFile, realpath, stat } from 'node:fs/promises'
 import { posix } from 'node:path'
 import { pathBelow, type Sources } from './sources.ts'
 
@@ -16,9 +16,8 @@ export interface SystemMounts {
 /** @param hasRecord whether the previous run has recorded its mount points */
 export async function systemMounts(sources: Sources, hasRecord: boolean): Promise<SystemMounts> {
   const [mounted, absent]: [string[], string[]] = [[], []]
-  const mountinfo = sources.root === '-' ? undefined : await readTable('/proc/self/mountinfo')
-  if (mountinfo === undefined) return { mounted, absent }
-  const points = mountPointsIn(mountinfo)
+  const points = sources.root === '-' ? undefined : await listedMountPoints()
+  if (points === undefined) return { mounted, absent }
   const configured = (await readTable('/etc/fstab'))?.map(([, point = '']) => point) ?? []
   const unmounted = configured.filter(
     (point) => point.startsWith('/') && !points.includes(posix.resolve(point))
@@ -35,6 +34,24 @@ export async function systemMounts(sources: Sources, hasRecord: boolean): Promis
       if (!hasRecord || (await isEmpty(point))) absent.push(...treePathOf(point))
   }
   return { mounted, absent }
+}
+
+/** Absolute paths without links. Undefined if the system does not list them. */
+export async function listedMountPoints(): Promise<string[] | undefined> {
+  const mountinfo = await readTable('/proc/self/mountinfo')
+  return mountinfo && mountPointsIn(mountinfo)
+}
+
+const BY_UUID = '/dev/disk/by-uuid'
+
+/** The UUIDs of the file systems on this machine's disks, by device. A container sees none. */
+export async function fileSystemUuids(): Promise<Map<bigint, string>> {
+  const uuids = new Map<bigint, string>()
+  for (const uuid of (await unlessDenied(readdir(BY_UUID))) ?? []) {
+    const stats = await unlessDenied(stat(`${BY_UUID}/${uuid}`, { bigint: true }))
+    if (stats !== undefined) uuids.set(stats.rdev, uuid)
+  }
+  return uuids
 }
 
 /** The fields of each line. Undefined if the system lacks the table, or hides it from this user. */

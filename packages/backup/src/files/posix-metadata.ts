@@ -9,7 +9,7 @@ import type { TreeEntry } from '@cairn/blocks'
 import { diskPath } from '@cairn/blocks/fs'
 import { CairnError, counted } from '@cairn/core'
 import type { MetadataOptions } from '../api/options.ts'
-import { readXattrs, type Xattrs } from './xattrs.ts'
+import { losesXattrs, readXattrs, type Xattrs } from './xattrs.ts'
 
 export const METADATA_FILE = '.cairn-metadata.json'
 const VERSION = 1
@@ -33,6 +33,16 @@ export function metadataOptions({ hardLinks, owners, xattrs }: MetadataOptions):
 export function wantsMetadata(flags: MetadataOptions): boolean {
   return metadataOptions(flags).length > 0
 }
+
+export interface MetadataRecording extends MetadataOptions {
+  /**
+   * What root's backup records without being asked. Only what a plain restore by root would get wrong is
+   * recorded, so a folder without other owners, hard links or attributes has no metadata file.
+   */
+  impliedMetadata?: MetadataOptions
+}
+
+const ROOT_OWNER = '0:0'
 
 /** Paths are relative to the root, which is the empty path. */
 export interface Metadata {
@@ -63,11 +73,14 @@ interface MetadataWalk {
 export async function* withMetadata(
   walk: AsyncIterable<InheritedEntry>,
   root: string,
-  flags: MetadataOptions,
+  { impliedMetadata, ...requested }: MetadataRecording,
   { warn, earlier, knownStats }: MetadataWalk
 ): AsyncGenerator<TreeEntry, void> {
+  const flags = { ...impliedMetadata, ...requested }
+  const isRequested = wantsMetadata(requested)
   const [inodes, owners] = [new Map<string, string[]>(), new Map<string, PathList>()]
   const addOwner = (owner: string, path: string): void => {
+    if (owner === ROOT_OWNER && requested.owners !== true) return
     const paths = owners.get(owner) ?? createPathList()
     owners.set(owner, paths)
     paths.add(path)
@@ -80,11 +93,16 @@ export async function* withMetadata(
   for await (const entry of walk) {
     const path = entry.path.join('/')
     if (path === '' && entry.type !== 'directory') {
+      if (!isRequested) return yield entry
       throw new CairnError('BAD_REQUEST', `${METADATA_FLAGS} need a folder, and ${root} is a file`)
     }
     if (path === METADATA_FILE) continue // left by an earlier restore
     if (++entries > ENTRIES_MAX) {
-      throw new CairnError('BAD_REQUEST', `${METADATA_FLAGS} support at most ${ENTRIES_MAX} entries`)
+      const limit = `${METADATA_FLAGS} support at most ${ENTRIES_MAX} entries`
+      if (isRequested) throw new CairnError('BAD_REQUEST', limit)
+      if (entries === ENTRIES_MAX + 1) warn(`${limit}; back up the subfolders separately to record the rest`)
+      yield entry
+      continue
     }
     const isReplacement = path === lastPath // the file on disk was recorded before its read failed
     lastPath = path
@@ -102,7 +120,8 @@ export async function* withMetadata(
       const inode = `${stats.dev} ${stats.ino}`
       if (inodes.get(inode)?.push(path) === undefined) inodes.set(inode, [path])
     }
-    if (flags.xattrs === true && stats !== undefined && !stats.isSymbolicLink()) {
+    const mayHaveXattrs = flags.xattrs === true && stats !== undefined && !stats.isSymbolicLink()
+    if (mayHaveXattrs && (requested.xattrs === true || losesXattrs(`${root}/${path}`))) {
       const found = readXattrs(`${root}/${path}`)
       if (found === undefined) unread++
       else if (Object.keys(found).length > 0) {
@@ -136,6 +155,7 @@ export async function* withMetadata(
   for (const [earlierPath, bits] of Object.entries(flags.owners === true ? (before?.specialBits ?? {}) : {}))
     for (const path of pathsOf([earlierPath])) specialBits.set(path, bits)
   const links = [...inodes.values()].filter((group) => group.length > 1)
+  if (!isRequested && links.length + owners.size + xattrs.size + specialBits.size === 0) return
   const metadata: Omit<Metadata, 'owners'> = { v: VERSION, links }
   if (flags.xattrs === true) metadata.xattrs = Object.fromEntries(xattrs)
   if (specialBits.size > 0) metadata.specialBits = Object.fromEntries(specialBits)

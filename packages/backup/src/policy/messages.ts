@@ -2,6 +2,9 @@
 import { counted, sized } from '@cairn/core'
 import { durationText, safe } from '@cairn/core/internal'
 
+/** The most entries that a message names. */
+const NAMED_MAX = 5
+
 interface Entries {
   count: number
   paths?: readonly string[]
@@ -41,7 +44,8 @@ export function prunedText(title: string, rules: string): string {
   return `removed ${safe(title)}, which expired under ${rules}`
 }
 
-function pathsText({ count, paths = [] }: Entries): string {
+function pathsText({ count, paths: all = [] }: Entries): string {
+  const paths = all.slice(0, NAMED_MAX)
   if (paths.length === 0) return ''
   return ` (${paths.map(safe).join(', ')}${count > paths.length ? `, and ${count - paths.length} more` : ''})`
 }

@@ -19,6 +19,15 @@ export interface BackupSettings extends RememberedOptions {
   gapMs?: number | undefined
 }
 
+/** The settings that decide which entries a state has, and which it therefore records. */
+const SELECTION = ['hidden', 'exclude', 'purged', 'oneFileSystem', 'excludeCaches'] as const
+
+export type RememberedSelection = Pick<BackupSettings, (typeof SELECTION)[number]>
+
+export function selectionOf(settings: BackupSettings): RememberedSelection {
+  return omitUndefined(Object.fromEntries(SELECTION.map((field) => [field, settings[field]])))
+}
+
 /** The settings as the command line and a schedule's arguments have them. */
 export interface SettingFlags extends Omit<RememberedOptions, 'exclude' | 'retention'> {
   /** False after `--no-exclude`. */
@@ -45,10 +54,6 @@ export interface BackupRun {
   skipped: Skipped
   /** The absolute paths. Undefined for stdin. */
   sources?: string[] | undefined
-  /** The mount points in the tree. If this or the next field is absent, the record's value stays. */
-  mounts?: string[] | undefined
-  /** True if no earlier state has a version of an unreadable entry that this state lacks. */
-  hasLastVersions?: boolean | undefined
   /** Absent if this machine has no schedule for the backup. The record's value then stays. */
   interval?: Interval | undefined
   allowShrink: boolean
@@ -110,17 +115,18 @@ export function settingsText({
   retention = {},
   timeZone,
   exclude = [],
+  purged = [],
   ...selection
 }: BackupSettings): string {
   const switches = Object.entries(SWITCHES).flatMap(([field, flag]) => {
     const value = selection[field as keyof Switches]
-    if (field === 'preserve') return value === false ? `--no-${flag}` : []
+    if (field === 'preserve' || field === 'hidden') return value === false ? `--no-${flag}` : []
     return value === true ? `--${flag}` : []
   })
   return [
     ...Object.entries(retention).map(([rule, count]) => `--keep-${rule} ${count}`),
     ...(timeZone === undefined ? [] : [`--time-zone ${safe(timeZone)}`]),
     ...switches,
-    ...exclude.map((pattern) => `--exclude ${safe(quoted(pattern))}`)
+    ...[...exclude, ...purged].map((pattern) => `--exclude ${safe(quoted(pattern))}`)
   ].join(' ')
 }

@@ -15,9 +15,10 @@ import { meter } from '../progress/meter.ts'
 import { coverageOf } from '../states/coverage.ts'
 import { blocksOf, find, withRetainedNodes, withRoot } from '../states/dag.ts'
 import { checkFiles } from './check.ts'
+import { checkMayDelete, planDeletions, questionFor } from './deletion-plan.ts'
 import { existingTarget } from './existing-target.ts'
-import { checkMayDelete } from './extra-entries.ts'
-import { obstacles } from './obstacles.ts'
+import { type Comparison, compareTarget } from './extra-entries.ts'
+import { type Obstacles, obstacles } from './obstacles.ts'
 import { warnOfExtraEntries, writeExactly } from './overwrite.ts'
 import { type SleeperWait, sleeperWait } from './sleeper-wait.ts'
 import { createSleepers, type Sleepers } from './sleepers.ts'
@@ -25,7 +26,11 @@ import { resolveSource } from './source.ts'
 import { unreadableParts } from './unreadable-parts.ts'
 
 /** Without a target, the content goes into the current folder. `wait` is absent for `cairn get`. */
-export type DownloadOptions = Omit<RestoreOptions, 'target'> & { target?: string | undefined }
+export type DownloadOptions = Omit<RestoreOptions, 'target'> & {
+  target?: string | undefined
+  /** Asks the user whether to carry out a plan that is in doubt, and rejects unless they agree. */
+  confirm?(question: string): Promise<void>
+}
 
 interface Job {
   client: Client
@@ -62,11 +67,17 @@ export async function download(
   const failed = obstacles(context.reporter)
   const write = (onUnwritable: OnUnwritable) =>
     until(() => writeAll(context, job, top, { target, onUnwritable }))
-  const comparison = await comparisonOf(context, job, top, target)
-  const written =
+  // The folders that a plan compares may be on machines that are never online together.
+  const planning = { ...job, client: retaining }
+  const comparison = await until(() => comparisonOf(context, planning, top, target))
+  const deletions =
     comparison !== undefined && options.delete === true
-      ? await writeExactly(context, comparison, write, failed)
-      : await write((_, error) => failed.add(error))
+      ? await until(() => confirmedDeletions(context, comparison, options, failed))
+      : undefined
+  const written =
+    deletions === undefined
+      ? await write((_, error) => failed.add(error))
+      : await writeExactly(context, { target, deletions }, write, failed)
   if (comparison !== undefined && options.delete !== true) await warnOfExtraEntries(context, comparison)
   failed.check(target, written.files)
   const elapsedMs = performance.now() - startedMs
@@ -99,9 +110,27 @@ async function comparisonOf(context: Context, { client, what, options }: Job, to
   const isRestore = options.wait !== undefined
   if (!isRestore || top.type !== 'directory' || !(options.force || options.delete)) return undefined
   const getBlock = blocksOf(client, context.signal, what)
-  const coverage = await coverageOf(context, what, top)
-  if (options.delete === true) await checkMayDelete(coverage, { root: top.root, getBlock })
-  return coverage && (await isDirectoryAt(target)) ? { cid: top.cid, getBlock, target, coverage } : undefined
+  const coverage = await coverageOf(context, what, top, getBlock)
+  if (options.delete === true) checkMayDelete(coverage)
+  return coverage && (await compareTarget({ cid: top.cid, getBlock, target, coverage }))
+}
+
+/** @throws CairnError BAD_REQUEST if the plan is in doubt, and is not confirmed */
+async function confirmedDeletions(
+  context: Context,
+  comparison: Comparison,
+  { yes, confirm }: DownloadOptions,
+  failed: Obstacles
+) {
+  const plan = await planDeletions(context, comparison, (_, error) => failed.add(error, 'not deleted'))
+  if (plan.doubt === undefined || yes === true) return plan.deletions
+  if (confirm === undefined) {
+    throw new CairnError('BAD_REQUEST', `nothing was restored or deleted: ${plan.doubt}`, {
+      hint: 'check the target; to delete there all the same, set the option yes'
+    })
+  }
+  await confirm(questionFor(plan))
+  return plan.deletions
 }
 
 /** Writes all that can be read, and then fails if anything could not. */

@@ -11,8 +11,9 @@ import { compare } from '../files/compare.ts'
 import { coverageOf } from '../states/coverage.ts'
 import { blocksOf, find } from '../states/dag.ts'
 import type { Change } from '../states/tree-diff.ts'
+import { checkMayDelete, planDeletions } from './deletion-plan.ts'
 import { targetOf } from './download.ts'
-import { checkMayDelete, deletableEntries } from './extra-entries.ts'
+import { compareTarget } from './extra-entries.ts'
 import { withLatestState } from './latest-state.ts'
 import { describePart } from './unreadable-parts.ts'
 
@@ -30,8 +31,8 @@ export async function* restoreChanges(
   const { type } = await stat(cid, getBlock)
   const target = await targetOf(options.target, found.name, type)
   const deletes = options.delete === true && type === 'directory'
-  const coverage = deletes ? await coverageOf(context, what, found) : undefined
-  if (deletes) await checkMayDelete(coverage, { root: found.root, getBlock })
+  const coverage = deletes ? await coverageOf(context, what, found, getBlock) : undefined
+  if (deletes) checkMayDelete(coverage)
   if ((await ifExists(lstat(diskPath(target)))) === undefined) return yield { path: '', what: 'added' }
   const differences = compare(target, cid, {
     getBlock,
@@ -46,8 +47,11 @@ export async function* restoreChanges(
   })
   for await (const { path, what: how } of differences)
     yield { path, what: how === 'missing here' ? 'added' : 'changed' }
-  if (coverage === undefined) return
+  const comparison = coverage && (await compareTarget({ cid, getBlock, target, coverage }))
+  if (comparison === undefined) return
   const onUnread = (_: string, error: CairnError) => reporter.warn(`cannot list ${safe(error.message)}`)
-  for await (const path of deletableEntries(context, { cid, getBlock, target, coverage }, onUnread))
-    yield { path, what: 'removed' }
+  const { deletions, doubt } = await planDeletions(context, comparison, onUnread)
+  for (const { path } of deletions) yield { path, what: 'removed' }
+  if (doubt !== undefined)
+    reporter.warn(`${doubt}.\n  The restore asks before it carries out this plan, unless you add --yes.`)
 }

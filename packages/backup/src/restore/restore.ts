@@ -3,7 +3,7 @@ import { CairnError } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { RestoreOptions } from '../api/options.ts'
 import type { RestoreResult } from '../api/results.ts'
-import { download } from './download.ts'
+import { type DownloadOptions, download } from './download.ts'
 import { withLatestState } from './latest-state.ts'
 import { warnOfState } from './state-warnings.ts'
 
@@ -11,7 +11,7 @@ import { warnOfState } from './state-warnings.ts'
 export async function restore(
   context: Context,
   what: string,
-  { wait = false, ...options }: RestoreOptions,
+  { wait = false, ...options }: RestoreOptions & Pick<DownloadOptions, 'confirm'>,
   onWritten?: (result: RestoreResult) => void
 ): Promise<RestoreResult> {
   if (typeof options.target !== 'string') throw new CairnError('BAD_REQUEST', 'a restore needs a target')

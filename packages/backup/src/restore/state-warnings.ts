@@ -5,9 +5,11 @@ import { BACKUP_REPORT, CairnError } from '@cairn/core'
 import { operand, safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { incompleteText } from '../policy/messages.ts'
+import { descriptionOf } from '../states/descriptions.ts'
 import { backupOfPartialPath, partialOf } from '../states/partial.ts'
-import { backupRef, isIncomplete, readBackupRecord, skippedOf } from '../states/record.ts'
+import { backupRef } from '../states/record.ts'
 import { allBackups, type BackupState, findState, latestState, parseNameAtState } from '../states/states.ts'
+import { isMarkedIncomplete } from '../states/undescribed.ts'
 
 /** The content has been written, so a failure is only a warning. */
 export async function warnOfState(context: Context, what: string, { isBackup = false } = {}): Promise<void> {
@@ -46,13 +48,15 @@ async function checkState(context: Context, what: string): Promise<void> {
   const dated = (await findState(what, client, signal))?.state
   if (dated !== undefined) {
     const name = parseStateTitle(dated.name)?.name ?? dated.name
-    return await warnIfIncomplete(context, dated, await backupRef(client, name, signal))
+    const state = { name, title: dated.name, root: dated.root }
+    return await warnIfIncomplete(context, state, await backupRef(client, name, signal))
   }
   for (const [name, states] of await allBackups(client, signal)) {
     if (!`${what}/`.startsWith(`${name}/`)) continue
     const [latest, ref] = [latestState(states, Date.now()), await backupRef(client, name, signal)]
     const restored = states.find(({ root }) => root.equals(ref?.root))
-    if (restored !== undefined) await warnIfIncomplete(context, restored, ref)
+    if (restored !== undefined)
+      await warnIfIncomplete(context, { name, title: restored.name, root: restored.root }, ref)
     if (latest === undefined || !isBehind(restored, latest)) continue
     const newer = operand(latest.name + what.slice(name.length))
     reporter.warn(
@@ -81,21 +85,19 @@ export async function newerStateOf(
   return undefined
 }
 
-/** Only the last run's record has the paths. */
 async function warnIfIncomplete(
-  { secret, reporter }: Context,
-  state: BackupState,
+  context: Context,
+  { name, title, root }: { name: string; title: string; root: BackupState['root'] },
   ref: Ref | undefined
 ): Promise<void> {
-  if (ref === undefined || !isIncomplete(state.root, ref.metadata)) return
-  const record = await readBackupRecord(ref.metadata, await secret())
-  const unread = state.root.equals(ref.root) ? skippedOf(ref, record)?.unread : undefined
+  const { count = 0, paths = [] } = (await descriptionOf(context, name, root))?.unread ?? {}
+  if (count === 0 && !isMarkedIncomplete(root, ref?.metadata)) return
   const text =
-    unread === undefined
-      ? `the backup ${safe(state.name)} is incomplete: some entries could not be read`
-      : incompleteText(state.name, unread)
-  reporter.warn(
+    count === 0
+      ? `the backup ${safe(title)} is incomplete: some entries could not be read`
+      : incompleteText(title, { count, paths })
+  context.reporter.warn(
     `restored, but ${text}.\n  Those entries are in an older version, or are missing. ` +
-      `To list the versions of one, run: cairn backup versions ${operand(`${ref.name}/PATH`)}`
+      `To list the versions of one, run: cairn backup versions ${operand(`${name}/PATH`)}`
   )
 }

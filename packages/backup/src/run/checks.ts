@@ -18,8 +18,7 @@ import type { Client } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { safe, sleepingBlockOf } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
-import { commonParent } from '../files/sources.ts'
-import { backupRef, readBackupRecord } from '../states/record.ts'
+import { originOf } from '../states/descriptions.ts'
 import { type BackupState, latestState, statesOf } from '../states/states.ts'
 import { lastSurvivor } from '../states/survival.ts'
 
@@ -55,7 +54,7 @@ export async function restoreSample(context: Context, name: string): Promise<num
   const { signal } = context
   const [client, secret] = [await context.client(), await context.secret()]
   const state = await latestOf(context, client, name)
-  const { sources } = await readBackupRecord((await backupRef(client, name, signal))?.metadata, secret)
+  const origin = await originOf(context, name, state)
   const isReplicated = state.replicas > 1 && (await client.peers()).length > 1
   const passed = new Set<string>()
   for (let descents = 0; descents < DESCENTS_MAX && passed.size < SAMPLE_FILES; descents++) {
@@ -70,7 +69,7 @@ export async function restoreSample(context: Context, name: string): Promise<num
       const path = file?.path.join('/') ?? ''
       if (file === undefined || passed.has(path)) continue
       const content = await startOf(file, getBlock)
-      if (sources !== undefined) await compareWithDisk(join(commonParent(sources), path), file, content)
+      if (origin !== undefined) await compareWithDisk(join(origin.folder, path), file, content)
       if (!isReplicated || (await areProvenElsewhere(client, stored, { path, signal }))) passed.add(path)
     } catch (error) {
       if (!CairnError.is(error) || !sleepingBlockOf(error)) throw error

@@ -10,16 +10,17 @@ import { diskPath } from '@cairn/blocks/fs'
 import { ifExists } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
 import type { Context } from '../api/context.ts'
-import type { BackupOptions, RetentionRules } from '../api/options.ts'
+import type { RetentionRules } from '../api/options.ts'
 import type { BackupSummary, Skipped } from '../api/results.ts'
 import { hasSameContent } from '../files/compare.ts'
 import { isUserFile, selectFiles } from '../files/file-selection.ts'
 import { blocksOf } from '../states/dag.ts'
 import { latestState, nextStateMs, statesOf, titleAt } from '../states/states.ts'
 import type { Change } from '../states/tree-diff.ts'
-import { checkHasFiles, defaultRetention, lastVersionsFor, planRun } from './plan.ts'
+import { checkHasFiles, defaultRetention, planRun, type RunOptions } from './plan.ts'
 import { expiredStates } from './prune.ts'
 import { summaryOf } from './summary.ts'
+import { startWalk } from './walk.ts'
 
 export interface DryRun {
   /** The titles of the states that would be removed. */
@@ -33,7 +34,7 @@ export interface DryRun {
 export async function dryRun(
   context: Context,
   paths: readonly string[],
-  options: BackupOptions,
+  options: RunOptions,
   onChange: (change: Change) => void
 ): Promise<DryRun> {
   const plan = await planRun(context, paths, options)
@@ -59,7 +60,7 @@ export async function dryRun(
   }
   const selection = selectFiles(plan.put, { home: context.home, root: sources.root })
   let [files, bytes, addedBytes] = [0, 0, 0]
-  const lastVersions = await lastVersionsFor(context, plan)
+  const { lastVersions } = await startWalk(context, plan)
   for await (const entry of lastVersions.walk(selection.how)) {
     signal.throwIfAborted()
     if (!isUserFile(entry)) continue

@@ -5,14 +5,16 @@ import { putFacts, type Ref, splitOwner } from '@cairn/client'
 import { backupReportOf, CairnError } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
+import type { Skipped } from '../api/results.ts'
 import { commonParent } from '../files/sources.ts'
 import { incompleteText, shrunkText } from '../policy/messages.ts'
 import { isInFuture, shrunkFrom } from '../policy/retention.ts'
 import { isOverdue, pathsOf, readRecord, readRecords } from '../policy/schedules.ts'
 import { blocksOf, find } from '../states/dag.ts'
+import { descriptionIfReadable } from '../states/descriptions.ts'
 import { leaseStatus, lostRootTest } from '../states/losses.ts'
 import { backupOfPartial, partialOf, partialText } from '../states/partial.ts'
-import { backupRef, isIncomplete, readBackupRecord, skippedOf } from '../states/record.ts'
+import { backupRef, readBackupRecord } from '../states/record.ts'
 import {
   allBackups,
   type BackupState,
@@ -23,7 +25,13 @@ import {
   withFileBytes
 } from '../states/states.ts'
 import { lastSurvivor } from '../states/survival.ts'
+import { isMarkedIncomplete } from '../states/undescribed.ts'
 import { gapText, misdatedText } from './prune.ts'
+
+/** The most unreadable entries that a listing names. */
+const NAMED_MAX = 5
+/** The states whose descriptions are read at once. An estimate: one client batch. */
+const READS_AT_ONCE = 32
 
 export type BackupDetails = Awaited<ReturnType<typeof detailsOf>>
 
@@ -44,9 +52,26 @@ async function lostStateTest({ reporter, signal, ...context }: Context) {
   return await lostRootTest(client, signal, status)
 }
 
+/** What the latest state lacks. The report in the name has only numbers, and may be that of an earlier run. */
+async function skippedByLatest(
+  context: Context,
+  name: string,
+  latest: BackupState | undefined,
+  ref: Ref | undefined
+): Promise<Skipped | undefined> {
+  const description = latest && (await descriptionIfReadable(context, name, latest.root))
+  const report = ref && backupReportOf(ref)
+  if (description === undefined && report === undefined) return undefined
+  const { count, paths } = description?.unread ?? { count: report?.unread ?? 0, paths: [] }
+  return {
+    unread: { count, paths: paths.slice(0, NAMED_MAX) },
+    hidden: { count: report?.hidden ?? 0, paths: [] }
+  }
+}
+
 /** The settings of a backup, and what its last run left out or warned of. */
 async function detailsOf(
-  { home, ...context }: Context,
+  context: Context,
   name: string,
   states: readonly BackupState[],
   ref: Ref | undefined
@@ -54,8 +79,8 @@ async function detailsOf(
   const nowMs = Date.now()
   const record = await readBackupRecord(ref?.metadata, await context.secret())
   const damaged: string[] = []
-  const pending = (await readRecord(home, 'pending', name, (text) => damaged.push(text)))?.run
-  const skipped = pending?.skipped ?? (ref && skippedOf(ref, record))
+  const pending = (await readRecord(context.home, 'pending', name, (text) => damaged.push(text)))?.run
+  const skipped = await skippedByLatest(context, name, latestState(states, nowMs), ref)
   const dated = states.filter(({ atMs }) => !isInFuture(atMs, nowMs))
   const larger =
     (pending ?? (ref && backupReportOf(ref)))?.allowShrink === true ? undefined : shrunkFrom(dated)
@@ -125,12 +150,13 @@ export async function listStates(context: Context, name: string) {
   const sized = await withFileBytes(context, pins)
   const isLost = await lostStateTest(context)
   const states = []
-  for (const state of sized)
-    states.push({
-      ...state,
-      incomplete: isIncomplete(state.root, ref?.metadata),
-      lost: await isLost(state.root)
-    })
+  const withFlags = async (state: BackupState) => {
+    const { count = 0 } = (await descriptionIfReadable(context, name, state.root))?.unread ?? {}
+    const incomplete = count > 0 || isMarkedIncomplete(state.root, ref?.metadata)
+    return { ...state, incomplete, lost: await isLost(state.root) }
+  }
+  for (let at = 0; at < sized.length; at += READS_AT_ONCE)
+    states.push(...(await Promise.all(sized.slice(at, at + READS_AT_ONCE).map(withFlags))))
   const hasPartial = (await partialOf(client, name, signal)) !== undefined
   if (hasPartial) context.reporter.warn(partialText(name))
   if (states.length === 0)

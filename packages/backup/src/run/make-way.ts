@@ -5,6 +5,7 @@ import { operand } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { latestState, nextStateMs, statesOf, titleAt, withFileBytes } from '../states/states.ts'
 import { lastSurvivor } from '../states/survival.ts'
+import type { Predecessors } from './earlier-states.ts'
 import type { Plan } from './plan.ts'
 import { expiredStates, removeUnlocked } from './prune.ts'
 
@@ -16,10 +17,14 @@ const SETTLED_POLLS = 3
 
 /**
  * Removes the states that would expire once this run is saved. The run may still fail, so the latest state
- * stays, and so does the latest that would survive the loss of this machine.
+ * stays, and so do those with versions that it lacks, and the latest that would survive the loss of this
+ * machine.
  * @returns their titles, once the quota shows their space
  */
-export async function makeWay(context: Context, { options, settings, ref }: Plan): Promise<string[]> {
+export async function makeWay(
+  context: Context,
+  { options, settings, ref, predecessors }: Plan
+): Promise<string[]> {
   const { reporter, signal } = context
   const { name, allowShrink = false } = options
   const client = await context.client()
@@ -33,7 +38,7 @@ export async function makeWay(context: Context, { options, settings, ref }: Plan
   const pruning = { name, states, added, receipts: [], retention, timeZone, gapMs, allowShrink }
   const survivor = await lastSurvivor(client, { states, ref }, signal)
   if (survivor === undefined) return []
-  const stays = [latest.name, survivor.name]
+  const stays = [latest.name, survivor.name, ...needed(predecessors)]
   const expired = (await expiredStates(context, pruning)).filter((state) => !stays.includes(state.name))
   if (expired.length === 0) return []
 
@@ -58,4 +63,14 @@ export async function makeWay(context: Context, { options, settings, ref }: Plan
     last = now
   }
   return pruned
+}
+
+/** A state of an earlier release may lack anything, but a full quota must not block its backup for good. */
+function needed({ all }: Predecessors): string[] {
+  const undescribed = all.findIndex(
+    ({ description, state }) => state !== undefined && description === undefined
+  )
+  return all
+    .slice(0, undescribed === -1 ? undefined : undescribed + 1)
+    .flatMap(({ state }) => state?.name ?? [])
 }

@@ -1,40 +1,49 @@
 /** The plan of one backup run: its paths, and the settings that result from options, schedule and record. */
 
 import { existsSync } from 'node:fs'
+import { stat } from 'node:fs/promises'
 import { walkPath } from '@cairn/blocks/fs'
+import { ifExists } from '@cairn/blocks/internal/node'
 import type { Ref } from '@cairn/client'
-import { backupReportOf, CairnError, omitUndefined } from '@cairn/core'
+import { backupReportOf, CairnError, isUnreadable, omitUndefined } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import type { BackupOptions } from '../api/options.ts'
 import { selectFiles } from '../files/file-selection.ts'
-import { type LastVersions, lastVersions } from '../files/last-versions.ts'
-import { systemMounts } from '../files/mount-tables.ts'
 import { checkNotOwn } from '../files/own-directories.ts'
-import { commonParent, includesPath, type Sources, sourcesOf } from '../files/sources.ts'
+import { includesPath, type Sources, sourcesOf } from '../files/sources.ts'
 import { implausibleGapMs } from '../policy/retention.ts'
 import { readRecord } from '../policy/schedules.ts'
 import { type BackupSettings, type Interval, settingsOfArgs } from '../policy/settings.ts'
-import { blocksOf } from '../states/dag.ts'
 import { partialOf } from '../states/partial.ts'
 import { absolutePaths, hasEncryptedStates, isNameTaken, nameTakenError } from '../states/plain-name.ts'
-import { type BackupRecord, backupRef, isIncomplete, readBackupRecord } from '../states/record.ts'
+import { type BackupRecord, backupRef, readBackupRecord } from '../states/record.ts'
 import { rivalBackup, rivalError } from '../states/rivals.ts'
-import { type BackupState, latestState, statesOf } from '../states/states.ts'
+import { type BackupState, statesOf } from '../states/states.ts'
 import type { UploadOptions } from '../upload/upload.ts'
+import { type Predecessors, predecessorsOf } from './earlier-states.ts'
 import { changesOf } from './options.ts'
+import { impliedMetadata, rememberedSelection } from './selection.ts'
 
 /** The retention when no rule was ever given: the last states, and fewer and fewer of them for a year. */
 export const DEFAULT_RETENTION = { last: 30, daily: 30, weekly: 13, monthly: 12 } as const
 
+export interface RunOptions extends BackupOptions {
+  /** Stores again what `backup rewrite` has removed. An empty `exclude` alone is too easily given by habit. */
+  liftsPurged?: boolean
+}
+
 /** One run, before it stores anything. */
 export interface Plan {
   sources: Sources
+  /** False for a single file or a stream. */
+  isFolder: boolean
   options: BackupOptions
   /** The name as it was at the start. */
   ref: Ref | undefined
   /** The partial state of an earlier run. */
   partial: Ref | undefined
+  predecessors: Predecessors
   record: BackupRecord
   /** The settings in effect, and those of them that this run changes. */
   settings: BackupSettings
@@ -48,7 +57,7 @@ export interface Plan {
 export async function planRun(
   context: Context,
   paths: readonly string[],
-  options: BackupOptions
+  options: RunOptions
 ): Promise<Plan> {
   const { home, reporter, signal } = context
   const { name, cache } = options
@@ -68,7 +77,7 @@ export async function planRun(
   if (ref === undefined) await checkNoRival(context, name)
   const replicas = options.replicas ?? context.defaults.replicas ?? (await replicasOf(context, ref))
   const record = await readBackupRecord(ref?.metadata, await context.secret())
-  const { settings: remembered, isUnreadable } = record
+  const { settings: remembered } = record
   const omitted = record.sources?.filter((path) => !includesPath(sources, path)) ?? []
   // The only path is elsewhere now, as on a replacement machine.
   const hasMoved = record.sources?.length === 1 && !omitted.some(existsSync)
@@ -78,7 +87,7 @@ export async function planRun(
         '  A state has only the paths of its own run. If you forgot one, run the backup again with all paths.'
     )
   }
-  if (isUnreadable === true) {
+  if (record.isUnreadable === true) {
     reporter.warn(
       `the settings of ${safe(name)} need another encryption key or a newer version, and are not used`
     )
@@ -86,21 +95,59 @@ export async function planRun(
   const schedule = await readRecord(home, 'schedule', name)
   const isNew = schedule !== undefined && schedule.createdMs !== remembered.scheduleMs
   const scheduled = isNew && { ...settingsOfArgs(schedule.args), scheduleMs: schedule.createdMs }
-  const previous = (ref && backupReportOf(ref)) ?? (await statesOf(client, name, signal))[0]
-  const gapMs = previous && implausibleGapMs(previous.atMs, Date.now())
-  const changes = { ...scheduled, ...requested, ...omitUndefined({ gapMs }) }
+  const states = await statesOf(client, name, signal)
+  const lastRun = (ref && backupReportOf(ref)) ?? states[0]
+  const gapMs = lastRun && implausibleGapMs(lastRun.atMs, Date.now())
+  const isFolder = sources.root !== '-' && (await ifExists(stat(sources.root)))?.isFile() !== true
+  const predecessors = await predecessorsOf(context, name, isFolder ? { states, partial } : NO_STATES)
+  const described = predecessors.all.filter(({ description }) => description !== undefined)
+  const previous = described.find(({ state }) => state !== undefined) ?? described[0]
+  const changes: BackupSettings = {
+    ...(await unpublishedRun(context, { options, ref }))?.run?.changes,
+    ...rememberedSelection({ ref, recorded: remembered, previous }, sources),
+    ...scheduled,
+    ...requested,
+    ...(options.liftsPurged === true && { purged: [] }),
+    ...omitUndefined({ gapMs })
+  }
+  const isUndecided = isFolder && (changes.hidden ?? remembered.hidden) === undefined
+  if (isUndecided && (await mayGainHiddenFiles(context, states, encrypt))) changes.hidden = true
   const settings = { ...remembered, ...changes }
   const { retention, scheduleMs, timeZone, gapMs: _, ...selection } = settings
   const put = {
     preserve: true,
     chunker: 'cdc',
     ...selection,
+    impliedMetadata: impliedMetadata(settings),
     ...omitUndefined({ encrypt, replicas, cache }),
     ack: 'all',
     isBackup: true
   } as const
   const interval = schedule && { everyMs: schedule.everyMs, at: schedule.at }
-  return { sources, options, ref, partial, record, settings, changes, put, interval }
+  return { sources, isFolder, options, ref, partial, predecessors, record, settings, changes, put, interval }
+}
+
+/** A single file or a stream has no entries that could be missing. */
+const NO_STATES = { states: [], partial: undefined }
+
+/** An unencrypted backup that has left out hidden files must not disclose `.ssh` after an upgrade. */
+async function mayGainHiddenFiles(
+  context: Context,
+  [latest]: readonly BackupState[],
+  encrypt: boolean | undefined
+): Promise<boolean> {
+  return latest === undefined || (encrypt ?? (await isKnownEncrypted(context, latest)))
+}
+
+/** False also if the state's root is only on sleeping machines, which must not prevent a new backup. */
+export async function isKnownEncrypted(context: Context, { hiddenAs, root }: BackupState): Promise<boolean> {
+  if (hiddenAs !== undefined) return true
+  try {
+    return await (await context.client()).isEncrypted(root, { signal: context.signal })
+  } catch (error) {
+    if (!isUnreadable(error)) throw error
+    return false
+  }
 }
 
 /** @throws CairnError BAD_REQUEST if a new backup would share its states with that of another key */
@@ -110,7 +157,7 @@ async function checkNoRival(context: Context, name: string): Promise<void> {
 }
 
 /** The record of the last run, if it was saved without a quorum and the name has no later state. */
-async function unpublishedRun({ home }: Context, { options, ref }: Plan) {
+async function unpublishedRun({ home }: Context, { options, ref }: Pick<Plan, 'options' | 'ref'>) {
   const pending = await readRecord(home, 'pending', options.name, () => {})
   const publishedMs = (ref && backupReportOf(ref))?.atMs ?? 0
   return pending !== undefined && pending.savedMs > publishedMs ? pending : undefined
@@ -122,29 +169,6 @@ export async function unpublishedState(context: Context, plan: Plan): Promise<Ba
   if (run === undefined) return undefined
   const states = await statesOf(await context.client(), plan.options.name, context.signal)
   return states.find(({ name }) => name === run.title)
-}
-
-/** For one walk. The latest state has every last version, unless its run could not or did not store them. */
-export async function lastVersionsFor(context: Context, plan: Plan): Promise<LastVersions> {
-  const { sources, options, ref } = plan
-  const client = await context.client()
-  const unpublished = await unpublishedRun(context, plan)
-  const { sources: paths = [], mounts, hasLastVersions = false } = unpublished?.run ?? plan.record
-  const mayLackEntries = ({ name, root }: BackupState): boolean =>
-    !hasLastVersions && (name === unpublished?.title || isIncomplete(root, ref?.metadata))
-  const roots = async () => {
-    const all = await statesOf(client, options.name, context.signal)
-    const latest = latestState(all, Date.now())
-    const states = latest === undefined ? all : all.slice(all.indexOf(latest))
-    const last = states.findIndex((state) => !mayLackEntries(state))
-    return (last === -1 ? states : states.slice(0, last + 1)).map(({ root }) => root)
-  }
-  // If no path is as before, the folder itself has moved, as a snapshot does.
-  const folder = paths.some((path) => includesPath(sources, path)) ? commonParent(paths) : sources.root
-  const system = await systemMounts(sources, mounts !== undefined)
-  const [recorded, absent] = options.allowShrink === true ? [[], []] : [mounts ?? [], system.absent]
-  const earlier = { roots, folder, mounts: recorded }
-  return lastVersions({ ...sources, ...system, absent }, earlier, blocksOf(client, context.signal))
 }
 
 /** A backup has the network's replication factor, or a higher one that it was given. */

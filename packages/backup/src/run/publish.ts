@@ -1,4 +1,5 @@
 /** The late update of a name, after a run without a quorum has saved its state. */
+import { labelOfTitle } from '@cairn/blocks/internal'
 import { putFacts } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
@@ -21,7 +22,8 @@ export async function publish(context: Context, name: string): Promise<void> {
     return undefined
   })
   const putMs = (ref && putFacts(ref)?.putMs) ?? 0
-  const isDue = latest?.name === pending.title && (putMs <= pending.savedMs || isInFuture(putMs, Date.now()))
+  const isLatest = latest !== undefined && labelOfTitle(latest.name) === pending.title
+  const isDue = isLatest && (putMs <= pending.savedMs || isInFuture(putMs, Date.now()))
   const isHidden = isDue && latest.hiddenAs !== undefined
   if (isHidden && (await isForeignPlainName(context, { ref, paths: pending.run?.sources }))) {
     context.reporter.warn(

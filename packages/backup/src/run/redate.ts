@@ -1,9 +1,9 @@
 /** Correction of the dates that a wrong clock gave to states. Retention is paused until then. */
-import { backupReportOf, CairnError, counted } from '@cairn/core'
+import { CairnError, counted } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { isMisdated } from '../policy/retention.ts'
-import { backupRef, readBackupRecord, skippedOf, withBackupRecord } from '../states/record.ts'
+import { backupRef, readBackupRecord, withChangedSettings } from '../states/record.ts'
 import { type BackupState, removeState, statesOf, titleAt } from '../states/states.ts'
 import { minuteText } from './prune.ts'
 
@@ -54,16 +54,10 @@ async function acceptGap({ reporter, signal, ...context }: Context, name: string
   const ref = await backupRef(client, name, signal)
   const record = await readBackupRecord(ref?.metadata, secret)
   if (ref?.root === undefined || record.settings.gapMs === undefined) return
-  const { root, metadata: previous, sequence: ifSequence } = ref
-  const none = { count: 0, paths: [] }
-  const run = {
-    changes: { gapMs: undefined },
-    skipped: skippedOf(ref, record) ?? { unread: none, hidden: none },
-    sources: record.sources,
-    ...(backupReportOf(ref) ?? { atMs: Date.now(), allowShrink: false })
-  }
+  const { root, sequence: ifSequence } = ref
   const encrypt = await client.isEncrypted(root, { signal })
-  const metadata = await withBackupRecord(previous, { previous, root, encrypt, secret, run })
+  const change = { ref, record, changes: { gapMs: undefined } }
+  const metadata = await withChangedSettings(ref.metadata, change, { root, encrypt, secret })
   await client.refs.set(name, root, { metadata, hide: ref.hiddenAs !== undefined, ifSequence, signal })
   reporter.info('Retention resumes with the next backup.')
 }

@@ -2,11 +2,11 @@
 import { dirname } from 'node:path'
 import { putFacts, type Ref } from '@cairn/client'
 import { withPutOf } from '@cairn/client/internal'
-import { BACKUP_REPORT, backupReportOf, omitUndefined } from '@cairn/core'
+import { BACKUP_REPORT, omitUndefined } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { commonParent } from '../files/sources.ts'
 import type { BackupSettings } from '../policy/settings.ts'
-import { readBackupRecord, skippedOf, withBackupRecord, withRenamedRoots } from '../states/record.ts'
+import { readBackupRecord, withChangedSettings } from '../states/record.ts'
 import type { Rewriting, Staged } from './rewrite-tree.ts'
 
 type Root = NonNullable<Ref['root']>
@@ -28,11 +28,10 @@ export async function rememberPurged(job: Rewriting, patterns: readonly string[]
   const { settings } = await readBackupRecord(ref.metadata, secret)
   // The last pattern that matches wins, so a repeated one moves to the end.
   const purged = [...(settings.purged ?? []).filter((one) => !patterns.includes(one)), ...patterns]
-  const exclude = [...new Set([...(settings.exclude ?? []), ...patterns])]
   const encrypt = await client.isEncrypted(root, { signal })
   const { [BACKUP_REPORT]: report } = ref.metadata
   const metadata = {
-    ...(await withRecord(context, ref, { root, encrypt, changes: { purged, exclude } })),
+    ...(await withRecord(context, ref, { root, encrypt, changes: { purged } })),
     ...omitUndefined({ [BACKUP_REPORT]: report })
   }
   await client.refs.set(backup.name, root, { metadata, ifSequence, signal })
@@ -47,10 +46,7 @@ export async function replaceRoot(job: Rewriting, original: Root, staged: Staged
   if (!original.equals(ref.root)) return
   const { cid: root, isEncrypted: encrypt } = staged
   // The digest record lists the files too.
-  const { digests: _, ...others } = withRenamedRoots(
-    await withRecord(context, ref, { root, encrypt, changes: {} }),
-    new Map([[`${original}`, root]])
-  )
+  const { digests: _, ...others } = await withRecord(context, ref, { root, encrypt, changes: {} })
   const bytes = (staged.ref && putFacts(staged.ref)?.bytes) ?? staged.size
   const metadata = {
     ...withPutOf(others, { cid: root, size: bytes }),
@@ -66,15 +62,5 @@ async function withRecord(
 ): Promise<Ref['metadata']> {
   const secret = await context.secret()
   const record = await readBackupRecord(ref.metadata, secret)
-  const { unread, hidden } = skippedOf(ref, record) ?? {}
-  const run = {
-    changes,
-    skipped: {
-      unread: { count: unread?.count ?? 0, paths: [] },
-      hidden: { count: hidden?.count ?? 0, paths: [] }
-    },
-    sources: record.sources,
-    ...(backupReportOf(ref) ?? { atMs: putFacts(ref)?.putMs ?? Date.now(), allowShrink: false })
-  }
-  return await withBackupRecord(ref.metadata, { previous: ref.metadata, root, encrypt, secret, run })
+  return await withChangedSettings(ref.metadata, { ref, record, changes }, { root, encrypt, secret })
 }

@@ -3,18 +3,18 @@
  * No state is removed before the new one is saved, except expired ones that fill the quota.
  */
 
+import { labelOfTitle } from '@cairn/blocks/internal'
 import type { NodeInfo } from '@cairn/client'
 import { provenRoot } from '@cairn/client/internal'
 import { CairnError, DAMAGED_MARK } from '@cairn/core'
 import { quoted, safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
-import type { BackupOptions } from '../api/options.ts'
 import type { BackupResult, SavedState } from '../api/results.ts'
 import type { FileSelection } from '../files/file-selection.ts'
-import type { LastVersions } from '../files/last-versions.ts'
 import { writeRecord } from '../policy/schedules.ts'
-import { type BackupRun, type BackupSettings, settingsText } from '../policy/settings.ts'
+import { type BackupRun, settingsText } from '../policy/settings.ts'
 import { blocksOf } from '../states/dag.ts'
+import { cacheDescription } from '../states/descriptions.ts'
 import { warnOfExposedKeys } from '../states/exposed-keys.ts'
 import { removeObsoletePartial } from '../states/partial.ts'
 import { absolutePaths, isForeignPlainName, nameTakenError } from '../states/plain-name.ts'
@@ -36,14 +36,16 @@ import { makeWay } from './make-way.ts'
 import {
   checkHasFiles,
   defaultRetention,
-  lastVersionsFor,
+  isKnownEncrypted,
   nonEmpty,
   type Plan,
   planRun,
+  type RunOptions,
   unpublishedState
 } from './plan.ts'
 import { type Pruning, prune, pruneRepetition } from './prune.ts'
 import { countChanges, summaryOf, summaryText } from './summary.ts'
+import { type RunWalk, startWalk } from './walk.ts'
 
 /** What a command adds to a run. */
 export interface RunHooks extends Pick<UploadOptions, 'input' | 'onEncrypt' | 'onStored' | 'passMs'> {
@@ -55,7 +57,7 @@ export interface RunHooks extends Pick<UploadOptions, 'input' | 'onEncrypt' | 'o
 export async function backUp(
   caller: Context,
   paths: readonly string[],
-  options: BackupOptions,
+  options: RunOptions,
   { onStart, input, passMs = PASS_MS, ...hooks }: RunHooks = {}
 ): Promise<BackupResult> {
   const context = withNodeInfo(caller)
@@ -101,28 +103,32 @@ interface Saved {
 
 /** The fields of a saved state that follow from its plan and its upload. */
 function savedFields({ settings: all }: Plan, { result, selection }: Uploaded) {
-  const { scheduleMs: _, gapMs: __, ...settings } = all
+  const { scheduleMs: _, gapMs: __, purged: ___, ...settings } = all
   const { cid: root, replicas: copies, wanted: wantedCopies } = result
   return { root, copies, wantedCopies, skipped: selection.skipped(), settings }
 }
 
-function runOf(
-  { changes, options, sources, interval }: Plan,
-  selection: FileSelection,
-  lastVersions: LastVersions
-): BackupRun {
-  const allowShrink = options.allowShrink === true
-  const [mounts, hasLastVersions] = [lastVersions.mounts(), lastVersions.hasAll()]
+function runOf({ changes, options, sources, interval }: Plan, selection: FileSelection): BackupRun {
   return {
     changes,
     skipped: selection.skipped(),
     sources: absolutePaths(sources),
-    mounts,
-    hasLastVersions,
     interval,
-    allowShrink,
+    allowShrink: options.allowShrink === true,
     atMs: Date.now()
   }
+}
+
+/** Only the top folder of a state has a description. */
+async function cacheOwnDescription(
+  context: Context,
+  plan: Plan,
+  walk: RunWalk,
+  put: Uploaded
+): Promise<void> {
+  if (!plan.isFolder) return
+  const state = { name: plan.options.name, root: put.result.cid }
+  await cacheDescription(context, state, walk.describe(put.selection, false))
 }
 
 /** What a put has done before the update of its name, which may then fail. */
@@ -150,55 +156,50 @@ async function save(context: Context, plan: Plan): Promise<Saved> {
   const { sources, options } = plan
   const { name, allowShrink = false } = options
   const attempt: Attempt = { sentBytes: 0, hadMissingBlocks: false }
-  const lastVersions = await lastVersionsFor(context, plan)
+  const walk = await startWalk(context, plan)
   // Stdin cannot be read twice, and only a local node can update the name later.
   const mayBePending = sources.root !== '-' && (await context.hasNode())
-  const put = await putWithRecord(context, plan, attempt, { lastVersions, mayBePending }).catch(
-    (error: unknown) => {
-      // A pin that has failed would fail again, after another timeout.
-      const mayPin = mayBePending && attempt.pending === undefined
-      if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || !mayPin) throw error
-    }
-  )
+  const put = await putWithRecord(context, plan, attempt, { walk, mayBePending }).catch((error: unknown) => {
+    // A pin that has failed would fail again, after another timeout.
+    const mayPin = mayBePending && attempt.pending === undefined
+    if (!CairnError.is(error, 'TOO_FEW_REPLICAS') || !mayPin) throw error
+  })
   if (put === undefined) {
     const pending = await planPendingState(context, plan)
-    const again = await lastVersionsFor(context, plan)
+    const again = await startWalk(context, plan)
     const pinned = await putWithoutName(context, plan, pending, again)
-    const run = { put: pinned, attempt, lastVersions: again }
+    const run = { put: pinned, attempt, walk: again }
     return await recordPendingState(context, plan, pending, run)
   }
   if (attempt.pending !== undefined)
-    return await recordPendingState(context, plan, attempt.pending, { put, attempt, lastVersions })
+    return await recordPendingState(context, plan, attempt.pending, { put, attempt, walk })
   const { result, selection } = put
   const { cid: root, ref } = result
   const client = await context.client() // the put may have created the encryption key
   const states = await statesOf(client, name, signal)
   const latest = latestState(states, Date.now())
-  const { settings, mounts } = await readBackupRecord(ref?.metadata, await context.secret())
+  const { settings: recorded } = await readBackupRecord(ref?.metadata, await context.secret())
+  const settings = { ...recorded, ...plan.changes }
   const isUnchanged = latest?.root.equals(root) === true
   const terms = { hide: ref?.hiddenAs !== undefined, replicas: result.wanted }
   const atMs = isUnchanged
     ? latest.atMs
     : await addState(client, { ...terms, name, root, atMs: nextStateMs(states, Date.now()) }, signal)
-  const title = titleAt(name, atMs)
+  const title = isUnchanged ? latest.name : titleAt(name, atMs)
   // An existing state must claim the lost blocks that this run has stored again.
   if (isUnchanged && ref?.metadata[DAMAGED_MARK] !== undefined)
-    await client.pins.add(root, { ...terms, name: title, signal })
-  reportSettings(context, plan, settings)
-  if (mounts === undefined && lastVersions.mounts().length > 0) {
-    reporter.warn(
-      'this backup has too many mount points to remember, so an absent disk will count as deleted.\n' +
-        '  Exclude those that you do not need, or give each disk a backup of its own.'
-    )
-  }
+    await client.pins.add(root, { ...terms, name: labelOfTitle(title), signal })
+  if (settingsText(settings) !== '') reporter.info(`Later backups also use: ${settingsText(settings)}`)
   const summary = await summarize(context, put, latest)
   const state = { ...savedFields(plan, put), title, isNew: !isUnchanged, isPending: false, summary }
   reporter.emit({ type: 'saved', state })
-  if (put.hasPartial) await removeObsoletePartial(context, name, terms.hide)
+  await cacheOwnDescription(context, plan, walk, put)
+  const hasLastVersions = walk.lastVersions.hasAll()
+  if (put.hasPartial && hasLastVersions) await removeObsoletePartial(context, name, terms.hide)
   if (isUnchanged) reporter.info(`nothing has changed since ${safe(title)}: ${summaryText(summary)} added`)
   await warnOfExposedKeys(context, states, { root: sources.root, found: selection.dataDirectories() })
-  if (!lastVersions.hasAll()) return { state }
-  const { retention, timeZone, gapMs } = { ...settings, ...plan.changes }
+  if (!hasLastVersions) return { state }
+  const { retention, timeZone, gapMs } = settings
   const added = isUnchanged ? undefined : { name: title, atMs, bytes: result.size }
   const receipts = ref?.receipts ?? []
   const shortage = result.complete
@@ -228,7 +229,7 @@ async function putWithRecord(
   context: Context,
   plan: Plan,
   attempt: Attempt,
-  { lastVersions, mayBePending }: { lastVersions: LastVersions; mayBePending: boolean }
+  { walk, mayBePending }: { walk: RunWalk; mayBePending: boolean }
 ): Promise<Uploaded> {
   const { name } = plan.options
   const amend: UploadOptions['amend'] = async (metadata, update, selection) => {
@@ -242,7 +243,7 @@ async function putWithRecord(
     const isNewer = before?.root !== undefined && before.sequence >= (plan.ref?.sequence ?? 0)
     const previous = (isNewer ? before : plan.ref)?.metadata
     const run = {
-      ...runOf(plan, selection, lastVersions),
+      ...runOf(plan, selection),
       defaultRetention: await defaultRetention(context, plan)
     }
     return await withBackupRecord(metadata, {
@@ -273,15 +274,8 @@ async function putWithRecord(
     amend,
     fallbackTitle,
     onMissingBlocks,
-    lastVersions
+    ...walk
   })
-}
-
-function reportSettings({ reporter }: Context, plan: Plan, stored: BackupSettings): void {
-  if (settingsText(stored) !== '') reporter.info(`Later backups also use: ${settingsText(stored)}`)
-  if ((plan.settings.exclude?.length ?? 0) > 0 && stored.exclude === undefined) {
-    reporter.warn('the --exclude patterns are too long to be remembered; move them to a .cairnignore file')
-  }
 }
 
 /** A state that is saved while its name has no quorum. */
@@ -305,23 +299,12 @@ async function planPendingState(context: Context, plan: Plan): Promise<PendingSt
   return { title: titleAt(name, nextStateMs(states, Date.now())), states, latest, encrypt }
 }
 
-/** False also if the state's root is only on sleeping machines, which must not prevent a new backup. */
-async function isKnownEncrypted(context: Context, { hiddenAs, root }: BackupState): Promise<boolean> {
-  if (hiddenAs !== undefined) return true
-  try {
-    return await (await context.client()).isEncrypted(root, { signal: context.signal })
-  } catch (error) {
-    if (!CairnError.is(error, 'NO_PROVIDER')) throw error
-    return false
-  }
-}
-
 /** Reads and pins the folder, after a put under the name has failed before it could pin a root. */
 async function putWithoutName(
   context: Context,
   plan: Plan,
   { title, latest, encrypt: requested }: PendingState,
-  lastVersions: LastVersions
+  walk: RunWalk
 ): Promise<Uploaded> {
   const { encrypt } = await encryptionFor(context, {
     name: requested === undefined ? plan.options.name : undefined,
@@ -330,7 +313,7 @@ async function putWithoutName(
   })
   return await uploadSources(context, plan.sources, {
     ...plan.put,
-    lastVersions,
+    ...walk,
     encrypt,
     passMs: undefined,
     title,
@@ -345,15 +328,16 @@ async function recordPendingState(
   context: Context,
   plan: Plan,
   { title, states, latest }: PendingState,
-  { put, attempt, lastVersions }: { put: Uploaded; attempt: Attempt; lastVersions: LastVersions }
+  { put, attempt, walk }: { put: Uploaded; attempt: Attempt; walk: RunWalk }
 ): Promise<Saved> {
   const { home, reporter, signingKey: key } = context
   const { name } = plan.options
   const { result, selection } = put
   // The new state stays even then, because the latest one may have been removed on the other nodes.
   const isUnchanged = latest?.root.equals(result.cid) === true && !attempt.hadMissingBlocks
-  const run = runOf(plan, selection, lastVersions)
+  const run = runOf(plan, selection)
   await writeRecord(home, 'pending', { name, title, savedMs: run.atMs, key, run })
+  await cacheOwnDescription(context, plan, walk, put)
   const pruned = isUnchanged && latest.name !== title ? await pruneRepetition(context, states) : []
   // After two puts, the second has sent only the small blocks again.
   const sentBytes = Math.max(attempt.sentBytes, result.sentBytes)

@@ -1,47 +1,66 @@
 /**
- * The coverage of a backup: the entries of a folder that a run would store. A comparison with a state must
- * not report the others, and a restore must not delete them. The record has only the paths and settings of
- * the last run, so they stand for those of earlier states too.
+ * The coverage of a state: the entries of a folder that its run would have stored, and that a run would still
+ * store today. A comparison with the state must not report the others, and a restore must not delete them,
+ * because no state may have a copy of them.
  */
 
 import { resolve } from 'node:path'
-import type { WalkPathOptions } from '@cairn/blocks/fs'
+import type { GetBlock } from '@cairn/blocks'
+import type { Ignores, WalkPathOptions } from '@cairn/blocks/fs'
 import { parseStateTitle } from '@cairn/blocks/internal'
 import type { Client, Ref } from '@cairn/client'
 import { BACKUP_REPORT } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { selectFiles } from '../files/file-selection.ts'
-import { commonParent, pathBelow } from '../files/sources.ts'
+import { excludingPaths, ignoringAsRecorded } from '../files/ignore-rules.ts'
 import type { BackupSettings } from '../policy/settings.ts'
 import type { Found } from './dag.ts'
-import { backupRef, isIncomplete, readBackupRecord } from './record.ts'
+import { readDescription, type StateDescription } from './description.ts'
+import { backupRef, readBackupRecord } from './record.ts'
 import { findState } from './states.ts'
+import { isMarkedIncomplete, recordedSources } from './undescribed.ts'
 
 type Path = readonly string[]
 type IgnoreRules = NonNullable<WalkPathOptions['ignores']>
 
 export interface Coverage {
+  /** Undefined for a state of an earlier release. */
+  readonly description: StateDescription | undefined
+  /** The settings of the backup today. */
   readonly settings: BackupSettings
-  /** The paths of the backup within its tree. Undefined if they are not recorded. */
+  /** The paths of the state within its tree. Undefined if they are not known. */
   readonly sources: readonly Path[] | undefined
   /** The path of the part that is compared or restored. */
   readonly part: Path
-  readonly isIncomplete: boolean
+  readonly hasHidden: boolean
+  /** The state lacks entries that it does not name. */
+  readonly hasUnknownGaps: boolean
 }
 
-/** Undefined if `what` is not in a backup, or if the backup's record cannot be read. */
+/** Undefined if `what` is not in a backup. */
 export async function coverageOf(
   context: Context,
   what: string,
-  { root, path: part }: Pick<Found, 'root' | 'path'>
+  { root, path: part }: Pick<Found, 'root' | 'path'>,
+  getBlock: GetBlock
 ): Promise<Coverage | undefined> {
-  if (what.startsWith(`${root}`)) return undefined
-  const ref = await refOf(await context.client(), what, context.signal)
-  if (ref === undefined || !(BACKUP_REPORT in ref.metadata)) return undefined
-  const { settings, sources, isUnreadable } = await readBackupRecord(ref.metadata, await context.secret())
-  if (isUnreadable === true) return undefined
-  const inTree = sources?.flatMap((path) => [pathBelow(commonParent(sources), resolve(path)) ?? []])
-  return { settings, sources: inTree, part, isIncomplete: isIncomplete(root, ref.metadata) }
+  const description = await readDescription(root, getBlock)
+  const ref = what.startsWith(`${root}`)
+    ? undefined
+    : await refOf(await context.client(), what, context.signal)
+  const record = await readBackupRecord(ref?.metadata, await context.secret())
+  const { settings } = record
+  if (description !== undefined) {
+    const { selection, omissions, unread, isPartial } = description
+    const sources = description.sources.map(({ path }) => namesOf(path))
+    const hasHidden = selection.hidden === true && settings.hidden !== false
+    const hasUnknownGaps = isPartial || (omissions === undefined && unread.count > unread.paths.length)
+    return { description, settings, sources, part, hasHidden, hasUnknownGaps }
+  }
+  if (ref === undefined || !(BACKUP_REPORT in ref.metadata) || record.isUnreadable === true) return undefined
+  const sources = await recordedSources(root, record, getBlock)
+  const hasUnknownGaps = isMarkedIncomplete(root, ref.metadata)
+  return { description, settings, sources, part, hasHidden: false, hasUnknownGaps }
 }
 
 async function refOf(client: Client, what: string, signal: AbortSignal): Promise<Ref | undefined> {
@@ -51,19 +70,56 @@ async function refOf(client: Client, what: string, signal: AbortSignal): Promise
   return ref && (await client.refs.get(ref.name, { owner: ref.owner, signal }))
 }
 
+const namesOf = (path: string): string[] => (path === '' ? [] : path.split('/'))
+
 export const startsWith = (path: Path, start: Path): boolean => start.every((name, i) => path[i] === name)
 
 /** The rules for one walk of a folder that stands for the part. They leave hidden entries to the caller. */
-export function uncoveredEntries({ settings, sources = [[]], part }: Coverage, home: string): IgnoreRules {
-  const rules = selectFiles(settings, { home }).how.ignores as IgnoreRules
+export function uncoveredEntries(coverage: Coverage, home: string): IgnoreRules {
+  const { description, sources = [[]], part } = coverage
+  const leftOutToday = ignoredToday(coverage, home)
+  const leftOutThen = description && ignoredByState(description)
   return async (path, onDisk) => {
     const inTree = [...part, ...path]
     const source = sources.find((one) => startsWith(inTree, one))
     if (source === undefined) return (name) => !sources.some((one) => startsWith(one, [...inTree, name]))
-    const below = inTree.slice(source.length)
+    const today = await leftOutToday(inTree, { source, onDisk, isTop: path.length === 0 })
+    const then = leftOutThen?.(inTree)
+    return (name, isDirectory) => then?.(name, isDirectory) === true || today(name, isDirectory)
+  }
+}
+
+/** By the backup's settings, and the `.cairnignore` files that are on the disk now. */
+function ignoredToday({ settings, description }: Coverage, home: string) {
+  const rules = selectFiles(settings, { home }).how.ignores as IgnoreRules
+  const isPurged = excludingPaths(settings.purged ?? [], description?.folder ?? '')
+  return async (inTree: Path, at: { source: Path; onDisk: string; isTop: boolean }): Promise<Ignores> => {
+    const below = inTree.slice(at.source.length)
     // The rules of the folders above the part apply too.
-    for (let depth = 0; path.length === 0 && depth < below.length; depth++)
-      await rules(below.slice(0, depth), resolve(onDisk, ...below.slice(depth).map(() => '..')))
-    return await rules(below, onDisk)
+    for (let depth = 0; at.isTop && depth < below.length; depth++)
+      await rules(below.slice(0, depth), resolve(at.onDisk, ...below.slice(depth).map(() => '..')))
+    const isIgnored = await rules(below, at.onDisk)
+    return (name, isDirectory) => isIgnored(name, isDirectory) || isPurged([...inTree, name], isDirectory)
+  }
+}
+
+/** By the state's own description: what its run has ignored, not entered, or failed to read. */
+function ignoredByState({
+  folder,
+  selection,
+  omissions,
+  unread
+}: StateDescription): (inTree: Path) => Ignores {
+  const rulesOf = ignoringAsRecorded(omissions?.rules ?? [])
+  const isPurged = excludingPaths(selection.purged ?? [], folder)
+  const gaps = new Set([...unread.paths, ...(omissions?.folders ?? [])])
+  return (inTree) => {
+    const isInGap = gaps.has('') || inTree.some((_, i) => gaps.has(inTree.slice(0, i + 1).join('/')))
+    if (isInGap) return () => true
+    const isIgnored = rulesOf(inTree)
+    return (name, isDirectory) => {
+      const path = [...inTree, name]
+      return gaps.has(path.join('/')) || isIgnored(name, isDirectory) || isPurged(path, isDirectory)
+    }
   }
 }

@@ -1,32 +1,26 @@
 /**
- * The record of a backup in the metadata of its name: its settings, what the last run left out, and which
- * states are incomplete. It is committed with the root, so every machine finds it. The part with file names
- * is encrypted if the backup is. The format is in docs/internals/on-disk-format.md.
+ * The record of a backup in the metadata of its name: what later runs need, and a report for the nodes. It is
+ * committed with the root, so every machine finds it. The part with file names is encrypted if the backup is.
+ * What a state has and lacks is in its own description. The format is in docs/internals/on-disk-format.md.
  */
 import { sealLabel } from '@cairn/blocks'
 import type { Client, Ref } from '@cairn/client'
 import { BACKUP_RECORD, openBackupRecord } from '@cairn/client/internal'
 import { BACKUP_REPORT, BACKUP_SETTINGS, backupReportOf, encodeBackupReport, METADATA_MAX } from '@cairn/core'
-import type { Skipped } from '../api/results.ts'
 import type { BackupRun, BackupSettings } from '../policy/settings.ts'
+import { incompleteMarksIn } from './undescribed.ts'
 
 type Metadata = Ref['metadata']
 type Root = NonNullable<Ref['root']>
 
-const INCOMPLETE = 'backup.incomplete'
 /** The length limit of a metadata value. */
 const VALUE_CHARS_MAX = 512
 /** Metadata keys left free for the marks that nodes add. */
 const FREE_KEYS = 2
-/** An incomplete state is listed by the last 33 bits of its CID, so that 64 states fit a value. */
-const SUFFIX_CHARS = 7
-const INCOMPLETE_MAX = 64
 
-export interface BackupRecord extends Pick<BackupRun, 'mounts' | 'hasLastVersions' | 'interval'> {
+export interface BackupRecord extends Pick<BackupRun, 'interval'> {
   settings: BackupSettings
-  /** The first paths that the last run left out. */
-  paths?: Record<keyof Skipped, string[]> | undefined
-  /** The absolute paths of the last run. Version 0.3.0 recorded them only if there were several. */
+  /** The absolute paths that the backup is made from. Version 0.3.0 recorded them only if there were several. */
   sources?: string[] | undefined
   /** True if there is a record, but it needs another encryption key or a newer version. */
   isUnreadable?: boolean
@@ -47,32 +41,8 @@ export async function readBackupRecord(
   const fields = await openBackupRecord<BackupRecord>(metadata, secret)
   if (fields === undefined) return { settings: {}, isUnreadable: true }
   if (Object.keys(fields).length === 0) return { settings: {} }
-  const { settings, paths, sources, mounts, hasLastVersions, interval } = fields
-  return { settings: { ...settings }, paths, sources, mounts, hasLastVersions, interval }
-}
-
-export function isIncomplete(root: Root, metadata: Metadata | undefined): boolean {
-  return metadata?.[INCOMPLETE]?.split(' ').includes(suffixOf(root)) === true
-}
-
-/** Carries the marks of incomplete states over to the roots that replace them. */
-export function withRenamedRoots(metadata: Metadata, renamed: ReadonlyMap<string, Root>): Metadata {
-  const bySuffix = new Map([...renamed].map(([before, after]) => [suffixOf(before), suffixOf(after)]))
-  const marks = metadata[INCOMPLETE]?.split(' ').map((suffix) => bySuffix.get(suffix) ?? suffix)
-  return marks === undefined ? metadata : { ...metadata, [INCOMPLETE]: marks.join(' ') }
-}
-
-const suffixOf = (root: Root | string): string => `${root}`.slice(-SUFFIX_CHARS)
-
-/** What the run that set the name's root left out. Undefined for a put, or a backup by version 0.2.0. */
-export function skippedOf(ref: Ref, { paths }: BackupRecord): Skipped | undefined {
-  const report = backupReportOf(ref)
-  return (
-    report && {
-      unread: { count: report.unread, paths: paths?.unread ?? [] },
-      hidden: { count: report.hidden, paths: paths?.hidden ?? [] }
-    }
-  )
+  const { settings, sources, interval } = fields
+  return { settings: { ...settings }, sources, interval }
 }
 
 /** The root and the end of the last run that updated the name, whatever the name points to now. */
@@ -91,10 +61,7 @@ export interface RecordUpdate {
   run: BackupRun
 }
 
-/**
- * Replaces the record in `metadata`. If space is short, the skipped paths are left out first, then the mount
- * points, the sources and the exclusions.
- */
+/** Replaces the record in `metadata`. If space is short, the sources are left out, and then the patterns. */
 export async function withBackupRecord(
   metadata: Metadata,
   { previous, root, encrypt, secret, run }: RecordUpdate
@@ -104,32 +71,37 @@ export async function withBackupRecord(
   const before = await readBackupRecord(previous, secret)
   const retention = before.isUnreadable === true ? undefined : run.defaultRetention
   const settings = { ...(retention && { retention }), ...before.settings, ...changes }
-  const earlier = (previous?.[INCOMPLETE]?.split(' ') ?? []).filter((one) => one !== suffixOf(root))
-  const incomplete = [...(unread.count > 0 ? [suffixOf(root)] : []), ...earlier].slice(0, INCOMPLETE_MAX)
   const others = Object.entries(metadata).filter(
     ([key]) => key !== BACKUP_REPORT && !key.startsWith(BACKUP_SETTINGS)
   )
   const report = encodeBackupReport(root, { atMs, unread: unread.count, hidden: hidden.count, allowShrink })
-  const entries = [...others, [BACKUP_REPORT, report]]
-  if (incomplete.length > 0) entries.push([INCOMPLETE, incomplete.join(' ')])
+  const entries = [...others, [BACKUP_REPORT, report], ...incompleteMarksIn(previous)]
   const partsMax = Math.min(BACKUP_RECORD.partsMax, METADATA_MAX - FREE_KEYS - entries.length)
-  // Without its exclusions, a schedule does not count as applied, so each run takes them from it again.
-  const { exclude: _, scheduleMs: __, ...shortest } = settings
-  const paths = { unread: unread.paths, hidden: hidden.paths }
-  const { mounts = before.mounts, hasLastVersions = before.hasLastVersions, interval = before.interval } = run
-  const records = [
-    { settings, sources, interval, hasLastVersions, mounts, paths },
-    { settings, sources, interval, hasLastVersions, mounts },
+  // The next run then takes the patterns from the description of the latest state.
+  const { exclude: _, purged: __, ...shortest } = settings
+  const { interval = before.interval } = run
+  for (const record of [
     { settings, sources, interval },
-    { settings },
-    { settings: shortest }
-  ]
-  for (const record of records) {
+    { settings, interval },
+    { settings: shortest, interval }
+  ]) {
     const parts = await encodeParts(record, encrypt ? secret : undefined)
     if (parts.length <= partsMax)
       return Object.fromEntries([...entries, ...parts.map((part, i) => [BACKUP_SETTINGS + i, part])])
   }
   return Object.fromEntries(entries.slice(0, METADATA_MAX))
+}
+
+/** Changes the settings of a backup, and keeps the report of its last run. */
+export function withChangedSettings(
+  metadata: Metadata,
+  { ref, record, changes }: { ref: Ref; record: BackupRecord; changes: BackupSettings },
+  update: Pick<RecordUpdate, 'root' | 'encrypt' | 'secret'>
+): Promise<Metadata> {
+  const { unread = 0, hidden = 0, atMs = Date.now(), allowShrink = false } = backupReportOf(ref) ?? {}
+  const skipped = { unread: { count: unread, paths: [] }, hidden: { count: hidden, paths: [] } }
+  const run = { changes, skipped, sources: record.sources, allowShrink, atMs }
+  return withBackupRecord(metadata, { ...update, previous: ref.metadata, run })
 }
 
 async function encodeParts(record: BackupRecord, secret: Uint8Array | undefined): Promise<string[]> {

@@ -1,15 +1,23 @@
-/** The entries of one walk of an upload, with their last versions and the metadata file. */
+/** The entries of one walk of an upload, with their last versions, the metadata file and the description. */
 import type { BigIntStats } from 'node:fs'
 import type { TreeEntry } from '@cairn/blocks'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
-import type { MetadataOptions } from '../api/options.ts'
 import type { Fingerprint } from '../caches/walk-cache.ts'
 import type { Reuse } from '../files/earlier-tree.ts'
 import type { FileSelection } from '../files/file-selection.ts'
 import type { LastVersions } from '../files/last-versions.ts'
-import { wantsMetadata, withMetadata } from '../files/posix-metadata.ts'
+import { type MetadataRecording, wantsMetadata, withMetadata } from '../files/posix-metadata.ts'
 import { type Sources, walkSources } from '../files/sources.ts'
+import { type StateDescription, withDescription } from '../states/description.ts'
 import type { Pass } from './passes.ts'
+
+/** What a backup adds to the entries on disk. */
+export interface BackupEntries extends MetadataRecording {
+  /** Replaces the entries that cannot be read. */
+  lastVersions?: LastVersions
+  /** Called after the last entry of a walk. */
+  describe?(selection: FileSelection, isPartial: boolean): StateDescription
+}
 
 interface Walk {
   selection: FileSelection
@@ -24,10 +32,10 @@ interface Walk {
 
 export function entriesOf(
   sources: Sources,
-  options: MetadataOptions & { lastVersions?: LastVersions },
+  options: BackupEntries,
   { selection, warn, how, reuse, pass, fingerprint }: Walk
 ): AsyncIterable<TreeEntry> {
-  const { lastVersions } = options
+  const { lastVersions, describe, impliedMetadata } = options
   const all: WalkPathOptions = { ...selection.how, reuse: true, atOnce: true, ...how }
   let lastFile: { path: readonly string[]; stats: BigIntStats } | undefined
   if (fingerprint !== undefined) {
@@ -39,12 +47,15 @@ export function entriesOf(
   }
   const walk = lastVersions?.walk(all, reuse) ?? walkSources(sources, all)
   const counted = selection.counting(pass?.limit(walk) ?? walk)
-  if (!wantsMetadata(options)) return counted
-  return withMetadata(counted, sources.root, options, {
-    warn,
-    earlier: lastVersions?.metadata,
-    knownStats: (path) => (lastFile?.path.join('/') === path ? lastFile.stats : undefined)
-  })
+  const entries = wantsMetadata({ ...impliedMetadata, ...options })
+    ? withMetadata(counted, sources.root, options, {
+        warn,
+        earlier: lastVersions?.metadata,
+        knownStats: (path) => (lastFile?.path.join('/') === path ? lastFile.stats : undefined)
+      })
+    : counted
+  if (describe === undefined) return entries
+  return withDescription(entries, () => describe(selection, pass?.stoppedAt() !== undefined))
 }
 
 export async function* addingTo(

@@ -12,16 +12,15 @@ import { knownIn, retainedFile, type StatCache } from '../caches/stat-cache.ts'
 import { createFingerprint, openWalkCache } from '../caches/walk-cache.ts'
 import type { Reuse } from '../files/earlier-tree.ts'
 import { type FileSelection, type SelectionOptions, selectFiles } from '../files/file-selection.ts'
-import type { LastVersions } from '../files/last-versions.ts'
 import { type Sources, walkSources } from '../files/sources.ts'
-import { addingTo, entriesOf } from './entries.ts'
+import { addingTo, type BackupEntries, entriesOf } from './entries.ts'
 import type { Pass } from './passes.ts'
 import { type ReuseOptions, retainedContent } from './retained.ts'
 
 export type RefHooks = Pick<NonNullable<PutOptions['ref']>, 'amend' | 'fallbackTitle'>
 type Passed = Pick<PutOptions, 'chunker' | 'digests' | 'expect' | 'hash' | 'onReceipt'>
 
-export interface PutSourcesOptions extends SelectionOptions, ReuseOptions, Passed {
+export interface PutSourcesOptions extends SelectionOptions, ReuseOptions, BackupEntries, Passed {
   ack: Exclude<PutOptions['ack'], 'strict' | undefined>
   isBackup?: boolean
   /** With a name: the earlier roots that it retains, and its lifetime in ms. */
@@ -34,8 +33,6 @@ export interface PutSourcesOptions extends SelectionOptions, ReuseOptions, Passe
   parent?: PutResult['cid'] | undefined
   /** Without a name: the pin's label, instead of the file name. */
   title?: string
-  /** Replaces the entries that cannot be read. */
-  lastVersions?: LastVersions
   /** The content, if the path is `-`. */
   input?: AsyncIterable<Uint8Array> | undefined
   /** Called before anything is sent, if the content will be encrypted. */
@@ -130,7 +127,7 @@ export async function startPut(
   const update = omitUndefined({ onFile: cache?.onFile, kept: retained, cache: trees })
   const preview = () =>
     walkSources(sources, {
-      ...selectFiles(options, { home }).how,
+      ...selectFiles(options, { home, root: path }).how,
       atOnce: true,
       known: (...file) => cache && known && retainedFile(cache, known, ...file)
     })

@@ -6,15 +6,13 @@ import { setImmediate as nextTick } from 'node:timers/promises'
 import type { TreeEntry } from '@cairn/blocks'
 import type { Kept } from '@cairn/client'
 import type { Context } from '../api/context.ts'
-import type { MetadataOptions } from '../api/options.ts'
 import type { LimitTracker } from '../caches/incremental-limits.ts'
 import { type StatCacheId, touchStatCache } from '../caches/stat-cache.ts'
 import { touchTreeCache } from '../caches/tree-cache.ts'
 import { createFingerprint, type Fingerprint, openWalkCache } from '../caches/walk-cache.ts'
 import { type FileSelection, type SelectionOptions, selectFiles } from '../files/file-selection.ts'
-import type { LastVersions } from '../files/last-versions.ts'
 import type { Sources } from '../files/sources.ts'
-import { entriesOf } from './entries.ts'
+import { type BackupEntries, entriesOf } from './entries.ts'
 import { hasEnoughCopies, type ReuseOptions } from './retained.ts'
 
 export interface UnchangedTree {
@@ -27,7 +25,7 @@ export interface UnchangedTree {
 interface Search {
   context: Context
   sources: Sources
-  options: SelectionOptions & MetadataOptions & ReuseOptions & { lastVersions?: LastVersions }
+  options: SelectionOptions & ReuseOptions & BackupEntries
   limits: LimitTracker
 }
 

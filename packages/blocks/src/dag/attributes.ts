@@ -7,6 +7,14 @@ export interface Attributes {
   readonly mtime?: { readonly seconds: number; readonly nanoseconds: number }
 }
 
+/** Only a writer sees the description among the attributes. A reader asks for it with `descriptionIn`. */
+export interface DirectoryAttributes extends Attributes {
+  readonly description?: Uint8Array
+}
+
+/** The UnixFS field in which the top folder of a backup state describes it. Other readers ignore it. */
+export const DESCRIPTION_FIELD = 14
+
 /** A file never has the other bits, so that a tree from a stranger cannot install a setuid program. */
 export const PERMISSIONS = 0o777
 export const DIRECTORY_MODE_BITS = 0o7777
@@ -24,6 +32,12 @@ export function addAttributes(
   const time = new Fields().int64(SECONDS, seconds)
   if (nanoseconds !== 0) time.fixed32(NANOSECONDS, nanoseconds)
   return message.bytes(MTIME, time.end())
+}
+
+export function addDirectoryAttributes(message: Fields, attributes: DirectoryAttributes = {}): Fields {
+  addAttributes(message, attributes, DIRECTORY_MODE_BITS)
+  const { description } = attributes
+  return description === undefined ? message : message.bytes(DESCRIPTION_FIELD, description)
 }
 
 /** Decodes the attribute in one field. An invalid field yields none. */

@@ -3,7 +3,7 @@
  * smhasher), most significant bit first.
  */
 import { CairnError } from '@cairn/core'
-import type { Attributes } from './attributes.ts'
+import type { DirectoryAttributes } from './attributes.ts'
 import type { Block } from './cid.ts'
 import { type Link, utf8 } from './dag-pb.ts'
 import { encodeShard } from './unixfs.ts'
@@ -147,7 +147,7 @@ interface Hashed {
 export function* shardBlocks(
   links: readonly Link[],
   block: (bytes: Uint8Array) => Block,
-  attributes?: Attributes
+  attributes?: DirectoryAttributes
 ): Generator<Block, Link> {
   const hashed = links.map((link) => ({ link, hash: hashName(link.name) }))
   hashed.sort((a, b) => compareBytes(a.hash, b.hash))
@@ -158,7 +158,7 @@ function* shard(
   entries: readonly Hashed[],
   depth: number,
   block: (bytes: Uint8Array) => Block,
-  attributes?: Attributes
+  attributes?: DirectoryAttributes
 ): Generator<Block, Link> {
   if (depth === levelsOf(BITS)) throw sameHash(entries)
   const links: Link[] = []

@@ -8,8 +8,10 @@ import { CID } from 'multiformats/cid'
 import {
   type Attributes,
   addAttributes,
+  addDirectoryAttributes,
   attributeIn,
-  DIRECTORY_MODE_BITS,
+  DESCRIPTION_FIELD,
+  type DirectoryAttributes,
   PERMISSIONS
 } from './attributes.ts'
 import { CODECS, checkBlockSize, isInlined, keyOf } from './cid.ts'
@@ -106,6 +108,15 @@ export function readNode(cid: CID, bytes: Uint8Array): UnixfsNode {
   const { attributes } = message
   const found = nodeOf(node, message)
   return attributes === undefined ? found : { ...found, attributes }
+}
+
+/** The description in a directory's block, if it has one. @throws CairnError BAD_DAG */
+export function descriptionIn(bytes: Uint8Array): Uint8Array | undefined {
+  let description: Uint8Array | undefined
+  eachField(decodeNode(bytes).data, (field, value) => {
+    if (field === DESCRIPTION_FIELD && typeof value !== 'number') description = value
+  })
+  return description
 }
 
 function nodeOf(node: PbNode, message: Message): UnixfsNode {
@@ -266,10 +277,10 @@ function fileMessage(sizes: readonly number[]): Fields {
 
 const DIRECTORY = new Fields().varint(1, TYPES.directory).end()
 
-export function encodeDirectory(links: readonly Link[], attributes?: Attributes): Uint8Array {
+export function encodeDirectory(links: readonly Link[], attributes?: DirectoryAttributes): Uint8Array {
   if (attributes === undefined) return encodeNode(links, DIRECTORY)
   const message = new Fields().varint(1, TYPES.directory)
-  return encodeNode(links, addAttributes(message, attributes, DIRECTORY_MODE_BITS).end())
+  return encodeNode(links, addDirectoryAttributes(message, attributes).end())
 }
 
 /** @param about Cairn's extension data */
@@ -283,7 +294,7 @@ export function encodeShard(
   links: readonly Link[],
   slotPath: readonly number[],
   fanout: number,
-  attributes?: Attributes
+  attributes?: DirectoryAttributes
 ): Uint8Array {
   const bitmap = new Uint8Array(fanout / 8)
   for (const slot of slotPath) {
@@ -296,13 +307,13 @@ export function encodeShard(
     .bytes(2, bitmap.subarray(first))
     .varint(5, HAMT_HASH)
     .varint(6, fanout)
-  return encodeNode(links, addAttributes(message, attributes, DIRECTORY_MODE_BITS).end())
+  return encodeNode(links, addDirectoryAttributes(message, attributes).end())
 }
 
 /** @param links each with the first name below it */
-export function encodeRanges(links: readonly Link[], attributes?: Attributes): Uint8Array {
+export function encodeRanges(links: readonly Link[], attributes?: DirectoryAttributes): Uint8Array {
   const message = new Fields().varint(1, TYPES.shard).varint(5, RANGES_HASH)
-  return encodeNode(links, addAttributes(message, attributes, DIRECTORY_MODE_BITS).end())
+  return encodeNode(links, addDirectoryAttributes(message, attributes).end())
 }
 
 export function encodeSymlink(target: Uint8Array, attributes?: Attributes): Uint8Array {

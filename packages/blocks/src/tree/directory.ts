@@ -4,7 +4,7 @@
  */
 import { CairnError, pieceBytes } from '@cairn/core'
 import { CID } from 'multiformats/cid'
-import type { Attributes } from '../dag/attributes.ts'
+import type { Attributes, DirectoryAttributes } from '../dag/attributes.ts'
 import type { Block, HashName } from '../dag/cid.ts'
 import { type Link, linkLength, utf8 } from '../dag/dag-pb.ts'
 import { shardBlocks } from '../dag/hamt.ts'
@@ -77,7 +77,11 @@ interface InTree {
 }
 
 export type TreeEntry =
-  | (InTree & { readonly type: 'directory' })
+  | (InTree & {
+      readonly type: 'directory'
+      /** Bytes to store in its block. A walk may return to the root at its end, to describe the whole tree. */
+      readonly description?: Uint8Array
+    })
   | (InTree & {
       readonly type: 'file'
       readonly content: ByteSource
@@ -143,7 +147,7 @@ export async function* treeBlocks(
     const common = commonDepth(open, parents)
     while (open.length > common) yield* closeLast(open, hash, layout)
     for (let depth = open.length; depth <= parents.length; depth++) openNext(open, parents, depth, layout)
-    if (entry.type === 'directory') setAttributes(open.at(-1) as OpenDirectory, entry.attributes)
+    if (entry.type === 'directory') setAttributes(open.at(-1) as OpenDirectory, entry)
     else {
       const parent = open.at(-1) as OpenDirectory
       const name = path.at(-1) as string
@@ -260,16 +264,21 @@ interface OpenDirectory {
   readonly names: Set<string>
   blockBytes: number
   size: number
-  attributes: Attributes | undefined
+  attributes: DirectoryAttributes | undefined
 }
 
 function openDirectory(name: string): OpenDirectory {
   return { name, links: [], names: new Set(), blockBytes: DIRECTORY_BYTES, size: 0, attributes: undefined }
 }
 
-function setAttributes(directory: OpenDirectory, attributes: Attributes | undefined): void {
+function setAttributes(
+  directory: OpenDirectory,
+  { attributes, description }: Extract<TreeEntry, { type: 'directory' }>
+): void {
+  // The description does not count towards the block's size, because no shard would take a part of it.
+  if (description !== undefined) directory.attributes = { ...directory.attributes, description }
   if (attributes === undefined) return
-  directory.attributes = attributes
+  directory.attributes = { ...directory.attributes, ...attributes }
   directory.blockBytes += encodeDirectory([], attributes).length - DIRECTORY_BYTES
 }
 

@@ -5,6 +5,7 @@ import {
   backUp,
   dryRun,
   type Reporter,
+  type RunOptions,
   type SavedState,
   type SettingFlags,
   type Sources,
@@ -52,9 +53,15 @@ export function flagsOf(command: Command): BackupFlags & ScheduleFlags {
 const pathsIn = (operands: readonly string[], flags: BackupFlags): readonly string[] =>
   flags.stdinFromCommand === true ? ['-'] : operands
 
-function optionsOf(flags: BackupFlags): BackupOptions {
+function optionsOf(flags: BackupFlags): RunOptions {
   const { name, encrypt, replicas, allowShrink, cache } = flags
-  return { name, ...settingsOf(flags), ...omitUndefined({ encrypt, replicas, allowShrink, cache }) }
+  const liftsPurged = flags.exclude === false
+  return {
+    name,
+    liftsPurged,
+    ...settingsOf(flags),
+    ...omitUndefined({ encrypt, replicas, allowShrink, cache })
+  }
 }
 
 /** Prints the outcome, failures included. Exit codes 0, 6 and 10 always mean that the state was saved. */

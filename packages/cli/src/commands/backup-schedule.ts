@@ -51,7 +51,9 @@ export async function schedule(session: Session, inputs: string[], command: Comm
   const ref = isRunning ? await backupRef(await session.client(), name, session.signal) : undefined
   await prepareEncryption(session, { encrypt: flags.encrypt, isRunning, isNew: ref === undefined })
   const remembered = (await readBackupRecord(ref?.metadata, await readSecret(home))).settings
-  const settings = { ...remembered, ...settingsOf(flags) }
+  // Only an unencrypted backup of an earlier release leaves out hidden files by default.
+  const hasHidden = ref?.root === undefined || (flags.encrypt ?? ref.hiddenAs !== undefined)
+  const settings = { hidden: hasHidden, ...remembered, ...settingsOf(flags) }
   const hidden = await previewHidden(sources, settings, home).catch((error: unknown) => {
     if (!CairnError.is(error)) throw error
     out.warn(`${safe(error.message)}; the node must be able to read it`) // it may run as another user

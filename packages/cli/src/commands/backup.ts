@@ -181,14 +181,14 @@ function backupFlags(command: Command): Command {
     .option('--no-cache', 'also read files that look unchanged')
     .option('--encrypt', 'encrypt on this machine (default for a new backup after cairn key phrase)')
     .option('--no-encrypt', 'store unencrypted, even if the last backup was encrypted')
-    .option('--hidden', 'include hidden files')
-    .option('--no-hidden', 'leave out hidden files (default)')
+    .option('--hidden', 'include hidden files (default)')
+    .option('--no-hidden', 'leave out hidden files')
     .option(
       '--exclude <PATTERN>',
       'exclude paths that match a .gitignore pattern (repeatable)',
       collectPattern
     )
-    .option('--no-exclude', 'forget the remembered patterns')
+    .option('--no-exclude', 'forget the remembered patterns, also those of a rewrite')
     .option('-x, --one-file-system', 'store the mount points of other file systems as empty folders')
     .option('--no-one-file-system', 'include other file systems (default)')
     .option('--exclude-caches', 'leave out the content of folders that have a CACHEDIR.TAG')
@@ -197,11 +197,11 @@ function backupFlags(command: Command): Command {
     .option('--no-ignore-inode', 'also compare its inode and change time (default)')
     .option('--preserve', 'store modes and modification times (default)')
     .option('--no-preserve', 'store file contents only')
-    .option('--hard-links', 'record hard links, for cairn get --hard-links')
+    .option('--hard-links', 'record hard links (default for root)')
     .option('--no-hard-links', 'stop recording hard links')
-    .option('--owners', 'record numeric owners, for cairn get --owners')
+    .option('--owners', 'record numeric owners (default for root)')
     .option('--no-owners', 'stop recording owners')
-    .option('--xattrs', 'record extended attributes, for cairn get --xattrs')
+    .option('--xattrs', 'record extended attributes (default for root)')
     .option('--no-xattrs', 'stop recording extended attributes')
     .addOption(replicasOption())
 }

@@ -6,6 +6,7 @@ import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { printChanges } from '../output/changes.ts'
 import { operand } from '../output/format.ts'
+import { confirm } from '../session/confirm.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { printWritten, writeFlags } from './get.ts'
 
@@ -20,6 +21,7 @@ export function addRestore(parent: Command, program: Program): void {
     )
     .option('-o, --target <PATH>', 'where to restore it (required)')
     .option('--delete', 'like --force, and delete what the state lacks, unless the backup leaves it out')
+    .option('-y, --yes', 'with --delete: do not ask if the state was made from another folder')
     .option('-n, --dry-run', 'list what would be added, changed and removed, and write nothing')
     .option('--wait', 'wait for machines that are asleep, and continue as each comes online')
   writeFlags(command).action(act(program, run, { again: 'run the same command again to resume' }))
@@ -32,7 +34,7 @@ async function run(session: Session, what: string, command: Command): Promise<vo
       hint: `cairn restore --target PATH ${operand(what)}; cairn get writes to the current folder or stdout`
     })
   }
-  const options = { ...flags, target }
+  const options = { ...flags, target, confirm: (question: string) => confirm(session, question) }
   if (dryRun === true) return await printChanges(session.out, restoreChanges(session, what, options))
   await restore(session, what, options, (result) => printWritten(session.out, result))
 }

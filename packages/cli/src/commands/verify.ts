@@ -62,7 +62,7 @@ async function verifyPath(
   const getBlock = blocksOf(client, signal)
   const found = await find(what, client, signal)
   const { cid } = found
-  const coverage = await coverageOf(session, what, found)
+  const coverage = await coverageOf(session, what, found, getBlock)
   const newer = coverage && (await newerStateOf(session, what, found.root))
   if (newer !== undefined) {
     const command = `cairn verify ${operand(path)} ${operand(newer)}`
@@ -71,7 +71,7 @@ async function verifyPath(
     )
   }
   const ignores = coverage && uncoveredEntries(coverage, home)
-  const hidden = command.opts<{ hidden?: boolean }>().hidden ?? coverage?.settings.hidden ?? false
+  const hidden = command.opts<{ hidden?: boolean }>().hidden ?? coverage?.hasHidden ?? false
   const onFile = (files: number): void => out.live.show(() => `verifying: ${plural(files, 'file')}`)
   let failure: CairnError | undefined
   let unreadable = 0

@@ -2,7 +2,7 @@
 import { lstat, realpath } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { basename, dirname, extname, join } from 'node:path'
-import { type Context, commonParent, find, pathBelow, restoreChanges } from '@cairn/backup/internal'
+import { type Context, commonParent, find, originOf, pathBelow, restoreChanges } from '@cairn/backup/internal'
 import { ifExists } from '@cairn/blocks/internal/node'
 import { CairnError, isUnreadable } from '@cairn/core'
 import type { BackupPlan, Conflicts, Destination, Source } from '@cairn/gateway/internal/local'
@@ -20,9 +20,15 @@ const lastName = (path: string): string | undefined =>
 
 export const targetOf = ({ folder, leaf = '' }: Destination): string => join(absolutePath(folder), leaf)
 
+/** The folders that this very state was made from. Another state of its backup may have others. */
+async function pathsOfState(context: Context, source: Source): Promise<string[]> {
+  const state = await find(source.state, await context.client(), context.signal)
+  return (await originOf(context, parseSource(source).name, state))?.paths ?? []
+}
+
 export async function defaultDestination(context: Context, source: Source): Promise<Destination> {
   const { name } = parseSource(source)
-  const { sources = [] } = await recordOf(context, name)
+  const sources = await pathsOfState(context, source)
   // Several folders go side by side into the destination, as they lay in their common parent.
   const leaf = source.path.at(-1) ?? (sources.length > 1 ? undefined : lastName(sources[0] ?? name))
   if (sources.length === 0) return { folder: homedir(), leaf }
@@ -32,8 +38,9 @@ export async function defaultDestination(context: Context, source: Source): Prom
 }
 
 /** The schedule of the machine that made the backup, for the folders as they lie below `target`. */
-export async function formerPlan(context: Context, name: string, target: string) {
-  const { sources = [], interval } = await recordOf(context, name)
+export async function formerPlan(context: Context, source: Source, target: string) {
+  const { name } = parseSource(source)
+  const [{ interval }, sources] = [await recordOf(context, name), await pathsOfState(context, source)]
   if (interval === undefined || sources.length === 0) return undefined
   const paths = sources.map((path) => join(target, ...(pathBelow(commonParent(sources), path) ?? [])))
   return { name, paths, ...interval } satisfies BackupPlan

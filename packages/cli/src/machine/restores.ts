@@ -92,7 +92,7 @@ export async function openRestores(options: Restoring): Promise<Restores> {
       const needsCheck = !replace && earlier?.status.type !== 'stopped'
       const conflicts = needsCheck ? await conflictsOf(context, request, request) : undefined
       if (conflicts !== undefined) return { conflicts }
-      const former = request.path.length === 0 ? await formerPlan(context, name, target) : undefined
+      const former = request.path.length === 0 ? await formerPlan(context, request, target) : undefined
       context.signal.throwIfAborted()
       await mkdir(dirname(target), { recursive: true })
       const status = { type: 'running' } as const

@@ -5,6 +5,7 @@ import {
   backupRef,
   blocksOf,
   type Context,
+  descriptionIfReadable,
   find,
   findFiles,
   latestState,
@@ -27,6 +28,8 @@ import {
 
 /** The most versions that a search returns. */
 const MATCHES_MAX = 200
+/** The most unreadable entries that a backup's card names. */
+const UNREAD_NAMED_MAX = 5
 
 type NamedRecord = Awaited<ReturnType<typeof readBackupRecord>> & { ref: Ref | undefined }
 
@@ -38,8 +41,13 @@ export async function recordOf(context: Context, name: string): Promise<NamedRec
 export async function listStored(context: Context): Promise<StoredBackup[]> {
   const backups: StoredBackup[] = []
   for (const [name, states] of await allBackups(await context.client(), context.signal)) {
-    const { ref, settings, sources = [], paths, interval } = await recordOf(context, name)
+    const { ref, settings, sources = [], interval } = await recordOf(context, name)
     const latest = latestState(states, Date.now())
+    const description = latest && (await descriptionIfReadable(context, name, latest.root))
+    const { count, paths } = description?.unread ?? {
+      count: (ref && backupReportOf(ref))?.unread ?? 0,
+      paths: []
+    }
     const [sized] = await withFileBytes(context, latest === undefined ? states.slice(0, 1) : [latest])
     backups.push({
       name,
@@ -49,7 +57,7 @@ export async function listStored(context: Context): Promise<StoredBackup[]> {
       paths: sources,
       exclude: settings.exclude ?? [],
       timing: interval,
-      unread: { count: (ref && backupReportOf(ref))?.unread ?? 0, paths: paths?.unread ?? [] }
+      unread: { count, paths: paths.slice(0, UNREAD_NAMED_MAX) }
     })
   }
   return backups.sort((a, b) => a.name.localeCompare(b.name))

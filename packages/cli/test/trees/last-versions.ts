@@ -14,7 +14,7 @@ import {
   writeFile
 } from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { titleAt } from '@cairn/backup/internal'
 import { cidOf } from '@cairn/blocks'
 import { createClient } from '@cairn/client'
@@ -53,7 +53,7 @@ async function withFaults<T>(
     readdirSync: denying(readdirSync),
     statSync(path: string, options: fs.StatSyncOptions) {
       const stats = statSync(path, options)
-      const isMounted = mounted.some((mount) => `${path}/`.startsWith(`${mount}/`))
+      const isMounted = mounted.some((mount) => `${resolve(path)}/`.startsWith(`${mount}/`))
       return stats && isMounted ? Object.assign(stats, { dev: -1n }) : stats
     }
   })
@@ -205,6 +205,39 @@ test('an absent bind mount is noticed, and so is a disk of fstab that no run has
     for (const flags of [['--allow-shrink'], []]) assert.is((await run({ tables }, ...flags)).exit, 0)
   }))
 
+test('a mount point that shows another folder than its disk counts as absent', () =>
+  inScope(async (scope) => {
+    const { tree, back, run, restore } = await backupIn(scope, 'b')
+    const [volume, away] = [join(tree, 'volume'), join(scope.folder, 'away')]
+    await mkdir(join(volume, 'library'), { recursive: true })
+    await writeFile(join(volume, 'library/sea'), 'sea')
+    const faults = { mounted: [volume] }
+    assert.is((await run(faults)).exit, 0)
+    await rename(volume, away)
+    await mkdir(join(volume, 'library'), { recursive: true }) // as a program does in an empty volume
+    for (let night = 0; night < 2; night++) assert.is((await run(faults)).exit, 10)
+    await restore()
+    assert.equal(await readdir(join(back, 'volume/library')), ['sea'])
+    await rm(volume, { recursive: true })
+    await rename(away, volume)
+    await rm(join(volume, 'library/sea'))
+    assert.is((await run(faults)).exit, 0, 'a deletion on the disk itself is one')
+  }))
+
+test('--delete spares what the state could not read, and the disks that it has not seen', () =>
+  inScope(async (scope) => {
+    const { tree, run } = await backupIn(scope, 'b')
+    const names = ['closed', 'mounted since', 'unmounted since', 'same disk']
+    const [closed = '', added = '', removed = '', same = ''] = names.map((name) => join(tree, name))
+    for (const name of names) await mkdir(join(tree, name))
+    assert.is((await run({ denied: [closed], mounted: [removed, same] })).exit, 10)
+    for (const name of names) await writeFile(join(tree, name, 'file'), 'in no state')
+    const restore = (what: string, target: string) =>
+      withFaults({ mounted: [added, same] }, () => scope.cairn('restore', what, '-o', target, '--delete'))
+    const { stdout, stderr } = await restore('b', tree)
+    assert.equal(stdout.match(/^removed.*/gm), ['removed  same disk/file'], stderr)
+  }))
+
 test('a last version is found after another path has changed the root of the tree', () =>
   inScope(async ({ cairn, folder }) => {
     const [tree, other] = [join(folder, 'tree'), join(folder, 'other')]
@@ -257,10 +290,8 @@ test('no state is removed while a last version cannot be fetched', () =>
       assert.is(await states(), expected)
     }
     const [, previous] = jsonLines((await cairn('--json', 'backup', 'ls', 'b')).stdout)
-    assert.match(
-      (await cairn('restore', `${previous?.name}`, '-o', back)).stderr,
-      'is incomplete: some entries'
-    )
+    const { stderr } = await cairn('restore', `${previous?.name}`, '-o', back)
+    assert.match(stderr, 'is incomplete: 1 entry could not be read (a.txt)')
     Object.assign(node, { get, getStored })
     await run(faults)
     assert.is(await states(), 1)

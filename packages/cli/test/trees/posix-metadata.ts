@@ -42,7 +42,7 @@ test('extended attributes and setuid bits are reported if dropped, and restored 
     for (const path of ['a.txt', 'sub']) await setAttribute(join(tree, path), 'user.note', value)
     await chmod(join(tree, 'a.txt'), 0o444)
     await chmod(join(tree, 'sub/big'), 0o4755)
-    const dropped = await cairn('backup', tree, '--name', 'b')
+    const dropped = await cairn('backup', tree, '--name', 'b', '--no-owners', '--no-xattrs')
     assert.match(dropped.stderr, 'setuid, setgid and sticky bits are not stored: 1 file')
     assert.match(dropped.stderr, 'extended attributes are not stored: 1 file')
     const saved = await cairn('backup', tree, '--name', 'b', '--xattrs')

@@ -1,6 +1,6 @@
 /** A restore over an existing folder: obstacles, entries that the state lacks, and `--delete`. */
 // limit: 180 s
-import { mkdir, readdir, readFile, rm, stat, symlink, utimes, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rename, rm, stat, symlink, utimes, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -47,7 +47,18 @@ test('--force names what the state lacks, and --delete removes it unless the bac
     const at = join(folder, 'in')
     await write(at, SAVED)
     await utimes(join(at, 'photos'), 1_000, 1_000)
-    await cairn('backup', at, '--name', 'b', '--encrypt', '--exclude', '*.tmp', '--exclude', '/photos/raw')
+    await cairn(
+      'backup',
+      at,
+      '--name',
+      'b',
+      '--encrypt',
+      '--no-hidden',
+      '--exclude',
+      '*.tmp',
+      '--exclude',
+      '/photos/raw'
+    )
     const leftOut = { '.ssh/key': 'k', 'new/c.tmp': 't', 'photos/raw/r': 'r' }
     await write(at, { ...leftOut, a: 'edited', 'a-wal': 'w', 'new/c': 'c', 'photos/later/3': '3' })
     const forced = await cairn('restore', 'b', '--target', at, '--force')
@@ -86,9 +97,59 @@ test('--delete stays within the paths of the backup, and spares the data directo
     const [, title = ''] = /^(host@\S+)/m.exec((await cairn('backup', 'ls', 'host')).stdout) ?? []
     await cairn('backup', folder, '--name', 'host', '--hidden')
     const earlier = await cairn('restore', title, '--target', folder, '--delete')
-    assert.match(earlier.stderr, 'the state has other paths or settings')
+    assert.equal([earlier.exit, earlier.stdout.match(/^removed.*/gm)], [0, null], earlier.stderr)
     const latest = await cairn('restore', 'host', '--target', folder, '--delete')
     assert.equal([latest.exit, latest.stdout.match(/^removed.*/gm)], [0, null], latest.stderr)
+  }))
+
+for (const encryption of ['--encrypt', '--no-encrypt'])
+  test(`--delete spares what the state or today's rules leave out, and follows its dry run (${encryption})`, () =>
+    inScope(async ({ cairn, folder }) => {
+      const at = join(folder, 'in')
+      const tag = 'Signature: 8a477f597d28d172789f06886806bc55\n'
+      const saved = {
+        '.cairnignore': 'videos\n',
+        'sub/.cairnignore': '*.o\n!keep.o\n',
+        'cache/CACHEDIR.TAG': tag
+      }
+      const neverStored = { 'videos/v': 'v', 'sub/a.o': 'o', 'raw/r': 'r', 'cache/c': 'c' }
+      await write(at, { ...saved, ...neverStored })
+      await cairn('backup', at, '--name', 'b', encryption, '--exclude', '/raw', '--exclude-caches')
+      const [, title = ''] = /^(b@\S+)/m.exec((await cairn('backup', 'ls', 'b')).stdout) ?? []
+      await write(at, { '.cairnignore': 'footage\n', 'sub/.cairnignore': '' })
+      await rm(join(at, 'cache/CACHEDIR.TAG'))
+      await cairn('backup', at, '--name', 'b', '--exclude', '/later', '--no-exclude-caches')
+      const ignoredToday = { 'footage/f': 'f', 'later/l': 'l' }
+      await write(at, { ...ignoredToday, '.new': 'n', 'sub/keep.o': 'k' })
+      const removedBy = async (...flags: string[]) => {
+        const { exit, stdout, stderr } = await cairn('restore', title, '--target', at, '--delete', ...flags)
+        assert.is(exit, 0, stderr)
+        return stdout.match(/^removed.*/gm)
+      }
+      assert.equal(await removedBy('--dry-run'), ['removed  .new', 'removed  sub/keep.o'])
+      assert.equal(await removedBy(), ['removed  .new', 'removed  sub/keep.o'])
+      assert.equal(await filesIn(at), { ...saved, ...neverStored, ...ignoredToday })
+    }))
+
+test('--delete asks for every target that the state was not made from', () =>
+  inScope(async ({ cairn, folder }) => {
+    const [home, docs] = [join(folder, 'me'), join(folder, 'me/docs')]
+    await write(home, { 'docs/2024/a': 'a', 'docs/2025/b': 'b', 'photos/sea': 's' })
+    await cairn('backup', docs, '--name', 'b')
+    const isRefused = async (what: string, target: string, why: string) => {
+      const before = await filesIn(home)
+      const { exit, stderr } = await cairn('restore', what, '--target', target, '--delete')
+      assert.equal([exit, await filesIn(home)], [2, before], stderr)
+      for (const text of [why, '--yes']) assert.match(stderr, text)
+    }
+    await isRefused('b', home, `the state was made from ${docs}, not from ${home}`)
+    await isRefused('b/2024', docs, '2025/b')
+    await rename(docs, join(home, 'moved'))
+    await write(docs, { other: 'o' })
+    await isRefused('b', docs, 'is another folder or disk than the one that was backed up')
+    assert.is((await cairn('restore', 'b', '--target', docs, '--delete', '--yes')).exit, 0)
+    assert.equal(await filesIn(docs), { '2024/a': 'a', '2025/b': 'b' })
+    assert.is((await cairn('restore', 'b', '--target', join(home, 'empty'), '--delete')).exit, 0)
   }))
 
 test('--delete is refused for what is no backup', () =>

@@ -1,0 +1,54 @@
+/**
+ * What is known of the states that releases up to 0.6.0 saved, which have no description. Those releases kept
+ * a few facts in the record of the backup's name. Each fact only ever makes Cairn more careful.
+ */
+import { resolve } from 'node:path'
+import { type GetBlock, resolvePath } from '@cairn/blocks'
+import type { Ref } from '@cairn/client'
+import { openBackupRecord } from '@cairn/client/internal'
+import { CairnError } from '@cairn/core'
+import { nodeOf } from '../files/earlier-tree.ts'
+import type { Mount } from '../files/mounts.ts'
+import { commonParent, pathBelow } from '../files/sources.ts'
+
+type Metadata = Ref['metadata']
+
+/** The last characters of the CIDs of up to 64 incomplete states. */
+const INCOMPLETE = 'backup.incomplete'
+const SUFFIX_CHARS = 7
+
+export function isMarkedIncomplete(root: NonNullable<Ref['root']>, metadata: Metadata | undefined): boolean {
+  return metadata?.[INCOMPLETE]?.split(' ').includes(`${root}`.slice(-SUFFIX_CHARS)) === true
+}
+
+/** The metadata entries that an update of the name must keep for `isMarkedIncomplete`. */
+export function incompleteMarksIn(metadata: Metadata | undefined): [string, string][] {
+  return Object.entries(metadata ?? {}).filter(([key]) => key === INCOMPLETE)
+}
+
+/** The mount points of the last such run. Undefined if it recorded none. */
+export async function recordedMounts(
+  metadata: Metadata | undefined,
+  secret: Uint8Array | undefined
+): Promise<Mount[] | undefined> {
+  const record = await openBackupRecord<{ mounts: string[] }>(metadata, secret)
+  return record?.mounts?.map((path) => ({ path }))
+}
+
+/** The paths of the last run within this state's tree. Undefined unless the state appears to have those too. */
+export async function recordedSources(
+  root: NonNullable<Ref['root']>,
+  { sources, settings }: { sources?: string[] | undefined; settings: { preserve?: boolean } },
+  getBlock: GetBlock
+): Promise<string[][] | undefined> {
+  const inTree = sources?.map((path) => pathBelow(commonParent(sources), resolve(path)) ?? [])
+  for (const path of inTree ?? []) {
+    const cid = await resolvePath(root, path.join('/'), getBlock).catch((error: unknown) => {
+      if (!CairnError.is(error, 'NOT_FOUND')) throw error
+    })
+    // The folders above the paths of a run have no attributes.
+    const node = cid && (await nodeOf(cid, getBlock))
+    if (node === undefined || (node.attributes === undefined && settings.preserve !== false)) return undefined
+  }
+  return inTree
+}
