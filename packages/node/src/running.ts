@@ -74,7 +74,7 @@ export function startShell(resources: OpenedResources, files: SubsystemFiles, op
   const { home, network, log, nameOf } = runtime
   const laterRefs = forwardingTo(() => shell.refs)
 
-  const sleepers = createSleepers(runtime, files.sleep)
+  const sleepers = createSleepers({ ...runtime, siblings }, files.sleep)
   const clocks = createClockSkewMonitor({ nameOf, log, measure: () => measureClocks(runtime) })
   const treeCache = openTreeCache({
     home: home.path,
@@ -90,7 +90,7 @@ export function startShell(resources: OpenedResources, files: SubsystemFiles, op
   const sleep = createSleep({ ...runtime, siblings, sleepers, uploads, reads }, files.sleep)
 
   const claims = createNodeClaims({ ...runtime, siblings, sleepers, uploads, reads, refs: laterRefs })
-  const refs = createNodeRefs({ ...runtime, sleepers, uploads, reads, claims }, files.refs)
+  const refs = createNodeRefs({ ...runtime, siblings, sleepers, uploads, reads, claims }, files.refs)
   const siblingSearch = createSiblingSearch({ ...runtime, siblings, quotas, refs })
   const locks = createLocks({ ...runtime, siblings, sleepers, quotas, reads, refs }, files.locks)
   const marks = createMarks({ ...runtime, siblings, sleepers, quotas, uploads, reads, claims, refs, locks })

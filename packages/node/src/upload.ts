@@ -18,7 +18,7 @@ async function checkStored({ reads, sleepers }: UploadDeps, root: CID): Promise<
   } catch (error) {
     if (!isUnreadable(error)) throw error
     const copies = (await sleepers.sleepingCopies([keyOf(root)])).get(keyOf(root))
-    if (copies === undefined || copies.isUnclaimed) throw error
+    if (copies === undefined || copies.claimedAsleep.length === 0) throw error
   }
 }
 

@@ -140,8 +140,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     needs: ['sleepers', 'reboot'],
     edit: {
       file: 'core/src/sleep/census.ts',
-      find: 'online.length + asleep.length',
-      put: "online.length + [...states.values()].filter((state) => state === 'asleep').length"
+      find: 'const present = [...online, ...asleep]',
+      put: "const present = [...online, ...[...states.values()].flatMap((state) => (state === 'asleep' ? {} : []))]"
     }
   },
   'blocks-are-not-synced': {

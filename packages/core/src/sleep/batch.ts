@@ -3,12 +3,10 @@
  * log of signed batches, so that any node can pass it on. A batch replaces the rows of some slots, and
  * repeats the node's announcement.
  */
-import type { BlockKey } from '../base/block.ts'
 import { concat, toUtf8 } from '../base/bytes.ts'
 import {
   bool,
   bytes,
-  type Codec,
   type Decoded,
   decode,
   encode,
@@ -18,50 +16,19 @@ import {
   optional,
   struct,
   text,
-  u16,
-  u32,
   varint
 } from '../base/codec.ts'
 import { type Crypto, SIGNATURE_BYTES } from '../base/crypto.ts'
 import { CairnError } from '../base/errors.ts'
 import { MEMBER_LIMITS } from '../base/limits.ts'
-import { REPLICAS_MAX } from '../claims/claim.ts'
 import { nodeNameCodec, peerIdCodec } from '../membership/member.ts'
-import { replicasCodec } from '../placement/partition.ts'
 import { LOSS_TOKEN_BYTES } from '../safety/loss-token.ts'
+import { rowCodec } from './row.ts'
 
-/** Blocks that a row lists, which suffices for 250 million on one node. Further ones stay unconfirmed. */
-export const ROW_BLOCKS_MAX = 4_096
 /** A batch is closed once its rows have this size, bytes: one second of a line of 256 kbit/s. */
 export const BATCH_BYTES = 32 * 1024
 /** The limit of a signed batch, whose last row may be of the largest size. */
 export const SIGNED_BATCH_BYTES_MAX = 96 * 1024
-
-/** The 48 bits of a block's digest that follow its slot. Within a slot they identify it. */
-export type BlockId = number
-
-export function blockIdOf(key: BlockKey): BlockId {
-  return Number.parseInt(key.slice(8, 20), 16)
-}
-
-export const blockIdCodec: Codec<BlockId> = {
-  write(out, id) {
-    u16.write(out, Math.floor(id / 2 ** 32))
-    u32.write(out, id % 2 ** 32)
-  },
-  read: (from) => u16.read(from) * 2 ** 32 + u32.read(from)
-}
-
-const blockIds = list(blockIdCodec, ROW_BLOCKS_MAX)
-
-export const ROW_CONTENT = {
-  /** The claimed blocks, by replication factor, with their total size. */
-  parts: list(struct({ replicas: replicasCodec, bytes: varint, ids: blockIds }), REPLICAS_MAX),
-  /** Blocks whose claims have ended. A sleeper may still list them. */
-  unclaimed: blockIds
-}
-export const rowCodec = struct({ slot: u16, ...ROW_CONTENT })
-export type Row = Decoded<typeof rowCodec>
 
 export const announcementCodec = struct({
   /** How long the node may be offline before it counts as gone. With 0 it never sleeps. */

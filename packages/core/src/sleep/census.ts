@@ -2,23 +2,26 @@
  * The census: the number of blocks for each set of nodes that list them. It does not depend on who is online,
  * and is updated with each changed row, so a count of the durable copies reads no inventory.
  */
-import { bool, type Decoded, list, struct, varint } from '../base/codec.ts'
+import { bool, type Decoded, list, optional, struct, varint } from '../base/codec.ts'
 import { replicasCodec } from '../placement/partition.ts'
 import { add, addShort, type Count, type Tally } from '../safety/replica-count.ts'
-import { type BlockId, ROW_CONTENT } from './batch.ts'
+import { isClaimedCopy, type ListedBlock, listedBlocks, ownersOf, type SlotRows } from './listed-copies.ts'
 import { SLEEP_NODES_MAX } from './presence.ts'
+import { type BlockId, ROW_BLOCKS_MAX } from './row.ts'
 
-/** The rows that the sources have for one slot. */
-export const slotRowsCodec = list(
-  struct({ source: varint, sequence: varint, ...ROW_CONTENT }),
-  SLEEP_NODES_MAX
-)
-export type SlotRows = Decoded<typeof slotRowsCodec>
+const censusCopyCodec = struct({
+  source: varint,
+  /** The factor that it knows. */
+  replicas: replicasCodec,
+  /** Those of its claims, numbered within the block, so that the blocks of all owners share an entry. */
+  owners: optional(list(varint, ROW_BLOCKS_MAX))
+})
+type CensusCopy = Decoded<typeof censusCopyCodec>
 
 export const censusEntryCodec = struct({
-  /** The sources that list the blocks, in ascending order, each with the factor that it knows. */
-  copies: list(struct({ source: varint, replicas: replicasCodec }), SLEEP_NODES_MAX),
-  /** Whether some source has seen their claims end. */
+  /** The sources that list the blocks, in ascending order. */
+  copies: list(censusCopyCodec, SLEEP_NODES_MAX),
+  /** As in `ListedBlock`. */
   isUnclaimed: bool,
   blocks: varint,
   bytes: varint
@@ -27,27 +30,29 @@ export type CensusEntry = Decoded<typeof censusEntryCodec>
 export type Census = ReadonlyMap<string, CensusEntry>
 
 export function censusKeyOf({ copies, isUnclaimed }: Pick<CensusEntry, 'copies' | 'isUnclaimed'>): string {
-  return `${copies.map(({ source, replicas }) => `${source}:${replicas}`).join()} ${isUnclaimed}`
+  const keys = copies.map(({ source, replicas, owners }) => `${source}:${replicas}:${owners}`)
+  return `${keys.join(' ')} ${isUnclaimed}`
 }
 
-/** One entry for each block of a slot. A block's size is the average of its row. */
+/** One entry for each block of a slot. */
 export function blocksOfSlot(rows: SlotRows): Map<BlockId, CensusEntry> {
-  const blocks = new Map<BlockId, CensusEntry>()
-  for (const { source, parts } of rows.toSorted((a, b) => a.source - b.source)) {
-    for (const { replicas, bytes, ids } of parts) {
-      const averageBytes = Math.round(bytes / ids.length)
-      for (const id of ids) {
-        const block = blocks.get(id) ?? { copies: [], isUnclaimed: false, blocks: 1, bytes: averageBytes }
-        if (block.copies.at(-1)?.source !== source) block.copies.push({ source, replicas })
-        blocks.set(id, block)
-      }
-    }
-  }
-  for (const id of rows.flatMap(({ unclaimed }) => unclaimed)) {
-    const block = blocks.get(id)
-    if (block !== undefined) block.isUnclaimed = true
-  }
-  return blocks
+  return new Map([...listedBlocks(rows)].map(([id, block]) => [id, entryOf(block)]))
+}
+
+function entryOf({ copies, isUnclaimed, bytes }: ListedBlock): CensusEntry {
+  const all = [...new Set(copies.flatMap((copy) => ownersOf(copy) ?? []))]
+  const numbered = copies.map((copy) => {
+    const { source, replicas } = copy
+    return { source, replicas, owners: ownersOf(copy)?.map((owner) => all.indexOf(owner)) }
+  })
+  return { copies: numbered, isUnclaimed, blocks: 1, bytes }
+}
+
+/** Whether some owner's claims are on only a part of the claimed copies. */
+export function isUnevenlyClaimed({ copies }: CensusEntry): boolean {
+  const counts = copies.flatMap(({ owners }) => owners?.length || [])
+  const all = new Set(copies.flatMap(({ owners = [] }) => owners))
+  return counts.some((count) => count < all.size)
 }
 
 /** Adds blocks to a census, or subtracts them. Its entries are replaced, so a copy of it is not affected. */
@@ -75,8 +80,8 @@ export interface DurableCount extends Pick<Tally, 'blocks' | 'bytes' | 'short' |
 }
 
 /**
- * Counts the blocks by their copies on online and sleeping nodes. A block that only sleepers list is garbage
- * if another node has seen its claims end.
+ * Counts the blocks by their claimed copies on online and sleeping nodes. A block that several owners claim
+ * counts with the copies of the owner who has the fewest. One without a claimed copy is garbage.
  * @param states by source number. The other sources are gone.
  */
 export function countDurable(census: Census, states: ReadonlyMap<number, SourceState>): DurableCount {
@@ -88,12 +93,15 @@ export function countDurable(census: Census, states: ReadonlyMap<number, SourceS
     unavailable: { blocks: 0, bytes: 0 }
   }
   for (const entry of census.values()) {
-    const copiesOn = (state: SourceState) => entry.copies.filter(({ source }) => states.get(source) === state)
+    const claimed = entry.copies.filter((copy) => isCounted(entry, copy, states.get(copy.source)))
+    if (claimed.length === 0) continue
+    const copiesOn = (state: SourceState) => claimed.filter(({ source }) => states.get(source) === state)
     const [online, asleep] = [copiesOn('online'), copiesOn('asleep')]
-    const witnesses = online.length > 0 || entry.isUnclaimed ? online : [...asleep, ...copiesOn('excluded')]
-    if (witnesses.length === 0) continue
-    const replicas = Math.max(...witnesses.map((copy) => copy.replicas))
-    const copies = online.length + asleep.length
+    const replicas = Math.max(...(online.length > 0 ? online : claimed).map((copy) => copy.replicas))
+    const present = [...online, ...asleep]
+    const copiesFor = (owner: number) =>
+      present.filter(({ owners }) => owners?.includes(owner) ?? true).length
+    const copies = Math.min(present.length, ...claimed.flatMap(({ owners = [] }) => owners).map(copiesFor))
     add(count, entry)
     if (copies < replicas) addShort(count.short, copies, entry)
     else addShort(count.enough, replicas, entry)
@@ -101,4 +109,10 @@ export function countDurable(census: Census, states: ReadonlyMap<number, SourceS
   }
   count.short.sort((a, b) => a.copies - b.copies)
   return count
+}
+
+/** An online node soon learns of tombstones, so its copy counts unless its very claims have ended. */
+function isCounted(entry: CensusEntry, copy: CensusCopy, state: SourceState | undefined): boolean {
+  if (state === undefined) return false
+  return isClaimedCopy(entry, copy) || (state === 'online' && copy.owners === undefined)
 }

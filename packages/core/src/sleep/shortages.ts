@@ -13,8 +13,9 @@ import {
   isWriteTarget,
   writeOrder
 } from '../placement/holders.ts'
-import type { BlockId } from './batch.ts'
-import { blocksOfSlot, type Census, type CensusEntry, type SlotRows } from './census.ts'
+import { blocksOfSlot, type Census, type CensusEntry } from './census.ts'
+import { isClaimedCopy, type SlotRows } from './listed-copies.ts'
+import type { BlockId } from './row.ts'
 
 export interface ShortageView {
   readonly self: PeerId
@@ -27,7 +28,7 @@ export interface Shortage {
   slot: number
   id: BlockId
   replicas: number
-  /** On the nodes that keep their places, online or not. */
+  /** The claimed ones, on the nodes that keep their places, online or not. */
   copies: number
   /** The online nodes that have it. */
   sources: PeerId[]
@@ -39,16 +40,16 @@ export interface Shortage {
 
 /** Undefined if the blocks of a census entry need no further copy. */
 function shortCopies({ holders, origins }: ShortageView, entry: CensusEntry) {
-  if (entry.isUnclaimed) return undefined
-  const listed = entry.copies.flatMap(({ source, replicas }) => {
-    const node = origins.get(source)
-    return node !== undefined && holders.standing.has(node) ? { node, replicas } : []
+  const stored = entry.copies.flatMap((copy) => {
+    const node = origins.get(copy.source)
+    return node !== undefined && holders.standing.has(node) ? { ...copy, node } : []
   })
-  const nodes = listed.map(({ node }) => node)
+  const nodes = stored.map(({ node }) => node)
+  const listed = stored.filter((copy) => isClaimedCopy(entry, copy))
   const online = listed.filter(({ node }) => isPeerOnline(holders, node))
   // A sleeper may not know that the factor has changed.
   const replicas = Math.max(0, ...(online.length > 0 ? online : listed).map((copy) => copy.replicas))
-  const copies = nodes.filter((node) => !isUncounted(holders, node)).length
+  const copies = listed.filter(({ node }) => !isUncounted(holders, node)).length
   return copies < replicas ? { nodes, replicas, copies, sources: online.map(({ node }) => node) } : undefined
 }
 

@@ -10,7 +10,7 @@ import { replicasOf } from './uploads.ts'
 /**
  * A block that this node should hold and lacks must be uploaded anyway, so no peer is asked about it. Most
  * uploads are new, and claiming all their blocks first would be wasted work on every holder. A block that
- * only sleepers have is uploaded too, unless they have all its copies.
+ * only sleepers have is uploaded too, unless this user's claims protect all its copies there.
  */
 export async function claimExistingBlocks(
   shell: Pick<Shell, 'id' | 'network' | 'core' | 'store' | 'during' | 'usable' | 'sleepers'>,
@@ -29,7 +29,8 @@ export async function claimExistingBlocks(
     const key = keys[i] as BlockKey
     const isHolder = actingHolders(shell.core.holders, slotOf(key), replicas).includes(shell.id)
     const copies = sleeping.get(key)
-    const lacksCopies = copies?.isOnline === false && (copies.isUnclaimed || copies.asleep.length < replicas)
+    const lacksCopies =
+      copies?.isOnline === false && (!copies.mayAwaitClaim || copies.claimedAsleep.length < replicas)
     if (heads[i] === undefined && (isHolder || lacksCopies)) absent.push(block.cid)
     else rest.push(block)
   }

@@ -1,10 +1,13 @@
 /** Owners of the claims in the local store. The index has only claimants, so owners are read from proofs. */
-import { type BlockKey, ownerOfClaim, type PeerId } from '@cairn/core'
+import { type BlockKey, createLru, ownerOfClaim, type PeerId, type Register } from '@cairn/core'
 import type { BlockHead, Store } from '@cairn/store'
+import type { Shell } from '../shell/shell.ts'
 
 /** Slots per read, and blocks per slot and read. */
 const SLOTS_READ = 512
 const SLOT_BLOCKS = 1_024
+/** Claimants whose owners are remembered, at about 300 bytes each. */
+const CACHED_CLAIMANTS_MAX = 16_384
 
 /** The blocks of these slots, some at a time. */
 export async function* blocksIn(store: Store, first: number, end: number): AsyncGenerator<BlockHead[], void> {
@@ -25,4 +28,25 @@ export async function* blocksIn(store: Store, first: number, end: number): Async
 export async function ownerOf(store: Store, claimant: string, key: BlockKey): Promise<PeerId | undefined> {
   const claim = (await store.known(key))?.claims.find((one) => one.claimant === claimant)
   return claim && ownerOfClaim(claim.proof)
+}
+
+/** The result gives the owners of the live claims on some blocks, by claimant. A private network has one. */
+export function createOwnerLookup(shell: Pick<Shell, 'store' | 'claimer'>) {
+  const cache = createLru<string, PeerId>({ max: CACHED_CLAIMANTS_MAX })
+  return async (blocks: readonly { key: BlockKey; claims: readonly Register[] }[]) => {
+    const { store, claimer } = shell
+    const owners = new Map<string, PeerId>()
+    for (const { key, claims } of blocks) {
+      for (const { claimant, live } of claims) {
+        if (!live || owners.has(claimant)) continue
+        const owner = claimer.shared
+          ? claimer.id
+          : (cache.get(claimant) ?? (await ownerOf(store, claimant, key)))
+        if (owner === undefined) continue
+        cache.set(claimant, owner)
+        owners.set(claimant, owner)
+      }
+    }
+    return owners
+  }
 }

@@ -25,8 +25,9 @@ import {
   serveQuery
 } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
+import { type ClaimedCopiesDeps, claimedCopies } from './claimed-copies.ts'
 
-export type ReplicaLookupDeps = QueryDeps & Pick<Shell, 'store' | 'sleepers'>
+export type ReplicaLookupDeps = QueryDeps & ClaimedCopiesDeps
 
 /** A pin has the most, with seven uploads. Its own claimant, which comes first, is then left out. */
 const CLAIMANTS_MAX = 7
@@ -46,7 +47,7 @@ const REPLICA_QUERY = {
 }
 
 export interface Replicas {
-  /** The online nodes that have the block, and the sleepers that have confirmed it. */
+  /** The online and sleeping nodes whose copies count for this node's user (`claimed-copies.ts`). */
   readonly holders: readonly PeerId[]
   /** Whether online holders have the block, and none of them has a live claim of the claimants. */
   readonly isUnclaimed: boolean
@@ -78,20 +79,32 @@ export async function lookUpReplicas(
   { replicas, claimants }: { replicas: number; claimants: readonly string[] }
 ): Promise<Map<BlockKey, Replicas>> {
   const states = await statesAtHolders(shell, keys, { replicas, claimants })
-  const sleeping = await shell.sleepers.sleepingCopies(keys)
+  const stored = new Map<BlockKey, readonly PeerId[]>()
+  for (const [key, byNode] of states)
+    stored.set(
+      key,
+      [...byNode].flatMap(([id, state]) => (state === 'absent' ? [] : [id]))
+    )
+  const copies = await claimedCopies(shell, stored)
+  const holdersOf = (key: BlockKey) => [
+    ...(copies.get(key)?.online ?? []),
+    ...(copies.get(key)?.asleep ?? [])
+  ]
   const online = onlineNodes(shell).length
-  const found = new Map<BlockKey, Replicas>()
-  const elsewhere: BlockKey[] = []
-  for (const [key, byNode] of states) {
-    const awake = [...byNode].flatMap(([id, state]) => (state === 'absent' ? [] : [id]))
-    const holders = [...new Set([...awake, ...(sleeping.get(key)?.asleep ?? [])])]
-    found.set(key, { holders, isUnclaimed: awake.length > 0 && ![...byNode.values()].includes('claimed') })
-    if (holders.length < replicas && byNode.size < online) elsewhere.push(key)
+  const elsewhere = [...states].flatMap(([key, byNode]) =>
+    holdersOf(key).length < replicas && byNode.size < online ? key : []
+  )
+  if (elsewhere.length > 0) {
+    const { holders } = await inquire(shell, elsewhere)
+    const all = new Map<BlockKey, PeerId[]>()
+    for (const [key, others] of holders) all.set(key, [...new Set([...(stored.get(key) ?? []), ...others])])
+    for (const [key, more] of await claimedCopies(shell, all)) copies.set(key, more)
   }
-  if (elsewhere.length === 0) return found
-  for (const [key, others] of (await inquire(shell, elsewhere)).holders) {
-    const { holders, isUnclaimed } = found.get(key) as Replicas
-    found.set(key, { holders: [...new Set([...holders, ...others])], isUnclaimed })
+  const found = new Map<BlockKey, Replicas>()
+  for (const [key, byNode] of states) {
+    const answers = [...byNode.values()]
+    const isUnclaimed = answers.includes('unclaimed') && !answers.includes('claimed')
+    found.set(key, { holders: holdersOf(key), isUnclaimed })
   }
   return found
 }

@@ -1,4 +1,7 @@
-/** The part of a put that sleepers cover. Their confirmed copies need no stand-in, and count as receipts. */
+/**
+ * The part of a put that sleepers cover. Their copies need no stand-in, and count as receipts, if a claim of
+ * this node's user protects them.
+ */
 import { actingHolders, type BlockKey, type SettledBlock, slotOf } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
 import type { ClaimRequest, ListedCopies } from '../shell/sleep.ts'
@@ -32,12 +35,9 @@ export async function sleepingPartOf(
   const isLive = claimants[0].live
   const copies = isLive ? await sleepers.sleepingCopies(counted) : new Map<BlockKey, ListedCopies>()
   const deferred = await sleepers.deferClaims(request, copies)
-  const asleepWith = (key: BlockKey) => {
-    const found = copies.get(key)
-    return found === undefined || found.isUnclaimed ? [] : found.asleep
-  }
+  const asleepWith = (key: BlockKey) => copies.get(key)?.claimedAsleep ?? []
   const settledLater = (key: BlockKey): SettledBlock => {
-    const receipts = [...(copies.get(key)?.asleep ?? [])]
+    const receipts = [...asleepWith(key)]
     return { key, receipts, wanted: isLive ? replicas : 0, needed: 0, absent: false, reason: ASLEEP_REASON }
   }
   return {

@@ -15,9 +15,12 @@ import {
 import type { Identity } from '@cairn/store'
 import { attempt } from '../base/errors.ts'
 import type { Shell } from '../shell/shell.ts'
-import { ownerOf } from './owners.ts'
+import { createOwnerLookup, ownerOf } from './owners.ts'
 
-type SurplusReplicasDeps = Pick<Shell, 'store' | 'dispatch' | 'changed' | 'log' | 'sleepers' | 'locks'>
+type SurplusReplicasDeps = Pick<
+  Shell,
+  'store' | 'claimer' | 'dispatch' | 'changed' | 'log' | 'sleepers' | 'locks'
+>
 
 type ActionOf<K extends CoreAction['type']> = Extract<CoreAction, { type: K }>
 
@@ -44,10 +47,9 @@ export async function listCopies(shell: SurplusReplicasDeps, action: ActionOf<'l
     return heads.filter((head) => !head.mirrored && !isUnclaimed(head.claims) && head.replicas === replicas)
   })
   const listed = copies.slice(0, limit).map(copyOf)
-  const confirmed = await attempt(shell, 'cannot look up the copies on sleeping nodes', () =>
-    shell.sleepers.sleepingCopies(listed.map(({ key }) => key))
+  const sleepers = await attempt(shell, 'cannot look up the copies on sleeping nodes', () =>
+    sleepersWith(shell, listed)
   )
-  const sleepers = new Map([...(confirmed ?? [])].map(([key, { asleep }]) => [key, asleep]))
   const guardians = await attempt(shell, 'cannot read the owners of surplus replicas', () =>
     guardiansOf(shell, listed)
   )
@@ -55,9 +57,29 @@ export async function listCopies(shell: SurplusReplicasDeps, action: ActionOf<'l
     type: 'copies',
     token,
     copies: guardians === undefined ? [] : listed,
-    sleepers,
+    sleepers: sleepers ?? new Map(),
     guardians
   })
+}
+
+/** The sleepers whose copy can replace this node's: it has a claim of each owner that has one here. */
+async function sleepersWith(
+  shell: SurplusReplicasDeps,
+  copies: readonly Copy[]
+): Promise<Map<BlockKey, readonly PeerId[]>> {
+  const sleeping = await shell.sleepers.sleepingCopies(copies.map(({ key }) => key))
+  const owners = await createOwnerLookup(shell)(copies.filter(({ key }) => sleeping.has(key)))
+  const sleepers = new Map<BlockKey, readonly PeerId[]>()
+  for (const { key, claims } of copies) {
+    const listed = sleeping.get(key)
+    if (listed === undefined) continue
+    const byOwner = claims.flatMap(({ claimant }) => owners.get(claimant) ?? []).map(listed.asleepWithClaimOf)
+    sleepers.set(
+      key,
+      listed.asleep.filter((node) => byOwner.every((nodes) => nodes.includes(node)))
+    )
+  }
+  return sleepers
 }
 
 /** Ended claims count too, because a thief may have replaced the owner's by those of another key. */

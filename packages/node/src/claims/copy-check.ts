@@ -104,7 +104,7 @@ async function blocksSharedWith(
   const sleeping = (await shell.sleepers.sleepingCopies([keyOf(base)])).get(keyOf(base))
   const isClaimed =
     sleeping?.isOnline === false
-      ? !sleeping.isUnclaimed
+      ? sleeping.claimedAsleep.length > 0
       : (await claimedReplicas(shell, keyOf(base))) !== undefined
   if (!isClaimed) return undefined
   return await sharedBlocks((cid) => shell.reads.get(cid), roots, [base]).catch((error: unknown) => {

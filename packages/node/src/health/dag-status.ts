@@ -6,7 +6,8 @@ import { isUnclaimed, members, type PeerId } from '@cairn/core'
 import { sleepingStoringMembers } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import type { DagStatus, OnWork } from '../api/node.ts'
-import { type KnownClaimsDeps, knownClaims } from '../blocks/known-claims.ts'
+import { type ClaimedCopiesDeps, claimedCopies, isOwnBlock } from '../blocks/claimed-copies.ts'
+import { knownClaims } from '../blocks/known-claims.ts'
 import { forEachSizedBlock, type SizedBlocksDeps } from '../blocks/sized-blocks.ts'
 import type { FoundBlock } from '../blocks/tree-walk.ts'
 import { INQUIRY_KEYS, inquire, type QueryDeps, survey } from '../shell/queries.ts'
@@ -26,7 +27,7 @@ import { verdictOf } from './verdict.ts'
 
 export type DagStatusDeps = StatusTextDeps &
   SizedBlocksDeps &
-  KnownClaimsDeps &
+  ClaimedCopiesDeps &
   QueryDeps &
   Pick<Shell, 'sleep' | 'sleepers'> &
   Parameters<typeof survey>[0]
@@ -53,6 +54,7 @@ export async function safetyOfDag(
   const { wanted, onProgress, signal, without, prefix } = request
   const lostNodes = new Set(without)
   const counted = newCount(wanted)
+  const isOwn = await isOwnBlock(shell, keyOf(root), wanted)
   let batch: FoundBlock[] = []
   const count = async (): Promise<void> => {
     const pending = batch
@@ -61,14 +63,19 @@ export async function safetyOfDag(
     signal?.throwIfAborted()
     const keys = pending.map(({ cid }) => keyOf(cid))
     const answer = await inquire(shell, keys)
-    const sleeping = await shell.sleepers.sleepingCopies(keys)
+    const stored = new Map(keys.map((key) => [key, answer.holders.get(key) ?? []]))
+    const copies = await claimedCopies(shell, stored, { isOwn })
     for (const peer of answer.silent) counted.silent.add(peer)
     for (const reached of pending) {
       const key = keyOf(reached.cid)
       const isLeft = (peer: PeerId) => !lostNodes.has(peer)
-      const online = (answer.holders.get(key) ?? []).filter(isLeft)
-      const asleep = (sleeping.get(key)?.asleep ?? []).filter(isLeft)
-      add(counted, reached, [...new Set([...online, ...asleep])])
+      const found = copies.get(key)
+      const online = found?.online.filter(isLeft) ?? []
+      const asleep = found?.asleep.filter(isLeft) ?? []
+      // A block is not lost while a sleeper has it for somebody else.
+      if (online.length + asleep.length === 0)
+        asleep.push(...(found?.unclaimedAsleep.filter(isLeft).slice(0, 1) ?? []))
+      add(counted, reached, [...online, ...asleep])
       if (online.length > 0 || asleep.length === 0) continue
       counted.hasSleepingFolder ||= reached.readError !== undefined
       counted.unavailable.blocks++

@@ -4,12 +4,14 @@ import { lostRelayOf } from '../health/connectivity.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import type { NodeClaims } from '../shell/claims.ts'
 import type { NodeRefs } from '../shell/names.ts'
+import type { Siblings } from '../shell/people.ts'
 import type { Reads, RefName } from '../shell/reads.ts'
 import type { Runtime } from '../shell/runtime.ts'
 import type { Sleepers } from '../shell/sleep.ts'
 import type { Uploads } from '../shell/uploads.ts'
 
 export interface RefsComponents extends Runtime {
+  readonly siblings: Siblings
   readonly sleepers: Sleepers
   readonly uploads: Uploads
   readonly reads: Reads

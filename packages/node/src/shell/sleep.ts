@@ -6,16 +6,25 @@ import type { Claimant } from './uploads.ts'
 
 /** What the inventories say of one block. */
 export interface ListedCopies {
-  /** The sleepers that have confirmed a copy. */
+  /** The sleepers that have confirmed a copy, whoever claims it. */
   readonly asleep: readonly PeerId[]
+  /** The sleepers whose copy has a claim of this node's user. Only these count for that user. */
+  readonly claimedAsleep: readonly PeerId[]
+  /** The same for a claim of this key. */
+  asleepWithClaimOf(owner: PeerId): readonly PeerId[]
+  /**
+   * Whether those claims last until a deferred one arrives. They need not where any node may end them, or
+   * where a sleeper has not said whose they are.
+   */
+  readonly mayAwaitClaim: boolean
   /** Whether an online node lists it too. Its inventory may be seconds behind its store. */
   readonly isOnline: boolean
   /** The online nodes that list it. */
   readonly online: readonly PeerId[]
   /** Whether a node that is gone, but not forgotten, lists it. */
   readonly isOnGoneNode: boolean
-  /** Whether some node has seen its claims end, so that the sleepers will delete it. */
-  readonly isUnclaimed: boolean
+  /** The online nodes that had it without a claim of this node's user, when they last published. */
+  readonly unclaimedOnline: readonly PeerId[]
 }
 
 /** A node's announced limit, and the time since any node saw it. */
@@ -44,11 +53,14 @@ export interface Sleepers {
   unlistedSleepers(): PeerId[]
   /** The blocks that no node lists as claimed. Empty unless every storing node has a complete inventory. */
   unlistedBlocks(keys: readonly BlockKey[]): Promise<Set<BlockKey>>
+  /** Has an entry for every key, unless no node has announced that it sleeps. */
+  listedCopies(keys: readonly BlockKey[]): Promise<Map<BlockKey, ListedCopies>>
   /** Has no entry for a block that no sleeper has confirmed. */
   sleepingCopies(keys: readonly BlockKey[]): Promise<Map<BlockKey, ListedCopies>>
   /**
-   * Journals claims on blocks that only sleepers have, and tombstones that must follow such claims. They are
-   * delivered when a holder wakes. Returns the keys that it has taken over.
+   * Journals claims on blocks that only sleepers have, under another claim of this node's user, and
+   * tombstones that must follow such claims. They are delivered when a holder wakes. Returns the keys that
+   * it has taken over.
    */
   deferClaims(request: ClaimRequest, copies: ReadonlyMap<BlockKey, ListedCopies>): Promise<Set<BlockKey>>
   /**

@@ -6,12 +6,17 @@ import {
   countDurable,
   type DurableCount,
   isAsleep,
+  isClaimedCopy,
   isPeerOnline,
+  listedBlocks,
   onlineStoringMembers,
+  ownersOf,
+  ownerTagOf,
   type SlotRows,
   type SourceState,
   sleepingStoringMembers
 } from '@cairn/core/internal'
+import { type OwnKeysDeps, ownKeyIds } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { ListedCopies } from '../shell/sleep.ts'
 import type { PeerReport } from './exchange.ts'
@@ -19,25 +24,41 @@ import { addBlock, type BlockSet, type InventoryTable } from './inventory-table.
 
 type CopiesDeps = Pick<Shell, 'id' | 'core'>
 
+export type ListedCopiesDeps = OwnKeysDeps & Pick<Shell, 'core' | 'crypto'>
+
 /** Has an entry for every key. */
 export async function listedCopies(
-  { core: { holders } }: CopiesDeps,
+  shell: ListedCopiesDeps,
   table: InventoryTable,
   keys: readonly BlockKey[]
 ): Promise<Map<BlockKey, ListedCopies>> {
+  const { holders } = shell.core
   const stored = await table.readSlots(keys.map(slotOf))
   const origins = new Map([...table.sources().values()].map(({ number, origin }) => [number, origin]))
+  const tagOf = (owner: PeerId) => ownerTagOf(owner, shell.crypto.sha256)
+  const own = ownKeyIds(shell).map(tagOf)
+  const nodesOf = (some: readonly { source: number }[]) =>
+    some.flatMap(({ source }) => origins.get(source) ?? [])
+  const isOnline = (node: PeerId) => isPeerOnline(holders, node)
+  const isSleeper = (node: PeerId) => isAsleep(holders, node) && !isUncounted(holders, node)
   const copiesOf = (key: BlockKey, rows: SlotRows): ListedCopies => {
     const id = blockIdOf(key)
-    const listing = rows.filter(({ parts }) => parts.some(({ ids }) => ids.includes(id)))
-    const nodes = listing.flatMap(({ source }) => origins.get(source) ?? [])
-    const online = nodes.filter((node) => isPeerOnline(holders, node))
+    const block = listedBlocks(rows).get(id) ?? { copies: [], isUnclaimed: false }
+    const claimedBy = (tags: readonly number[]) =>
+      nodesOf(block.copies.filter((copy) => isClaimedCopy(block, { owners: ownersOf(copy) }, tags)))
+    const [nodes, claimed] = [nodesOf(block.copies), claimedBy(own)]
+    const unnamed = nodesOf(block.copies.filter(({ claims }) => claims === undefined))
+    const withTombstones = nodesOf(rows.filter(({ unclaimed }) => unclaimed.includes(id)))
+    const online = nodes.filter(isOnline)
     return {
-      asleep: nodes.filter((node) => isAsleep(holders, node) && !isUncounted(holders, node)),
+      asleep: nodes.filter(isSleeper),
+      claimedAsleep: claimed.filter(isSleeper),
+      asleepWithClaimOf: (owner) => claimedBy([tagOf(owner)]).filter(isSleeper),
+      mayAwaitClaim: !shell.claimer.shared && !unnamed.some(isSleeper),
       isOnline: online.length > 0,
       online,
       isOnGoneNode: nodes.some((node) => !holders.standing.has(node)),
-      isUnclaimed: rows.some(({ unclaimed }) => unclaimed.includes(id))
+      unclaimedOnline: [...online, ...withTombstones.filter(isOnline)].filter((one) => !claimed.includes(one))
     }
   }
   return new Map(keys.map((key, i) => [key, copiesOf(key, stored[i] as SlotRows)]))

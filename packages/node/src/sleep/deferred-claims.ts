@@ -3,8 +3,8 @@
  * waits in `deferred-claims/` until one of them wakes. So does a tombstone that no holder could store,
  * because the block is only on sleepers, or on stand-ins that have yet to hand it off.
  *
- * Invariant: this node sends no tombstone for a block while a claim on it waits. The block therefore keeps
- * the claim under which the sleepers have confirmed it, such as that of its upload.
+ * Invariant: a claim waits only if a sleeper's copy has another claim of the same user, and this node sends
+ * no tombstone for a block while a claim on it waits. The copy therefore stays, whatever others remove.
  */
 import { randomUUID } from 'node:crypto'
 import { rm } from 'node:fs/promises'
@@ -76,8 +76,11 @@ export async function openDeferredClaims(
   await load(state, warn)
   return {
     async defer(request, copies) {
-      const isOnlyAsleep = (key: BlockKey) => copies.get(key)?.isOnline === false
-      const keys = request.keys.filter(isLive(request) ? isOnlyAsleep : (key) => state.waiting.has(key))
+      const mayWait = (key: BlockKey): boolean => {
+        const listed = copies.get(key)
+        return listed?.isOnline === false && listed.claimedAsleep.length > 0
+      }
+      const keys = request.keys.filter(isLive(request) ? mayWait : (key) => state.waiting.has(key))
       if (keys.length === 0 || (isLive(request) && state.count + keys.length > DEFERRED_MAX)) return new Set()
       await add(state, request, keys)
       return new Set(keys)

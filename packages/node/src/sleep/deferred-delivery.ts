@@ -10,7 +10,7 @@ import { listedCopies } from './copies.ts'
 import { type DeferredClaims, isListed, isLive, type Journal } from './deferred-claims.ts'
 import type { InventoryTable } from './inventory-table.ts'
 
-type DeliveryDeps = Pick<Shell, 'id' | 'core' | 'uploads' | 'reads' | 'claimer' | 'siblings'>
+type DeliveryDeps = Pick<Shell, 'id' | 'core' | 'crypto' | 'uploads' | 'reads' | 'claimer' | 'siblings'>
 
 /** The result sends what can be sent now. It throws the first failure, whose journal stays. */
 export function createDelivery(

@@ -15,7 +15,9 @@ import {
   type CensusEntry,
   censusEntryCodec,
   censusKeyOf,
+  endedIdsOf,
   isAhead,
+  isUnevenlyClaimed,
   SLEEP_NODES_MAX,
   type SlotRows,
   type Source,
@@ -26,8 +28,10 @@ import {
 import { type CheckedTable, openCheckedTable } from '@cairn/store'
 import { readdirIfExists } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'
+import { batchKey, HEAD_KEY, marksKey, slotKey } from './inventory-keys.ts'
+import { batchesOfOldTable } from './inventory-upgrade.ts'
 
-const VERSION = 1
+const VERSION = 2
 /** Slots whose marks share a row. */
 const MARKS_PER_ROW = 256
 /** Distinct sets of holders. Three of 64 nodes make 42,000, and stand-ins add some. */
@@ -39,13 +43,6 @@ const headCodec = struct({
   sources: list(sourceCodec, SLEEP_NODES_MAX),
   census: list(censusEntryCodec, CENSUS_ENTRIES_MAX)
 })
-
-const digits = (value: number, count: number): string => value.toString(16).padStart(count, '0')
-const HEAD_KEY = '00'
-const slotKey = (slot: number): string => `01${digits(slot, 4)}`
-const batchKey = ({ number }: Source, sequence: number): string =>
-  `02${digits(number, 8)}${digits(sequence, 12)}`
-const marksKey = (row: number): string => `03${digits(row, 2)}`
 
 type Changes = Map<string, Buffer | undefined>
 
@@ -69,6 +66,8 @@ export interface InventoryTable {
   ownLogBytes(): number
   /** For each slot, its mark when this node last listed it. */
   readonly marks: Readonly<Uint32Array>
+  /** Whether it was made from a table of version 1 just now. This node's own rows then name no claims. */
+  readonly isUpgraded: boolean
   /** Returns false if the batch is not new, or its origin would be one too many. */
   apply(batch: Batch, signed: Uint8Array, own?: OwnProgress): Promise<boolean>
   saveProgress(own: OwnProgress): Promise<void>
@@ -80,8 +79,10 @@ export interface InventoryTable {
   readBatch(source: Source, sequence: number): Promise<Uint8Array | undefined>
   /** Each of these sets receives the blocks that no source has listed before. */
   readonly watchers: Set<BlockSet>
-  /** Receives the slots in which a new row names a block as unclaimed that another source lists. */
+  /** Receives the slots in which a new row has seen claims end on a block that a source lists. */
   readonly disputedSlots: Set<number>
+  /** Receives the slots in which a new row disagrees on a block's owners. This node may have tombstones. */
+  readonly unevenSlots: Set<number>
   /** Receives the slots whose rows a batch has replaced. */
   readonly changedSlots: Set<number>
   /** Receives those among them with a block that no source has listed before. */
@@ -106,6 +107,7 @@ interface State {
   readonly marks: Uint32Array
   readonly watchers: Set<BlockSet>
   readonly disputedSlots: Set<number>
+  readonly unevenSlots: Set<number>
   readonly changedSlots: Set<number>
   readonly grownSlots: Set<number>
 }
@@ -124,6 +126,7 @@ export async function openInventoryTable(
     marks: new Uint32Array(SLOTS),
     watchers: new Set(),
     disputedSlots: new Set(),
+    unevenSlots: new Set(),
     changedSlots: new Set(),
     grownSlots: new Set()
   }
@@ -149,13 +152,25 @@ export async function openInventoryTable(
         throw error
       }
     })
-  if ((await readdirIfExists(directory)).length > 0) await load(state).catch(discard)
+  let isUpgraded = false
+  const upgrade = async (error: unknown): Promise<void> => {
+    if (!CairnError.is(error, 'STORE_DAMAGED')) throw error
+    await state.table.close()
+    for await (const { batch, signed } of batchesOfOldTable(directory)) {
+      isUpgraded = true
+      await apply(state, { batch, signed, own: undefined })
+    }
+    if (!isUpgraded) throw error
+  }
+  if ((await readdirIfExists(directory)).length > 0) await load(state).catch(upgrade).catch(discard)
   return {
+    isUpgraded,
     sources: () => state.head.sources,
     ownLogBytes: () => state.head.ownLogBytes,
     marks: state.marks,
     watchers: state.watchers,
     disputedSlots: state.disputedSlots,
+    unevenSlots: state.unevenSlots,
     changedSlots: state.changedSlots,
     grownSlots: state.grownSlots,
     census: () => state.head.census,
@@ -215,29 +230,32 @@ async function apply(
 
   const census = new Map(head.census)
   const disputed: number[] = []
+  const uneven: number[] = []
   const grown: number[] = []
   const rows = [...new Map(batch.rows.map((row) => [row.slot, row])).values()]
   const stored = await readSlots(
     state,
     rows.map(({ slot }) => slot)
   )
-  for (const [i, { slot, parts, unclaimed }] of rows.entries()) {
+  for (const [i, { slot, ...content }] of rows.entries()) {
     const before = stored[i] as SlotRows
     const after = ofSources(before, sources).filter((row) => row.source !== source.number)
-    if (parts.length + unclaimed.length > 0)
-      after.push({ source: source.number, sequence: batch.sequence, parts, unclaimed })
+    if (content.parts.length + content.unclaimed.length > 0)
+      after.push({ source: source.number, sequence: batch.sequence, ...content })
     const [blocksBefore, blocksAfter] = [blocksOfSlot(before), blocksOfSlot(after)]
     addToCensus(census, blocksBefore.values(), -1)
     addToCensus(census, blocksAfter.values(), 1)
     const added = [...blocksAfter.keys()].filter((id) => !blocksBefore.has(id))
     if (added.length > 0) grown.push(slot)
     for (const watcher of state.watchers) for (const id of added) addBlock(watcher, slot, id)
-    if (own === undefined && unclaimed.some((id) => blocksAfter.has(id))) disputed.push(slot)
+    if (own === undefined && endedIdsOf(content).some((id) => blocksAfter.has(id))) disputed.push(slot)
+    if (own === undefined && [...blocksAfter.values()].some(isUnevenlyClaimed)) uneven.push(slot)
     changes.set(slotKey(slot), after.length === 0 ? undefined : Buffer.from(encode(slotRowsCodec, after)))
   }
   const nextSource = Math.max(head.nextSource, source.number + 1)
   await commit(state, { ...head, nextSource, sources, census }, changes, own)
   for (const slot of disputed) state.disputedSlots.add(slot)
+  for (const slot of uneven) state.unevenSlots.add(slot)
   for (const { slot } of rows) state.changedSlots.add(slot)
   for (const slot of grown) state.grownSlots.add(slot)
   return true

@@ -9,10 +9,9 @@ import {
   announcementCodec,
   BATCH_BYTES,
   type Batch,
-  type BlockId,
-  blockIdOf,
   changedRow,
   logBytesMax,
+  ownerTagOf,
   ROW_BLOCKS_MAX,
   type Row,
   readBatch,
@@ -23,12 +22,13 @@ import {
   slotMarkOf
 } from '@cairn/core/internal'
 import { coalesce } from '../base/batcher.ts'
+import { createOwnerLookup } from '../blocks/owners.ts'
 import type { Shell } from '../shell/shell.ts'
-import { addBlock, type BlockSet, type InventoryTable } from './inventory-table.ts'
+import type { InventoryTable } from './inventory-table.ts'
 
 export type PublisherDeps = Pick<
   Shell,
-  'id' | 'core' | 'store' | 'crypto' | 'network' | 'eventsProcessed' | 'summariesDelivered'
+  'id' | 'core' | 'store' | 'crypto' | 'network' | 'claimer' | 'eventsProcessed' | 'summariesDelivered'
 >
 
 /** Slots per read of the store. */
@@ -40,6 +40,7 @@ export interface Publisher {
   /** Publishes what has changed. Resolves with whether there are new batches. */
   publish(): Promise<boolean>
   markChanged(slots: Iterable<number>): void
+  /** Has the rows name the tombstones of these blocks, which the store may no longer list. */
   markCollected(keys: readonly BlockKey[]): void
   /** Lets the next publication begin a generation above this one. */
   renew(generation?: number): void
@@ -50,7 +51,10 @@ interface State {
   readonly table: InventoryTable
   announce(): Announcement
   readonly changed: Set<number>
-  readonly collected: BlockSet
+  readonly collected: Map<number, Set<BlockKey>>
+  readonly lookUpOwners: ReturnType<typeof createOwnerLookup>
+  /** The size of the log after it was last rewritten in full, and still too large. */
+  compactedBytes: number
   /** Set if a new generation is due: the highest that is known to exist. */
   renewAbove: number | undefined
   /** Whether `changed` includes the changes from before this run. */
@@ -68,7 +72,9 @@ export function createPublisher(
     announce,
     changed: new Set(),
     collected: new Map(),
-    renewAbove: continuesLog ? undefined : 0,
+    lookUpOwners: createOwnerLookup(shell),
+    compactedBytes: 0,
+    renewAbove: continuesLog && !table.isUpgraded ? undefined : 0,
     hasCompared: false
   }
   const publish = coalesce(async () => {
@@ -83,8 +89,9 @@ export function createPublisher(
     },
     markCollected(keys) {
       for (const key of keys) {
-        addBlock(state.collected, slotOf(key), blockIdOf(key))
-        state.changed.add(slotOf(key))
+        const slot = slotOf(key)
+        state.collected.set(slot, (state.collected.get(slot) ?? new Set<BlockKey>()).add(key))
+        state.changed.add(slot)
       }
     },
     renew(generation = 0) {
@@ -96,13 +103,14 @@ export function createPublisher(
 const ownSource = ({ shell, table }: State): Source | undefined => table.sources().get(shell.id)
 
 async function publishChanges(state: State): Promise<void> {
-  const { shell, changed } = state
+  const { shell, table, changed } = state
   if (!state.hasCompared) await shell.summariesDelivered()
   await shell.eventsProcessed()
   if (state.renewAbove !== undefined || ownSource(state) === undefined) await beginGeneration(state)
   if (!state.hasCompared) markStaleSlots(state)
-  const slots = [...changed].sort((a, b) => a - b)
+  const slots = [...new Set([...changed, ...table.unevenSlots])].sort((a, b) => a - b)
   changed.clear()
+  table.unevenSlots.clear()
   try {
     await publishSlots(state, slots)
   } catch (error) {
@@ -181,13 +189,21 @@ function isAnnounced({ announce }: State, { announcement }: Source): boolean {
 async function listSlots(state: State, slots: readonly number[]) {
   const { shell, table } = state
   const marks = slots.map((slot) => slotMarkOf(shell.core.reconciler, slot))
-  const collected = slots.map((slot): BlockId[] => [...(state.collected.get(slot) ?? [])])
+  const keys = slots.flatMap((slot) => [...(state.collected.get(slot) ?? [])])
   for (const slot of slots) state.collected.delete(slot)
+  const known = keys.length === 0 ? [] : await shell.store.knownHeads(keys)
+  const collected = Map.groupBy(
+    keys.map((key, i) => ({ key, claims: known[i]?.claims ?? [] })),
+    ({ key }) => slotOf(key)
+  )
   const lists = await shell.store.lists(slots, ROW_BLOCKS_MAX)
+  const owners = new Map<string, number>()
+  for (const [claimant, owner] of await state.lookUpOwners([...lists.values()].flat()))
+    owners.set(claimant, ownerTagOf(owner, shell.crypto.sha256))
   const published = await table.readSlots(slots)
   const source = ownSource(state)?.number ?? 0
   return slots.map((slot, i) => {
-    const listed = { slot, heads: lists.get(slot) ?? [], collected: collected[i] as BlockId[] }
+    const listed = { slot, heads: lists.get(slot) ?? [], collected: collected.get(slot) ?? [], owners }
     return { slot, mark: marks[i] as number, row: changedRow(listed, published[i] as SlotRows, source) }
   })
 }
@@ -195,13 +211,19 @@ async function listSlots(state: State, slots: readonly number[]) {
 /** Publishes the rows again that the oldest batches still supply, which makes those batches obsolete. */
 async function compactLog(state: State): Promise<void> {
   const { shell, table } = state
-  const limitBytes = logBytesMax(shell.store.usage().blocks)
+  const limitBytes = Math.max(logBytesMax(shell.store.usage().blocks), 2 * state.compactedBytes)
+  const lastSequence = ownSource(state)?.sequence ?? 0
   let left = COMPACTED_BATCHES_MAX
   for (
     let own = ownSource(state);
     own && left > 0 && table.ownLogBytes() > limitBytes;
     own = ownSource(state)
   ) {
+    // Blocks with many claims can make the rows alone larger than the limit.
+    if (own.firstSequence > lastSequence) {
+      state.compactedBytes = table.ownLogBytes()
+      return
+    }
     const rows: Row[] = []
     let [firstSequence, logBytes, rowBytes] = [own.firstSequence, table.ownLogBytes(), 0]
     for (; firstSequence <= own.sequence && left > 0; firstSequence++, left--) {

@@ -56,7 +56,8 @@ export function startExchange(state: SleepState): Exchange {
     onApplied() {
       tick(state)
       fetchTombstones(state, 'fetch')
-      if (!state.table.sources().has(state.shell.id)) publishSoon(state)
+      const { table, shell } = state
+      if (!table.sources().has(shell.id) || table.unevenSlots.size > 0) publishSoon(state)
     },
     pullLater: (peer, options) => void pull(state, peer, options)
   })

@@ -10,6 +10,7 @@ import {
   isUncounted,
   list,
   type PeerId,
+  type Register,
   SLOTS,
   slotOf,
   struct,
@@ -22,6 +23,7 @@ import {
   hasSpaceToStandIn,
   inRepairOrder,
   lacksShortBlocks,
+  listedBlocks,
   onlineStoringMembers,
   overloadedSources,
   ROW_BLOCKS_MAX,
@@ -29,6 +31,8 @@ import {
   type ShortageView,
   shortagesOfSlot,
   sleepingStoringMembers,
+  taggedRegister,
+  tombstoneOf,
   WRITE_WAIT_MS
 } from '@cairn/core/internal'
 import { coalesce } from '../base/batcher.ts'
@@ -74,7 +78,7 @@ export interface ShortageRepair {
 interface State {
   readonly shell: ShortageRepairDeps
   readonly table: InventoryTable
-  republish(slots: readonly number[]): void
+  republish(keys: readonly BlockKey[]): void
   readonly due: Map<number, Shortage[]>
   /** To be read when the queue has space. */
   readonly backlog: Set<number>
@@ -91,7 +95,7 @@ interface State {
   identities: Map<string, Identity>
 }
 
-/** @param republish has this node's inventory list these slots again */
+/** @param republish has this node's inventory name the tombstones of these blocks */
 export function createShortageRepair(
   shell: ShortageRepairDeps,
   table: InventoryTable,
@@ -240,12 +244,30 @@ async function queue(
     return identity === undefined ? [] : { ...shortage, ...identity }
   })
   const heads = identified.length === 0 ? [] : await shell.store.knownHeads(identified.map(({ key }) => key))
+  const blocks: typeof identified = []
+  const garbage: BlockKey[] = []
+  for (const [i, block] of identified.entries()) {
+    const claims = heads[i]?.claims
+    if (claims !== undefined && !isUnclaimed(claims)) continue
+    if (claims === undefined || (await hasNewClaim(state, block, claims))) blocks.push(block)
+    else garbage.push(block.key)
+  }
   // This node's row may date from before the others listed such a block, and then does not name it.
-  const garbage = identified.filter((_, i) => heads[i]?.held === true && isUnclaimed(heads[i].claims))
-  if (garbage.length > 0) state.republish(garbage.map(({ slot }) => slot))
-  const blocks = identified.filter((_, i) => heads[i] === undefined)
+  if (garbage.length > 0) state.republish(garbage)
   if (blocks.length + shell.core.fetches.wants.shortages.size > 0)
     shell.dispatch({ type: 'shortages', blocks })
+}
+
+/** Whether an inventory names a claim that these tombstones do not end. */
+async function hasNewClaim(
+  { table }: State,
+  { slot, id }: Shortage,
+  tombstones: readonly Register[]
+): Promise<boolean> {
+  const [rows = []] = await table.readSlots([slot])
+  const known = tombstones.map(taggedRegister)
+  const copies = listedBlocks(rows).get(id)?.copies ?? []
+  return copies.some(({ claims = [] }) => claims.some((claim) => !tombstoneOf(claim, known)))
 }
 
 /** Asks the sources for the keys that are not yet known. One that fails is asked again at the next review. */

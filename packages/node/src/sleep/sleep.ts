@@ -35,8 +35,8 @@ export function createSleep(shell: SleepComponents, files: SleepFiles): Sleep {
     deferred,
     deliverDeferred: createDelivery(shell, table, deferred),
     missedTombstones: createMissedTombstones(shell, table),
-    shortages: createShortageRepair(shell, table, (slots) =>
-      ifActive(() => state.publisher.markChanged(slots))
+    shortages: createShortageRepair(shell, table, (keys) =>
+      ifActive(() => state.publisher.markCollected(keys))
     ),
     exchange: undefined,
     unsynced: new Map(),

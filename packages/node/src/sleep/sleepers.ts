@@ -2,11 +2,11 @@
 import { isAsleep, sleepingStoringMembers } from '@cairn/core/internal'
 import type { Shell } from '../shell/shell.ts'
 import type { Sleepers } from '../shell/sleep.ts'
-import { listedCopies, unlistedBlocks } from './copies.ts'
+import { type ListedCopiesDeps, listedCopies, unlistedBlocks } from './copies.ts'
 import type { SleepFiles } from './sleep-files.ts'
 import { isActive } from './state.ts'
 
-export function createSleepers(shell: Pick<Shell, 'id' | 'core'>, files: SleepFiles): Sleepers {
+export function createSleepers(shell: ListedCopiesDeps & Pick<Shell, 'id'>, files: SleepFiles): Sleepers {
   const { table, deferred } = files
   const { core } = shell
   return {
@@ -18,6 +18,7 @@ export function createSleepers(shell: Pick<Shell, 'id' | 'core'>, files: SleepFi
     unlistedSleepers: () =>
       sleepingStoringMembers(core.holders).filter((id) => table.sources().get(id)?.isComplete !== true),
     unlistedBlocks: async (keys) => (isActive(files) ? await unlistedBlocks(shell, table, keys) : new Set()),
+    listedCopies: async (keys) => (isActive(files) ? await listedCopies(shell, table, keys) : new Map()),
     async sleepingCopies(keys) {
       if (sleepingStoringMembers(core.holders).length === 0) return new Map()
       const copies = await listedCopies(shell, table, keys)

@@ -1,10 +1,12 @@
 /** An inventory that is published, passed on late and compacted, against the store that it describes. */
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
-import { type BlockKey, type PeerId, pick, seeded, slotOf } from '@cairn/core'
-import { blockIdOf, countDurable, nextSequenceFor, readBatch } from '@cairn/core/internal'
+import { type BlockKey, encode, list, type PeerId, pick, seeded, slotOf, struct, varint } from '@cairn/core'
+import { blockIdOf, countDurable, nextSequenceFor, readBatch, sourceCodec } from '@cairn/core/internal'
+import { openCheckedTable } from '@cairn/store'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { batchKey, HEAD_KEY } from '../../src/sleep/inventory-keys.ts'
 import { type InventoryTable, openInventoryTable } from '../../src/sleep/inventory-table.ts'
 import { createPublisher, type PublisherDeps } from '../../src/sleep/publisher.ts'
 import { temporary } from '../support/home.ts'
@@ -12,7 +14,8 @@ import { scoped, type Use } from '../support/scope.ts'
 
 const ORIGIN = 'laptop' as PeerId
 const NETWORK = '7'.repeat(32)
-const crypto = { sign: () => new Uint8Array(64), verify: () => true }
+const sha256 = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest()
+const crypto = { sign: () => new Uint8Array(64), verify: () => true, sha256 }
 const announcement = {
   maxOfflineMs: 1,
   name: undefined,
@@ -44,6 +47,7 @@ function publisherOf(table: InventoryTable, stored: ReadonlySet<BlockKey>, conti
   const shell = {
     id: ORIGIN,
     crypto,
+    claimer: { id: ORIGIN, shared: true },
     network: { id: NETWORK },
     core: { reconciler: { byGroup: [] } },
     store: {
@@ -130,6 +134,31 @@ test(
     await passOn(origin, server, 1)
     assert.equal(await listedIn(server), [])
     assert.not(server.sources().get(ORIGIN)!.isComplete)
+  })
+)
+
+test(
+  'a table of version 1 keeps the inventories of the sleepers',
+  scoped(async (use) => {
+    const { path } = use(await temporary())
+    const origin = await tableIn(use, join(path, 'origin'))
+    const publisher = publisherOf(origin, new Set([keyOf(1), keyOf(2)]))
+    publisher.markChanged(SLOTS)
+    await publisher.publish()
+    const source = origin.sources().get(ORIGIN)!
+    const headCodec = struct({ nextSource: varint, ownLogBytes: varint, sources: list(sourceCodec, 1) })
+    const head = encode(headCodec, { nextSource: 2, ownLogBytes: 0, sources: [source] })
+    const old = openCheckedTable(join(path, 'inventories'), 1)
+    await old.write([[HEAD_KEY, Buffer.from([...head, 0])]])
+    for (let sequence = 1; sequence <= source.sequence; sequence++)
+      await old.write([
+        [batchKey(source, sequence), Buffer.from((await origin.readBatch(source, sequence))!)]
+      ])
+    await old.close()
+
+    const upgraded = await tableIn(use, path)
+    assert.equal(await listedIn(upgraded), await listedIn(origin))
+    assert.ok(upgraded.sources().get(ORIGIN)!.isComplete)
   })
 )
 
