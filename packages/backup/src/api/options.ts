@@ -10,7 +10,7 @@ export interface RetentionRules {
   yearly?: number | undefined
 }
 
-/** The metadata that a restore applies only on request. A backup records it on request, or if root runs it. */
+/** The metadata that a restore applies only on request. Root's backup records it by default. */
 export interface MetadataOptions {
   hardLinks?: boolean
   /** Numeric user and group ids. */

@@ -183,7 +183,8 @@ export function lastVersions(
         reporter.info(`The state has the last stored version of ${grouped(replaced)} of them.`)
       if (failure === undefined && unreadState !== undefined) {
         reporter.warn(
-          `could not read the previous state, so an absent disk may go unnoticed: ${safe(unreadState.message)}\n` +
+          'could not read the previous state, so an absent disk may go unnoticed: ' +
+            `${safe(unreadState.message)}\n` +
             '  No old states are removed until it can be read. If it is lost, run once with --allow-shrink.'
         )
       }

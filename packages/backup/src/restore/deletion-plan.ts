@@ -82,16 +82,14 @@ async function doubtOf({ coverage, disks, target }: Comparison): Promise<string 
     : `the state was made from ${safe(origin)}, not from ${safe(target)}`
 }
 
-/** The question for a plan that is in doubt. */
-export function questionFor({ deletions, doubt }: DeletionPlan): string {
-  const named = deletions.slice(0, NAMED_MAX).map(({ path }) => `\n  ${safe(path)}`)
+/** What the user must confirm of a plan that is in doubt. */
+export function consequenceOf({ deletions, doubt }: DeletionPlan): string {
+  const named = deletions.slice(0, NAMED_MAX).map(({ path }) => safe(path))
   const more = deletions.length - named.length
   const entries = counted(deletions.length, 'entry', 'entries')
-  return (
-    `${doubt}.\nThe restore replaces the files that differ, and deletes ${entries}${named.length > 0 ? ':' : '.'}` +
-    named.join('') +
-    (more > 0 ? `\n  and ${grouped(more)} more, which --dry-run lists` : '')
-  )
+  const title = `The restore replaces the files that differ, and deletes ${entries}`
+  const rest = more > 0 ? [`and ${grouped(more)} more, which --dry-run lists`] : []
+  return `${doubt}.\n${[title + (named.length > 0 ? ':' : '.'), ...named, ...rest].join('\n  ')}`
 }
 
 /** Moves each folder behind its content. */

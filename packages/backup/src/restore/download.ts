@@ -15,7 +15,7 @@ import { meter } from '../progress/meter.ts'
 import { coverageOf } from '../states/coverage.ts'
 import { blocksOf, find, withRetainedNodes, withRoot } from '../states/dag.ts'
 import { checkFiles } from './check.ts'
-import { checkMayDelete, planDeletions, questionFor } from './deletion-plan.ts'
+import { checkMayDelete, consequenceOf, planDeletions } from './deletion-plan.ts'
 import { existingTarget } from './existing-target.ts'
 import { type Comparison, compareTarget } from './extra-entries.ts'
 import { type Obstacles, obstacles } from './obstacles.ts'
@@ -29,7 +29,7 @@ import { unreadableParts } from './unreadable-parts.ts'
 export type DownloadOptions = Omit<RestoreOptions, 'target'> & {
   target?: string | undefined
   /** Asks the user whether to carry out a plan that is in doubt, and rejects unless they agree. */
-  confirm?(question: string): Promise<void>
+  confirm?(consequence: string): Promise<void>
 }
 
 interface Job {
@@ -129,7 +129,7 @@ async function confirmedDeletions(
       hint: 'check the target; to delete there all the same, set the option yes'
     })
   }
-  await confirm(questionFor(plan))
+  await confirm(consequenceOf(plan))
   return plan.deletions
 }
 

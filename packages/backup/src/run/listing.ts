@@ -52,7 +52,7 @@ async function lostStateTest({ reporter, signal, ...context }: Context) {
   return await lostRootTest(client, signal, status)
 }
 
-/** What the latest state lacks. The report in the name has only numbers, and may be that of an earlier run. */
+/** What the latest state lacks. The name's report has only numbers, and may be an earlier run's. */
 async function skippedByLatest(
   context: Context,
   name: string,

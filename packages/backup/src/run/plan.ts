@@ -29,7 +29,7 @@ import { impliedMetadata, rememberedSelection } from './selection.ts'
 export const DEFAULT_RETENTION = { last: 30, daily: 30, weekly: 13, monthly: 12 } as const
 
 export interface RunOptions extends BackupOptions {
-  /** Stores again what `backup rewrite` has removed. An empty `exclude` alone is too easily given by habit. */
+  /** Stores again what `backup rewrite` has removed. An empty `exclude` is too easily given by habit. */
   liftsPurged?: boolean
 }
 

@@ -1,12 +1,13 @@
 /**
  * The description of a backup state: its paths, its file selection, and what it lacks. It is stored in the
- * block of the state's top folder, so it is encrypted, copied, locked and removed with the state, and needs no
- * quorum. A state of a single file or stream has none, and neither has one of an earlier release.
+ * block of the state's top folder, so it is encrypted, copied, locked and removed with the state, and needs
+ * no quorum. A state of a single file or stream has none, and neither has one of an earlier release.
  * The format is in docs/internals/on-disk-format.md.
  */
 import { join } from 'node:path'
 import { CODECS, type GetBlock, type TreeEntry, type WalkEntry } from '@cairn/blocks'
 import { descriptionIn } from '@cairn/blocks/internal'
+import { isError } from '@cairn/core'
 import type { RecordedRules } from '../files/ignore-rules.ts'
 import type { FolderId, Mount } from '../files/mounts.ts'
 import type { RememberedSelection } from '../policy/settings.ts'
@@ -81,7 +82,7 @@ export function decodeDescription(bytes: Uint8Array): StateDescription | undefin
     const { v, ...description } = JSON.parse(Buffer.from(bytes).toString())
     return v === VERSION && isWellFormed(description) ? description : undefined
   } catch (error) {
-    if (error instanceof SyntaxError || error instanceof TypeError) return undefined
+    if (isError(error, 'SyntaxError') || isError(error, 'TypeError')) return undefined
     throw error
   }
 }

@@ -20,7 +20,7 @@ const FREE_KEYS = 2
 
 export interface BackupRecord extends Pick<BackupRun, 'interval'> {
   settings: BackupSettings
-  /** The absolute paths that the backup is made from. Version 0.3.0 recorded them only if there were several. */
+  /** The absolute paths of the backup. Version 0.3.0 recorded them only if there were several. */
   sources?: string[] | undefined
   /** True if there is a record, but it needs another encryption key or a newer version. */
   isUnreadable?: boolean

@@ -35,7 +35,7 @@ export async function recordedMounts(
   return record?.mounts?.map((path) => ({ path }))
 }
 
-/** The paths of the last run within this state's tree. Undefined unless the state appears to have those too. */
+/** The paths of the last run within this state's tree. Undefined unless it appears to have those too. */
 export async function recordedSources(
   root: NonNullable<Ref['root']>,
   { sources, settings }: { sources?: string[] | undefined; settings: { preserve?: boolean } },

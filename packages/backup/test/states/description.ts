@@ -14,7 +14,7 @@ import {
 const test = suite('descriptions of states')
 
 const DESCRIPTION: StateDescription = {
-  folder: '/home/me',
+  folder: '/srv/me',
   sources: [{ path: '', inode: '12' }],
   selection: { hidden: true, exclude: ['*.tmp'] },
   mounts: [{ path: 'usb', inode: '2', uuid: 'A1B2' }],
@@ -62,9 +62,9 @@ test('every truncation, and every field of another type, counts as no descriptio
 
 test('anchored patterns follow their files when the top of the tree moves', () => {
   const lines = ['/secret', 'a/b', '!/a/b/c', '*.key', 'tmp/', '**/x']
-  const moved = withMovedTop(lines, '/home/me/[docs]', '/home/me')
+  const moved = withMovedTop(lines, '/srv/me/[docs]', '/srv/me')
   assert.equal(moved.slice(0, 3), ['/\\[docs]/secret', '/\\[docs]/a/b', '!/\\[docs]/a/b/c'])
-  assert.equal(withMovedTop(moved, '/home/me', '/home/me/[docs]'), lines.with(1, '/a/b'))
+  assert.equal(withMovedTop(moved, '/srv/me', '/srv/me/[docs]'), lines.with(1, '/a/b'))
 })
 
 test.run()

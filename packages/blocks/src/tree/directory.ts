@@ -79,7 +79,7 @@ interface InTree {
 export type TreeEntry =
   | (InTree & {
       readonly type: 'directory'
-      /** Bytes to store in its block. A walk may return to the root at its end, to describe the whole tree. */
+      /** Bytes to store in its block. A walk may end with the root again, to describe the whole tree. */
       readonly description?: Uint8Array
     })
   | (InTree & {

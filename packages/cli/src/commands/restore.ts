@@ -34,7 +34,7 @@ async function run(session: Session, what: string, command: Command): Promise<vo
       hint: `cairn restore --target PATH ${operand(what)}; cairn get writes to the current folder or stdout`
     })
   }
-  const options = { ...flags, target, confirm: (question: string) => confirm(session, question) }
+  const options = { ...flags, target, confirm: (consequence: string) => confirm(session, consequence) }
   if (dryRun === true) return await printChanges(session.out, restoreChanges(session, what, options))
   await restore(session, what, options, (result) => printWritten(session.out, result))
 }

@@ -1,8 +1,9 @@
 /** A browser's restores. Each is `cairn restore --wait` in a child process, and outlasts the page. */
 import { randomUUID } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { dirname, join } from 'node:path'
 import { type Context, pathBelow } from '@cairn/backup/internal'
+import { syncPaths } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
 import type { LocalCalls, Progress, Restore, RestoreStatus } from '@cairn/gateway/internal/local'
 import { EXIT } from '../output/failure.ts'
@@ -94,7 +95,7 @@ export async function openRestores(options: Restoring): Promise<Restores> {
       if (conflicts !== undefined) return { conflicts }
       const former = request.path.length === 0 ? await formerPlan(context, request, target) : undefined
       context.signal.throwIfAborted()
-      await mkdir(dirname(target), { recursive: true })
+      await makeFolders(dirname(target))
       const status = { type: 'running' } as const
       begin({ ...request, id: randomUUID(), name, atMs, target, status, formerPlan: former }, replace)
       await save()
@@ -108,6 +109,14 @@ export async function openRestores(options: Restoring): Promise<Restores> {
     },
     finished: () => Promise.all([...running.values()].map(({ finished }) => finished))
   }
+}
+
+/** Durably, because the restore syncs only from its target's parent down. */
+async function makeFolders(path: string): Promise<void> {
+  const first = await mkdir(path, { recursive: true })
+  if (first === undefined) return
+  const names = pathBelow(dirname(first), path) ?? []
+  await syncPaths(names.map((_, depth) => join(dirname(first), ...names.slice(0, depth))))
 }
 
 /** @throws CairnError BAD_REQUEST */

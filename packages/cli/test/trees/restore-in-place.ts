@@ -103,7 +103,7 @@ test('--delete stays within the paths of the backup, and spares the data directo
   }))
 
 for (const encryption of ['--encrypt', '--no-encrypt'])
-  test(`--delete spares what the state or today's rules leave out, and follows its dry run (${encryption})`, () =>
+  test(`--delete spares what was or is left out, and follows its dry run (${encryption})`, () =>
     inScope(async ({ cairn, folder }) => {
       const at = join(folder, 'in')
       const tag = 'Signature: 8a477f597d28d172789f06886806bc55\n'
