@@ -66,8 +66,10 @@ test('a rewrite at night releases no state, and finishes once the friends have h
     await untilOffline(sim, ann, [bob, cat])
     const rewrite = 'backup rewrite docs --exclude /secret --yes'
     await ann.cairn(rewrite, { exit: 11, prints: /are still in docs@.* only 1 of the 3 copies/ })
-    await ann.cairn(`restore ${title} --target /before`)
-    assert.equal(ann.readFiles('/before'), files)
+    for (const [i, what] of [title, 'docs', 'docs@latest'].entries()) {
+      await ann.cairn(`restore ${what} --target /before${i}`)
+      assert.equal(ann.readFiles(`/before${i}`), files)
+    }
 
     for (const friend of [bob, cat]) {
       await friend.start('start')

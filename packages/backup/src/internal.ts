@@ -84,6 +84,7 @@ export {
   restoreLockedState
 } from './states/locks.ts'
 export { leaseStatus, lostRootTest } from './states/losses.ts'
+export { partialOf } from './states/partial.ts'
 export { backupRef, readBackupRecord } from './states/record.ts'
 export { rivalText } from './states/rivals.ts'
 export {

@@ -3,8 +3,8 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { BackupEvent } from '@cairn/backup'
-import { backUp, rewrite } from '@cairn/backup/internal'
-import type { Client } from '@cairn/client'
+import { backUp, rewrite, titleAt } from '@cairn/backup/internal'
+import { type Client, createClient } from '@cairn/client'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openHost } from '../src/session/host.ts'
@@ -144,6 +144,32 @@ for (const flag of ['--encrypt', '--no-encrypt']) {
     }))
 }
 
+test('purged paths leave states with different tops, and stay out of later runs', () =>
+  inScope(async (scope) => {
+    const { cairn } = scope
+    const first = await save(scope, 'b', { secret: 'secret', letter: 'letter' })
+    const paths = [join(scope.folder, 'b'), await write(scope, 'c', { secret: 'of another folder' })]
+    const backUpBoth = () => cairn('backup', ...paths, '--name', 'b', '--exclude', '*.tmp')
+    await backUpBoth()
+    await cairn('rm', 'b')
+    const done = await cairn('backup', 'rewrite', 'b', '--exclude', '/b/secret', '--yes')
+    assert.match(done.stderr, 'Later runs exclude these paths too')
+    assert.is((await cairn('cat', `${first}/secret`)).exit, 4)
+    assert.match((await backUpBoth()).stderr, 'nothing has changed')
+    assert.is((await cairn('cat', 'b/b/secret')).exit, 4)
+    assert.is((await cairn('cat', 'b/c/secret')).exit, 0)
+  }))
+
+test('the replacement of an incomplete state of an earlier release is incomplete too', () =>
+  inScope(async ({ cairn, url, node }) => {
+    const client = createClient({ url, token: node.token })
+    const files = ['letter', 'secret'].map((path) => ({ path, content: path }))
+    const { cid } = await client.putDir(files, { name: titleAt('b', Date.now() - 60_000) })
+    await client.refs.set('b', cid, { metadata: { 'backup.incomplete': `${cid}`.slice(-7) } })
+    assert.is((await cairn('backup', 'rewrite', 'b', '--exclude', '/secret', '--yes')).exit, 0)
+    assert.match((await cairn('backup', 'ls', 'b')).stdout, 'INCOMPLETE')
+  }))
+
 test('an encrypted run removes the plain partial state of this node, and backup rm puts one in the trash', () =>
   inScope(async (scope) => {
     const { cairn } = scope
@@ -156,6 +182,7 @@ test('an encrypted run removes the plain partial state of this node, and backup 
     assert.is((await cairn('cat', 'b@partial/a')).exit, 4)
     await cairn('trash', 'restore', 'b')
     assert.is((await cairn('cat', 'b@partial/a')).stdout, 'new')
+    assert.match((await cairn('rm', 'b')).stderr, '1 state and a partial state')
   }))
 
 test('states with one label have titles of their own, and count once for retention', () =>
@@ -169,16 +196,17 @@ test('states with one label have titles of their own, and count once for retenti
     }
     const newest = await save(scope, 'b', { letter: 'newest' })
     const titles = await titlesOf(scope, 'b')
-    const long = titles.slice(2, 4)
-    assert.equal(titles, [oldest, label, ...long, newest])
+    const long = titles.slice(1, 3)
+    assert.equal(titles, [oldest, ...long, label, newest])
     const letterOf = async (title: string) => (await cairn('cat', `${title}/letter`)).stdout
     assert.is(await letterOf(label), 'first')
     assert.equal((await Promise.all(long.map(letterOf))).sort(), ['second', 'third'])
     assert.is((await cairn('restore', `${long[0]}`, '--target', join(folder, 'back'))).exit, 0)
+    assert.match((await cairn('restore', label, '--target', join(folder, 'first'))).stderr, `${long[0]}`)
     assert.is((await cairn('cat', `${label}~aaaaaaaa/letter`)).exit, 4)
 
     assert.is((await cairn('rm', `${long[0]}`)).exit, 0)
-    assert.equal(await titlesOf(scope, 'b'), [oldest, label, long[1], newest])
+    assert.equal(await titlesOf(scope, 'b'), [oldest, long[1], label, newest])
     await save(scope, 'b', { letter: 'newer still' }, '--keep-last', '2')
     assert.is((await titlesOf(scope, 'b'))[0], newest)
   }))

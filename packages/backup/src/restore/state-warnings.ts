@@ -1,5 +1,5 @@
 /** Warnings after a backup state was read: it is incomplete, or its name is behind the latest state. */
-import { parseStateTitle } from '@cairn/blocks/internal'
+import { labelOfTitle, parseStateTitle } from '@cairn/blocks/internal'
 import type { Ref } from '@cairn/client'
 import { BACKUP_REPORT, CairnError } from '@cairn/core'
 import { operand, safe } from '@cairn/core/internal'
@@ -8,7 +8,14 @@ import { incompleteText } from '../policy/messages.ts'
 import { descriptionOf } from '../states/descriptions.ts'
 import { backupOfPartialPath, partialOf } from '../states/partial.ts'
 import { backupRef } from '../states/record.ts'
-import { allBackups, type BackupState, findState, latestState, parseNameAtState } from '../states/states.ts'
+import {
+  allBackups,
+  type BackupState,
+  findState,
+  latestState,
+  parseNameAtState,
+  statesToRead
+} from '../states/states.ts'
 import { isMarkedIncomplete } from '../states/undescribed.ts'
 
 /** The content has been written, so a failure is only a warning. */
@@ -49,6 +56,7 @@ async function checkState(context: Context, what: string): Promise<void> {
   if (dated !== undefined) {
     const name = parseStateTitle(dated.name)?.name ?? dated.name
     const state = { name, title: dated.name, root: dated.root }
+    await warnOfSharedLabel(context, name, dated)
     return await warnIfIncomplete(context, state, await backupRef(client, name, signal))
   }
   for (const [name, states] of await allBackups(client, signal)) {
@@ -64,6 +72,21 @@ async function checkState(context: Context, what: string): Promise<void> {
         `  To restore that one, run: cairn restore --target PATH ${newer}`
     )
   }
+}
+
+/** The run of another state may have reported the same title. */
+async function warnOfSharedLabel(
+  context: Context,
+  name: string,
+  { name: title }: BackupState
+): Promise<void> {
+  const states = await statesToRead(await context.client(), name, context.signal)
+  const others = states.filter((other) => other.name !== title && labelOfTitle(other.name) === title)
+  if (others.length === 0) return
+  context.reporter.warn(
+    `restored ${safe(title)}, but another machine or an unfinished rewrite has saved other content with that ` +
+      `time: ${safe(others.map((other) => other.name).join(', '))}`
+  )
 }
 
 /** A backup without a quorum saves its state, and leaves the name at the previous one. */

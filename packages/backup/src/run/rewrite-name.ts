@@ -1,24 +1,18 @@
 /** What a rewrite changes in the name of its backup: the purged patterns, and the root. */
-import { dirname } from 'node:path'
 import { putFacts, type Ref } from '@cairn/client'
 import { withPutOf } from '@cairn/client/internal'
 import { BACKUP_REPORT, omitUndefined } from '@cairn/core'
 import type { Context } from '../api/context.ts'
-import { commonParent } from '../files/sources.ts'
 import type { BackupSettings } from '../policy/settings.ts'
+import { withPurged } from '../states/purge.ts'
 import { readBackupRecord, withChangedSettings } from '../states/record.ts'
+import { withInheritedMark } from '../states/undescribed.ts'
 import type { Rewriting, Staged } from './rewrite-tree.ts'
 
 type Root = NonNullable<Ref['root']>
 
-/** The folder to which absolute patterns are relative. */
-export async function folderOf(context: Context, ref: Ref | undefined): Promise<string> {
-  const { sources } = await readBackupRecord(ref?.metadata, await context.secret())
-  return sources ? commonParent(sources) : dirname(context.home)
-}
-
 /** Makes later runs leave the paths out. Returns false if the record has no space for the patterns. */
-export async function rememberPurged(job: Rewriting, patterns: readonly string[]): Promise<boolean> {
+export async function rememberPurged(job: Rewriting, lines: readonly string[]): Promise<boolean> {
   const { context, client, backup } = job
   const { signal } = context
   const secret = await context.secret()
@@ -26,8 +20,7 @@ export async function rememberPurged(job: Rewriting, patterns: readonly string[]
   const { root, sequence: ifSequence } = ref
   if (root === undefined) return false
   const { settings } = await readBackupRecord(ref.metadata, secret)
-  // The last pattern that matches wins, so a repeated one moves to the end.
-  const purged = [...(settings.purged ?? []).filter((one) => !patterns.includes(one)), ...patterns]
+  const purged = withPurged(settings.purged, lines)
   const encrypt = await client.isEncrypted(root, { signal })
   const { [BACKUP_REPORT]: report } = ref.metadata
   const metadata = {
@@ -45,14 +38,35 @@ export async function replaceRoot(job: Rewriting, original: Root, staged: Staged
   const ref = await client.refs.get(backup.name, { latest: true, signal })
   if (!original.equals(ref.root)) return
   const { cid: root, isEncrypted: encrypt } = staged
-  // The digest record lists the files too.
-  const { digests: _, ...others } = await withRecord(context, ref, { root, encrypt, changes: {} })
-  const bytes = (staged.ref && putFacts(staged.ref)?.bytes) ?? staged.size
-  const metadata = {
-    ...withPutOf(others, { cid: root, size: bytes }),
-    ...omitUndefined({ digests: encrypt ? undefined : staged.digests?.toString() })
-  }
+  const metadata = withContentOf(await withRecord(context, ref, { root, encrypt, changes: {} }), staged)
   await client.refs.set(backup.name, root, { metadata, keep: 0, ifMatch: `${original}`, signal })
+}
+
+/** The metadata of a name whose tree is replaced. Its digest record lists the removed files, so that goes too. */
+export function withContentOf({ digests: _, ...metadata }: Ref['metadata'], staged: Staged): Ref['metadata'] {
+  const size = (staged.ref && putFacts(staged.ref)?.bytes) ?? staged.size
+  return {
+    ...withPutOf(metadata, { cid: staged.cid, size }),
+    ...omitUndefined({ digests: staged.isEncrypted ? undefined : staged.digests?.toString() })
+  }
+}
+
+/** Only the name knows that a state without a description is incomplete. */
+export async function markIncomplete(
+  { context: { signal }, client, backup }: Rewriting,
+  roots: { original: Root; replacement: Root }
+): Promise<void> {
+  const {
+    root,
+    metadata,
+    sequence: ifSequence
+  } = await client.refs.get(backup.name, { latest: true, signal })
+  if (root === undefined) return
+  await client.refs.set(backup.name, root, {
+    metadata: withInheritedMark(metadata, roots),
+    ifSequence,
+    signal
+  })
 }
 
 async function withRecord(

@@ -1,19 +1,20 @@
 /** The plan of a rewrite: the trees of a backup, and those of them that have paths to remove. */
-import type { GetBlock } from '@cairn/blocks'
+import { dirname } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import type { Ref } from '@cairn/client'
 import { backupReportOf, CairnError } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { METADATA_FILE } from '../files/posix-metadata.ts'
+import { blocksOf } from '../states/dag.ts'
+import { originOf } from '../states/descriptions.ts'
+import { type Purge, purgeOf } from '../states/purge.ts'
 import { backupRef } from '../states/record.ts'
 import { type Backup, PARTIAL, sideNamesOf } from '../states/side-names.ts'
 import { type BackupState, backupToRemove, isDecrypted } from '../states/states.ts'
 import { diffTrees } from '../states/tree-diff.ts'
 
 type Root = BackupState['root']
-
-/** True also for all that is below an excluded folder. */
-export type PathTest = (path: readonly string[], isDirectory: boolean) => boolean
 
 /** A root, with everything of the backup that retains it. */
 export interface Tree {
@@ -46,7 +47,7 @@ export async function storedBackup(context: Context, name: string): Promise<Stor
     trees.set(`${root}`, tree)
     return tree
   }
-  for (const state of states.toReversed()) treeOf(state.root).states.push(state)
+  for (const state of states.toSorted((a, b) => a.atMs - b.atMs)) treeOf(state.root).states.push(state)
   // What a put has written to the name is no part of the backup.
   if (ref?.root !== undefined && (trees.has(`${ref.root}`) || backupReportOf(ref) !== undefined))
     treeOf(ref.root).ref = ref
@@ -67,28 +68,53 @@ export function titlesOf({ states, ref, partial }: Tree): string[] {
   return holders.flatMap((holder) => holder?.name ?? [])
 }
 
+/** The tree from which the next run takes its selection. */
+export function latestTree({ trees }: StoredBackup): Tree | undefined {
+  return trees.find(({ ref }) => ref) ?? trees.findLast(({ states }) => states.length > 0) ?? trees[0]
+}
+
+/** Resolves the patterns for each tree of the backup. */
+export async function purgesOf(context: Context, backup: StoredBackup, patterns: readonly string[]) {
+  // Old releases recorded no single path, and then the likely one is the folder above the data directory.
+  const folderOf = async (tree: Tree | undefined): Promise<string> =>
+    (tree && (await originOf(context, backup.name, tree))?.folder) ?? dirname(context.home)
+  const latest = await folderOf(latestTree(backup))
+  return async (tree: Tree | undefined): Promise<Purge> =>
+    purgeOf(patterns, { own: await folderOf(tree), latest })
+}
+
 export interface AffectedTree extends Tree {
+  purge: Purge
   /** True if all its files match. Only a partial state may end like that. */
   isEmptied: boolean
 }
 
-interface Search {
-  getBlock: GetBlock
-  isExcluded: PathTest
+export interface Search {
+  context: Context
+  purgeFor(tree: Tree | undefined): Promise<Purge>
   /** Called once for each file that some tree will lose. */
   onMatch(path: string): void
 }
 
 /** Reads only what differs from the previous tree. @throws CairnError BAD_REQUEST if a state would be empty */
-export async function findAffected(trees: readonly Tree[], { getBlock, isExcluded, onMatch }: Search) {
+export async function findAffected(trees: readonly Tree[], { context, purgeFor, onMatch }: Search) {
+  const getBlock = blocksOf(await context.client(), context.signal)
   const affected: AffectedTree[] = []
   const [all, current] = [new Set<string>(), new Set<string>()]
+  let previous: { root: Root; purge: Purge } | undefined
   let files = 0
-  for (const [i, tree] of trees.entries()) {
-    for await (const { path, what } of diffTrees(trees[i - 1]?.root, tree.root, getBlock)) {
+  for (const tree of trees) {
+    const purge = await purgeFor(tree)
+    const base = isDeepStrictEqual(previous?.purge.lines, purge.lines) ? previous?.root : undefined
+    if (base === undefined) {
+      current.clear()
+      files = 0
+    }
+    previous = { root: tree.root, purge }
+    for await (const { path, what } of diffTrees(base, tree.root, getBlock)) {
       if (path === METADATA_FILE) continue
       if (what !== 'changed') files += what === 'added' ? 1 : -1
-      if (path === '' || !isExcluded(path.split('/'), false)) continue
+      if (path === '' || !purge.removes(path.split('/'), false)) continue
       if (what === 'removed') current.delete(path)
       else current.add(path)
       if (!all.has(path)) onMatch(path)
@@ -103,7 +129,7 @@ export async function findAffected(trees: readonly Tree[], { getBlock, isExclude
         hint: 'check the pattern; to remove a whole state, run cairn rm STATE --permanent'
       })
     }
-    affected.push({ ...tree, isEmptied })
+    affected.push({ ...tree, purge, isEmptied })
   }
   return { affected, files: all.size }
 }

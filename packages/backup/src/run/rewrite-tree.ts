@@ -2,26 +2,27 @@
  * A tree without some of its paths. Only its folders are stored again. It is put under the staging name
  * `NAME@rewrite`, because a name, unlike a pin, claims only what each update adds.
  */
-import { type Digests, type GetBlock, readFile, stat, type TreeEntry, textOfCid, walk } from '@cairn/blocks'
+import { type Digests, readFile, stat, type TreeEntry, textOfCid, walk } from '@cairn/blocks'
 import type { Client, Kept, PutResult } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { METADATA_FILE, metadataWithout } from '../files/posix-metadata.ts'
+import { blocksOf } from '../states/dag.ts'
+import { readDescription, withDescription } from '../states/description.ts'
+import { descriptionAfter } from '../states/purge.ts'
 import { type Backup, removeSideName, STAGING, sideNamesOf } from '../states/side-names.ts'
-import type { PathTest, Tree } from './rewrite-plan.ts'
+import type { AffectedTree } from './rewrite-plan.ts'
 
-type Cid = Tree['root']
+type Cid = AffectedTree['root']
 
 export interface Rewriting {
   context: Context
   client: Client
   backup: Backup
-  getBlock: GetBlock
-  isExcluded: PathTest
 }
 
-export type Staged = PutResult & { isEncrypted: boolean }
+export type Staged = PutResult & { isEncrypted: boolean; isDescribed: boolean }
 
 /** @throws CairnError BAD_NAME if a user or another person's backup has the staging name */
 export async function checkStagingName({ context, client, backup }: Rewriting): Promise<void> {
@@ -39,7 +40,8 @@ export async function removeStagingName({ client, backup }: Rewriting, signal: A
 }
 
 /** The staging name retains the result until the next call. */
-export async function stage(job: Rewriting, { root, states, ref, partial }: Tree): Promise<Staged> {
+export async function stage(job: Rewriting, tree: AffectedTree): Promise<Staged> {
+  const { root, states, ref, partial, purge } = tree
   const { context, client, backup } = job
   const { signal } = context
   const replicas = Math.max(...[...states, ref, partial].map((holder) => holder?.replicas ?? 1))
@@ -52,17 +54,23 @@ export async function stage(job: Rewriting, { root, states, ref, partial }: Tree
     replicas,
     keep: 0
   }
-  const entries = entriesWithout(job, root, encrypt ? kept?.encrypted : kept)
+  const description = await readDescription(root, blocksOf(client, signal))
+  const remaining = entriesWithout(job, tree, encrypt ? kept?.encrypted : kept)
+  const entries = description
+    ? withDescription(remaining, () => descriptionAfter(description, purge))
+    : remaining
   const options = { encrypt, replicas, signal, chunker: 'cdc', ack: 'all', ...(kept && { kept }) } as const
-  return { ...(await client.putDir(entries, { ...options, ref: staging })), isEncrypted: encrypt }
+  const result = await client.putDir(entries, { ...options, ref: staging })
+  return { ...result, isEncrypted: encrypt, isDescribed: description !== undefined }
 }
 
 /** A file whose blocks are not known to be retained is fetched, and stored again. */
 async function* entriesWithout(
-  { context, client, getBlock, isExcluded }: Rewriting,
-  root: Cid,
+  { context, client }: Rewriting,
+  { root, purge }: AffectedTree,
   retained: Kept | Kept['encrypted']
 ): AsyncGenerator<TreeEntry, void> {
+  const getBlock = blocksOf(client, context.signal)
   const digests = new Map<string, Digests>()
   for await (const file of client.digests(root, { signal: context.signal }))
     digests.set(`${file.cid}`, file.digests)
@@ -72,13 +80,13 @@ async function* entriesWithout(
   for await (const entry of walk(root, getBlock)) {
     const { path, cid } = entry
     const isMetadata = path.join('/') === METADATA_FILE
-    if (!isMetadata && isExcluded(path, entry.type === 'directory')) continue
+    if (!isMetadata && purge.removes(path, entry.type === 'directory')) continue
     if (entry.type !== 'file') {
       yield entry
       continue
     }
     const content = { [Symbol.asyncIterator]: () => readFile(cid, getBlock) }
-    if (isMetadata) yield { ...entry, content: [await metadataWithout(content, isExcluded)] }
+    if (isMetadata) yield { ...entry, content: [await metadataWithout(content, purge.removes)] }
     else if (!isRetained(cid)) yield { ...entry, content }
     else {
       const known = {

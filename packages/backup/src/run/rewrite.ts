@@ -7,17 +7,20 @@ import { labelOfTitle } from '@cairn/blocks/internal'
 import { CairnError, counted } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
-import { excludingPaths } from '../files/ignore-rules.ts'
 import { type CopyComparison, compareCopies } from '../states/copies.ts'
-import { blocksOf } from '../states/dag.ts'
 import { foreignPartialText, savePartial } from '../states/partial.ts'
 import { rivalBackup, rivalError } from '../states/rivals.ts'
 import { removeSideName } from '../states/side-names.ts'
 import { isDecrypted, removeState } from '../states/states.ts'
-import { folderOf, rememberPurged, replaceRoot } from './rewrite-name.ts'
+import { isMarkedIncomplete } from '../states/undescribed.ts'
+import { publish } from './publish.ts'
+import { markIncomplete, rememberPurged, replaceRoot, withContentOf } from './rewrite-name.ts'
 import {
   type AffectedTree,
   findAffected,
+  latestTree,
+  purgesOf,
+  type Search,
   type StoredBackup,
   storedBackup,
   type Tree,
@@ -41,10 +44,12 @@ export interface RewriteOptions {
   onRewritten(change: { title: string; root?: Tree['root'] }): void
 }
 
-interface Job extends Rewriting, RewriteOptions {
+interface Job extends Rewriting, RewriteOptions, Search {
   backup: StoredBackup
   /** The roots that this rewrite has searched or made. */
   knownRoots: Set<string>
+  /** Whether the name or the latest state has the patterns, so that later runs apply them. */
+  isRemembered: boolean
 }
 
 /** A tree that stays, because its replacement is not known to be as well copied. */
@@ -59,6 +64,8 @@ interface Waiting {
  */
 export async function rewrite(context: Context, name: string, options: RewriteOptions): Promise<void> {
   const { reporter, signal } = context
+  // A state that the name has yet to get would bring along the settings of its run.
+  if (!options.isDryRun) await publish(context, name)
   const job = await startJob(context, name, options)
   const { affected, files } = await findAffected(job.backup.trees, job)
   await warnOfUnsearched(job, affected)
@@ -74,10 +81,11 @@ export async function rewrite(context: Context, name: string, options: RewriteOp
   await options.confirm(consequence)
 
   // First, so that no run adds a state with these paths while the rewrite is unfinished.
-  if (job.backup.ref !== undefined && (await rememberPurged(job, options.exclude)))
-    reporter.info('Later runs exclude these paths too, until one has --no-exclude.')
-  else reporter.warn('the patterns cannot be remembered for later runs; add them to a .cairnignore file')
+  const { lines } = await job.purgeFor(latestTree(job.backup))
+  job.isRemembered = job.backup.ref !== undefined && (await rememberPurged(job, lines))
   const waiting = await replaceAll(job, affected)
+  if (job.isRemembered) reporter.info('Later runs exclude these paths too, until one has --no-exclude.')
+  else reporter.warn('later runs do not exclude these paths; add them to a .cairnignore file')
   if (waiting.length > 0) throw waitingError(waiting)
   await checkNewTrees(job)
 }
@@ -85,7 +93,7 @@ export async function rewrite(context: Context, name: string, options: RewriteOp
 async function startJob(context: Context, name: string, options: RewriteOptions): Promise<Job> {
   const client = await context.client()
   const backup = await storedBackup(context, name)
-  const { trees, ref } = backup
+  const { trees } = backup
   if (trees.length === 0)
     throw new CairnError('NOT_FOUND', `${safe(name)} is no backup with a state`, { hint: 'cairn backup ls' })
   const states = trees.flatMap((tree) => tree.states)
@@ -96,8 +104,8 @@ async function startJob(context: Context, name: string, options: RewriteOptions)
     context,
     client,
     backup,
-    getBlock: blocksOf(client, context.signal),
-    isExcluded: excludingPaths(options.exclude, await folderOf(context, ref)),
+    purgeFor: await purgesOf(context, backup, options.exclude),
+    isRemembered: false,
     knownRoots: new Set(trees.map(({ root }) => `${root}`))
   }
   await checkStagingName(job)
@@ -165,6 +173,8 @@ async function replace(job: Job, tree: AffectedTree): Promise<CopyComparison> {
   const staged = await stage(job, tree)
   const { cid: root, isEncrypted } = staged
   job.knownRoots.add(`${root}`)
+  if (isMarkedIncomplete(original, backup.ref?.metadata))
+    await markIncomplete(job, { original, replacement: root })
   for (const state of states) {
     const { name: title, replicas, lifetimeMs } = state
     const terms = { name: labelOfTitle(title), hide: isDecrypted(state), replicas, lifetimeMs }
@@ -175,11 +185,12 @@ async function replace(job: Job, tree: AffectedTree): Promise<CopyComparison> {
 
   if (ref !== undefined) await replaceRoot(job, original, staged)
   if (partial !== undefined) {
-    const metadata = staged.ref?.metadata ?? {}
+    const metadata = withContentOf(partial.metadata, staged)
     const terms = { isEncrypted, replicas: partial.replicas, replaces: original }
     await savePartial(client, backup.name, { root, metadata, ...terms }, signal)
   }
   for (const state of states) await removeState(client, state)
+  job.isRemembered ||= staged.isDescribed && original.equals(latestTree(backup)?.root)
   for (const title of titlesOf(tree)) onRewritten({ title, root })
   return comparison
 }

@@ -50,8 +50,8 @@ export function nextStateMs(states: readonly { atMs: number }[], nowMs: number):
  * @param states newest first
  */
 export function originalOf(state: BackupState, states: readonly BackupState[]): BackupState {
-  const previous = states[states.indexOf(state) + 1]
-  return state.upload !== '' && previous?.root.equals(state.root) ? originalOf(previous, states) : state
+  const previous = state.upload === '' ? undefined : states.find(({ atMs }) => atMs < state.atMs)
+  return previous?.root.equals(state.root) ? originalOf(previous, states) : state
 }
 
 /**
@@ -62,7 +62,7 @@ export function originalOf(state: BackupState, states: readonly BackupState[]): 
 export function countedAs(state: BackupState, states: readonly BackupState[]): BackupState {
   const original = originalOf(state, states)
   const simultaneous = states.filter((one) => one.atMs === original.atMs && originalOf(one, states) === one)
-  return simultaneous.reduce((largest, one) => (one.bytes >= largest.bytes ? one : largest))
+  return simultaneous.reduce((largest, one) => (one.bytes > largest.bytes ? one : largest))
 }
 
 /** The states of each backup of one owner, by default the user, newest first. */
@@ -85,7 +85,8 @@ export async function allBackups(
     seen.add(id)
   }
   for (const [name, states] of backups) {
-    states.sort((a, b) => (a.name < b.name ? 1 : -1))
+    // A time selects the same state as its label does, and so never a replacement that may lack copies.
+    states.sort((a, b) => b.atMs - a.atMs || (a.name < b.name ? -1 : 1))
     // An encrypted name hides the plain one, as in all other commands.
     if (isMixed(states) && (await hasPlainNamesake(client, name, signal)))
       backups.set(name, states.filter(isDecrypted))

@@ -16,9 +16,23 @@ type Metadata = Ref['metadata']
 /** The last characters of the CIDs of up to 64 incomplete states. */
 const INCOMPLETE = 'backup.incomplete'
 const SUFFIX_CHARS = 7
+const MARKS_MAX = 64
 
 export function isMarkedIncomplete(root: NonNullable<Ref['root']>, metadata: Metadata | undefined): boolean {
   return metadata?.[INCOMPLETE]?.split(' ').includes(`${root}`.slice(-SUFFIX_CHARS)) === true
+}
+
+/** Marks the replacement of a marked state too. In a full list it takes the place of the original. */
+export function withInheritedMark(
+  metadata: Metadata,
+  roots: Record<'original' | 'replacement', NonNullable<Ref['root']>>
+): Metadata {
+  const [original, replacement] = [roots.original, roots.replacement].map((root) =>
+    `${root}`.slice(-SUFFIX_CHARS)
+  )
+  const others =
+    metadata[INCOMPLETE]?.split(' ').filter((mark) => mark !== original && mark !== replacement) ?? []
+  return { ...metadata, [INCOMPLETE]: [...others, replacement, original].slice(0, MARKS_MAX).join(' ') }
 }
 
 /** The metadata entries that an update of the name must keep for `isMarkedIncomplete`. */

@@ -1,6 +1,6 @@
 /** `cairn rm`: remove a name, a path within it, or a pin, by the label that `cairn ls` shows. */
 
-import { statesOf } from '@cairn/backup/internal'
+import { partialOf, statesOf } from '@cairn/backup/internal'
 import { encryptedRoot } from '@cairn/blocks'
 import { parseStateTitle } from '@cairn/blocks/internal'
 import type { Client, Meant, Pin, TrashEntry } from '@cairn/client'
@@ -149,16 +149,24 @@ async function report(
     { removed: `${root}`, name, ...trashField(entry) },
     () => `no longer kept: ${name === undefined ? '' : `${safe(name)}  `}${root}`
   )
-  const states = removal.type === 'name' ? await statesOf(client, removal.ref.name, signal) : []
-  if (states.length > 0) {
-    const still = `still kept of its backups: ${plural(states.length, 'state')}`
-    out.info(`${still}; to remove them too: cairn backup rm ${quoted(what)}`)
-  }
+  const remains = removal.type === 'name' ? await remainsOfBackup(client, removal.ref.name, signal) : ''
+  if (remains !== '')
+    out.info(`still kept of its backups: ${remains}; to remove them too: cairn backup rm ${quoted(what)}`)
   if (isPart(resolved, flags))
     out.info(`removed its pin only; repeat the command to remove it from ${safe(resolved.ref.name)}`)
   const backup = parseStateTitle(resolved.pin?.name ?? name)?.name
   if (backup === undefined || entry !== undefined) return 0
   return await reportRemovedStates(session, (one) => one === backup)
+}
+
+/** The states that a backup keeps without its name. Empty for other names. */
+async function remainsOfBackup(client: Client, name: string, signal: AbortSignal): Promise<string> {
+  const [states, partial] = await Promise.all([
+    statesOf(client, name, signal),
+    partialOf(client, name, signal)
+  ])
+  const kinds = [states.length > 0 && plural(states.length, 'state'), partial && 'a partial state']
+  return kinds.filter(Boolean).join(' and ')
 }
 
 /** True if the argument is a path within a name and no option selects a pin. */
