@@ -50,6 +50,23 @@ async function removePin(sim: Simulation, hosts: readonly [Host, Host]): Promise
 
 const creations = suite('failed creations')
 
+creations('a name that a read has not found stays absent, and its blocks are freed', () =>
+  simulate(SEED, async (sim) => {
+    const { a, b, files } = await formPair(sim)
+    b.setWriteError('ENOSPC')
+    await a.cairn('put /photos --name photos', NO_QUORUM)
+    b.setWriteError(undefined)
+    await b.cairn('get photos --output /restored', { exit: 4 })
+    // The journal of the failed creation is swept after a day.
+    sim.jump(2 * DAY)
+    await sim.sleep(30 * SECOND)
+    await b.cairn('get photos --output /restored', { exit: 4 })
+    for (const host of [a, b]) await host.cairn('gc --now')
+    assert.is(takeCensus([a, b]).copiesOf({ files }), 0)
+    await a.cairn('put /photos --name photos')
+  })
+)
+
 for (const command of ['recover', 'ref recover photos']) {
   creations(`cairn ${command} finishes a name whose voter is lost after the failure`, () =>
     simulate(SEED, async (sim) => {

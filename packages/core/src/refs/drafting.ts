@@ -8,6 +8,7 @@ import { type Draft, draftRef, type RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
 import { isInline } from './rules/inline.ts'
 import { hasPinMark } from './rules/record.ts'
+import { unwantedChanges, withoutUncommitted } from './rules/withdrawal.ts'
 import type { RefContext, Refs } from './state.ts'
 import { directoryRecord, electorateOf } from './table.ts'
 
@@ -18,8 +19,14 @@ export function draftAfterRead(
   read: { want: RefWant; quorum: boolean; responders: ReadonlySet<PeerId> }
 ): Draft | { type: 'unknown' } {
   if (!mayDraft(refs, context, entry, read)) return { type: 'unknown' }
-  const basis = read.quorum && isAbandoned(entry, read.responders) ? { ...entry, rivals: [] } : entry
-  return buildDraft(refs, context, basis, read.want)
+  const { want, quorum, responders } = read
+  if (quorum && isAbandoned(entry, responders))
+    return buildDraft(refs, context, { ...entry, rivals: [] }, want)
+  const unwanted = unwantedChanges(entry, want)
+  if (unwanted.length === 0) return buildDraft(refs, context, entry, want)
+  // Without a quorum they can be neither withdrawn nor finished, and would only gain votes.
+  if (!quorum) return { type: 'unknown' }
+  return buildDraft(refs, context, withoutUncommitted(entry, unwanted, responders), want)
 }
 
 export function buildDraft(

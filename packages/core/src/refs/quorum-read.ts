@@ -20,6 +20,7 @@ import { maybeAcknowledged } from './rules/draft.ts'
 import { entryDigest, type RefEntry } from './rules/entry.ts'
 import { majorityOf, refId } from './rules/record.ts'
 import { nextRetryMs, QUORUM_TIMEOUT_MS, RECHECK_MS } from './rules/update.ts'
+import { openChanges, unwantedChanges } from './rules/withdrawal.ts'
 import {
   mergePeerEntry,
   type QuorumRead,
@@ -302,7 +303,10 @@ function nextQueryMs(read: Pick<QuorumRead, 'startedMs' | 'latest'>, { nowMs, sl
 }
 
 function retryQueries(refs: Refs, context: RefContext, pending: QuorumRead): RefAction[] {
-  if (!pending.latest && isQuorum(refs, context, pending)) return tryFinishRead(refs, context, pending, false)
+  if (isQuorum(refs, context, pending)) {
+    const finished = tryFinishRead(refs, context, pending, pending.latest)
+    if (finished.length > 0) return finished
+  }
   const { requestedAt, responders } = pending
   pending.retryAtMs = nextQueryMs(pending, context)
   const silent = [...requestedAt.keys()].filter((peer) => !responders.has(peer))
@@ -410,7 +414,7 @@ function tryFinishRead(refs: Refs, context: RefContext, pending: QuorumRead, may
     quorum && (!mustProveAbsence(refs, pending) || excludesSmallQuorum(refs, context, pending))
   const isEnough = latest ? isConclusive : found && !mayBeBehind(local)
   if (mayWait && !hasAllAnswers && !isEnough) return []
-  if (mayWait && isSplit(refs, pending)) {
+  if (mayWait && (isSplit(refs, pending) || mayRuleOutChange(refs, context, pending))) {
     const more = pending.widenAtMs === undefined ? [] : widen(refs, context, pending)
     if (more.length > 0 || !hasAllAnswers) return more
   }
@@ -425,6 +429,19 @@ function isSplit({ table }: Refs, { id, latest, want, responders }: QuorumRead):
   return (
     latest && want === undefined && entry !== undefined && maybeAcknowledged(entry, responders).length > 1
   )
+}
+
+/**
+ * Whether the other voters may yet show that an open change has failed, so that it need not be finished. A
+ * reader waits for them only briefly, because the change is usually a write in progress.
+ */
+function mayRuleOutChange({ table }: Refs, context: RefContext, pending: QuorumRead): boolean {
+  const { id, latest, want, responders, startedMs } = pending
+  const entry = knownRef(table, id)?.entry
+  if (!latest || entry === undefined || entry.rivals.length === 0) return false
+  if (want === undefined && context.nowMs >= startedMs + READ_RETRY_MS) return false
+  const changes = want === undefined ? openChanges(entry) : unwantedChanges(entry, want)
+  return maybeAcknowledged(entry, responders).some((record) => changes.includes(record))
 }
 
 function readResult(refs: Refs, context: RefContext, pending: QuorumRead, quorum: boolean): RefAction[] {

@@ -3,7 +3,7 @@ import type { Holders } from '../placement/holders.ts'
 import { needsReconfiguration } from './configuration.ts'
 import { isUnlisted } from './expiry.ts'
 import { friendsView, needsFriendsConfiguration, serversOf } from './friends.ts'
-import { canProposeAgain, pendingHandover, pendingRemoval } from './open-proposals.ts'
+import { hasQuorumOnline, openProposal } from './open-proposals.ts'
 import { isListed } from './rules/directory.ts'
 import type { RefEntry } from './rules/entry.ts'
 import { soleVoterOf } from './rules/promotion.ts'
@@ -19,8 +19,8 @@ const RENEWALS_MAX = 8
 /** First and longest backoff after a reconfiguration that changed nothing, ms. */
 const RENEW_RETRY_MS = 2_000
 const RENEW_RETRY_MAX_MS = 60_000
-/** The time that the proposer of a pin, a handover or a removal has before a node finishes it, ms. */
-const FINISH_AFTER_MS = 10_000
+/** The time that a proposer has before another node finishes or withdraws its proposal, ms. */
+const DECIDE_AFTER_MS = 10_000
 
 /** Reconfigurations that are due, among the refs that this node is responsible for. */
 export function dueReconfigurations(refs: Refs, context: RefContext): RefAction[] {
@@ -32,30 +32,63 @@ export function dueReconfigurations(refs: Refs, context: RefContext): RefAction[
   const actions: RefAction[] = []
   for (const { entry } of refsToVisit(toReconfigure, table, view)) {
     const { id } = entry
-    const pin = unfinishedPin(entry)
-    const record = pin ?? entry.best?.record ?? abandonedCreation(refs, entry)
-    if (record === undefined || busy.has(id)) continue
-    const handover = friends && record.owner !== table.self ? pendingHandover(entry, table.self) : undefined
-    const proposal = handover ?? pendingRemoval(entry, table.self)
-    const isOwnWork = (): boolean =>
-      (pin === undefined
-        ? isReconfigurationDue(refs, context, record)
-        : canFinishPin(pin, { roster, holders })) && isResponsibleFor(refs, holders, record)
-    if (!(proposal === undefined ? isOwnWork() : canProposeAgain(proposal, holders))) {
+    if (busy.has(id)) continue
+    const work = dueWork(refs, context, entry, friends !== undefined)
+    if (work === undefined) {
       refs.renewals.delete(id)
       toReconfigure.ids.delete(id)
       continue
     }
-    if ((pin ?? proposal) !== undefined && !refs.renewals.has(id))
-      refs.renewals.set(id, { atMs: nowMs + FINISH_AFTER_MS, waitMs: RENEW_RETRY_MS })
-    const { atMs, waitMs } = refs.renewals.get(id) ?? { atMs: nowMs, waitMs: RENEW_RETRY_MS }
-    if (nowMs < atMs) continue
-    const nextWaitMs = Math.min(2 * waitMs, RENEW_RETRY_MAX_MS)
-    refs.renewals.set(id, { atMs: nowMs + waitMs, waitMs: nextWaitMs })
-    actions.push({ type: 'renew-ref', owner: record.owner, name: record.name, ...(proposal && { proposal }) })
+    const { record, isOpen, isSentAgain } = work
+    // Each proposal gets its own time, because a busy name has another one at every scan.
+    const open = isOpen ? record.hash : undefined
+    const known = refs.renewals.get(id)
+    const isNew = known === undefined || (isOpen && known.open !== open)
+    const first = { atMs: nowMs + (isOpen ? DECIDE_AFTER_MS : 0), waitMs: RENEW_RETRY_MS }
+    const { atMs, waitMs } = isNew ? first : known
+    if (nowMs < atMs) {
+      refs.renewals.set(id, { atMs, waitMs, open })
+      continue
+    }
+    refs.renewals.set(id, { atMs: nowMs + waitMs, waitMs: Math.min(2 * waitMs, RENEW_RETRY_MAX_MS), open })
+    const { owner, name } = record
+    actions.push({ type: 'renew-ref', owner, name, ...(isSentAgain && { proposal: record }) })
     if (actions.length === RENEWALS_MAX) break
   }
   return actions
+}
+
+interface Work {
+  readonly record: RefRecord
+  /** Whether the record is a proposal, whose writer may still be at work. */
+  readonly isOpen: boolean
+  /** Whether this node only sends that proposal again, and signs nothing. */
+  readonly isSentAgain?: boolean
+}
+
+function dueWork(
+  refs: Refs,
+  context: RefContext,
+  entry: RefEntry,
+  isAmongFriends: boolean
+): Work | undefined {
+  const { holders } = context
+  const pin = unfinishedPin(entry)
+  if (pin !== undefined) {
+    const isDue = canFinishPin(pin, { roster: refs.roster, holders }) && isResponsibleFor(refs, holders, pin)
+    return isDue ? { record: pin, isOpen: true } : undefined
+  }
+  const open = openProposal(refs, holders, entry, isAmongFriends)
+  if (open !== undefined) {
+    const { record } = open
+    const isSentAgain = open.type === 'finish'
+    const isDue = hasQuorumOnline(record, holders) && (isSentAgain || isResponsibleFor(refs, holders, record))
+    return isDue ? { record, isOpen: true, isSentAgain } : undefined
+  }
+  const record = entry.best?.record ?? abandonedCreation(refs, entry)
+  const isDue =
+    record && isReconfigurationDue(refs, context, record) && isResponsibleFor(refs, holders, record)
+  return isDue ? { record, isOpen: false } : undefined
 }
 
 /** A registered first record must be finished before its voters are gone, or they would block the name. */

@@ -41,6 +41,7 @@ import type { KnownRef, RefEntry } from './rules/entry.ts'
 import { type RefRecord, refId } from './rules/record.ts'
 import { DIRECTORY_NAME } from './rules/system-names.ts'
 import { updateDeadline } from './rules/update.ts'
+import { openChanges } from './rules/withdrawal.ts'
 import { storeSiblingRecords } from './sibling-records.ts'
 import {
   type LoopbackContext,
@@ -138,7 +139,7 @@ function directoryOf(
   return createNameDirectory({ id, owner, ...directory }, nowMs)
 }
 
-/** The update that a `renew-ref` asks for: it finishes a pending proposal, and changes only the voters. */
+/** The update that a `renew-ref` asks for: it decides the open proposals, and changes only the voters. */
 export function reconfigurationOf(
   refs: Refs,
   { owner, name }: Pick<RefWant, 'owner' | 'name'>,
@@ -149,15 +150,16 @@ export function reconfigurationOf(
   if (entry !== undefined && proposal !== undefined)
     return finishingUpdate(proposal, entry, { roster: refs.roster, holders })
   const best = entry?.best?.record
-  // Pending proposals under the shared key may be superseded.
-  const want = { owner, name, settle: owner !== refs.table.self }
+  const hasOpenChange = entry !== undefined && openChanges(entry).length > 0
+  // Pending proposals under the shared key may be superseded, and a withdrawal may split the votes.
+  const want = { owner, name, settle: owner !== refs.table.self || hasOpenChange }
   const isStranded = (pin: RefRecord): boolean =>
     refs.roster === undefined && holders !== undefined
       ? isStrandedExpiringPin(holders, pin)
       : isStrandedPin(refs.roster, pin)
   if (best !== undefined && isStranded(best)) return { ...want, root: best.root && 'same', recover: true }
-  const isRemoved = best !== undefined && best.root === undefined
-  return isRemoved ? { ...want, root: undefined, ifSequence: best.sequence } : { ...want, root: 'same' }
+  const isAbsent = best === undefined ? hasOpenChange : best.root === undefined
+  return isAbsent ? { ...want, root: undefined, ifSequence: best?.sequence ?? 0 } : { ...want, root: 'same' }
 }
 
 /** What this node knows of a ref, whether it stores it or has only read it. */

@@ -63,7 +63,7 @@ function afterAbandonedCreation(): Cluster {
   const entryAt = (node: number) => cluster.cores[node]?.refs.table.stored.get(idOf('photos'))?.entry
   runUntil(cluster, 1_000, () => entryAt(0) !== undefined, 1)
   kill(cluster, 2)
-  pass(cluster, 20_000)
+  pass(cluster, 5_000)
   assert.equal([entryAt(0)?.best, entryAt(0)?.rivals.length], [undefined, 1])
   return cluster
 }
@@ -75,8 +75,10 @@ test('a creator that crashes after the registration leaves a name that the next 
   assert.is(read(cluster, 0, 'photos'), 2)
 })
 
-test('an abandoned creation does not block the name once its voters are gone', () => {
+test('an abandoned creation is withdrawn, and does not block the name once its voters are gone', () => {
   const cluster = afterAbandonedCreation()
+  pass(cluster, 20_000)
+  assert.is(read(cluster, 1, 'photos'), 'removed')
   join(cluster, [3], 0)
   for (const node of [0, 1]) {
     join(cluster, [node + 4], 3)
