@@ -4,12 +4,13 @@
  * Each name then gets a floor (`rules/catch-up.ts`), and copying goes on for those that it still blocks.
  */
 import type { PeerId } from '../base/block.ts'
-import { isPeerOnline, onlineMembers } from '../placement/holders.ts'
-import { canVote, hasLostState } from './eligibility.ts'
+import { onlineMembers } from '../placement/holders.ts'
+import { hasLostState } from './eligibility.ts'
+import { floorRenewals } from './floor-renewals.ts'
 import { ABSTAINED, isAbstention, type RefMessage } from './messages.ts'
-import { isRecovery, LOST_FLOOR } from './rules/ballot.ts'
+import { isRecovery } from './rules/ballot.ts'
 import { floorOf, isBelowFloor, isCovered, openGroups, type Sources } from './rules/catch-up.ts'
-import { hasMajorities, isListedEntry, registrarGroups } from './rules/directory.ts'
+import { isListedEntry, registrarGroups } from './rules/directory.ts'
 import { type RefEntry, recordsOf } from './rules/entry.ts'
 import { claimedRefId, compareRefs, type RefRecord } from './rules/record.ts'
 import {
@@ -30,8 +31,6 @@ const CHECK_MS = 1_000
 const ALL_SOURCES_MS = 5_000
 /** Delay before a source that abstained is copied again, ms. */
 const RECOPY_MS = 5_000
-/** Records requested per check for names that are below their floor. */
-const RENEWALS_MAX = 4
 /** Added to the tokens of these requests, to tell them from those of reads and listings. */
 const TOKEN_OFFSET = 2 ** 44
 
@@ -43,7 +42,14 @@ export function createCatchUp({ table, voter }: Refs): CatchUp | undefined {
   const blocked = new Set(all.filter(isBelowFloor).map(({ entry }) => entry.id))
   if (!voter.isBehind && blocked.size === 0) return undefined
   const none = { running: new Map(), finished: new Map(), recovered: new Set<string>(), epochs: new Map() }
-  const catchUp = { startedMs: undefined, checkAtMs: 0, knowsProposals: false, blocked, ...none }
+  const catchUp = {
+    startedMs: undefined,
+    checkAtMs: 0,
+    requestAtMs: 0,
+    knowsProposals: false,
+    blocked,
+    ...none
+  }
   for (const { entry } of all) recordEpoch(catchUp, entry)
   return catchUp
 }
@@ -74,7 +80,11 @@ export function catchUpTick(refs: Refs, context: RefContext): RefAction[] {
     return actions
   }
   const requests = peers.flatMap((peer) => advanceCopy(refs, context, catchUp, peer))
-  return [...actions, ...requests, ...(isWaiting || voter.isBehind ? [] : renewals(refs, context, catchUp))]
+  return [
+    ...actions,
+    ...requests,
+    ...(isWaiting || voter.isBehind ? [] : floorRenewals(refs, context, catchUp))
+  ]
 }
 
 /** Without a roster, only fellow voters are copied, and the voters of the names that are still blocked. */
@@ -142,26 +152,6 @@ function setFloors(refs: Refs, context: RefContext, catchUp: CatchUp): RefAction
   advanceMark(voter)
   voter.lineage = `${voter.start}${latestMark(voter).count}`
   return [...actions, ...persistDue(refs, Number.POSITIVE_INFINITY)]
-}
-
-/** Has the other voters commit a record with the same value, which takes a name past its floor. */
-function renewals(refs: Refs, { holders }: RefContext, { blocked }: CatchUp): RefAction[] {
-  const { table, gc } = refs
-  const actions: RefAction[] = []
-  for (const id of [...blocked]) {
-    const { entry, ballot } = table.stored.get(id) as LocalRef
-    const record = entry.best?.record
-    // A new record would restart a lifetime.
-    if (record === undefined || ballot.floor === LOST_FLOOR || record.lifetimeMs > 0) continue
-    const { owner, name, electorate } = record
-    const isAvailableVoter = (peer: PeerId) => isPeerOnline(holders, peer) && canVote(refs, peer, id)
-    if ((owner !== gc.shared && owner !== table.self) || !hasMajorities([electorate], isAvailableVoter))
-      continue
-    blocked.delete(id) // to the end of the queue
-    blocked.add(id)
-    if (actions.push({ type: 'renew-ref', owner, name }) === RENEWALS_MAX) break
-  }
-  return actions
 }
 
 /** Starts the copy of a node, or repeats its unanswered requests. */

@@ -110,6 +110,11 @@ export const shortHashOf = ({ hash }: { hash: string }): string => hash.slice(0,
 export const ABSTAINED = 2 ** 46
 export const isAbstention = (token: number): boolean => hasFlag(token, ABSTAINED)
 
+/**
+ * Added to a voter's floor, as the token of a `ref-query` that asks the ref's owner for a new record. 0.6.0
+ * answers it like any query, and that answer is ignored.
+ */
+export const BELOW_FLOOR = 2 ** 41
 /** Added to the token of a `ref-list` that needs no removed names. 0.5.0 echoes it, and lists them all. */
 export const CURRENT_ONLY = 2 ** 42
 /** Added to the token of a `ref-listed` whose sender has left out its removals. */

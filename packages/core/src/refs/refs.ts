@@ -24,6 +24,7 @@ import type { DirectoryMessage } from './directory-messages.ts'
 import { createNameDirectory, type NameDirectory } from './directory-state.ts'
 import { eligibilityToList } from './eligibility.ts'
 import { isUnlisted, onRefGcMessage, setClock } from './expiry.ts'
+import { isRenewalRequest, onRenewalRequest } from './floor-renewals.ts'
 import { onForksClaimed } from './fork-claims.ts'
 import { friendsView, recordDowntime } from './friends.ts'
 import { onRefCollected, refGcDeadline, refGcTick } from './gc.ts'
@@ -239,6 +240,8 @@ function receive(refs: Refs, context: LoopbackContext, from: PeerId, message: Re
   if ((message.type === 'ref-entry' || message.type === 'ref-listed') && isCatchUpToken(message.token))
     return onCopied(refs, context, from, message)
   if (refs.voter.isBehind && IGNORED_WHILE_BEHIND.includes(message.type)) return []
+  if (message.type === 'ref-query' && isRenewalRequest(message))
+    return onRenewalRequest(refs, context, from, message)
   switch (message.type) {
     case 'ref-propose':
       return onPropose(refs, context, from, message)

@@ -48,6 +48,8 @@ export interface CatchUp {
   /** Undefined until the first tick. */
   startedMs: number | undefined
   checkAtMs: number
+  /** The earliest time at which owners are asked for new records again. */
+  requestAtMs: number
   readonly running: Map<PeerId, PeerCopy>
   readonly finished: Map<PeerId, PeerCopy>
   /** Whether every node of the roster was copied, so that no earlier proposal is unknown. */
