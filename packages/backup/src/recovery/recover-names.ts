@@ -5,7 +5,7 @@
 import type { Client, Damage, PeerInfo, Ref } from '@cairn/client'
 import { CairnError, fromRefName } from '@cairn/core'
 import { type Fallback, fallBack } from './fall-back.ts'
-import { committedState, offlineVoters, onlineNodes } from './voters.ts'
+import { blockedWithoutOwner, committedState, offlineVoters, onlineNodes } from './voters.ts'
 
 /** The state from which a name is recovered. */
 type LastKnown = Pick<Ref, 'name' | 'owner' | 'sequence' | 'root' | 'electorate'>
@@ -113,7 +113,7 @@ function rowOf({ rows, online }: Recovery, ref: LastKnown): RecoveryRow {
  * The directory comes first. The status knows it, removed names, unfinished creations, and voters that are
  * online but cannot vote. It leaves out pins, and reports only some hundred names.
  */
-async function withoutQuorum({ client, online, signal }: Recovery): Promise<LastKnown[]> {
+async function withoutQuorum({ client, online, owners, signal }: Recovery): Promise<LastKnown[]> {
   const listed = new Map((await client.refs.list({ trusted: true, signal })).map((ref) => [idOf(ref), ref]))
   const lost = new Map(
     [...listed].filter(([, ref]) => 2 * offlineVoters(ref, online).length >= ref.electorate.length)
@@ -128,7 +128,8 @@ async function withoutQuorum({ client, online, signal }: Recovery): Promise<Last
       unlisted.push(committed ?? { name, owner, sequence: 0, root: undefined, electorate: [] })
     } else lost.set(idOf(ref), ref)
   }
-  return [...unlisted, ...lost.values()]
+  const others = [...listed.values()].filter((ref) => owners.includes(ref.owner) && !lost.has(idOf(ref)))
+  return [...unlisted, ...lost.values(), ...(await blockedWithoutOwner(client, others, { online, signal }))]
 }
 
 /** Runs one step for a name, and records its failure. */

@@ -2,6 +2,9 @@
 import type { Client, PeerInfo, Ref } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 
+/** Concurrent quorum reads. One that fails may take half a minute. */
+const READS_MAX = 16
+
 /** Undefined if no committed record is known. The name's creation may be pending, and can be recovered. */
 export function committedState(reading: Promise<Ref>): Promise<Ref | undefined> {
   return reading.catch((error: unknown) => {
@@ -16,6 +19,30 @@ export function onlineNodes(peers: readonly PeerInfo[]): Set<string> {
 
 export const offlineVoters = ({ electorate }: Pick<Ref, 'electorate'>, online: ReadonlySet<string>) =>
   electorate.filter(({ peer }) => !online.has(peer))
+
+/**
+ * The names whose owner's machine is offline, and whose other voters are online but form no quorum. A friend's
+ * node that was restored from a snapshot may not vote on them, and reports that in no status.
+ */
+export async function blockedWithoutOwner(
+  client: Client,
+  refs: readonly Ref[],
+  { online, signal }: { online: ReadonlySet<string>; signal: AbortSignal }
+): Promise<Ref[]> {
+  const ownerless = refs.filter((ref) => offlineVoters(ref, online).some(({ peer }) => peer === ref.owner))
+  const blocked = new Set<Ref>()
+  const unread = ownerless.values()
+  const readNext = async (): Promise<void> => {
+    for (const ref of unread) {
+      await client.refs.get(ref.name, { owner: ref.owner, latest: true, signal }).catch((error: unknown) => {
+        if (CairnError.is(error, 'TOO_FEW_REPLICAS')) blocked.add(ref)
+        else if (!CairnError.is(error, 'NOT_FOUND')) throw error // NOT_FOUND: it was removed meanwhile
+      })
+    }
+  }
+  await Promise.all(Array.from({ length: READS_MAX }, readNext))
+  return ownerless.filter((ref) => blocked.has(ref))
+}
 
 /** The voters of a pending creation are unknown here. @throws NOT_FOUND if a quorum knows no such name */
 export async function votersToBypass(
