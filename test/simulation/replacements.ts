@@ -5,7 +5,14 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Host } from './scenario/host.ts'
-import { formFriendsNetwork, join, peersOf, randomFiles, untilConnected } from './scenario/network.ts'
+import {
+  formFriendsNetwork,
+  join,
+  peersOf,
+  randomFiles,
+  untilConnected,
+  untilOffline
+} from './scenario/network.ts'
 import { SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
@@ -59,6 +66,76 @@ test('a restart changes neither the list of people nor the quota', () =>
     await fresh.shutDown()
     await fresh.start('start')
     assert.equal(await sharesOf(fresh), { quotaBytes: before.quotaBytes, people: 3 })
+  }))
+
+test('a pin that both machines have made is listed once, and removed by one command', () =>
+  simulate(SEED, async (sim) => {
+    const { laptop, fresh } = await replaceLaptop(sim)
+    await laptop.start('start')
+    await untilConnected(sim, sim.hosts)
+    const files = randomFiles(sim, 'scan', 1, 2_000)
+    const listed = async () => (await fresh.cairn('pin ls')).stdout.match(/^scans.*$/gm) ?? []
+    for (const host of [laptop, fresh]) {
+      host.writeFiles('/scans', files)
+      await host.cairn('put /scans --no-encrypt')
+    }
+    const pins = await listed()
+    assert.is(pins.length, 1)
+    await fresh.cairn(`pin rm ${pins[0]!.split(' ').at(-1)}`)
+    assert.equal(await listed(), [])
+  }))
+
+test('it recovers the names of a lost laptop whose third voter was restored from a snapshot', () =>
+  simulate(SEED, async (sim) => {
+    const [server, desktop, laptop] = [sim.host('server'), sim.host('desktop'), sim.host('laptop')]
+    await formFriendsNetwork(
+      sim,
+      [server, desktop, laptop].map((host) => [host, SPACE])
+    )
+    laptop.writeFiles('/letters', randomFiles(sim, 'letter', 2, 2_000))
+    await laptop.cairn('backup /letters --name letters')
+    const { stdout: phrase } = await laptop.cairn('key phrase')
+    await desktop.shutDown()
+    const snapshot = desktop.machine.disk.snapshot()
+    await desktop.start('start')
+    await untilConnected(sim, sim.hosts)
+    laptop.writeFiles('/letters', randomFiles(sim, 'letter', 3, 2_000))
+    await laptop.cairn('backup /letters --name letters')
+    laptop.replaceDisk()
+    desktop.replaceDisk(snapshot)
+    await desktop.start('start')
+
+    const fresh = sim.host('fresh')
+    await join(fresh, server, SPACE)
+    await untilConnected(sim, [server, desktop, fresh])
+    await untilOffline(sim, server, [laptop])
+    await fresh.cairn('key recover', { stdin: phrase, exit: 'any' })
+    await fresh.cairn('recover', { exit: 2, prints: /letters/ })
+    await fresh.cairn('recover --yes')
+    fresh.writeFiles('/letters', randomFiles(sim, 'letter', 4, 2_000))
+    await fresh.cairn('backup /letters --name letters')
+  }))
+
+test('an idle name keeps its quorum when two friends are restored one after the other', () =>
+  simulate(SEED, async (sim) => {
+    const [server, desktop, laptop] = [sim.host('server'), sim.host('desktop'), sim.host('laptop')]
+    await formFriendsNetwork(
+      sim,
+      [server, desktop, laptop].map((host) => [host, SPACE])
+    )
+    laptop.writeFiles('/letters', randomFiles(sim, 'letter', 1, 2_000))
+    await laptop.cairn('put /letters --name letters')
+    for (const host of [desktop, server]) {
+      await host.shutDown()
+      const snapshot = host.machine.disk.snapshot()
+      for (const disk of [undefined, snapshot]) {
+        if (disk !== undefined) host.replaceDisk(disk)
+        await host.start('start')
+        await untilConnected(sim, sim.hosts)
+        await sim.sleep(15 * SECOND)
+      }
+    }
+    await laptop.cairn('rm letters')
   }))
 
 test.run()

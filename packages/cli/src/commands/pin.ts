@@ -1,4 +1,5 @@
 /** `cairn pin`: retain content by CID, optionally for a limited time. */
+import type { Pin } from '@cairn/client'
 import { CairnError, isRefName, omitUndefined } from '@cairn/core'
 import { isAutomaticPin } from '@cairn/core/internal'
 import type { Command } from 'commander'
@@ -72,9 +73,19 @@ async function addOne(session: Session, what: string, command: Command): Promise
   })
 }
 
+/** Several machines of one person may each have a record of a pin. `pin rm` removes them together. */
+async function* distinct(pins: AsyncIterable<Pin>): AsyncGenerator<Pin, void> {
+  const seen = new Set<string>()
+  for await (const pin of pins) {
+    const key = JSON.stringify([`${pin.root.toV1()}`, pin.name])
+    if (!seen.has(key)) yield pin
+    seen.add(key)
+  }
+}
+
 export async function listPins(session: Session): Promise<void> {
   const { out, signal } = session
-  const pins = (await session.client()).pins.list({ signal })
+  const pins = distinct((await session.client()).pins.list({ signal }))
   const columns = ['NAME', '>SIZE', '>BLOCKS', '>REPLICAS', '>SINCE', 'CID']
   const listed = await out.list(pins, columns, (pin) => [
     safe(pin.name ?? '-'),
