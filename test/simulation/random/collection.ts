@@ -13,6 +13,11 @@ import { CATCH_UP_MS } from './settle.ts'
 const SHORT_JUMP_DAYS = 9
 /** The days before each round of collection, as far as rounds are needed. The pins of forks last for 30. */
 const JUMP_DAYS = [0, SHORT_JUMP_DAYS, 31, SHORT_JUMP_DAYS, SHORT_JUMP_DAYS]
+/**
+ * The rounds that outlast a lease, which ends the claims of a lost owner. It takes two, because a holder that
+ * has never met the owner starts that lease only at its next scan, up to one lease later.
+ */
+const LEASE_ROUNDS = [2, 3]
 
 /** The sweep ends the leaked claims of names and pins. Only claims without either need `fsck --repair`. */
 async function endNamelessClaims(host: Host): Promise<void> {
@@ -36,11 +41,10 @@ export async function checkCollection(run: Run): Promise<void> {
   if (hasFsck && !mayLeakClaims) await checkClaims(host)
   await removeEverything(run, host)
   if (hasFsck && !mayLeakClaims) await checkClaims(host)
-  for (const days of JUMP_DAYS) {
+  for (const [round, days] of JUMP_DAYS.entries()) {
     if (hasFsck && mayLeakClaims) await endNamelessClaims(host)
     if (oracle.remainingBlocks().length === 0 && (await isClean())) return
-    // The claims of a lost owner end only with its lease.
-    if (network.kind === 'public' && days > SHORT_JUMP_DAYS) await outlastLeases(sim)
+    if (network.kind === 'public' && LEASE_ROUNDS.includes(round)) await outlastLeases(sim)
     if (days > 0) sim.jump(days * DAY)
     await sim.sleep(CATCH_UP_MS)
     for (const one of membersOf(run)) await one.cairn('gc --now')

@@ -1,10 +1,12 @@
 /** A first backup that the user interrupts. Its partial state must be restorable. */
+import type { NodeStatus } from '@cairn/client'
 import { createRandom } from '../machine/random.ts'
 import { isVersionOf } from '../oracle/history.ts'
 import { Violation } from '../oracle/violation.ts'
-import type { Files } from '../scenario/host.ts'
+import type { Files, Host } from '../scenario/host.ts'
 import { tryCommand } from './commands.ts'
 import { download, isSaved, send } from './folders.ts'
+import { rowsOf } from './json-rows.ts'
 import { isEverybodyOn } from './run.ts'
 import { updateFolder } from './update-folder.ts'
 import { mustSucceed, type Writer, wordOf } from './write.ts'
@@ -43,12 +45,24 @@ export async function interruptBackup(writer: Writer): Promise<void> {
   run.oracle.ledger.add(state, { isRecordReplicated: isEverybodyOn(run) })
 }
 
+/** Such a folder is first read in a dry run, which stores nothing that a partial state could keep. */
+async function mayExceedQuota(host: Host): Promise<boolean> {
+  const { stdout } = await host.cairn('status --json', { exit: 'any' })
+  const quota = rowsOf<Partial<NodeStatus>>(stdout)[0]?.quota
+  return quota !== undefined && quota.bytes - (quota.usedBytes ?? 0) < FILES * FILE_BYTES
+}
+
 async function interrupt({ host }: Writer, line: string, folder: string): Promise<void> {
+  let isDryRun = await mayExceedQuota(host)
   const read = new Set<string>()
   const interruption = Promise.withResolvers<void>()
   host.machine.onRead = (path) => {
-    if (path.startsWith(`/${folder}/`) && read.add(path).size === FILES_BEFORE_INTERRUPTION)
-      interruption.resolve()
+    if (!path.startsWith(`/${folder}/`)) return
+    read.add(path)
+    if (isDryRun && read.size === FILES) {
+      isDryRun = false
+      read.clear()
+    } else if (!isDryRun && read.size === FILES_BEFORE_INTERRUPTION) interruption.resolve()
   }
   try {
     await host.cairn(line, { exit: 'any', interruption: interruption.promise })

@@ -14,6 +14,7 @@ import { readFolder, storeFolder } from './folders.ts'
 import { checkListings } from './listings.ts'
 import { deleteObject, isVersion, putObject, readObject } from './objects.ts'
 import { freeQuota } from './quota.ts'
+import { allowNewestBackup, allowStatesOfSmallSide } from './recovered-states.ts'
 import { checkListed, collectEverywhere } from './retention.ts'
 import {
   addS3Key,
@@ -125,9 +126,12 @@ async function resolveForks(run: Run, host: Host): Promise<void> {
 }
 
 /** Among friends, each person recovers their own names. */
-async function recover({ network, otherPerson }: Run, host: Host, flags = ''): Promise<void> {
-  for (const one of network.kind === 'friends' && otherPerson ? [host, otherPerson.host] : [host])
-    await one.cairn(`recover --yes ${flags}`.trim(), { exit: [0, EXIT.integrity] })
+async function recover(run: Run, host: Host, flags = ''): Promise<void> {
+  const { network, otherPerson } = run
+  for (const one of network.kind === 'friends' && otherPerson ? [host, otherPerson.host] : [host]) {
+    const { stdout } = await one.cairn(`recover --yes ${flags}`.trim(), { exit: [0, EXIT.integrity] })
+    if (one === host) allowNewestBackup(run, stdout)
+  }
 }
 
 function read({ run, host }: Writer, target: string): Promise<string | undefined> {
@@ -182,6 +186,7 @@ export async function untilReplicated(run: Run, host: Host): Promise<void> {
 export async function settle(run: Run, remedy: Remedy, label: string): Promise<void> {
   const { oracle, network } = run
   run.isSteady = false
+  await allowStatesOfSmallSide(run)
   await reassemble(run, remedy)
   const host = run.roles[1]!.host
   if (run.splitOff !== undefined) await resolveForks(run, host)

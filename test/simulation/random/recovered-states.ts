@@ -1,0 +1,36 @@
+/** The older and newer states with which a recovery may continue a name, by docs/operate/disaster-recovery.md. */
+import type { Content } from '../oracle/census.ts'
+import { rowsOf } from './json-rows.ts'
+import type { Run } from './run.ts'
+import { BACKUP } from './steps.ts'
+
+function allowRead({ oracle }: Run, name: string, label: string, content: Content | undefined): void {
+  if (content !== undefined) oracle.historyOf(name).begin({ label, content })
+}
+
+/**
+ * Call it while the split lasts. A node that is no voter of a name may lack its last updates, and recovers the
+ * state that it knows. The ledger still owes the later ones, as a fork.
+ */
+export async function allowStatesOfSmallSide(run: Run): Promise<void> {
+  const { splitOff, folders, oracle } = run
+  if (splitOff?.isRunning !== true) return
+  for (const name of folders.keys()) {
+    const { exit, stdout } = await splitOff.cairn(`ref get ${name} --json`, { exit: 'any' })
+    const root = exit === 0 ? rowsOf<{ root?: string }>(stdout)[0]?.root : undefined
+    if (root !== undefined)
+      allowRead(run, name, `the state of ${splitOff.name}`, oracle.histories.get(name)?.contentWith(root))
+  }
+}
+
+/**
+ * A backup whose latest state is lost goes back to its newest surviving one. After a split, that may be a state
+ * of the losing side, which is newer than what the name had.
+ */
+export function allowNewestBackup(run: Run, recoveryOutput: string): void {
+  const newest = run.oracle.ledger.owed.findLast(
+    ({ type, name, owner }) => type === 'backup state' && name === BACKUP && owner === undefined
+  )
+  if (newest !== undefined && recoveryOutput.includes(`set back to ${newest.title}\n`))
+    allowRead(run, BACKUP, newest.label, newest.content)
+}
