@@ -86,6 +86,35 @@ test('a pin without claims cannot keep the blocks that another person deletes', 
     assert.is(takeCensus(sim.hosts).copiesOf({ files }), 0)
   }))
 
+test('a fallback keeps the earlier version of a file, although its claim has ended', () =>
+  withWrongClaims(async (sim) => {
+    const [relay, a, b] = [sim.host('relay'), sim.host('a'), sim.host('b')]
+    await formNetwork(sim, [
+      [relay, '--capacity 0 --replicas 2'],
+      [a, CAPACITY],
+      [b, CAPACITY]
+    ])
+    const day = randomFiles(sim, 'report', 1, 20_000)
+    const put = (files: Files, exit: number) => {
+      a.writeFiles('/docs', { ...files, diary: sim.random.bytes(100) })
+      return a.cairn('put /docs --name docs --keep 0', { exit })
+    }
+    await put(day, 0)
+    await sim.sleep(25 * SECOND)
+    await switchOff(sim, b)
+    for (const files of [day, day, randomFiles(sim, 'report', 1, 20_000)]) await put(files, 6)
+    await sim.sleep(MINUTE)
+    await collect([a])
+    assert.is(takeCensus([a]).copiesOf({ files: day }), 1)
+
+    await b.start('start')
+    await untilConnected(sim, sim.hosts)
+    await sim.until('the fallback is freed', async () => {
+      await collect([a, b])
+      return takeCensus(sim.hosts).copiesOf({ files: day }) === 0
+    })
+  }))
+
 test('a pin from the night survives the loss of its node, and a restart of the others', () =>
   simulate(SEED, async (sim) => {
     const [relay, a, b, c] = [sim.host('relay'), sim.host('a'), sim.host('b'), sim.host('c')]

@@ -74,6 +74,7 @@ export function createNodeClaims(shell: ClaimsComponents): NodeClaims {
     dropUnusedIndexes: () => indexes.dropUnused(collectorsOf(state)),
     claimedNames: claimedRoots.names,
     claimedStates: fallbacks.claimedStates,
+    listedFallbacks: fallbacks.listed,
     observe(record) {
       claimedRoots.standBy(record)
       if (isRemovalOfSibling(shell, record)) claimedRoots.markDue(record.id)

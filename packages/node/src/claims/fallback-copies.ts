@@ -7,7 +7,14 @@ import { bestRef, bytes, hex, list, type PeerId, ROOT_BYTES_MAX, struct, varint 
 import { FALLBACKS_MAX, isPeerOnline, type NameState, onlineLearners, REFS_MAX } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import { type FallbackFiles, isSameList } from '../home/fallback-files.ts'
-import { NO_CONTENT, privatePeers, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
+import {
+  NO_CONTENT,
+  onlineNodes,
+  privatePeers,
+  type QueryDeps,
+  queryNodes,
+  serveQuery
+} from '../shell/queries.ts'
 
 /** So much of an id lets all names fit into one message. A false match costs one request. */
 const PREFIX_BYTES = 4
@@ -28,6 +35,11 @@ export interface FallbackCopies {
   serve(): void
   /** `isComplete`: every node has answered. A stranger may list any root. */
   read(id: string, options?: { fresh: boolean }): Promise<{ copies: Copies; isComplete: boolean }>
+  /**
+   * The lists of these names on this node and on the others of a private network. Elsewhere only the
+   * `signers`, which own the names, are asked. A name without any list is left out.
+   */
+  readAll(ids: readonly string[], signers: readonly PeerId[]): Promise<Map<string, NameState[]>>
   /** Sends a list to the name's nodes and to those with an older copy, and updates `copies`. */
   write(id: string, states: readonly NameState[], copies: Copies): Promise<void>
 }
@@ -56,6 +68,7 @@ export function createFallbackCopies(shell: QueryDeps, files: FallbackFiles): Fa
       const copies = new Map([...answers].map(([peer, states]) => [peer, valid(states)]))
       return { copies, isComplete: isComplete && silent.length === 0 }
     },
+    readAll: (ids, signers) => readAll(shell, files, { ids, signers }),
     async write(id, states, copies) {
       const { holders } = shell.core
       const outdated = [...new Set([...learnersOf(shell, id), ...copies.keys()])].filter((peer) => {
@@ -66,6 +79,30 @@ export function createFallbackCopies(shell: QueryDeps, files: FallbackFiles): Fa
       for (const peer of outdated) if (!silent.includes(peer)) copies.set(peer, states)
     }
   }
+}
+
+async function readAll(
+  shell: QueryDeps,
+  files: FallbackFiles,
+  { ids, signers }: { ids: readonly string[]; signers: readonly PeerId[] }
+): Promise<Map<string, NameState[]>> {
+  const lists = new Map<string, NameState[]>()
+  if (ids.length === 0) return lists
+  const { shared } = shell.claimer
+  let peers = onlineNodes(shell).filter((peer) => peer !== shell.id && (shared || signers.includes(peer)))
+  const index = shared ? await queryNodes(shell, INDEX, {}, peers) : undefined
+  const prefixes = new Map([...(index?.answers ?? [])].map(([peer, names]) => [peer, new Set(names)]))
+  for (const id of ids) {
+    const nodes = peers.filter((peer) => !shared || prefixes.get(peer)?.has(prefixOf(id)))
+    const states = [...(await files.get(id))]
+    if (nodes.length > 0) {
+      const { answers, silent } = await queryNodes(shell, READ, id, nodes)
+      states.push(...[...answers.values()].flatMap(valid))
+      peers = peers.filter((peer) => !silent.includes(peer))
+    }
+    if (states.length > 0) lists.set(id, states)
+  }
+  return lists
 }
 
 function serve(shell: QueryDeps, files: FallbackFiles): void {

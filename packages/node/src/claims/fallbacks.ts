@@ -20,7 +20,6 @@ import {
 } from '@cairn/core'
 import {
   type Availability,
-  areLossesAccepted,
   availabilityOf,
   continuedStates,
   droppedRoots,
@@ -31,11 +30,9 @@ import {
   mayHaveFallbacks,
   mergedStates,
   type NameState,
-  NO_LOST_BLOCKS,
   observeRecord,
   possibleHolderCount,
-  reviewFallbacks,
-  withLostBlock
+  reviewFallbacks
 } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import { pauseAfter } from '../base/duty-cycle.ts'
@@ -47,7 +44,7 @@ import type { ClaimedRoots } from './claimed-roots.ts'
 import { isCollectorOf } from './collector.ts'
 import { type DeletedLeavesDeps, releaseDeletedLeaves } from './deleted-leaves.ts'
 import { type Copies, createFallbackCopies, type FallbackCopies } from './fallback-copies.ts'
-import { hasCopies, type StateCopiesDeps } from './state-copies.ts'
+import { copyCountOf, hasCopies, type StateCopiesDeps } from './state-copies.ts'
 import type { TombstoneWriter } from './tombstones.ts'
 import { nameClaimer } from './trees.ts'
 
@@ -81,6 +78,7 @@ export interface NameFallbacks {
   expedite(): void
   /** The earlier states that a name still claims, newest first. */
   claimedStates(record: RefRecord): Promise<NameState[]>
+  listed: FallbackCopies['readAll']
 }
 
 /** What this node has learned about one name since its start. */
@@ -141,7 +139,8 @@ export function createNameFallbacks(deps: Deps): NameFallbacks {
     collected: async () => (await collected(state)).map(({ id }) => id),
     due: () => due(state),
     expedite: () => state.pauses.clear(),
-    claimedStates: (record) => claimedStates(state, record)
+    claimedStates: (record) => claimedStates(state, record),
+    listed: state.peers.readAll
   }
 }
 
@@ -236,14 +235,10 @@ async function decide(
 ): Promise<readonly NameState[]> {
   const { shell } = state
   const known = reviewOf(state, record.id)
-  const { root, sequence, replicas } = record
+  const { root, sequence } = record
   const availability = availabilityFor(shell, record)
-  const count = {
-    replicas,
-    needed: availability.needed,
-    waits: listed.length === 0 && availability.writable >= availability.needed,
-    isLossAccepted: (key: BlockKey) => areLossesAccepted(record, withLostBlock(NO_LOST_BLOCKS, key))
-  }
+  const waits = listed.length === 0 && availability.writable >= availability.needed
+  const count = { ...copyCountOf(shell, record), waits }
   const ports: FallbackPorts = {
     claimOn: (one) => promiseTask(claimOnRoot(shell, record, one, [shell.claimer.id])),
     *hasCopies(one, base) {

@@ -1,7 +1,8 @@
 /** Count of the copies of a name's new blocks: those that one of its states has, and an earlier one lacks. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { canName, keyOf } from '@cairn/blocks'
-import { type BlockKey, distancesOf, isUnreadable } from '@cairn/core'
+import { type BlockKey, distancesOf, isUnreadable, type RefRecord } from '@cairn/core'
+import { areLossesAccepted, NO_LOST_BLOCKS, possibleHolderCount, withLostBlock } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import { cidSet } from '../base/cid-set.ts'
 import { NOTHING } from '../blocks/dag.ts'
@@ -26,6 +27,16 @@ export interface CopyCount {
   readonly waits: boolean
   /** Whether to pass over a block without any copy, because the user has accepted its loss. */
   isLossAccepted(key: BlockKey): boolean
+}
+
+/** The copies with which a state of this name counts as replicated. */
+export function copyCountOf({ core }: StateCopiesDeps, record: RefRecord): Omit<CopyCount, 'waits'> {
+  const { replicas } = record
+  return {
+    replicas,
+    needed: Math.min(replicas, possibleHolderCount(core, replicas)),
+    isLossAccepted: (key) => areLossesAccepted(record, withLostBlock(NO_LOST_BLOCKS, key))
+  }
 }
 
 /** Whether each block below `root` that is not below `base` has the needed copies. */

@@ -21,12 +21,13 @@ import { isAmongFriends } from '../home/network.ts'
 import { withScratchSet } from '../home/scratch.ts'
 import { listRecords, type RecordListing, type RecordListingDeps } from '../names/record-listing.ts'
 import { namesOf } from '../shell/peer-names.ts'
+import { type MarkFallbacksDeps, markFallbacks } from './mark-fallbacks.ts'
 import { markLocks } from './mark-locks.ts'
 import { isComplete, type PartialMark, resumeMark } from './mark-resume.ts'
 import { type MarkScope, type MarkScopesDeps, scopesOf } from './mark-scopes.ts'
 import { type MarkWalk, type MarkWalkDeps, markScope } from './mark-walk.ts'
 
-type MarkDeps = MarkWalkDeps & MarkScopesDeps & RecordListingDeps
+type MarkDeps = MarkWalkDeps & MarkScopesDeps & MarkFallbacksDeps & RecordListingDeps
 
 /** Unclaimed blocks per read of the store. */
 const PAGE_BLOCKS = 1_024
@@ -67,6 +68,7 @@ export async function runMark(
     const { signers } = scope
     const result = await markScope(walk, scope)
     await markLocks(walk, scope, { result, isShort, nameOf: shell.nameOf })
+    await markFallbacks(shell, walk, scope, { result, isShort })
     const { hidden, underclaimed, doubt } = result
     const gaps = [...listingGaps, ...result.gaps]
     let confirmed: Candidates = new Map()

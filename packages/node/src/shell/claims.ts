@@ -80,6 +80,8 @@ export interface NodeClaims extends Claiming, Releasing {
   claimedNames(): Promise<string[]>
   /** The earlier states that a name still claims, newest first. They include its fallbacks. */
   claimedStates(record: RefRecord): Promise<NameState[]>
+  /** The fallbacks of these names that this node or a trusted one lists. It reads no claim. */
+  listedFallbacks(ids: readonly string[], signers: readonly PeerId[]): Promise<Map<string, NameState[]>>
   /** Call with each new record. */
   observe(record: RefRecord): void
   perform(action: ClaimsAction): void
