@@ -118,7 +118,7 @@ minimum(
 )
 
 minimum(
-  'the setting survives a restart without a quorum, and an upgraded network needs one copy',
+  'the setting survives a restart without a quorum, and a network that never had it needs a majority',
   scoped(async (use) => {
     const net = use(await openNodes(2))
     await net.stopAll()
@@ -130,13 +130,15 @@ minimum(
     await net.gathered()
     assert.equal(
       net.nodes.map(({ network }) => network.minCopies),
-      [1, 1, 1]
+      ['majority', 'majority', 'majority']
     )
 
     const s3 = use(await s3Of(joined))
     await s3.createBucket({ Bucket })
     shellOf(net.at(1)).dispatch({ type: 'describe', metadata: { full: true } })
     await eventually(async () => joined.peers().some(({ full }) => full), 'a node is full')
+    await assertRefused(s3.putObject({ Bucket, Key: 'a', Body: 'a' }), 507, /1 of 2 storing nodes is full/)
+    await joined.setMinCopies(1)
     await s3.putObject({ Bucket, Key: 'a', Body: 'one copy' })
     await joined.setMinCopies('majority')
     await assertRefused(s3.putObject({ Bucket, Key: 'b', Body: 'b' }), 507, /1 of 2 storing nodes is full/)

@@ -32,7 +32,7 @@ export function addNetwork(root: Command, program: Program): void {
         'Copies are added or dropped in the background; follow this with cairn status. Nodes of older ' +
         'versions keep using the old factor for data written through them.\n\n' +
         'min-copies: S3 and the file server refuse a write that cannot get this many copies. Deletes are ' +
-        'exempt. A new network needs a majority; with 1, losing one node can lose acknowledged writes.\n\n' +
+        'exempt. The default is a majority; with 1, losing one node can lose acknowledged writes.\n\n' +
         'compression: compress new blocks with zstd, on disk and between nodes. Stored blocks stay as they ' +
         'are.\n\nUnless the network is private, min-copies and compression apply to this node only.'
     )

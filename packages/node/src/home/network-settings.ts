@@ -1,6 +1,6 @@
 /**
  * Settings of the whole network. Each is a last-writer-wins register in a file of its own. Without the file
- * it has the value that earlier releases behave by.
+ * it has the value `unset`.
  */
 import { join } from 'node:path'
 import { REPLICAS_MAX } from '@cairn/core'
@@ -54,7 +54,7 @@ export function openMinCopiesSetting(home: string, notices: string[]): Promise<M
   return openSetting<{ copies: MinCopies }>(home, notices, {
     name: 'min-copies',
     schema: z.object({ copies: MIN_COPIES, changedMs }),
-    unset: { copies: 1 },
+    unset: { copies: 'majority' },
     initial: { copies: 'majority' },
     rank: ({ copies }) => (copies === 'majority' ? REPLICAS_MAX + 1 : copies)
   })
