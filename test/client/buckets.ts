@@ -14,6 +14,7 @@ import { serveNode } from '../../packages/gateway/test/support/splitting.ts'
 import { eventually } from '../support/eventually.ts'
 
 const buckets = suite('client buckets')
+const codeOf = ({ code }: CairnError): string => code
 
 function withClients(work: (clients: Client[]) => Promise<void>): () => Promise<void> {
   return async () => {
@@ -180,6 +181,21 @@ buckets(
     assert.is(await two.delete('none'), false)
     await one.clear()
     assert.equal([await one.get('key'), await two.get('key')], [undefined, 'other'])
+  })
+)
+
+buckets(
+  'the files of a stored folder have the ETags by which a conditional write is judged',
+  withClients(async (clients) => {
+    for (const [i, client] of clients.entries()) {
+      const name = `folder ${i}`
+      await client.putDir([{ path: 'a', content: 'first' }], { ref: name, digests: i === 0 ? ['md5'] : [] })
+      const values = client.bucket(name)
+      const { etag } = (await values.get('a')) ?? {}
+      assert.equal([(await values.info('a'))?.etag, (await values.list())[0]?.etag], [etag, etag])
+      await values.put('a', 'second', { ifMatch: etag })
+      assert.is(await values.put('a', 'third', { ifMatch: etag }).catch(codeOf), 'PRECONDITION_FAILED')
+    }
   })
 )
 

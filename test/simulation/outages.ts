@@ -3,6 +3,7 @@
 // beside others
 // campaign
 /** The promised times around an outage. The seed draws routers, lines, requests and pauses. */
+import type { Client } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { sampleOf } from '../support/campaign.ts'
@@ -26,7 +27,11 @@ const FAILING_REQUESTS: ((host: Host) => Promise<unknown>)[] = [
   (host) => host.s3('PUT', '/bkt/large', { body: Buffer.alloc(200_000, host.name), status: 503 }),
   (host) => host.s3('GET', '/bkt/small', { status: 503 }),
   (host) => host.cairn('put /new --name docs --no-encrypt', { exit: 11, prints: /no quorum/ }),
-  (host) => host.cairn('ref get docs --latest', { exit: 11, prints: /no quorum/ })
+  (host) => host.cairn('ref get docs --latest', { exit: 11, prints: /no quorum/ }),
+  async (host) => {
+    const read = (client: Client) => client.bucket('bkt').info('small').then(String, String)
+    assert.match(await host.withClient('a read of the bucket', read), 'no quorum')
+  }
 ]
 
 async function within(sim: Simulation, limitMs: number, work: () => Promise<unknown>): Promise<void> {

@@ -1,10 +1,16 @@
 /** Exports for Cairn's own packages, scripts and tests. They may change in any release. Browser-safe. */
 
-export { hasBindingSettings, hasDeny } from './bucket/binding-settings.ts'
+export {
+  checkAcceptsPlaintext,
+  hasBindingSettings,
+  hasDeny,
+  retainsBindingSettings
+} from './bucket/binding-settings.ts'
 export { differingKeys } from './bucket/diff.ts'
 export { checkReadableObject, isEncryptedByS3, WRAPPED_KEY_HEADER } from './bucket/object.ts'
 export { pathClashOf } from './bucket/path-clash.ts'
 export { leftOut } from './bucket/paths.ts'
+export { SETTINGS_MARK } from './bucket/protection.ts'
 export { CLAIM_GROUP_ENTRIES } from './dag/names.ts'
 export { descriptionIn } from './dag/unixfs.ts'
 export { isPacked } from './encryption/access.ts'

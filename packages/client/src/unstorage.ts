@@ -40,7 +40,7 @@ export function cairnDriver(client: Pick<Client, 'bucket'>, bucket: string): Cai
       const { size, etag, modifiedMs } = info
       return {
         size,
-        ...(etag === undefined ? {} : { etag }),
+        etag,
         ...(modifiedMs === undefined ? {} : { mtime: new Date(modifiedMs) })
       }
     },

@@ -1,9 +1,10 @@
 /**
  * Reads of a bucket. A node reads a plain bucket of its private network, through the bucket's log as for S3.
  * The client walks any other tree itself, from the signed root. It also does so for a listing of several
- * pages, which thereby shows one state.
+ * pages, which thereby shows one state. Every read needs a quorum, so it sees all acknowledged writes.
  */
 import { getObject, listedEntries, type Page, type PageOptions, parseCid } from '@cairn/blocks'
+import { checkAcceptsPlaintext } from '@cairn/blocks/internal'
 import { CairnError, toRefName } from '@cairn/core'
 import type { Nodes } from '../nodes/nodes.ts'
 import { type Found, openTree, type TreeDeps } from './bucket-tree.ts'
@@ -21,6 +22,8 @@ type Query = Partial<PageOptions> & { key?: string }
 export interface BucketReads {
   /** According to a quorum. Undefined if the node does not tell. @throws TOO_FEW_REPLICAS */
   kind(signal?: AbortSignal): Promise<Kind | undefined>
+  /** The same, before anything is uploaded. @throws FORBIDDEN if the bucket would refuse the value */
+  kindToPut(signal?: AbortSignal): Promise<Kind | undefined>
   watch: Bucket['watch']
   info(key: string, signal?: AbortSignal): Promise<Found | undefined>
   list(options: Partial<PageOptions>, signal?: AbortSignal): AsyncGenerator<Found | { prefix: string }, void>
@@ -38,7 +41,7 @@ export function createBucketReads(deps: ReadDeps, name: string): BucketReads {
     const page = (await nodes.anyJson({ path, signal }).catch((error: unknown) => {
       // A node of 0.3.0 lacks the route, and a token without the scope `read` may only get the kind.
       if (!CairnError.is(error, 'NOT_FOUND') && !CairnError.is(error, 'FORBIDDEN')) throw error
-    })) as (Page & { kind: Kind }) | undefined
+    })) as (Page & { kind: Kind; defaultEncryption?: string }) | undefined
     isEncrypted = page?.kind === 'encrypted'
     return page
   }
@@ -50,23 +53,21 @@ export function createBucketReads(deps: ReadDeps, name: string): BucketReads {
     return { entries, more: page.more }
   }
 
-  const treeOrNothing = async (latest: boolean, signal?: AbortSignal) =>
-    (await openTree(deps, name, { latest, signal })) ?? { entries: [], root: undefined }
-
-  /** The complete answer, or the tree that has it. Without a quorum, that is the last known tree. */
+  /** The complete answer, or the tree that has it. @throws CairnError TOO_FEW_REPLICAS without a quorum */
   const open = async (query: Query, signal?: AbortSignal) => {
-    try {
-      const page = await pageFromNode(query, signal)
-      const isComplete = page !== undefined && (!page.more || page.entries.length === query.limit)
-      return isComplete ? { entries: page.entries, root: undefined } : await treeOrNothing(true, signal)
-    } catch (error) {
-      if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return await treeOrNothing(false, signal)
-      throw error
-    }
+    const page = await pageFromNode(query, signal)
+    const isComplete = page !== undefined && (!page.more || page.entries.length === query.limit)
+    if (isComplete) return { entries: page.entries, root: undefined }
+    return (await openTree(deps, name, { signal })) ?? { entries: [], root: undefined }
   }
 
   return {
     kind: async (signal) => (await askNode({ limit: 0 }, signal))?.kind,
+    async kindToPut(signal) {
+      const page = await askNode({ limit: 0 }, signal)
+      if (page !== undefined) checkAcceptsPlaintext(name, page)
+      return page?.kind
+    },
     watch: (options = {}) => watchBucket(deps, name, options),
     async info(key, signal) {
       const found = await open({ key }, signal)

@@ -1,5 +1,5 @@
 /** One state of a bucket, which the client reads itself from the signed root. */
-import { bucketOver, type GetBlock, readNode, type StoredObject } from '@cairn/blocks'
+import { bucketOver, type GetBlock, readNode, recordCids, type StoredObject } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { removedIfExpired } from '../names/read-before-update.ts'
@@ -11,8 +11,8 @@ export interface TreeDeps {
   reader: Pick<DecryptingReader, 'fetchBlock'>
 }
 
-/** A file of a directory has no attributes. */
-export type Found = Pick<StoredObject, 'key' | 'cid' | 'size'> & Partial<StoredObject>
+/** A file of a directory has an ETag, but no other attributes. */
+export type Found = Pick<StoredObject, 'key' | 'cid' | 'size' | 'etag'> & Partial<StoredObject>
 
 export interface BucketTree {
   root: CID
@@ -22,22 +22,27 @@ export interface BucketTree {
   infoOf(object: Found): Found
 }
 
-/** Undefined if there is no such name. If a directory was put under it, its files are the values. */
+/**
+ * A quorum read. Undefined if there is no such name. If a directory was put under it, its files are the
+ * values, with the ETags by which a node judges a conditional write.
+ */
 export async function openTree(
   { refs, reader }: TreeDeps,
   name: string,
-  { latest, signal }: { latest: boolean } & Signalled
+  { signal }: Signalled
 ): Promise<BucketTree | undefined> {
-  const root = (await removedIfExpired(refs.get(name, { latest, signal })))?.root
-  if (root === undefined) return undefined
+  const ref = await removedIfExpired(refs.get(name, { latest: true, signal }))
+  if (ref?.root === undefined) return undefined
+  const { root } = ref
   const get = (cid: CID) => reader.fetchBlock(cid, { signal })
   const first = await get(root)
   if (readNode(root, first).type === 'bucket') return { root, get, infoOf: (one) => one }
-  const overlay = bucketOver({ cid: root, name, modifiedMs: 0 }, first)
+  const [digests] = recordCids(ref.metadata.digests)
+  const overlay = bucketOver({ cid: root, name, modifiedMs: 0, digests }, first)
   return {
     root: overlay.cid,
     isDirectory: true,
     get: async (cid) => (cid.equals(overlay.cid) ? overlay.bytes : await get(cid)),
-    infoOf: ({ key, cid, size }) => ({ key, cid, size })
+    infoOf: ({ key, cid, size, etag }) => ({ key, cid, size, etag })
   }
 }

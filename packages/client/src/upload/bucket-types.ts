@@ -45,8 +45,8 @@ export interface KeyInfo {
   cid: CID
   /** Bytes. */
   size: number
-  /** Changes with the value. Absent for files that were put as a directory. */
-  etag?: string
+  /** Changes with the value. */
+  etag: string
   modifiedMs?: number
   /** The content type, if one was stored. */
   type?: string
@@ -79,7 +79,7 @@ export interface Bucket {
   create(options?: { encrypt?: boolean } & Signalled): Promise<boolean>
   /** A key is any text of up to 1,024 bytes, including slashes. The first put creates the bucket. */
   put(key: string, source: Source, options?: BucketPutOptions): Put<BucketPutResult>
-  /** The latest value, or undefined if the key does not exist. */
+  /** The latest value, or undefined if the key does not exist. @throws TOO_FEW_REPLICAS, as all reads do */
   get(key: string, options?: GetOptions): Promise<Got | undefined>
   /** The metadata of a key, without its bytes. */
   info(key: string, options?: Signalled): Promise<KeyInfo | undefined>

@@ -37,7 +37,7 @@ export async function* watchBucket(
   for (let delayMs = POLL_MS; ; await wait(delayMs, signal)) {
     try {
       // A quorum read includes the bucket's log, and is never older than the caller's revisions.
-      const tree = await openTree(cached, name, { latest: true, signal })
+      const tree = await openTree(cached, name, { signal })
       hasConnected = true
       for await (const change of changesTo(watch, tree)) {
         signal?.throwIfAborted()

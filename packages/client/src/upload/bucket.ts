@@ -56,7 +56,7 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
   }
   /** Never cached: if the bucket was just re-created as encrypted, a put would upload plain bytes. */
   const secretToPut = async (signal?: AbortSignal): Promise<Uint8Array | undefined> => {
-    const kind = await (await reads()).kind(signal)
+    const kind = await (await reads()).kindToPut(signal)
     return kind === 'plain'
       ? undefined
       : await (await encryptedBucket()).secretToPut(encryption, kind === 'other')

@@ -10,6 +10,7 @@ import {
   type VersionListOptions,
   viewOfSnapshot
 } from '@cairn/blocks'
+import { checkAcceptsPlaintext } from '@cairn/blocks/internal'
 import { CairnError, omitUndefined } from '@cairn/core'
 import { changeSettings } from '../s3/settings-change.ts'
 import { findImported, importIdFor, importIdOf } from './identity.ts'
@@ -62,7 +63,9 @@ export async function checkTarget(job: Job, request: ImportRequest): Promise<{ i
     })
   if (encrypt === true && (await buckets.encrypted(bucket)) === undefined)
     throw new CairnError('BAD_REQUEST', `${bucket} exists, and is not encrypted`, { hint })
-  const { importedFrom } = await (await buckets.snapshot(bucket)).settings()
+  const settings = await (await buckets.snapshot(bucket)).settings()
+  checkAcceptsPlaintext(bucket, settings)
+  const { importedFrom } = settings
   const isGuarded = page.length > 0 && !job.force
   const doubt = isGuarded ? await sourceDoubt(job, request, importedFrom) : undefined
   if (doubt !== undefined) {

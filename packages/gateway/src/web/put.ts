@@ -1,5 +1,6 @@
 /** `PUT` and `DELETE` of `/name/NAME/path`: writes of single files, chunked by the node. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { checkAcceptsPlaintext } from '@cairn/blocks/internal'
 import { CairnError, fromRefName, sized } from '@cairn/core'
 import { isPersonal } from '@cairn/core/internal'
 import type { OpenBucket } from '@cairn/node'
@@ -90,6 +91,7 @@ async function putFile(
 ): Promise<PutResult> {
   const condition = conditionOf(req.headers)
   const bucket = await openBucket(site, fromRefName(name))
+  if (bucket !== undefined) checkAcceptsPlaintext(fromRefName(name), await bucket.settings())
   const isAddOnly = mayOnlyAdd(principal, { name })
   const bytes = Number(req.headers['content-length'] ?? Number.NaN)
   if (bucket !== undefined && bytes > 0) await refuseEarly(bucket, { key, bytes, isAddOnly, ...condition })

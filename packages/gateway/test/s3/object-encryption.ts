@@ -281,6 +281,8 @@ async function imports(one: Served, { node: { files, buckets }, s3 }: Served): P
   await reads(s3, { ...large, PartNumber: 2, ...withKey }, LARGE.subarray(5 * MIB + 1))
   assert.is(await codeOf(s3.getObject(large)), 'InvalidRequest')
   await reads(s3, { Bucket: 'imported', Key: 'plain' }, PLAIN)
+  await buckets.updateSettings('imported', (settings) => ({ ...settings, defaultEncryption: 'AES256' }))
+  assert.match(await messageOf(run({ customerKey })), 'which only S3 applies')
 }
 
 async function otherReaders({ node }: Served): Promise<void> {

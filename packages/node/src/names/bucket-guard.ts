@@ -3,23 +3,32 @@
  * record that points a ref at an existing bucket gets them from that bucket's settings.
  */
 import {
+  type BucketSettings,
   type BucketSnapshot,
   bytesAt,
   CODECS,
   checkDeletable,
   ciphertextIn,
+  decodeSettings,
   type GetBlock,
   getObject,
   listVersions,
   openPart,
   pageOf,
   readNode,
-  refMarksOf
+  refMarksOf,
+  SETTINGS_KEY
 } from '@cairn/blocks'
+import { hasBindingSettings, retainsBindingSettings, SETTINGS_MARK } from '@cairn/blocks/internal'
 import {
+  BUCKET_CREATED,
   CairnError,
   checkRestrictedUpdate,
+  DEDUP_KEY,
+  equalBytes,
+  fromRefName,
   guardRefUpdate,
+  isUnreadable,
   type RefBody,
   type RefWant,
   RULES_MARK,
@@ -51,7 +60,47 @@ export async function guardDraft(
   const isReleased = !isServed && next.root === undefined && (await hasNoLockedVersion(shell, before))
   const body = guardRefUpdate(before, next, isReleased)
   if (!isServed || want.root === 'same' || want.root === undefined || hasPinMark(body.metadata)) return body
+  await checkBindingSettings(shell, { before, next: body }, added)
   return await withDerivedMarks(shell, body, { added, lifetimeMs: want.lifetimeMs })
+}
+
+/** A name whose record has none of these keys was never written by key, and so has no settings. */
+const BUCKET_KEYS: readonly string[] = [BUCKET_CREATED, DEDUP_KEY, SETTINGS_MARK]
+
+/**
+ * A bucket's settings are in its tree, so another root would drop its Deny or its default encryption.
+ * @throws CairnError FORBIDDEN; NO_PROVIDER if it may have a policy that cannot be read
+ */
+async function checkBindingSettings(
+  shell: BucketGuardDeps,
+  { before, next }: Omit<DraftedUpdate, 'want'>,
+  added: RefUpdateOptions['added']
+): Promise<void> {
+  if (before?.root === undefined || next.root === undefined || equalBytes(before.root, next.root)) return
+  if (!before.metadata.some(({ key }) => BUCKET_KEYS.includes(key))) return
+  const current = await openBucket(shell, before)
+    .then(settingsOf)
+    .catch(async (error: unknown): Promise<BucketSettings> => {
+      if (!isUnreadable(error)) throw error
+      // A recovery returns to an earlier state of the bucket, and judges its settings itself.
+      const mayHavePolicy = before.metadata.some(({ key }) => key === SETTINGS_MARK)
+      if (mayHavePolicy && (await openBucket(shell, next, added)) === undefined) throw error
+      return {}
+    })
+  if (!hasBindingSettings(current)) return
+  if (retainsBindingSettings(current, await settingsOf(await openBucket(shell, next, added)))) return
+  const setting = current.defaultEncryption === undefined ? 'policy, which has a Deny' : 'default encryption'
+  throw new CairnError(
+    'FORBIDDEN',
+    `${fromRefName(next.name)} was not changed: that would drop the bucket's ${setting}`,
+    {
+      hint: 'write its objects with an S3 client, or first remove that setting'
+    }
+  )
+}
+
+async function settingsOf(bucket: BucketSnapshot | undefined): Promise<BucketSettings> {
+  return decodeSettings(await bucket?.get(SETTINGS_KEY))
 }
 
 /** The record with the marks of its root, if that is a bucket that this node can decrypt. */

@@ -1,5 +1,6 @@
 /** Rules that the API, S3 and the file gateway share: reserved names, and buckets created on first write. */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
+import { checkAcceptsPlaintext } from '@cairn/blocks/internal'
 import { CairnError, fromRefName, toRefName } from '@cairn/core'
 import type { Buckets, Change } from '../api/index.ts'
 
@@ -23,13 +24,28 @@ export function bucketIn({ name }: { name: string }): string {
   return fromRefName(name)
 }
 
-/** Stores or deletes one object. Storing creates the bucket if necessary. */
+/**
+ * Stores or deletes one object, for a client other than S3. Storing creates the bucket if necessary.
+ * @throws CairnError FORBIDDEN if the bucket has default encryption, which only S3 applies
+ */
 export async function changeObject(buckets: Buckets, bucket: string, change: Change): Promise<void> {
+  if (change.object === undefined) return void (await buckets.change(bucket, [change]))
   try {
-    await buckets.change(bucket, [change])
+    await putObject(buckets, bucket, change)
   } catch (error) {
-    if (!CairnError.is(error, 'NOT_FOUND') || change.object === undefined) throw error
+    if (!CairnError.is(error, 'NOT_FOUND')) throw error
     await buckets.create(bucket)
+    await putObject(buckets, bucket, change)
+  }
+}
+
+/** Most buckets have no binding settings, so they are read only once the commit has refused the write. */
+async function putObject(buckets: Buckets, bucket: string, change: Change): Promise<void> {
+  try {
+    await buckets.change(bucket, [Object.assign({ optimistic: true }, change)])
+  } catch (error) {
+    if (!CairnError.is(error, 'BAD_REQUEST')) throw error
+    checkAcceptsPlaintext(bucket, await (await buckets.snapshot(bucket)).settings())
     await buckets.change(bucket, [change])
   }
 }

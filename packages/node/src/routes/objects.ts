@@ -2,7 +2,7 @@
  * Reads of a bucket's keys, by the same path as S3. Only a plain bucket of a private network is read here.
  * A client reads any other from its signed root, because it does not trust the node, or holds the key itself.
  */
-import { CairnError, fromRefName } from '@cairn/core'
+import { CairnError, fromRefName, omitUndefined } from '@cairn/core'
 import * as z from 'zod'
 import type { OpenBucket } from '../api/index.ts'
 import { isHidden } from './bucket-access.ts'
@@ -36,7 +36,8 @@ export const OBJECTS_ROUTE = route('objects', 'GET /v1/buckets/:name/objects', {
       .enum(['plain', 'encrypted', 'other'])
       .describe('unless it is plain, read the name and its blocks'),
     entries: z.array(entry).optional(),
-    more: flag.optional()
+    more: flag.optional(),
+    defaultEncryption: text.optional().describe('with a limit of 0: set if only S3 may upload to the bucket')
   }),
   async run({ node, params, principal, query: { key, limit = PAGE_MAX, ...range } }) {
     // A writer needs the kind, so that it uploads no plain bytes for an encrypted bucket.
@@ -48,7 +49,10 @@ export const OBJECTS_ROUTE = route('objects', 'GET /v1/buckets/:name/objects', {
     const bucket = await openPlain(node, fromRefName(params.name))
     if (typeof bucket === 'string') return { kind: bucket }
     if (key !== undefined) return { kind: 'plain', entries: [(await bucket.get(key)) ?? []].flat() }
-    if (Number(limit) === 0) return { kind: 'plain', entries: [] }
+    if (Number(limit) === 0) {
+      const { defaultEncryption } = await bucket.settings()
+      return { kind: 'plain', entries: [], ...omitUndefined({ defaultEncryption }) }
+    }
     return { kind: 'plain', ...(await bucket.page({ ...range, limit: Math.min(Number(limit), PAGE_MAX) })) }
   }
 })
