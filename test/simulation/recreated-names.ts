@@ -93,16 +93,21 @@ test(
 )
 
 test(
-  'an expired name does not decide whether its successor is encrypted',
+  'an encrypted name stays encrypted after it has expired, unless the user says otherwise',
   onTwoNodes(async (sim, a) => {
     await a.cairn('put /docs --name plain --lifetime 1d')
     await a.cairn('put /docs --name hidden --lifetime 1d --encrypt')
+    await a.cairn('put /docs --name declined --lifetime 1d --encrypt')
+    await a.cairn('put /docs --name visible --lifetime 1d --keep 0')
+    await a.cairn('put /docs --name visible --encrypt')
     await collect(sim, 3 * DAY)
     await a.cairn('ls hidden', { exit: 4, prints: /has expired/ })
     await a.cairn('put /docs --name plain --encrypt')
-    await a.cairn('put /docs --name hidden')
-    assert.type((await json(a, 'ref get plain')).hiddenAs, 'string')
-    assert.is((await json(a, 'ref get hidden')).hiddenAs, undefined)
+    for (const name of ['hidden', 'visible']) await a.cairn(`put /docs --name ${name}`)
+    await a.cairn('put /docs --name declined --no-encrypt')
+    for (const name of ['plain', 'hidden', 'visible'])
+      assert.type((await json(a, `ref get ${name}`)).hiddenAs, 'string', name)
+    assert.is((await json(a, 'ref get declined')).hiddenAs, undefined)
   })
 )
 

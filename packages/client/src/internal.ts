@@ -1,6 +1,7 @@
 /** Exports for Cairn's own packages, scripts and tests. They may change in any release. Browser-safe. */
 
 export { BACKUP_RECORD, openBackupRecord } from './names/backup-record.ts'
+export { isNameEncrypted } from './names/name-encryption.ts'
 export { isLinkPin } from './names/pins.ts'
 export { provenRoot, withPutOf, writerOf } from './names/put-metadata.ts'
 export {

@@ -4,6 +4,7 @@
  * A name with encrypted content is never downgraded without `--no-encrypt`.
  */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
+import { isNameEncrypted } from '@cairn/client/internal'
 import { BACKUP_SETTINGS, backupReportOf, CairnError } from '@cairn/core'
 import { isPersonal, safe } from '@cairn/core/internal'
 import type { Context, Reporter } from '../api/context.ts'
@@ -46,7 +47,7 @@ export async function encryptionFor(
   context: Context,
   { name, encrypt: flag, isBackup = false }: Write
 ): Promise<EncryptionChoice> {
-  const before = name === undefined || flag === false ? undefined : await isNameEncrypted(context, name, flag)
+  const before = name === undefined || flag === false ? undefined : await wasEncrypted(context, name, flag)
   if (before !== true || flag !== undefined) {
     const requested = flag ?? context.defaults.encrypt
     const mayBeNewBackup = isBackup && name !== undefined && before === undefined && requested === undefined
@@ -72,14 +73,14 @@ async function encryptsIfNew(context: Context, name: string): Promise<boolean> {
   return (await context.isPhraseConfirmed?.()) || ((await context.offerEncryption?.()) ?? false)
 }
 
-async function isNameEncrypted(
+async function wasEncrypted(
   context: Context,
   name: string,
   flag: true | undefined
 ): Promise<boolean | undefined> {
   const client = await context.client()
   try {
-    return (await client.nameState(name, { signal: context.signal }))?.encrypted
+    return await isNameEncrypted(client, name, context.signal)
   } catch (error) {
     if (!CairnError.is(error, 'NO_PROVIDER')) throw error
     if (flag) return undefined // content that is lost must not prevent a new put

@@ -2,6 +2,7 @@
 import { open } from 'node:fs/promises'
 import { resolveState } from '@cairn/backup/internal'
 import { CairnError } from '@cairn/core'
+import { isPersonal } from '@cairn/core/internal'
 import type { Command } from 'commander'
 import { writeAtomically } from '../local/atomic-write.ts'
 import { EXIT } from '../output/failure.ts'
@@ -20,6 +21,7 @@ export function addCar(root: Command, program: Program): void {
     .command('import')
     .argument('<FILE|->')
     .summary('store the contents of a CAR file')
+    .option('--no-encrypt', 'store it as it is, although new data is encrypted by default')
     .action(act(program, importCar))
 }
 
@@ -52,11 +54,20 @@ async function exportCar(session: Session, what: string, command: Command): Prom
   if (file !== undefined) out.result({ cid, ...file }, () => `${file.path}  ${size(file.size)}`)
 }
 
-async function importCar(session: Session, path: string): Promise<number> {
+/** Encryption would change the CIDs, so a CAR is stored as it is. @throws CairnError BAD_REQUEST */
+async function checkPlainIsDefault(session: Session): Promise<void> {
+  if (!(session.settings.encrypt ?? isPersonal((await (await session.client()).node()).network))) return
+  throw new CairnError('BAD_REQUEST', 'nothing was stored: new data is encrypted here, and a CAR cannot be', {
+    hint: 'if the CAR is encrypted already, or every node may read it, add --no-encrypt'
+  })
+}
+
+async function importCar(session: Session, path: string, command: Command): Promise<number> {
   const { out, signal } = session
   const file = path === '-' ? undefined : await open(path) // a stream's open error would crash the process
   const source = file?.createReadStream({ highWaterMark: 1024 * 1024 }) ?? out.streams.stdin
   try {
+    if (command.opts().encrypt !== false) await checkPlainIsDefault(session)
     const upload = (await session.client()).car.import(source, { signal })
     for await (const { bytes } of upload.progress()) out.live.show(() => `importing: ${size(bytes)}`)
     const { cid, size: bytes, blocks, replicas, wanted } = await upload

@@ -1,6 +1,7 @@
 /** Final step of a put under a name: points the ref to the new root, with size and digest metadata. */
 import { declinesRetention } from '@cairn/core'
 import { digestsAfter, plainDigests } from '../names/digest-list.ts'
+import { withEncryptionMark } from '../names/name-encryption.ts'
 import { putMetadataOf, writerOf } from '../names/put-metadata.ts'
 import { currentRef } from '../names/read-before-update.ts'
 import type { InliningRefs, Replaced } from '../names/ref-types.ts'
@@ -66,11 +67,13 @@ export async function pointRef(
     { ...options, amend, writer, sentBytes, earlierDigests, proof: state.proof(before) },
     root
   )
+  const isEncrypted = root.encrypted !== undefined
+  const isVisible = before === undefined ? options.hide === false : before.hiddenAs === undefined
   const ref = await refs.set(name, root.cid, {
-    hide: root.encrypted !== undefined,
+    hide: isEncrypted,
     ...options,
     signal,
-    metadata
+    metadata: withEncryptionMark(metadata, { isEncrypted, isVisible })
   })
   const replaced = await retainOverwritten(
     deps,

@@ -4,7 +4,7 @@ import { type Dropped, freeName, nameOfDrop, stripTopFolder } from '../text/uplo
 import { loadNames, names } from './names.ts'
 import { isOwner } from './state.ts'
 import { runTask } from './tasks.ts'
-import { writer } from './unlock.ts'
+import { connected, reader, writer } from './unlock.ts'
 
 /**
  * Uploads the dropped files. With `into`, they replace the content of that name.
@@ -18,11 +18,14 @@ export function put(
   const proposed = into ?? nameOfDrop(dropped, Date.now())
   const total = dropped.reduce((sum, { file }) => sum + file.size, 0)
   return runTask(`Uploading ${proposed}`, async (report) => {
-    const { to, encrypt } = await writer(askForPhrase)
+    const byDefault = await writer(askForPhrase)
+    // Without the option, an encrypted name stays encrypted, or refuses a browser that lacks its key.
+    const { to, ...encryption } =
+      into === undefined || byDefault.encrypt ? byDefault : { to: connected(reader) }
     // Only now are the encrypted names known.
     const name = into ?? freeName(proposed, new Set((names.value ?? []).map((named) => named.name)))
     // a put-only token cannot create names, so its uploads become pins
-    const options = into !== undefined || isOwner.value ? { name, encrypt, ref: { name } } : { name, encrypt }
+    const options = { name, ...encryption, ...((into !== undefined || isOwner.value) && { ref: { name } }) }
     const [first] = dropped
     const isFile = dropped.length === 1 && first !== undefined && !first.path.includes('/')
     const files = stripTopFolder(dropped).map(({ path, file }) => ({ path, content: file }))

@@ -1,0 +1,38 @@
+/** Whether a name is encrypted. Later puts then are too, even after its lifetime has ended. */
+import { METADATA_MAX } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import { currentRef } from './read-before-update.ts'
+import type { Ref, Refs } from './ref-types.ts'
+
+/** Metadata key of a visible name whose last put was encrypted. It outlasts an expiry and a rollback. */
+const ENCRYPTED_MARK = 'put.encrypted'
+
+interface NameReader {
+  refs: Pick<Refs, 'get' | 'owners'>
+  isEncrypted(root: CID, options: { signal: AbortSignal | undefined }): Promise<boolean>
+}
+
+/**
+ * Undefined if the name has nothing to pass on: it is new, was removed, or has expired unencrypted.
+ * @throws CairnError NO_PROVIDER, TOO_FEW_REPLICAS if it cannot tell
+ */
+export async function isNameEncrypted(
+  reader: NameReader,
+  name: string,
+  signal: AbortSignal | undefined
+): Promise<boolean | undefined> {
+  const ref = await currentRef(reader.refs, name, signal)
+  if (ref === undefined) return undefined
+  const isMarked = ENCRYPTED_MARK in ref.metadata
+  if (ref.root !== undefined) return isMarked || (await reader.isEncrypted(ref.root, { signal }))
+  return ref.expired && (isMarked || ref.hiddenAs !== undefined) ? true : undefined
+}
+
+/** The metadata of a put. A hidden name needs no mark. */
+export function withEncryptionMark(
+  { [ENCRYPTED_MARK]: _, ...metadata }: Ref['metadata'],
+  { isEncrypted, isVisible }: { isEncrypted: boolean; isVisible: boolean }
+): Ref['metadata'] {
+  const isNeeded = isEncrypted && isVisible && Object.keys(metadata).length < METADATA_MAX
+  return isNeeded ? { ...metadata, [ENCRYPTED_MARK]: '1' } : metadata
+}
