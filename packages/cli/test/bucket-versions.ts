@@ -9,7 +9,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { secretsOf } from '../src/session/secret.ts'
 import { jsonLines } from './support/run.ts'
-import { inScope } from './support/scope.ts'
+import { FILES, inScope } from './support/scope.ts'
 
 const versions = suite('versioned buckets')
 
@@ -186,6 +186,56 @@ versions('a restricted token neither lowers the replicas of a locked bucket nor 
     assert.is(await statusOf(token, { replicas: 3 }), 200)
     for (const update of [{ replicas: 2 }, { recover: true }])
       assert.equal([await statusOf(token, update), await statusOf(node.token, update)], [403, 200])
+  })
+)
+
+versions('no client but S3 bypasses default encryption, and no update of the name drops it or a Deny', () =>
+  inScope(async ({ cairn, node, url, folder, put }) => {
+    const { buckets, client } = node
+    const file = join(folder, 'tree', 'a.txt')
+    const other = await put(file)
+    const Statement = [
+      { Effect: 'Deny', Principal: '*', Action: 's3:DeleteObject', Resource: 'arn:aws:s3:::*' }
+    ]
+    const all = {
+      denying: { policy: JSON.stringify({ Statement }) },
+      sse: { defaultEncryption: 'AES256' }
+    } as const
+    for (const [name, settings] of Object.entries(all)) {
+      await client.bucket(name).put('a', 'first')
+      const { root: earlier } = await client.refs.get(name, { latest: true })
+      await buckets.updateSettings(name, () => settings)
+      for (const args of [
+        ['put', file, '--name', name],
+        ['ref', 'set', name, other],
+        ['ref', 'set', name, `${earlier}`]
+      ])
+        assert.match((await cairn(...args)).stderr, "that would drop the bucket's", args.join(' '))
+    }
+    await client.bucket('denying').put('b', 'a Deny governs only S3')
+
+    assert.match(await client.bucket('sse').put('b', 'plain text').then(String, String), 'only S3 applies')
+    const response = await fetch(`${url}/v1/buckets/sse`, {
+      method: 'POST',
+      headers: { authorization: `Bearer ${node.token}`, 'content-type': 'application/json' },
+      body: JSON.stringify({ key: 'b', object: { cid: other, size: 1, etag: '0'.repeat(32) } })
+    })
+    assert.match(await response.text(), 'only S3 applies')
+    await client.bucket('sse').rm('a')
+    await buckets.updateSettings('sse', () => ({}))
+    await put(file, '--name', 'sse')
+  })
+)
+
+versions('a put that drops only a few objects of a bucket leaves a copy of them', () =>
+  inScope(async ({ cairn, node, folder }) => {
+    const bucket = node.client.bucket('b')
+    await bucket.put('sub/big', FILES['sub/big'] as Buffer)
+    await bucket.put('upload', 'only in the bucket')
+    const { stderr } = await cairn('put', join(folder, 'tree'), '--name', 'b')
+    const [, copy = ''] = /replaced the bucket b .* as (b@\d+)/.exec(stderr) ?? []
+    await cairn('gc', '--now')
+    assert.is((await cairn('cat', `${copy}/upload`)).stdout, 'only in the bucket', stderr)
   })
 )
 

@@ -36,6 +36,16 @@ strangers('a public network encrypts puts by default', async () => {
     assert.is((await cairn('cat', first.stdout.trim())).stdout, text)
     const plain = await cairn('put', '-Q', '--no-encrypt', file)
     assert.is(await isReadable(plain.stdout.trim()), true)
+    const car = join(folder, 'letter.car')
+    await cairn('car', 'export', plain.stdout.trim(), '-o', car)
+    assert.match((await cairn('car', 'import', car)).stderr, 'add --no-encrypt')
+    assert.is((await cairn('car', 'import', car, '--no-encrypt')).exit, 0)
+
+    await cairn('backup', file, '--name', 'letters')
+    assert.match((await cairn('backup', 'rm', 'letters')).stderr, 'It stays in the trash')
+    await cairn('gc', '--now')
+    assert.is((await cairn('trash', 'restore', 'letters')).exit, 0)
+    assert.is((await cairn('cat', 'letters')).stdout, text)
 
     const client = createClient({ url, token: node.token })
     const failure = await client.put(text).then(

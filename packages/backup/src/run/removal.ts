@@ -9,7 +9,7 @@ import { PARTIAL, removeSideName, STAGING, sideNamesOf } from '../states/side-na
 import { backupToRemove, isDecrypted, removeState } from '../states/states.ts'
 
 interface RemovalOptions {
-  /** Bypasses the trash. A public network has none for backups. */
+  /** Bypasses the trash. */
   isPermanent: boolean
   onProgress(removed: number, total: number): void
 }
@@ -35,16 +35,11 @@ export async function removeBackup(
   if (rival !== undefined && names.length === 0)
     throw rivalError(rival, 'remove single states with cairn rm TITLE')
   const states = rival === undefined ? found.toReversed() : [] // an interruption leaves the newest
-  const { id, network } = await client.node()
+  const { network } = await client.node()
   const isAmongFriends = networkKind(network) === 'friends'
-  const owners = isAmongFriends ? [id, ...(network.siblings ?? [])] : network.owner ? [network.owner] : []
   // Without a state, the name is no backup's.
   const trashed = { names: [...(found.length > 0 ? names : []), ...partials.own], pins: states }
-  const isTrashed =
-    !isPermanent &&
-    trashed.names.length + states.length > 0 &&
-    owners.length > 0 &&
-    trashed.names.every((ref) => owners.includes(ref.owner))
+  const isTrashed = !isPermanent && trashed.names.length + states.length > 0
   // Among friends the locks retain the blocks for that long anyway.
   const terms = { signal, ...(isAmongFriends && { lifetimeMs: LOCK_MS }) }
   const entry = isTrashed ? await client.trash.remove(trashed, terms) : undefined

@@ -26,12 +26,15 @@ export function untilText({ createdMs, lifetimeMs }: Pick<Pin, 'createdMs' | 'li
 }
 
 /** Warning for a replaced state that another node wrote, or that shares little with its successor. */
-export function replacedText(name: string, { bytes, sequence, pin, reason, foreign }: Replaced): string {
+export function replacedText(
+  name: string,
+  { bytes, sequence, pin, reason, foreign, isBucket }: Replaced
+): string {
   const earlier = `${safe(name)}@${sequence}`
   const what =
     foreign === true
       ? `this replaced a state of ${safe(name)} (${size(bytes)}) that another node wrote`
-      : `this replaced most of ${safe(name)} (${size(bytes)})`
+      : `this replaced ${isBucket ? 'the bucket' : 'most of'} ${safe(name)} (${size(bytes)})`
   if (pin === undefined) return `${what}; the old state could not be retained: ${safe(reason ?? '')}`
   const [undo, remove] = [`cairn ref rollback ${operand(name)}`, `cairn rm ${operand(`${name}@${sequence}`)}`]
   return [

@@ -47,6 +47,8 @@ export interface Replaced {
   reason?: string
   /** True if another node wrote it. Such a state is retained however little it differs. */
   foreign?: boolean
+  /** True if it was a bucket. It is retained if the update drops any of its objects. */
+  isBucket?: boolean
 }
 
 export interface RefOptions {

@@ -1,10 +1,17 @@
 /** The pin of a replaced version. Loaded on the first update that replaces a root. */
-import { CairnError, REPLACED_RETENTION_MS, replacedVersionLabel, shouldRetainReplaced } from '@cairn/core'
+import {
+  BUCKET_CREATED,
+  CairnError,
+  REPLACED_RETENTION_MS,
+  replacedVersionLabel,
+  shouldRetainReplaced
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { contentOverlap } from './overlap.ts'
 import type { Pins } from './pins.ts'
+import { putFacts } from './put-metadata.ts'
 import type { Ref, Replaced } from './ref-types.ts'
 
 export interface RetentionDependencies {
@@ -36,17 +43,21 @@ const FOREIGN_MAX = 300
 /** Compares the two versions, and pins the earlier one if it must be retained. */
 export async function pinIfDiscarded(
   { pins, retainedVersions, ...deps }: RetentionDependencies,
-  { name, root, sequence, replicas, lifetimeMs, hiddenAs }: Ref & { root: CID },
+  before: Ref & { root: CID },
   { now, signal, foreign, isBackup }: Replacement
 ): Promise<Replaced | undefined> {
+  const { name, root, sequence, replicas, lifetimeMs, hiddenAs } = before
+  // Such a bucket retains no earlier state, and no folder of the user has what was written to it by key.
+  const isBucket = before.keep === 0 && BUCKET_CREATED in before.metadata && putFacts(before) === undefined
   let bytes = 0
-  const origin = foreign === true ? { foreign } : {}
+  const origin = { ...(foreign === true && { foreign }), ...(isBucket && { isBucket }) }
   try {
     const overlap = await contentOverlap(deps, { before: root, newCid: now }, signal)
     bytes = overlap.bytes
     const losesMost = shouldRetainReplaced({ ...overlap, retainedVersions: 0 })
-    if (!losesMost && (foreign !== true || isBackup === true)) return undefined
-    if (foreign !== true) {
+    const losesObjects = isBucket && overlap.stays < bytes
+    if (!losesMost && !losesObjects && (foreign !== true || isBackup === true)) return undefined
+    if (foreign !== true && !losesObjects) {
       if (!shouldRetainReplaced({ ...overlap, retainedVersions: await retainedVersions.of(name, signal) }))
         return undefined
     } else if ((await retainedVersions.of(name, signal)) >= FOREIGN_MAX) {
