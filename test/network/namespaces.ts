@@ -68,7 +68,7 @@ across('a node listens only on loopback by default', async (world, space) => {
     netns: space.name
   })
   assert.is(web.exit, 3, 'nor can its interface be reached')
-  const here = await cairn(['status', '--node', near.url])
+  const here = await cairn(['status', '--node', near.url], { env: { CAIRN_TOKEN: near.token } })
   assert.is(here.exit, 0, 'while from this machine it can')
 })
 
