@@ -74,6 +74,7 @@ full(
     await fill(MIB)
     await refill()
     assert.is(await keyRing.remove(extra.id), true)
+    assert.ok(await keyRing.wasRevoked(extra.id), 'it leaves the record that the merge of a fork needs')
     assert.equal(
       (await keyRing.list()).map((key) => key.id),
       [id]

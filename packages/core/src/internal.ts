@@ -87,6 +87,11 @@ export {
 export { isAutomaticPin } from './refs/rules/automatic-pins.ts'
 export { claimGroupHash, mayLackEntries } from './refs/rules/claim-groups.ts'
 export { droppedDigests, includesRoot, isDamageAccepted } from './refs/rules/claims.ts'
+export {
+  credentialMetadata,
+  credentialTombstonePrefix,
+  isCredentialTombstone
+} from './refs/rules/credential-merge.ts'
 export { hasMajorities } from './refs/rules/directory.ts'
 export {
   type Availability,

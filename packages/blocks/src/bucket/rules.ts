@@ -3,6 +3,7 @@
  * changes. The rules run again after every conflict, so they depend on their arguments alone.
  */
 import { CairnError } from '@cairn/core'
+import { isCredentialTombstone } from '@cairn/core/internal'
 import { hasBindingSettings } from './binding-settings.ts'
 import { HIDDEN } from './keys.ts'
 import { dateFloorOf, LIFECYCLE_KEY, withDateFloor } from './lifecycle.ts'
@@ -274,7 +275,9 @@ function checkSize(object: ObjectAttributes): void {
 
 /** True if the request adds no content, so that a full cluster accepts it. */
 export function isRemoval(requested: readonly RequestedChange[]): boolean {
-  return requested.every(({ key, object }) => object === undefined || key === LIFECYCLE_KEY)
+  return requested.every(
+    ({ key, object }) => object === undefined || key === LIFECYCLE_KEY || isCredentialTombstone(key)
+  )
 }
 
 /** True if the request can fail with PRECONDITION_FAILED. */

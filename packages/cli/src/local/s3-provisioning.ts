@@ -1,6 +1,6 @@
 /**
  * Provisioning of the S3 key and buckets that the environment requests. It only adds what is missing, so any
- * number of nodes may run it at every start.
+ * number of nodes may run it at every start. It never adds a key that was revoked.
  */
 import { CairnError, isOnline } from '@cairn/core'
 import { offersSpace } from '@cairn/core/internal'
@@ -65,6 +65,9 @@ async function addKey(
   key: { id: string; secret: string; private: boolean },
   warn: (text: string) => void
 ): Promise<void> {
+  // The node still starts, so that a revocation never takes its data offline.
+  if ((await ring.wasRevoked(key.id)) && !(await ring.list()).some(({ id }) => id === key.id))
+    return warn(`the key of ${ACCESS_KEY} was revoked, and stays so: set a new access key and secret`)
   try {
     await ring.add(key)
   } catch (cause) {

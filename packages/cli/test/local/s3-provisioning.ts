@@ -95,6 +95,14 @@ test('concurrent and repeated starts agree, and readiness follows the key', asyn
     await becomes(/CAIRN_S3_ACCESS_KEY cannot write/)
 
     assert.equal(warnings, [])
+    for (const node of nodes) await provision(node)
+    assert.equal(await ring.list(), [], 'a start does not undo a revocation')
+    assert.match(warnings.splice(0).join(), 'CAIRN_S3_ACCESS_KEY was revoked')
+    await ring.add(KEY)
+    await provision()
+    await becomes(/^ok$/)
+
+    assert.equal(warnings, [])
     await ring.add({ id: 'spaced', secret: `${KEY.secret} ` })
     await provision(first, { key: { ...KEY, id: 'spaced' }, buckets: [] })
     assert.match(warnings.join(), 'stored with spaces around its secret')

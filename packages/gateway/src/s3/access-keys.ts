@@ -64,6 +64,8 @@ export interface KeyRing extends Keys {
   list(): Promise<AccessKey[]>
   /** Returns false if the key does not exist. */
   remove(id: string): Promise<boolean>
+  /** Whether a key with this id was ever removed. It may have been imported again since. */
+  wasRevoked(id: string): Promise<boolean>
   /** Creates the network's first key, unless there ever was one. Of concurrent callers, one creates it. */
   begin(options?: { private?: boolean }): Promise<void>
 }
@@ -133,6 +135,7 @@ export function createKeyRing(options: KeyRingOptions): KeyRing {
   }
   return {
     list,
+    wasRevoked: store.wasRevoked,
     findLastKnown: async (id) => await unlessExpired(await lookUp(id, { known: true })),
     find: async (id) => (KEY_ID.test(id) ? await unlessExpired(await cache.find(id)) : undefined),
     async add(request = {}) {

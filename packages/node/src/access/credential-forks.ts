@@ -32,7 +32,10 @@ export function mergeCredentialFork(shell: CredentialForksDeps, buckets: Buckets
     for (const { key, ...object } of add)
       await buckets.change(KEYS_BUCKET, [{ key, object, ifNoneMatch: '*' }])
     if (skipped.length > 0)
-      shell.log('warn', `not restored from a fork, because they may have been revoked: ${skipped.join(', ')}`)
+      shell.log(
+        'warn',
+        `these S3 keys or tokens were not restored from a fork, because they may have been revoked: ${skipped.join(', ')}`
+      )
   })
 }
 

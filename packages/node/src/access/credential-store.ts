@@ -4,7 +4,8 @@
  * that may have missed a revocation for too long refuses every shared credential.
  */
 import { EMPTY_FILE, NO_ETAG } from '@cairn/blocks'
-import { CairnError, CREDENTIAL_CREATED, createLru, credentialTombstone, KEYS_BUCKET } from '@cairn/core'
+import { CairnError, createLru, credentialTombstone, KEYS_BUCKET } from '@cairn/core'
+import { credentialMetadata, credentialTombstonePrefix } from '@cairn/core/internal'
 import type { Buckets, GetOptions } from '../api/buckets.ts'
 import type { Files } from '../api/files.ts'
 import type { PeerInfo } from '../api/node.ts'
@@ -58,6 +59,8 @@ export interface CredentialStore {
   write(request: CredentialWrite): Promise<void>
   /** Returns false if none of the entries exists. */
   remove(entries: readonly string[]): Promise<boolean>
+  /** Whether a credential with this id was ever revoked, according to a quorum. */
+  wasRevoked(id: string): Promise<boolean>
   /**
    * Refreshes the local copy in the background. @throws TOO_FEW_REPLICAS once that copy cannot be trusted:
    * the node is in a minority, and has reached no quorum in the last hour of this run
@@ -76,6 +79,12 @@ export function createCredentialStore(options: CredentialStoreOptions): Credenti
   const objectOf = (entry: string, source: GetOptions = {}) =>
     buckets.get(KEYS_BUCKET, entry, source).catch(ignoreMissingBucket)
   const has = async (entry: string): Promise<boolean> => (await objectOf(entry)) !== undefined
+  const entries = async (prefix: string): Promise<string[]> => {
+    const page = await buckets
+      .page(KEYS_BUCKET, { prefix, limit: CREDENTIALS_MAX + 1 })
+      .catch(ignoreMissingBucket)
+    return (page?.entries ?? []).flatMap((entry) => ('key' in entry ? [entry.key] : []))
+  }
   // Any entry will do: the read brings the latest version of the whole bucket.
   const confirm = createConfirmation(() => has('begun'), monotonicMs, options.isInMajority)
   /** Encrypted credentials by CID, so that a lookup in the local copy waits for no other node. */
@@ -93,17 +102,13 @@ export function createCredentialStore(options: CredentialStoreOptions): Credenti
       contents.set(id, bytes)
       return await options.open(bytes)
     },
-    async entries(prefix) {
-      const page = await buckets
-        .page(KEYS_BUCKET, { prefix, limit: CREDENTIALS_MAX + 1 })
-        .catch(ignoreMissingBucket)
-      return (page?.entries ?? []).flatMap((entry) => ('key' in entry ? [entry.key] : []))
-    },
+    entries,
+    wasRevoked: async (id) => (await entries(credentialTombstonePrefix(id))).length > 0,
     async write({ bytes, createdMs, set, remove = [], mustBeAbsent = [], mustExist = [] }) {
       const file = await files.put(once(await options.seal(bytes)))
       try {
         const { cid, size, md5 } = file
-        const metadata = { [CREDENTIAL_CREATED]: `${createdMs}` }
+        const metadata = credentialMetadata(createdMs)
         const object = { cid, size, etag: Buffer.from(md5).toString('hex'), modifiedMs: createdMs, metadata }
         const changes = [...new Set([...remove, ...set])].map((key) => ({
           key,
@@ -116,8 +121,8 @@ export function createCredentialStore(options: CredentialStoreOptions): Credenti
         await file.release()
       }
     },
-    async remove(entries) {
-      const found = await Promise.all(entries.map((entry) => objectOf(entry)))
+    async remove(keys) {
+      const found = await Promise.all(keys.map((key) => objectOf(key)))
       const tombstones = found
         .filter((one) => one !== undefined)
         .map((one) => ({
@@ -125,9 +130,9 @@ export function createCredentialStore(options: CredentialStoreOptions): Credenti
           object: { cid: EMPTY_FILE, size: 0, etag: NO_ETAG, modifiedMs: one.modifiedMs }
         }))
       if (tombstones.length === 0) return false
-      const deletes = entries.map((key) => ({ key }))
+      const deletes = keys.map((key) => ({ key }))
       await buckets.change(KEYS_BUCKET, [...deletes, ...tombstones]).catch((error: unknown) => {
-        // A full network accepts only deletes, and a revocation must not wait for space.
+        // On full disks a bucket leader of 0.6.0 accepts only the deletes, and a revocation must not wait for space.
         if (!CairnError.is(error, 'FULL')) throw error
         return buckets.change(KEYS_BUCKET, deletes)
       })

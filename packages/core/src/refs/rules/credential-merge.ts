@@ -1,11 +1,14 @@
 /**
- * Merge of a fork of the S3 keys and tokens, as a two-phase set: a credential stays if either side has it and
- * neither has revoked it. A revocation leaves a tombstone. Releases before 0.4.0 leave none, so a credential
- * that they wrote is never taken from a fork: its absence from the current side may be a revocation.
+ * Merge of a fork of the S3 keys and tokens, as a remove-wins set: a credential stays if either side has it,
+ * and its side has seen every revocation of its id. A revocation leaves a tombstone. Releases up to 0.6.0 may
+ * leave none, so a credential that they wrote is never taken from a fork: its absence from the current side
+ * may be a revocation.
  */
 
 /** Metadata key of an entry: the creation time, which tells a credential from a later one with its id. */
 export const CREDENTIAL_CREATED = 'created'
+/** Metadata key of an entry whose writer leaves a tombstone for every revocation, also on full disks. */
+const TOMBSTONES = 'tombstones'
 const TOMBSTONE_PREFIX = '\0revoked1\0'
 
 /** The prefixes that list all credentials and tombstones, without the bucket's own internal keys. */
@@ -17,30 +20,54 @@ export interface CredentialEntry {
   readonly metadata?: Readonly<Record<string, string>>
 }
 
-/** A credential moves to another entry when it becomes private, but each ends with its id. */
-const idOf = ({ key }: CredentialEntry) =>
-  key.slice(Math.max(key.lastIndexOf('\0'), key.lastIndexOf('/')) + 1)
-const isTombstone = ({ key }: CredentialEntry) => key.startsWith(TOMBSTONE_PREFIX)
-
-export function credentialTombstone(entry: CredentialEntry): string {
-  return `${TOMBSTONE_PREFIX}${idOf(entry)}\0${entry.metadata?.[CREDENTIAL_CREATED] ?? entry.modifiedMs}`
+export function credentialMetadata(createdMs: number): Record<string, string> {
+  return { [CREDENTIAL_CREATED]: `${createdMs}`, [TOMBSTONES]: '1' }
 }
 
-/** The changes to `current`, and the ids of the older credentials that only the fork has. */
+/** A credential moves to another entry when it becomes private, but each ends with its id. */
+const idOf = (key: string) => key.slice(Math.max(key.lastIndexOf('\0'), key.lastIndexOf('/')) + 1)
+
+export const isCredentialTombstone = (key: string): boolean => key.startsWith(TOMBSTONE_PREFIX)
+
+/** The start of the tombstones of all credentials that have had the id of this entry. */
+export const credentialTombstonePrefix = (key: string): string => `${TOMBSTONE_PREFIX}${idOf(key)}\0`
+
+export function credentialTombstone({ key, metadata, modifiedMs }: CredentialEntry): string {
+  return `${credentialTombstonePrefix(key)}${metadata?.[CREDENTIAL_CREATED] ?? modifiedMs}`
+}
+
+/**
+ * The changes to `current`, and the ids of the older credentials that only the fork has. The caller must
+ * apply `remove` before `add`: with the fork's tombstones, `current` looks as if it had seen them.
+ */
 export function mergeCredentials<T extends CredentialEntry>(
   current: readonly T[],
   fork: readonly T[]
 ): { add: T[]; remove: T[]; skipped: string[] } {
-  const present = new Set(current.map(({ key }) => key))
-  const tombstones = fork.filter((entry) => isTombstone(entry) && !present.has(entry.key))
-  for (const { key } of tombstones) present.add(key)
-  const isLive = (entry: T) => !isTombstone(entry) && !present.has(credentialTombstone(entry))
-  const ids = new Set(current.filter(isLive).map(idOf))
-  const missing = fork.filter((entry) => isLive(entry) && !ids.has(idOf(entry)))
-  const isOlder = ({ metadata }: T) => metadata?.[CREDENTIAL_CREATED] === undefined
+  const [kept, forked] = [survivorsOf(current, fork), survivorsOf(fork, current)]
+  const ids = new Set(kept.map(({ key }) => idOf(key)))
+  const missing = forked.filter(({ key }) => !ids.has(idOf(key)))
+  const isOlder = ({ metadata }: T) => metadata?.[TOMBSTONES] === undefined
   return {
-    add: [...tombstones, ...missing.filter((entry) => !isOlder(entry))],
-    remove: current.filter((entry) => !isTombstone(entry) && !isLive(entry)),
-    skipped: missing.filter(isOlder).map(idOf)
+    add: [...unseenTombstones(current, fork), ...missing.filter((entry) => !isOlder(entry))],
+    remove: current.filter((entry) => !isCredentialTombstone(entry.key) && !kept.includes(entry)),
+    skipped: missing.filter(isOlder).map(({ key }) => idOf(key))
   }
+}
+
+/** The tombstones of the other side that this side lacks. */
+function unseenTombstones<T extends CredentialEntry>(side: readonly T[], other: readonly T[]): T[] {
+  const seen = new Set(side.map(({ key }) => key))
+  return other.filter(({ key }) => isCredentialTombstone(key) && !seen.has(key))
+}
+
+/** The credentials of this side that no revocation ends. */
+function survivorsOf<T extends CredentialEntry>(side: readonly T[], other: readonly T[]): T[] {
+  const seen = new Set(side.map(({ key }) => key))
+  const unseen = unseenTombstones(side, other)
+  const isRevoked = (entry: T): boolean => {
+    const prefix = credentialTombstonePrefix(entry.key)
+    return seen.has(credentialTombstone(entry)) || unseen.some(({ key }) => key.startsWith(prefix))
+  }
+  return side.filter((entry) => !isCredentialTombstone(entry.key) && !isRevoked(entry))
 }

@@ -2,11 +2,16 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
   type CredentialEntry,
+  credentialMetadata,
   credentialTombstone,
   mergeCredentials
 } from '../../../src/refs/rules/credential-merge.ts'
 
-const entry = (key: string, createdMs = 1) => ({ key, modifiedMs: 9, metadata: { created: `${createdMs}` } })
+const entry = (key: string, createdMs = 1) => ({
+  key,
+  modifiedMs: 9,
+  metadata: credentialMetadata(createdMs)
+})
 const revoked = (one: CredentialEntry) => ({ key: credentialTombstone(one), modifiedMs: 9 })
 const NOTHING = { add: [], remove: [], skipped: [] }
 
@@ -32,8 +37,19 @@ merge('an id that was revoked and imported again gets its later credential', () 
   assert.equal(mergeCredentials(fork, [first]), NOTHING)
 })
 
+merge('a revocation also ends a credential with its id that was imported without knowing of it', () => {
+  const [tombstone, again] = [revoked(entry('A')), entry('A', 2)]
+  assert.equal(mergeCredentials([tombstone], [again]), NOTHING)
+  assert.equal(mergeCredentials([again], [tombstone]), { ...NOTHING, add: [tombstone], remove: [again] })
+  assert.equal(mergeCredentials([tombstone], [entry('AB')]), { ...NOTHING, add: [entry('AB')] })
+})
+
 merge('a credential that an older release may have revoked does not return', () => {
-  assert.equal(mergeCredentials([], [{ key: 'A', modifiedMs: 1 }]), { ...NOTHING, skipped: ['A'] })
+  for (const metadata of [{}, { created: '1' }] as Record<string, string>[])
+    assert.equal(mergeCredentials([], [{ key: 'A', modifiedMs: 1, metadata }]), {
+      ...NOTHING,
+      skipped: ['A']
+    })
 })
 
 merge.run()
