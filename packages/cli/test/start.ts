@@ -213,7 +213,7 @@ start('a failed join reports the cause with a matching exit code', async () => {
   })
 })
 
-start('on an external address, reads need the token unless --free-reads is given', async () => {
+start('on an external address, reads by CID need the token unless --free-reads is given', async () => {
   await inScope(async ({ begin, run }) => {
     for (const free of [false, true]) {
       const flags = ['--port', '0', '--host', '127.0.0.2', ...(free ? ['--free-reads'] : [])]
@@ -221,7 +221,7 @@ start('on an external address, reads need the token unless --free-reads is given
       const url = (await readRunning(home))?.url ?? ''
       assert.match(url, /^http:\/\/127\.0\.0\.2:/)
       assert.is((await fetch(`${url}/v1/node`)).status, free ? 200 : 401)
-      assert.is((await fetch(`${url}/v1/invite`)).status, 401)
+      assert.is((await fetch(`${url}/v1/refs`)).status, 401)
       assert.is((await run('one', 'peers')).exit, 0)
       assert.is((await run('one', 'stop')).exit, 0)
       assert.is((await exited).exit, 0)

@@ -34,7 +34,7 @@ export function addOpen(root: Command, program: Program): void {
     .description(
       "Open the node's web UI and print a sign-in link, valid for one browser for one hour. " +
         "Within five minutes, a link to this machine's node also unlocks your encrypted files. " +
-        'Without the link, the web UI asks for a token when it needs one.\n\n' +
+        'Without the link, the web UI asks for a token.\n\n' +
         'If the data directory has no network yet, open a page on which you join one, found one with ' +
         'friends, or replace a lost machine. The node then runs in the background.'
     )
@@ -106,9 +106,9 @@ async function firstStart(session: Session, flags: Flags): Promise<void> {
   }
 }
 
-async function show({ out }: Session, url: string, { browser }: Flags): Promise<void> {
+async function show({ out, signal }: Session, url: string, { browser }: Flags): Promise<void> {
   out.result({ url }, () => url)
-  if (browser && !(await startBrowser(url)))
+  if (browser && !(await startBrowser(url, signal)))
     out.info('Could not start a browser. Open the link above in one.')
 }
 

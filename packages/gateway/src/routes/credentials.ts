@@ -145,7 +145,7 @@ export const CREDENTIAL_ROUTES = [
         .min(1)
         .max(LINK_LIFETIME_MS_MAX)
         .exactOptional()
-        .describe('default: one week; the link of a restricted token ends with that token'),
+        .describe('default: one week; the link also ends with the token of this request'),
       title: text
         .min(1)
         .max(1_024)
@@ -157,7 +157,7 @@ export const CREDENTIAL_ROUTES = [
       const { may, expiresMs } = principal as Principal
       // A page's visitors hold its token, and must not fill the node's list of links.
       if (query.title !== undefined) checkScope({ may }, ['read'])
-      const issuer = may.includes('all') ? undefined : { token: tokenOf(req) as string, expiresMs }
+      const issuer = { token: tokenOf(req) as string, expiresMs }
       return server.links.add(parseCid(params.cid), { ...query, issuer })
     }
   }),

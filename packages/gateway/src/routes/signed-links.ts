@@ -2,7 +2,7 @@
  * Signed links, which open one file or folder at this node without a token, like the presigned URLs of S3.
  * The web UI plays and downloads through them. The root CID, the path and the expiry are encrypted and
  * authenticated (AES-GCM under a key derived from the node's token), so a link cannot be edited to open
- * anything else. A link that a restricted token has requested works only as long as that token.
+ * anything else. It works only as long as the token that requested it.
  */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -29,7 +29,7 @@ interface Grant {
   untilMs: number
   /** Present in a revocable link, which works only while the node lists this id. */
   id?: string
-  /** The restricted token that requested the link. */
+  /** The token that requested the link. Absent in the links of 0.6.0 and earlier. */
   token?: string
   /** The heading of the page of a root, which has no name in `path`. */
   name?: string
@@ -41,13 +41,13 @@ interface LinkOptions {
   path?: string
   lifetimeMs?: number
   title?: string
-  /** The restricted token that requests the link. */
-  issuer?: { token: string; expiresMs: number | undefined } | undefined
+  /** The token that requests the link. */
+  issuer: { token: string; expiresMs: number | undefined }
 }
 
 export interface ContentLinks {
   /** @throws CairnError TOO_LARGE if the node lists too many links */
-  add(cid: CID, options?: LinkOptions): Promise<{ path: string; untilMs: number }>
+  add(cid: CID, options: LinkOptions): Promise<{ path: string; untilMs: number }>
   /** @throws CairnError NOT_FOUND */
   send(request: { req: IncomingMessage; res: ServerResponse }): Promise<void>
 }
@@ -64,15 +64,15 @@ export function createContentLinks(
     (id === undefined || node.links.has(id)) &&
     (token === undefined || (await isTokenValid(node, token)))
   return {
-    async add(cid, { path = '', lifetimeMs = DEFAULT_LIFETIME_MS, title, issuer } = {}) {
+    async add(cid, { path = '', lifetimeMs = DEFAULT_LIFETIME_MS, title, issuer }) {
       await node.clock.check('create a link')
       const [id, createdMs] = [randomBytes(ID_BYTES).toString('hex'), epochMs()]
-      const untilMs = Math.min(createdMs + lifetimeMs, issuer?.expiresMs ?? Number.POSITIVE_INFINITY)
+      const untilMs = Math.min(createdMs + lifetimeMs, issuer.expiresMs ?? Number.POSITIVE_INFINITY)
       const grant = {
         cid: `${cid}`,
         path: path === '' ? [] : path.split('/'),
         untilMs,
-        ...(issuer && { token: issuer.token }),
+        token: issuer.token,
         ...(title === undefined ? {} : { id }),
         ...(title === undefined || path !== '' ? {} : { name: title })
       }
@@ -90,8 +90,9 @@ export function createContentLinks(
       if (grant === undefined || !isLabel(label, grant) || !(await isValid(grant)))
         return await sendDeadLink({ req, res })
       await node.clock.check('tell whether the link has expired')
-      // A link without an id or a token only starts a download of the web UI, like a presigned URL.
-      if (grant.id !== undefined || grant.token !== undefined) closeWhenRevoked(res, () => isValid(grant))
+      // The expiry of a link without an id only limits the start of a download, as that of a presigned URL.
+      const endsMs = grant.id === undefined ? Number.POSITIVE_INFINITY : grant.untilMs
+      closeWhenRevoked(res, () => isValid({ ...grant, untilMs: endsMs }))
       const { path, untilMs, name: title, isFileOnly } = grant
       const content = {
         root: parseCid(grant.cid),
