@@ -160,7 +160,7 @@ async function checkedNewName(home: string, typed: string): Promise<string> {
 const isExclusion = (arg: string): boolean => /^--(exclude=|no-exclude$)/.test(arg)
 
 /** A changed schedule applies its settings anew, so it must not repeat a retention that has changed since. */
-function keptArgs({ args, createdMs }: Schedule, runs: Runs | undefined): string[] {
+export function keptArgs({ args, createdMs }: Schedule, runs: Runs | undefined): string[] {
   const isApplied = (runs?.unconfirmedMs ?? runs?.successMs ?? 0) >= createdMs
   return args.filter((arg) => !isApplied || !isSettingArg(arg) || isExclusion(arg))
 }

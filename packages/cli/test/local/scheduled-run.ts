@@ -33,7 +33,9 @@ test('commands run around a backup, only a success pings, and a failure heads th
     const runWith = async (before: string): Promise<void> => {
       const after = `echo "$CAIRN_BACKUP_NAME $CAIRN_BACKUP_EXIT" >> '${log}'; rm -rf '${snapshot}'`
       const ping = `http://127.0.0.1:${(server.address() as AddressInfo).port}/alive`
-      const flags = ['--name', 'b', '--every', '1d', '--before', before, '--after', after, '--ping', ping]
+      const isChange = (await readRecord(home, 'schedule', 'b')) !== undefined
+      const others = isChange ? [] : ['--every', '1d', '--after', after, '--ping', ping]
+      const flags = ['--name', 'b', '--before', before, ...others]
       const { exit, stderr } = await cairn('backup', 'schedule', snapshot, ...flags)
       assert.is(exit, 0, stderr)
       const schedule = await readRecord(home, 'schedule', 'b')
