@@ -26,7 +26,8 @@ const GONE = 'the source no longer has it'
 
 export const HIDDEN_OBJECTS =
   "MinIO does not list the objects below another object's key, such as a/b/c while a/b exists, so the " +
-  'import cannot find them; if the bucket has such keys, move a/b away at the source and import again'
+  'import cannot find them; if there are such keys, move a/b away at the source, and import again ' +
+  'without --delete'
 
 /** A copy whose origin the source has confirmed to be gone. */
 interface StaleCopy {
