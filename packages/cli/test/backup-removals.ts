@@ -170,7 +170,7 @@ test('the replacement of an incomplete state of an earlier release is incomplete
     assert.match((await cairn('backup', 'ls', 'b')).stdout, 'INCOMPLETE')
   }))
 
-test('an encrypted run removes the plain partial state of this node, and backup rm puts one in the trash', () =>
+test('an encrypted run removes its plain partial state, and backup rm puts one in the trash', () =>
   inScope(async (scope) => {
     const { cairn } = scope
     await saveSome(scope, { a: 'a', z: 'z' }, 1)

@@ -84,8 +84,8 @@ async function warnOfSharedLabel(
   const others = states.filter((other) => other.name !== title && labelOfTitle(other.name) === title)
   if (others.length === 0) return
   context.reporter.warn(
-    `restored ${safe(title)}, but another machine or an unfinished rewrite has saved other content with that ` +
-      `time: ${safe(others.map((other) => other.name).join(', '))}`
+    `restored ${safe(title)}, but another machine or an unfinished rewrite has saved other content with ` +
+      `that time: ${safe(others.map((other) => other.name).join(', '))}`
   )
 }
 

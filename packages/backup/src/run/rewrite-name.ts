@@ -42,7 +42,7 @@ export async function replaceRoot(job: Rewriting, original: Root, staged: Staged
   await client.refs.set(backup.name, root, { metadata, keep: 0, ifMatch: `${original}`, signal })
 }
 
-/** The metadata of a name whose tree is replaced. Its digest record lists the removed files, so that goes too. */
+/** The metadata of a name whose tree is replaced. The old digest record lists the removed files. */
 export function withContentOf({ digests: _, ...metadata }: Ref['metadata'], staged: Staged): Ref['metadata'] {
   const size = (staged.ref && putFacts(staged.ref)?.bytes) ?? staged.size
   return {

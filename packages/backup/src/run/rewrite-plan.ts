@@ -96,7 +96,10 @@ export interface Search {
   onMatch(path: string): void
 }
 
-/** Reads only what differs from the previous tree. @throws CairnError BAD_REQUEST if a state would be empty */
+/**
+ * Reads only what differs from the previous tree.
+ * @throws CairnError BAD_REQUEST if a state would be empty
+ */
 export async function findAffected(trees: readonly Tree[], { context, purgeFor, onMatch }: Search) {
   const getBlock = blocksOf(await context.client(), context.signal)
   const affected: AffectedTree[] = []

@@ -1,7 +1,8 @@
 /**
- * Removal of paths from all states of a backup, as by `restic rewrite --forget`. Each state gets a replacement
- * with its label, and is removed only once that is as well copied. Until then it keeps its title, and both
- * count as one for retention. So a rewrite that stops at any step loses nothing, and can be repeated.
+ * Removal of paths from all states of a backup, as by `restic rewrite --forget`. Each state gets a
+ * replacement with its label, and is removed only once that is as well copied. Until then it keeps its title,
+ * and both count as one for retention. So a rewrite that stops at any step loses nothing, and can be
+ * repeated.
  */
 import { labelOfTitle } from '@cairn/blocks/internal'
 import { CairnError, counted } from '@cairn/core'
@@ -130,8 +131,9 @@ async function warnOfUnsearched({ context, client, backup }: Job, affected: read
     ({ root, name: label = '' }) => labels.get(`${root}`)?.includes(label) === false
   )
   if (others.length === 0) return
+  const titles = listed(others.map((pin) => pin.name ?? `${pin.root}`))
   reporter.warn(
-    `these pins are no states, and keep the files: ${listed(others.map((pin) => pin.name ?? `${pin.root}`))}.\n` +
+    `these pins are no states, and keep the files: ${titles}.\n` +
       '  To remove one: cairn rm TITLE --permanent'
   )
 }
@@ -199,7 +201,7 @@ function waitingError(waiting: readonly Waiting[]): CairnError {
   const [{ comparison }] = waiting as [Waiting]
   const reason =
     comparison.type === 'fewer-copies'
-      ? `a replacement has only ${comparison.copies} of the ${comparison.originalCopies} copies of its original`
+      ? `a replacement has only ${comparison.copies} of the ${comparison.originalCopies} copies that it needs`
       : `the copies of the replacements cannot be counted, since ${safe(comparison.reason)}`
   const titles = listed(waiting.flatMap(({ tree }) => titlesOf(tree)))
   return new CairnError('TOO_FEW_REPLICAS', `the files are still in ${titles}: ${reason}`, {

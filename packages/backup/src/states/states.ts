@@ -160,9 +160,9 @@ interface NewState extends Pick<BackupState, 'root' | 'atMs' | 'replicas'> {
 }
 
 /**
- * Pins a new state, and returns its time. Simultaneous runs may choose the same label, and each then reports it
- * as its title. So each lists the states after it has added its own: at least one sees the other, and moves to
- * a later second.
+ * Pins a new state, and returns its time. Simultaneous runs may choose the same label, and each would report
+ * it as its title. So each lists the states after it has added its own: at least one sees the other, and
+ * moves to a later second.
  */
 export async function addState(client: Client, state: NewState, signal: AbortSignal): Promise<number> {
   const { name, root, hide, replicas } = state
