@@ -45,8 +45,8 @@ async function invite(session: Session, command: Command): Promise<void> {
   // The invite of a network that anyone may join is only its address, which cannot expire.
   const defaultMs = network.open ? undefined : LIFETIME_MS
   const lifetimeMs = expires === 'never' ? undefined : (expires ?? defaultMs)
-  const expiresMs = lifetimeMs === undefined ? undefined : Date.now() + lifetimeMs
   const invite = await client.invite({ ...omitUndefined({ lifetimeMs, once }), signal })
+  const expiresMs = await expiryOf(invite)
   out.result({ invite, ...omitUndefined({ expiresMs }) }, () => invite)
   if (isLoopbackOnly(addresses)) {
     out.warn(
@@ -57,6 +57,13 @@ async function invite(session: Session, command: Command): Promise<void> {
   }
   out.info(`On the other machine: cairn join ${out.prose('dim', '(the line above)')}`)
   if (expiresMs !== undefined) out.info(`The invite expires ${momentText(expiresMs)}.`)
+}
+
+/** As the node has set it, by its own clock. */
+async function expiryOf(invite: string): Promise<number | undefined> {
+  const { parseInvite } = await import('@cairn/node')
+  const expiresS = parseInvite(invite).key?.terms.expiresS
+  return expiresS === undefined ? undefined : 1_000 * expiresS
 }
 
 async function revoke(session: Session, command: Command): Promise<void> {

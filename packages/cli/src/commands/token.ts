@@ -30,7 +30,8 @@ export function addToken(root: Command, program: Program): void {
     .addOption(
       new Option(
         '--may <RIGHT>',
-        'read, put, read:NAME to read that name, name:NAME to update it, or add:BUCKET to add new keys only (repeatable)'
+        'read, put, read:NAME to read that name, name:NAME to update it, ' +
+          'or add:BUCKET to add new keys only (repeatable)'
       )
         .argParser((text, all) => [...((all as string[] | undefined) ?? []), ...parseScopes(text)])
         .makeOptionMandatory()

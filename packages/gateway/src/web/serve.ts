@@ -124,7 +124,7 @@ async function authorizeRead(
     if (!CairnError.is(error, 'UNAUTHORIZED')) throw error
     throw new HttpError(401, `${error.message}\n${READ_HINT}`, { 'www-authenticate': CHALLENGE }, error)
   })
-  checkScope(principal, ['read', 'read-name'], name)
+  checkScope(principal, ['read-name', 'read'], name)
   closeWhenRevoked(res, () => isTokenValid(site, token))
 }
 

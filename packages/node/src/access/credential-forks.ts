@@ -34,7 +34,7 @@ export function mergeCredentialFork(shell: CredentialForksDeps, buckets: Buckets
     if (skipped.length > 0)
       shell.log(
         'warn',
-        `these S3 keys or tokens were not restored from a fork, because they may have been revoked: ${skipped.join(', ')}`
+        `S3 keys or tokens not restored from a fork, as they may have been revoked: ${skipped.join(', ')}`
       )
   })
 }

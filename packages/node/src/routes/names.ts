@@ -13,7 +13,8 @@ import * as z from 'zod'
 import type { RefDraft, RefOutcome, RefRecordView, RefRequest, RefUpdate, RefView } from '../api/index.ts'
 import { blocksIn } from '../blocks/small-car.ts'
 import { parseOwner } from './owner.ts'
-import { BODY_BYTES_MAX, mayRead, type NodeContext, route } from './route.ts'
+import { mayRead } from './read-scope.ts'
+import { BODY_BYTES_MAX, type NodeContext, route } from './route.ts'
 import {
   ACK,
   atMs,
@@ -129,7 +130,7 @@ export const NAME_ROUTES = [
   route('ref', 'GET /v1/refs/:owner/:name', {
     summary: 'Reads a name. The response is empty if it does not exist.',
     access: 'read',
-    scopes: ['read', 'read-name', 'name'],
+    scopes: ['read-name', 'read', 'name'],
     query: z.object({ latest: QUERY_TEXT.describe('1: read from a quorum of the voters'), deltas: DELTAS }),
     response: z.object({ ref: ref.optional() }),
     async run({ node, params, query }) {

@@ -6,7 +6,8 @@ import { CairnError, fromRefName, omitUndefined } from '@cairn/core'
 import * as z from 'zod'
 import type { OpenBucket } from '../api/index.ts'
 import { isHidden } from './bucket-access.ts'
-import { mayRead, type NodeContext, route } from './route.ts'
+import { mayRead } from './read-scope.ts'
+import { type NodeContext, route } from './route.ts'
 import { cid, flag, number, text } from './schemas.ts'
 
 /** Entries per response, as in S3. */
@@ -20,7 +21,7 @@ const entry = z.union([
 export const OBJECTS_ROUTE = route('objects', 'GET /v1/buckets/:name/objects', {
   summary: 'Looks up a key of a plain bucket in a private network, or lists its keys.',
   access: 'read',
-  scopes: ['read', 'read-name', 'name', 'add'],
+  scopes: ['read-name', 'read', 'name', 'add'],
   query: z.object({
     key: text.exactOptional().describe('returns only this key'),
     prefix: text.exactOptional(),

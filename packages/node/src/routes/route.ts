@@ -156,11 +156,6 @@ export function checkIssuedHere({ node, principal }: Omit<NodeContext, 'work'>, 
   })
 }
 
-/** @param name as its record stores it */
-export function mayRead(principal: Principal | undefined, name: string): boolean {
-  return principal?.may.some((scope) => ['all', 'read', `read:${name}`].includes(scope)) === true
-}
-
 /** @throws CairnError BAD_REQUEST */
 export function check<T>(schema: z.ZodType<T>, value: unknown): T {
   const parsed = schema.safeParse(value)
