@@ -28,6 +28,7 @@ import { flagsOf, runBackup, runDry } from './backup-run.ts'
 import { schedule, unschedule } from './backup-schedule.ts'
 import { replicasOption } from './options.ts'
 import { addRestore } from './restore.ts'
+import { collectUnset } from './schedule-change.ts'
 
 const EVERY_MIN_MS = 1_000
 /** The interval between checks for a due backup, ms. A machine that slept catches up within this time. */
@@ -74,13 +75,19 @@ export function addBackup(root: Command, program: Program): void {
     .description(
       'Have the node back up a folder at an interval, or at a time of day. The schedule survives ' +
         'restarts, and a missed backup runs as soon as possible. A failed or overdue backup ' +
-        'triggers an alert (see cairn config show).'
+        'triggers an alert (see cairn config show). Repeat the command to change a schedule; the options ' +
+        'that it omits stay.'
     )
     .option('--every <TIME>', 'interval between backups, e.g. 6h (default with --at: 1d)', parseEvery)
     .option('--at <HH:MM>', "time of day, in the backup's time zone or else this machine's", parseTimeOfDay)
     .option('--before <COMMAND>', 'shell command to run first; if it fails, so does the backup')
     .option('--after <COMMAND>', 'shell command to run afterwards, also after a failure')
-    .option('--ping <URL>', 'URL to request after each success', parsePing)
+    .option('--ping <URL>', 'URL to request after each success that left no file unread', parsePing)
+    .option(
+      '--unset <OPTION>',
+      'drop an option of the earlier schedule, e.g. before (repeatable)',
+      collectUnset
+    )
   backupFlags(scheduled).action(act(program, schedule))
   backup
     .command('unschedule')

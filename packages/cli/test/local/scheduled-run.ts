@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { readRecord } from '@cairn/backup/internal'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { until } from '../../../node/test/support/peers.ts'
+import { until } from '../../src/local/processes.ts'
 import { confirmState, runBackup } from '../../src/local/scheduled-run.ts'
 import { writeRunning } from '../../src/session/home.ts'
 import { inScope } from '../support/scope.ts'
@@ -62,6 +62,10 @@ test('commands run around a backup, only a success pings, and a failure heads th
       const saved = { name: 'b', attemptMs: 1, unconfirmedMs: 1, failures: 0, isIncomplete: true }
       await confirmState(runner, schedule, saved, true)
       assert.equal(pings, ['/alive'])
+
+      assert.is((await cairn('backup', 'schedule', snapshot, '--name', 'b', '--unset', 'ping')).exit, 0)
+      const changed = await readRecord(home, 'schedule', 'b')
+      assert.equal([changed?.ping, changed?.after], [undefined, schedule.after])
     } finally {
       server.close()
     }
@@ -73,10 +77,11 @@ test('the command after a backup gets a grace period when the node stops', () =>
     const warnings: string[] = []
     const out = { info() {}, warn: (text: string) => void warnings.push(text) }
     const [started, stopped, ended] = ['started', 'stopped', 'ended'].map((name) => join(folder, name))
-    const after = `touch '${started}'; until [ -e '${stopped}' ]; do sleep 0.05; done; touch '${ended}'; sleep 600`
+    const untilStopped = `until [ -e '${stopped}' ]; do sleep 0.05; done`
+    const after = `touch '${started}'; ${untilStopped}; touch '${ended}'; sleep 600`
     const schedule = { name: 'b', path: folder, everyMs: 1, createdMs: 0, args: [], before: 'false', after }
     const run = runBackup({ home: folder, url, out, signal: stop.signal }, schedule, undefined).catch(String)
-    await until(() => existsSync(`${started}`))
+    assert.ok(await until(() => existsSync(`${started}`) || undefined, { limitMs: 60_000 }))
     stop.abort()
     await writeFile(`${stopped}`, '')
     assert.match(`${await run}`, 'AbortError')
