@@ -41,7 +41,7 @@ async function withFsync<T>(onSync: (stats: fs.Stats) => void, work: () => Promi
 }
 
 for (const atOnce of [false, true]) {
-  test(`every entry is synced in its final state, a new file before it has its name (at once: ${atOnce})`, () =>
+  test(`each entry is synced in its final state, a file before its rename (at once: ${atOnce})`, () =>
     inScratch(async (dir) => {
       const { root, blocks } = await made()
       const target = join(dir.path, 'out')

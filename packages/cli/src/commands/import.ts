@@ -86,9 +86,8 @@ async function importBucket(session: Session, url: string, target: string | unde
   })
   if (sseCKeyFile !== undefined) source.customerKey = await readCustomerKey(sseCKeyFile)
   const encrypt = await encrypts(session, setting(session, command, 'encrypt'))
-  out.info(
-    `${dryRun ? 'Planning the import of' : 'Importing'} s3://${bucket} from ${safe(source.endpoint ?? 'AWS')} into ${safe(name)}`
-  )
+  const doing = dryRun ? 'Planning the import of' : 'Importing'
+  out.info(`${doing} s3://${bucket} from ${safe(source.endpoint ?? 'AWS')} into ${safe(name)}`)
   const { phase: _, ...result } = await client
     .importBucket(name, {
       source,
@@ -146,8 +145,12 @@ function findingText({ kind, key, versionId, message }: ImportFinding, isDryRun 
 }
 
 function planText(name: string, { copied, unchanged, findings }: Omit<ImportProgress, 'phase'>): string {
-  const counts = `${count(copied)} to copy, ${count(unchanged)} already here, ${count(findings.deleted)} to delete`
-  return `${safe(name)}: ${counts}\nThis was a dry run, so nothing has changed.`
+  const counts = [
+    `${count(copied)} to copy`,
+    `${count(unchanged)} already here`,
+    `${count(findings.deleted)} to delete`
+  ]
+  return `${safe(name)}: ${counts.join(', ')}\nThis was a dry run, so nothing has changed.`
 }
 
 function summaryText(name: string, result: Omit<ImportProgress, 'phase'>): string {

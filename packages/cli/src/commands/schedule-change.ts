@@ -42,16 +42,16 @@ export function mergeOptions(
   operands: readonly string[],
   { every, at, before, after, ping, unset = [], ...flags }: ReturnType<typeof flagsOf> & { unset?: string[] }
 ): ScheduleOptions {
-  const givenArgs = argsOf(flags)
+  const newArgs = argsOf(flags)
   const ownFlags = Object.entries({ at, before, after, ping })
-  const given = [
-    ...givenArgs.map(subjectOf),
+  const named = [
+    ...newArgs.map(subjectOf),
     ...ownFlags.flatMap(([key, value]) => (value === undefined ? [] : key))
   ]
-  const conflict = unset.find((option) => given.includes(subjectOf(option)))
+  const conflict = unset.find((option) => named.includes(subjectOf(option)))
   if (conflict !== undefined)
     throw new CairnError('BAD_REQUEST', `--${conflict} is both given and unset`, { hint: 'omit one of them' })
-  const replaced = new Set([...given, ...unset.map(subjectOf)])
+  const replaced = new Set([...named, ...unset.map(subjectOf)])
   // That flag describes the operands, so it stays only as long as they do.
   if (JSON.stringify(operands) !== JSON.stringify(earlier?.paths)) replaced.add(subjectOf(COMMAND_ARG))
   if (every !== undefined && every % DAY_MS !== 0) replaced.add('at')
@@ -61,7 +61,7 @@ export function mergeOptions(
     replaced.has(key) ? undefined : earlier?.[key]
   const keptKeys = (['at', 'before', 'after', 'ping'] as const).filter((key) => keptOf(key) !== undefined)
   const minutes = at ?? keptOf('at')?.minutes
-  const args = [...givenArgs, ...earlierArgs]
+  const args = [...newArgs, ...earlierArgs]
   return {
     everyMs: intervalOf(every, minutes !== undefined, earlier?.everyMs),
     minutes,

@@ -18,7 +18,7 @@ import { CairnError } from '@cairn/core'
 const SHARED_MEMORY = '/dev/shm'
 /** Searched for `mkfifo` after the PATH, which a service may lack. */
 const SYSTEM_PATH = '/usr/bin:/bin'
-/** The wait for the end of stderr after a program has exited, ms. A daemon that it started may keep it open. */
+/** The wait for stderr after a program has exited, ms. A daemon that it has started may keep that open. */
 const STDERR_MS = 500
 
 export interface ProgramStreams {
@@ -86,8 +86,8 @@ async function openStreams(streams: ProgramStreams): Promise<Opened> {
   try {
     return await openIn(tmpdir(), streams).catch(() => openIn(SHARED_MEMORY, streams))
   } catch (cause) {
-    const places = `${tmpdir()} or ${SHARED_MEMORY}`
-    throw new CairnError('BAD_CONFIG', `could not create a pipe in ${places}: ${(cause as Error).message}`, {
+    const folders = `${tmpdir()} or ${SHARED_MEMORY}`
+    throw new CairnError('BAD_CONFIG', `could not create a pipe in ${folders}: ${(cause as Error).message}`, {
       cause,
       hint: 'set TMPDIR to a writable folder, and check that mkfifo is installed'
     })

@@ -14,7 +14,7 @@ export interface ProgramOptions {
   env?: Record<string, string>
   /** Stops the program, like the limit. */
   signal?: AbortSignal
-  /** The time that it may still run after the signal, ms. With it, the program also starts after the signal. */
+  /** How long it may still run after the signal, ms. With this, it also starts after the signal. */
   graceMs?: number
 }
 

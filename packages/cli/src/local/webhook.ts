@@ -1,4 +1,4 @@
-/** One request to a URL that the user has configured. It uses node:http, because `fetch` blocks some ports. */
+/** One request to a URL of the user. It uses node:http, because `fetch` blocks some ports. */
 import type { IncomingMessage } from 'node:http'
 import { unescape as percentDecode } from 'node:querystring'
 import { CairnError, errorsOf } from '@cairn/core'

@@ -1,6 +1,7 @@
 /**
- * Import of a bucket from another S3 server: count the source, plan what to delete, copy the settings and every
- * key's history, and then delete. The target is its checkpoint, so a repeated run resumes or catches up.
+ * Import of a bucket from another S3 server: count the source, plan what to delete, copy the settings and
+ * every key's history, and then delete. The target is its checkpoint, so a repeated run resumes or catches
+ * up.
  */
 import { setMaxListeners } from 'node:events'
 import type { ImportFinding, ImportProgress, ImportRequest } from '@cairn/blocks'

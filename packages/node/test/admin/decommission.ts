@@ -145,7 +145,7 @@ departure(
       'each has its own end'
     )
     assert.is(stateAt(1), 'alive')
-    await until(() => stateAt(0) === 'alive')
+    await until(() => stateAt(0) === 'alive', 'the other node knows that it stays')
     const stopped = codeOf(net.at(1).leave())
     await net.at(1).stop()
     assert.is(await stopped, 'UNREACHABLE', 'a stop ends the wait')
