@@ -132,7 +132,7 @@ test('expired states make way for a run that exceeds the quota, but the latest s
       sim,
       hosts.map((host) => [host, '--capacity 60MB'])
     )
-    const [, ann] = hosts
+    const [, ann, bob] = hosts
     const backUp = (files: number, flags: string, exit: number) => {
       ann.writeFiles('/docs', randomFiles(sim, 'photo', files, 950_000))
       return ann.cairn(`backup /docs --name docs ${flags}`, { exit })
@@ -143,6 +143,15 @@ test('expired states make way for a run that exceeds the quota, but the latest s
     await backUp(20, '--keep-last 1', 9)
     await ann.cairn('restore docs --target /back')
     assert.equal(ann.readFiles('/back'), latest)
+
+    // A state with two copies does not displace the last one with three.
+    await bob.shutDown()
+    await untilOffline(sim, ann, [bob])
+    await backUp(5, '--keep-last 5', 6)
+    const { stdout: states } = await ann.cairn('backup ls docs --json')
+    assert.match((await backUp(20, '--keep-last 1', 9)).stderr, 'has expired, but stays')
+    const titlesIn = (text: string) => text.match(/"name":"docs@[^"]+"/g)
+    assert.equal(titlesIn((await ann.cairn('backup ls docs --json')).stdout), titlesIn(states))
   }))
 
 test.run()

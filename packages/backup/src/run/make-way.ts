@@ -3,11 +3,12 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { counted } from '@cairn/core'
 import { operand } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
+import { copiesOf } from '../states/copies.ts'
 import { latestState, nextStateMs, statesOf, titleAt, withFileBytes } from '../states/states.ts'
 import { lastSurvivor } from '../states/survival.ts'
 import type { Predecessors } from './earlier-states.ts'
 import type { Plan } from './plan.ts'
-import { expiredStates, removeUnlocked } from './prune.ts'
+import { expiredStates, removeUnlocked, withoutSafest } from './prune.ts'
 
 /** The wait for the quota to show the freed space, and the interval of its checks, ms. */
 const RELEASE_MS = 120_000
@@ -17,8 +18,8 @@ const SETTLED_POLLS = 3
 
 /**
  * Removes the states that would expire once this run is saved. The run may still fail, so the latest state
- * stays, and so do those with versions that it lacks, and the latest that would survive the loss of this
- * machine.
+ * stays, and so do those with versions that it lacks, the latest that would survive the loss of this
+ * machine, and the latest with the most copies.
  * @returns their titles, once the quota shows their space
  */
 export async function makeWay(
@@ -39,7 +40,14 @@ export async function makeWay(
   const survivor = await lastSurvivor(client, { states, ref }, signal)
   if (survivor === undefined) return []
   const stays = [latest.name, survivor.name, ...needed(predecessors)]
-  const expired = (await expiredStates(context, pruning)).filter((state) => !stays.includes(state.name))
+  const others = (await expiredStates(context, pruning)).filter((state) => !stays.includes(state.name))
+  const count = others.length === 0 ? undefined : await copiesOf(context, survivor.root)
+  if (count === undefined) return []
+  const shortage =
+    count.copies < count.wanted
+      ? { root: survivor.root, replicas: count.copies, completeRoot: undefined }
+      : undefined
+  const expired = await withoutSafest(context, { ...pruning, shortage }, others)
   if (expired.length === 0) return []
 
   reporter.info('The quota is full, so the expired states are removed first.')

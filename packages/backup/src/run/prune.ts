@@ -91,7 +91,7 @@ export async function pruneRepetition(context: Context, states: readonly BackupS
 }
 
 /** Leaves out the newest of the states with the most copies, or all states if it cannot be found. */
-async function withoutSafest(
+export async function withoutSafest(
   context: Context,
   { states, shortage }: Pruning,
   expired: readonly BackupState[]
@@ -121,7 +121,7 @@ async function findSafest(
   const offline = await uncountedNodes(context)
   if (offline.length > 0) {
     reporter.warn(
-      'no old states were removed: the new state lacks copies, and those of the old ones cannot be counted ' +
+      'no old states were removed: the latest state lacks copies, and those of the old ones cannot be counted ' +
         `while nodes are offline: ${safe(offline.join(', '))}.\n` +
         '  A later run removes them. If a node is lost for good, run: cairn forget NODE'
     )
@@ -135,7 +135,7 @@ async function findSafest(
     const count = await copiesOf(context, root)
     if (count === undefined) {
       reporter.warn(
-        `no old states were removed: the new state lacks copies, and those of ${safe(name)} cannot be ` +
+        `no old states were removed: the latest state lacks copies, and those of ${safe(name)} cannot be ` +
           'counted while its nodes are asleep.\n  A later run removes them.'
       )
       return undefined
