@@ -1,6 +1,7 @@
 /** Exports for Cairn's own packages, scripts and tests. They may change in any release. Browser-safe. */
 
 export { BACKUP_RECORD, openBackupRecord } from './names/backup-record.ts'
+export { leastCopies } from './names/least-copies.ts'
 export { isNameEncrypted } from './names/name-encryption.ts'
 export { isLinkPin } from './names/pins.ts'
 export { provenRoot, withPutOf, writerOf } from './names/put-metadata.ts'
@@ -9,8 +10,7 @@ export {
   copiesByNetwork,
   hasAllCopies,
   type Listing,
-  latestBackups,
-  leastCopies
+  latestBackups
 } from './summary/copies.ts'
 export { problemLines, withoutCiphertext } from './summary/diagnosis.ts'
 export { summarize } from './summary/summary.ts'

@@ -2,6 +2,7 @@
 
 import { cidText, resolveState } from '@cairn/backup/internal'
 import { DIGEST_NAMES } from '@cairn/blocks'
+import { leastCopies } from '@cairn/client/internal'
 import type { Command } from 'commander'
 import { count, safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -18,9 +19,8 @@ async function stat({ out, signal, ...session }: Session, what: string): Promise
   const client = await session.client()
   const target = await resolveState(what, client, signal)
   const { cid, type, size: bytes, digests, status } = await client.stat(target, { signal })
-  const { blocks, bytes: stored, wanted, byCopies, verdict } = status
-  const copies = byCopies.findIndex((blocks) => blocks > 0)
-  const replicas = copies < 0 ? 0 : Math.min(copies, wanted)
+  const { blocks, bytes: stored, wanted, verdict } = status
+  const replicas = leastCopies(status)
   const value = { cid: cidText(cid), type, size: bytes, blocks, stored, wanted, replicas, verdict, digests }
   out.result(value, () => {
     const replicaText = `${replicas}/${wanted}`

@@ -1,5 +1,6 @@
 /** `cairn whatif`: predicts the copies and quorums that losing nodes or zones would cost. */
 import type { Affected, PeerInfo, Safety, WhatIf } from '@cairn/client'
+import { leastCopies } from '@cairn/client/internal'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
@@ -136,11 +137,11 @@ const losesQuorum = ({ nameProblems = [] }: Safety) =>
 
 /** The outcome of one loss: `readable, with 2 of 3 copies`. */
 export function resultText(safety: Safety): string {
-  const { verdict, byCopies, wanted, reason, nameProblems = [] } = safety
-  const fewest = byCopies.findIndex((blocks) => blocks > 0)
+  const { verdict, wanted, reason, nameProblems = [] } = safety
+  const fewest = leastCopies(safety)
   if (fewest === 0) return 'data is lost'
   if (losesQuorum(safety)) return 'some names have no quorum'
-  if (fewest > 0 && fewest < wanted) return `readable, with ${fewest} of ${wanted} copies`
+  if (fewest < wanted) return `readable, with ${fewest} of ${wanted} copies`
   return verdict === 'healthy' || nameProblems.length > 0 ? 'all copies remain' : safe(reason)
 }
 

@@ -4,6 +4,7 @@ import { CairnError, omitUndefined, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { toDagStatus } from '../nodes/json.ts'
 import { jsonPost, type Nodes } from '../nodes/nodes.ts'
+import { leastCopies } from './least-copies.ts'
 import type { Ref } from './ref-types.ts'
 
 export interface CopyRequest {
@@ -59,9 +60,8 @@ export async function countByStatus(
       .anyJson({ path: `/v1/status/${root}?replicas=${replicas}`, signal })
       .catch(ifUnavailable)
     if (reply === undefined) return undefined
-    const { byCopies } = toDagStatus(reply)
-    const fewest = byCopies.findIndex((blocks) => blocks > 0)
-    count.replicas = Math.min(count.replicas, fewest === -1 ? replicas : fewest)
+    const fewest = leastCopies(toDagStatus(reply))
+    count.replicas = Math.min(count.replicas, fewest)
     count.isMissing ||= fewest === 0
   }
   return count

@@ -6,6 +6,7 @@ import type { CID } from 'multiformats/cid'
 import { toDagStatus, toNodeStatus } from '../nodes/json.ts'
 import type { Nodes } from '../nodes/nodes.ts'
 import type { Affected, DagStatus, Pin, Safety, WhatIf } from '../nodes/types.ts'
+import { leastCopies } from './least-copies.ts'
 import type { Refs } from './refs.ts'
 import { treesOfRef } from './retained-blocks.ts'
 
@@ -55,7 +56,7 @@ export async function whatIf(
     if (past && status.verdict === 'lost' && (await statusWithout([])).verdict === 'lost') continue
     affected.push({ ...status, names })
   }
-  affected.sort((a, b) => minReplicasOf(a) - minReplicasOf(b))
+  affected.sort((a, b) => leastCopies(a) - leastCopies(b))
   return { network, affected, roots: roots.length }
 }
 
@@ -85,9 +86,4 @@ async function rootsOf(refs: Refs, pins: AsyncIterable<Pin>, signal?: AbortSigna
     }
   }
   return [...roots.values()]
-}
-
-/** The lowest replica count that any of its blocks would have. */
-function minReplicasOf({ byCopies }: DagStatus): number {
-  return byCopies.findIndex((blocks) => blocks > 0)
 }

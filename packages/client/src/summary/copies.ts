@@ -2,6 +2,7 @@
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import type { DagStatus, Pin } from '@cairn/blocks/api'
 import { BACKUP_STATE_LABEL, backupReportOf, DAMAGED_MARK } from '@cairn/core'
+import { leastCopies } from '../names/least-copies.ts'
 import { writerOf } from '../names/put-metadata.ts'
 import type { Ref } from '../names/ref-types.ts'
 import { goneMachines, storingMachines } from './machines.ts'
@@ -44,12 +45,6 @@ export function latestBackups({ refs, pins }: Listing, network: Network, nowMs: 
 }
 
 const markOf = (isDamaged = false): Pick<LatestBackup, 'isDamaged'> => (isDamaged ? { isDamaged } : {})
-
-/** The fewest copies that any block has. */
-export function leastCopies({ byCopies, wanted }: Pick<DagStatus, 'byCopies' | 'wanted'>): number {
-  const least = byCopies.findIndex((blocks) => blocks > 0)
-  return least === -1 ? wanted : least
-}
 
 /** Whether the status proves that every block of the backup has its copies, so that it needs no count. */
 export function hasAllCopies({ isDamaged }: LatestBackup, { status }: Network): boolean {

@@ -1,8 +1,8 @@
 /** The sentences about this machine, about names that cannot be used, and about all stored data. */
 import type { NameProblem } from '@cairn/blocks/api'
 import { counted } from '@cairn/core'
+import { leastCopies } from '../names/least-copies.ts'
 import { isolatedCopies } from './backup-findings.ts'
-import { leastCopies } from './copies.ts'
 import { isStuck, lostVoters } from './diagnosis.ts'
 import {
   addMachine,

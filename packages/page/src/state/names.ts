@@ -1,7 +1,7 @@
 /** List of names and pins, with their replica counts while the network is not healthy. */
 import { HIDDEN_PREFIX, type TrashEntry, trashEntryOf } from '@cairn/blocks'
 import { type Pin, putFacts, type Ref } from '@cairn/client'
-import { isLinkPin, writerOf } from '@cairn/client/internal'
+import { isLinkPin, leastCopies, writerOf } from '@cairn/client/internal'
 import { BUCKET_CREATED, backupReportOf, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { computed, signal } from '@preact/signals'
 import { nameLines } from '../text/activity.ts'
@@ -149,8 +149,7 @@ function ofPin(pin: NonNullable<NameEntry['pin']>): NameEntry {
 
 /** The replica count of the block that has the fewest. @param target a CID or `CID/path` */
 export async function fewestCopies(target: Pin['root'] | string, signal?: AbortSignal): Promise<number> {
-  const { byCopies, blocks, wanted } = await connected().status(target, { signal })
-  return blocks === 0 ? wanted : byCopies.findIndex((count) => count > 0)
+  return leastCopies(await connected().status(target, { signal }))
 }
 
 let counting = false

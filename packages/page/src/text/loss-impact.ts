@@ -1,5 +1,6 @@
 /** One-line impact of losing a node. */
 import type { Safety } from '@cairn/client'
+import { leastCopies } from '@cairn/client/internal'
 import { counted, sized } from '@cairn/core'
 
 export interface Loss {
@@ -13,14 +14,10 @@ export const LOSS_OF_RELAY: Loss = {
 }
 
 /** The argument is the network's status without that node. */
-export function lossOf({
-  byCopies,
-  bytesByCopies,
-  blocks,
-  nameProblems = []
-}: Pick<Safety, 'byCopies' | 'bytesByCopies' | 'blocks' | 'nameProblems'>): Loss {
-  const least = byCopies.findIndex((some) => some > 0)
-  if (blocks === 0 || least < 0) return { tone: 'soft', text: 'Nothing would be lost with it.' }
+export function lossOf(safety: Safety): Loss {
+  const { byCopies, bytesByCopies, blocks, nameProblems = [] } = safety
+  if (blocks === 0) return { tone: 'soft', text: 'Nothing would be lost with it.' }
+  const least = leastCopies(safety)
   if (least === 0) {
     const lost = `${counted(byCopies[0] ?? 0, 'block')} (${sized(bytesByCopies[0] ?? 0)})`
     return { tone: 'bad', text: `${lost} would be lost with it.` }
