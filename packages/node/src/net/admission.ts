@@ -11,7 +11,7 @@ import { type Credentials, isByInvite, isPublic } from '../home/network.ts'
 import type { Admitted, Handshake, HandshakeContext, Role } from './handshake.ts'
 import { isUnready, wrongSecret } from './handshake-errors.ts'
 import { openHandshake } from './open-handshake.ts'
-import { dropLostConnections, dropStaleBulk, updatePath } from './paths.ts'
+import { dropLostConnections, dropStaleBulk, onControlClosed, updatePath } from './paths.ts'
 import {
   bestConnection,
   connectionCount,
@@ -95,7 +95,7 @@ function admit(state: LinkState, connection: Connection, result: Admitted): void
   connection.addEventListener('close', () => {
     list.splice(list.indexOf(connection), 1)
     if (state.closing.aborted) return
-    if (result.role === 'control') updatePath(state, id)
+    if (result.role === 'control') onControlClosed(state, id, connection)
     if (connectionCount(peer) === 0) state.on.disconnected(id)
     else if (result.role === 'control') dropStaleBulk(state, peer)
   })

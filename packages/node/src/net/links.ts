@@ -64,7 +64,7 @@ export interface Links {
   directConnection(peer: PeerId): Connection | undefined
   /** Races routes to a connected peer, in the background. A better connection replaces the present one. */
   improvePath(peer: PeerId, routes: readonly DialRoute[]): void
-  /** Changes when a better connection replaces one that is still open. Streams on that one should end. */
+  /** Changes when the connection is lost, or replaced by a better one. Earlier channels should then end. */
   pathGeneration(peer: PeerId): number
   /** Closes the connections to a peer if it does not answer on them. Resolves with whether it did so. */
   dropIfSilent(peer: PeerId): Promise<boolean>

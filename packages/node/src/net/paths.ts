@@ -30,6 +30,16 @@ export function updatePath(state: LinkState, id: PeerId): void {
   state.on.path?.(id, pathOf(best))
 }
 
+/**
+ * Call after a control connection has closed. Unless a better one had replaced it, the peer may have lost power.
+ * Its idle TLS channels would then fail the next transfer, so that one takes a new channel.
+ */
+export function onControlClosed(state: LinkState, id: PeerId, closed: Connection): void {
+  const peer = ensurePeer(state, id)
+  if (rankOf(closed) >= rankOf(bestConnection(peer, 'control'))) peer.pathGeneration++
+  updatePath(state, id)
+}
+
 function pathOf(connection: Connection): ConnectionPath {
   const { remoteAddr, direction } = connection
   const relay = relayIn(remoteAddr)

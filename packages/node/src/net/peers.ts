@@ -68,7 +68,7 @@ export interface Peer {
   admittedMs: number
   /** The control connection that was last reported as the best. */
   path?: Connection | undefined
-  /** Counts the times that a better connection has replaced an open one. */
+  /** Counts the times that a better connection has replaced an open one, or the best was lost. */
   pathGeneration: number
   /** The next check whether the replaced connections are still in use. */
   drainTimer?: NodeJS.Timeout

@@ -45,6 +45,25 @@ test(
   })
 )
 
+test(
+  'after the loss of the control connection, a transfer does not rely on an earlier TLS channel',
+  scoped(async (use) => {
+    const network = newNetwork({ open: false })
+    const [server, home] = [use(await openPeer(network)), use(await openPeer(network))]
+    const router = use(await openRouter(server))
+    const channelsAfterFetch = async () => {
+      await home.transport.dial(router.addresses)
+      await home.transport.fetchBlocks(server.id, [keyOf(Uint8Array.of(1))], { onBlock() {} })
+      return home.transport.tlsChannels().dialled
+    }
+    assert.is(await channelsAfterFetch(), 1)
+    assert.is(await channelsAfterFetch(), 1)
+    router.dropFirstConnection()
+    await until(() => home.transport.connectedPeers().length === 0, 'the home notices')
+    assert.is(await channelsAfterFetch(), 2)
+  })
+)
+
 /** Breaks a new connection so that only the home notices, and expects frames on the next one. */
 const expectRecovery = (isHidden: boolean) =>
   scoped(async (use) => {
