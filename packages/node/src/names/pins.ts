@@ -98,7 +98,7 @@ export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] =
     start() {
       const { uploadIdleMs, uploadIdleFullMs } = shell.core.config
       const everyMs = Math.min(SCAN_MS, uploadIdleMs, uploadIdleFullMs)
-      const sweepStates = createStateSweeper(state, SCANS_PER_SWEEP * everyMs)
+      const sweepStates = createStateSweeper(state, ofSiblings, SCANS_PER_SWEEP * everyMs)
       timer = setInterval(() => {
         background(shell, protectionOf(shell).sweep())
         background(shell, sweepStates())

@@ -28,7 +28,7 @@ import { background } from '../shell/background.ts'
 import type { Shell } from '../shell/shell.ts'
 import { storedRefsOf } from './own-refs.ts'
 import type { LocatedPin } from './pin-lookup.ts'
-import { change, type PinsState } from './pin-updates.ts'
+import { change, leaveGroup, type PinsState } from './pin-updates.ts'
 
 type StatePinsDeps = Pick<Shell, 'claimer' | 'secrets' | 'core' | 'refs' | 'claims'>
 
@@ -141,7 +141,11 @@ async function endReplacedClaims({ refs, claims, claimer }: StatePinsDeps, name:
 const listRefs = ({ refs, claimer }: StatePinsDeps) => refs.list(claimer.shared ? undefined : claimer.id)
 
 /** Returns a task that sweeps at most once per interval. Of the nodes that share a key, the first does it. */
-export function createStateSweeper(state: PinsState, intervalMs: number): () => Promise<void> {
+export function createStateSweeper(
+  state: PinsState,
+  siblings: () => readonly PinsState[],
+  intervalMs: number
+): () => Promise<void> {
   const { shell } = state
   let nextMs = 0
   return async () => {
@@ -150,10 +154,18 @@ export function createStateSweeper(state: PinsState, intervalMs: number): () => 
     nextMs = Number.POSITIVE_INFINITY
     try {
       await sweep(state)
+      for (const sibling of siblings()) await removeUnusedGroups(sibling)
     } finally {
       nextMs = performance.now() + intervalMs
     }
   }
+}
+
+/** A lost machine no longer sweeps, and no removal of a state reaches a group that has no member left. */
+async function removeUnusedGroups(sibling: PinsState): Promise<void> {
+  const refs = storedRefsOf(sibling.shell, [sibling.shell.claimer.id])
+  const used = new Set(refs.map(groupOfPin))
+  for (const { name } of refs) if (isClaimGroupName(name) && !used.has(name)) await leaveGroup(sibling, name)
 }
 
 async function sweep(state: PinsState): Promise<void> {

@@ -97,9 +97,14 @@ function failing(node: CairnNode, fails: (name: string) => boolean): Shell {
   }
 }
 
-function sweep(shell: Shell): Promise<void> {
-  const state = { shell, locations: pinLocations(shell), groups: createClaimGroups(shell) }
-  return createStateSweeper({ ...state, serial: serialQueueByKey() }, 0)()
+function sweep(own: Shell, siblings: readonly Shell[] = []): Promise<void> {
+  const stateOf = (shell: Shell) => ({
+    shell,
+    locations: pinLocations(shell),
+    groups: createClaimGroups(shell),
+    serial: serialQueueByKey()
+  })
+  return createStateSweeper(stateOf(own), () => siblings.map(stateOf), 0)()
 }
 
 test(
@@ -195,6 +200,20 @@ test(
     await createClaimGroups({ ...shell, core: { ...shell.core, config } }).reconcile(name)
     await eventually(async () => (await claimsOn(net, 'day 5')) === 0, 'the entry is dropped')
     await mustRetain(net, [2, 3, 4])
+  })
+)
+
+test(
+  "the sweep removes a sibling's group that has no member left, although its index is lost",
+  withNodes(1, async (net) => {
+    const node = net.at(0)
+    const sibling = shellOf(node)
+    const root = await backUp(node, 1)
+    await createPins(failing(node, isClaimGroupName)).remove(root)
+    await sibling.store.delete([keyOf((await refsOf(node)).groups[0]?.root as CID)])
+
+    await sweep({ ...sibling, claimer: { ...sibling.claimer, id: sibling.id, shared: false } }, [sibling])
+    assert.equal((await refsOf(node)).groups, [])
   })
 )
 
