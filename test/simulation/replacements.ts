@@ -48,7 +48,8 @@ test('it counts the sleeping laptop as offline, as the other nodes do', () =>
 test('it knows the laptop by its name', () =>
   simulate(SEED, async (sim) => {
     const { fresh } = await replaceLaptop(sim)
-    await fresh.cairn('status', { prints: /asleep +laptop,/ })
+    // If the laptop is a holder of a new block, that block's third copy waits for it.
+    await fresh.cairn('status', { exit: [0, 6], prints: /asleep +laptop,/ })
     await fresh.cairn('forget laptop')
   }))
 
