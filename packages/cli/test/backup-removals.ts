@@ -106,7 +106,7 @@ for (const flag of ['--encrypt', '--no-encrypt']) {
       for (let [updates, hasFinished] = [first, false]; !hasFinished; updates += stride) {
         const name = `b${updates}`
         const titles = [
-          await save(scope, name, { secret: 'secret', letter: `${name} 0` }, flag, '--keep-last', '3'),
+          await save(scope, name, { secret: 's', letter: `${name} 0` }, flag, '--keep-last', '3'),
           await save(scope, name, { letter: `${name} 1` })
         ]
         hasFinished = await rewriteUntil(scope, name, updates)
