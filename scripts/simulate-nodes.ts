@@ -6,7 +6,8 @@
 import { parseArgs } from 'node:util'
 import { compile, type Program } from '../test/simulation/machine/bundle.ts'
 import { linesBySeverity, type Severity } from '../test/simulation/oracle/violation.ts'
-import { canShow, MUTANTS } from '../test/simulation/random/mutants.ts'
+import { canShow, editsOf } from '../test/simulation/random/mutant.ts'
+import { MUTANTS } from '../test/simulation/random/mutants.ts'
 import { drawPlan } from '../test/simulation/random/plan.ts'
 import { type Failure, play } from '../test/simulation/random/play.ts'
 import { shrink } from '../test/simulation/random/shrink.ts'
@@ -103,7 +104,7 @@ async function shrunkReport(
 
 /** Resolves to true if all seeds pass. */
 async function playSeeds(options: Options): Promise<boolean> {
-  const program = await compile(options.mutant === undefined ? [] : [MUTANTS[options.mutant]!.edit])
+  const program = await compile(options.mutant === undefined ? [] : editsOf(MUTANTS[options.mutant]!))
   const failed = new Map<number, Severity>()
   for (const plan of plansOf(options)) {
     const failure = await play(plan, program)
@@ -128,7 +129,7 @@ async function passesUnmutated(plan: Plan): Promise<boolean> {
 
 async function findMutant(name: string, options: Options): Promise<string | undefined> {
   const mutant = MUTANTS[name]!
-  const program = await compile([mutant.edit])
+  const program = await compile(editsOf(mutant))
   for (const plan of plansOf(options)) {
     if (!canShow(plan, mutant)) continue
     console.error(`${name}: seed ${plan.seed}`)

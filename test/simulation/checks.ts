@@ -5,12 +5,15 @@ import * as assert from 'uvu/assert'
 import { EVERYDAY_MUTANTS } from './everyday/mutants.ts'
 import { editedSource } from './machine/bundle.ts'
 import { Disk } from './machine/disk.ts'
+import { createMachine, createWorld, wallClockMs } from './machine/machine.ts'
 import { Absences } from './oracle/absences.ts'
 import { BackupStates } from './oracle/backup-states.ts'
 import type { Version } from './oracle/history.ts'
 import { Oracle } from './oracle/oracle.ts'
 import { SettledBlocks } from './oracle/settled-blocks.ts'
+import { checkUserFiles, READ_ONLY } from './oracle/user-files.ts'
 import { linesBySeverity, Violation } from './oracle/violation.ts'
+import { editsOf } from './random/mutant.ts'
 import { MUTANTS } from './random/mutants.ts'
 import { drawPlan } from './random/plan.ts'
 import { shrink } from './random/shrink.ts'
@@ -164,6 +167,29 @@ checks('a block that had all its copies may gain only one more, and only by a wr
   settled.checkUnmoved(on('a', 'b', 'c', 'd'), () => false)
 })
 
+checks("a command may change the user's files only as its permission says", () => {
+  const [before, stored] = [filesOf('only copy'), filesOf('stored')]
+  const restore = { replacements: stored, objectionTo: () => undefined }
+  assert.throws(() => checkUserFiles('backup', before, {}, READ_ONLY), /has deleted body/)
+  assert.throws(() => checkUserFiles('backup', before, stored, READ_ONLY), /has overwritten body/)
+  assert.throws(() => checkUserFiles('restore', before, filesOf('torn'), restore), /has overwritten body/)
+  for (const after of [{}, stored, before]) checkUserFiles('restore', before, after, restore)
+})
+
+checks('one clock that is ahead may end the lifetime of a pin, but not a lock', () => {
+  const machines = [0, 0, 0].map(() => createMachine(createWorld(1), 'host', '198.60.100.10', {}))
+  const { ledger } = new Oracle(machines.map((machine) => ({ isRunning: true, machine }) as Host))
+  const expiresMs = wallClockMs(machines[0]!) + DAY
+  for (const type of ['pin', 'locked state'] as const)
+    ledger.add({ type, label: type, content: FOLDER, expiresMs })
+  const owedWithWrongClock = (index: number): string[] => {
+    machines[index]!.clockOffsetMs = DAY
+    ledger.releaseExpired()
+    return ledger.owed.map(({ type }) => type)
+  }
+  assert.equal([owedWithWrongClock(0), owedWithWrongClock(1)], [['locked state'], []])
+})
+
 checks('failing seeds are listed by severity, the worst first', () => {
   const guarantees = ['deleted data is freed', 'durable', 'HEALTHY is earned', 'retained data stays'] as const
   const failed = new Map(guarantees.map((guarantee, seed) => [seed, new Violation(guarantee, '').severity]))
@@ -176,7 +202,7 @@ checks('a plan depends only on its seed', () => {
 })
 
 checks('each mutant fits the sources', () => {
-  const edits = [...Object.values(MUTANTS).map(({ edit }) => edit), ...Object.values(EVERYDAY_MUTANTS)]
+  const edits = [...Object.values(MUTANTS).flatMap(editsOf), ...Object.values(EVERYDAY_MUTANTS)]
   for (const edit of edits) assert.not.throws(() => editedSource(edit), edit.find)
 })
 

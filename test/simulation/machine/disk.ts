@@ -19,6 +19,8 @@ interface Change {
 
 export interface Inode {
   readonly number: number
+  /** Its file system. A directory with another device than its parent's is a mount point. */
+  readonly device: number
   readonly createdMs: number
   /** Present in a directory. */
   readonly entries: Map<string, Inode> | undefined
@@ -50,9 +52,10 @@ export class Disk {
     this.root = this.createInode('directory', 0o755, 0)
   }
 
-  createInode(type: 'file' | 'directory', mode: number, nowMs: number): Inode {
+  createInode(type: 'file' | 'directory', mode: number, nowMs: number, device = 1): Inode {
     return {
       number: ++this.#lastInode,
+      device,
       entries: type === 'directory' ? new Map() : undefined,
       mode,
       createdMs: nowMs,

@@ -54,7 +54,8 @@ export function fileCallsOf({ machine }: Pick<Process, 'machine'>) {
     return [find(dir), base, inode] as const
   }
   const create = (path: Path, type: 'file' | 'directory', mode: number): Inode => {
-    const inode = disk.createInode(type, mode & ~UMASK, wallClockMs(machine))
+    const { device } = find(posix.dirname(absolute(path)))
+    const inode = disk.createInode(type, mode & ~UMASK, wallClockMs(machine), device)
     disk.link(entry(path, inode))
     return inode
   }

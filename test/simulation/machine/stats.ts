@@ -28,7 +28,7 @@ export function direntOf(name: string | Buffer, inode: Inode) {
 export function statsOf(inode: Inode, options?: StatOptions) {
   const { size, modifiedMs, changedMs, createdMs } = inode
   const numbers = {
-    dev: 1,
+    dev: inode.device,
     ino: inode.number,
     mode: inode.mode | (inode.entries ? constants.S_IFDIR : constants.S_IFREG),
     nlink: 1,

@@ -18,3 +18,10 @@ export function endOfLifetime(hosts: readonly Host[], lifetimeMs: number): numbe
 export function mayHavePassed(hosts: readonly Host[], timeMs: number): boolean {
   return Math.max(...clocksOf(hosts)) + MARGIN_MS >= timeMs
 }
+
+/** No single clock ends a lock, so the fastest does not count, unless it is right. */
+export function mayHaveEndedLock(hosts: readonly Host[], timeMs: number): boolean {
+  const [fastest] = hosts.toSorted((a, b) => b.machine.clockOffsetMs - a.machine.clockOffsetMs)
+  const others = hosts.filter((host) => host !== fastest || host.machine.clockOffsetMs <= 0)
+  return others.some(({ machine }) => wallClockMs(machine) + MARGIN_MS >= timeMs)
+}

@@ -99,7 +99,7 @@ export class History {
 
 export function isVersionOf({ content }: Version, files: Files | undefined): boolean {
   if (content === undefined || files === undefined) return content === files
-  const paths = Object.keys(files)
-  const areEqual = paths.every((path) => content.files[path]?.equals(files[path]!))
-  return areEqual && paths.length === Object.keys(content.files).length
+  const isExpected = ([path, bytes]: [string, Buffer]) =>
+    (content.files[path] ?? content.optionalFiles?.[path])?.equals(bytes)
+  return Object.entries(files).every(isExpected) && Object.keys(content.files).every((path) => path in files)
 }

@@ -5,7 +5,7 @@
  */
 import type { Host } from '../scenario/host.ts'
 import { type Content, takeCensus } from './census.ts'
-import { mayHavePassed } from './clocks.ts'
+import { mayHaveEndedLock, mayHavePassed } from './clocks.ts'
 import { Violation } from './violation.ts'
 
 export interface Retained {
@@ -45,6 +45,8 @@ export function describe({ type, title, name, label }: Retained): string {
 const hasRecord: Selector = ({ type }) => type !== 'name state' && type !== 'locked state'
 
 export class Ledger {
+  /** Counts the events after which anything that lacked copies may be gone. It never goes back. */
+  destructions = 0
   readonly #hosts: readonly Host[]
   #entries: Entry[] = []
 
@@ -78,7 +80,10 @@ export class Ledger {
   }
 
   releaseExpired(): void {
-    this.release(({ expiresMs }) => expiresMs !== undefined && mayHavePassed(this.#hosts, expiresMs))
+    this.release(({ type, expiresMs }) => {
+      const mayHaveEnded = type === 'locked state' ? mayHaveEndedLock : mayHavePassed
+      return expiresMs !== undefined && mayHaveEnded(this.#hosts, expiresMs)
+    })
   }
 
   /** A command with an unknown outcome may have removed these. */
@@ -93,6 +98,7 @@ export class Ledger {
       ({ content }) => content.root === undefined || before.isIntact(content)
     )
     destroy()
+    this.destructions++
     const after = takeCensus(this.#hosts)
     for (const entry of intact) entry.isDestroyed ||= !after.isIntact(entry.content)
     this.doubt((entry) => hasRecord(entry) && !entry.isRecordReplicated)
@@ -100,6 +106,7 @@ export class Ledger {
 
   /** All copies of everything may be gone. */
   destroyAll(): void {
+    this.destructions++
     for (const entry of this.#entries) entry.isDestroyed = true
   }
 

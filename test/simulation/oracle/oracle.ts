@@ -8,7 +8,7 @@ import { type Census, type Content, dataBlocksOf, takeCensus } from './census.ts
 import { endOfLifetime, mayHavePassed } from './clocks.ts'
 import { FreedBlocks } from './freed-blocks.ts'
 import { History, isVersionOf, type Version } from './history.ts'
-import { type Entry, Ledger } from './ledger.ts'
+import { describe, type Entry, Ledger } from './ledger.ts'
 import { NameStates } from './name-states.ts'
 import { SettledBlocks } from './settled-blocks.ts'
 import { keyOfBytes } from './stored-blocks.ts'
@@ -87,17 +87,23 @@ export class Oracle {
     if (isWhole && this.#split === undefined) this.historyOf(target).markReplicated()
   }
 
-  /** The disks of online and sleeping nodes must have synced the copies of an acknowledgement. */
+  /** The disks of online and sleeping nodes must have synced the copies of an acknowledgement, with their claims. */
   checkUpload(what: string, { content, label }: Version, promised: number): void {
     if (content === undefined) return
-    const census = this.absences.census({ isSyncedOnly: true })
+    const census = this.absences.census({ isSyncedOnly: true, isClaimedOnly: true })
     for (const key of census.blocksOf(content)) if (!this.#written.has(key)) this.#written.set(key, label)
-    const copies = census.copiesOf(content)
-    if (copies < promised)
-      throw new Violation(
-        'copies are counted',
-        `${what} was acknowledged with ${promised}, but has ${copies}`
-      )
+    checkCount(census, `${what} was acknowledged with`, content, promised)
+  }
+
+  /** A command has printed this number of copies. Those beyond the replication factor may be trimmed at any time. */
+  checkPrinted(command: string, content: Content, copies: number): void {
+    const census = this.absences.census({ isClaimedOnly: true })
+    checkCount(census, `cairn ${command} has counted`, content, Math.min(copies, this.#replicas))
+  }
+
+  /** The copies that a command may count now. */
+  claimedCopiesOf(content: Content): number {
+    return Math.min(this.absences.census({ isClaimedOnly: true }).copiesOf(content), this.#replicas)
   }
 
   /** Cairn has built this tree. Its blocks must be freed with everything else. */
@@ -269,18 +275,23 @@ export class Oracle {
       this.#freed.reset()
       return
     }
-    const revived = this.#freed.update(census, this.#written.keys())
+    // One person's removal frees the copies that the other has not claimed, and repair then makes new ones.
+    const shared = this.ledger.entries.flatMap(({ content }) =>
+      content.isOwnClaim ? census.blocksOf(content) : []
+    )
+    const keys = [...this.#written.keys()].filter((key) => !shared.includes(key))
+    const revived = this.#freed.update(census, keys)
     if (revived === undefined) return
     const block = `a block of ${this.#written.get(revived.key)}`
     throw new Violation('any absence ends well', `${revived.host} had freed ${block}, and has it again`)
   }
 
   /**
-   * A node says HEALTHY, so whatever the names retain must have at least this many copies.
+   * A node says HEALTHY, so whatever the names and pins retain must have at least this many claimed copies.
    * @param counted the nodes that were online or asleep then
    */
   checkHealthy(observer: Pick<Host, 'name'>, copies: number, counted = this.absences.counted()): void {
-    const census = this.absences.census({}, counted)
+    const census = this.absences.census({ isClaimedOnly: true }, counted)
     const ballast = Math.min(...this.ballast.map(census.copiesOf))
     if (ballast < copies)
       throw new Violation(
@@ -291,6 +302,11 @@ export class Oracle {
       const latest = this.#split === undefined ? history.latest : this.#possible(history)
       if (mostCopies(census, latest) >= Math.min(copies, history.replicas)) continue
       const evidence = `${target} has ${mostCopies(census, latest)} copies (${labelsOf(latest)})`
+      throw new Violation('HEALTHY is earned', `${observer.name} says HEALTHY, but ${evidence}`)
+    }
+    for (const entry of this.ledger.owed.filter(isPin)) {
+      if (census.copiesOf(entry.content) >= copies) continue
+      const evidence = `${describe(entry)} has ${census.copiesOf(entry.content)} copies`
       throw new Violation('HEALTHY is earned', `${observer.name} says HEALTHY, but ${evidence}`)
     }
   }
@@ -308,6 +324,19 @@ export class Oracle {
     )
     return [...new Set(remaining.map(([key, label]) => `${label} on ${census.storesWith(key).join(', ')}`))]
   }
+}
+
+function isPin({ type }: Entry): boolean {
+  return type === 'pin' || type === 'link' || type === 'backup state'
+}
+
+function checkCount(census: Census, statement: string, content: Content, counted: number): void {
+  const copies = census.copiesOf(content)
+  if (copies < counted)
+    throw new Violation(
+      'copies are counted',
+      `${statement} ${counted} copies, but ${copies} are stored and claimed`
+    )
 }
 
 function sideOf(target: string, isSmall: boolean): string {

@@ -13,6 +13,8 @@ const SEVERITY_BY_GUARANTEE = {
   'a write endangers only itself': 'loss',
   'no advice discards acknowledged writes': 'loss',
   'storing again heals': 'loss',
+  "the user's files stay": 'loss',
+  'a replacement is as well copied': 'loss',
   'HEALTHY is earned': 'untrue status',
   'LOST means a loss': 'untrue status',
   'copies are counted': 'untrue status',
@@ -25,6 +27,7 @@ const SEVERITY_BY_GUARANTEE = {
   'deleted data is freed': 'leak',
   'a node can offer no space': 'leak',
   'a sleeper keeps its place': 'leak',
+  'a restore follows its plan': 'other',
   'fsck is clean': 'other',
   'any absence ends well': 'other'
 } as const satisfies Record<string, Severity>

@@ -2,8 +2,10 @@
 import { wallClockMs } from '../machine/machine.ts'
 import { createRandom } from '../machine/random.ts'
 import { Violation } from '../oracle/violation.ts'
-import { verdictOf } from '../scenario/network.ts'
+import type { Host } from '../scenario/host.ts'
+import { peersOf, verdictOf } from '../scenario/network.ts'
 import { tryCommand } from './commands.ts'
+import { rowsOf } from './json-rows.ts'
 import { putObject, readObject } from './objects.ts'
 import { membersOf, nextRunning, type Run } from './run.ts'
 import { checkVerdict } from './sleep-checks.ts'
@@ -12,6 +14,8 @@ import { attempt, type Writer } from './write.ts'
 
 /** Writes beside one command. */
 const WRITES_MAX = 8
+/** One step asks for the copies of this many entries of the ledger, the newest. */
+const COUNTS_MAX = 4
 
 export async function playAdministration(writer: Writer, { type }: Administration): Promise<void> {
   const { run, host } = writer
@@ -26,10 +30,10 @@ export async function playAdministration(writer: Writer, { type }: Administratio
       return await command('scrub --now')
     case 'fsck':
       return await command('fsck --repair')
-    case 'status': {
-      const verdict = await attempt(run, verdictOf(host))
-      return verdict && (await checkVerdict(run, host, verdict))
-    }
+    case 'status':
+      return await checkStatus(run, host)
+    case 'count-copies':
+      return await countCopies(writer)
     case 'meddle':
       return await meddle(writer)
     case 'use-token':
@@ -44,6 +48,26 @@ export async function playAdministration(writer: Writer, { type }: Administratio
         await command(setReplicas(run.network.replicas + 1))
         await command(setReplicas(run.network.replicas))
       })
+  }
+}
+
+export async function checkStatus(run: Run, host: Host): Promise<void> {
+  const verdict = await attempt(run, verdictOf(host))
+  if (verdict !== undefined) await checkVerdict(run, host, verdict)
+}
+
+async function countCopies({ run, host }: Writer): Promise<void> {
+  const { oracle } = run
+  const counted = oracle.ledger.owed.filter(({ type, content }) => type !== 'locked state' && content.root)
+  for (const { content, owner } of counted.slice(-COUNTS_MAX)) {
+    const command = `status ${content.root}`
+    const { stdout } = await tryCommand(owner ?? host, `${command} --json`)
+    const { byCopies = [] } = rowsOf<{ byCopies?: number[] }>(stdout)[0] ?? {}
+    oracle.checkPrinted(
+      command,
+      content,
+      byCopies.findIndex((blocks) => blocks > 0)
+    )
   }
 }
 
@@ -76,8 +100,21 @@ async function meddle({ run, host: owner, label }: Writer): Promise<void> {
   const friend = pick(friends)
   const roots = [...run.folders.values()].flatMap(({ root }) => root ?? [])
   const removals = roots.map((root) => `rm ${root} --all`)
-  for (const line of [pick([...removals, 'recover --yes', 'trash purge --all --yes']), 'gc --now'])
-    if (friend.isRunning) await friend.cairn(line, { exit: 'any' })
+  const line = pick([...removals, 'recover --yes', 'trash purge --all --yes'])
+  const { stdout } = await friend.cairn(line, { exit: 'any' })
+  if (line.startsWith('recover') && friend.isRunning) await recordForgotten(run, friend, stdout)
+  if (friend.isRunning) await friend.cairn('gc --now', { exit: 'any' })
+}
+
+/** A recovery forgets the offline voters of the friend's own names, which ends their sleep everywhere. */
+async function recordForgotten(run: Run, friend: Host, output: string): Promise<void> {
+  const peers = await attempt(run, peersOf(friend))
+  const named = membersOf(run).filter(
+    ({ name, isRunning }) => !isRunning && output.split(/\W+/).includes(name)
+  )
+  for (const voter of named)
+    if (peers?.some(({ name, asleep }) => name === voter.name && asleep) === false)
+      run.oracle.absences.forget(voter)
 }
 
 /** Only after a boot in 1970, because a clock that is a little behind cannot know of the expiry. */

@@ -1,6 +1,7 @@
 /**
- * Classification of all commands, flags and S3 operations by their effect on what is retained. Each that has
- * one is drawn by a step, or is listed with a reason. The flags of a drawn command are classified one by one.
+ * Classification of all commands, flags and S3 operations by their effect on what is retained, or on the
+ * user's files. Each that has one is drawn by a step, or is listed with a reason. The flags of a drawn
+ * command are classified one by one.
  */
 import type { Trait } from './traits.ts'
 
@@ -14,11 +15,29 @@ export const DRAWN: Readonly<Record<string, Trait>> = {
   'put --name': 'put',
   'put --replicas': 'single-copy',
   'put --encrypt': 'encrypts',
+  'put --no-encrypt': 'put-shared',
   'put --lifetime': 'put-expiring',
   'backup run': 'backup',
   'backup run --name': 'backup',
   'backup run --keep-last': 'backup',
   'backup run --encrypt': 'encrypts',
+  'backup run --hidden': 'backup-documents',
+  'backup run --no-hidden': 'no hidden',
+  'backup run --exclude': 'exclude videos',
+  'backup run --no-exclude': 'exclude nothing',
+  'backup rewrite': 'rewrite',
+  'backup rewrite --exclude': 'rewrite',
+  'backup rewrite --dry-run': 'rewrite',
+  'backup rewrite --yes': 'rewrite',
+  'backup unlock': 'unlock',
+  'backup unlock --yes': 'unlock',
+  restore: 'restore',
+  'restore --target': 'restore',
+  'restore --dry-run': 'restore',
+  'restore --force': 'restore --force',
+  'restore --delete': 'restore --delete',
+  'restore --yes': 'restore --delete --yes',
+  'restore --wait': 'restore-in-turns',
   'backup schedule': 'schedule',
   'backup schedule --name': 'schedule',
   'backup schedule --every': 'schedule',
@@ -50,6 +69,8 @@ export const DRAWN: Readonly<Record<string, Trait>> = {
   'ref rollback': 'rollback',
   'ref resolve': 'split',
   'key recover': 'crash in key recover',
+  'key replace': 'replace-key',
+  'key replace --yes': 'replace-key',
   's3 bucket': 'encrypted buckets',
   's3 bucket --encrypt': 'encrypted buckets',
   scrub: 'corrupt-block',
@@ -83,8 +104,9 @@ export const DRAWN: Readonly<Record<string, Trait>> = {
 }
 
 const RETENTION_RULES = 'keep-daily keep-weekly keep-monthly keep-yearly time-zone allow-shrink'
-const FILE_SELECTION = `hidden no-hidden exclude no-exclude preserve no-preserve hard-links no-hard-links
-  owners no-owners xattrs no-xattrs one-file-system no-one-file-system exclude-caches no-exclude-caches
+const FILE_SELECTION = 'hidden no-hidden exclude no-exclude'
+const BOUNDARIES = 'one-file-system no-one-file-system exclude-caches no-exclude-caches'
+const FILE_READING = `preserve no-preserve hard-links no-hard-links owners no-owners xattrs no-xattrs
   ignore-inode no-ignore-inode stdin-from-command`
 
 /** These change what is retained, and are not drawn. */
@@ -92,11 +114,12 @@ export const NOT_DRAWN: Readonly<Record<string, readonly string[]>> = {
   'a drawn command or step sends the same requests': [
     ...list('ref rm, ref recover, backup run --keep, backup run --every, backup schedule --at, rm --title'),
     ...list('backup schedule --keep, backup schedule --keep-last, s3 bucket --no-encrypt, scrub --network'),
-    'PostObject'
+    ...flags('backup schedule', FILE_SELECTION),
+    ...list('backup restore, PostObject')
   ],
   'the everyday runs draw it, on a network without faults': list('--key, put --keep, ref set --lifetime'),
   'only a name whose state is lost asks for it, so no plan is sure to use it': [
-    ...list('put --no-encrypt, backup run --no-encrypt')
+    ...list('backup run --no-encrypt')
   ],
   'the node runs it by itself, after a backup without a quorum or for an offline sibling': [
     ...list('backup publish, key renew')
@@ -121,10 +144,10 @@ export const NOT_DRAWN: Readonly<Record<string, readonly string[]>> = {
   'it needs a source that the simulation lacks: an S3 server, a CAR file or the data of an old release': [
     ...list('import, car import, key adopt')
   ],
-  'it changes the content of earlier states, which the oracle takes for fixed; see packages/cli/test': [
-    'backup rewrite'
+  'a state records the folders that it leaves out, as it does for --exclude; see packages/cli/test': [
+    ...flags('backup run', BOUNDARIES),
+    ...flags('backup schedule', BOUNDARIES)
   ],
-  'it ends the locks or the keys that the oracle relies on; see locks.ts': list('backup unlock, key replace'),
   'a simulated machine has one disk': list('disk add, disk drain'),
   'it only changes which versions a drawn deletion or rule may remove; see packages/gateway/test/s3': [
     ...list('PutObjectRetention, PutObjectLegalHold, DeleteBucketLifecycle')
@@ -133,7 +156,7 @@ export const NOT_DRAWN: Readonly<Record<string, readonly string[]>> = {
 
 /** These neither store nor release anything. Some choose the files of a put, or start and stop nodes. */
 export const NEUTRAL: readonly string[] = [
-  ...list(`backup ls, backup versions, backup diff, backup restore, restore, get, cat, ls, trash ls,
+  ...list(`backup ls, backup versions, backup diff, get, cat, ls, trash ls,
     pin ls, cid, car export, ref get, ref ls, ref watch, ref log, ref diff, mirror ls, key new, key ls,
     key export, key import, key phrase, s3, s3 keys add, s3 keys import, s3 keys make-private, s3 keys ls,
     s3 keys label, s3 keys rm, stat, find, sums, verify, receipts check, start, open, join, invite,
@@ -144,8 +167,9 @@ export const NEUTRAL: readonly string[] = [
   ...list(`--home, --node, --trust, --json, --quiet, --timeout, --no-direct, --no-color, --version, rm --yes,
     trash purge --yes, expel --yes, share --at, gc --dry-run, leave --dry-run`),
   ...flags('put', 'digests expect receipts no-cache verbose only-cid strict hidden exclude preserve'),
-  ...flags('backup run', `dry-run no-cache ${FILE_SELECTION}`),
-  ...flags('backup schedule', `no-cache before after ping ${FILE_SELECTION}`),
+  ...flags('backup run', `dry-run no-cache ${FILE_READING}`),
+  ...flags('backup schedule', `no-cache before after ping unset ${FILE_READING}`),
+  ...flags('restore', 'check hard-links owners xattrs'),
   ...list('backup find, backup confirm, backup sample, store restore'),
   ...list(`PutBucketAcl, PutBucketCors, DeleteBucketCors, PutBucketPolicy, DeleteBucketPolicy,
     PutPublicAccessBlock, DeletePublicAccessBlock, PutBucketTagging, DeleteBucketTagging,

@@ -63,6 +63,13 @@ export function settle(random: Random): Placed {
 export const PAUSE = fault({ type: 'sleep', ms: 30 * SECOND })
 export const COLLECTION = [PAUSE, doWork({ type: 'gc-everywhere' })]
 export const MORNING: Placed = { fault: { type: 'morning' }, on: 'first' }
+/** Ends the faults of earlier episodes, if there are any. */
+export const HEALTHY: Placed = {
+  settle: { removal: 'forget', user: 'orderly' },
+  isOptional: true,
+  on: 'this'
+}
+export const DEPARTURES = ['shut-down', 'power-cut'] as const
 /** The user stores everything again, unchanged. */
 export const REPEATS = [
   ...FOLDERS.map((name) => doWork({ type: 'put', name, change: 'none' }, 'any')),

@@ -6,7 +6,10 @@ import { wallClockMs } from '../machine/machine.ts'
 import { DETECTION_MS } from '../oracle/absences.ts'
 import { DATA_DIRECTORY, type Host } from '../scenario/host.ts'
 import { outlastLeases, untilConnected } from '../scenario/network.ts'
+import { MINUTE } from '../scenario/simulate.ts'
 import { corruptBlock } from './corruption.ts'
+import { replaceKey, useNewKey } from './key-replacement.ts'
+import { restoreInTurns } from './locked-restore.ts'
 import { isEverybodyOn, isSound, membersOf, type Role, type Run, workersOf } from './run.ts'
 import { playSleepFault, WAKE_UP_MS } from './sleep-faults.ts'
 import { type Fault, SMALL_CAPACITY, type TimedCrash } from './steps.ts'
@@ -117,6 +120,27 @@ async function outstayLease({ sim, oracle }: Run, owner: Host): Promise<void> {
   await sim.sleep(WAKE_UP_MS)
 }
 
+/** Whatever ends by the fastest clock may end meanwhile. Locks may not. */
+async function clockExcursion(run: Run, host: Host, offsetMs: number, restarts: boolean): Promise<void> {
+  const { sim, oracle } = run
+  if (!host.isRunning || host.machine.disk.writeError !== undefined) return
+  if (restarts) await host.shutDown()
+  host.setClock(offsetMs)
+  if (restarts) await host.start('start')
+  await sim.sleep(MINUTE)
+  oracle.releaseExpired()
+  oracle.absences.advance(sim.world.scheduler.nowMs)
+  host.setClock(0)
+}
+
+/** Only the old phrase reaches the owner's data then. A new machine recovers it, so this one must make way. */
+async function replaceOwnersKey(run: Run, role: Role): Promise<void> {
+  if (!mayLoseDisk(run, role)) return
+  await replaceKey(run, role.host)
+  await useNewKey(run, role.host)
+  await replaceDisk(run, role, undefined)
+}
+
 /** Where one node owns all data, these strike that node. */
 const FAULTS_OF_A_WRITER: readonly Fault['type'][] = [
   'night',
@@ -124,7 +148,9 @@ const FAULTS_OF_A_WRITER: readonly Fault['type'][] = [
   'boot-in-1970',
   'outstay-lease',
   'fall-asleep',
-  'take-turn'
+  'take-turn',
+  'change-shift',
+  'restore-in-turns'
 ]
 
 /** @param wasSteady whether the run was steady before this step */
@@ -167,6 +193,16 @@ export async function playFault(run: Run, index: number, fault: Fault, wasSteady
       return role.plan.router && host.changeAddress()
     case 'wrong-clock':
       return host.setClock(fault.ms)
+    case 'clock-excursion':
+      return await clockExcursion(run, host, fault.ms, fault.restarts)
+    case 'restore-in-turns':
+      return wasSteady ? await restoreInTurns(run, host) : undefined
+    case 'replace-key': {
+      if (!wasSteady || !run.roles.every(isSound)) return
+      if (fault.of === 'owner') return await replaceOwnersKey(run, workersOf(run)[0]!)
+      const friend = run.roles.at(-1)!.host
+      return friend === run.sibling?.host ? undefined : await replaceKey(run, friend)
+    }
     case 'boot-in-1970':
       await host.shutDown()
       host.setWriteError(undefined)

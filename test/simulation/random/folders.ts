@@ -73,9 +73,14 @@ function changedFolder(versions: readonly Files[], change: Change | 'large', lab
   return { ...Object.fromEntries(unchanged), ...draw(1, FILE_BYTES) }
 }
 
-export function storeFolder(writer: Writer, name: string, files: Files): Promise<void> {
+export function storeFolder(
+  writer: Writer,
+  name: string,
+  files: Files,
+  traits?: Partial<Content>
+): Promise<void> {
   const { run, host } = writer
-  const content: Content = { files, isEncrypted: run.network.encrypts }
+  const content: Content = { files, isEncrypted: run.network.encrypts, ...traits }
   run.folders.set(name, content)
   updateFolder(host, `/${name}`, files)
   const history = run.oracle.historyOf(name)
@@ -116,15 +121,18 @@ interface Outcome {
 
 export const isSaved = (exit: number): boolean => exit === 0 || exit === EXIT.underReplicated
 
-/** Runs a put or backup, and fills in the root of its content. */
-export async function send({ host }: Writer, command: string, content: Content): Promise<Outcome> {
-  const line = `${command} --json${content.isEncrypted ? ' --encrypt' : ''}`
+/** Runs a put or backup, fills in the root of its content, and checks the copies that it prints. */
+export async function send({ run, host }: Writer, command: string, content: Content): Promise<Outcome> {
+  const encryptsByDefault = run.network.kind !== 'private'
+  const line = `${command} --json${content.isEncrypted ? ' --encrypt' : encryptsByDefault ? ' --no-encrypt' : ''}`
   const first = await tryCommand(host, line)
   // The lost state of a name no longer shows whether it was encrypted.
   const mustChoose = first.stdout.includes('add --encrypt or --no-encrypt')
   const { exit, stdout } = mustChoose ? await tryCommand(host, `${line} --no-encrypt`) : first
   const rows = rowsOf<Row>(stdout)
-  content.root = rows.find((row) => 'cid' in row)?.cid
+  const { cid, replicas } = rows.find((row) => 'cid' in row) ?? {}
+  content.root = cid
+  if (replicas !== undefined) run.oracle.checkPrinted(command, content, replicas)
   return { exit, rows }
 }
 

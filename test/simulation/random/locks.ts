@@ -1,9 +1,10 @@
-/** Locked states among friends, which must outlast the removal of their backup. */
+/** Locked states among friends, which must outlast the removal of their backup until a friend lifts them. */
 import type { Entry } from '../oracle/ledger.ts'
 import { Violation } from '../oracle/violation.ts'
 import type { Host } from '../scenario/host.ts'
-import { DAY } from '../scenario/simulate.ts'
-import { membersOf } from './run.ts'
+import { DAY, MINUTE } from '../scenario/simulate.ts'
+import { tryCommand } from './commands.ts'
+import { isEverybodyOn, membersOf } from './run.ts'
 import { attempt, mustSucceed, type Writer } from './write.ts'
 
 export const LOCK_DAYS = 14
@@ -35,9 +36,29 @@ export async function expectLocks({ run, label }: Writer, states: readonly Entry
   const locked = await lockedEverywhere()
   // These states were saved before any fault. If all of them are left, so is the first lock.
   const isUntouched = states.length > 1 && states.every(({ label: saved }) => saved.startsWith('first write'))
-  if (locked.length === 0 && isUntouched && run.isSteady && mustSucceed(run))
+  if (locked.length === 0 && isUntouched && !run.mayBeUnlocked && run.isSteady && mustSucceed(run))
     throw new Violation('retained data stays', 'no state of the backup is locked on all nodes')
   const expiresMs = oracle.endOfLifetime(LOCK_DAYS * DAY)
   for (const { name, title, content } of locked)
     oracle.ledger.add({ type: 'locked state', label, ...(name && { name }), title, content, expiresMs })
+}
+
+/** The first node is the oldest friend. Only the removed states may go, and then they must lose their locks. */
+export async function unlock({ run, host: owner }: Writer): Promise<void> {
+  const { sim, oracle, roles } = run
+  const removed = oracle.ledger.entries.filter(({ type }) => type === 'locked state')
+  const wasSound = isEverybodyOn(run)
+  oracle.ledger.release((entry) => removed.includes(entry))
+  run.mayBeUnlocked = true
+  const { exit, stderr } = await tryCommand(roles[0]!.host, `backup unlock ${owner.name} --yes`)
+  if (!wasSound || removed.length === 0) return
+  if (exit !== 0)
+    throw new Violation('a sound network is available', `a friend cannot lift the locks: ${stderr}`)
+  const retained = oracle.ledger.entries.map(({ content }) => content.root)
+  const lifted = removed.map(({ content }) => content.root).filter((root) => !retained.includes(root))
+  const areLifted = async (): Promise<boolean> => {
+    const locks = (await Promise.all(membersOf(run).map(locksOf))).flat()
+    return !locks.some(({ root }) => lifted.includes(root))
+  }
+  await sim.until('no node has the lifted locks', areLifted, MINUTE)
 }

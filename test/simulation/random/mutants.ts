@@ -2,15 +2,8 @@
  * Mutants of the shipped node. Each undoes the fix of a fault that lost data or made a status untrue, and
  * random runs must find it. `npm run simulate:nodes -- --teeth` reports how many seeds that takes.
  */
-import type { Edit } from '../machine/bundle.ts'
-import type { Plan } from './steps.ts'
-import { type Trait, traitsOf } from './traits.ts'
-
-export interface Mutant {
-  /** A plan without these cannot show the fault. Its seed counts as tried, but is not played. */
-  readonly needs: readonly Trait[]
-  readonly edit: Edit
-}
+import { DESTRUCTIVE_MUTANTS } from './destructive-mutants.ts'
+import type { Mutant } from './mutant.ts'
 
 const COMMIT_CLAIMS = 'node/src/claims/commit-claims.ts'
 const MAY_BE_LOST = 'const mayBeLost = '
@@ -155,10 +148,6 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
   'votes-are-not-synced': {
     needs: ['blackout'],
     edit: { file: 'node/src/home/ref-journal.ts', find: 'await handle.datasync()', put: '' }
-  }
-}
-
-export function canShow(plan: Plan, { needs }: Mutant): boolean {
-  const traits = traitsOf(plan)
-  return needs.every((trait) => traits.has(trait))
+  },
+  ...DESTRUCTIVE_MUTANTS
 }

@@ -1,8 +1,10 @@
 /**
  * The plan of a seed: a network, and some episodes. Each seed leaves out some kinds of work, so that the
- * others meet more often (swarm testing, Groce et al. 2012).
+ * others meet more often (swarm testing, Groce et al. 2012). The last episode is about a command that deletes or
+ * replaces data, and meets whatever the others have left.
  */
 import { createRandom, type Random } from '../machine/random.ts'
+import { destructiveEpisodesOf } from './destructive-episodes.ts'
 import { type Draws, doWork, OVERLAP_GAPS_MS } from './episode-parts.ts'
 import { episodesOf } from './episodes.ts'
 import {
@@ -19,7 +21,7 @@ import {
 import { drawVariant } from './variants.ts'
 import { drawFrom, type Weighted } from './weighted.ts'
 
-const EPISODES = 3
+const EPISODES = 4
 /** The share of the kinds of work that a seed uses. */
 const WORK_SHARE = 0.6
 /** Objects below 16 KiB travel with their commit, those up to 128 KiB may, and larger ones never do. */
@@ -159,10 +161,11 @@ export function drawPlan(seed: number, episodes = EPISODES): Plan {
       doWork(drawFrom(kindsOfWork, random)(random), on)
     )
   const anyNode = () => random.below(network.nodes.length)
-  const steps = Array.from({ length: episodes }, () => {
+  const steps = Array.from({ length: episodes }, (_, index) => {
     // The first node stays on at night, so another must be the one that writes.
     const node = anyNode() || 1
-    const episode = drawFrom(episodesOf(network), random)({ random, network, work })
+    const choices = index === EPISODES - 1 ? destructiveEpisodesOf(network) : episodesOf(network)
+    const episode = drawFrom(choices, random)({ random, network, work })
     return episode.map(({ on, ...action }) => ({
       ...action,
       node: on === 'any' ? anyNode() : on === 'this' ? node : 0

@@ -9,6 +9,7 @@ import { snapshotDuring } from './live-snapshot.ts'
 import { playOverlapping } from './overlap.ts'
 import { type Run, runningFrom, startRun } from './run.ts'
 import { settle, untilReplicated } from './settle.ts'
+import { playFriendWork } from './shared-content.ts'
 import { checkSleepAfter, isHarmless } from './sleep-checks.ts'
 import { FOLDERS, KEYS, type Plan, type Step, type Work } from './steps.ts'
 import { strikeLater } from './strikes.ts'
@@ -49,15 +50,20 @@ async function storeFirstData(run: Run, plan: Plan): Promise<void> {
   await untilReplicated(run, host)
 }
 
+function typeOf(step: Step): string {
+  if ('settle' in step) return 'settle'
+  return ('work' in step ? step.work : 'fault' in step ? step.fault : step.friend).type
+}
+
 async function playStep(run: Run, step: Step): Promise<void> {
   const label = `step ${step.id}`
-  const type = 'work' in step ? step.work.type : 'fault' in step ? step.fault.type : 'settle'
-  run.sim.record(`-- ${label}: ${type}${run.isSteady ? ' (steady)' : ''}`)
+  run.sim.record(`-- ${label}: ${typeOf(step)}${run.isSteady ? ' (steady)' : ''}`)
   const wasSteady = run.isSteady
   run.isSteady &&= isHarmless(step)
   if ('isOptional' in step && wasSteady && run.roles.every(({ host }) => host.isRunning)) return
   if ('settle' in step) return await settle(run, step.settle, label)
   if ('fault' in step) return await playFault(run, step.node, step.fault, wasSteady)
+  if ('friend' in step) return await playFriendWork(run, step.friend, label)
   if (step.strike !== undefined) run.isCalm = false
   const role = runningFrom(run, step.node)
   if (role === undefined) return

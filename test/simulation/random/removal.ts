@@ -7,6 +7,7 @@ import { isMadeByUser, listPins, removePin } from './pins.ts'
 import { checkRetained } from './retention.ts'
 import { membersOf, type Run } from './run.ts'
 import { namesOf } from './settle.ts'
+import { FRIENDS_COPY } from './shared-content.ts'
 import { BACKUP, VERSIONED_BUCKET } from './steps.ts'
 
 const MAY_BE_ABSENT = { exit: [0, EXIT.notFound] }
@@ -21,6 +22,7 @@ export async function removeEverything(run: Run, host: Host): Promise<void> {
   ledger.release(({ type, owner }) => type !== 'pin' && type !== 'link' && owner === undefined)
   if (ledger.owed.length > 0) await checkRetained(run, host)
   await run.otherPerson?.host.cairn(`backup rm ${BACKUP} --permanent`)
+  await run.sharingFriend?.host.cairn(`rm ${FRIENDS_COPY} --permanent`, MAY_BE_ABSENT)
   for (const pin of (await listPins(host)).filter(isMadeByUser)) await removePin(run, host, pin)
 }
 

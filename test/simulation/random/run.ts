@@ -3,13 +3,14 @@ import type { Disk } from '../machine/disk.ts'
 import { wallClockMs } from '../machine/machine.ts'
 import { BackupStates } from '../oracle/backup-states.ts'
 import type { Content } from '../oracle/census.ts'
+import { DocumentStates } from '../oracle/document-states.ts'
 import type { Entry } from '../oracle/ledger.ts'
 import { Oracle } from '../oracle/oracle.ts'
 import type { Files, Host } from '../scenario/host.ts'
 import { formFriendsNetwork, formNetwork, formPublicNetwork } from '../scenario/network.ts'
 import { DAY, HOUR, type Simulation } from '../scenario/simulate.ts'
 import { tryCommand } from './commands.ts'
-import { BACKUP, BUCKET, maxOfflineDaysOf, type NetworkPlan, type NodePlan } from './steps.ts'
+import { BACKUP, BUCKET, DOCUMENTS, maxOfflineDaysOf, type NetworkPlan, type NodePlan } from './steps.ts'
 
 /** One node of the plan. A new host takes its role when it is lost or has left. */
 export interface Role {
@@ -34,6 +35,9 @@ export interface Run {
   /** The versions of each folder, oldest first. */
   readonly versions: Map<string, Files[]>
   readonly backupStates: BackupStates
+  readonly documents: DocumentStates
+  /** The friend who stores the same files as the user, and the id that signs their claims. */
+  sharingFriend: { host: Host; id: string } | undefined
   readonly otherPerson: { host: Host; backupStates: BackupStates } | undefined
   readonly buckets: Set<string>
   /** The names with a lifetime. */
@@ -62,6 +66,8 @@ export interface Run {
   hasObjectLock: boolean
   /** Whether the replication factor of the bucket may be above that of the network. */
   hasRaisedFactor: boolean
+  /** Whether a friend may have lifted the locks of the user's backups. */
+  mayBeUnlocked: boolean
   /** The node that has forced a recovery while the others were running. */
   splitOff: Host | undefined
   /** Whether something has happened after which the manual advises `fsck --repair`. */
@@ -112,6 +118,8 @@ export async function startRun(sim: Simulation, network: NetworkPlan): Promise<R
     folders: new Map(),
     versions: new Map(),
     backupStates: statesOf(undefined),
+    documents: new DocumentStates(oracle.ledger, DOCUMENTS),
+    sharingFriend: undefined,
     otherPerson: network.hasOtherPerson ? { host: first, backupStates: statesOf(first) } : undefined,
     buckets: new Set(),
     expiringNames: new Set(),
@@ -127,6 +135,7 @@ export async function startRun(sim: Simulation, network: NetworkPlan): Promise<R
     isSteady: false,
     hasObjectLock: false,
     hasRaisedFactor: false,
+    mayBeUnlocked: false,
     splitOff: undefined,
     mayLeakClaims: false
   }

@@ -28,6 +28,7 @@ const HARMLESS_FAULTS: readonly Fault['type'][] = [
   'jump',
   'fall-asleep',
   'take-turn',
+  'change-shift',
   'reboot',
   'wake'
 ]
@@ -79,7 +80,7 @@ export async function checkAgreement(run: Run): Promise<void> {
 
 /** A step that fills a disk changes the placement. */
 export function isHarmless(step: Step): boolean {
-  if ('settle' in step) return true
+  if ('settle' in step || 'friend' in step) return true
   if ('fault' in step) return step.fault.type === 'sleep' || HARMLESS_FAULTS.includes(step.fault.type)
   const { work, strike } = step
   return strike === undefined && work.type !== 'fill-quota' && !('change' in work && work.change === 'large')
@@ -95,7 +96,7 @@ export async function checkSleepAfter(run: Run, step: Step): Promise<void> {
   if (!run.isSteady || !hasSleepers(run.network)) return
   const areAllAsleep = (holders: string[]) =>
     holders.every((name) => sleepers.some((one) => one.name === name))
-  oracle.checkUnmoved((holders) => 'work' in step && areAllAsleep(holders))
+  oracle.checkUnmoved((holders) => ('work' in step || 'friend' in step) && areAllAsleep(holders))
 }
 
 /** Among friends, the owner's machine and the first node suffice for a backup. */

@@ -1,13 +1,11 @@
 /** The episodes of sleepers and full disks. Each begins in a HEALTHY network, so that all checks apply. */
 import { DAY, MINUTE } from '../scenario/simulate.ts'
-import { doWork, type Episode, fault, MORNING, type Placed, settle } from './episode-parts.ts'
+import { DEPARTURES, doWork, type Episode, fault, HEALTHY, MORNING, settle } from './episode-parts.ts'
 import { BACKUP, FOLDERS, SLEEP_DAYS } from './steps.ts'
 
-const HEALTHY: Placed = { settle: { removal: 'forget', user: 'orderly' }, isOptional: true, on: 'this' }
 const NEW_STATE = doWork({ type: 'backup', change: 'one-file' })
 const STATUS = doWork({ type: 'status' })
 const READS = [BACKUP, FOLDERS[0]!].map((name) => doWork({ type: 'get', name }))
-const DEPARTURES = ['shut-down', 'power-cut'] as const
 
 /** Several nodes sleep for a day or two while one works, and a node restarts meanwhile. */
 export const weekend: Episode = ({ random: { pick }, network, work }) => [

@@ -20,7 +20,7 @@ function laptopsFrom(run: Run, host: Host): Host[] {
 }
 
 /** They all go at once. */
-async function switchOff({ sim }: Run, hosts: readonly Host[], by: Departure): Promise<void> {
+export async function switchOff({ sim }: Run, hosts: readonly Host[], by: Departure): Promise<void> {
   const running = hosts.filter(({ isRunning }) => isRunning)
   await Promise.all(running.map((host) => (by === 'shut-down' ? host.shutDown() : host.cutPower())))
   if (running.length > 0) await sim.sleep(DETECTION_MS)
@@ -83,6 +83,10 @@ export async function playSleepFault(
       const laptops = laptopsFrom(run, host)
       return await takeTurn(run, laptops[fault.laptop % laptops.length]!, fault.by)
     }
+    case 'change-shift':
+      await switchOff(run, [host], 'shut-down')
+      await Promise.all(membersOf(run).flatMap((one) => (one === host ? [] : repair(one))))
+      return await sim.sleep(DETECTION_MS)
     case 'reboot':
       return await reboot(run, host)
     case 'wake':

@@ -10,6 +10,10 @@ export const SCRATCH = 'scratch'
 /** The folder that is put without a name. */
 export const UNNAMED = 'scans'
 export const BACKUP = 'letters'
+/** The backup whose selection of files and disks changes, and that is rewritten, and restored over its folder. */
+export const DOCUMENTS = 'docs'
+/** The name under which the user stores, unencrypted, what a friend has stored too. */
+export const SHARED = 'trip'
 export const BUCKET = 'bkt'
 export const VERSIONED_BUCKET = 'versions'
 /** A lifecycle rule expires the objects below it. */
@@ -115,12 +119,49 @@ export type OneOffWork = { type: 'put-expiring' | 's3-expiring' | 'schedule' }
 
 export type Administration =
   | { type: 'gc' | 'gc-everywhere' | 'status' | 'use-token' | 'scrub' | 'fsck' }
+  /** Asks for the status of the newest states and pins. */
+  | { type: 'count-copies' }
   /** A friend tries to destroy the owner's data. */
   | { type: 'meddle' }
   /** Each runs beside a writer of the bucket. */
   | { type: 'set-keep' | 'set-replicas' | 'set-compression' }
 
+/** The files that a run of the backup leaves out. `--no-exclude` also lifts the patterns of a rewrite. */
+export interface Selection {
+  readonly hasHidden: boolean
+  readonly exclude: 'videos' | '*.tmp' | undefined
+}
+
+/**
+ * The backup's own folder, or its part `2024`, each in its place; the folder above either; or a copy of the
+ * folder in another place.
+ */
+export type RestoreTarget = 'own' | 'own part' | 'parent' | 'above part' | 'copy'
+
+export interface Restore {
+  readonly type: 'restore'
+  readonly state: 'oldest' | 'newest'
+  readonly target: RestoreTarget
+  readonly flags: '' | '--force' | '--delete' | '--delete --yes'
+}
+
+/** `plug-in` mounts a second disk, which is new to the backup. */
+export type DiskWork =
+  | { type: 'add-files' | 'mount' | 'unmount' | 'plug-in' }
+  | { type: 'ignore'; pattern: 'build' | '*.tmp' }
+
+export type DocumentWork =
+  | DiskWork
+  | Restore
+  | { type: 'backup-documents'; selection: Selection }
+  | { type: 'rewrite' | 'read-documents' }
+
+/** What other people do, whether the user's machine is on or not. A friend stores the same files as the user. */
+export type FriendWork = { type: 'friend-stores' | 'friend-removes' | 'friend-collects' | 'friend-asks' }
+
 export type Work =
+  | DocumentWork
+  | { type: 'put-shared' | 'unlock' }
   | FolderWork
   | RefWork
   | PinWork
@@ -140,6 +181,8 @@ export type SleepFault =
   | { type: 'fall-asleep'; by: Departure; count: number }
   /** Only the first node and one laptop are on. Laptop 0 is this node. */
   | { type: 'take-turn'; by: Departure; laptop: number }
+  /** This node goes off, and all others come on. */
+  | { type: 'change-shift' }
   | { type: 'reboot' | 'wake' | 'oversleep' | 'forget-sleeper' }
 
 export type Fault =
@@ -147,9 +190,13 @@ export type Fault =
   | { type: Crash | 'shut-down' | 'go-away' | 'night' | 'dawn' | 'morning' | 'cut-line' | 'new-address' }
   | { type: 'disk-full' | 'disk-error' | 'lose-disk' | 'lose-store' | 'snapshot' | 'restore-snapshot' }
   | { type: 'leave'; crash?: TimedCrash | undefined }
+  | { type: 'restore-in-turns' }
+  | { type: 'replace-key'; of: 'owner' | 'friend' }
   | { type: 'corrupt-block' | 'rebuild-index' | 'partition' }
   | { type: 'split' | 'boot-in-1970' | 'outstay-lease' | 'restart' | 'start-offline' }
   | { type: 'wrong-clock' | 'sleep' | 'jump'; ms: number }
+  /** The clock is wrong for a minute, from a start of the node or while it runs. */
+  | { type: 'clock-excursion'; ms: number; restarts: boolean }
 
 /** How the user ends the faults. */
 export interface Remedy {
@@ -173,6 +220,7 @@ export type Action =
       snapshotAfterMs?: number
     }
   | { fault: Fault }
+  | { friend: FriendWork }
   /** An optional one is skipped if the run is steady and all nodes are on. */
   | { settle: Remedy; isOptional?: true }
 

@@ -1,11 +1,15 @@
 /** What a plan contains, so that it can be selected without being played. */
 import {
   type Fault,
+  type FriendWork,
   hasSleepers,
   type NetworkPlan,
   type Plan,
   type Remedy,
+  type Restore,
+  type RestoreTarget,
   SCRATCH,
+  type Selection,
   type Step,
   type Work
 } from './steps.ts'
@@ -23,8 +27,14 @@ export type Trait =
   | `${NetworkPlan['buckets']} buckets`
   | Fault['type']
   | Work['type']
+  | FriendWork['type']
   | Remedy['removal']
   | 'large'
+  | 'plain'
+  | 'no hidden'
+  | `exclude ${NonNullable<Selection['exclude']> | 'nothing'}`
+  | `restore ${Restore['flags']}`
+  | `delete in ${RestoreTarget}`
   | 'single-copy'
   | 'overlap'
   | `crash in ${Interrupted}`
@@ -33,6 +43,10 @@ function traitsOfWork(work: Work): Trait[] {
   const traits: Trait[] = [work.type]
   if ('change' in work && work.change === 'large') traits.push('large')
   if ('name' in work && work.name === SCRATCH) traits.push('single-copy')
+  if (work.type === 'backup-documents') traits.push(`exclude ${work.selection.exclude ?? 'nothing'}`)
+  if (work.type === 'backup-documents' && !work.selection.hasHidden) traits.push('no hidden')
+  if (work.type === 'restore') traits.push(`restore ${work.flags}`)
+  if (work.type === 'restore' && work.flags === '--delete') traits.push(`delete in ${work.target}`)
   return traits
 }
 
@@ -41,6 +55,7 @@ function traitsOfStep(step: Step): Trait[] {
     const { removal, crash } = step.settle
     return crash === undefined ? [removal] : [removal, `crash in ${crash.during}`]
   }
+  if ('friend' in step) return [step.friend.type]
   if ('fault' in step)
     return step.fault.type === 'leave' && step.fault.crash ? ['leave', 'crash in leave'] : [step.fault.type]
   const { work, strike, beside } = step
@@ -51,7 +66,7 @@ function traitsOfStep(step: Step): Trait[] {
 export function traitsOf({ network, steps }: Plan): Set<Trait> {
   const traits = new Set<Trait>([network.kind, `${network.buckets} buckets`, ...steps.flatMap(traitsOfStep)])
   if (network.nodes.some(({ capacity }) => capacity === '0')) traits.add('relay-only')
-  if (network.encrypts) traits.add('encrypts')
+  traits.add(network.encrypts ? 'encrypts' : 'plain')
   if (network.fullPercent !== undefined) traits.add('full disks')
   traits.add(hasSleepers(network) ? 'sleepers' : 'no sleepers')
   return traits

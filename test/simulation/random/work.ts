@@ -2,17 +2,23 @@
 
 import { playAdministration } from './administration.ts'
 import { awaitSpace } from './ballast.ts'
+import { backUpDocuments, readDocuments } from './documents.ts'
 import { playFolderWork } from './folders.ts'
 import { interruptBackup } from './interrupted-backup.ts'
+import { unlock } from './locks.ts'
 import { playObjectWork } from './objects.ts'
 import { playOneOffWork } from './one-offs.ts'
 import { backUpAsOtherPerson } from './other-person.ts'
 import { playPinWork } from './pins.ts'
 import { fillQuota, freeQuota } from './quota.ts'
 import { playRefWork } from './refs.ts'
+import { restoreDocuments } from './restores.ts'
+import { rewriteDocuments } from './rewrites.ts'
 import { playSecondMachineWork } from './second-machine.ts'
+import { putShared } from './shared-content.ts'
 import type { Work } from './steps.ts'
 import { playTrashWork } from './trash.ts'
+import { playDiskWork } from './user-folder.ts'
 import { playVersionWork } from './versions.ts'
 import type { Writer } from './write.ts'
 
@@ -70,6 +76,24 @@ export function playWork(writer: Writer, work: Work): Promise<void> {
     case 's3-expiring':
     case 'schedule':
       return playOneOffWork(writer, work)
+    case 'add-files':
+    case 'ignore':
+    case 'mount':
+    case 'unmount':
+    case 'plug-in':
+      return playDiskWork(writer, work)
+    case 'backup-documents':
+      return backUpDocuments(writer, work.selection)
+    case 'read-documents':
+      return readDocuments(writer)
+    case 'restore':
+      return restoreDocuments(writer, work)
+    case 'rewrite':
+      return rewriteDocuments(writer)
+    case 'put-shared':
+      return putShared(writer)
+    case 'unlock':
+      return unlock(writer)
     case 'interrupted-backup':
       return interruptBackup(writer)
     case 'other-person':
