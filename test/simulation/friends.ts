@@ -230,6 +230,7 @@ friends('nobody reads or deletes the backup of another, and a lost laptop is rep
 
     await laptop.cairn('backup rm taxes')
     await laptop.cairn('trash purge --all --yes')
+    await server.cairn('backup unlock laptop --yes')
     await sim.until('the claims of the lost machine have ended', async () => {
       return (await statusOf(laptop)).quota!.usedBytes! < 3 * FILE_BYTES
     })

@@ -1,7 +1,9 @@
 // limit: 600 s
 // own process
 // beside others
-/** Among friends, a thief has a laptop with all its keys, and modifies its node. */
+/**
+ * Locked states among friends: a thief who modifies a stolen node, wrong clocks, lost and sleeping holders.
+ */
 
 import type { NodeStatus } from '@cairn/client'
 import { type BlockKey, changeOfClaim, type PeerId, SLOTS } from '@cairn/core'
@@ -9,12 +11,20 @@ import type { Store } from '@cairn/store'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { compile } from './machine/bundle.ts'
+import { takeCensus } from './oracle/census.ts'
 import { locksOf } from './random/locks.ts'
 import { listTrash } from './random/trash.ts'
 import { DATA_DIRECTORY, type Files, type Host } from './scenario/host.ts'
 import { EXPOSED_SHELL } from './scenario/intrusions.ts'
-import { formFriendsNetwork, join, randomFiles, untilConnected, untilHealthy } from './scenario/network.ts'
-import { DAY, HOUR, type Simulation, simulate } from './scenario/simulate.ts'
+import {
+  formFriendsNetwork,
+  join,
+  randomFiles,
+  untilConnected,
+  untilHealthy,
+  untilOffline
+} from './scenario/network.ts'
+import { DAY, HOUR, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const FLAGS = '--capacity 64MiB'
@@ -145,6 +155,10 @@ locks('the last daily state outlives all that a thief does, and its space return
     await untilConnected(sim, rest)
     await replacement.cairn('key recover', { stdin: phrase, exit: 'any' })
     await replacement.cairn('backup ls', { prints: /cairn trash restore docs/ })
+    await sim.until(
+      'the new machine has claimed the state again',
+      async () => (await storedBytes(replacement)) > FILES * FILE_BYTES
+    )
     await replacement.cairn('trash restore docs', { prints: /restored: docs@/ })
     await assertRestores(replacement, files)
 
@@ -240,6 +254,110 @@ locks('a removed backup is in the trash, and replaced keys leave a thief no righ
     await desktop.cairn('backup rm docs')
     await passTime(sim, rest, 17 * DAY)
     await sim.until('the trash is empty', async () => (await listTrash(desktop)).length === 0)
+  })
+)
+
+locks('no single clock ends a lock, and the time that all machines were off does', () =>
+  simulate(SEED, async (sim) => {
+    const { server, bob, laptop, all } = await formThreeFriends(sim)
+    const restart = async (host: Host) => {
+      await host.shutDown()
+      await host.start('start')
+      await untilConnected(sim, all)
+    }
+    const files = await backUp(sim, laptop)
+    await untilLocked(sim, all, 1)
+    await laptop.cairn('backup rm docs --permanent')
+    await sim.until('the lock has an end', async () => (await locksOf(server))[0]?.endsMs !== undefined)
+    const errors = [
+      [bob, [5, 10, 15]],
+      [laptop, [3_650, 30]],
+      [server, [-30]]
+    ] as const
+    for (const [host, days] of errors) {
+      for (const ahead of days) {
+        host.setClock(ahead * DAY)
+        await locksOf(host)
+      }
+      await restart(host)
+      await collect(all)
+      host.setClock(0)
+      await restart(host)
+    }
+    for (const host of all) assert.is((await locksOf(host)).length, 1, host.name)
+    await assertRestores(laptop, files)
+
+    for (const host of all) await host.shutDown()
+    sim.jump(14 * DAY + HOUR)
+    for (const host of all) await host.start('start')
+    await untilLocked(sim, all, 0)
+    await sim.until('the blocks are freed', async () => {
+      await collect(all)
+      return (await storedBytes(server)) + (await storedBytes(bob)) < FILE_BYTES
+    })
+  })
+)
+
+locks('a purged, locked state is counted, repaired, and restored once a holder wakes', () =>
+  simulate(SEED, async (sim) => {
+    const { server, bob, laptop, all } = await formThreeFriends(sim)
+    const files = await backUp(sim, laptop)
+    const { name: title, root } = JSON.parse((await statesOf(laptop))[0]!)
+    const copies = () => {
+      const census = takeCensus(sim.hosts)
+      return Math.min(...census.blocksOf({ files: {}, root }).map((key) => census.storesWith(key).length))
+    }
+    await untilLocked(sim, all, 1)
+    await laptop.cairn('backup rm docs')
+    await laptop.cairn('trash purge docs', { prints: /cairn backup unlock laptop/ })
+    await laptop.cairn('backup ls docs', { prints: new RegExp(`${title} .* REMOVED`) })
+    await sim.sleep(30 * SECOND)
+    await collect(all)
+
+    bob.replaceDisk()
+    await untilOffline(sim, server, [bob])
+    await server.cairn('expel bob --yes')
+    const { verdict, repairing } = await statusOf(server)
+    assert.ok(
+      verdict !== 'healthy' && repairing.bytes > FILES * FILE_BYTES,
+      `${verdict}, ${repairing.bytes} B`
+    )
+    const [carol, reader] = [sim.host('carol'), sim.host('reader')]
+    await join(carol, server, FLAGS)
+    await sim.until('the state has three copies again', () => copies() === 3)
+
+    const { stdout: phrase } = await laptop.cairn('key phrase')
+    await join(reader, server, '--capacity 0')
+    await untilConnected(sim, [server, carol, laptop, reader])
+    await reader.cairn('key recover', { stdin: phrase })
+    await untilLocked(sim, [reader], 1)
+    for (const host of [server, carol, laptop]) await host.shutDown()
+    await untilOffline(sim, reader, [server, carol, laptop])
+    const restored = reader.cairn(`restore ${title} --target /restored --wait`)
+    await sim.sleep(30 * SECOND)
+    await server.start('start')
+    await restored
+    assert.equal(hex(reader.readFiles('/restored')), hex(files))
+
+    for (const host of [carol, laptop]) await host.start('start')
+    await untilConnected(sim, [server, carol, laptop, reader])
+    await laptop.cairn('trash restore docs', { prints: /restored: docs@/ })
+    await laptop.cairn('backup rm docs --permanent')
+    await reader.shutDown()
+
+    // An owner who leaves ends the claims first, and the lock alone retains the blocks.
+    await laptop.cairn('leave --force', { exit: 6 })
+    await collect([server, carol])
+    assert.ok((await storedBytes(server)) > FILES * FILE_BYTES)
+    await server.cairn('backup unlock laptop --yes')
+    await sim.until(
+      'the blocks are freed',
+      async () => {
+        await collect([server, carol])
+        return (await storedBytes(server)) < FILE_BYTES
+      },
+      90 * SECOND
+    )
   })
 )
 

@@ -29,6 +29,7 @@ import { withQuotaGate } from './quota/gate.ts'
 import { createQuotas } from './quota/quotas.ts'
 import type { SavedAccounts } from './quota/saved-accounts.ts'
 import { type OpenedResources, startRuntime, stoppedError } from './runtime.ts'
+import type { LockedStates } from './shell/locks.ts'
 import type { RefAccess } from './shell/names.ts'
 import { offlineNodes } from './shell/node-list.ts'
 import type { Siblings } from './shell/people.ts'
@@ -90,9 +91,13 @@ export function startShell(resources: OpenedResources, files: SubsystemFiles, op
   const sleep = createSleep({ ...runtime, siblings, sleepers, uploads, reads }, files.sleep)
 
   const claims = createNodeClaims({ ...runtime, siblings, sleepers, uploads, reads, refs: laterRefs })
-  const refs = createNodeRefs({ ...runtime, siblings, sleepers, uploads, reads, claims }, files.refs)
+  const laterLocks: LockedStates = { isLocked: (...args) => shell.locks.isLocked(...args) }
+  const refs = createNodeRefs(
+    { ...runtime, siblings, sleepers, uploads, reads, claims, locks: laterLocks },
+    files.refs
+  )
   const siblingSearch = createSiblingSearch({ ...runtime, siblings, quotas, refs })
-  const locks = createLocks({ ...runtime, siblings, sleepers, quotas, reads, refs }, files.locks)
+  const locks = createLocks({ ...runtime, siblings, sleepers, quotas, reads, claims, refs }, files.locks)
   const marks = createMarks({ ...runtime, siblings, sleepers, quotas, uploads, reads, claims, refs, locks })
   const mirrors = createNodeMirrors({ ...runtime, reads, refs }, files.mirrors)
   const stopTreeCacheSweeps = startTreeCacheSweeps({ ...runtime, siblings, reads, claims, refs }, treeCache)

@@ -7,6 +7,7 @@ import { backupReportOf, CairnError } from '@cairn/core'
 import { operand, safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { isInFuture } from '../policy/retention.ts'
+import { lockedStates } from '../states/own-locks.ts'
 import { partialNameOf, partialOf } from '../states/partial.ts'
 import { backupRef, lastRunOf } from '../states/record.ts'
 import {
@@ -26,7 +27,7 @@ export async function withLatestState(context: Context, what: string): Promise<s
   const client = await context.client()
   const backups = await allBackups(client, signal)
   const name = await backupNameIn(client, what, [...backups.keys()], signal)
-  if (name === undefined) return await unlessOnlyPartial(context, what)
+  if (name === undefined) return await orLockedState(context, await unlessOnlyPartial(context, what))
   // A pin with a lifetime is a version that a put has replaced.
   const states = (backups.get(name) ?? []).filter(({ lifetimeMs }) => lifetimeMs === 0)
   const latest = latestState(states, Date.now())
@@ -42,6 +43,21 @@ export async function withLatestState(context: Context, what: string): Promise<s
   } else if (isBehind)
     reporter.info(`Restoring ${safe(latest.name)}: the name does not point to this latest state yet.`)
   return isBehind ? latest.name + what.slice(name.length) : what
+}
+
+/** A backup that was removed as a whole is restored from its latest locked state. */
+async function orLockedState({ reporter, signal, ...context }: Context, what: string): Promise<string> {
+  const client = await context.client()
+  const locked = await lockedStates(client, signal)
+  const name = await backupNameIn(client, what, [...locked.keys()], signal)
+  if (name === undefined || (await backupRef(client, name, signal))?.root !== undefined) return what
+  const latest = latestState(locked.get(name) ?? [], Date.now())
+  if (latest === undefined) return what
+  reporter.warn(
+    `${safe(name)} was removed. Restoring ${safe(latest.name)}, its latest locked state.\n` +
+      `  To keep it after its lock has ended: cairn trash restore ${operand(name)}`
+  )
+  return latest.name + what.slice(name.length)
 }
 
 /** A script that restores a backup must not get a part of it instead. @throws CairnError NOT_FOUND */

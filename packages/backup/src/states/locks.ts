@@ -2,17 +2,15 @@
  * Locked states. Among friends the other machines retain about one state a day for 14 days, whatever the
  * owner's keys request. States are matched by their roots, because a title can be corrected.
  */
-import { parseStateTitle } from '@cairn/blocks/internal'
 import type { Client } from '@cairn/client'
-import { allBackups, type BackupState } from './states.ts'
+import { CairnError, isUnreadable } from '@cairn/core'
+import { operand, safe } from '@cairn/core/internal'
+import { type LockedState, lockedStates, type StateOfLock } from './own-locks.ts'
+import { allBackups } from './states.ts'
 
-export type LockedState = Awaited<ReturnType<Client['locks']['list']>>[number]
+export { type LockedState, ownLocks } from './own-locks.ts'
 
-export async function ownLocks(client: Client, signal: AbortSignal): Promise<LockedState[]> {
-  return (await client.locks.list({ signal })).filter(({ isOwn }) => isOwn)
-}
-
-export function isLocked({ root }: Pick<BackupState, 'root'>, locks: readonly LockedState[]): boolean {
+export function isLocked({ root }: Pick<LockedState, 'root'>, locks: readonly LockedState[]): boolean {
   return locks.some((lock) => lock.root.equals(root))
 }
 
@@ -20,16 +18,14 @@ export function isLocked({ root }: Pick<BackupState, 'root'>, locks: readonly Lo
 export async function removedLockedStates(
   client: Client,
   signal: AbortSignal
-): Promise<Map<string, LockedState[]>> {
-  const locks = await ownLocks(client, signal)
-  const backups = locks.length === 0 ? undefined : await allBackups(client, signal)
-  const removed = new Map<string, LockedState[]>()
-  for (const lock of locks.sort((a, b) => (a.title < b.title ? -1 : 1))) {
-    const name = parseStateTitle(lock.title)?.name
-    if (name === undefined) continue
-    const known = [...(backups?.get(name) ?? []), ...(removed.get(name) ?? [])]
-    if (!known.some(({ root }) => root.equals(lock.root)))
-      removed.set(name, [...(removed.get(name) ?? []), lock])
+): Promise<Map<string, StateOfLock[]>> {
+  const locked = await lockedStates(client, signal)
+  const backups = locked.size === 0 ? undefined : await allBackups(client, signal)
+  const removed = new Map<string, StateOfLock[]>()
+  for (const [name, states] of locked) {
+    const pinned = backups?.get(name) ?? []
+    const unpinned = states.filter((state) => !pinned.some(({ root }) => root.equals(state.root)))
+    if (unpinned.length > 0) removed.set(name, unpinned.reverse())
   }
   return removed
 }
@@ -37,9 +33,18 @@ export async function removedLockedStates(
 /** Pins a removed state again, under its title. */
 export async function restoreLockedState(
   client: Client,
-  lock: LockedState,
+  state: StateOfLock,
   signal: AbortSignal
 ): Promise<void> {
-  const { root, title, hiddenAs = title, replicas } = lock
-  await client.pins.add(root, { name: hiddenAs, hide: false, replicas, signal })
+  const { root, name, hiddenAs = name, replicas } = state
+  const pin = { name: hiddenAs, hide: false, replicas, signal }
+  await client.pins.add(root, pin).catch((cause: unknown) => {
+    if (!isUnreadable(cause)) throw cause
+    throw new CairnError(cause.code, `${safe(state.name)} is still removed: ${cause.message}`, {
+      cause,
+      hint:
+        'repeat this when more machines are online. To get its files while they take turns: ' +
+        `cairn restore --wait --target PATH ${operand(state.name)}`
+    })
+  })
 }

@@ -13,6 +13,7 @@ import { BACKUP_SETTINGS, CairnError, isUnreadable, omitUndefined } from '@cairn
 import { operand } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { isInFuture } from '../policy/retention.ts'
+import { lockedStates } from './own-locks.ts'
 import { readBackupRecord } from './record.ts'
 import { type NameAtTime, parseNameAtRelativeTime, parseNameAtTime } from './time-suffix.ts'
 
@@ -244,7 +245,8 @@ export async function withFileBytes<T extends Sized>(
 
 /**
  * Finds the state with the title `NAME@2026-12-25T120000`, or for another spelling of a time the last one
- * made until then. It reads only pins, so it works while names have no quorum. Undefined for other text.
+ * made until then. A removed but locked state is found if no other matches. It reads only pins and locks, so
+ * it works while names have no quorum. Undefined for other text.
  * @throws CairnError NOT_FOUND if every state is later than the time
  */
 export async function findState(
@@ -257,7 +259,8 @@ export async function findState(
   const { name, untilMs, isTitle, path } = wanted
   const states = await statesToRead(client, name, signal)
   const title = text.slice(0, text.length - path.length)
-  const state = states.find((one) => (isTitle ? hasTitle(one, title) : one.atMs <= untilMs))
+  const matches = (one: BackupState): boolean => (isTitle ? hasTitle(one, title) : one.atMs <= untilMs)
+  const state = states.find(matches) ?? (await lockedStates(client, signal)).get(name)?.find(matches)
   if (state !== undefined) return { state, path }
   if (isTitle || states.length === 0) return undefined
   const time = title.slice(name.length + 1)

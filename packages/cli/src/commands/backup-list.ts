@@ -24,12 +24,22 @@ import { printChanges } from '../output/changes.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, quoted, safe, size } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
-import { reportLockedStates, reportRemovedStates } from './backup-locks.ts'
+import { removedStateRows, reportLockedStates, reportRemovedStates } from './backup-locks.ts'
 
 const ago = (ms: number): string => `${duration(Math.max(0, Date.now() - ms))} ago`
 
-const resultOf = ({ lost, incomplete }: { lost: boolean; incomplete: boolean }) =>
-  lost ? 'DATA LOST' : incomplete ? 'INCOMPLETE' : undefined
+const resultOf = ({
+  lost,
+  incomplete,
+  removed
+}: {
+  lost: boolean
+  incomplete: boolean
+  removed?: boolean
+}) => {
+  if (removed === true) return 'REMOVED'
+  return lost ? 'DATA LOST' : incomplete ? 'INCOMPLETE' : undefined
+}
 
 function printDetails({ out }: Session, name: string, details: BackupDetails): void {
   const { warnings, skipped } = details
@@ -70,14 +80,16 @@ export async function printBackups(session: Session): Promise<void> {
 export async function printStates(session: Session, name: string): Promise<number> {
   const { out } = session
   const { states, details, folder, isBegun } = await listStates(session, name)
-  const titles = ['STATE', '>SINCE', '>SIZE', ...(states.some(resultOf) ? ['RESULT'] : [])]
-  await out.list(states, titles, (state) => {
+  const rows = [...states, ...(await removedStateRows(session, name, states))].sort((a, b) => b.atMs - a.atMs)
+  const titles = ['STATE', '>SINCE', '>SIZE', ...(rows.some(resultOf) ? ['RESULT'] : [])]
+  await out.list(rows, titles, (state) => {
     const cells = [safe(state.name), ago(savedMsOf(state)), size(state.bytes), resultOf(state) ?? '-']
     return cells.slice(0, titles.length)
   })
   await reportRemovedStates(session, (one) => one === name)
   const latest = latestState(states, Date.now()) ?? states[0]
   if (latest === undefined || details === undefined) {
+    if (rows.length > 0) return EXIT.ok
     if (isBegun === true)
       out.info(`${safe(name)} has no state yet; cairn backup ls shows its schedule and last error`)
     else out.info(`there is no backup of ${safe(name)}: cairn backup PATH --name ${quoted(name)}`)

@@ -4,7 +4,8 @@ import {
   type LockedState,
   ownLocks,
   removedLockedStates,
-  restoreLockedState
+  restoreLockedState,
+  withFileBytes
 } from '@cairn/backup/internal'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
@@ -48,6 +49,16 @@ export async function reportLockedStates(
 }
 
 /**
+ * The rows that `backup ls NAME` adds to these. The original of a rewritten state is not listed beside it.
+ */
+export async function removedStateRows(session: Session, name: string, listed: readonly { name: string }[]) {
+  const removed = (await removedLockedStates(await session.client(), session.signal)).get(name) ?? []
+  const unlisted = removed.filter((state) => !listed.some((other) => other.name === state.name))
+  const sized = await withFileBytes(session, unlisted)
+  return sized.map((state) => ({ ...state, incomplete: false, lost: false, removed: true }))
+}
+
+/**
  * Tells the user of the removed states that their locks still retain.
  * @param isWanted selects the backups
  */
@@ -65,10 +76,17 @@ export async function reportRemovedStates(
         `  To bring that back: cairn trash restore ${operand(name)}`
     )
   }
+  if (removed.length > 0) {
+    const machine = operand((await (await session.client()).node()).name)
+    out.info(
+      `  To free that part of your quota now, ask a friend to run on their machine: ` +
+        `cairn backup unlock ${machine}`
+    )
+  }
   return removed.length
 }
 
-function untilText(states: readonly LockedState[]): string {
+function untilText(states: readonly Pick<LockedState, 'endsMs'>[]): string {
   const ends = states.flatMap(({ endsMs }) => endsMs ?? [])
   return ends.length < states.length ? 'for at least 14 days' : `until ${momentText(Math.max(...ends))}`
 }
@@ -81,9 +99,10 @@ export async function restoreRemovedStates(
   const client = await session.client()
   const states = (await removedLockedStates(client, signal)).get(name) ?? []
   for (const state of states) {
-    out.live.show(() => `restoring ${safe(state.title)}`)
+    const { name: title } = state
+    out.live.show(() => `restoring ${safe(title)}`)
     await restoreLockedState(client, state, signal)
-    out.result({ name, state: state.title, root: `${state.root}` }, () => `restored: ${safe(state.title)}`)
+    out.result({ name, state: title, root: `${state.root}` }, () => `restored: ${safe(title)}`)
   }
   return states.length
 }

@@ -2,16 +2,24 @@
  * A node's table of locks, with one chain for each backup.
  *
  * Invariant: nothing that the owner's keys, or a node that they have invited, can sign or send ends a lock
- * less than `LOCK_MS` later. The table measures that time itself, and accepts unlocks only from guardians.
+ * less than `LOCK_MS` later, and neither does one wrong clock. The table measures that time itself
+ * (`clocks.ts`), and accepts unlocks only from guardians.
  */
 import type { PeerId } from '../base/block.ts'
+import {
+  addRunningTime,
+  confirmedAgeMs,
+  type LockClocks,
+  recordReading,
+  type Stamp,
+  stampNow,
+  witnessesOf
+} from './clocks.ts'
 import type { Lock, LockedState, LockStatement, Unlock, UnlockBody } from './statements.ts'
 
 const DAY_MS = 86_400_000
 /** How long a lock outlasts its successor or the removal of its backup, ms. */
 export const LOCK_MS = 14 * DAY_MS
-/** A longer step of the wall clock is taken for a correction. No node may sleep for longer. */
-const CLOCK_STEP_MS_MAX = 90 * DAY_MS
 /** A new table learns of the present members within this time, ms, but may learn the locks first. */
 const FIRST_CONTACTS_MS = 60_000
 /** Statements of one chain. An honest owner has about 18. */
@@ -23,8 +31,7 @@ export const CHAINS_MAX = 16_384
 
 export interface LearnedLock {
   readonly lock: Lock
-  /** By the table's clock. */
-  readonly learnedMs: number
+  readonly learned: Stamp
 }
 
 export interface LockChain extends Pick<Lock, 'owner' | 'backup'> {
@@ -33,14 +40,15 @@ export interface LockChain extends Pick<Lock, 'owner' | 'backup'> {
   unlock: Unlock | undefined
 }
 
-export interface LockTable {
-  readonly self: PeerId
-  /** The table's clock: the sum of the plausible steps of the wall clock, ms. */
-  nowMs: number
-  wallMs: number
+export interface KnownMember {
+  readonly since: Stamp
+  /** Whether it has been known for as long as a lock lasts. */
+  isEstablished: boolean
+}
+
+export interface LockTable extends LockClocks {
   readonly chains: Map<string, LockChain>
-  /** When each member was first known, by the table's clock. */
-  readonly memberSinceMs: Map<PeerId, number>
+  readonly members: Map<PeerId, KnownMember>
 }
 
 /** A node and the other machines of its person, as far as they have proven that. */
@@ -53,20 +61,50 @@ export interface ActiveLock {
   readonly remainingMs: number | undefined
 }
 
-export function createLockTable(self: PeerId, wallMs: number): LockTable {
-  return { self, nowMs: 0, wallMs, chains: new Map(), memberSinceMs: new Map() }
+export function createLockTable(self: PeerId): LockTable {
+  return { self, runMs: 0, readings: new Map(), chains: new Map(), members: new Map() }
 }
 
 export const chainIdOf = ({ owner, backup }: Pick<Lock, 'owner' | 'backup'>): string => `${owner} ${backup}`
 
-/** Call before every other use of the table. Returns whether a member is new. */
-export function advanceLockTable(table: LockTable, wallMs: number, members: readonly PeerId[]): boolean {
-  const stepMs = wallMs - table.wallMs
-  table.wallMs = wallMs
-  if (stepMs > 0 && stepMs <= CLOCK_STEP_MS_MAX) table.nowMs += stepMs
-  const newcomers = members.filter((id) => !table.memberSinceMs.has(id))
-  for (const id of newcomers) table.memberSinceMs.set(id, table.nowMs < FIRST_CONTACTS_MS ? 0 : table.nowMs)
+/**
+ * Call before every other use of the table. Returns whether a member is new.
+ * @param elapsedMs the monotonic time since the last call, or since the start of the node
+ */
+export function advanceLockTable(
+  table: LockTable,
+  { elapsedMs, wallMs }: { elapsedMs: number; wallMs: number },
+  members: readonly PeerId[]
+): boolean {
+  addRunningTime(table, elapsedMs)
+  learnClock(table, table.self, wallMs)
+  const newcomers = members.filter((id) => !table.members.has(id))
+  for (const id of newcomers) {
+    const since = { ...stampNow(table), ...(table.runMs < FIRST_CONTACTS_MS && { runMs: 0 }) }
+    table.members.set(id, { since, isEstablished: false })
+  }
+  for (const [id, member] of table.members) {
+    if (member.isEstablished) continue
+    const others = witnessesOf(table).filter((node) => node !== id)
+    member.isEstablished = confirmedAgeMs(table, member.since, others) >= LOCK_MS
+    if (member.isEstablished) member.since.wallMs.clear()
+  }
   return newcomers.length > 0
+}
+
+/**
+ * Records the time on a node's wall clock. Returns whether some age is measured by that clock from now on.
+ */
+export function learnClock(table: LockTable, node: PeerId, wallMs: number): boolean {
+  const members = [...table.members.values()].flatMap((one) => (one.isEstablished ? [] : one.since))
+  const chains = [...table.chains.values()].filter(needsClocks)
+  const locks = chains.flatMap((chain) => chain.locks.map(({ learned }) => learned))
+  return recordReading(table, [...members, ...locks], { node, wallMs })
+}
+
+/** Nothing depends on the time in the chain of a removed backup whose locks have ended. */
+export function needsClocks({ locks }: LockChain): boolean {
+  return locks.length > 1 || locks.some(({ lock }) => lock.state !== undefined)
 }
 
 export function newestLock({ locks }: LockChain): LearnedLock {
@@ -77,23 +115,44 @@ export function isUnlocked({ unlock }: LockChain, { serial }: Lock): boolean {
   return serial < (unlock?.belowSerial ?? 0)
 }
 
-/** The time at which this node first knew a successor of the lock at this index. */
-function supersededMs({ locks }: LockChain, index: number): number | undefined {
-  const later = locks.slice(index + 1)
-  return later.length === 0 ? undefined : Math.min(...later.map(({ learnedMs }) => learnedMs))
+/**
+ * For each lock of a chain, the time since this node learned it. A thief sets the clocks of the owner's
+ * machines, so those are witnesses only while no guardian's clock can be read.
+ */
+function agesOf(table: LockTable, chain: LockChain, nodesOfPerson: NodesOfPerson): number[] {
+  const all = witnessesOf(table)
+  const guardians = all.filter((node) => isGuardian(table, chain, node, nodesOfPerson))
+  const witnesses = guardians.length > 0 ? guardians : all
+  return chain.locks.map(({ learned }) => confirmedAgeMs(table, learned, witnesses))
 }
 
-export function activeLocksOf({ nowMs }: LockTable, chain: LockChain): ActiveLock[] {
+/** A lock ends only by an unlock, so call `expiredLocks` first. */
+function isInForce(chain: LockChain, lock: Lock): lock is Lock & { state: LockedState } {
+  return lock.state !== undefined && !isUnlocked(chain, lock)
+}
+
+export function activeLocksOf(
+  table: LockTable,
+  chain: LockChain,
+  nodesOfPerson: NodesOfPerson
+): ActiveLock[] {
+  const ages = agesOf(table, chain, nodesOfPerson)
   return chain.locks.flatMap(({ lock }, index): ActiveLock[] => {
-    if (lock.state === undefined || isUnlocked(chain, lock)) return []
-    const sinceMs = supersededMs(chain, index)
-    const remainingMs = sinceMs === undefined ? undefined : sinceMs + LOCK_MS - nowMs
-    return remainingMs !== undefined && remainingMs <= 0 ? [] : [{ chain, state: lock.state, remainingMs }]
+    if (!isInForce(chain, lock)) return []
+    const ofSuccessors = ages.slice(index + 1)
+    const remainingMs =
+      ofSuccessors.length === 0 ? undefined : Math.max(0, LOCK_MS - Math.max(...ofSuccessors))
+    return [{ chain, state: lock.state, remainingMs }]
   })
 }
 
-export function activeLocks(table: LockTable): ActiveLock[] {
-  return [...table.chains.values()].flatMap((chain) => activeLocksOf(table, chain))
+/** The chains that lock some state. */
+export function lockedChains({ chains }: LockTable): LockChain[] {
+  return [...chains.values()].filter((chain) => chain.locks.some(({ lock }) => isInForce(chain, lock)))
+}
+
+export function activeLocks(table: LockTable, nodesOfPerson: NodesOfPerson): ActiveLock[] {
+  return lockedChains(table).flatMap((chain) => activeLocksOf(table, chain, nodesOfPerson))
 }
 
 /** The keys that a thief of one of the owner's machines has. */
@@ -112,9 +171,9 @@ export function isGuardian(
   nodesOfPerson: NodesOfPerson
 ): boolean {
   if (keysOfOwner(chain, nodesOfPerson).has(node)) return false
-  const sinceMs = table.memberSinceMs.get(node)
-  if (sinceMs === undefined) return false
-  return table.nowMs - sinceMs >= LOCK_MS || chain.locks.every(({ learnedMs }) => sinceMs <= learnedMs)
+  const member = table.members.get(node)
+  if (member === undefined) return false
+  return member.isEstablished || chain.locks.every(({ learned }) => member.since.runMs <= learned.runMs)
 }
 
 /** `ignored`: it is outdated, or its signer has no say. `full`: a limit is reached. */
@@ -133,10 +192,19 @@ export function learnStatement(
   // An unlock cannot cover future locks.
   if (belowSerial <= (chain.unlock?.belowSerial ?? 0) || belowSerial > newestLock(chain).lock.serial + 1)
     return 'ignored'
-  if (signer !== table.self && !isGuardian(table, chain, signer, nodesOfPerson)) return 'ignored'
+  const isTrusted = isGuardian(table, chain, signer, nodesOfPerson) && !isByOneClock(chain, statement)
+  if (signer !== table.self && !isTrusted) return 'ignored'
   chain.unlock = statement
   dropUnlocked(chain)
   return 'learned'
+}
+
+/**
+ * An unlock names the serial that follows the last lock which it ends, and no lock has that serial. The timer
+ * of release 0.6.0, which trusts one clock, names the serial of the successor instead.
+ */
+function isByOneClock({ locks }: LockChain, { belowSerial }: Unlock): boolean {
+  return locks.some(({ lock }) => lock.serial === belowSerial)
 }
 
 /** A full chain refuses the new lock. Dropping an old one would let a flood of locks end it. */
@@ -146,7 +214,7 @@ function learnLock(table: LockTable, known: LockChain | undefined, lock: Lock): 
   const chain = known ?? { owner, backup, locks: [], unlock: undefined }
   if (isUnlocked(chain, lock) || chain.locks.some((one) => one.lock.id === lock.id)) return 'ignored'
   if (chain.locks.length >= CHAIN_LOCKS_MAX) return 'full'
-  chain.locks = [...chain.locks, { lock, learnedMs: table.nowMs }].sort(
+  chain.locks = [...chain.locks, { lock, learned: stampNow(table) }].sort(
     (a, b) => a.lock.serial - b.lock.serial
   )
   dropUnlocked(chain)
@@ -156,10 +224,8 @@ function learnLock(table: LockTable, known: LockChain | undefined, lock: Lock): 
 
 function hasSpaceForChain(table: LockTable, owner: PeerId): boolean {
   if (table.chains.size < OWNER_CHAINS_MAX) return true
-  const isLocked = (chain: LockChain) => chain.owner === owner && activeLocksOf(table, chain).length > 0
-  return (
-    table.chains.size < CHAINS_MAX && [...table.chains.values()].filter(isLocked).length < OWNER_CHAINS_MAX
-  )
+  const owned = lockedChains(table).filter((chain) => chain.owner === owner)
+  return table.chains.size < CHAINS_MAX && owned.length < OWNER_CHAINS_MAX
 }
 
 function dropUnlocked(chain: LockChain): void {
@@ -167,14 +233,17 @@ function dropUnlocked(chain: LockChain): void {
   chain.locks = chain.locks.filter((one) => one === newest || !isUnlocked(chain, one.lock))
 }
 
-/** The unlocks that this node owes for the locks whose time has passed by its own clock. */
-export function expiredLocks(table: LockTable): UnlockBody[] {
+/** The unlocks that this node owes for the locks whose time has passed. */
+export function expiredLocks(table: LockTable, nodesOfPerson: NodesOfPerson): UnlockBody[] {
   return [...table.chains.values()].flatMap((chain) => {
     const { owner, backup, locks } = chain
-    const successor = locks.findLast(({ learnedMs }) => table.nowMs - learnedMs >= LOCK_MS)
-    const belowSerial = successor?.lock.serial ?? 0
-    const hasExpired = locks.some(({ lock }) => lock.serial < belowSerial)
-    return hasExpired ? [{ owner, backup, signer: table.self, belowSerial }] : []
+    if (locks.length === 1) return []
+    const ages = agesOf(table, chain, nodesOfPerson)
+    const successor = locks[ages.findLastIndex((ageMs) => ageMs >= LOCK_MS)]
+    const last = locks.findLast(({ lock }) => lock.serial < (successor?.lock.serial ?? 0))
+    return last === undefined
+      ? []
+      : [{ owner, backup, signer: table.self, belowSerial: last.lock.serial + 1 }]
   })
 }
 

@@ -61,7 +61,7 @@ import { type EarlierState, earlierStatesOf, readableState } from './earlier-sta
 import type { BucketRef } from './trees.ts'
 
 export type SalvageDeps = CredentialCopyDeps &
-  Pick<Shell, 'secrets' | 'siblings' | 'trusted' | 'sleepers' | 'claims'>
+  Pick<Shell, 'secrets' | 'siblings' | 'trusted' | 'sleepers' | 'claims' | 'locks'>
 
 type Salvaged = Losses & Pick<Damage, 'earlier'>
 

@@ -15,9 +15,12 @@ export const ENTRIES_MAX = 5_000
 const POSITION_DIGITS = 4
 const ENTRY = /^\d+ (\S+) (\d+) (\d+) (\d+)$/
 
+/** In the place of a pin's name: the state has lost its pin, and stays for as long as it is locked. */
+export const LOCKED_ENTRY = 'locked'
+
 /** One tree of a pin: its root or a digest record. */
 export interface GroupEntry {
-  /** The name of the pin's ref. */
+  /** The name of the pin's ref, or `LOCKED_ENTRY`. */
   readonly pin: string
   /** The pin's sequence before it joined. */
   readonly after: number

@@ -1,8 +1,9 @@
 /**
  * Replication of lock statements. A new one is pushed to the online nodes. Otherwise a node pulls: it sends a
  * digest of its table, gets the ids of the peer's statements if those differ, and fetches the ones it lacks.
+ * Each exchange ends with a reading of the peers' clocks, from which the age of a new lock counts.
  */
-import { bool, bytes, decode, encode, hex, list, type PeerId, toHex, toUtf8 } from '@cairn/core'
+import { bool, bytes, decode, encode, hex, list, type PeerId, toHex, toUtf8, varint } from '@cairn/core'
 import {
   type LockStatement,
   readLockStatement,
@@ -10,6 +11,8 @@ import {
   STATEMENT_ID_BYTES,
   statementsOf
 } from '@cairn/core/internal'
+import { CLOCK_SUBJECT } from '../health/clock-skew.ts'
+import { background } from '../shell/background.ts'
 import {
   callNodes,
   onlineNodes,
@@ -21,7 +24,7 @@ import {
 import type { Shell } from '../shell/shell.ts'
 import type { LockState } from './state.ts'
 
-type LockExchangeDeps = QueryDeps & Pick<Shell, 'network' | 'crypto'>
+type LockExchangeDeps = QueryDeps & Pick<Shell, 'network' | 'crypto' | 'during'>
 
 /** The ids in one response, which fit the 1 MiB of a message. */
 const IDS_MAX = 65_536
@@ -39,6 +42,8 @@ export interface LockExchange {
   pull(peers?: readonly PeerId[]): Promise<void>
   /** Returns the online nodes that have not accepted all of them. */
   push(statements: readonly LockStatement[]): Promise<PeerId[]>
+  /** By default those of the online nodes. */
+  readClocks(peers?: readonly PeerId[]): Promise<void>
 }
 
 export function createLockExchange(shell: LockExchangeDeps, state: LockState): LockExchange {
@@ -48,6 +53,14 @@ export function createLockExchange(shell: LockExchangeDeps, state: LockState): L
   const read = (encoded: readonly Uint8Array[]): LockStatement[] =>
     encoded.map((one) => readLockStatement(one, shell.network.id, shell.crypto))
   const onlinePeers = () => onlineNodes(shell).filter((peer) => peer !== shell.id)
+  const readClocks = async (peers: readonly PeerId[] = onlinePeers()): Promise<void> => {
+    if (!state.needsClocks()) return
+    const { answers } = await callNodes(shell, { subject: CLOCK_SUBJECT }, peers, async (peer) => {
+      const answer = await shell.transport.ask(peer, CLOCK_SUBJECT, new Uint8Array(1))
+      return answer && decode(varint, answer)
+    })
+    state.learnClocks(answers)
+  }
 
   serveQuery(shell, COMPARE, (digest) => {
     const ids = [...known().keys()]
@@ -59,7 +72,7 @@ export function createLockExchange(shell: LockExchangeDeps, state: LockState): L
   })
   serveQuery(shell, PUSH, async (encoded) => {
     const statements = read(encoded)
-    await state.learn(statements)
+    if (await state.learn(statements)) background(shell, readClocks())
     const now = known()
     return statements.every((statement) => now.has(statement.id))
   })
@@ -76,8 +89,13 @@ export function createLockExchange(shell: LockExchangeDeps, state: LockState): L
     for (const ids of inPages(missing)) await state.learn(read(await ask(peer, FETCH, ids)))
   }
   return {
+    readClocks,
     async pull(peers = onlinePeers()) {
+      const before = digestOf(known().keys())
       await callNodes(shell, COMPARE, peers, pullFrom)
+      await readClocks(
+        digestOf(known().keys()) === before ? peers : [...new Set([...peers, ...onlinePeers()])]
+      )
     },
     async push(statements) {
       const refusing = new Set<PeerId>()
@@ -86,6 +104,7 @@ export function createLockExchange(shell: LockExchangeDeps, state: LockState): L
         const { answers } = await queryNodes(shell, PUSH, encoded, onlinePeers())
         for (const [peer, hasAll] of answers) if (!hasAll) refusing.add(peer)
       }
+      await readClocks()
       return [...refusing]
     }
   }

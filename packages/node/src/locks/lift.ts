@@ -1,6 +1,13 @@
 /** `cairn backup unlock`: a second person ends somebody's locks, so that their space can be freed. */
 import { CairnError, type PeerId, toHex } from '@cairn/core'
-import { activeLocksOf, keysOfOwner, type LockChain, liftOf, signUnlock } from '@cairn/core/internal'
+import {
+  activeLocksOf,
+  keysOfOwner,
+  type LockChain,
+  liftOf,
+  lockedChains,
+  signUnlock
+} from '@cairn/core/internal'
 import type { LiftedLocks } from '../api/locks.ts'
 import { isCalled } from '../health/node-selectors.ts'
 import { type OwnKeysDeps, ownKey } from '../shell/own-keys.ts'
@@ -23,7 +30,7 @@ export async function liftLocks(
       hint: 'ask a friend to run this command on their machine'
     })
   }
-  const locks = chains.flatMap((chain) => activeLocksOf(table, chain))
+  const locks = chains.flatMap((chain) => activeLocksOf(table, chain, state.nodesOfPerson))
   const states = new Set(locks.map(({ state }) => toHex(state.root))).size
   const unlocks = chains.map((chain) => signUnlock(liftOf(table, chain), shell.network.id, shell.crypto))
   await state.learn(unlocks)
@@ -34,8 +41,7 @@ export async function liftLocks(
 
 /** The chains with a locked state. */
 function chainsOfPerson({ nameOf }: LiftDeps, state: LockState, node: string): LockChain[] {
-  const table = state.table()
-  const locked = [...table.chains.values()].filter((chain) => activeLocksOf(table, chain).length > 0)
+  const locked = lockedChains(state.table())
   const keysOf = (chain: LockChain): PeerId[] => [...keysOfOwner(chain, state.nodesOfPerson)]
   const matches = new Set(locked.flatMap(keysOf).filter((id) => isCalled({ id, name: nameOf(id) }, node)))
   const [id] = matches

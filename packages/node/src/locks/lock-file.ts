@@ -4,6 +4,8 @@ import type { Crypto, PeerId } from '@cairn/core'
 import {
   chainIdOf,
   createLockTable,
+  type LearnedLock,
+  LOCK_MS,
   type LockStatement,
   type LockTable,
   readLockStatement
@@ -12,19 +14,30 @@ import * as z from 'zod'
 import { readIfExists, writeAtomically } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 
-const VERSION = 1
-const file = z.object({
+const VERSION = 2
+const stamp = z.object({ runMs: z.number(), wallMs: z.record(z.string(), z.number()) })
+const chainsOf = <T extends z.ZodType>(lock: T) =>
+  z.array(z.object({ locks: z.array(lock), unlock: z.base64().optional() }))
+const current = z.object({
   version: z.literal(VERSION),
+  runMs: z.number(),
+  readings: z.record(z.string(), z.object({ wallMs: z.number(), runMs: z.number() })),
+  members: z.record(z.string(), z.object({ since: stamp, isEstablished: z.boolean() })),
+  chains: chainsOf(z.object({ statement: z.base64(), learned: stamp }))
+})
+/** It has one clock, `nowMs`, which showed that value at `wallMs`. */
+const version1 = z.object({
+  version: z.literal(1),
   nowMs: z.number(),
   wallMs: z.number(),
   memberSinceMs: z.record(z.string(), z.number()),
-  chains: z.array(
-    z.object({
-      locks: z.array(z.object({ statement: z.base64(), learnedMs: z.number() })),
-      unlock: z.base64().optional()
-    })
-  )
+  chains: chainsOf(z.object({ statement: z.base64(), learnedMs: z.number() }))
 })
+const file = z.discriminatedUnion('version', [current, version1])
+
+type Saved = z.infer<typeof current>
+type Stamp = LearnedLock['learned']
+type SavedStamp = z.infer<typeof stamp>
 
 export interface LockFile {
   readonly table: LockTable
@@ -42,7 +55,7 @@ export interface LockFileOptions {
 export async function openLockFile(options: LockFileOptions): Promise<LockFile> {
   const path = join(options.home, 'locks.json')
   const content = await readIfExists(path)
-  let table = createLockTable(options.self, Date.now())
+  let table = createLockTable(options.self)
   try {
     if (content !== undefined) table = parse(content.toString(), options)
   } catch {
@@ -52,10 +65,37 @@ export async function openLockFile(options: LockFileOptions): Promise<LockFile> 
   return { table, save: () => serial(() => writeAtomically(path, format(table))) }
 }
 
+/** The ages that the one clock has counted so far stay as they are. */
+function fromVersion1(
+  { nowMs, wallMs, memberSinceMs, chains }: z.infer<typeof version1>,
+  self: PeerId
+): Saved {
+  const stampAt = (atMs: number): SavedStamp => ({ runMs: atMs, wallMs: { [self]: wallMs - (nowMs - atMs) } })
+  const members = Object.entries(memberSinceMs).map(
+    ([id, sinceMs]) => [id, { since: stampAt(sinceMs), isEstablished: nowMs - sinceMs >= LOCK_MS }] as const
+  )
+  return {
+    version: VERSION,
+    runMs: nowMs,
+    readings: {},
+    members: Object.fromEntries(members),
+    chains: chains.map(({ locks, unlock }) => ({
+      locks: locks.map(({ statement, learnedMs }) => ({ statement, learned: stampAt(learnedMs) })),
+      unlock
+    }))
+  }
+}
+
+const byNode = <T>(record: Record<string, T>) => new Map(Object.entries(record) as [PeerId, T][])
+const parseStamp = ({ runMs, wallMs }: SavedStamp): Stamp => ({ runMs, wallMs: byNode(wallMs) })
+const formatStamp = ({ runMs, wallMs }: Stamp): SavedStamp => ({ runMs, wallMs: Object.fromEntries(wallMs) })
+
 function parse(text: string, { self, network, crypto }: LockFileOptions): LockTable {
-  const { nowMs, wallMs, memberSinceMs, chains } = file.parse(JSON.parse(text))
-  const table = { ...createLockTable(self, wallMs), nowMs }
-  for (const [id, sinceMs] of Object.entries(memberSinceMs)) table.memberSinceMs.set(id as PeerId, sinceMs)
+  const content = file.parse(JSON.parse(text))
+  const { runMs, readings, members, chains } = content.version === 1 ? fromVersion1(content, self) : content
+  const table = { ...createLockTable(self), runMs, readings: byNode(readings) }
+  for (const [id, { since, isEstablished }] of byNode(members))
+    table.members.set(id, { since: parseStamp(since), isEstablished })
   const read = <T extends LockStatement['type']>(type: T, base64: string) => {
     // Signatures were verified before they were stored.
     const trusting = { sha256: crypto.sha256, verify: () => true }
@@ -64,9 +104,9 @@ function parse(text: string, { self, network, crypto }: LockFileOptions): LockTa
     return statement as Extract<LockStatement, { type: T }>
   }
   for (const saved of chains) {
-    const locks = saved.locks.map(({ statement, learnedMs }) => ({
+    const locks = saved.locks.map(({ statement, learned }) => ({
       lock: read('lock', statement),
-      learnedMs
+      learned: parseStamp(learned)
     }))
     const first = locks[0]?.lock
     if (first === undefined) throw new RangeError('a chain has no lock')
@@ -76,15 +116,17 @@ function parse(text: string, { self, network, crypto }: LockFileOptions): LockTa
   return table
 }
 
-function format({ nowMs, wallMs, memberSinceMs, chains }: LockTable): string {
+function format({ runMs, readings, members, chains }: LockTable): string {
   const base64 = ({ bytes }: LockStatement) => Buffer.from(bytes).toString('base64')
-  const content: z.input<typeof file> = {
+  const content: Saved = {
     version: VERSION,
-    nowMs,
-    wallMs,
-    memberSinceMs: Object.fromEntries(memberSinceMs),
+    runMs,
+    readings: Object.fromEntries(readings),
+    members: Object.fromEntries(
+      [...members].map(([id, { since, isEstablished }]) => [id, { since: formatStamp(since), isEstablished }])
+    ),
     chains: [...chains.values()].map(({ locks, unlock }) => ({
-      locks: locks.map(({ lock, learnedMs }) => ({ statement: base64(lock), learnedMs })),
+      locks: locks.map(({ lock, learned }) => ({ statement: base64(lock), learned: formatStamp(learned) })),
       unlock: unlock && base64(unlock)
     }))
   }

@@ -1,13 +1,15 @@
 /** Locked backup states among friends, by the rules in `core/src/locks`. Other networks have none. */
 import { CairnError, type PeerId } from '@cairn/core'
-import { type ActiveLock, activeLocks, isGuardian } from '@cairn/core/internal'
+import { type ActiveLock, activeLocks, claimGroupOfChain, isGuardian } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import type { StateLock } from '../api/locks.ts'
 import { asCairnError } from '../base/errors.ts'
+import { serialQueue } from '../base/serial-queue.ts'
 import { background } from '../shell/background.ts'
+import type { NodeClaims } from '../shell/claims.ts'
 import type { Locks } from '../shell/locks.ts'
 import type { NodeRefs } from '../shell/names.ts'
-import { ownKey } from '../shell/own-keys.ts'
+import { ownKey, ownKeyIds } from '../shell/own-keys.ts'
 import type { Quotas, Siblings } from '../shell/people.ts'
 import type { Reads } from '../shell/reads.ts'
 import type { Runtime } from '../shell/runtime.ts'
@@ -15,6 +17,7 @@ import type { Sleepers } from '../shell/sleep.ts'
 import { createLockExchange } from './exchange.ts'
 import { liftLocks } from './lift.ts'
 import type { LockFile } from './lock-file.ts'
+import { createLockedClaims, type OwnLock } from './locked-claims.ts'
 import { lockOwnStates } from './own-locks.ts'
 import { createLockState } from './state.ts'
 
@@ -23,6 +26,7 @@ interface LocksComponents extends Runtime {
   readonly sleepers: Sleepers
   readonly quotas: Quotas | undefined
   readonly reads: Reads
+  readonly claims: NodeClaims
   readonly refs: NodeRefs
 }
 
@@ -33,6 +37,7 @@ const REVIEW_MS = 600_000
 const NO_LOCKS: Locks = {
   list: () => [],
   of: () => [],
+  isLocked: () => false,
   guardiansOf: () => undefined,
   async lift() {
     throw new CairnError('BAD_REQUEST', 'only a network of friends locks backups', {
@@ -41,6 +46,7 @@ const NO_LOCKS: Locks = {
   },
   async sync() {},
   review() {},
+  duringDeparture: (depart) => depart(),
   start() {},
   stop() {}
 }
@@ -48,7 +54,7 @@ const NO_LOCKS: Locks = {
 /** @param file undefined outside a network of friends */
 export function createLocks(shell: LocksComponents, file: LockFile | undefined): Locks {
   if (file === undefined) return NO_LOCKS
-  const state = createLockState(shell, file)
+  const state = createLockState(shell, file, () => updateClaims())
   const exchange = createLockExchange(shell, state)
   const viewOf = ({ chain: { owner }, state: { root, ...locked }, remainingMs }: ActiveLock): StateLock => ({
     ...locked,
@@ -57,30 +63,34 @@ export function createLocks(shell: LocksComponents, file: LockFile | undefined):
     root: CID.decode(root),
     endsMs: remainingMs === undefined ? undefined : Date.now() + remainingMs
   })
+  const active = (): ActiveLock[] => activeLocks(state.table(), state.nodesOfPerson)
   const activeOf = (owners: readonly PeerId[]): ActiveLock[] =>
-    activeLocks(state.table()).filter(({ chain }) => owners.includes(chain.owner))
+    active().filter(({ chain }) => owners.includes(chain.owner))
+
+  let departures = 0
+  const ownLocks = (): OwnLock[] =>
+    activeOf(departures > 0 ? [] : ownKeyIds(shell)).map(({ chain, state: { root, replicas } }) => ({
+      group: claimGroupOfChain(chain),
+      root: CID.decode(root),
+      replicas
+    }))
+  const isLocked: Locks['isLocked'] = (group, root) =>
+    ownLocks().some((lock) => lock.group === group && lock.root.equals(root))
 
   let timer: NodeJS.Timeout | undefined
-  let isRequested = false
-  let isRunning = false
-  const reviewWhileRequested = async (): Promise<void> => {
-    isRunning = true
-    try {
-      while (isRequested) {
-        isRequested = false
-        for await (const lock of lockOwnStates(shell, state)) await exchange.push([lock])
-      }
-    } finally {
-      isRunning = false
-    }
-  }
+  const serial = serialQueue()
+  const adjustClaims = createLockedClaims({ ...shell, locks: { isLocked } }, ownLocks)
+  const updateClaims = onRequest(shell, () => serial(adjustClaims))
+  const addLocks = onRequest(shell, async () => {
+    for await (const lock of lockOwnStates(shell, state)) await exchange.push([lock])
+  })
   const review = (): void => {
-    isRequested = true
-    if (!isRunning) background(shell, reviewWhileRequested())
+    addLocks()
+    updateClaims()
   }
   const reviewAfter = (delayMs: number): void => {
     timer = setTimeout(() => {
-      review()
+      background(shell, exchange.readClocks().then(review))
       reviewAfter(REVIEW_MS)
     }, delayMs).unref()
   }
@@ -91,24 +101,63 @@ export function createLocks(shell: LocksComponents, file: LockFile | undefined):
     })
 
   return {
-    list: () => activeLocks(state.table()).map(viewOf),
+    list: () => active().map(viewOf),
     of: (owners) => activeOf(owners).map(viewOf),
+    isLocked,
     guardiansOf(owners) {
       const table = state.table()
       const others = activeOf(owners).filter(({ chain }) => ownKey(shell, chain.owner) === undefined)
       const chains = [...new Set(others.map(({ chain }) => chain))]
       if (chains.length === 0) return undefined
-      return [...table.memberSinceMs.keys()].filter((id) =>
+      return [...table.members.keys()].filter((id) =>
         chains.every((chain) => isGuardian(table, chain, id, state.nodesOfPerson))
       )
     },
     lift: (node) => liftLocks(shell, { state, exchange }, node),
     sync,
     review,
+    async duringDeparture(depart) {
+      const hasLockedBefore = [...state.table().chains.values()].some(({ owner }) => ownKey(shell, owner))
+      if (!hasLockedBefore) return await depart()
+      departures++
+      try {
+        await serial(adjustClaims)
+        await shell.claims.releaseNow('all')
+        await depart()
+      } catch (error) {
+        departures--
+        updateClaims()
+        throw error
+      }
+    },
     start() {
       reviewAfter(FIRST_REVIEW_MS)
       void sync(shell.transport.connectedPeers())
     },
-    stop: () => clearTimeout(timer)
+    stop() {
+      clearTimeout(timer)
+      state.close()
+    }
+  }
+}
+
+/** Runs the work in the background, one run at a time. The requests during a run cause one more. */
+function onRequest(shell: LocksComponents, work: () => Promise<void>): () => void {
+  let isRequested = false
+  let isRunning = false
+  const runWhileRequested = async (): Promise<void> => {
+    isRunning = true
+    try {
+      while (isRequested) {
+        isRequested = false
+        await work()
+      }
+    } finally {
+      isRunning = false
+    }
+  }
+  return () => {
+    isRequested = true
+    if (!isRunning) background(shell, runWhileRequested())
   }
 }

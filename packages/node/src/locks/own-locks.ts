@@ -6,6 +6,7 @@ import {
   claimGroupHash,
   type Lock,
   type LockedState,
+  latestPresentMs,
   lockCandidates,
   newestLock,
   nextSerial,
@@ -36,12 +37,13 @@ const AHEAD_MS_MAX = 86_400_000
 export async function* lockOwnStates(shell: OwnLocksDeps, state: LockState): AsyncGenerator<Lock, void> {
   const keys = ownKeyIds(shell)
   const ownChains = () => [...state.table().chains.values()].filter(({ owner }) => keys.includes(owner))
-  const statesOf = await statesAmong(shell, storedRefsOf(shell, keys))
+  const nowMs = Math.max(Date.now(), latestPresentMs(state.table()) ?? 0)
+  const statesOf = await statesAmong(shell, storedRefsOf(shell, keys), nowMs)
   for (const backup of new Set([...statesOf.keys(), ...openChains(ownChains()).map((one) => one.backup)])) {
     const chains = () => ownChains().filter((chain) => chain.backup === backup)
     const add = async (owner: PeerId, locked: LockedState | undefined): Promise<Lock> => {
       const siblings = keys.filter((id) => id !== owner)
-      const body = { owner, backup, serial: nextSerial(state.table(), chains()), siblings, state: locked }
+      const body = { owner, backup, serial: nextSerial(Date.now(), chains()), siblings, state: locked }
       const lock = signLock(body, shell.network.id, (ownKey(shell, owner) as Claimer).crypto)
       await state.learn([lock])
       return lock
@@ -62,7 +64,8 @@ export async function* lockOwnStates(shell: OwnLocksDeps, state: LockState): Asy
 
 /** A new machine may know a chain before it stores the pins of its siblings. */
 async function isListed(shell: OwnLocksDeps, backup: string): Promise<boolean> {
-  return (await statesAmong(shell, await ownRefs(shell, shell.siblings.signers()))).has(backup)
+  const groups = (await ownRefs(shell, shell.siblings.signers())).flatMap((ref) => groupOfPin(ref) ?? [])
+  return groups.some((group) => claimGroupHash(group) === backup)
 }
 
 /** Only the blocks that differ from the last locked state are counted. */
@@ -87,7 +90,8 @@ async function firstSurvivor(
  */
 async function statesAmong(
   shell: OwnLocksDeps,
-  refs: readonly RefRecordView[]
+  refs: readonly RefRecordView[],
+  nowMs: number
 ): Promise<Map<string, OwnState[]>> {
   const secrets = await shell.secrets()
   const dated: { backup: string; atMs: number; state: OwnState }[] = []
@@ -99,7 +103,7 @@ async function statesAmong(
     for (const secret of secrets) opened = await openLabel(secret, root, opened)
     // The pin of a rewritten or restored state is younger than its title.
     const titledMs = parseStateTitle(opened)?.atMs ?? createdMs
-    const atMs = titledMs > Date.now() + AHEAD_MS_MAX ? 0 : titledMs
+    const atMs = titledMs > nowMs + AHEAD_MS_MAX ? 0 : titledMs
     const state = { owner: ref.owner, root: root.bytes, title, bytes, replicas }
     dated.push({ backup: claimGroupHash(group), atMs, state })
   }

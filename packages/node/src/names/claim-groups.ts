@@ -14,13 +14,20 @@ import type { CID } from 'multiformats/cid'
 import type { RefRecordView, RefView } from '../api/refs.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { isLost, type LostBlocksDeps, otherNodes } from '../blocks/lost-blocks.ts'
-import { ENTRIES_MAX, encodeIndex, type GroupEntry, readIndex } from '../claims/claim-group-index.ts'
+import {
+  ENTRIES_MAX,
+  encodeIndex,
+  type GroupEntry,
+  LOCKED_ENTRY,
+  readIndex
+} from '../claims/claim-group-index.ts'
 import { latestPin, membersOf, withoutEntry } from '../claims/claim-group-members.ts'
 import { type TreeSize, treeSize } from '../claims/tree-diff.ts'
 import { rootsOfView } from '../claims/trees.ts'
+import type { LockedStates } from '../shell/locks.ts'
 import type { Shell } from '../shell/shell.ts'
 
-export type ClaimGroupsDeps = LostBlocksDeps & Pick<Shell, 'refs'>
+export type ClaimGroupsDeps = LostBlocksDeps & Pick<Shell, 'refs'> & { readonly locks: LockedStates }
 
 /** An entry whose pin has not joined after this time is dropped, ms. Joining takes at most two votes. */
 const JOINING_MS_MAX = 3_600_000
@@ -50,7 +57,9 @@ export interface ClaimGroups {
    * @throws NO_PROVIDER, TOO_FEW_REPLICAS, TOO_LARGE
    */
   add(group: string, joiner: Joiner): Promise<TreeSize | undefined>
-  /** Drops the entries that no pin needs, restores those that a recovery has lost, and merges forks. */
+  /**
+   * Drops the entries that no pin or lock needs, restores those that a recovery has lost, and merges forks.
+   */
   reconcile(group: string, options?: Reconciliation): Promise<void>
 }
 
@@ -172,6 +181,7 @@ async function neededEntries(
   const limitMs = Math.min(JOINING_MS_MAX, shell.core.config.uploadIdleMs)
   const joining = new Map<string, number>()
   const isNeeded = async ({ pin: name, after }: GroupEntry): Promise<boolean> => {
+    if (name === LOCKED_ENTRY) return false
     const pin = await latestPin(shell, { owner: shell.claimer.id, name })
     if (pin === 'unknown') return true
     const status = groupEntryStatus({ group, after }, pin && { ...pin, group: groupOfPin(pin) })
@@ -186,7 +196,22 @@ async function neededEntries(
   for (const entry of entries) if (listed.has(entry.pin) || (await isNeeded(entry))) needed.push(entry)
   if (joining.size === 0) joiningSinceMs.delete(group)
   else joiningSinceMs.set(group, joining)
-  return needed
+  return withLockedEntries(entries, needed, (tree) => shell.locks.isLocked(group, tree))
+}
+
+/** A locked state keeps its claims when its pin is removed, so it is repaired and counted like any other. */
+function withLockedEntries(
+  entries: readonly GroupEntry[],
+  needed: readonly GroupEntry[],
+  isLocked: (tree: CID) => boolean
+): GroupEntry[] {
+  const [isNeeded, trees] = [new Set(needed), new Set(needed.map(({ tree }) => `${tree}`))]
+  return entries.flatMap((entry) => {
+    if (isNeeded.has(entry)) return [entry]
+    if (trees.has(`${entry.tree}`) || !isLocked(entry.tree)) return []
+    trees.add(`${entry.tree}`)
+    return [{ ...entry, pin: LOCKED_ENTRY, after: 0 }]
+  })
 }
 
 function joinerOf(member: RefRecordView, { afterLoss = false }: Reconciliation): Joiner {
@@ -205,7 +230,8 @@ async function append(shell: ClaimGroupsDeps, entries: GroupEntry[], joiner: Joi
       entries.push({ pin, after, tree, size: UNKNOWN_SIZE })
       continue
     }
-    const base = tree === trees[0] ? newest : undefined
+    const same = entries.find((entry) => entry.size.blocks > 0 && entry.tree.equals(tree))
+    const base = same ?? (tree === trees[0] ? newest : undefined)
     // The newest tree may have lost blocks that the new one does not need.
     const size = await treeSize(get, tree, base).catch((error: unknown) => {
       if (base === undefined || !CairnError.is(error, 'NO_PROVIDER')) throw error

@@ -27,10 +27,11 @@ import type { CopyCheckDeps } from '../claims/copy-check.ts'
 import { DIGESTS_MAX, MORE, metadataOf } from '../claims/pin-record.ts'
 import { background } from '../shell/background.ts'
 import type { Shell } from '../shell/shell.ts'
-import { type ClaimGroups, createClaimGroups } from './claim-groups.ts'
+import { type ClaimGroups, type ClaimGroupsDeps, createClaimGroups } from './claim-groups.ts'
 import { type PinLocations, pinLocations } from './pin-lookup.ts'
 
 export type PinUpdatesDeps = CopyCheckDeps &
+  ClaimGroupsDeps &
   Pick<
     Shell,
     | 'id'

@@ -3,6 +3,7 @@ import { quorumCount, type RefAction, type RefEvent, refId } from '@cairn/core'
 import { lostRelayOf } from '../health/connectivity.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import type { NodeClaims } from '../shell/claims.ts'
+import type { LockedStates } from '../shell/locks.ts'
 import type { NodeRefs } from '../shell/names.ts'
 import type { Siblings } from '../shell/people.ts'
 import type { Reads, RefName } from '../shell/reads.ts'
@@ -16,6 +17,7 @@ export interface RefsComponents extends Runtime {
   readonly uploads: Uploads
   readonly reads: Reads
   readonly claims: NodeClaims
+  readonly locks: LockedStates
 }
 
 /** An update may cause others, such as the pin of a fork, so the parts also get the whole API. */
