@@ -82,7 +82,6 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'blocks/encryption/decrypt-tree.ts',
     'cli/commands/first-start.ts',
     'page/network/invite.tsx',
-    'node/names/bucket-guard.ts',
     'node/names/invites.ts',
     'node/net/private-handshake.ts',
     'cli/local/certificate.ts',
@@ -99,7 +98,6 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'the plausibility of the wall clock itself': ['backup/run/clock.ts', 'node/health/wall-clock.ts'],
   'schedules and ages that span restarts or sleep': [
     'node/buckets/trash-sweep.ts',
-    'node/locks/lock-file.ts',
     'node/locks/locks.ts',
     'node/locks/own-locks.ts',
     'node/locks/state.ts',
@@ -147,7 +145,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'backup/run/redate.ts',
     'gateway/s3/serve.ts',
     'node/blocks/receipts.ts',
-    'node/buckets/peer-clocks.ts',
+    'node/health/peer-clocks.ts',
     'node/claims/reference-indexes.ts',
     'node/health/clock-skew.ts'
   ]

@@ -257,6 +257,7 @@ async function health(client: Client): Promise<void> {
   same((await client.node()).network.compression, true)
   await client.setMinCopies('majority')
   same(await client.clockProblem(), undefined)
+  same(typeof (await client.confirmedTime()), 'number')
   same((await client.node()).network.minCopies, 'majority')
   same(await codeOf(client.leave()), 'LAST_COPY')
 }

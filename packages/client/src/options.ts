@@ -183,6 +183,7 @@ const CALLS: Calls<Client> = {
   expel: [1, { ...SIGNAL, force: true }],
   setUploadRate: [1, SIGNAL],
   clockProblem: [0, SIGNAL],
+  confirmedTime: [0, SIGNAL],
   lending: [0, SIGNAL],
   outlook: [0, SIGNAL],
   renewLeases: [0, { ...SIGNAL, keys: true, offlineOnly: true, adopt: true }],

@@ -27,6 +27,7 @@ import { startSweeps } from './fsck/sweep-schedule.ts'
 import { checkup } from './health/checkup.ts'
 import { nodeUsages } from './health/node-usage.ts'
 import { checkPaths } from './health/path-check.ts'
+import { confirmedTimeMs } from './health/peer-clocks.ts'
 import { peersOf } from './health/peer-list.ts'
 import { outlookOf } from './health/reachability.ts'
 import { trafficOf } from './health/traffic.ts'
@@ -75,7 +76,11 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   void closed.then(startForkMerges(shell, buckets))
   void closed.then(startCredentialCopy(shell))
   const shared = sharedAccessOf(shell, { files, buckets, seal: sealer.seal, open: sealer.unseal })
-  const clock = { problem: shell.wallClock.problem, check: shell.wallClock.check }
+  const clock = {
+    problem: shell.wallClock.problem,
+    check: shell.wallClock.check,
+    confirmedMs: () => confirmedTimeMs(shell)
+  }
   const credentials = createCredentialRegistry({ ...home, sync: lifecycle.accessSync, shared, clock })
   let client: Client | undefined
   const face: CairnNode = {
@@ -249,19 +254,20 @@ function flowOf({ uploads, transport, reads, core }: Shell): ReturnType<CairnNod
  */
 function leaving(shell: Shell, stop: Lifecycle['stop']): CairnNode['leave'] {
   let pending: Promise<void> | undefined
+  const departure = (options: LeaveOptions) => shell.locks.duringDeparture(() => depart(shell, options))
   const departOnce = async (options: LeaveOptions): Promise<void> => {
     while (pending !== undefined) {
       const [{ status }] = await Promise.allSettled([pending])
       if (status === 'fulfilled') return
     }
-    pending = depart(shell, options).catch((error: unknown) => {
+    pending = departure(options).catch((error: unknown) => {
       pending = undefined
       throw error
     })
     await pending
   }
   return async (options = {}) => {
-    await (options.force === true ? depart(shell, options) : departOnce(options))
+    await (options.force === true ? departure(options) : departOnce(options))
     await stop()
   }
 }

@@ -15,6 +15,11 @@ import type { Signalled } from './types.ts'
 export interface AdminCalls {
   /** Undefined if the first node's clock is plausible. @throws CairnError NOT_FOUND from a node of 0.4.0 */
   clockProblem(options?: Signalled): Promise<ClockProblem | undefined>
+  /**
+   * A time that most of the nodes' clocks have reached, ms since 1970. Undefined if the network has several
+   * nodes and only one answers. @throws CairnError NOT_FOUND from a node of 0.6.0
+   */
+  confirmedTime(options?: Signalled): Promise<number | undefined>
   /** The disk space and upload bandwidth that the first node provides to others, and their limits. */
   lending(options?: Signalled): Promise<LendingStatus>
   /** Limits the rate at which the first node sends blocks to others. 0 removes the limit. */
@@ -64,6 +69,7 @@ export function adminCalls(nodes: Pick<Nodes, 'json'>, node: NodeAt): AdminCalls
       drain: (path, options) => post('/v1/disks/drain', { path, force: options?.force }, options)
     },
     clockProblem: async (options) => (await get<{ problem?: ClockProblem }>('/v1/clock', options)).problem,
+    confirmedTime: async (options) => (await get<{ timeMs?: number }>('/v1/clock/confirmed', options)).timeMs,
     lending: (options) => get('/v1/lending', options),
     setUploadRate: async (bytesPerSecond, options) =>
       void (await post('/v1/upload-rate', { bytesPerSecond }, options)),

@@ -1,6 +1,7 @@
 /**
  * Expiry of a trash entry. With peers, the median clock decides, so one wrong clock expires nothing early. A
  * node without trusted peers cannot check its clock, so an implausible date restarts the lifetime instead.
+ * So does a date that no second clock has confirmed.
  */
 import { predatesCorrection } from '../base/clock.ts'
 import type { AgreedTime } from './agreed-time.ts'
@@ -13,11 +14,15 @@ export const TRASH_LIFETIME_MS_MAX = 366 * DAY_MS
 const PLAUSIBLE_MS = DAY_MS
 
 export function trashVerdict(
-  { expiresMs, lifetimeMs }: { expiresMs: number; lifetimeMs: number },
+  {
+    expiresMs,
+    lifetimeMs,
+    unconfirmed = false
+  }: { expiresMs: number; lifetimeMs: number; unconfirmed?: boolean },
   { earliestMs }: AgreedTime,
   hasTrustedPeers: boolean
 ): 'retain' | 'expire' | 'restart' {
-  if (predatesCorrection(expiresMs, earliestMs)) return 'restart'
+  if (unconfirmed || predatesCorrection(expiresMs, earliestMs)) return 'restart'
   const overdueMs = earliestMs - expiresMs
   if (!hasTrustedPeers && (overdueMs > PLAUSIBLE_MS || overdueMs < -lifetimeMs - PLAUSIBLE_MS))
     return 'restart'

@@ -28,15 +28,20 @@ export function isPolled({ polls }: RefGc, id: string): boolean {
 export function isOver(state: RefGc, table: RefTable, known: KnownRef, nowMs: number): boolean {
   const { record, receipts } = known
   if (record.lifetimeMs === 0) return false
-  const progress = state.seen.get(record.id)
   // A clock set back must not extend the lifetime for ever. A clock set forward is only one vote of several.
-  if (progress?.hash === record.hash && nowMs - progress.sinceMs >= record.lifetimeMs) return true
+  if (hasRunOut(state, record, nowMs)) return true
   const wallMs = wallTimeOf(state, nowMs)
   if (wallMs === undefined) return false
   const vote = receipts.get(table.self)
   // A learner that did not vote may never run for a whole lifetime, so it goes by the times of the votes.
   if (vote === undefined) return hasOutlived(known, wallMs, SKEW_MARGIN_MS)
   return !predatesCorrection(vote.timeMs, wallMs) && wallMs - vote.timeMs >= record.lifetimeMs
+}
+
+/** Whether the lifetime has passed by the monotonic clock, which cannot be set. */
+function hasRunOut({ seen }: RefGc, record: RefRecord, nowMs: number): boolean {
+  const progress = seen.get(record.id)
+  return progress?.hash === record.hash && nowMs - progress.sinceMs >= record.lifetimeMs
 }
 
 function wallTimeOf({ clock }: RefGc, nowMs: number): number | undefined {
@@ -59,6 +64,10 @@ export function startExpiryPoll(
 ): RefGcAction[] {
   const { id, hash } = record
   const polled = onlineSlotLearners(table, context.holders, id)
+  // With one replica this node is a majority, but its wall clock alone ends nothing while there is another.
+  const hasOtherLearners = () =>
+    [...context.holders.standing].some(([peer, { isStoring }]) => isStoring && peer !== table.self)
+  if (polled.length === 1 && hasOtherLearners() && !hasRunOut(state, record, context.nowMs)) return []
   const token = state.nextToken++
   const ask = { id, hash, polled, agreed: new Set<PeerId>(), untilMs: context.nowMs + POLL_TIMEOUT_MS }
   state.polls.set(token, ask)

@@ -188,6 +188,19 @@ suiteOfUpkeep('a node with a later record does not agree to an expiry, and a clo
   assert.equal(onRefGcMessage(second.state, second.table, context, first.id, requested), [])
 })
 
+suiteOfUpkeep('a lone holder of one replica does not end a lifetime by its wall clock', () => {
+  const one = record([], { lifetimeMs: HOUR, replicas: 1 })
+  const world = learners(one)
+  const [first] = world.all
+  for (const id of world.holders.standing.keys())
+    if (id !== first.id) become(world.holders, Number(id.slice(5)), { state: 'dead' })
+  tick(world, first, 2_000)
+  onRefCollected(first.state, { id: one.id, hash: one.hash, expired: false, failed: false }, 3_000)
+  setClock(first.state, 100 * HOUR, 3_000)
+  assert.equal(reported(tick(world, first, 6_000)), [])
+  assert.equal(reported(tick(world, first, 2_000 + HOUR)), ['tidy all'])
+})
+
 suiteOfUpkeep('a restarted learner that did not vote does not list an expired name again', () => {
   const one = record([], { lifetimeMs: HOUR })
   const known = voted(one, ...one.electorate)

@@ -142,6 +142,7 @@ const SAMPLES: Samples = (reported) => ({
   origins: {},
   'remove-origin': { path: { origin: 'https://app.example' } },
   clock: {},
+  'confirmed-time': {},
   lending: {},
   outlook: {},
   refuse: { body: { cids: [OTHER_TEXT] } },

@@ -70,6 +70,7 @@ const READS = [
     '/v1/usage',
     '/v1/gc',
     '/v1/clock',
+    '/v1/clock/confirmed',
     '/v1/lending',
     '/v1/disks',
     '/v1/refs'

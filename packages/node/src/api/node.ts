@@ -456,6 +456,8 @@ export interface GcOptions extends WorkOptions {
 export interface NodeClock {
   /** Undefined if the clock is plausible. May wait a second for the clocks of other nodes. */
   problem(): Promise<ClockProblem | undefined>
+  /** A time that most of the nodes' clocks have reached. Undefined if no second node answers. */
+  confirmedMs?(): Promise<number | undefined>
   /**
    * Call before an expiry time is set or checked.
    * @param action what would be refused, such as `check the token`

@@ -27,6 +27,7 @@ import { coalesce } from '../base/batcher.ts'
 import { serveClaimedNodes } from '../blocks/claimed-nodes.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import { createFiles } from '../files/files.ts'
+import { createPeerClocks, serveClock } from '../health/peer-clocks.ts'
 import { isAmongFriends } from '../home/network.ts'
 import { replacedMsOf } from '../names/replacement-time.ts'
 import type { ClientUploads } from '../shell/direct-uploads.ts'
@@ -42,7 +43,6 @@ import { withLargeChanges } from './large-changes.ts'
 import { type LifecycleDeps, startLifecycleSweeps } from './lifecycle.ts'
 import { withAgreedTime, withCorrectedDates } from './locked-writes.ts'
 import { bucketsWithMinCopies, checkCopies, type MinCopiesParts } from './min-copies.ts'
-import { createPeerClocks } from './peer-clocks.ts'
 import { type SalvageDeps, salvage } from './salvage.ts'
 import { type SettingsDeps, updateSettings } from './settings.ts'
 import { createTrash } from './trash.ts'
@@ -71,9 +71,11 @@ export function createBuckets(
   const flattener = createFlattener(shell, trees, bucketRefs)
   const knownBuckets = createKnownBuckets(shell, bucketRefs, trees)
   serveClaimedNodes(shell)
+  serveClock(shell)
   const clocks = createPeerClocks(shell)
   // Strangers are not trusted with the time.
-  const majorityMs = async () => (claimer.shared ? await clocks.timeIfSlow() : undefined)
+  const trustsClocks = claimer.shared || isAmongFriends(shell.network)
+  const majorityMs = async () => (trustsClocks ? await clocks.timeIfSlow() : undefined)
   const committer = createCommitter(shell, {
     trees,
     refs: bucketRefs,

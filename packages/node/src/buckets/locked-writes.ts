@@ -1,7 +1,7 @@
 /** Bucket writes that depend on the time: object lock, and the dates from which lifecycle rules count. */
 import { type Applied, type RequestedChange, withDateFloor } from '@cairn/blocks'
 import { CairnError, createLru } from '@cairn/core'
-import type { PeerClocks } from './peer-clocks.ts'
+import type { PeerClocks } from '../health/peer-clocks.ts'
 
 /** Buckets that are remembered to need the time. */
 const LOCKED_MAX = 1_000

@@ -22,8 +22,20 @@ const ENTRIES_MAX = 10_000
 /** Entries whose ref is remembered, so that not every batch of an edit lists all names. */
 const CACHED_MAX = 100
 
+/** Marks an entry that was dated while no second clock could be read. */
+const UNCONFIRMED_KEY = 'unconfirmed'
+
+export type StoredTrashEntry = TrashEntry & { [UNCONFIRMED_KEY]?: true }
+
+export const withoutMark = ({ [UNCONFIRMED_KEY]: _, ...entry }: StoredTrashEntry): TrashEntry => entry
+
+function storedEntryOf(ref: RefRecordView): StoredTrashEntry | undefined {
+  const entry = trashEntryOf(ref)
+  return entry && UNCONFIRMED_KEY in ref.metadata ? { ...entry, [UNCONFIRMED_KEY]: true } : entry
+}
+
 export interface TrashRefs {
-  list(): Promise<TrashEntry[]>
+  list(): Promise<StoredTrashEntry[]>
   /** A quorum read. @param isCertain absence is confirmed by quorums too */
   find(id: string, isCertain: boolean): Promise<TrashEntry | undefined>
   /**
@@ -31,7 +43,7 @@ export interface TrashRefs {
    * @param tree what is new in it. Undefined if all of it is stored, and must be walked
    */
   write(
-    entry: Omit<TrashEntry, 'owner'>,
+    entry: Omit<StoredTrashEntry, 'owner'>,
     tree: Pick<TrashUpdate, 'before' | 'nodes' | 'files'> | undefined,
     replicas: number
   ): Promise<TrashEntry>
@@ -81,7 +93,7 @@ export function createTrashRefs(
   }
   return {
     list: async () =>
-      (await list()).flatMap((ref) => trashEntryOf(ref) ?? []).sort((a, b) => b.createdMs - a.createdMs),
+      (await list()).flatMap((ref) => storedEntryOf(ref) ?? []).sort((a, b) => b.createdMs - a.createdMs),
     async find(id, isCertain) {
       const slot = await slotOf(id, list)
       if (slot !== undefined || !isCertain) return slot?.entry
@@ -114,7 +126,7 @@ export function createTrashRefs(
           freesSpace: () => true
         })
       )
-      return next
+      return withoutMark(next)
     },
     replace: (entry, next) =>
       retryConflicts(
@@ -126,7 +138,7 @@ export function createTrashRefs(
           const update =
             next === undefined
               ? { root: undefined, metadata: {} }
-              : { root: 'same' as const, metadata: encodeTrashEntry({ ...entry, ...next }) }
+              : { root: 'same' as const, metadata: encodeTrashEntry({ ...withoutMark(entry), ...next }) }
           await refs.set(slot.name, { ...update, ifSequence: slot.ref.sequence, settle: true }, claimer)
           return true
         }

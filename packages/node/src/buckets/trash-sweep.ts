@@ -1,9 +1,9 @@
 /** Periodic expiry of trash entries. Every node sweeps; the one whose swap succeeds reports it. */
 import { type AgreedTime, counted, sized, trashVerdict } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
+import type { PeerClocks } from '../health/peer-clocks.ts'
 import type { Shell } from '../shell/shell.ts'
 import { hasStopped } from './flatten.ts'
-import type { PeerClocks } from './peer-clocks.ts'
 import type { TrashRefs } from './trash-refs.ts'
 
 /** Interval between sweeps, ms. Each lists all names. */
@@ -60,6 +60,7 @@ export async function sweepTrash(deps: TrashSweepDeps): Promise<void> {
     try {
       if (!(await entries.replace(entry, next))) continue
       if (next === undefined) log('info', `${title} has expired and was purged`)
+      else if (entry.unconfirmed) log('info', `${title} starts its lifetime now that the time is confirmed`)
       else log('warn', `${title} starts its lifetime again: the clock has jumped, or this node was off`)
     } catch (error) {
       log('warn', `cannot expire ${title}: ${asCairnError(error).message}`)

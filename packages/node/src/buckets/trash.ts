@@ -5,10 +5,10 @@ import { type EditedBucket, editPaths, isFullyRestored, restoreEntry } from '@ca
 import { CairnError, fromRefName, lastEdit, TRASH_LIFETIME_MS, toRefName } from '@cairn/core'
 import type { Buckets } from '../api/buckets.ts'
 import type { Trash, TrashStep, TrashWork } from '../api/trash.ts'
+import type { PeerClocks } from '../health/peer-clocks.ts'
 import type { BucketRefs } from './bucket-refs.ts'
 import { checkedNode } from './client-commit.ts'
-import type { PeerClocks } from './peer-clocks.ts'
-import { entryChanged, type TrashRefs } from './trash-refs.ts'
+import { entryChanged, type TrashRefs, withoutMark } from './trash-refs.ts'
 import type { BucketTrees } from './trees.ts'
 
 export interface TrashParts {
@@ -45,7 +45,7 @@ export function createTrash(parts: TrashParts): Trash {
     )
   }
   return {
-    list: entries.list,
+    list: async () => (await entries.list()).map(withoutMark),
     async edit(name, { edits, permanent = false, ...step }, work = {}) {
       const bucket = editedBucket(name, work)
       const open = async () => {
@@ -105,13 +105,14 @@ export function createTrash(parts: TrashParts): Trash {
 
 const isOf = (entry: TrashEntry, name: string): boolean => toRefName(entry.name) === toRefName(name)
 
-/** A lifetime that begins now, by the clocks of several nodes if they answer. */
+/** A lifetime that begins now, by the clocks of several nodes. If none answers, a sweep starts it again. */
 async function timesOf(clocks: TrashParts['clocks'], lifetimeMs = TRASH_LIFETIME_MS) {
-  const { latestMs: createdMs } = await clocks.agreedTime().catch((error: unknown) => {
+  const agreed = await clocks.agreedTime().catch((error: unknown) => {
     if (!CairnError.is(error, 'CLOCK_UNCONFIRMED')) throw error
-    return { latestMs: Date.now() }
   })
-  return { createdMs, lifetimeMs, expiresMs: createdMs + lifetimeMs }
+  const createdMs = agreed?.latestMs ?? Date.now()
+  const times = { createdMs, lifetimeMs, expiresMs: createdMs + lifetimeMs }
+  return agreed === undefined ? { ...times, unconfirmed: true as const } : times
 }
 
 /** The lifetime counts from the last batch. */

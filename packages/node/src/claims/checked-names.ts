@@ -9,6 +9,7 @@ import {
   type RefRecord
 } from '@cairn/core'
 import { type Retention, SKEW_MARGIN_MS } from '@cairn/core/internal'
+import { confirmedTimeMs, type PeerClocksDeps } from '../health/peer-clocks.ts'
 import type { RefAccessDeps } from '../shell/names.ts'
 import type { Shell } from '../shell/shell.ts'
 import { retentionOf } from './trees.ts'
@@ -44,14 +45,20 @@ export async function readName({ refs }: NameReadDeps, listed: RefRecord): Promi
 }
 
 /**
- * Reads the name behind a claim. No record shows an expiry, so a name whose lifetime is over by a wide margin
- * is described as a removed one. Undefined if the name is unknown or has no quorum.
+ * Reads the name behind a claim. No record shows an expiry, so a name whose lifetime is over by a wide
+ * margin, by several clocks, is described as a removed one. Undefined if the name is unknown or has no
+ * quorum.
  */
-export async function readNameById({ refs }: NameReadDeps, id: string): Promise<ReadName | undefined> {
-  const entry = await refs.finalEntry(id)
+export async function readNameById(
+  shell: NameReadDeps & PeerClocksDeps,
+  id: string
+): Promise<ReadName | undefined> {
+  const entry = await shell.refs.finalEntry(id)
   if (entry?.best === undefined) return undefined
-  const isExpired = hasOutlived(entry.best, Date.now(), SKEW_MARGIN_MS)
-  const record = isExpired ? { ...entry.best.record, root: undefined, lifetimeMs: 0 } : entry.best.record
+  const { best } = entry
+  const hasExpiredAt = (timeMs = 0): boolean => hasOutlived(best, timeMs, SKEW_MARGIN_MS)
+  const isExpired = hasExpiredAt(Date.now()) && hasExpiredAt(await confirmedTimeMs(shell))
+  const record = isExpired ? { ...best.record, root: undefined, lifetimeMs: 0 } : best.record
   return { ...retentionOf(record, forksOf(entry)), state: 'stable' }
 }
 

@@ -4,6 +4,7 @@
  */
 import { type BlockKey, createLru, type Register } from '@cairn/core'
 import { readNameById } from '../claims/checked-names.ts'
+import type { PeerClocksDeps } from '../health/peer-clocks.ts'
 import { ownKey } from '../shell/own-keys.ts'
 import type { Cluster } from './cluster.ts'
 import { type LedgerWalkDeps, toWalkedName, type WalkedName } from './ledger-walk.ts'
@@ -14,7 +15,7 @@ const CLAIMANTS_MAX = 10_000
 /** For a claim of no listed name. The result has the record of a name that retains nothing. */
 export type FindExpiredName = (key: BlockKey, claim: Register) => Promise<WalkedName | undefined>
 
-export function expiredNameFinder(shell: LedgerWalkDeps, cluster: Cluster): FindExpiredName {
+export function expiredNameFinder(shell: LedgerWalkDeps & PeerClocksDeps, cluster: Cluster): FindExpiredName {
   const results = createLru<string, Promise<WalkedName | undefined>>({ max: CLAIMANTS_MAX })
   const find = async (key: BlockKey, claimant: string): Promise<WalkedName | undefined> => {
     const change = await cluster.changeBehind(key, claimant)

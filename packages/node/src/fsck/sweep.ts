@@ -32,11 +32,16 @@ import { type TreeWalkDeps, walkTrees } from '../blocks/tree-walk.ts'
 import { readNameById } from '../claims/checked-names.ts'
 import { rootsByReach } from '../claims/trees.ts'
 import { titleOf } from '../health/name-status.ts'
+import type { PeerClocksDeps } from '../health/peer-clocks.ts'
 import { FULL_DISK_ENTRIES_MAX, withScratchSet } from '../home/scratch.ts'
 import { listRecords, type RecordListingDeps } from '../names/record-listing.ts'
 import type { Shell } from '../shell/shell.ts'
 
-export type SweepDeps = RecordListingDeps & TreeWalkDeps & MakeDeps & Pick<Shell, 'home' | 'store'>
+export type SweepDeps = RecordListingDeps &
+  PeerClocksDeps &
+  TreeWalkDeps &
+  MakeDeps &
+  Pick<Shell, 'home' | 'store'>
 
 /** Claimants that one sweep suspects, and whose names it remembers. The others wait for a later sweep. */
 const SUSPECTS_MAX = 10_000

@@ -17,7 +17,7 @@ const WARNING_INTERVAL_MS = 24 * 3_600_000
 const SAMPLE_INTERVAL_MS = 10 * 60_000
 /** Peers whose last warning is remembered. The oldest entry is evicted first. */
 const WARNED_MAX = 1_000
-/** The RPC that returns a node's wall clock. `buckets/peer-clocks.ts` answers it. */
+/** The RPC that returns a node's wall clock. `peer-clocks.ts` answers it. */
 export const CLOCK_SUBJECT = 'bucket clock/1'
 /** Limit on the peers whose clocks are measured. */
 const MEASURED_MAX = 32

@@ -36,10 +36,11 @@ import {
 } from '@cairn/core'
 import { hasPinMark } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
+import { createPeerClocks, type PeerClocksDeps } from '../health/peer-clocks.ts'
 import type { RefUpdateOptions } from '../shell/names.ts'
 import type { Shell } from '../shell/shell.ts'
 
-export type BucketGuardDeps = Pick<Shell, 'claimer' | 'reads' | 'secrets'>
+export type BucketGuardDeps = PeerClocksDeps & Pick<Shell, 'claimer' | 'reads' | 'secrets'>
 
 interface DraftedUpdate {
   readonly before: RefBody | undefined
@@ -115,13 +116,14 @@ export async function withDerivedMarks(
 
 /**
  * S3 cannot empty a locked bucket that was promoted under another key, so it may be removed as a whole once
- * all its locks have ended. @throws CairnError OBJECT_LOCKED for the first version that is still locked
+ * all its locks have ended.
+ * @throws CairnError OBJECT_LOCKED for the first version that is still locked; CLOCK_UNCONFIRMED
  */
 async function hasNoLockedVersion(shell: BucketGuardDeps, record: RefBody | undefined): Promise<boolean> {
   const isLocked = record?.metadata.some(({ key, value }) => key === RULES_MARK && value === 'lock')
   const bucket = record && isLocked ? await openBucket(shell, record) : undefined
   if (bucket === undefined) return false
-  const time = { earliestMs: Date.now(), latestMs: Date.now() }
+  const time = await createPeerClocks(shell).agreedTime()
   for await (const version of listVersions(bucket)) checkDeletable(version, { time })
   return true
 }

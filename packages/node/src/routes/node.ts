@@ -139,6 +139,12 @@ export const NODE_ROUTES = [
     response: z.object({ problem: clockProblem.optional() }),
     run: async ({ node }) => ({ problem: await node.clock.problem() })
   }),
+  route('confirmed-time', 'GET /v1/clock/confirmed', {
+    summary: "A time that most of the nodes' clocks have reached.",
+    access: 'read',
+    response: z.object({ timeMs: number.optional().describe('absent if no second node answers') }),
+    run: async ({ node }) => ({ timeMs: await node.clock.confirmedMs?.() })
+  }),
   route('lending', 'GET /v1/lending', {
     summary: 'Disk space and bandwidth provided to other nodes.',
     access: 'read',

@@ -5,6 +5,7 @@ import { type AgreedTime, agreeOnTime, CairnError, lastEdit, TRASH_LIFETIME_MS }
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
+import type { StoredTrashEntry } from '../../src/buckets/trash-refs.ts'
 import { sweepTrash } from '../../src/buckets/trash-sweep.ts'
 import { assertConsistent } from '../support/fsck.ts'
 import { openNodes } from '../support/nodes.ts'
@@ -82,7 +83,7 @@ trash('an entry that cannot be purged is reported, and the sweep goes on', async
 trash('only a majority of clocks expires an entry, and a lone node distrusts a jump', async () => {
   const nowMs = 1_000 * DAY_MS
   const times = { createdMs: nowMs, lifetimeMs: TRASH_LIFETIME_MS, expiresMs: nowMs + TRASH_LIFETIME_MS }
-  const entry = { id: 'a', name: 'b', objects: 2, bytes: 3, ...times } as TrashEntry
+  let entry: StoredTrashEntry = { id: 'a', name: 'b', objects: 2, bytes: 3, ...times } as TrashEntry
   const sweep = async (...days: number[]): Promise<string> => {
     const events: string[] = []
     const clocksMs = days.map((day) => nowMs + day * DAY_MS)
@@ -105,6 +106,8 @@ trash('only a majority of clocks expires an entry, and a lone node distrusts a j
   assert.match(await sweep(400), /^day 407: .* starts its lifetime again/)
   assert.match(await sweep(-400), /^day -393: /)
   assert.match(await sweep(20_000, 20_000, 20_000), /^day 20007: /, 'it was dated before the clocks were set')
+  entry = { ...entry, unconfirmed: true }
+  assert.match(await sweep(30, 30, 30), /^day 37: /, 'it was dated by one clock, which may have been slow')
 })
 
 trash.run()

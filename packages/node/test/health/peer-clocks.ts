@@ -6,7 +6,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { within } from '../../src/base/within.ts'
 import { withCorrectedDates } from '../../src/buckets/locked-writes.ts'
-import { createPeerClocks, type PeerClocksDeps } from '../../src/buckets/peer-clocks.ts'
+import { createPeerClocks, type PeerClocksDeps } from '../../src/health/peer-clocks.ts'
 import { codeOf } from '../support/peers.ts'
 
 const clocks = suite('peer clocks')
@@ -30,8 +30,7 @@ function clocksOf(own: number, peers: readonly Peer[], forgotten: string[] = [])
   const shell = {
     id: 'self',
     core: { membership: { table: { known } }, refs: { roster: { removed: new Set(forgotten) } } },
-    transport: { ask },
-    rpcHandlers: new Map()
+    transport: { ask }
   }
   return createPeerClocks(shell as unknown as PeerClocksDeps, () => msOf(own))
 }

@@ -1,4 +1,4 @@
-/** Reading of several nodes' wall clocks, for locks and dates. `agreeOnTime` decides what they prove. */
+/** Reading of several nodes' wall clocks, for retentions and dates. `agreeOnTime` decides what they prove. */
 import {
   type AgreedTime,
   agreeOnTime,
@@ -14,10 +14,10 @@ import {
 } from '@cairn/core'
 import { EARLIEST_TIME_MS } from '@cairn/core/internal'
 import { within } from '../base/within.ts'
-import { CLOCK_SUBJECT } from '../health/clock-skew.ts'
 import type { Shell } from '../shell/shell.ts'
+import { CLOCK_SUBJECT } from './clock-skew.ts'
 
-export type PeerClocksDeps = Pick<Shell, 'id' | 'core' | 'transport' | 'rpcHandlers'>
+export type PeerClocksDeps = Pick<Shell, 'id' | 'core' | 'transport'>
 
 /** Peers whose clocks are read. With this node's own, the median of five survives two wrong clocks. */
 const PEERS_MAX = 4
@@ -47,11 +47,27 @@ function unlessLost(offsets: AgreedTime): AgreedTime {
   })
 }
 
+export function serveClock({ rpcHandlers }: Pick<Shell, 'rpcHandlers'>): void {
+  rpcHandlers.set(CLOCK_SUBJECT, async () => encode(varint, Math.max(0, Date.now())))
+}
+
+/**
+ * The time by which something may end: a majority of the clocks has reached it. Undefined if the network has
+ * other nodes, and none of them answers.
+ */
+export async function confirmedTimeMs(shell: PeerClocksDeps): Promise<number | undefined> {
+  try {
+    return (await createPeerClocks(shell).agreedTime()).earliestMs
+  } catch (error) {
+    if (CairnError.is(error, 'CLOCK_UNCONFIRMED')) return undefined
+    throw error
+  }
+}
+
 /** @param wallMs this node's clock */
 export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = () => Date.now()): PeerClocks {
   /** The agreed time minus the monotonic clock. */
   let reading: { offsets: Promise<AgreedTime>; untilMs: number } | undefined
-  shell.rpcHandlers.set(CLOCK_SUBJECT, async () => encode(varint, Math.max(0, wallMs())))
 
   const isForgotten = (id: PeerId) => shell.core.refs.roster?.removed.has(id) === true
   const peers = () =>
@@ -83,7 +99,7 @@ export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = (
     if (agreed !== undefined) return unlessLost(agreed)
     throw new CairnError(
       'CLOCK_UNCONFIRMED',
-      'object lock needs the time, and no second node has confirmed it',
+      'this depends on the time, and no second node has confirmed it',
       {
         hint: 'retry when another node is online; if the others are lost for good: cairn forget NODE'
       }
