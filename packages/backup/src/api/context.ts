@@ -36,6 +36,6 @@ export interface Reporter {
 export interface Context extends BackupHost {
   readonly signal: AbortSignal
   readonly reporter: Reporter
-  /** Called before a new backup would be stored unencrypted. Resolves with whether the phrase is confirmed now. */
+  /** Called before a new backup would be stored unencrypted. Resolves with whether to encrypt it. */
   offerEncryption?(): Promise<boolean>
 }

@@ -36,7 +36,8 @@ export async function warnOfReadableStates(
       `${safe(ref.name)} is now encrypted, but every node can still read these earlier states:`,
       ...readable.slice(0, LISTED_MAX),
       ...more,
-      'Remove those that cairn ls lists with cairn rm STATE --permanent; the others expire with later updates.'
+      'Remove those that cairn ls lists with cairn rm STATE --permanent; ' +
+        'the others expire with later updates.'
     ].join('\n  ')
   )
 }

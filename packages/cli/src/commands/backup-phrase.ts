@@ -49,8 +49,8 @@ export async function confirmPhrase(session: PhraseDeps): Promise<void> {
  * @throws CairnError BAD_REQUEST if the user wants that, but has not typed the phrase back
  */
 export async function offerEncryption(session: PhraseDeps): Promise<boolean> {
-  const question = 'Encrypt this backup? You will have to write down a recovery phrase of 24 words.'
-  const outcome = isInteractive(session) ? await askForPhrase(session, question) : 'declined'
+  const prompt = 'Encrypt this backup? You will have to write down a recovery phrase of 24 words.'
+  const outcome = isInteractive(session) ? await askForPhrase(session, prompt) : 'declined'
   if (outcome === 'unconfirmed') {
     throw new CairnError('BAD_REQUEST', 'the recovery phrase was not confirmed', {
       hint: 'repeat the command, or add --no-encrypt'
@@ -76,7 +76,7 @@ export async function prepareEncryption(
 type Outcome = 'confirmed' | 'declined' | 'unconfirmed'
 
 /** The key is created only after a yes. No answer counts as a no. */
-async function askForPhrase({ home, out, signal }: PhraseDeps, question: string): Promise<Outcome> {
+async function askForPhrase({ home, out, signal }: PhraseDeps, prompt: string): Promise<Outcome> {
   const lines = createInterface({ input: out.streams.stdin, output: out.streams.stderr })
   const closed = new AbortController()
   lines.once('close', () => closed.abort())
@@ -85,7 +85,7 @@ async function askForPhrase({ home, out, signal }: PhraseDeps, question: string)
   lines.once('SIGINT', () => process.kill(process.pid, 'SIGINT')) // readline has taken over the terminal
   let outcome: Outcome = 'declined'
   try {
-    if (/^no?$/i.test((await ask(`${question} [Y/n] `, ATTENDED_MS)).trim())) return outcome
+    if (/^no?$/i.test((await ask(`${prompt} [Y/n] `, ATTENDED_MS)).trim())) return outcome
     outcome = 'unconfirmed'
     const { phraseOf } = await import('@cairn/client')
     if (!(await isTypedBack(phraseOf((await ownSecret(home)).secret), ask))) return outcome

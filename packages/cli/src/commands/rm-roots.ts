@@ -1,6 +1,6 @@
 /**
- * Removal of whole names and pins, for `rm`, `ref rm` and `pin rm`. They go to the trash, as one entry, unless
- * the user has passed `--permanent`. If the trash cannot take them, nothing is removed.
+ * Removal of whole names and pins, for `rm`, `ref rm` and `pin rm`. They go to the trash, as one entry,
+ * unless the user has passed `--permanent`. If the trash cannot take them, nothing is removed.
  */
 import type { Client, Pin, RefState, TrashEntry } from '@cairn/client'
 import { isLinkPin } from '@cairn/client/internal'

@@ -14,7 +14,7 @@ import { makeKeysFolder } from './keys.ts'
 const secretFile = (home: string): string => join(home, 'keys', 'secret')
 /** An empty file that exists from the creation of the key until the user has seen its phrase. */
 const unseenFile = (home: string): string => join(home, 'keys', 'phrase-unseen')
-/** The hash of the key whose phrase the user has seen or typed. A key of an earlier release has neither file. */
+/** The hash of the key whose phrase the user has seen or typed. An older key has neither file. */
 const confirmedFile = (home: string): string => join(home, 'keys', 'phrase-confirmed')
 
 /** Undefined if there is no key yet. @throws CairnError BAD_CONFIG */

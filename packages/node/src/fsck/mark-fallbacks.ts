@@ -22,7 +22,7 @@ export type MarkFallbacksDeps = MarkWalkDeps &
   DeletedLeavesDeps &
   Pick<Shell, 'claims' | 'home' | 'crypto' | 'claimer'>
 
-/** Unreadable folders of one name's fallbacks after which their walk ends. Each costs a request to every node. */
+/** Unreadable folders of one name's fallbacks after which their walk ends. Each is a slow read. */
 const UNREADABLE_MAX = 256
 
 /**
