@@ -18,7 +18,9 @@ async function write(folder: string, files: Record<string, string | Uint8Array>)
 
 async function taken(folder: string, exclude: string[] = [], unmatched?: Set<string>): Promise<string[]> {
   const paths: string[] = []
-  for await (const { type, path } of walkPath(folder, { ignores: ignoring(exclude, { unmatched }) })) {
+  for await (const { type, path } of walkPath(folder, {
+    ignores: ignoring(exclude, unmatched && { unmatched })
+  })) {
     if (type === 'file') paths.push(path.join('/'))
   }
   return paths.sort()

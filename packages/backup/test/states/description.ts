@@ -24,6 +24,12 @@ const DESCRIPTION: StateDescription = {
   isPartial: false
 }
 
+async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
+  const found: T[] = []
+  for await (const item of items) found.push(item)
+  return found
+}
+
 for (const files of [1, 5_000])
   test(`the top folder of ${files} files has the description, and no further entry`, async () => {
     const attributes = { mode: 0o700 }
@@ -31,12 +37,12 @@ for (const files of [1, 5_000])
       yield { type: 'directory', path: [], attributes }
       for (let i = 0; i < files; i++) yield { type: 'file', path: [`${'n'.repeat(30)}${i}`], content: [] }
     }
-    const blocks: Block[] = await Array.fromAsync(treeBlocks(withDescription(entries(), () => DESCRIPTION)))
+    const blocks: Block[] = await all(treeBlocks(withDescription(entries(), () => DESCRIPTION)))
     const byCid = new Map(blocks.map(({ cid, bytes }) => [`${cid}`, bytes]))
     const getBlock = async (cid: Block['cid']) => byCid.get(`${cid}`) as Uint8Array
     const { cid } = blocks.at(-1) as Block
     assert.equal(await readDescription(cid, getBlock), DESCRIPTION)
-    const [top, ...others] = await Array.fromAsync(walk(cid, getBlock))
+    const [top, ...others] = await all(walk(cid, getBlock))
     assert.equal([top?.attributes, others.length], [attributes, files])
   })
 
