@@ -116,7 +116,7 @@ for (const flag of ['--encrypt', '--no-encrypt']) {
           assert.is((await cairn('cat', `${title}/letter`)).stdout, `${name} ${i}`)
 
         const again = await cairn('backup', 'rewrite', name, '--exclude', '/secret', '--yes')
-        assert.ok([0, 4].includes(again.exit), again.stderr)
+        assert.ok(again.exit === 0 || again.exit === 4, again.stderr)
         assert.equal(await titlesOf(scope, name), titles, `after ${updates} updates`)
         assert.is((await cairn('backup', 'find', 'secret', name)).exit, 4)
         assert.is((await cairn('cat', `${name}/secret`)).exit, 4)
