@@ -18,6 +18,7 @@ import { DATA_DIRECTORY, type Files, type Host } from './scenario/host.ts'
 import { EXPOSED_SHELL } from './scenario/intrusions.ts'
 import {
   formFriendsNetwork,
+  formNetwork,
   join,
   randomFiles,
   untilConnected,
@@ -358,6 +359,27 @@ locks('a purged, locked state is counted, repaired, and restored once a holder w
       },
       90 * SECOND
     )
+  })
+)
+
+locks('a clock that runs ahead expires no daily state, and confirms no time by itself', () =>
+  simulate(SEED, async (sim) => {
+    const [laptop, server] = [sim.host('laptop'), sim.host('server')]
+    await formNetwork(sim, [
+      [laptop, FLAGS],
+      [server, FLAGS]
+    ])
+    const backUpAhead = async (days: number): Promise<string> => {
+      laptop.setClock(days * DAY)
+      laptop.writeFiles('/docs', randomFiles(sim, 'letter', 1, 100))
+      return (await laptop.cairn('backup /docs --name docs --keep-daily 1', { exit: 'any' })).stderr
+    }
+    await backUpAhead(0)
+    assert.match(await backUpAhead(2), /no old states were removed: this machine's clock is 2 d ahead/)
+    await server.shutDown()
+    await untilOffline(sim, laptop, [server])
+    assert.equal({ ...(await laptop.api<object>('/v1/clock/confirmed')) }, {})
+    assert.is((await statesOf(laptop)).length, 2)
   })
 )
 

@@ -50,6 +50,10 @@ const PERIODS = {
   yearly: (atMs: number) => new Date(atMs).getUTCFullYear()
 }
 
+/** Otherwise only the order of the states matters. */
+export const dependsOnDates = ({ daily, weekly, monthly, yearly }: RetentionRules): boolean =>
+  [daily, weekly, monthly, yearly].some((count = 0) => count > 0)
+
 const isShrunk = (state: DatedState, from: DatedState): boolean => state.bytes < SHRUNK_BELOW * from.bytes
 
 /**

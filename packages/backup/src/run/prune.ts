@@ -9,7 +9,13 @@ import { durationText, operand, safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import type { RetentionRules } from '../api/options.ts'
 import { shrunkText } from '../policy/messages.ts'
-import { applyRetention, type DatedState, isMisdated, shrunkFrom } from '../policy/retention.ts'
+import {
+  applyRetention,
+  type DatedState,
+  dependsOnDates,
+  isMisdated,
+  shrunkFrom
+} from '../policy/retention.ts'
 import { copiesOf, uncountedNodes } from '../states/copies.ts'
 import { isLocked, ownLocks } from '../states/locks.ts'
 import { rivalBackup, rivalPauseText } from '../states/rivals.ts'
@@ -22,10 +28,7 @@ import {
   statesUnderRetention,
   withFileBytes
 } from '../states/states.ts'
-
-const DAY_MS = 86_400_000
-/** A clock this far ahead of the nodes' is wrong. A wrong time zone stays below it. */
-const AHEAD_OF_NODES_MAX_MS = DAY_MS
+import { aheadText, unconfirmedClockText } from './clock.ts'
 
 export interface Pruning {
   name: string
@@ -172,6 +175,12 @@ export async function expiredStates(context: Context, pruning: Pruning): Promise
     return []
   }
   const { expired, held } = applyRetention(states, { ...retention, timeZone, allowShrink })
+  const doubt =
+    expired.length > 0 && dependsOnDates(retention) ? await unconfirmedClockText(context) : undefined
+  if (doubt !== undefined) {
+    reporter.warn(`no old states were removed: ${doubt}`)
+    return []
+  }
   const rival = expired.length === 0 ? undefined : await rivalBackup(context, name, own)
   if (rival !== undefined) {
     reporter.warn(rivalPauseText(rival))
@@ -187,10 +196,8 @@ export const plainStatesText = (name: string, count: number): string =>
 
 function implausibleDate({ name, states, gapMs, receipts }: Pruning, nowMs: number): string | undefined {
   const clocks = receipts.map(({ timeMs }) => timeMs).sort((a, b) => a - b)
-  const aheadMs = nowMs - (clocks[clocks.length >> 1] ?? nowMs)
-  if (aheadMs > AHEAD_OF_NODES_MAX_MS) {
-    return `this machine's clock is ${durationText(aheadMs)} ahead of the nodes'.\n  Correct the wrong clock.`
-  }
+  const ahead = aheadText(clocks[clocks.length >> 1] ?? nowMs)
+  if (ahead !== undefined) return ahead
   if (isMisdated(nowMs, nowMs)) return `this machine's clock shows ${minuteText(nowMs)}.\n  Correct it.`
   return misdatedText(name, states, nowMs) ?? (gapMs === undefined ? undefined : gapText(name, gapMs))
 }
