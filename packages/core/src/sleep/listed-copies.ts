@@ -52,7 +52,7 @@ export interface ListedBlock {
 export function listedBlocks(rows: SlotRows): Map<BlockId, ListedBlock> {
   const tombstones = byBlock(rows.flatMap(({ claims = [] }) => claims.filter(({ live }) => !live)))
   const unclaimed = new Set(rows.flatMap((row) => row.unclaimed))
-  const hasNotEnded = (claim: ListedClaim) => !tombstoneOf(claim, tombstones.get(claim.id) ?? [])
+  const isStillLive = (claim: ListedClaim) => !tombstoneOf(claim, tombstones.get(claim.id) ?? [])
   const blocks = new Map<BlockId, ListedBlock>()
   for (const { source, parts, claims = [] } of rows.toSorted((a, b) => a.source - b.source)) {
     const live = byBlock(claims.filter((claim) => claim.live))
@@ -61,7 +61,7 @@ export function listedBlocks(rows: SlotRows): Map<BlockId, ListedBlock> {
       for (const id of ids) {
         const block = blocks.get(id) ?? { copies: [], isUnclaimed: unclaimed.has(id), bytes: averageBytes }
         if (block.copies.at(-1)?.source !== source)
-          block.copies.push({ source, replicas, claims: live.get(id)?.filter(hasNotEnded) })
+          block.copies.push({ source, replicas, claims: live.get(id)?.filter(isStillLive) })
         blocks.set(id, block)
       }
     }
@@ -97,6 +97,6 @@ export function isClaimedCopy(
 }
 
 /** The blocks on which a row has seen claims end. */
-export function endedIdsOf({ unclaimed, claims = [] }: Pick<SlotRows[number], 'unclaimed' | 'claims'>) {
+export function tombstonedIdsOf({ unclaimed, claims = [] }: Pick<SlotRows[number], 'unclaimed' | 'claims'>) {
   return [...unclaimed, ...claims.flatMap(({ id, live }) => (live ? [] : id))]
 }

@@ -54,8 +54,8 @@ export function changedRow(listed: ListedSlot, rows: SlotRows, source: number): 
   const listedElsewhere = new Set(others.flatMap(idsOf))
   for (const id of idsOf({ parts })) listedElsewhere.delete(id)
   const known = [...heads, ...collected]
-  const ended = known.filter(({ claims }) => isUnclaimed(claims)).map(({ key }) => blockIdOf(key))
-  const unclaimed = [...new Set([...published.unclaimed, ...ended])]
+  const tombstoned = known.filter(({ claims }) => isUnclaimed(claims)).map(({ key }) => blockIdOf(key))
+  const unclaimed = [...new Set([...published.unclaimed, ...tombstoned])]
     .filter((id) => listedElsewhere.has(id))
     .slice(0, ROW_BLOCKS_MAX)
 

@@ -91,8 +91,8 @@ const claimsCodec = list(
 function pack({ parts, unclaimed, claims = [] }: RowContent): Packed {
   if (claims.length === 0) return { parts, unclaimed }
   const positions = new Map([...idsOf({ parts }), ...unclaimed].map((id, at) => [id, at]))
-  const placed = claims.map((claim) => ({ ...claim, block: positions.get(claim.id) as number }))
-  const words = toWords(encode(claimsCodec, placed))
+  const positioned = claims.map((claim) => ({ ...claim, block: positions.get(claim.id) as number }))
+  const words = toWords(encode(claimsCodec, positioned))
   const marker = { replicas: CLAIMS_VERSION, bytes: words.length, ids: [] }
   return { parts: [...parts, marker], unclaimed: [...unclaimed, ...words] }
 }
@@ -105,8 +105,8 @@ function unpack(packed: Packed): RowContent {
   const row = { parts: packed.parts.slice(0, -1), unclaimed: packed.unclaimed.slice(0, unclaimedCount) }
   if (marker.replicas !== CLAIMS_VERSION) return row
   const ids = [...idsOf(row), ...row.unclaimed]
-  const placed = claimsCodec.read({ bytes: fromWords(packed.unclaimed.slice(unclaimedCount)), offset: 0 })
-  const claims = placed.map(({ block, ...claim }) => {
+  const positioned = claimsCodec.read({ bytes: fromWords(packed.unclaimed.slice(unclaimedCount)), offset: 0 })
+  const claims = positioned.map(({ block, ...claim }) => {
     const id = ids[block]
     if (id === undefined) throw malformedClaims()
     return { id, ...claim }

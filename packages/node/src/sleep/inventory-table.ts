@@ -15,7 +15,6 @@ import {
   type CensusEntry,
   censusEntryCodec,
   censusKeyOf,
-  endedIdsOf,
   isAhead,
   isUnevenlyClaimed,
   SLEEP_NODES_MAX,
@@ -23,6 +22,7 @@ import {
   type Source,
   slotRowsCodec,
   sourceCodec,
+  tombstonedIdsOf,
   withBatch
 } from '@cairn/core/internal'
 import { type CheckedTable, openCheckedTable } from '@cairn/store'
@@ -248,7 +248,7 @@ async function apply(
     const added = [...blocksAfter.keys()].filter((id) => !blocksBefore.has(id))
     if (added.length > 0) grown.push(slot)
     for (const watcher of state.watchers) for (const id of added) addBlock(watcher, slot, id)
-    if (own === undefined && endedIdsOf(content).some((id) => blocksAfter.has(id))) disputed.push(slot)
+    if (own === undefined && tombstonedIdsOf(content).some((id) => blocksAfter.has(id))) disputed.push(slot)
     if (own === undefined && [...blocksAfter.values()].some(isUnevenlyClaimed)) uneven.push(slot)
     changes.set(slotKey(slot), after.length === 0 ? undefined : Buffer.from(encode(slotRowsCodec, after)))
   }

@@ -16,16 +16,16 @@ const oldHeadCodec = struct({
   sources: list(sourceCodec, SLEEP_NODES_MAX)
 })
 
-/** Moves a table of version 1 aside and yields its batches. Yields nothing for any other directory. */
+/** Renames a table of version 1, and yields its batches. Yields nothing for any other directory. */
 export async function* batchesOfOldTable(
   directory: string
 ): AsyncGenerator<{ batch: Batch; signed: Uint8Array }, void> {
-  const aside = `${directory}.old`
-  await rm(aside, { recursive: true, force: true })
+  const oldDirectory = `${directory}.old`
+  await rm(oldDirectory, { recursive: true, force: true })
   const sources = await sourcesOf(directory)
   if (sources === undefined) return
-  await rename(directory, aside)
-  const table = openCheckedTable(aside, OLD_VERSION)
+  await rename(directory, oldDirectory)
+  const table = openCheckedTable(oldDirectory, OLD_VERSION)
   try {
     for (const source of sources) {
       for (let sequence = source.storedSequence; sequence <= source.sequence; sequence++) {
@@ -36,7 +36,7 @@ export async function* batchesOfOldTable(
     }
   } finally {
     await table.close()
-    await rm(aside, { recursive: true, force: true })
+    await rm(oldDirectory, { recursive: true, force: true })
   }
 }
 

@@ -4,7 +4,13 @@
  * therefore fetches the claims from its origin.
  */
 import { type BlockKey, isUnclaimed, type PeerId } from '@cairn/core'
-import { blockIdOf, endedIdsOf, isPeerOnline, ROW_BLOCKS_MAX, reachableHolders } from '@cairn/core/internal'
+import {
+  blockIdOf,
+  isPeerOnline,
+  ROW_BLOCKS_MAX,
+  reachableHolders,
+  tombstonedIdsOf
+} from '@cairn/core/internal'
 import type { Entry } from '@cairn/store'
 import { coalesce } from '../base/batcher.ts'
 import { checkedClaims, type KnownClaimsDeps } from '../blocks/known-claims.ts'
@@ -57,7 +63,7 @@ async function disputedBlocks(shell: MissedTombstonesDeps, table: InventoryTable
     for (const { key, claims, replicas } of lists.get(slot) ?? []) {
       if (isUnclaimed(claims) || reachableHolders(holders, slot, replicas).includes(shell.id)) continue
       const id = blockIdOf(key)
-      const naming = (rows[i] ?? []).filter((row) => endedIdsOf(row).includes(id))
+      const naming = (rows[i] ?? []).filter((row) => tombstonedIdsOf(row).includes(id))
       const peers = naming.flatMap(({ source }) => origins.get(source) ?? [])
       const peer = peers.find((one) => one !== shell.id && isPeerOnline(holders, one))
       if (peer !== undefined) disputed.push({ key, peer })
