@@ -124,8 +124,8 @@ async function findSafest(
   const offline = await uncountedNodes(context)
   if (offline.length > 0) {
     reporter.warn(
-      'no old states were removed: the latest state lacks copies, and those of the old ones cannot be counted ' +
-        `while nodes are offline: ${safe(offline.join(', '))}.\n` +
+      'no old states were removed: the latest state lacks copies, and those of the old ones cannot be ' +
+        `counted while nodes are offline: ${safe(offline.join(', '))}.\n` +
         '  A later run removes them. If a node is lost for good, run: cairn forget NODE'
     )
     return undefined
