@@ -1,15 +1,9 @@
 /** Importers for files, trees and CARs. Each yields blocks to upload and returns the root to retain. */
 import { DEFAULT_DIGESTS, type DigestName, type HashName, loadHash, type TreeEntry } from '@cairn/blocks'
-import { CairnError, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import {
-  createDecryptingReader,
-  type DecryptingReader,
-  isEncryptedRoot
-} from '../encryption/decrypting-reader.ts'
+import { createDecryptingReader, type DecryptingReader } from '../encryption/decrypting-reader.ts'
 import type { PlainBlocks, StoredFiles } from '../encryption/encrypt-upload.ts'
 import { type Encryption, type SecretOf, secretFor } from '../encryption/encryption.ts'
-import { isNameEncrypted } from '../names/name-encryption.ts'
 import type { Pins } from '../names/pins.ts'
 import { currentRef } from '../names/read-before-update.ts'
 import { type Kept, rootAlone, withoutRetained } from '../names/retained-blocks.ts'
@@ -182,35 +176,16 @@ function cdcRequest(
   return { reader, signal, parentOf, onParentTooLarge }
 }
 
-/**
- * A name with encrypted content stays encrypted unless the put itself has `encrypt: false`.
- * The result rejects with WRONG_SECRET if this client has no secret for that.
- */
+/** A name with encrypted content stays encrypted unless the put itself has `encrypt: false`. */
 function secretForPut(
-  { encryption, refs, reader }: PutDependencies,
+  deps: PutDependencies,
   encrypt: boolean | undefined,
   { ref, signal }: UploadOptions
 ): SecretOf {
-  const byDefault = secretFor(encryption, encrypt)
-  const [secret] = encryption.secrets
+  const byDefault = secretFor(deps.encryption, encrypt)
   if (encrypt !== undefined || ref === undefined) return byDefault
-  const decide: SecretOf = async () => {
-    if ((await byDefault()) !== undefined) return secret
-    const isEncrypted = (root: CID) => isEncryptedRoot(reader, root, signal)
-    const wasEncrypted = await isNameEncrypted({ refs, isEncrypted }, ref.name, signal).catch((cause) => {
-      if (!isUnreadable(cause)) throw cause
-      const message = `cannot tell whether ${ref.name} is encrypted: ${cause.message}`
-      throw new CairnError(cause.code, message, {
-        cause,
-        hint: 'pass { encrypt: true } or { encrypt: false }'
-      })
-    })
-    if (wasEncrypted !== true) return undefined
-    if (secret !== undefined) return secret
-    throw new CairnError('WRONG_SECRET', `${ref.name} is encrypted, and this client has no secret`, {
-      hint: 'pass `secrets` to createClient, or { encrypt: false } to store it unencrypted'
-    })
-  }
+  const decide = async () =>
+    (await byDefault()) ?? (await import('./send.ts')).secretOfName(deps, ref.name, signal)
   let decision: ReturnType<SecretOf> | undefined
   return () => (decision ??= decide())
 }

@@ -17,6 +17,7 @@ import { createUploadWindow, type UploadWindow } from './window.ts'
 // Loaded with this module, because each further chunk enlarges a web page's first download.
 export { readLossToken } from '../names/copy-count.ts'
 export { commitRoot } from './commit.ts'
+export { secretOfName } from './name-secret.ts'
 export { checkQuota } from './quota-check.ts'
 export { pointNew } from './set-name.ts'
 
