@@ -78,20 +78,8 @@ export function createPins(
     },
     rm: async (cid, { name, all = false } = {}) => {
       const root = parseCid(cid)
-      const remove = (label: string | undefined): Promise<void> => {
-        const query = new URLSearchParams({
-          ...(label === undefined ? {} : { name: label }),
-          ...(all ? { all: '' } : {})
-        })
-        return removePin(nodes, `/v1/pins/${root}${query.size === 0 ? '' : `?${query}`}`)
-      }
-      try {
-        await remove(name)
-      } catch (error) {
-        const encryptedLabel = name === undefined ? undefined : await labels.encrypt(root, name)
-        if (encryptedLabel === undefined || !CairnError.is(error, 'NOT_FOUND')) throw error
-        await remove(encryptedLabel)
-      }
+      const { removePin } = await import('./pin-removal.ts')
+      await removePin(nodes, root, { name, all, encrypt: labels.encrypt })
     }
   }
 }
@@ -134,20 +122,4 @@ async function* listPins(nodes: Nodes, { owner, signal }: RefOptions): AsyncGene
     if ((reply as { all?: boolean }).all === true) return
   }
   if (failures.length === nodes.all.length) throw failures[0]
-}
-
-/** Asks each node in turn: in an open network a pin is removed by the node that made it. */
-async function removePin(nodes: Nodes, path: string): Promise<void> {
-  let failure: unknown
-  for (const node of nodes.ranked()) {
-    try {
-      await nodes.json(node, { method: 'DELETE', path })
-      return
-    } catch (error) {
-      if (!CairnError.is(error, 'NOT_FOUND') && !CairnError.is(error, 'UNREACHABLE')) throw error
-      // An unreachable node may have the pin, so its error takes precedence over NOT_FOUND.
-      if (failure === undefined || CairnError.is(error, 'UNREACHABLE')) failure = error
-    }
-  }
-  throw failure
 }
