@@ -1,4 +1,4 @@
-/** The older and newer states with which a recovery may continue a name, by docs/operate/disaster-recovery.md. */
+/** The states with which a recovery may continue a name, by docs/operate/disaster-recovery.md. */
 import type { Content } from '../oracle/census.ts'
 import { rowsOf } from './json-rows.ts'
 import type { Run } from './run.ts'
@@ -9,8 +9,8 @@ function allowRead({ oracle }: Run, name: string, label: string, content: Conten
 }
 
 /**
- * Call it while the split lasts. A node that is no voter of a name may lack its last updates, and recovers the
- * state that it knows. The ledger still owes the later ones, as a fork.
+ * Call it while the split lasts. A node that is no voter of a name may lack its last updates, and
+ * recovers the state that it knows. The ledger still owes the later ones, as a fork.
  */
 export async function allowStatesOfSmallSide(run: Run): Promise<void> {
   const { splitOff, folders, oracle } = run
@@ -24,8 +24,8 @@ export async function allowStatesOfSmallSide(run: Run): Promise<void> {
 }
 
 /**
- * A backup whose latest state is lost goes back to its newest surviving one. After a split, that may be a state
- * of the losing side, which is newer than what the name had.
+ * A backup whose latest state is lost goes back to its newest surviving one. After a split, that may
+ * be a state of the losing side, which is newer than what the name had.
  */
 export function allowNewestBackup(run: Run, recoveryOutput: string): void {
   const newest = run.oracle.ledger.owed.findLast(

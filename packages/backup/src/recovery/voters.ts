@@ -21,8 +21,8 @@ export const offlineVoters = ({ electorate }: Pick<Ref, 'electorate'>, online: R
   electorate.filter(({ peer }) => !online.has(peer))
 
 /**
- * The names whose owner's machine is offline, and whose other voters are online but form no quorum. A friend's
- * node that was restored from a snapshot may not vote on them, and reports that in no status.
+ * The names whose owner's machine is offline, and whose other voters are online but form no quorum. A
+ * friend's node that was restored from a snapshot may not vote on them, and reports that in no status.
  */
 export async function blockedWithoutOwner(
   client: Client,

@@ -161,7 +161,7 @@ export interface Refs {
   readonly committedHere: Set<string>
   nextToken: number
   renewAtMs: number
-  /** Backoff of pending reconfigurations: the next attempt, the wait after it, and the open proposal's hash. */
+  /** Backoff of reconfigurations: the next attempt, the wait after it, and the open proposal's hash. */
   readonly renewals: Map<string, { atMs: number; waitMs: number; open: string | undefined }>
   /** The refs that may need other voters. */
   readonly toReconfigure: RefWorklist

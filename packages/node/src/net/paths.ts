@@ -31,8 +31,8 @@ export function updatePath(state: LinkState, id: PeerId): void {
 }
 
 /**
- * Call after a control connection has closed. Unless a better one had replaced it, the peer may have lost power.
- * Its idle TLS channels would then fail the next transfer, so that one takes a new channel.
+ * Call after a control connection has closed. Unless a better one had replaced it, the peer may have lost
+ * power. Its idle TLS channels would then fail the next transfer, so that one takes a new channel.
  */
 export function onControlClosed(state: LinkState, id: PeerId, closed: Connection): void {
   const peer = ensurePeer(state, id)

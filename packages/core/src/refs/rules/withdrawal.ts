@@ -10,8 +10,8 @@ import type { KnownRef, RefEntry } from './entry.ts'
 import { compareRefs, hasPinMark, type RefRecord } from './record.ts'
 
 /**
- * The proposals that would create, change or remove the name. Those of a pin are always finished, because only
- * the pin's removal can end the claims that it has adopted.
+ * The proposals that would create, change or remove the name. Those of a pin are always finished, because
+ * only the pin's removal can end the claims that it has adopted.
  */
 export function openChanges({ best, rivals }: RefEntry): RefRecord[] {
   return rivals
