@@ -172,7 +172,7 @@ test("status reports a name that two machines have created, and the losses of a 
       assert.is.not(verdict, 'healthy')
       return verdict === 'lost'
     })
-    await laptop.cairn('--key mine rm docs')
+    await laptop.cairn('--key mine rm docs --permanent')
     await untilHealthy(sim, laptop)
   }))
 
