@@ -101,6 +101,8 @@ const absentDisk: Episode = (draws) => {
     doWork({ type: 'mount' }),
     ...backUp(),
     doWork({ type: 'unmount' }),
+    // The node would otherwise have the folders of the disk in its memory.
+    fault({ type: 'reboot' }),
     ...isolation(draws),
     ...runs(pick([1, 2, 2, 4])),
     MORNING,

@@ -49,6 +49,22 @@ export const DESTRUCTIVE_MUTANTS: Readonly<Record<string, Mutant>> = {
       put: 'one === original &&'
     }
   },
+  'one-clock-ends-a-lock': {
+    needs: ['remove-backup', 'clock-excursion'],
+    edit: {
+      file: 'core/src/locks/clocks.ts',
+      find: 'ages.sort((a, b) => a - b)[1] as number',
+      put: 'Math.max(...ages)'
+    }
+  },
+  'a-locked-state-needs-its-pin': {
+    needs: ['restore-in-turns'],
+    edit: {
+      file: 'backup/src/states/states.ts',
+      find: ' ?? (await lockedStates(client, signal)).get(name)?.find(matches)',
+      put: ''
+    }
+  },
   'a-state-forgets-its-exclusions': {
     needs: ['exclude videos', 'delete in own'],
     edit: { file: IGNORE_RULES, find: RECORDED_RULES, put: 'files' }

@@ -95,7 +95,7 @@ export async function backUpDocuments(writer: Writer, selection: Selection): Pro
 export async function listStates(host: Host): Promise<{ name: string; root: string }[] | undefined> {
   const { exit, stdout } = await tryCommand(host, `backup ls ${DOCUMENTS} --json`)
   if (exit !== 0) return exit === EXIT.notFound ? [] : undefined
-  return rowsOf<{ name: string; root: string }>(stdout).filter((row) => 'root' in row)
+  return rowsOf<{ name: string; root: string }>(stdout).filter((row) => 'root' in row && !('removed' in row))
 }
 
 /** In a sound network, each state must be listed once and be readable, and one must have each file of the disk. */

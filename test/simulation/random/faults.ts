@@ -10,6 +10,7 @@ import { MINUTE } from '../scenario/simulate.ts'
 import { corruptBlock } from './corruption.ts'
 import { replaceKey, useNewKey } from './key-replacement.ts'
 import { restoreInTurns } from './locked-restore.ts'
+import { checkLocksHold } from './locks.ts'
 import { isEverybodyOn, isSound, membersOf, type Role, type Run, workersOf } from './run.ts'
 import { playSleepFault, WAKE_UP_MS } from './sleep-faults.ts'
 import { type Fault, SMALL_CAPACITY, type TimedCrash } from './steps.ts'
@@ -130,6 +131,7 @@ async function clockExcursion(run: Run, host: Host, offsetMs: number, restarts: 
   await sim.sleep(MINUTE)
   oracle.releaseExpired()
   oracle.absences.advance(sim.world.scheduler.nowMs)
+  await checkLocksHold(run)
   host.setClock(0)
 }
 

@@ -1,5 +1,5 @@
 /** Locked states among friends, which must outlast the removal of their backup until a friend lifts them. */
-import type { Entry } from '../oracle/ledger.ts'
+import { describe, type Entry } from '../oracle/ledger.ts'
 import { Violation } from '../oracle/violation.ts'
 import type { Host } from '../scenario/host.ts'
 import { DAY, MINUTE } from '../scenario/simulate.ts'
@@ -41,6 +41,17 @@ export async function expectLocks({ run, label }: Writer, states: readonly Entry
   const expiresMs = oracle.endOfLifetime(LOCK_DAYS * DAY)
   for (const { name, title, content } of locked)
     oracle.ledger.add({ type: 'locked state', label, ...(name && { name }), title, content, expiresMs })
+}
+
+/** The blocks of a state outlast its lock by some minutes, so the locks themselves are checked. */
+export async function checkLocksHold(run: Run): Promise<void> {
+  const owed = run.oracle.ledger.owed.filter(({ type }) => type === 'locked state')
+  for (const host of membersOf(run).filter(({ isRunning }) => isRunning)) {
+    const locks = await locksOf(host)
+    const ended = owed.find(({ content }) => !locks.some(({ root }) => root === content.root))
+    if (ended !== undefined)
+      throw new Violation('retained data stays', `${host.name} has ended the lock of ${describe(ended)}`)
+  }
 }
 
 /** The first node is the oldest friend. Only the removed states may go, and then they must lose their locks. */
