@@ -87,7 +87,10 @@ export class Oracle {
     if (isWhole && this.#split === undefined) this.historyOf(target).markReplicated()
   }
 
-  /** The disks of online and sleeping nodes must have synced the copies of an acknowledgement, with their claims. */
+  /**
+   * The disks of online and sleeping nodes must have synced the copies of an acknowledgement, with their
+   * claims.
+   */
   checkUpload(what: string, { content, label }: Version, promised: number): void {
     if (content === undefined) return
     const census = this.absences.census({ isSyncedOnly: true, isClaimedOnly: true })
@@ -95,7 +98,10 @@ export class Oracle {
     checkCount(census, `${what} was acknowledged with`, content, promised)
   }
 
-  /** A command has printed this number of copies. Those beyond the replication factor may be trimmed at any time. */
+  /**
+   * A command has printed this number of copies. Those beyond the replication factor may be trimmed at any
+   * time.
+   */
   checkPrinted(command: string, content: Content, copies: number): void {
     const census = this.absences.census({ isClaimedOnly: true })
     checkCount(census, `cairn ${command} has counted`, content, Math.min(copies, this.#replicas))

@@ -70,7 +70,10 @@ export function storedCopies(disk: Disk): (Copy & { inode: Inode })[] {
   return withoutDeleted(copies, segments)
 }
 
-/** The live claims of each block, by key. The highest sequence of a claimant wins, and a tombstone wins a tie. */
+/**
+ * The live claims of each block, by key. The highest sequence of a claimant wins, and a tombstone wins a
+ * tie.
+ */
 export function liveClaims(disk: Disk, { isSyncedOnly = false } = {}): Map<string, Claim[]> {
   const segments = segmentsOf(disk)
   const written = segments.flatMap(({ claims, inode }) =>

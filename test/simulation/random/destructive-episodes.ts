@@ -64,7 +64,10 @@ function isolation(draws: Draws): Placed[] {
   ])
 }
 
-/** The selection changes between the runs and after them, and then states are restored over the user's files. */
+/**
+ * The selection changes between the runs and after them, and then states are restored over the user's
+ * files.
+ */
 const restores: Episode = (draws) => {
   const { random } = draws
   const { pick } = random
@@ -113,7 +116,10 @@ const absentDisk: Episode = (draws) => {
   ]
 }
 
-/** A folder is removed from all states: by day, while the others sleep, or with a crash. The user repeats that. */
+/**
+ * A folder is removed from all states: by day, while the others sleep, or with a crash. The user repeats
+ * that.
+ */
 const rewrite: Episode = (draws) => {
   const { random } = draws
   const command = doWork({ type: 'rewrite' })
@@ -132,7 +138,10 @@ const rewrite: Episode = (draws) => {
   return [HEALTHY, ...runs.flat(), PAUSE, ...attempt, ...ending, ...READING]
 }
 
-/** The user stores what a friend has stored, and is off while that friend removes it. Or the user removes it. */
+/**
+ * The user stores what a friend has stored, and is off while that friend removes it. Or the user removes
+ * it.
+ */
 const sharedContent: Episode = (draws) => {
   const { pick } = draws.random
   return [
@@ -172,7 +181,10 @@ const storedAgain: Episode = (draws) => {
   ]
 }
 
-/** The backup is removed, so only its locks retain it. A clock goes wrong, a friend lifts them, or the user restores it. */
+/**
+ * The backup is removed, so only its locks retain it. A clock goes wrong, a friend lifts them, or the user
+ * restores it.
+ */
 const lockedBackup: Episode = ({ random: { pick }, work }) => {
   const ms = pick([-30, 15, 30, 30, 400]) * DAY
   const excursion: Placed = {

@@ -1,4 +1,7 @@
-/** The mutants that the last episode of a plan must find: false counts of copies, and commands that destroy data. */
+/**
+ * The mutants that the last episode of a plan must find: false counts of copies, and commands that destroy
+ * data.
+ */
 import type { Mutant } from './mutant.ts'
 
 const IGNORE_RULES = 'backup/src/files/ignore-rules.ts'
@@ -78,7 +81,8 @@ export const DESTRUCTIVE_MUTANTS: Readonly<Record<string, Mutant>> = {
     edit: {
       file: 'backup/src/restore/download.ts',
       find: '{ target, deletions }',
-      put: '{ target, deletions: await write(() => {}).then(() => confirmedDeletions(context, comparison, options, failed)) }'
+      put: `{ target, deletions: await write(() => {})
+        .then(() => confirmedDeletions(context, comparison, options, failed)) }`
     }
   },
   'any-target-is-the-origin': {

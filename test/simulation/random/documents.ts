@@ -98,7 +98,10 @@ export async function listStates(host: Host): Promise<{ name: string; root: stri
   return rowsOf<{ name: string; root: string }>(stdout).filter((row) => 'root' in row && !('removed' in row))
 }
 
-/** In a sound network, each state must be listed once and be readable, and one must have each file of the disk. */
+/**
+ * In a sound network, each state must be listed once and be readable, and one must have each file of the
+ * disk.
+ */
 export async function readDocuments({ run, host }: Writer): Promise<void> {
   const { documents } = run
   if (!isEverybodyOn(run) || documents.states.length === 0) return

@@ -135,7 +135,9 @@ async function clockExcursion(run: Run, host: Host, offsetMs: number, restarts: 
   host.setClock(0)
 }
 
-/** Only the old phrase reaches the owner's data then. A new machine recovers it, so this one must make way. */
+/**
+ * Only the old phrase reaches the owner's data then. A new machine recovers it, so this one must make way.
+ */
 async function replaceOwnersKey(run: Run, role: Role): Promise<void> {
   if (!mayLoseDisk(run, role)) return
   await replaceKey(run, role.host)

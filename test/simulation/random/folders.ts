@@ -123,8 +123,8 @@ export const isSaved = (exit: number): boolean => exit === 0 || exit === EXIT.un
 
 /** Runs a put or backup, fills in the root of its content, and checks the copies that it prints. */
 export async function send({ run, host }: Writer, command: string, content: Content): Promise<Outcome> {
-  const encryptsByDefault = run.network.kind !== 'private'
-  const line = `${command} --json${content.isEncrypted ? ' --encrypt' : encryptsByDefault ? ' --no-encrypt' : ''}`
+  const plain = run.network.kind === 'private' ? '' : ' --no-encrypt'
+  const line = `${command} --json${content.isEncrypted ? ' --encrypt' : plain}`
   const first = await tryCommand(host, line)
   // The lost state of a name no longer shows whether it was encrypted.
   const mustChoose = first.stdout.includes('add --encrypt or --no-encrypt')

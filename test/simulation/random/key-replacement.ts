@@ -1,4 +1,7 @@
-/** `key replace` among friends. The machine keeps the blocks that it stores, and the old phrase keeps its data. */
+/**
+ * `key replace` among friends. The machine keeps the blocks that it stores, and the old phrase keeps its
+ * data.
+ */
 import type { Content } from '../oracle/census.ts'
 import { Violation } from '../oracle/violation.ts'
 import type { Host } from '../scenario/host.ts'
@@ -21,7 +24,10 @@ export async function replaceKey(run: Run, host: Host): Promise<void> {
   await run.sim.sleep(CATCH_UP_MS)
 }
 
-/** A backup of the same name begins, prunes and is removed. None of that may touch the states of the old phrase. */
+/**
+ * A backup of the same name begins, prunes and is removed. None of that may touch the states of the old
+ * phrase.
+ */
 export async function useNewKey(run: Run, host: Host): Promise<void> {
   for (const label of ['first with a new key', 'second with a new key']) {
     const content: Content = { files: drawFiles(label, ['letter']), isEncrypted: true }

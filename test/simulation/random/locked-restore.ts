@@ -9,7 +9,9 @@ import { switchOff } from './sleep-faults.ts'
 import { repair } from './strikes.ts'
 
 const TARGET = '/tmp/locked'
-/** A turn may reveal a folder whose blocks are on a machine that has had its turn. Trees have three levels. */
+/**
+ * A turn may reveal a folder whose blocks are on a machine that has had its turn. Trees have three levels.
+ */
 const ROUNDS = 4
 
 /** Call it in a steady run. The first node and the owner stay on, and the others sleep afterwards. */

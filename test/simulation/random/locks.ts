@@ -54,7 +54,10 @@ export async function checkLocksHold(run: Run): Promise<void> {
   }
 }
 
-/** The first node is the oldest friend. Only the removed states may go, and then they must lose their locks. */
+/**
+ * The first node is the oldest friend. Only the removed states may go, and then they must lose their
+ * locks.
+ */
 export async function unlock({ run, host: owner }: Writer): Promise<void> {
   const { sim, oracle, roles } = run
   const removed = oracle.ledger.entries.filter(({ type }) => type === 'locked state')

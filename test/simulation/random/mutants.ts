@@ -134,7 +134,8 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edit: {
       file: 'core/src/sleep/census.ts',
       find: 'const present = [...online, ...asleep]',
-      put: "const present = [...online, ...[...states.values()].flatMap((state) => (state === 'asleep' ? {} : []))]"
+      put: `const present = [...online,
+        ...[...states.values()].flatMap((state) => (state === 'asleep' ? {} : []))]`
     }
   },
   'blocks-are-not-synced': {

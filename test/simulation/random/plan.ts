@@ -1,7 +1,7 @@
 /**
  * The plan of a seed: a network, and some episodes. Each seed leaves out some kinds of work, so that the
- * others meet more often (swarm testing, Groce et al. 2012). The last episode is about a command that deletes or
- * replaces data, and meets whatever the others have left.
+ * others meet more often (swarm testing, Groce et al. 2012). The last episode is about a command that
+ * deletes or replaces data, and meets whatever the others have left.
  */
 import { createRandom, type Random } from '../machine/random.ts'
 import { destructiveEpisodesOf } from './destructive-episodes.ts'

@@ -1,4 +1,6 @@
-/** `backup rewrite`. However it ends, each state keeps its title, its other files and its number of copies. */
+/**
+ * `backup rewrite`. However it ends, each state keeps its title, its other files and its number of copies.
+ */
 import type { DocumentState } from '../oracle/document-states.ts'
 import { Violation } from '../oracle/violation.ts'
 import { tryCommand } from './commands.ts'
@@ -44,7 +46,7 @@ export async function rewriteDocuments(writer: Writer): Promise<void> {
     oracle.track(label, root)
     const copies = oracle.claimedCopiesOf(state.content)
     if (copies < copiesBefore.get(state)!) {
-      const evidence = `${state.title} had ${copiesBefore.get(state)} copies, and has ${copies} after its rewrite`
+      const evidence = `${state.title} had ${copiesBefore.get(state)} copies, and now has ${copies}`
       throw new Violation('a replacement is as well copied', evidence)
     }
   }

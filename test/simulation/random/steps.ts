@@ -10,7 +10,10 @@ export const SCRATCH = 'scratch'
 /** The folder that is put without a name. */
 export const UNNAMED = 'scans'
 export const BACKUP = 'letters'
-/** The backup whose selection of files and disks changes, and that is rewritten, and restored over its folder. */
+/**
+ * The backup whose selection of files and disks changes, and that is rewritten, and restored over its
+ * folder.
+ */
 export const DOCUMENTS = 'docs'
 /** The name under which the user stores, unencrypted, what a friend has stored too. */
 export const SHARED = 'trip'
@@ -156,7 +159,10 @@ export type DocumentWork =
   | { type: 'backup-documents'; selection: Selection }
   | { type: 'rewrite' | 'read-documents' }
 
-/** What other people do, whether the user's machine is on or not. A friend stores the same files as the user. */
+/**
+ * What other people do, whether the user's machine is on or not. A friend stores the same files as the
+ * user.
+ */
 export type FriendWork = { type: 'friend-stores' | 'friend-removes' | 'friend-collects' | 'friend-asks' }
 
 export type Work =

@@ -1,4 +1,7 @@
-/** The user's home: the folder of documents with its removable disks and its ignore file, and its neighbours. */
+/**
+ * The user's home: the folder of documents with its removable disks and its ignore file, and its
+ * neighbours.
+ */
 import { posix } from 'node:path'
 import { wallClockMs } from '../machine/machine.ts'
 import { createRandom } from '../machine/random.ts'
