@@ -13,11 +13,11 @@ const PINS = 1_000
 /** A client of three nodes that have the same pins. Its requests are recorded. */
 async function manyPins(world: World, open: boolean): Promise<{ client: Client; requested: string[] }> {
   const requested: string[] = []
-  const urls: string[] = []
+  const urls: { url: string; token: string }[] = []
   for (let i = 0; i < 3; i++) {
     const { node, url } = await world.node()
     pinMany(node, open)
-    urls.push(url)
+    urls.push({ url, token: node.token })
   }
   const fetch: typeof globalThis.fetch = (input, init) => {
     requested.push(new URL(String(input)).pathname)

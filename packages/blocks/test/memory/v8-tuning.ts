@@ -47,7 +47,9 @@ async function allocateUntil(mebibytes: number, circumstance: () => string): Pro
 
 young('a minor collection is forced every 4 MiB, however small the pieces', async () => {
   enableV8Tuning()
-  recordGarbage(4 * MIB) // after module loading, V8 may turn the first one into a full collection
+  recordGarbage(4 * MIB) // this asks V8 for `gc`
+  // Module loading starts a marking, during which V8 may turn a minor collection into a full one.
+  runInNewContext('gc')()
   const forced = await forcedBy(() => {
     for (let i = 0; i < 128; i++) recordGarbage(MIB / 16)
   })

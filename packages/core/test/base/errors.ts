@@ -24,7 +24,7 @@ errors('public exit codes and statuses are stable', () => {
     ['BAD_REQUEST', 400, 2, false],
     ['UNAUTHORIZED', 401, 8, false],
     ['NOT_FOUND', 404, 4, false],
-    ['TOO_FEW_REPLICAS', 503, 6, true],
+    ['TOO_FEW_REPLICAS', 503, 11, true],
     ['BLOCK_CORRUPT', 502, 7, true],
     ['UNREACHABLE', 503, 3, true],
     ['TIMEOUT', 504, 5, true],
