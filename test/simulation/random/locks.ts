@@ -4,7 +4,7 @@ import { Violation } from '../oracle/violation.ts'
 import type { Host } from '../scenario/host.ts'
 import { DAY, MINUTE } from '../scenario/simulate.ts'
 import { tryCommand } from './commands.ts'
-import { isEverybodyOn, membersOf } from './run.ts'
+import { isEverybodyOn, membersOf, type Run } from './run.ts'
 import { attempt, mustSucceed, type Writer } from './write.ts'
 
 export const LOCK_DAYS = 14
