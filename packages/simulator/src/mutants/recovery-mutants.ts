@@ -66,7 +66,7 @@ export const RECOVERY_MUTANTS = [
     experiment: 'lossAfterRestore',
     seed: 3,
     file: 'core/src/refs/catch-up.ts',
-    find: 'isWaiting || voter.isBehind ? [] : renewals(refs, context, catchUp)',
+    find: 'isWaiting || voter.isBehind ? [] : floorRenewals(refs, context, catchUp)',
     put: '[]'
   },
   {
