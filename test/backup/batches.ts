@@ -17,10 +17,12 @@ const test = suite('batches of small files')
 const FILES = 1_000
 /** Like a source tree: a few files per directory, and now and then a larger one. */
 const pathOf = (i: number) => join(`${i % 10}`, `${i % 250}`, `${i}`)
+const FOLDERS = 10 + 250
 const contentOf = (i: number) => randomBytes(i % 101 === 0 ? 50_000 : 1_500).toString('hex')
 const REQUEST = 'http.server.request.start'
 
-async function assertBatched({ node, cairn }: Scope, ...args: string[]): Promise<void> {
+/** @param flushed the entries that the command must make durable, with one call each */
+async function assertBatched({ node, cairn }: Scope, args: string[], flushed = 0): Promise<void> {
   let [requests, syncs] = [0, 0]
   const onRequest = () => requests++
   subscribe(REQUEST, onRequest)
@@ -33,7 +35,7 @@ async function assertBatched({ node, cairn }: Scope, ...args: string[]): Promise
   }).finally(() => unsubscribe(REQUEST, onRequest))
   const cost = `${args[0]}: ${JSON.stringify({ requests, syncs, messages, fileCalls })}`
   assert.ok(requests > 0 && Math.max(requests, syncs, messages) < FILES / 8, cost)
-  assert.ok(fileCalls < FILES / 2, cost) // the node's journals and votes included
+  assert.ok(fileCalls < flushed + FILES / 2, cost) // the node's journals and votes included
 }
 
 for (const flag of ['--no-encrypt', '--encrypt']) {
@@ -45,8 +47,8 @@ for (const flag of ['--no-encrypt', '--encrypt']) {
         mkdirSync(dirname(join(source, pathOf(i))), { recursive: true })
         writeFileSync(join(source, pathOf(i)), content)
       }
-      await assertBatched(scope, 'backup', source, '--name', 'b', flag)
-      await assertBatched(scope, 'get', 'b', '-o', copy)
+      await assertBatched(scope, ['backup', source, '--name', 'b', flag])
+      await assertBatched(scope, ['get', 'b', '-o', copy], FILES + FOLDERS)
       assert.ok(contents.every((content, i) => readFileSync(join(copy, pathOf(i)), 'utf8') === content))
     }))
 }
