@@ -112,9 +112,9 @@ forks('two pins of the same content, made apart under different titles, both sta
 async function recoverBesideRelease(sim: Simulation) {
   const hosts = await formThree(sim)
   const [a, b, c] = hosts
-  const put = (files: Files) => {
+  const put = (files: Files, exit = [0]) => {
     a.writeFiles('/photos', files)
-    return a.cairn('put /photos --name photos --replicas 2 --keep 0')
+    return a.cairn('put /photos --name photos --replicas 2 --keep 0', { exit })
   }
   const files = randomFiles(sim, 'photo', 24, 2_000)
   await put(files)
@@ -123,7 +123,8 @@ async function recoverBesideRelease(sim: Simulation) {
   await untilOffline(sim, c, [a, b])
   await c.withClient('recover photos', ({ refs }) => refs.set('photos', 'same', { recover: true }))
   await c.withClient('update photos', ({ refs }) => refs.set('photos', 'same'))
-  await put({ ...files, ...randomFiles(sim, 'photo', 10, 2_000) })
+  // Unchanged files may have their second copy on the node that is cut off.
+  await put({ ...files, ...randomFiles(sim, 'photo', 10, 2_000) }, [0, 6])
   await sim.sleep(30 * SECOND)
 
   c.setLine({ isCut: false })

@@ -1,5 +1,6 @@
 /** Entry point of the claims subsystem: creates its parts, and routes each call to its stage. */
 import { bestRef, createLru, type RefRecord, refId, toReplace } from '@cairn/core'
+import { knownEntry, resolvesOtherForks } from '@cairn/core/internal'
 import { coalesce } from '../base/batcher.ts'
 import { titleOf } from '../health/name-status.ts'
 import { background } from '../shell/background.ts'
@@ -54,7 +55,12 @@ export function createNodeClaims(shell: ClaimsComponents): NodeClaims {
   let releasing: Promise<void> | undefined
   const claims: NodeClaims = {
     uploads,
-    claimProposal: (record, last, added) => claimProposal(state, { record, last, added }, losses),
+    async claimProposal(record, last, added) {
+      // A resolution ends the forks, and with them the mark's excuse for the blocks that they have released.
+      const isResolution = last !== undefined && resolvesOtherForks(last, record)
+      if (isResolution) await claimForksOf(state, knownEntry(shell.core.refs, record.id))
+      await claimProposal(state, { record, last, added }, losses)
+    },
     claimCommitted: (record) => claimCommitted(state, record),
     claimAgain: (holding) => claimAgain(state, holding),
     logRetained: (record) => logRetained(state, record),
@@ -139,13 +145,15 @@ async function protectForks(
 }
 
 async function claimKnownForks(state: ClaimingState): Promise<void> {
-  const { id, claimer, core } = state.shell
-  for (const { entry } of [...core.refs.table.stored.values()]) {
-    const forks = entry.forks.map(({ record }) => record)
-    const best = entry.best?.record
-    if (best && forks.length > 0 && (claimer.shared || best.owner === id))
-      await claimForks(state, { best, forks })
-  }
+  for (const { entry } of [...state.shell.core.refs.table.stored.values()]) await claimForksOf(state, entry)
+}
+
+async function claimForksOf(state: ClaimingState, entry: ReturnType<typeof knownEntry>): Promise<void> {
+  const { id, claimer } = state.shell
+  const forks = entry?.forks.map(({ record }) => record) ?? []
+  const best = entry?.best?.record
+  if (best && forks.length > 0 && (claimer.shared || best.owner === id))
+    await claimForks(state, { best, forks })
 }
 
 async function releaseReplaced({ shell, tombstones }: ClaimsState, pin: RefName): Promise<void> {
