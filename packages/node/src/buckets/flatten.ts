@@ -66,12 +66,17 @@ export async function flattenBucket(
   { trees, bucketRefs }: { trees: BucketTrees; bucketRefs: BucketRefs },
   name: string
 ): Promise<boolean> {
-  const found = await trees.open(await bucketRefs.latest(name))
-  const tree = await treeOfBase(found.root, found.getBlock, throttledPause(shell))
+  /** Undefined if a put has made the name a folder again, which must keep its modes and description. */
+  const openBucket = async (ref: BucketRef) => {
+    const opened = await trees.open(ref)
+    return opened.root.equals(ref.root) ? opened : undefined
+  }
+  const found = await openBucket(await bucketRefs.latest(name))
+  const tree = found && (await treeOfBase(found.root, found.getBlock, throttledPause(shell)))
   if (tree === undefined) return true
   const swap = async (ref: BucketRef): Promise<true> => {
-    const { root, getBlock } = await trees.open(ref)
-    const flattened = await withoutBase(root, tree, getBlock)
+    const latest = await openBucket(ref)
+    const flattened = latest && (await withoutBase(latest.root, tree, latest.getBlock))
     if (flattened === undefined) return true // something else was put under the name
     const to = { root: flattened.root, before: ref.root, nodes: flattened.blocks, reserve: true }
     await bucketRefs.point(name, to, {

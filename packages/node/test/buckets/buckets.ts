@@ -152,6 +152,12 @@ buckets(
     assert.equal(await keysOf(two, 'photos'), before)
     await two.buckets.change('photos', [{ key: 'a/new' }])
     assert.equal(await keysOf(one, 'photos'), ['a/b.txt', 'copied/'])
+    const { cid: folder } = await one.client.putDir([{ path: 'c', content: 'c' }], {
+      ref: { name: 'photos' }
+    })
+    assert.ok(await flattenBucket(there, { trees, bucketRefs: createBucketRefs(there) }, 'photos'))
+    const latest = await one.client.refs.get('photos', { latest: true })
+    assert.is(`${latest.root}`, `${folder}`, 'a folder that has replaced the bucket stays a folder')
   })
 )
 
