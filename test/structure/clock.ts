@@ -22,6 +22,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'backup/run/dry-run.ts',
     'backup/run/earlier-states.ts',
     'backup/run/run.ts',
+    'backup/states/coverage.ts',
     'backup/states/record.ts',
     'backup/restore/latest-state.ts',
     'backup/restore/state-warnings.ts',

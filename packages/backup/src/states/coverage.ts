@@ -4,7 +4,7 @@
  * because no state may have a copy of them.
  */
 
-import { resolve } from 'node:path'
+import { join, resolve } from 'node:path'
 import type { GetBlock } from '@cairn/blocks'
 import type { Ignores, WalkPathOptions } from '@cairn/blocks/fs'
 import { parseStateTitle } from '@cairn/blocks/internal'
@@ -12,12 +12,14 @@ import type { Client, Ref } from '@cairn/client'
 import { BACKUP_REPORT } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { selectFiles } from '../files/file-selection.ts'
-import { excludingPaths, ignoringAsRecorded } from '../files/ignore-rules.ts'
+import { excludingPaths, ignoringAsRecorded, type RecordedRules } from '../files/ignore-rules.ts'
+import { pathBelow } from '../files/sources.ts'
 import type { BackupSettings } from '../policy/settings.ts'
 import type { Found } from './dag.ts'
 import { readDescription, type StateDescription } from './description.ts'
+import { descriptionIfReadable } from './descriptions.ts'
 import { backupRef, readBackupRecord } from './record.ts'
-import { findState } from './states.ts'
+import { findState, latestState, statesOf } from './states.ts'
 import { isMarkedIncomplete, recordedSources } from './undescribed.ts'
 
 type Path = readonly string[]
@@ -28,6 +30,8 @@ export interface Coverage {
   readonly description: StateDescription | undefined
   /** The settings of the backup today. */
   readonly settings: BackupSettings
+  /** Those of the latest state. An earlier restore may have reverted the `.cairnignore` files on the disk. */
+  readonly latestRules: readonly RecordedRules[]
   /** The paths of the state within its tree. Undefined if they are not known. */
   readonly sources: readonly Path[] | undefined
   /** The path of the part that is compared or restored. */
@@ -50,17 +54,36 @@ export async function coverageOf(
     : await refOf(await context.client(), what, context.signal)
   const record = await readBackupRecord(ref?.metadata, await context.secret())
   const { settings } = record
+  const latestRules = ref === undefined ? [] : await latestRulesOf(context, ref.name, description)
   if (description !== undefined) {
     const { selection, omissions, unread, isPartial } = description
     const sources = description.sources.map(({ path }) => namesOf(path))
     const hasHidden = selection.hidden === true && settings.hidden !== false
     const hasUnknownGaps = isPartial || (omissions === undefined && unread.count > unread.paths.length)
-    return { description, settings, sources, part, hasHidden, hasUnknownGaps }
+    return { description, settings, latestRules, sources, part, hasHidden, hasUnknownGaps }
   }
   if (ref === undefined || !(BACKUP_REPORT in ref.metadata) || record.isUnreadable === true) return undefined
   const sources = await recordedSources(root, record, getBlock)
   const hasUnknownGaps = isMarkedIncomplete(root, ref.metadata)
-  return { description, settings, sources, part, hasHidden: false, hasUnknownGaps }
+  return { description, settings, latestRules, sources, part, hasHidden: false, hasUnknownGaps }
+}
+
+/** Relative to the top of the restored state, which may be another than that of the latest. */
+async function latestRulesOf(
+  context: Context,
+  name: string,
+  restored: StateDescription | undefined
+): Promise<RecordedRules[]> {
+  const state = latestState(await statesOf(await context.client(), name, context.signal), Date.now())
+  const latest = state && (await descriptionIfReadable(context, name, state.root))
+  if (latest?.omissions === undefined) return []
+  // If one top is not below the other, the folder itself has moved, as a snapshot does.
+  const { folder: top = latest.folder } = restored ?? {}
+  const hasMoved = (pathBelow(top, latest.folder) ?? pathBelow(latest.folder, top)) === undefined
+  return latest.omissions.rules.flatMap((rules) => {
+    const folder = hasMoved ? rules.folder : pathBelow(top, join(latest.folder, rules.folder))?.join('/')
+    return folder === undefined ? [] : [{ ...rules, folder }]
+  })
 }
 
 async function refOf(client: Client, what: string, signal: AbortSignal): Promise<Ref | undefined> {
@@ -89,9 +112,10 @@ export function uncoveredEntries(coverage: Coverage, home: string): IgnoreRules 
   }
 }
 
-/** By the backup's settings, and the `.cairnignore` files that are on the disk now. */
-function ignoredToday({ settings, description }: Coverage, home: string) {
+/** By the backup's settings, its latest state, and the `.cairnignore` files that are on the disk now. */
+function ignoredToday({ settings, description, latestRules }: Coverage, home: string) {
   const rules = selectFiles(settings, { home }).how.ignores as IgnoreRules
+  const rulesOfLatest = ignoringAsRecorded(latestRules)
   const isPurged = excludingPaths(settings.purged ?? [], description?.folder ?? '')
   return async (inTree: Path, at: { source: Path; onDisk: string; isTop: boolean }): Promise<Ignores> => {
     const below = inTree.slice(at.source.length)
@@ -99,7 +123,11 @@ function ignoredToday({ settings, description }: Coverage, home: string) {
     for (let depth = 0; at.isTop && depth < below.length; depth++)
       await rules(below.slice(0, depth), resolve(at.onDisk, ...below.slice(depth).map(() => '..')))
     const isIgnored = await rules(below, at.onDisk)
-    return (name, isDirectory) => isIgnored(name, isDirectory) || isPurged([...inTree, name], isDirectory)
+    const wasIgnored = rulesOfLatest(inTree)
+    return (name, isDirectory) =>
+      isIgnored(name, isDirectory) ||
+      wasIgnored(name, isDirectory) ||
+      isPurged([...inTree, name], isDirectory)
   }
 }
 

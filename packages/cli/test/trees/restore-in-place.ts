@@ -128,6 +128,7 @@ for (const encryption of ['--encrypt', '--no-encrypt'])
       }
       assert.equal(await removedBy('--dry-run'), ['removed  .new', 'removed  sub/keep.o'])
       assert.equal(await removedBy(), ['removed  .new', 'removed  sub/keep.o'])
+      assert.is(await removedBy(), null, 'a repeat spares the same, although .cairnignore is the old one')
       assert.equal(await filesIn(at), { ...saved, ...neverStored, ...ignoredToday })
     }))
 
