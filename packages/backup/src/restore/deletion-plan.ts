@@ -87,7 +87,7 @@ export function consequenceOf({ deletions, doubt }: DeletionPlan): string {
   const named = deletions.slice(0, NAMED_MAX).map(({ path }) => safe(path))
   const more = deletions.length - named.length
   const entries = counted(deletions.length, 'entry', 'entries')
-  const title = `The restore overwrites every file that differs (--dry-run lists them), and deletes ${entries}`
+  const title = `The restore overwrites all files that differ (see --dry-run), and deletes ${entries}`
   const rest = more > 0 ? [`and ${grouped(more)} more`] : []
   return `${doubt}.\n${[title + (named.length > 0 ? ':' : '.'), ...named, ...rest].join('\n  ')}`
 }
