@@ -281,7 +281,7 @@ client(
     assert.is((await failureOf(cairn.waitFor(cid, { replicas: 9 }))).code, 'BAD_REQUEST')
     assert.is((await cairn.peers())[0]?.self, true)
     assert.is((await cairn.node()).id, node.id)
-    assert.is(await cairn.invite(), node.invite())
+    assert.is(await cairn.invite({ lifetimeMs: Infinity }), node.invite({ lifetimeMs: Infinity }))
     assert.equal(
       (await all(cairn.pins.list())).map((pin) => [pin.root.toString(), pin.name]),
       [[cid.toString(), 'x.txt']]

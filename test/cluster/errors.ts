@@ -122,9 +122,9 @@ errors(
     const node = await world.start('n1')
     const other = await world.start('n2')
     const [address = ''] = node.addresses
-    const invite = await clientOf([node]).invite()
+    const invite = await clientOf([node]).invite({ lifetimeMs: Infinity })
     const { network, secret } = parseInvite(invite)
-    const strange = parseInvite(await clientOf([other]).invite())
+    const strange = parseInvite(await clientOf([other]).invite({ lifetimeMs: Infinity }))
     const right = inviteTo(address, { network, secret }, INVITE_VERSION)
     assert.is(right, invite, 'the format of invites')
 

@@ -220,7 +220,7 @@ const FAULTS: Record<string, Fault> = {
     await copyFile(join(node.home, 'token'), join(site.world.folder, home, 'token'))
     const others = site.nodes.filter((one) => one !== node)
     const flags = [...(node.options.flags ?? []), '--port', new URL(node.url).port]
-    const options = { ...node.options, flags, join: await clientOf(others).invite() }
+    const options = { ...node.options, flags, join: await clientOf(others).invite({ lifetimeMs: Infinity }) }
     site.nodes[n % site.nodes.length] = await site.world.start(home, options)
   },
   stopped: stop(0),
@@ -239,7 +239,7 @@ const FAULTS: Record<string, Fault> = {
     await healed(site.nodes, HEAL_MS)
   },
   async 'one more for a while'(site, n) {
-    const invite = await clientOf(site.nodes).invite()
+    const invite = await clientOf(site.nodes).invite({ lifetimeMs: Infinity })
     const more = await site.world.start(`more${n}`, { ...(await member(site, NODES)), join: invite })
     await met([...site.nodes, more])
     await wait(REST_MS)
@@ -280,7 +280,7 @@ async function startAll(world: World, net: Hub | undefined): Promise<Site> {
     random: seeded(Number(process.env.CAIRN_SEED ?? 1))
   }
   const first = await world.start('n0', await member(site, 0))
-  const join = await clientOf([first]).invite()
+  const join = await clientOf([first]).invite({ lifetimeMs: Infinity })
   const others = Array.from({ length: NODES - 1 }, async (_, i) =>
     world.start(`n${i + 1}`, { ...(await member(site, i + 1)), join })
   )

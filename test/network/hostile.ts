@@ -80,7 +80,7 @@ hostile(
     if (!IS_LINUX) return console.log(WHY_NOT)
     const [node] = await network(1)
     if (node === undefined) throw new Error('one node was started')
-    const intruder = await intrude(node, await clientOf([node]).invite())
+    const intruder = await intrude(node, await clientOf([node]).invite({ lifetimeMs: Infinity }))
     const news = () => encodeMessage({ type: 'news', rumours: phantoms(100) })
     const ping = encodeMessage({ type: 'ping', seq: 1, digest: { a: 1, b: 1 }, rumours: [] })
     const floods: [string, Uint8Array[], number?][] = [

@@ -62,7 +62,7 @@ test(
     const admin = clientOf([right])
     const wrong = await world.start('n2', {
       flags: WITH_S3,
-      join: await admin.invite(),
+      join: await admin.invite({ lifetimeMs: Infinity }),
       before: clock.before
     })
     await met([right, wrong])

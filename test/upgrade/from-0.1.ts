@@ -47,7 +47,7 @@ async function refusedByHandshake(world: World, earlier: Earlier): Promise<Node>
   await joinFails(world, await clientOf([old]).invite(), ADVICE)
   await logged(old, OLD_MESSAGE)
   await kill([old])
-  await joinFails(world, await clientOf([current]).invite(), OLD_HINT, earlier)
+  await joinFails(world, await clientOf([current]).invite({ lifetimeMs: Infinity }), OLD_HINT, earlier)
   await logged(current, ADVICE)
   return current
 }

@@ -24,7 +24,7 @@ expel('expel lists the nodes that stay and the S3 keys that the expelled one kne
       await addKey()
       const [again] = jsonLines((await cairn('expel', 'stolen', '--json')).stdout)
       assert.equal(again?.s3Keys, [{ id: known, private: false }])
-      assert.is(parseInvite(node.invite()).secret, undefined)
+      assert.is(parseInvite(node.invite({ lifetimeMs: Infinity })).secret, undefined)
       assert.match((await cairn('network', 'peers')).stderr, 'this network is private')
       await others[1]?.stop()
       const refused = await cairn('invite', '--revoke')

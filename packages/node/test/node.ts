@@ -38,7 +38,7 @@ node(
     const { id, network } = first
     const addresses = first.addresses()
     assert.equal([network.open, network.replicas, first.name], [false, 3, 'shelf'])
-    assert.ok(parseInvite(first.invite()).secret)
+    assert.ok(parseInvite(first.invite({ lifetimeMs: Infinity })).secret)
     assert.match(first.notes.join(), /capacity: [\d.]+ GB, half of what is free/)
     await first.stop()
     assert.equal(await first.closed, { error: undefined })

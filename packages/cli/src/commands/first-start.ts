@@ -12,7 +12,7 @@ import { phraseOf, secretOf } from '@cairn/client'
 import { CairnError, MEMBER_LIMITS } from '@cairn/core'
 import { assetOf, type FirstStartSteps } from '@cairn/gateway/internal'
 import { parseInvite } from '@cairn/node'
-import { defaultCapacity } from '@cairn/node/internal'
+import { defaultCapacity, inviteExpiryMs } from '@cairn/node/internal'
 import { ensureRunning, startDetached, untilRunning } from '../local/background.ts'
 import { hasNetwork } from '../local/bootstrap.ts'
 import { installDesktopEntry } from '../local/desktop-entry.ts'
@@ -81,10 +81,9 @@ export async function startCommandOf(choice: FirstStartChoice): Promise<StartCom
 /** Only an invite is accepted. `cairn join` would also read a file, or ask DNS. */
 async function inviteOf(message: string): Promise<string> {
   const invite = await inviteIn(message)
-  const { network, key } = parseInvite(invite)
-  if (network === undefined) throw new CairnError('BAD_INVITE', 'not an invite: its end is missing')
-  const expiresS = key?.terms.expiresS
-  if (expiresS !== undefined && Date.now() >= 1_000 * expiresS)
+  if (parseInvite(invite).network === undefined)
+    throw new CairnError('BAD_INVITE', 'not an invite: its end is missing')
+  if (Date.now() >= (inviteExpiryMs(invite) ?? Infinity))
     throw new CairnError('WRONG_SECRET', 'the invite has expired')
   return invite
 }

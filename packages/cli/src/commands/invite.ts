@@ -7,9 +7,6 @@ import { parseExpires } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { remainingText, warnOfUnconfirmed, withConsent } from './expel.ts'
 
-/** Default lifetime, ms. That of the web UI's invites. */
-const LIFETIME_MS = 7 * 86_400_000
-
 export function addInvite(root: Command, program: Program): void {
   root
     .command('invite')
@@ -20,7 +17,7 @@ export function addInvite(root: Command, program: Program): void {
         'Nodes that have joined stay.'
     )
     .option('--expires <TIME>', 'lifetime, e.g. 1h, or never (default: 7d)', (text) =>
-      text === 'never' ? text : parseExpires(text)
+      text === 'never' ? Infinity : parseExpires(text)
     )
     .option('--once', 'admit one node only; joining then needs a quorum')
     .addOption(
@@ -39,14 +36,11 @@ export function addInvite(root: Command, program: Program): void {
 
 async function invite(session: Session, command: Command): Promise<void> {
   const { out, signal } = session
-  const { expires, once } = command.opts<{ expires?: number | 'never'; once?: boolean }>()
+  const { expires: lifetimeMs, once } = command.opts<{ expires?: number; once?: boolean }>()
   const client = await session.client()
-  const { network, addresses } = await client.node()
-  // The invite of a network that anyone may join is only its address, which cannot expire.
-  const defaultMs = network.open ? undefined : LIFETIME_MS
-  const lifetimeMs = expires === 'never' ? undefined : (expires ?? defaultMs)
+  const { addresses } = await client.node()
   const invite = await client.invite({ ...omitUndefined({ lifetimeMs, once }), signal })
-  const expiresMs = await expiryOf(invite)
+  const expiresMs = (await import('@cairn/node/internal')).inviteExpiryMs(invite)
   out.result({ invite, ...omitUndefined({ expiresMs }) }, () => invite)
   if (isLoopbackOnly(addresses)) {
     out.warn(
@@ -57,13 +51,6 @@ async function invite(session: Session, command: Command): Promise<void> {
   }
   out.info(`On the other machine: cairn join ${out.prose('dim', '(the line above)')}`)
   if (expiresMs !== undefined) out.info(`The invite expires ${momentText(expiresMs)}.`)
-}
-
-/** As the node has set it, by its own clock. */
-async function expiryOf(invite: string): Promise<number | undefined> {
-  const { parseInvite } = await import('@cairn/node')
-  const expiresS = parseInvite(invite).key?.terms.expiresS
-  return expiresS === undefined ? undefined : 1_000 * expiresS
 }
 
 async function revoke(session: Session, command: Command): Promise<void> {

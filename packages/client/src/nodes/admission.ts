@@ -4,7 +4,7 @@ import { jsonPost, type NodeAt, type Nodes } from './nodes.ts'
 import type { Signalled } from './types.ts'
 
 export interface InviteLimits {
-  /** How long the invite admits nodes, ms. Nodes that have joined stay. */
+  /** How long the invite admits nodes, ms: seven days by default, or `Infinity`. Nodes that have joined stay. */
   lifetimeMs?: number
   /** Admits one node only. */
   once?: boolean
@@ -41,8 +41,11 @@ const forced = (path: string, force: boolean | undefined): string => (force === 
 export function admissionCalls(nodes: Pick<Nodes, 'json' | 'anyJson'>, first: NodeAt): AdmissionCalls {
   return {
     async invite({ signal, lifetimeMs, once } = {}) {
-      const isLimited = lifetimeMs !== undefined || once
-      const message = isLimited
+      // JSON turns `Infinity` into null, as the route expects, but also NaN.
+      if (Number.isNaN(lifetimeMs) || lifetimeMs === -Infinity)
+        throw new RangeError(`${lifetimeMs} is not a lifetime`)
+      const hasLimits = lifetimeMs !== undefined || once
+      const message = hasLimits
         ? nodes.anyJson(jsonPost('/v1/invites', { lifetimeMs, once }, signal))
         : nodes.anyJson({ path: '/v1/invite', signal })
       return toText(await message, 'invite')

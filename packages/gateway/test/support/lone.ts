@@ -148,7 +148,7 @@ export function loneNode({
       return inProcessClient(lone)
     },
     addresses: () => ['/ip4/127.0.0.1/tcp/1'],
-    invite: () => `/ip4/127.0.0.1/tcp/1#${hex(seeded(1), 16)}`,
+    invite: () => '/ip4/127.0.0.1/tcp/1/p2p/12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA',
     announceHttp: () => {},
     clock: { problem: async () => undefined, check: async () => {} },
     lending: () => ({ diskBytes: 0, capacity: 0, sentInHour: 0, sentInDay: 0 }),

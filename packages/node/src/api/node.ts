@@ -210,7 +210,7 @@ export interface CairnNode {
   readonly access: Access
   readonly credentials: CredentialRegistry
   addresses(): string[]
-  /** Returns an invite, the string with which another machine joins. Any node can issue one. */
+  /** Returns an invite, the string with which another machine joins, by default within seven days. */
   invite(limits?: InviteLimits): string
   /** Replaces the secret of a private network, so that no earlier invite works. @throws as `expel` */
   revokeInvites(options?: RevocationOptions): Promise<Revocation>

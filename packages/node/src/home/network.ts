@@ -213,3 +213,9 @@ function bad(why: string): CairnError {
     hint: 'copy the whole line that `cairn invite` prints on a node of the network, in quotes'
   })
 }
+
+/** When an invite expires, ms since 1970. Undefined if it never does. @throws as `parseInvite` */
+export function inviteExpiryMs(invite: string): number | undefined {
+  const expiresS = parseInvite(invite).key?.terms.expiresS
+  return expiresS === undefined ? undefined : 1_000 * expiresS
+}

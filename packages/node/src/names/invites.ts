@@ -22,6 +22,8 @@ type InviteDeps = Pick<
 
 /** The metadata entry with the id of the node that used the invite. */
 const USED_BY = 'node'
+/** The default lifetime of an invite, ms. A friend may not get to it before the weekend. */
+const LIFETIME_MS = 7 * 86_400_000
 
 /** @throws CairnError UNREACHABLE, BAD_REQUEST, CLOCK_UNCONFIRMED */
 export function createInvite(shell: InviteDeps, limits: InviteLimits = {}): string {
@@ -36,25 +38,27 @@ export function createInvite(shell: InviteDeps, limits: InviteLimits = {}): stri
       }
     )
   }
-  const isLimited = limits.once === true || limits.lifetimeMs !== undefined
+  // The invite of a network that anyone may join is only its address, which cannot expire.
+  const { once = false, lifetimeMs = network.open ? Infinity : LIFETIME_MS } = limits
+  const isLimited = once || lifetimeMs !== Infinity
   // This form has the founding secret, and every release understands it.
   const isPlain = network.open || (!network.personal && privateNetwork?.gatekeeper.isRotated() !== true)
   if (isPlain && !isLimited) return formatInvite(addresses, network)
   const [current] = privateNetworkOf(shell).gatekeeper.secrets(network.secret as string)
-  if (limits.lifetimeMs !== undefined) shell.wallClock.checkNow('create an invite that expires')
-  const terms = termsOf(limits)
+  if (lifetimeMs !== Infinity) shell.wallClock.checkNow('create an invite that expires')
+  const terms = termsOf({ once, lifetimeMs })
   return formatInvite(addresses, network, { terms, key: inviteKeyOf(current?.secret as string, terms) })
 }
 
-function termsOf({ once, lifetimeMs }: InviteLimits): InviteTerms {
-  if (lifetimeMs !== undefined && !(lifetimeMs > 0 && lifetimeMs <= LIFETIME_MAX_MS)) {
+function termsOf({ once, lifetimeMs }: Required<InviteLimits>): InviteTerms {
+  if (lifetimeMs !== Infinity && !(lifetimeMs > 0 && lifetimeMs <= LIFETIME_MAX_MS)) {
     throw new CairnError('BAD_REQUEST', `${lifetimeMs} ms is not a valid lifetime for an invite`, {
-      hint: 'give a positive lifetime, or none for an invite that does not expire'
+      hint: 'give a positive lifetime, or Infinity for an invite that does not expire'
     })
   }
   return {
-    once: once === true ? randomBytes(INVITE_ID_BYTES).toString('hex') : undefined,
-    expiresS: lifetimeMs === undefined ? undefined : Math.ceil((Date.now() + lifetimeMs) / 1_000)
+    once: once ? randomBytes(INVITE_ID_BYTES).toString('hex') : undefined,
+    expiresS: lifetimeMs === Infinity ? undefined : Math.ceil((Date.now() + lifetimeMs) / 1_000)
   }
 }
 

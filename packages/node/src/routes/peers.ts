@@ -1,13 +1,18 @@
 /** Routes about membership: the other nodes, invites and expulsion. */
-import type { PeerId } from '@cairn/core'
+import { omitUndefined, type PeerId } from '@cairn/core'
 import * as z from 'zod'
 import type { PeerInfo } from '../api/index.ts'
+import { inviteExpiryMs } from '../home/network.ts'
 import { route } from './route.ts'
 import { cid, faultKind, flag, memberState, number, peer, QUERY_TEXT, shapeOf, text } from './schemas.ts'
 
 const FORCE = z.object({
   force: QUERY_TEXT.describe('if present, goes ahead although most nodes do not answer')
 })
+
+const INVITE = z.object({ invite: text, expiresMs: number.optional().describe('absent if it never expires') })
+
+const withExpiry = (invite: string) => ({ invite, ...omitUndefined({ expiresMs: inviteExpiryMs(invite) }) })
 
 const peerInfo = shapeOf<PeerInfo>()(
   z.object({
@@ -117,15 +122,26 @@ export const PEER_ROUTES = [
     run: ({ node }) => node.linkServers.find()
   }),
   route('invite', 'GET /v1/invite', {
-    summary: 'Returns an invite with which another node can join.',
-    response: z.object({ invite: text }),
-    run: ({ node }) => ({ invite: node.invite() })
+    summary: 'Returns an invite with which another node can join for seven days.',
+    response: INVITE,
+    run: ({ node }) => withExpiry(node.invite())
   }),
   route('limited-invite', 'POST /v1/invites', {
-    summary: 'Returns an invite that expires, or admits one node only.',
-    body: z.strictObject({ lifetimeMs: z.int().positive().exactOptional(), once: flag.exactOptional() }),
-    response: z.object({ invite: text }),
-    run: ({ node, body }) => ({ invite: node.invite(body) })
+    summary: 'Returns an invite with another lifetime, or one that admits one node only.',
+    body: z.strictObject({
+      lifetimeMs: z
+        .int()
+        .positive()
+        .nullable()
+        .exactOptional()
+        .describe('default: seven days; null: it never expires'),
+      once: flag.exactOptional()
+    }),
+    response: INVITE,
+    run: ({ node, body: { lifetimeMs, once } }) =>
+      withExpiry(
+        node.invite(omitUndefined({ lifetimeMs: lifetimeMs === null ? Infinity : lifetimeMs, once }))
+      )
   }),
   route('revoke-invites', 'DELETE /v1/invites', {
     summary: 'Replaces the network secret, so that no earlier invite works.',

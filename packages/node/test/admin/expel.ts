@@ -94,7 +94,7 @@ expel(
       const [a, b, away, stolen] = nodes.nodes as [CairnNode, CairnNode, CairnNode, CairnNode]
       await publish(a, 'photos')
       const encryptedBefore = a.seal(Uint8Array.of(1))
-      const invites = [a.invite(), a.invite({ lifetimeMs: 3_600_000 })]
+      const invites = [a.invite({ lifetimeMs: Infinity }), a.invite({ lifetimeMs: 3_600_000 })]
       await away.stop()
       const done = await a.expel(stolen.id)
       assert.equal(done.nodes.map(({ id }) => id).sort(), [a.id, b.id, away.id].sort())
@@ -269,7 +269,11 @@ expel('two expulsions at once both hold, with a secret that neither expelled nod
 expel('an invite outlives its issuer, expires, and admits one node if it is single-use', async () => {
   await withNodes(3, async (nodes) => {
     const [a, b, c] = nodes.nodes as [CairnNode, CairnNode, CairnNode]
-    const [brief, once, lasting] = [a.invite({ lifetimeMs: 1 }), a.invite({ once: true }), a.invite()]
+    const [brief, once, lasting] = [
+      a.invite({ lifetimeMs: 1 }),
+      a.invite({ once: true }),
+      a.invite({ lifetimeMs: Infinity })
+    ]
     assert.is(parseInvite(once).secret, undefined)
     const { key, ...rest } = parseInvite(brief) as Required<Invite>
     await eventually(async () => Date.now() >= 1_000 * (key.terms.expiresS ?? 0), 'its end')

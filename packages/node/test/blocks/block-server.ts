@@ -21,7 +21,7 @@ receive(
     const net = use(await openNodes(1))
     const { path } = use(await temporary())
     const identity = await openIdentity(`${path}/key`)
-    const { network, secret, addresses } = parseInvite(net.at(0).invite()) as {
+    const { network, secret, addresses } = parseInvite(net.at(0).invite({ lifetimeMs: Infinity })) as {
       network: string
     } & ReturnType<typeof parseInvite>
     const ignore = () => undefined

@@ -22,7 +22,7 @@ shared(
     const net = use(await openNodes(3, { create: { open: false, replicas: 2 }, config }))
     const { path } = use(await temporary())
     const identity = await openIdentity(`${path}/key`)
-    const { secret } = parseInvite(net.at(0).invite())
+    const { secret } = parseInvite(net.at(0).invite({ lifetimeMs: Infinity }))
     const network = net.at(0).network.id
     const [block] = blocksOf(1)
     assert.ok(block)

@@ -6,6 +6,7 @@ import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
+import { inviteExpiryMs } from '../../src/home/network.ts'
 import { createNode } from '../../src/node.ts'
 
 const inside = suite('in-process client')
@@ -66,6 +67,19 @@ inside('requests are validated as they are over HTTP', () =>
     assert.ok(CairnError.is(reserved, 'FORBIDDEN'), String(reserved))
     const invite = await client.invite({ lifetimeMs: 1.5 }).catch((error: unknown) => error)
     assert.match(String(invite), /lifetimeMs: .*int/)
+  })
+)
+
+inside('an invite expires after seven days, unless another lifetime or none is requested', () =>
+  withNode(async ({ client, invite }) => {
+    const daysOf = (text: string) =>
+      Math.round(((inviteExpiryMs(text) ?? Infinity) - Date.now()) / 86_400_000)
+    assert.equal(
+      [invite(), await client.invite(), await client.invite({ once: true })].map(daysOf),
+      [7, 7, 7]
+    )
+    assert.is(daysOf(await client.invite({ lifetimeMs: Infinity })), Infinity)
+    assert.instance(await client.invite({ lifetimeMs: Number.NaN }).catch((error) => error), RangeError)
   })
 )
 

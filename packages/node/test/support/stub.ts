@@ -33,7 +33,7 @@ export interface Stub extends AsyncDisposable {
 export async function joinStub(node: CairnNode, bulk: Partial<BulkServer>): Promise<Stub> {
   const privateKey = await generateKeyPair('Ed25519')
   const id = peerIdFromPrivateKey(privateKey).toString() as PeerId
-  const { network, secret, addresses } = parseInvite(node.invite())
+  const { network, secret, addresses } = parseInvite(node.invite({ lifetimeMs: Infinity }))
   const requested: BlockKey[] = []
   const accused: BlockKey[] = []
   const server: BulkServer = {

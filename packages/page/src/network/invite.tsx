@@ -7,6 +7,7 @@ import { useLoaded } from '../controls/action.tsx'
 import { Copyable } from '../controls/copyable.tsx'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
 import type { Action } from '../controls/menu.tsx'
+import { api } from '../state/api.ts'
 import { node } from '../state/state.ts'
 import { connected } from '../state/unlock.ts'
 import { inviteMessage, isLocalInvite } from '../text/invite.ts'
@@ -14,8 +15,6 @@ import { moment } from '../text/times.ts'
 
 /** Quiet zone around the QR code, in modules. Some cameras need it (ISO/IEC 18004, 9.1). */
 const QUIET_ZONE = 4
-/** Lifetime of an invite, ms. A friend may not get to it before the weekend. */
-const LIFETIME_MS = 7 * 86_400_000
 
 const isAmongFriends = (): boolean =>
   node.value !== undefined && networkKind(node.value.network) === 'friends'
@@ -29,8 +28,10 @@ export function inviteAction(): Action {
 async function createInvite(): Promise<{ invite: string; untilMs?: number }> {
   const client = connected()
   if ((await client.node()).network.open) return { invite: await client.invite() }
-  const untilMs = Date.now() + LIFETIME_MS
-  return { invite: await client.invite({ once: true, lifetimeMs: LIFETIME_MS }), untilMs }
+  const { invite, expiresMs } = await api<{ invite: string; expiresMs: number }>('POST', 'invites', {
+    once: true
+  })
+  return { invite, untilMs: expiresMs }
 }
 
 function Invite({ title }: { title: string }) {
