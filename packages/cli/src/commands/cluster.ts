@@ -62,9 +62,13 @@ function addClusterStart(cluster: Command, program: Program): void {
     .option('--host <ADDRESS>', 'address of the HTTP API, web UI and S3; 0.0.0.0 for all', (text) =>
       parseHost(text)
     )
-    .option('--s3-port <PORT>', 'S3 port of the first node (default: 7480)', (text) => parsePort(text))
+    .option('--s3-port <PORT>', 'S3 port of the first node (default: as before, or 7480)', (text) =>
+      parsePort(text)
+    )
     .addOption(replicasOption())
-    .option('--port <PORT>', 'HTTP port of the first node (default: 7401)', (text) => parsePort(text))
+    .option('--port <PORT>', 'HTTP port of the first node (default: as before, or 7401)', (text) =>
+      parsePort(text)
+    )
     .option(
       '--repair-delay <TIME>',
       'delay before repairing a block that lacks one copy (default: 15s)',

@@ -91,7 +91,7 @@ export function readyLimitMs(nodes: number, cores = availableParallelism()): num
 }
 
 const logPath = (home: string): string => `${home}.log`
-/** The options of a node's latest start, which nodes that are added later inherit. */
+/** The options of a node's latest start, which later starts and added nodes inherit. */
 export const startedPath = (home: string): string => `${home}.json`
 
 /** Duplicates the gateway's default, because this process does not load the gateway. */

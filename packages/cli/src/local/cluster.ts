@@ -45,13 +45,15 @@ export function targetsOf(nodes: readonly ClusterNode[]): Target[] {
 }
 
 /**
- * Starts nodes n1 … nN. Existing nodes keep their data.
+ * Starts nodes n1 … nN. Existing nodes keep their data, and their ports unless others are given.
  * @throws CairnError after stopping all nodes, if the first fails to start, or if another does and there is
  * no `onFailure`
  */
-export async function startCluster(n: number, options: ClusterOptions): Promise<ClusterNode[]> {
-  await refuseRunning(options.home)
-  await makeHome(options.home)
+export async function startCluster(n: number, requested: ClusterOptions): Promise<ClusterNode[]> {
+  await refuseRunning(requested.home)
+  await makeHome(requested.home)
+  const { port, s3Port } = await startedWith(await clusterHomes(requested.home))
+  const options = { ...omitUndefined({ port, s3Port }), ...requested }
   try {
     const first = await startNode(1, undefined, options)
     const invite = await (await clientOf(targetsOf([first]))).invite()
@@ -161,8 +163,8 @@ export function sharedServing(...sources: readonly ServingSettings[]): ServingSe
 
 type Started = Pick<ClusterOptions, 'whilePid' | 'port' | 's3Port'>
 
-async function startedWith(running: readonly ClusterNode[]): Promise<Started> {
-  for (const { home } of running) {
+async function startedWith(nodes: readonly { home: string }[]): Promise<Started> {
+  for (const { home } of nodes) {
     const started = await ifExists(readFile(startedPath(home), 'utf8'))
     if (started !== undefined) return JSON.parse(started) as Started
   }

@@ -236,25 +236,32 @@ cluster('in the foreground, no process outlives a killed CLI', async () => {
   await inForeground(({ main }) => process.kill(main, 'SIGKILL'))
 })
 
-cluster('a restarted node keeps its ports, and with --s3 every node reports its endpoint', async () => {
-  const use = async (run: Run, nodes: Node[]): Promise<void> => {
-    ok(await run('cluster', 'kill', '2'))
-    const back = jsonLines(ok(await run('cluster', 'start', '--json')).stdout)[0]?.nodes as Node[]
-    const ports = [nodes[1], back[0]].map((node) =>
-      [node?.url, node?.s3].map((url) => new URL(url ?? '').port)
-    )
-    assert.equal(ports, [
-      ['17402', '17481'],
-      ['17402', '17481']
-    ])
-    ok(await run('cluster', 'kill', '2'))
-    assert.match(ok(await run('cluster', 'start')).stdout, / S3\n/)
-    ok(await run('cluster', 'add'))
-    const now = jsonLines(ok(await run('cluster', 'status', '--json')).stdout)[0]?.nodes as Node[]
-    assert.is(now.length, 3)
-    for (const { s3 } of now) assert.match(await (await fetch(`${s3}/photos`)).text(), 'AccessDenied')
+cluster(
+  'a restarted node or cluster keeps its ports, and with --s3 every node reports its endpoint',
+  async () => {
+    const use = async (run: Run, nodes: Node[]): Promise<void> => {
+      ok(await run('cluster', 'kill', '2'))
+      const back = jsonLines(ok(await run('cluster', 'start', '--json')).stdout)[0]?.nodes as Node[]
+      const ports = [nodes[1], back[0]].map((node) =>
+        [node?.url, node?.s3].map((url) => new URL(url ?? '').port)
+      )
+      assert.equal(ports, [
+        ['17402', '17481'],
+        ['17402', '17481']
+      ])
+      ok(await run('cluster', 'kill', '2'))
+      assert.match(ok(await run('cluster', 'start')).stdout, / S3\n/)
+      ok(await run('cluster', 'add'))
+      const now = jsonLines(ok(await run('cluster', 'status', '--json')).stdout)[0]?.nodes as Node[]
+      assert.is(now.length, 3)
+      for (const { s3 } of now) assert.match(await (await fetch(`${s3}/photos`)).text(), 'AccessDenied')
+      ok(await run('cluster', 'stop'))
+      const [ready] = jsonLines(ok(await run('cluster', 'start', '1', '-d', '--json')).stdout)
+      const [again] = (ready?.nodes ?? []) as Node[]
+      assert.equal([again?.url, again?.s3], [nodes[0]?.url, nodes[0]?.s3])
+    }
+    await withCluster(2, use, ['--s3', '--port', '17401', '--s3-port', '17480'])
   }
-  await withCluster(2, use, ['--s3', '--port', '17401', '--s3-port', '17480'])
-})
+)
 
 cluster.run()
