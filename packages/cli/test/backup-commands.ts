@@ -118,6 +118,11 @@ test('the time zone is remembered for retention and schedules, and ls has one ro
     assert.is((await schedule()).exit, 2)
     await schedule('--at', '3am', '--time-zone', 'Asia/Tokyo')
     assert.match((await cairn('backup', 'ls')).stdout, 'every day at 03:00 Asia/Tokyo')
+    const changeTo = async (path: string) => (await cairn('backup', 'schedule', path, '--name', 'b')).stderr
+    assert.not.match(await changeTo(join(folder, 'tree')), 'no longer')
+    const narrowed = await changeTo(file)
+    assert.match(narrowed, `b no longer backs up ${join(folder, 'tree')}.`)
+    assert.match(narrowed, 'The next backup begins')
 
     const rows = async () => (await cairn('ls')).stdout.match(/^b\S*/gm)
     assert.equal(await rows(), ['b'])

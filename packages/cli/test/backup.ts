@@ -97,6 +97,10 @@ backup('a schedule survives a restart of the node, reports its failures, and end
     await mkdir(photos)
     await writeFile(notes, 'text')
     assert.is((await schedule()).exit, 2, 'there is no node yet')
+    const member = join(env.CAIRN_HOME, 'cluster', 'n1')
+    await mkdir(member, { recursive: true })
+    assert.match((await schedule()).stderr, `add --home ${member} to this command`)
+    await rm(env.CAIRN_HOME, { recursive: true })
     await start()
     try {
       assert.is((await schedule()).exit, 0)

@@ -6,6 +6,8 @@ import type { SavedState } from './results.ts'
 export interface MachinesToSwitchOn {
   /** A few machines that together have all the missing blocks. */
   switchOn: string[]
+  /** For each of those, all machines that would do in its place, itself included. */
+  oneOfEach: string[][]
   /** All machines that have any of them. */
   asleep: string[]
 }

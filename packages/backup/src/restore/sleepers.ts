@@ -34,25 +34,36 @@ export function createSleepers(): Sleepers {
 
 export const groupOf = ({ machines }: SleepingBlock): string => machines.toSorted().join()
 
-/** Greedy set cover: it takes the machine that is in the most groups, until no group is left. */
+/**
+ * Greedy set cover: it takes the machine that is in the most groups, until no group is left. Any other that
+ * is in the same groups would do as well, which matters when the first is lost and never returns.
+ */
 export function machinesFor(blocks: readonly SleepingBlock[]): MachinesToSwitchOn {
   const asleep = [...new Set(blocks.flatMap(({ machines }) => machines))].sort()
-  const switchOn: string[] = []
+  const choices = new Map<string, string[]>()
   for (let left = blocks; left.length > 0; ) {
     const without = (name: string) => left.filter(({ machines }) => !machines.includes(name))
     const best = asleep.reduce((one, other) => (without(other).length < without(one).length ? other : one))
-    switchOn.push(best)
+    const covered = left.filter(({ machines }) => machines.includes(best))
+    choices.set(
+      best,
+      asleep.filter((name) => covered.every(({ machines }) => machines.includes(name)))
+    )
     left = without(best)
   }
-  return { switchOn: switchOn.sort(), asleep }
+  const switchOn = [...choices.keys()].sort()
+  return { switchOn, oneOfEach: switchOn.map((name) => choices.get(name) ?? []), asleep }
 }
 
-/** Such as `ann and bob (cat also has copies)`. */
-export function machinesText({ switchOn, asleep }: MachinesToSwitchOn): string {
-  const others = asleep.filter((name) => !switchOn.includes(name))
-  if (others.length === 0) return listed(switchOn)
-  return `${listed(switchOn)} (${listed(others)} also ${others.length === 1 ? 'has' : 'have'} copies)`
+/** Such as `ann or bob`, or `ann and either bob or cat (dan also has copies)`. */
+export function machinesText({ oneOfEach, asleep }: MachinesToSwitchOn): string {
+  const choice = (names: string[]): string =>
+    (names.length > 1 && oneOfEach.length > 1 ? 'either ' : '') + listed(names, 'or')
+  const needed = listed(oneOfEach.map(choice), 'and')
+  const others = asleep.filter((name) => !oneOfEach.flat().includes(name))
+  if (others.length === 0) return needed
+  return `${needed} (${listed(others, 'and')} also ${others.length === 1 ? 'has' : 'have'} copies)`
 }
 
-const listed = (names: readonly string[]): string =>
-  names.length < 2 ? names.join() : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
+const listed = (names: readonly string[], word: 'and' | 'or'): string =>
+  names.length < 2 ? names.join() : `${names.slice(0, -1).join(', ')} ${word} ${names.at(-1)}`

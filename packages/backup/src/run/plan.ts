@@ -131,7 +131,7 @@ export async function planRun(
 const NO_STATES = { states: [], partial: undefined }
 
 /** An unencrypted backup that has left out hidden files must not disclose `.ssh` after an upgrade. */
-async function mayGainHiddenFiles(
+export async function mayGainHiddenFiles(
   context: Context,
   [latest]: readonly BackupState[],
   encrypt: boolean | undefined

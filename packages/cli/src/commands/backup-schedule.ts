@@ -8,21 +8,27 @@ import {
   checkNotOwn,
   firstRunMs,
   machineTimeZone,
+  mayGainHiddenFiles,
+  pathBelow,
+  pathsOf,
   readBackupRecord,
   removeRecord,
+  type Schedule,
   type Sources,
   scheduleText,
   selectFiles,
   settingsOfArgs,
   settingsText,
   sourcesOf,
+  statesOf,
   walkSources,
   writeRecord
 } from '@cairn/backup/internal'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
-import { duration, safe } from '../output/format.ts'
-import { hasNode, readRunning } from '../session/home.ts'
+import { savesCommand } from '../machine/schedules.ts'
+import { duration, quoted, safe } from '../output/format.ts'
+import { clusterHomes, hasNode, readRunning } from '../session/home.ts'
 import { readSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 import { prepareEncryption } from './backup-phrase.ts'
@@ -39,11 +45,7 @@ export async function schedule(session: Session, inputs: string[], command: Comm
   const earlier = await earlierSchedule(session, name)
   const { everyMs, minutes, isCommand, kept, ...options } = mergeOptions(earlier, inputs, flags)
   const { before, args } = options
-  if (!(await hasNode(home))) {
-    throw new CairnError('BAD_REQUEST', `a schedule needs a node, and ${home} has none`, {
-      hint: "start one with cairn start, or give a node's data directory with --home"
-    })
-  }
+  await checkHasNode(home)
   const paths = isCommand ? inputs : inputs.map((input) => resolve(input))
   // The command before the backup may create its folder, such as a snapshot.
   const sources = isCommand || before !== undefined ? undefined : await checkedSources(paths, home)
@@ -52,8 +54,8 @@ export async function schedule(session: Session, inputs: string[], command: Comm
   const encrypt = args.includes('--no-encrypt') ? false : args.includes('--encrypt') || undefined
   await prepareEncryption(session, { encrypt, isRunning, isNew: ref === undefined })
   const remembered = (await readBackupRecord(ref?.metadata, await readSecret(home))).settings
-  // Only an unencrypted backup of an earlier release leaves out hidden files by default.
-  const hasHidden = ref?.root === undefined || (encrypt ?? ref.hiddenAs !== undefined)
+  const states = isRunning ? await statesOf(await session.client(), name, session.signal) : []
+  const hasHidden = await mayGainHiddenFiles(session, states, encrypt)
   const settings = { hidden: hasHidden, ...remembered, ...settingsOfArgs(args) }
   const hidden = await previewHidden(sources, settings, home).catch((error: unknown) => {
     if (!CairnError.is(error)) throw error
@@ -68,6 +70,7 @@ export async function schedule(session: Session, inputs: string[], command: Comm
   await writeRecord(home, 'schedule', record)
   const what = `${paths.map(safe).join(isCommand ? ' ' : ', ')} ${scheduleText(plan)}`
   out.result({ ...plan, hidden }, () => `scheduled ${safe(name)}: ${what}`)
+  if (earlier !== undefined) reportChangedPaths(out, earlier, record)
   if (kept.length > 0) out.info(`It keeps from the earlier schedule: ${kept.join(' ')}`)
   if (earlier?.at !== undefined && at === undefined) out.info('It no longer has a time of day (--at).')
   if (settingsText(settings) !== '') out.info(`It uses: ${settingsText(settings)}`)
@@ -78,9 +81,41 @@ export async function schedule(session: Session, inputs: string[], command: Comm
   }
   const soonest = isRunning ? 'now' : 'when the node starts'
   const start = at === undefined ? soonest : `in ${duration(firstRunMs(record) - record.createdMs)}`
+  const which = earlier === undefined && states.length === 0 ? 'first' : 'next'
   out.info(
-    `The first backup begins ${start}; see cairn backup ls.\n` +
+    `The ${which} backup begins ${start}; see cairn backup ls.\n` +
       'Backups run only while the node does. To start it at boot: cairn service install'
+  )
+}
+
+/** @throws CairnError BAD_REQUEST */
+async function checkHasNode(home: string): Promise<void> {
+  if (await hasNode(home)) return
+  const [first] = await clusterHomes(home)
+  if (first !== undefined) {
+    throw new CairnError('BAD_REQUEST', `a schedule belongs to one node, and ${home} has a local cluster`, {
+      hint: `add --home ${quoted(first.home)} to this command, and to the others for this backup`
+    })
+  }
+  throw new CairnError('BAD_REQUEST', `a schedule needs a node, and ${home} has none`, {
+    hint: "start one with cairn start, or give a node's data directory with --home"
+  })
+}
+
+/** The paths replace the earlier ones, although the user may have meant to add a folder. */
+function reportChangedPaths(out: Session['out'], earlier: Schedule, changed: Schedule): void {
+  const [before, after] = [pathsOf(earlier), pathsOf(changed)]
+  if (savesCommand(earlier)) {
+    if (JSON.stringify(before) !== JSON.stringify(after))
+      out.warn(`${safe(changed.name)} no longer saves the output of its earlier command`)
+    return
+  }
+  const isInside = (path: string): boolean => after.some((one) => pathBelow(one, path) !== undefined)
+  const dropped = before.filter((path) => savesCommand(changed) || !isInside(path))
+  if (dropped.length === 0) return
+  out.warn(
+    `${safe(changed.name)} no longer backs up ${safe(dropped.join(', '))}.\n` +
+      '  If that is a mistake, repeat the command with all paths.'
   )
 }
 

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { type Context, pathBelow } from '@cairn/backup/internal'
+import { type Context, type MachinesToSwitchOn, machinesText, pathBelow } from '@cairn/backup/internal'
 import { syncPaths } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
 import type { LocalCalls, Progress, Restore, RestoreStatus } from '@cairn/gateway/internal/local'
@@ -19,7 +19,7 @@ const LISTED_MAX = 20
 /** The fields of a command's JSON lines that describe a transfer. */
 export interface TransferLine {
   progress?: Progress
-  waiting?: { switchOn: string[] }
+  waiting?: MachinesToSwitchOn
   /** With `bytes`: the result of a restore. */
   files?: number
   bytes?: number
@@ -139,7 +139,7 @@ async function run({ runCommand, signal }: Restoring, restore: Restore, replace:
     if (files !== undefined && bytes !== undefined) result = { files, bytes }
     if (line.progress === undefined && waiting === undefined) return
     progress = line.progress ?? progress
-    restore.status = { type: 'running', progress, waitingFor: waiting?.switchOn }
+    restore.status = { type: 'running', progress, waitingFor: waiting && machinesText(waiting) }
   }
   const flags = [`--target=${restore.target}`, '--wait', ...(replace ? ['--force'] : [])]
   const args = ['restore', ...flags, '--', parseSource(restore).what]

@@ -37,7 +37,7 @@ const DAY_MS = 86_400_000
 /** The most schedules that browsers may create. The scheduler reads all of them every few seconds. */
 const SCHEDULES_MAX = 100
 
-const isCommand = ({ args }: Schedule): boolean => args.includes('--stdin-from-command')
+export const savesCommand = ({ args }: Schedule): boolean => args.includes('--stdin-from-command')
 
 export async function listSchedules({ home, runs: control }: Scheduling) {
   const damaged: string[] = []
@@ -49,11 +49,11 @@ export async function listSchedules({ home, runs: control }: Scheduling) {
     const queued = control.isRequested(name) ? ({ type: 'queued' } as const) : undefined
     return {
       name,
-      paths: isCommand(schedule) ? [] : pathsOf(schedule),
+      paths: savesCommand(schedule) ? [] : pathsOf(schedule),
       everyMs,
       at,
       exclude: settingsOfArgs(args).exclude,
-      isCommand: isCommand(schedule),
+      isCommand: savesCommand(schedule),
       isPaused: schedule.isPaused === true,
       isOverdue: isOverdue(schedule, runs, Date.now()),
       isCancelled: control.isCancelled(name),
@@ -71,7 +71,7 @@ export async function listSchedules({ home, runs: control }: Scheduling) {
 /** A total costs a second walk of the folders, so it is counted only once a browser asks for the progress. */
 function progressOf(home: string, schedule: Schedule, run: ActiveRun): Progress | undefined {
   if (run.progress === undefined || run.progress.totalBytes !== undefined) return run.progress
-  if (run.estimate === undefined && !isCommand(schedule)) {
+  if (run.estimate === undefined && !savesCommand(schedule)) {
     const plan = { paths: pathsOf(schedule), exclude: settingsOfArgs(schedule.args).exclude }
     run.estimate = {}
     measurePlan(home, plan, run.signal).then(
@@ -130,7 +130,7 @@ export async function saveSchedule(
     throw new CairnError('BAD_REQUEST', 'a time of day needs an interval of one or more days')
   const at = plan.at && { ...plan.at, timeZone: parseTimeZone(plan.at.timeZone) }
   const earlier = isNew ? undefined : await scheduleOf(home, name)
-  if (earlier !== undefined && isCommand(earlier))
+  if (earlier !== undefined && savesCommand(earlier))
     throw new CairnError('BAD_REQUEST', `${name} saves the output of a command, so only the CLI changes it`)
   const paths = await checkedPaths(home, plan.paths)
   const kept =

@@ -29,8 +29,7 @@ function statusText(status: RestoreStatus): string {
     case 'running':
       return status.waitingFor === undefined
         ? 'Restoring…'
-        : `Waiting for ${status.waitingFor.join(', ') || 'other machines'} to come online. ` +
-            'The restore then continues by itself.'
+        : `Waiting for ${status.waitingFor} to come online. The restore then continues by itself.`
     case 'done':
       return `Restored ${counted(status.files, 'file')}, ${sized(status.bytes)}.`
     case 'failed':

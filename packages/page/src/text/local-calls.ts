@@ -89,7 +89,8 @@ export interface Version extends Source {
 }
 
 export type RestoreStatus =
-  | { type: 'running'; progress?: Progress | undefined; waitingFor?: string[] | undefined }
+  /** `waitingFor` names every machine that would do, as in `laptop or nas`. */
+  | { type: 'running'; progress?: Progress | undefined; waitingFor?: string | undefined }
   | { type: 'done'; files: number; bytes: number }
   | { type: 'failed'; error: string }
   | { type: 'stopped' }
