@@ -15,6 +15,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/blocks/attendance.ts',
     'node/fsck/mark-batching.ts'
   ],
+  'comparisons with the times of files': ['backup/restore/deletion-plan.ts', 'backup/restore/overwrite.ts'],
   'timestamps that are stored or sent': [
     'blocks/text/zip-date.ts',
     'blocks/trash/batches.ts',

@@ -80,9 +80,9 @@ export const DESTRUCTIVE_MUTANTS: Readonly<Record<string, Mutant>> = {
     needs: ['ignore', 'delete in own'],
     edit: {
       file: 'backup/src/restore/download.ts',
-      find: '{ target, deletions }',
-      put: `{ target, deletions: await write(() => {})
-        .then(() => confirmedDeletions(context, comparison, options, failed)) }`
+      find: '{ comparison, plan }',
+      put: `{ comparison, plan: await write({ onUnwritable() {} })
+        .then(() => confirmedPlan(context, comparison, options, failed)) }`
     }
   },
   'any-target-is-the-origin': {

@@ -33,6 +33,15 @@ export interface RuleObserver {
   onRules?(onDisk: string, rules: Omit<RecordedRules, 'folder'>): void
 }
 
+/** The `.cairnignore` of a folder, with those of its lines that are patterns. */
+export async function readIgnoreFile(folder: string): Promise<{ text: string; lines: string[] } | undefined> {
+  const file = join(folder, IGNORE_FILE)
+  // Few directories have one, and a failed open costs a trip to the thread pool and an error.
+  const text = statSync(file, { throwIfNoEntry: false }) && (await ifExists(readText(file)))
+  if (text === undefined) return undefined
+  return { text, lines: linesOf(text).filter((line) => parsePattern(line) !== undefined) }
+}
+
 /** The ignore test for one walk, which must visit directories depth first. */
 export function ignoring(
   exclude: readonly string[],
@@ -42,17 +51,14 @@ export function ignoring(
   let lines: string[] = []
   for (const argument of exclude) if (!argument.startsWith('!')) unmatched.add(argument)
   return async (path, onDisk) => {
-    const file = join(onDisk, IGNORE_FILE)
-    // Few directories have one, and a failed open costs a trip to the thread pool and an error.
-    const text = statSync(file, { throwIfNoEntry: false }) && (await ifExists(readText(file)))
+    const file = await readIgnoreFile(onDisk)
     above = above.filter(({ depth }) => depth < path.length)
-    if (text === undefined && above.length + exclude.length === 0) return () => false
-    if (text !== undefined) {
-      const own = linesOf(text).filter((line) => parsePattern(line) !== undefined)
-      above.push({ depth: path.length, patterns: patternsOf(own) })
-      onRules?.(onDisk, { lines: own })
+    if (file === undefined && above.length + exclude.length === 0) return () => false
+    if (file !== undefined) {
+      above.push({ depth: path.length, patterns: patternsOf(file.lines) })
+      onRules?.(onDisk, { lines: file.lines })
+      for (const line of file.text.match(/^\.\.?\/.*/gm) ?? []) unmatched.add(line)
     }
-    for (const line of text?.match(/^\.\.?\/.*/gm) ?? []) unmatched.add(line)
     if (path.length === 0 && exclude.length > 0) {
       lines = exclude.map((argument) => gitignoreLine(argument, onDisk))
       onRules?.(onDisk, { lines, isExclusion: true })

@@ -1,7 +1,7 @@
 /**
  * The plan of `restore --delete`. It is made before anything is written, because the restore changes the
  * files that the plan depends on, such as `.cairnignore`. The dry run prints it, and the restore deletes
- * nothing else.
+ * nothing else, and replaces no file that has changed since.
  */
 import { type BigIntStats, lstatSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
@@ -26,6 +26,8 @@ export interface Deletion {
 }
 
 export interface DeletionPlan {
+  /** The wall clock when the planning began. */
+  madeAtMs: number
   /** Each folder follows its content. */
   deletions: Deletion[]
   /** Why the state cannot vouch for the plan. The user must then confirm it. */
@@ -34,10 +36,8 @@ export interface DeletionPlan {
 
 export const stampOf = ({ ino, size, mtimeNs }: BigIntStats): string => `${ino} ${size} ${mtimeNs}`
 
-const refusal = (why: string) =>
-  new CairnError('BAD_REQUEST', `nothing was restored or deleted: ${why}`, {
-    hint: 'restore into an empty folder instead, or omit --delete'
-  })
+const refusal = (why: string, hint = 'restore into an empty folder instead, or omit --delete') =>
+  new CairnError('BAD_REQUEST', `nothing was restored or deleted: ${why}`, { hint })
 
 /** @throws CairnError BAD_REQUEST unless every entry that the state lacks is accounted for */
 export function checkMayDelete(coverage: Coverage | undefined): asserts coverage is Coverage {
@@ -47,27 +47,38 @@ export function checkMayDelete(coverage: Coverage | undefined): asserts coverage
     throw refusal('the state is incomplete, so it may lack files that were never deleted')
 }
 
-/** A folder that has entries outside the coverage stays. @throws CairnError BAD_REQUEST */
+/**
+ * A folder that has entries outside the coverage stays.
+ * @throws CairnError BAD_REQUEST, also if the state has a file at the path of such a folder
+ */
 export async function planDeletions(
   context: Context,
   comparison: Comparison,
   onUnread: (path: string, error: CairnError) => void
 ): Promise<DeletionPlan> {
+  const madeAtMs = Date.now()
   const deletions: Deletion[] = []
   /** The number of planned entries in each folder that is not finished. */
   const counts = new Map<string, number>()
-  for await (const { path, isDirectory } of contentFirst(extraEntries(context, comparison, onUnread))) {
+  for await (const entry of contentFirst(extraEntries(context, comparison, onUnread))) {
+    const { path, isDirectory, isInTheWay } = entry
     const [own, parent] = [path.join('/'), path.slice(0, -1).join('/')]
     const onDisk = diskPath(join(comparison.target, ...path))
     const planned = counts.get(own) ?? 0
     counts.delete(own)
     const stats = lstatSync(onDisk, { bigint: true, throwIfNoEntry: false })
-    if (stats === undefined || (isDirectory && (await readdir(onDisk)).length > planned)) continue
+    if (stats === undefined) continue
+    const stays = isDirectory && (await readdir(onDisk)).length > planned
+    if (stays && isInTheWay) {
+      const why = `the state has a file at ${safe(own)}, but the folder there has entries that no state covers`
+      throw refusal(why, 'move that folder away, and run the command again')
+    }
+    if (stays || isInTheWay) continue
     counts.set(parent, (counts.get(parent) ?? 0) + 1)
     if (deletions.push({ path: own, stamp: isDirectory ? undefined : stampOf(stats) }) > DELETIONS_MAX)
       throw refusal(`the target has more than ${grouped(DELETIONS_MAX)} entries that the state lacks`)
   }
-  return { deletions, doubt: await doubtOf(comparison) }
+  return { madeAtMs, deletions, doubt: await doubtOf(comparison) }
 }
 
 async function doubtOf({ coverage, disks, target }: Comparison): Promise<string | undefined> {

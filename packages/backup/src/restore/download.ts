@@ -3,7 +3,7 @@
 import { lstat, realpath, stat as statOf } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { folderOf, type GetBlock, stat } from '@cairn/blocks'
-import { type WriteProgress, type WriteTreeOptions, type Written, writeTree } from '@cairn/blocks/fs'
+import { type WriteProgress, type Written, writeTree } from '@cairn/blocks/fs'
 import type { Client } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { quoted, sleepingBlockOf } from '@cairn/core/internal'
@@ -19,7 +19,7 @@ import { checkMayDelete, consequenceOf, planDeletions } from './deletion-plan.ts
 import { existingTarget } from './existing-target.ts'
 import { type Comparison, compareTarget } from './extra-entries.ts'
 import { type Obstacles, obstacles } from './obstacles.ts'
-import { warnOfExtraEntries, writeExactly } from './overwrite.ts'
+import { type WriteHooks, warnOfExtraEntries, writeExactly } from './overwrite.ts'
 import { type SleeperWait, sleeperWait } from './sleeper-wait.ts'
 import { createSleepers, type Sleepers } from './sleepers.ts'
 import { resolveSource } from './source.ts'
@@ -42,7 +42,6 @@ interface Job {
   waiting: SleeperWait | undefined
 }
 
-type OnUnwritable = NonNullable<WriteTreeOptions['onUnwritable']>
 type Top = Awaited<ReturnType<typeof readTop>>
 
 export async function download(
@@ -65,20 +64,19 @@ export async function download(
   })
   const target = await targetOf(options.target, called ?? top.name, top.type)
   const failed = obstacles(context.reporter)
-  const write = (onUnwritable: OnUnwritable) =>
-    until(() => writeAll(context, job, top, { target, onUnwritable }))
+  const write = (hooks: WriteHooks) => until(() => writeAll(context, job, top, { target, hooks }))
   // The folders that a plan compares may be on machines that are never online together.
   const planning = { ...job, client: retaining }
   const comparison = await until(() => comparisonOf(context, planning, top, target))
-  const deletions =
-    comparison !== undefined && options.delete === true
-      ? await until(() => confirmedDeletions(context, comparison, options, failed))
-      : undefined
-  const written =
-    deletions === undefined
-      ? await write((_, error) => failed.add(error))
-      : await writeExactly(context, { target, deletions }, write, failed)
-  if (comparison !== undefined && options.delete !== true) await warnOfExtraEntries(context, comparison)
+  let written: Written
+  if (comparison !== undefined && options.delete === true) {
+    const plan = await until(() => confirmedPlan(context, comparison, options, failed))
+    written = await writeExactly(context, { comparison, plan }, write, failed)
+  } else {
+    const beforeReplace = async (path: string) => await comparison?.replacedRules.record(path)
+    written = await write({ onUnwritable: (_, error) => failed.add(error), beforeReplace })
+    if (comparison !== undefined) await warnOfExtraEntries(context, comparison)
+  }
   failed.check(target, written.files)
   const elapsedMs = performance.now() - startedMs
   const checked = options.check ? await checkFiles(context, client, { what, target }) : undefined
@@ -112,25 +110,25 @@ async function comparisonOf(context: Context, { client, what, options }: Job, to
   const getBlock = blocksOf(client, context.signal, what)
   const coverage = await coverageOf(context, what, top, getBlock)
   if (options.delete === true) checkMayDelete(coverage)
-  return coverage && (await compareTarget({ cid: top.cid, getBlock, target, coverage }))
+  return coverage && (await compareTarget(context, { cid: top.cid, getBlock, target, coverage }))
 }
 
 /** @throws CairnError BAD_REQUEST if the plan is in doubt, and is not confirmed */
-async function confirmedDeletions(
+async function confirmedPlan(
   context: Context,
   comparison: Comparison,
   { yes, confirm }: DownloadOptions,
   failed: Obstacles
 ) {
   const plan = await planDeletions(context, comparison, (_, error) => failed.add(error, 'not deleted'))
-  if (plan.doubt === undefined || yes === true) return plan.deletions
+  if (plan.doubt === undefined || yes === true) return plan
   if (confirm === undefined) {
     throw new CairnError('BAD_REQUEST', `nothing was restored or deleted: ${plan.doubt}`, {
       hint: 'check the target; to delete there all the same, set the option yes'
     })
   }
   await confirm(consequenceOf(plan))
-  return plan.deletions
+  return plan
 }
 
 /** Writes all that can be read, and then fails if anything could not. */
@@ -138,7 +136,7 @@ async function writeAll(
   context: Context,
   job: Job,
   top: Top,
-  { target, onUnwritable }: { target: string; onUnwritable: OnUnwritable }
+  { target, hooks }: { target: string; hooks: WriteHooks }
 ): Promise<Written> {
   const { reporter, signal } = context
   const { client, what, options, sleepers, waiting } = job
@@ -166,6 +164,7 @@ async function writeAll(
   const written = await writeTree(cid, getBlock, target, {
     ...metadata.options,
     ...existing,
+    ...hooks,
     ...(waiting && { retry: (errors) => waiting.round(errors, errors.length) }),
     overwrite,
     atOnce: true,
@@ -174,8 +173,7 @@ async function writeAll(
       metadata.record(progress)
       showProgress(progress)
     },
-    onUnreadable: unreadable.add,
-    onUnwritable
+    onUnreadable: unreadable.add
   }).catch((error: unknown) => {
     throw sleepingBlockOf(error) === undefined ? error : unreadable.ofSingleFile(target, error)
   })

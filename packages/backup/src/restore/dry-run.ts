@@ -34,6 +34,9 @@ export async function* restoreChanges(
   const coverage = deletes ? await coverageOf(context, what, found, getBlock) : undefined
   if (deletes) checkMayDelete(coverage)
   if ((await ifExists(lstat(diskPath(target)))) === undefined) return yield { path: '', what: 'added' }
+  const comparison = coverage && (await compareTarget(context, { cid, getBlock, target, coverage }))
+  const onUnread = (_: string, error: CairnError) => reporter.warn(`cannot list ${safe(error.message)}`)
+  const plan = comparison && (await planDeletions(context, comparison, onUnread))
   const differences = compare(target, cid, {
     getBlock,
     signal,
@@ -47,10 +50,8 @@ export async function* restoreChanges(
   })
   for await (const { path, what: how } of differences)
     yield { path, what: how === 'missing here' ? 'added' : 'changed' }
-  const comparison = coverage && (await compareTarget({ cid, getBlock, target, coverage }))
-  if (comparison === undefined) return
-  const onUnread = (_: string, error: CairnError) => reporter.warn(`cannot list ${safe(error.message)}`)
-  const { deletions, doubt } = await planDeletions(context, comparison, onUnread)
+  if (plan === undefined) return
+  const { deletions, doubt } = plan
   for (const { path } of deletions) yield { path, what: 'removed' }
   if (doubt !== undefined)
     reporter.warn(`${doubt}.\n  The restore asks before it carries out this plan, unless you add --yes.`)

@@ -12,6 +12,7 @@ import { nodeOf } from '../files/earlier-tree.ts'
 import { ownDirectories } from '../files/own-directories.ts'
 import { type Coverage, startsWith, uncoveredEntries } from '../states/coverage.ts'
 import type { Found } from '../states/dag.ts'
+import { openReplacedRules, type ReplacedRules } from './replaced-rules.ts'
 import { type TargetDisks, targetDisks } from './target-disks.ts'
 
 type Cid = Found['cid']
@@ -22,39 +23,54 @@ export interface Comparison {
   readonly target: string
   readonly coverage: Coverage
   readonly disks: TargetDisks
+  readonly replacedRules: ReplacedRules
 }
 
 export interface ExtraEntry {
   readonly path: readonly string[]
   readonly isDirectory: boolean
+  /** A folder at whose path the state has a file or a symlink. */
+  readonly isInTheWay: boolean
 }
 
 /** Undefined if the target is no folder yet, and so has no extra entries. */
-export async function compareTarget(stored: Omit<Comparison, 'disks'>): Promise<Comparison | undefined> {
-  const isFolder = lstatSync(diskPath(stored.target), { throwIfNoEntry: false })?.isDirectory() === true
-  return isFolder ? { ...stored, disks: await targetDisks(stored.coverage, stored.target) } : undefined
+export async function compareTarget(
+  { home }: Context,
+  stored: Omit<Comparison, 'disks' | 'replacedRules'>
+): Promise<Comparison | undefined> {
+  const { coverage, target } = stored
+  if (lstatSync(diskPath(target), { throwIfNoEntry: false })?.isDirectory() !== true) return undefined
+  const disks = await targetDisks(coverage, target)
+  return { ...stored, disks, replacedRules: await openReplacedRules(home, coverage.latestRoot) }
 }
 
 /** Yields them depth first, each folder before its content. */
 export async function* extraEntries(
   { home, signal }: Context,
-  { cid, getBlock, target, coverage, disks }: Comparison,
+  { cid, getBlock, target, coverage, disks, replacedRules }: Comparison,
   onUnread: (path: string, error: CairnError) => void
 ): AsyncGenerator<ExtraEntry, void> {
   const { kindOf } = ownDirectories(home)
   const enters: WalkPathOptions['enters'] = async ({ path, onDisk, names, stats }) =>
     disks.isCovered({ path, stats }) && (await kindOf(onDisk, names, stats)) === undefined
-  const ignores = uncoveredEntries(coverage, home)
+  const uncoveredIn = uncoveredEntries(coverage, home)
+  const ignores: WalkPathOptions['ignores'] = async (path, onDisk) => {
+    const [isUncovered, wasIgnored] = [await uncoveredIn(path, onDisk), replacedRules.ignoresIn(onDisk)]
+    return (name, isDirectory) => isUncovered(name, isDirectory) || wasIgnored(name, isDirectory)
+  }
   const walk = walkPath(target, { hidden: coverage.hasHidden, ignores, enters, onUnread, atOnce: true })
   /** The stored entries of each folder on the current path. */
-  const open: StoredFolder[] = []
+  const open: (StoredFolder | undefined)[] = []
   for await (const { path, type } of walk) {
     signal.throwIfAborted()
     const stored = path.length === 0 ? cid : open[path.length - 1]?.(join(target, ...path), path.at(-1) ?? '')
-    if (type === 'directory') open[path.length] = await storedFolder(stored, getBlock)
+    const isDirectory = type === 'directory'
+    const folder = isDirectory ? await storedFolder(stored, getBlock) : undefined
+    if (isDirectory) open[path.length] = folder
     const inTree = [...coverage.part, ...path]
     const isCovered = coverage.sources?.some((source) => startsWith(inTree, source)) ?? true
-    if (stored === undefined && isCovered) yield { path, isDirectory: type === 'directory' }
+    const isInTheWay = isDirectory && stored !== undefined && folder === undefined
+    if (isCovered && (stored === undefined || isInTheWay)) yield { path, isDirectory, isInTheWay }
   }
 }
 
@@ -63,9 +79,10 @@ type StoredFolder = (onDisk: string, name: string) => Cid | undefined
 
 const folded = (name: string): string => name.normalize('NFC').toLowerCase()
 
-async function storedFolder(cid: Cid | undefined, getBlock: GetBlock): Promise<StoredFolder> {
+/** Undefined unless the CID is that of a folder. */
+async function storedFolder(cid: Cid | undefined, getBlock: GetBlock): Promise<StoredFolder | undefined> {
   const type = cid && (await nodeOf(cid, getBlock)).type
-  if (cid === undefined || type === 'file' || type === 'symlink') return () => undefined
+  if (cid === undefined || type === 'file' || type === 'symlink') return undefined
   const [exact, spellings] = [new Map<string, Cid>(), new Map<string, string>()]
   for await (const { name, cid: child } of readDirectory(cid, getBlock)) {
     exact.set(name, child)

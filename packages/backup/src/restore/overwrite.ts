@@ -1,4 +1,5 @@
 /** A restore over an existing folder: it deletes the entries that its plan lists, or names the extra ones. */
+import type { Stats } from 'node:fs'
 import { lstat, rmdir, unlink, utimes } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import {
@@ -14,7 +15,7 @@ import { CairnError, counted, isUnreadable } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import { startsWith } from '../states/coverage.ts'
-import { type Deletion, stampOf } from './deletion-plan.ts'
+import { type DeletionPlan, stampOf } from './deletion-plan.ts'
 import { type Comparison, extraEntries } from './extra-entries.ts'
 import type { Obstacles } from './obstacles.ts'
 
@@ -23,16 +24,24 @@ const LISTED_MAX = 20
 /** The most entries of another type that one restore replaces. It reports further ones as failed. */
 const CONFLICTS_MAX = 100_000
 
+export type WriteHooks = Required<Pick<WriteTreeOptions, 'onUnwritable' | 'beforeReplace'>>
+
 /**
  * Deletes nothing until all that can be written is in place, so a state that cannot be read costs no file.
  * Entries of another type are then removed, and a second pass writes the stored ones.
  */
 export async function writeExactly(
   { reporter, signal }: Context,
-  { target, deletions }: { target: string; deletions: readonly Deletion[] },
-  write: (onUnwritable: NonNullable<WriteTreeOptions['onUnwritable']>) => Promise<Written>,
+  { comparison, plan }: { comparison: Comparison; plan: DeletionPlan },
+  writeTree: (hooks: WriteHooks) => Promise<Written>,
   failed: Obstacles
 ): Promise<Written & { deleted: number }> {
+  const { target, replacedRules } = comparison
+  const beforeReplace = async (path: string, existing: Stats): Promise<void> => {
+    if (isModifiedSince(existing, plan.madeAtMs)) throw changedError(path)
+    await replacedRules.record(path)
+  }
+  const write = (onUnwritable: WriteHooks['onUnwritable']) => writeTree({ onUnwritable, beforeReplace })
   const conflicts: string[] = []
   const others: CairnError[] = []
   const written = await write((path, error) => {
@@ -43,33 +52,53 @@ export async function writeExactly(
   let deleted = 0
   /** The folders whose entries have changed, and that are still there. */
   const changed = new Set<string>()
-  for (const { path, stamp } of deletions) {
+  for (const { path, stamp } of plan.deletions) {
     signal.throwIfAborted()
-    if (!(await removeEntry(join(target, path), failed, stamp ?? 'folder'))) continue
+    const check = async (onDisk: string): Promise<void> => {
+      const stats = await lstat(diskPath(onDisk), { bigint: true })
+      if (stamp !== (stats.isDirectory() ? undefined : stampOf(stats))) throw changedError(onDisk)
+      if (stamp !== undefined) await replacedRules.record(onDisk)
+    }
+    if (!(await removeEntry(join(target, path), failed, check))) continue
     deleted++
     changed.delete(join(target, path))
     changed.add(dirname(join(target, path)))
     reporter.emit({ type: 'deleted', path })
   }
   await syncPaths(changed)
-  for (const path of conflicts) await removeEntry(path, failed)
+  const checkConflict = async (path: string): Promise<void> => {
+    const stats = await lstat(diskPath(path))
+    if (!stats.isDirectory()) await beforeReplace(path, stats)
+  }
+  for (const path of conflicts) await removeEntry(path, failed, checkConflict)
   if (conflicts.length > 0) return { ...(await write((_, error) => failed.add(error))), deleted }
   for (const error of others) failed.add(error)
   return { ...written, deleted }
 }
 
+/** A restore may wait for hours after it has made its plan. */
+const changedError = (path: string) =>
+  new CairnError('FILE_CHANGED', `${path} has changed during the restore`, {
+    hint: 'check it, and run the command again'
+  })
+
+/** A time in the future is that of another clock, and a new link changes only the second of these times. */
+const isModifiedSince = ({ mtimeMs, ctimeMs }: Stats, sinceMs: number): boolean =>
+  [mtimeMs, ctimeMs].map(Math.floor).every((ms) => ms > sinceMs && ms <= Date.now())
+
 /**
  * Removes a file, a symlink or an empty folder, and leaves the mode and time of its parent as they are.
- * @param planned the stamp that it must still have. A restore may wait for hours after it has made its plan.
+ * @param check rejects if the entry must stay
  */
-async function removeEntry(path: string, failed: Obstacles, planned?: string): Promise<boolean> {
+async function removeEntry(
+  path: string,
+  failed: Obstacles,
+  check: (path: string) => Promise<void>
+): Promise<boolean> {
   const parent = dirname(path)
   try {
-    const [before, stats] = [await lstat(diskPath(parent)), await lstat(diskPath(path), { bigint: true })]
-    if (planned !== undefined && planned !== (stats.isDirectory() ? 'folder' : stampOf(stats))) {
-      const hint = 'check it, and run the command again'
-      throw new CairnError('FILE_CHANGED', `${path} has changed during the restore`, { hint })
-    }
+    await check(path)
+    const [before, stats] = [await lstat(diskPath(parent)), await lstat(diskPath(path))]
     const mode = await unlockDirectory(parent, before)
     try {
       await (stats.isDirectory() ? rmdir : unlink)(diskPath(path))
@@ -98,7 +127,8 @@ export async function warnOfExtraEntries(context: Context, comparison: Compariso
   let last: readonly string[] | undefined
   const onUnread = (_: string, error: CairnError) => reporter.warn(`cannot list ${safe(error.message)}`)
   try {
-    for await (const { path } of extraEntries(context, comparison, onUnread)) {
+    for await (const { path, isInTheWay } of extraEntries(context, comparison, onUnread)) {
+      if (isInTheWay) continue // the restore has reported it
       if (last !== undefined && startsWith(path, last)) continue
       last = path
       if (count++ < LISTED_MAX) listed.push(safe(path.join('/')))

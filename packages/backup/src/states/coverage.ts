@@ -19,7 +19,7 @@ import type { Found } from './dag.ts'
 import { readDescription, type StateDescription } from './description.ts'
 import { descriptionIfReadable } from './descriptions.ts'
 import { backupRef, readBackupRecord } from './record.ts'
-import { findState, latestState, statesOf } from './states.ts'
+import { type BackupState, findState, latestState, statesOf } from './states.ts'
 import { isMarkedIncomplete, recordedSources } from './undescribed.ts'
 
 type Path = readonly string[]
@@ -30,6 +30,8 @@ export interface Coverage {
   readonly description: StateDescription | undefined
   /** The settings of the backup today. */
   readonly settings: BackupSettings
+  /** The root of the backup's latest state, or of this one if it was given by its CID. */
+  readonly latestRoot: string
   /** Those of the latest state. An earlier restore may have reverted the `.cairnignore` files on the disk. */
   readonly latestRules: readonly RecordedRules[]
   /** The paths of the state within its tree. Undefined if they are not known. */
@@ -49,33 +51,34 @@ export async function coverageOf(
   getBlock: GetBlock
 ): Promise<Coverage | undefined> {
   const description = await readDescription(root, getBlock)
-  const ref = what.startsWith(`${root}`)
-    ? undefined
-    : await refOf(await context.client(), what, context.signal)
+  const { ref, states = [] } = what.startsWith(`${root}`) ? {} : await backupOf(context, what)
   const record = await readBackupRecord(ref?.metadata, await context.secret())
   const { settings } = record
-  const latestRules = ref === undefined ? [] : await latestRulesOf(context, ref.name, description)
+  const latest = latestState(states, Date.now())
+  const ofLatest = ref && latest && (await descriptionIfReadable(context, ref.name, latest.root))
+  const today = {
+    settings,
+    latestRoot: `${latest?.root ?? root}`,
+    latestRules: movedRules(ofLatest, description)
+  }
   if (description !== undefined) {
     const { selection, omissions, unread, isPartial } = description
     const sources = description.sources.map(({ path }) => namesOf(path))
     const hasHidden = selection.hidden === true && settings.hidden !== false
     const hasUnknownGaps = isPartial || (omissions === undefined && unread.count > unread.paths.length)
-    return { description, settings, latestRules, sources, part, hasHidden, hasUnknownGaps }
+    return { ...today, description, sources, part, hasHidden, hasUnknownGaps }
   }
   if (ref === undefined || !(BACKUP_REPORT in ref.metadata) || record.isUnreadable === true) return undefined
   const sources = await recordedSources(root, record, getBlock)
   const hasUnknownGaps = isMarkedIncomplete(root, ref.metadata)
-  return { description, settings, latestRules, sources, part, hasHidden: false, hasUnknownGaps }
+  return { ...today, description, sources, part, hasHidden: false, hasUnknownGaps }
 }
 
 /** Relative to the top of the restored state, which may be another than that of the latest. */
-async function latestRulesOf(
-  context: Context,
-  name: string,
+function movedRules(
+  latest: StateDescription | undefined,
   restored: StateDescription | undefined
-): Promise<RecordedRules[]> {
-  const state = latestState(await statesOf(await context.client(), name, context.signal), Date.now())
-  const latest = state && (await descriptionIfReadable(context, name, state.root))
+): RecordedRules[] {
   if (latest?.omissions === undefined) return []
   // If one top is not below the other, the folder itself has moved, as a snapshot does.
   const { folder: top = latest.folder } = restored ?? {}
@@ -84,6 +87,12 @@ async function latestRulesOf(
     const folder = hasMoved ? rules.folder : pathBelow(top, join(latest.folder, rules.folder))?.join('/')
     return folder === undefined ? [] : [{ ...rules, folder }]
   })
+}
+
+async function backupOf(context: Context, what: string): Promise<{ ref?: Ref; states?: BackupState[] }> {
+  const client = await context.client()
+  const ref = await refOf(client, what, context.signal)
+  return ref === undefined ? {} : { ref, states: await statesOf(client, ref.name, context.signal) }
 }
 
 async function refOf(client: Client, what: string, signal: AbortSignal): Promise<Ref | undefined> {

@@ -49,7 +49,7 @@ export function diskError(cause: unknown, path: string): unknown {
 /** Whether a write has failed for one path only. On a full disk, the next one would fail too. */
 export function isEntryError(error: unknown): error is CairnError {
   if (!CairnError.is(error)) return false
-  if (error.code === 'FILE_EXISTS' || error.code === 'UNSAFE_PATH') return true
+  if (['FILE_EXISTS', 'FILE_CHANGED', 'UNSAFE_PATH'].includes(error.code)) return true
   const isLocal = isError(error.cause) && 'syscall' in error.cause
   return isLocal && ['FORBIDDEN', 'READ_ONLY', 'DISK_FAILED', 'NOT_FOUND'].includes(error.code)
 }

@@ -54,6 +54,7 @@ export async function makeSymlink(job: Job, path: string, target: Buffer): Promi
     if (existing?.isDirectory()) throw conflictError('FILE_EXISTS', path, 'a directory')
     if (existing !== undefined && job.options.overwrite !== true)
       throw conflictError('FILE_EXISTS', path, 'another file')
+    if (existing !== undefined) await job.options.beforeReplace?.(path, existing)
     await onDisk(path, async () => {
       if (existing !== undefined) await unlink(diskPath(path))
       await symlink(target, diskPath(path))

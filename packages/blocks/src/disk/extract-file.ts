@@ -110,6 +110,7 @@ async function writeFile(job: Job, write: FileWrite): Promise<void> {
       hint: 'move it away, choose another target (-o), or replace it with --force'
     })
   }
+  if (existing !== undefined && !isSame) await job.options.beforeReplace?.(path, existing)
   const part = partOf(write)
   const file = await onDisk(path, () => openPart(part, partModeOf(entry)))
   try {

@@ -1,5 +1,6 @@
 /** The options and the state of one extraction (`write-tree.ts`), and its handling of entries that fail. */
 
+import type { Stats } from 'node:fs'
 import { CairnError } from '@cairn/core'
 import { leftOut } from '../bucket/paths.ts'
 import type { Attributes } from '../dag/attributes.ts'
@@ -27,6 +28,8 @@ export interface WriteProgress {
 export interface WriteTreeOptions extends WalkOptions {
   /** Replace files and symlinks that differ. Directories are never replaced. */
   overwrite?: boolean
+  /** Called before `overwrite` replaces an entry. If it rejects, that entry stays, and counts as unwritable. */
+  beforeReplace?: (path: string, existing: Stats) => Promise<void>
   /** Turn existing hard links within the tree into separate files, even if their attributes are equal. */
   separateLinks?: boolean
   /** The same as `fileAttributes`, for a target that is an existing directory. */

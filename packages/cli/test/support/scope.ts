@@ -36,11 +36,30 @@ export interface Scope {
 /** Advised commands repeat these options. Only `test/simulation/advice.ts` checks that. */
 const SELECTION = /(?<=\bcairn) --home \S+(?: --node \S+)?/g
 
-/** @param token the node's API token */
-export async function inProcess(args: readonly string[], token = '', input?: string): Promise<Exit> {
+/** A terminal whose user agrees to a confirmation, once `meanwhile` has finished. */
+function agreeingTerminal(stderr: PassThrough, meanwhile: () => Promise<void>): PassThrough {
+  const stdin = Object.assign(new PassThrough(), { isTTY: true })
+  const write = stderr.write.bind(stderr)
+  stderr.write = (text: string) => {
+    if (text.includes('Continue?')) void meanwhile().then(() => stdin.end('yes\n'))
+    return write(text)
+  }
+  return stdin
+}
+
+/**
+ * @param token the node's API token
+ * @param input the text of stdin, or what happens while a terminal waits for a confirmation
+ */
+export async function inProcess(
+  args: readonly string[],
+  token = '',
+  input?: string | (() => Promise<void>)
+): Promise<Exit> {
   const [out, err] = [new PassThrough(), new PassThrough()]
   const texts = [out, err].map((stream) => stream.setEncoding('utf8').toArray())
-  const stdin = input === undefined ? process.stdin : new PassThrough().end(input)
+  const piped = typeof input === 'string' ? new PassThrough().end(input) : process.stdin
+  const stdin = typeof input === 'function' ? agreeingTerminal(err, input) : piped
   const streams = { stdin, stdout: out, stderr: err } as unknown as Program['streams']
   const program: Program = { streams, exit: EXIT.ok }
   process.env.CAIRN_TOKEN = token

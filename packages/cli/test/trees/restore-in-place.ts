@@ -4,7 +4,7 @@ import { mkdir, readdir, readFile, rename, rm, stat, symlink, utimes, writeFile 
 import { dirname, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { inScope } from '../support/scope.ts'
+import { inProcess, inScope } from '../support/scope.ts'
 
 const test = suite('restore in place')
 
@@ -132,6 +132,37 @@ for (const encryption of ['--encrypt', '--no-encrypt'])
       assert.equal(await filesIn(at), { ...saved, ...neverStored, ...ignoredToday })
     }))
 
+for (const first of ['--delete', '--force'])
+  test(`--delete spares what a .cairnignore ignored before a restore with ${first} has reverted it`, () =>
+    inScope(async ({ cairn, folder }) => {
+      const at = join(folder, 'in')
+      const saved = { '.cairnignore': 'videos\n', 'sub/a': 'a' }
+      await write(at, saved)
+      await cairn('backup', at, '--name', 'b')
+      const ignored = { 'footage/f': 'f', 'sub/b.o': 'o' }
+      await write(at, { ...ignored, '.cairnignore': 'footage\n', 'sub/.cairnignore': '*.o\n' })
+      for (const flag of [first, '--delete', '--delete']) {
+        const { exit, stderr } = await cairn('restore', 'b', '--target', at, flag)
+        assert.is(exit, 0, stderr)
+      }
+      assert.equal(await filesIn(at), { ...saved, ...ignored })
+    }))
+
+test('--delete and its dry run refuse if a folder with ignored files is in the way of a file', () =>
+  inScope(async ({ cairn, folder }) => {
+    const at = join(folder, 'in')
+    await write(at, { a: 'old', build: 'a script' })
+    await cairn('backup', at, '--name', 'b', '--exclude', '*.o')
+    await rm(join(at, 'build'))
+    const before = { a: 'edited', 'build/main.o': 'o', 'build/log': 'l' }
+    await write(at, before)
+    for (const flags of [['--dry-run'], []]) {
+      const { exit, stdout, stderr } = await cairn('restore', 'b', '--target', at, '--delete', ...flags)
+      assert.equal([exit, stdout, await filesIn(at)], [2, '', before], stderr)
+      assert.match(stderr, 'the state has a file at build, but the folder there has entries')
+    }
+  }))
+
 test('--delete asks for every target that the state was not made from', () =>
   inScope(async ({ cairn, folder }) => {
     const [home, docs] = [join(folder, 'me'), join(folder, 'me/docs')]
@@ -151,6 +182,36 @@ test('--delete asks for every target that the state was not made from', () =>
     assert.is((await cairn('restore', 'b', '--target', docs, '--delete', '--yes')).exit, 0)
     assert.equal(await filesIn(docs), { '2024/a': 'a', '2025/b': 'b' })
     assert.is((await cairn('restore', 'b', '--target', join(home, 'empty'), '--delete')).exit, 0)
+  }))
+
+test('--delete neither replaces nor deletes what has changed since its plan', () =>
+  inScope(async ({ cairn, folder, node, url }) => {
+    const [at, other] = [join(folder, 'in'), join(folder, 'other')]
+    await write(at, SAVED)
+    await cairn('backup', at, '--name', 'b')
+    await write(other, { a: 'planned', file: 'planned', extra: 'planned', gone: 'planned' })
+    const edits = { a: 'edited', dir: 'new', extra: 'edited', 'photos/1': 'new' }
+    const edit = async () => {
+      const askedMs = Date.now()
+      // The clock of the file system lags by up to a tick.
+      do await write(other, edits)
+      while ((await stat(join(other, 'a'))).mtimeMs < askedMs + 1)
+    }
+    const args = [
+      'restore',
+      'b',
+      '--target',
+      other,
+      '--delete',
+      '--home',
+      join(folder, 'home'),
+      '--node',
+      url
+    ]
+    const { exit, stderr } = await inProcess(args, node.token, edit)
+    assert.not.ok([0, 6, 10].includes(exit ?? 0))
+    for (const path of Object.keys(edits)) assert.match(stderr, `${join(other, path)} has changed during`)
+    assert.equal(await filesIn(other), { ...edits, file: 'f', 'photos/2': '2' })
   }))
 
 test('--delete is refused for what is no backup', () =>
