@@ -339,7 +339,10 @@ client(
       { path: 'a', content: randomBytes(3 * MIB) },
       { path: 'b', content: 'b' }
     ])
-    const imported = await to.car.import(await from.car.export(cid))
+    const encrypting = createClient({ url: two.url, token: two.node.token, encrypt: true })
+    const refused = await failureOf(encrypting.car.import(await from.car.export(cid)))
+    assert.match(refused.message, 'nothing was stored: new data is encrypted here')
+    const imported = await encrypting.car.import(await from.car.export(cid), { encrypt: false })
     assert.equal([imported.cid.toString(), imported.blocks], [cid.toString(), blocks])
     assert.is(await (await to.get(`${cid}/b`)).text(), 'b')
     assert.is((await failureOf(to.car.import('rubbish'))).code, 'BAD_CAR')

@@ -266,8 +266,11 @@ export interface Client extends AdminCalls, AdmissionCalls {
   share(target: CID | string, options?: ShareOptions): Promise<Shared>
   readonly car: {
     export(cid: CID | string, options?: Signalled): Promise<ReadableStream<Uint8Array>>
-    /** Imports a CAR (version 1 or 2) that has a single root. */
-    import: (source: Source, options?: Omit<PutOptions, 'hash' | 'digests' | 'expect' | 'encrypt'>) => Put
+    /**
+     * Imports a CAR (version 1 or 2) that has a single root. It cannot be encrypted, so it needs
+     * `encrypt: false` wherever a put would encrypt.
+     */
+    import: (source: Source, options?: Omit<PutOptions, 'hash' | 'digests' | 'expect'>) => Put
   }
   /** Removes a dead node from the node list. It reappears if it comes back online. */
   forget(id: string, options?: Signalled): Promise<void>

@@ -52,8 +52,8 @@ const PUT: Known<PutOptions> = {
   onFile: true,
   encrypt: true
 }
-/** A CAR is imported unchanged, so it is neither encrypted nor chunked. */
-const { encrypt: _, chunker: _chunker, parent: _parent, onParentTooLarge: _onTooLarge, ...CAR } = PUT
+/** A CAR is imported unchanged, so it is not chunked. */
+const { chunker: _chunker, parent: _parent, onParentTooLarge: _onTooLarge, ...CAR } = PUT
 const GET: Known<GetOptions> = { ...SIGNAL, range: true, verify: true, reuse: true }
 const REF: Known<RefOptions> = { ...SIGNAL, owner: true }
 const REF_SET: Known<RefSetOptions> = {

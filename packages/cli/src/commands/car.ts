@@ -1,8 +1,7 @@
 /** `cairn car export|import`: DAGs as CAR files, for archives and other IPFS tools. */
 import { open } from 'node:fs/promises'
 import { resolveState } from '@cairn/backup/internal'
-import { CairnError } from '@cairn/core'
-import { isPersonal } from '@cairn/core/internal'
+import { CairnError, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { writeAtomically } from '../local/atomic-write.ts'
 import { EXIT } from '../output/failure.ts'
@@ -54,21 +53,13 @@ async function exportCar(session: Session, what: string, command: Command): Prom
   if (file !== undefined) out.result({ cid, ...file }, () => `${file.path}  ${size(file.size)}`)
 }
 
-/** Encryption would change the CIDs, so a CAR is stored as it is. @throws CairnError BAD_REQUEST */
-async function checkPlainIsDefault(session: Session): Promise<void> {
-  if (!(session.settings.encrypt ?? isPersonal((await (await session.client()).node()).network))) return
-  throw new CairnError('BAD_REQUEST', 'nothing was stored: new data is encrypted here, and a CAR cannot be', {
-    hint: 'if the CAR is encrypted already, or every node may read it, add --no-encrypt'
-  })
-}
-
 async function importCar(session: Session, path: string, command: Command): Promise<number> {
   const { out, signal } = session
   const file = path === '-' ? undefined : await open(path) // a stream's open error would crash the process
   const source = file?.createReadStream({ highWaterMark: 1024 * 1024 }) ?? out.streams.stdin
   try {
-    if (command.opts().encrypt !== false) await checkPlainIsDefault(session)
-    const upload = (await session.client()).car.import(source, { signal })
+    const encrypt = command.opts().encrypt === false ? false : session.settings.encrypt
+    const upload = (await session.client()).car.import(source, { signal, ...omitUndefined({ encrypt }) })
     for await (const { bytes } of upload.progress()) out.live.show(() => `importing: ${size(bytes)}`)
     const { cid, size: bytes, blocks, replicas, wanted } = await upload
     const value = { cid, size: bytes, blocks, replicas, wanted }

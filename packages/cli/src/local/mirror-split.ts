@@ -74,7 +74,7 @@ async function copy(
   const digests: string[] = []
   for (const record of complete.digests) {
     try {
-      await to.car.import(await from.car.export(record, { signal }), { ack: 'one', signal })
+      await to.car.import(await from.car.export(record, { signal }), { ack: 'one', encrypt: false, signal })
       digests.push(`${record}`)
     } catch (error) {
       if (!CairnError.is(error, 'NO_PROVIDER')) throw error // digests of an earlier root may be gone
@@ -89,7 +89,12 @@ async function copy(
     ...(digests.length > 0 && { digests: digests.join(' ') })
   }
   const ref = { name, ifSequence: 0, metadata }
-  const put = to.car.import(await from.car.export(complete.root, { signal }), { ack: 'one', ref, signal })
+  const put = to.car.import(await from.car.export(complete.root, { signal }), {
+    ack: 'one',
+    encrypt: false,
+    ref,
+    signal
+  })
   for await (const { bytes } of put.progress()) onProgress(bytes)
   const { ref: made } = await put
   if (made === undefined) throw new TypeError('a put with a ref returned no ref')
