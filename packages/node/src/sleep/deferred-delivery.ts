@@ -1,4 +1,5 @@
 /** The delivery of deferred claims and tombstones (`deferred-claims.ts`), once a holder can store them. */
+import { keyOf } from '@cairn/blocks'
 import { type BlockKey, CairnError, type PeerId, slotOf } from '@cairn/core'
 import { reachableHolders } from '@cairn/core/internal'
 import { coalesce } from '../base/batcher.ts'
@@ -10,7 +11,7 @@ import { listedCopies } from './copies.ts'
 import { type DeferredClaims, isListed, isLive, type Journal } from './deferred-claims.ts'
 import type { InventoryTable } from './inventory-table.ts'
 
-type DeliveryDeps = Pick<Shell, 'id' | 'core' | 'crypto' | 'uploads' | 'reads' | 'claimer' | 'siblings'>
+type DeliveryDeps = Pick<Shell, 'id' | 'core' | 'crypto' | 'uploads' | 'claimer' | 'siblings'>
 
 /** The result sends what can be sent now. It throws the first failure, whose journal stays. */
 export function createDelivery(
@@ -22,9 +23,9 @@ export function createDelivery(
   const deliverClaims = async (name: string, journal: Journal): Promise<void> => {
     const copies = [...(await listedCopies(shell, table, journal.keys))]
     const reachable = copies.filter(([, { isOnline }]) => isOnline).map(([key]) => key)
-    if (reachable.length > 0) await send(shell, { ...journal, keys: reachable })
+    const missed = reachable.length === 0 ? [] : await send(shell, { ...journal, keys: reachable })
     const left = copies.filter(([, one]) => !one.isOnline && isListed(one)).map(([key]) => key)
-    await deferred.retain(name, journal, left)
+    await deferred.retain(name, journal, [...left, ...missed])
   }
   const deliverTombstones = async (name: string, journal: Journal): Promise<void> => {
     const copies = await listedCopies(shell, table, journal.keys)
@@ -51,13 +52,18 @@ export function createDelivery(
   return () => deliver('')
 }
 
-/** A node that should hold a block and lacks it gets the bytes too, as in any commit. */
-async function send(shell: DeliveryDeps, { upload, replicas, claimants, keys }: Journal): Promise<void> {
+/**
+ * Returns the blocks that too few of the nodes in reach have. It sends no bytes: the copies exist, and the
+ * nodes that have them may only just be waking.
+ */
+async function send(
+  shell: DeliveryDeps,
+  { upload, replicas, claimants, keys }: Journal
+): Promise<BlockKey[]> {
   const [claim, ...otherClaims] = claimants.map((one) => claimantOf(shell, one)) as [Claimant, ...Claimant[]]
   const options = { replicas, ack: 'quorum', claim, otherClaims } as const
   const { absent } = await shell.uploads.claim(upload, keys, options)
-  for (const cid of claim.live ? absent : [])
-    await shell.uploads.put(upload, [{ cid, bytes: await shell.reads.get(cid) }], options)
+  return absent.map(keyOf)
 }
 
 function claimantOf(shell: DeliveryDeps, stored: Journal['claimants'][0]): Claimant {
