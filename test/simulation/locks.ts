@@ -299,6 +299,34 @@ locks('no single clock ends a lock, and the time that all machines were off does
   })
 )
 
+locks('a purged, locked state that has lost its last copy is LOST until its lock is lifted', () =>
+  simulate(SEED, async (sim) => {
+    const { server, bob, laptop } = await formThreeFriends(sim)
+    const carol = sim.host('carol')
+    await join(carol, server, FLAGS)
+    const all = [server, bob, carol, laptop]
+    await untilConnected(sim, all)
+    await backUp(sim, laptop, '--replicas 2')
+    const { root } = JSON.parse((await statesOf(laptop))[0]!)
+    await untilLocked(sim, all, 1)
+    await laptop.cairn('backup rm docs --permanent')
+    await untilHealthy(sim, laptop)
+
+    const census = takeCensus(sim.hosts)
+    const holders = census.blocksOf({ files: {}, root }).map(census.storesWith)
+    const names = holders.find((some) => some.length === 2 && !some.includes('laptop'))!
+    const lost = all.filter(({ name }) => names.includes(name))
+    const friend = all.find((host) => !lost.includes(host))!
+    for (const host of lost) host.replaceDisk()
+    await untilOffline(sim, friend, lost)
+    for (const { name } of lost) await friend.cairn(`expel ${name} --yes`)
+    await sim.until('the loss is reported', async () => (await statusOf(laptop)).verdict === 'lost')
+    assert.match((await statusOf(laptop)).reason, `the removed, locked state ${root}`)
+    await friend.cairn('backup unlock laptop --yes')
+    await sim.until('the report ends', async () => (await statusOf(laptop)).verdict !== 'lost')
+  })
+)
+
 locks('a purged, locked state is counted, repaired, and restored once a holder wakes', () =>
   simulate(SEED, async (sim) => {
     const { server, bob, laptop, all } = await formThreeFriends(sim)

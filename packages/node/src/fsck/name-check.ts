@@ -25,7 +25,8 @@ export type NameCheckDeps = FindingsDeps & OwnKeysDeps & Pick<Shell, 'refs'>
 /** Walks of a name that keeps releasing blocks while it is walked. */
 const ATTEMPTS_MAX = 3
 /** Prefixes of the lost blocks and of unconfirmed findings in the scratch set. The scan uses lower ones. */
-const [LOST, SUSPECTED] = ['10', '11']
+export const LOST = '10'
+const SUSPECTED = '11'
 
 export interface Walk {
   readonly shell: NameCheckDeps

@@ -15,9 +15,10 @@ import { listOwnRecords, type OwnRecordsDeps } from '../names/own-refs.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { privatePeers } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
+import { checkLockedStates } from './lock-check.ts'
 import { checkName, type NameCheckDeps, scopeOf, type Walk } from './name-check.ts'
 
-export type NameWalkDeps = NameCheckDeps & OwnRecordsDeps & Pick<Shell, 'home'>
+export type NameWalkDeps = NameCheckDeps & OwnRecordsDeps & Pick<Shell, 'home' | 'locks'>
 
 /** The background walk pauses after this much work, ms. */
 const WORK_MS = 100
@@ -56,7 +57,9 @@ export function walkOwnNames(
     const options = { signal, onGap, ...(isBackground && { pause: dutyCycle(signal) }) }
     const scan = createBlockScan(shell, set, options)
     const uncachedScan = createBlockScan({ ...shell, reads: shell.reads.uncached }, set, options)
-    await visit({ shell, set, scan, uncachedScan, result, generation: 1 }, names)
+    const walk = { shell, set, scan, uncachedScan, result, generation: 1 }
+    await visit(walk, names)
+    await checkLockedStates(walk, shell.locks, names)
     return result
   })
 }

@@ -6,6 +6,7 @@ import {
   DAMAGE_ACCEPTED,
   DAMAGED_MARK,
   type Decoded,
+  isClaimGroupName,
   isTrashName,
   type PeerId,
   PIN_MARK,
@@ -16,6 +17,7 @@ import {
   text,
   varint
 } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
 import type { NameProblem } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
 import { titleOf } from './name-status.ts'
@@ -55,6 +57,12 @@ export function lostNameOf(
   }
 }
 
+/** A removed, locked state has no name of its own, so it has that of its claim group. */
+export function lostLockOf({ owner, name }: Pick<LostName, 'owner' | 'name'>, root: CID): LostName {
+  const title = `the removed, locked state ${root}`
+  return { owner, name, title, root: `${root}`, voters: 0, isMarked: false, isEarlier: false }
+}
+
 /** The line of a name whose loss a recovery has recorded. */
 export function problemOf(lost: LostName, isPrivate: boolean): NameProblem {
   const { owner, name, title, voters } = lost
@@ -77,16 +85,21 @@ export function lostText(lost: readonly LostName[], owners: readonly PeerId[]): 
   const titles = [...new Set(lost.map(({ title }) => title))]
   const more = titles.length - TITLES_SHOWN_MAX
   const shown = titles.slice(0, TITLES_SHOWN_MAX).join(', ')
-  const remedy = lost.some(({ owner }) => owners.includes(owner))
-    ? 'run cairn recover --yes, and then store the data again or remove it'
-    : 'store the data again or remove it, with the key that owns the name'
   const details = lost.some(({ isEarlier }) => isEarlier)
     ? 'cairn ref log NAME lists the earlier states, and cairn status NAME@SEQUENCE shows what one lacks'
     : 'cairn status NAME shows how much is missing'
   return (
     `no node has some blocks of ${shown}${more > 0 ? ` and ${counted(more, 'other')}` : ''}. ` +
-    `Start any offline nodes. If they are lost for good, ${remedy}; ${details}`
+    `Start any offline nodes. If they are lost for good, ${lossRemedy(lost, owners)}; ${details}`
   )
+}
+
+function lossRemedy(lost: readonly LostName[], owners: readonly PeerId[]): string {
+  if (lost.every(({ name }) => isClaimGroupName(name)))
+    return 'wait until the lock ends, or ask a friend to run on their machine: cairn backup unlock MACHINE'
+  return lost.some(({ owner }) => owners.includes(owner))
+    ? 'run cairn recover --yes, and then store the data again or remove it'
+    : 'store the data again or remove it, with the key that owns the name'
 }
 
 /** In a public network the titles are usually encrypted, so only a client can show them. */

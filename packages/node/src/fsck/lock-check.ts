@@ -1,0 +1,32 @@
+/** The part of a walk of all names that covers the user's removed, locked states, which no pin names. */
+import type { Retention } from '@cairn/core/internal'
+import { addNew } from '../blocks/tree-walk.ts'
+import { rootsOf } from '../claims/trees.ts'
+import { lostLockOf } from '../health/loss-text.ts'
+import { ownKeyIds } from '../shell/own-keys.ts'
+import type { Shell } from '../shell/shell.ts'
+import { LOST, scopeOf, type Walk } from './name-check.ts'
+
+/** It skips a backup whose losses a recovery has reported, because its advice was to remove those states. */
+export async function checkLockedStates(
+  walk: Walk,
+  locks: Shell['locks'],
+  names: readonly Retention[]
+): Promise<void> {
+  const { shell, set, scan, result } = walk
+  const pinned = new Set(
+    names.flatMap(({ kind, record }) => (kind === 'pin' ? rootsOf(record) : [])).map(String)
+  )
+  const groups = names.filter(({ kind, damage }) => kind === 'claim-group' && damage === 'none')
+  for (const { root } of locks.of(ownKeyIds(shell))) {
+    const group = groups.find(({ record }) => locks.isLocked(record.name, root))?.record
+    if (group === undefined || pinned.has(`${root}`)) continue
+    let isLost = false
+    for await (const blocks of scan.blocksBelow([root], scopeOf(shell, ++walk.generation, []))) {
+      const missing = blocks.filter(({ held }) => !held)
+      isLost ||= missing.length > 0
+      result.lostBlocks += (await addNew(set, missing, ({ key }) => LOST + key)).length
+    }
+    if (isLost) result.lost.push(lostLockOf(group, root))
+  }
+}
