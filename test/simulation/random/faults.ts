@@ -213,6 +213,7 @@ export async function playFault(run: Run, index: number, fault: Fault, wasSteady
       host.setClock(host.machine.clockOffsetMs - wallClockMs(host.machine))
       return await host.start('start')
     case 'sleep':
+      run.isCalm = isCalm
       return await sim.sleep(fault.ms)
     case 'jump':
       if (run.network.kind === 'public') run.oracle.mayStrandSingleCopies()
