@@ -25,6 +25,10 @@ export const DRAWN: Readonly<Record<string, Trait>> = {
   'backup run --no-hidden': 'no hidden',
   'backup run --exclude': 'exclude videos',
   'backup run --no-exclude': 'exclude nothing',
+  'backup run --exclude-caches': 'exclude-caches',
+  'backup run --no-exclude-caches': 'backup-documents',
+  'backup run --one-file-system': 'one-file-system',
+  'backup run --no-one-file-system': 'backup-documents',
   'backup rewrite': 'rewrite',
   'backup rewrite --exclude': 'rewrite',
   'backup rewrite --dry-run': 'rewrite',
@@ -104,8 +108,8 @@ export const DRAWN: Readonly<Record<string, Trait>> = {
 }
 
 const RETENTION_RULES = 'keep-daily keep-weekly keep-monthly keep-yearly time-zone allow-shrink'
-const FILE_SELECTION = 'hidden no-hidden exclude no-exclude'
-const BOUNDARIES = 'one-file-system no-one-file-system exclude-caches no-exclude-caches'
+const FILE_SELECTION = `hidden no-hidden exclude no-exclude one-file-system no-one-file-system exclude-caches
+  no-exclude-caches`
 const FILE_READING = `preserve no-preserve hard-links no-hard-links owners no-owners xattrs no-xattrs
   ignore-inode no-ignore-inode stdin-from-command`
 
@@ -143,10 +147,6 @@ export const NOT_DRAWN: Readonly<Record<string, readonly string[]>> = {
   ],
   'it needs a source that the simulation lacks: an S3 server, a CAR file or the data of an old release': [
     ...list('import, car import, key adopt')
-  ],
-  'a state records the folders that it leaves out, as it does for --exclude; see packages/cli/test': [
-    ...flags('backup run', BOUNDARIES),
-    ...flags('backup schedule', BOUNDARIES)
   ],
   'a simulated machine has one disk': list('disk add, disk drain'),
   'it only changes which versions a drawn deletion or rule may remove; see packages/gateway/test/s3': [

@@ -90,7 +90,8 @@ export const secondThoughts: Episode = ({ random: { pick }, network, work }) => 
   const key = pick(KEYS.slice(0, 2))
   const removals: Work[] = [
     { type: 'trash', key },
-    { type: 'trash-for-long', key }
+    { type: 'trash-for-long', key },
+    { type: 'trash-name', name: PHOTOS }
   ]
   if (network.kind !== 'public') removals.push({ type: 'trash-backup' })
   const ending = doWork({ type: pick(['untrash', 'untrash-into', 'purge']) }, 'any')

@@ -37,7 +37,11 @@ const backUp = (selection = EVERYTHING): Placed[] => [
 ]
 
 function drawSelection({ pick }: Random): Selection {
-  return { hasHidden: pick([true, false]), exclude: pick(['videos', 'videos', '*.tmp', undefined]) }
+  return {
+    hasHidden: pick([true, false]),
+    exclude: pick(['videos', 'videos', '*.tmp', undefined]),
+    boundary: pick(['exclude-caches', 'one-file-system', undefined, undefined])
+  }
 }
 
 function drawRestore({ pick }: Random): Placed {

@@ -10,7 +10,16 @@ import { download, isSaved, send } from './folders.ts'
 import { rowsOf } from './json-rows.ts'
 import { isEverybodyOn } from './run.ts'
 import { DOCUMENTS, type Selection } from './steps.ts'
-import { DISK, FOLDER, filesIn, guarded, IGNORE_FILE, isMounted, MOUNT_POINTS } from './user-folder.ts'
+import {
+  CACHE_TAG,
+  DISK,
+  FOLDER,
+  filesIn,
+  guarded,
+  IGNORE_FILE,
+  isMounted,
+  MOUNT_POINTS
+} from './user-folder.ts'
 import { mustSucceed, type Writer } from './write.ts'
 
 /** The folder that a rewrite removes from all states. */
@@ -20,14 +29,22 @@ export const isPurged = (path: string): boolean => path.startsWith(`${PURGED}/`)
 const isOnDisk = (path: string): boolean => path.startsWith(`${DISK}/`)
 
 /** Each pattern is the name of a folder at any depth, or matches nothing. */
-function coverageOf({ run, host }: Writer, { hasHidden, exclude }: Selection, files: Files): Coverage {
+function coverageOf(
+  { run, host }: Writer,
+  { hasHidden, exclude, boundary }: Selection,
+  files: Files
+): Coverage {
   const { purge } = run.documents
   const patterns = [exclude, `${files[IGNORE_FILE] ?? ''}`.trim()]
+  const mounted: string[] = MOUNT_POINTS.filter((disk) => isMounted(host, disk))
   const unmounted: string[] = MOUNT_POINTS.filter((disk) => !isMounted(host, disk))
   return (path) => {
     const names = path.split('/')
     const isLeftOut = (name: string) => patterns.includes(name) || (!hasHidden && name.startsWith('.'))
     if (names.some(isLeftOut)) return 'left out'
+    const isInCache = CACHE_TAG in files && names[0] === 'cache' && path !== CACHE_TAG
+    if (boundary === 'exclude-caches' && isInCache) return 'left out'
+    if (boundary === 'one-file-system' && mounted.includes(names[0]!)) return 'left out'
     // A restore may have put the files of a disk into its empty mount point.
     if (unmounted.includes(names[0]!) && !(path in files)) return 'left out'
     return isPurged(path) ? purge : 'covered'
@@ -52,6 +69,16 @@ function contentOf({ run }: Writer, coverage: Coverage, files: Files): Content {
   }
 }
 
+/** A backup remembers its selection, so each run names all of it. A new one includes hidden files by default. */
+function flagsOf({ hasHidden, exclude, boundary }: Selection, { isNew = false }): string[] {
+  const hidden = hasHidden ? ['--hidden'] : ['--no-hidden']
+  return [
+    ...(hasHidden && isNew ? [] : hidden),
+    exclude === undefined ? '--no-exclude' : `--exclude ${exclude}`,
+    ...['exclude-caches', 'one-file-system'].map((flag) => (flag === boundary ? `--${flag}` : `--no-${flag}`))
+  ]
+}
+
 export async function backUpDocuments(writer: Writer, selection: Selection): Promise<void> {
   const { run, host, label } = writer
   const { oracle, documents } = run
@@ -61,13 +88,13 @@ export async function backUpDocuments(writer: Writer, selection: Selection): Pro
   const coverage = coverageOf(writer, selection, files)
   const content = contentOf(writer, coverage, files)
   oracle.beginUpload({ label, content })
+  const isNew = !run.otherBackups.has(DOCUMENTS)
   run.otherBackups.add(DOCUMENTS)
 
   const backupRun = documents.retention.beginRun()
   const command = [
     `backup ${FOLDER} --name ${DOCUMENTS} --keep-last ${documents.retention.keepLast}`,
-    selection.hasHidden ? '--hidden' : '--no-hidden',
-    selection.exclude === undefined ? '--no-exclude' : `--exclude ${selection.exclude}`
+    ...flagsOf(selection, { isNew })
   ].join(' ')
   const { exit, rows } = await guarded(host, command, () => send(writer, command, content))
   const hasSaved = isSaved(exit) || exit === EXIT.incomplete
@@ -82,7 +109,8 @@ export async function backUpDocuments(writer: Writer, selection: Selection): Pro
       { title, label, host, coverage, content },
       { isInDoubt: !hasSaved, isRecordReplicated: isEverybodyOn(run) }
     )
-  if (isMounted(host, DISK))
+  if (selection.boundary === 'one-file-system') documents.savedDisk = undefined
+  else if (isMounted(host, DISK))
     documents.savedDisk = {
       files: filesWhere(files, isOnDisk),
       owedUntil: hasSaved ? oracle.ledger.destructions : undefined

@@ -20,8 +20,11 @@ export interface Role {
   snapshot?: Disk | undefined
 }
 
-/** What a trash entry must bring back: one of these contents under a key, or the states of a backup. */
-export type Trashed = { key: string; candidates: readonly Content[] } | { states: readonly Entry[] }
+/** What a trash entry must bring back: one of these contents under a key or a name, or a backup's states. */
+export type Trashed =
+  | { key: string; candidates: readonly Content[] }
+  | { name: string; candidates: readonly Content[] }
+  | { states: readonly Entry[] }
 
 export interface Run {
   readonly sim: Simulation

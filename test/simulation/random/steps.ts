@@ -113,6 +113,7 @@ export type VersionWork =
 
 export type TrashWork =
   | { type: 'trash' | 'trash-for-long' | 'skip-trash'; key: string }
+  | { type: 'trash-name'; name: string }
   | { type: 'trash-backup' | 'remove-backup' }
   /** Each takes the newest entry. */
   | { type: 'untrash' | 'untrash-into' | 'purge' }
@@ -133,6 +134,7 @@ export type Administration =
 export interface Selection {
   readonly hasHidden: boolean
   readonly exclude: 'videos' | '*.tmp' | undefined
+  readonly boundary?: 'exclude-caches' | 'one-file-system' | undefined
 }
 
 /**

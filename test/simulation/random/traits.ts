@@ -32,6 +32,7 @@ export type Trait =
   | 'large'
   | 'plain'
   | 'no hidden'
+  | NonNullable<Selection['boundary']>
   | `exclude ${NonNullable<Selection['exclude']> | 'nothing'}`
   | `restore ${Restore['flags']}`
   | `delete in ${RestoreTarget}`
@@ -45,6 +46,7 @@ function traitsOfWork(work: Work): Trait[] {
   if ('name' in work && work.name === SCRATCH) traits.push('single-copy')
   if (work.type === 'backup-documents') traits.push(`exclude ${work.selection.exclude ?? 'nothing'}`)
   if (work.type === 'backup-documents' && !work.selection.hasHidden) traits.push('no hidden')
+  if (work.type === 'backup-documents' && work.selection.boundary) traits.push(work.selection.boundary)
   if (work.type === 'restore') traits.push(`restore ${work.flags}`)
   if (work.type === 'restore' && work.flags === '--delete') traits.push(`delete in ${work.target}`)
   return traits

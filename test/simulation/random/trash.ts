@@ -1,4 +1,4 @@
-/** Removals of objects and of the backup, and the trash entries that must undo them. */
+/** Removals of objects, of a name and of the backup, and the trash entries that must undo them. */
 
 import type { Content } from '../oracle/census.ts'
 import { takeCensus } from '../oracle/census.ts'
@@ -8,6 +8,7 @@ import { Violation } from '../oracle/violation.ts'
 import type { Host } from '../scenario/host.ts'
 import { DAY } from '../scenario/simulate.ts'
 import { tryCommand } from './commands.ts'
+import { readFolder } from './folders.ts'
 import { expectLocks, LOCK_DAYS } from './locks.ts'
 import { readObject } from './objects.ts'
 import { isEverybodyOn, sideOf, type Trashed } from './run.ts'
@@ -31,6 +32,8 @@ export async function playTrashWork(writer: Writer, work: TrashWork): Promise<vo
       return await trashObject(writer, work.key, work.type === 'trash' ? undefined : LONG_DAYS)
     case 'skip-trash':
       return void (await remove(writer, `${BUCKET}/${work.key}`, `rm ${BUCKET}/${work.key} --permanent`))
+    case 'trash-name':
+      return await trashName(writer, work.name)
     case 'trash-backup':
     case 'remove-backup':
       return await removeBackup(writer, { isPermanent: work.type === 'remove-backup' })
@@ -84,6 +87,19 @@ async function trashObject(writer: Writer, key: string, days: number | undefined
   if (id !== undefined) await record(id, { key, candidates: contents })
 }
 
+/** The trash has only its latest state. */
+async function trashName(writer: Writer, name: string): Promise<void> {
+  const { oracle } = writer.run
+  const candidates = oracle.possibleContents(name)
+  const record = expectEntry(writer, candidates)
+  oracle.nameStates.release(name)
+  const output = await remove(writer, name, `rm ${name} --json`)
+  if (output === undefined) return
+  const id: string | undefined = JSON.parse(output).trash?.id
+  if (id === undefined) throw new Violation('retained data stays', `${name} is not in the trash`)
+  await record(id, { name, candidates })
+}
+
 /** In a private network, the user's next backup would then continue the other person's name. */
 async function removeBackup(writer: Writer, { isPermanent = false }): Promise<void> {
   const { run, host } = writer
@@ -116,9 +132,10 @@ export async function restore(writer: Writer, entry: Entry, { isInPlace = false 
   const trashed = run.trash.get(entry.title!)!
   const mustRestore = mustSucceed(run) && oracle.ledger.owed.includes(entry)
   const folder = 'key' in trashed && !isInPlace ? `restored-${entry.title}` : undefined
-  const target = 'key' in trashed ? [BUCKET, folder, trashed.key].filter(Boolean).join('/') : BACKUP
+  const name = 'name' in trashed ? trashed.name : BACKUP
+  const target = 'key' in trashed ? [BUCKET, folder, trashed.key].filter(Boolean).join('/') : name
   // The command may fail late, so it may take effect at any time.
-  if ('key' in trashed)
+  if ('candidates' in trashed)
     for (const content of trashed.candidates) oracle.beginWrite(target, { label, content })
   else oracle.historyOf(BACKUP).mayRevive()
   entry.isInDoubt = true
@@ -131,7 +148,7 @@ export async function restore(writer: Writer, entry: Entry, { isInPlace = false 
     return
   }
   if (exit === 0) oracle.ledger.release((one) => one === entry)
-  if (!('key' in trashed)) {
+  if ('states' in trashed) {
     const record = { isRecordReplicated: isEverybodyOn(run), isDestroyed: entry.isDestroyed }
     for (const state of trashed.states) oracle.ledger.add(state, record)
   } else if (exit === 0) await checkRestored(writer, target, trashed.candidates, mustRestore)
@@ -143,7 +160,8 @@ async function checkRestored(
   candidates: readonly Content[],
   mustRead: boolean
 ): Promise<void> {
-  const failure = await readObject(run, host, target)
+  const read = target.startsWith(`${BUCKET}/`) ? readObject : readFolder
+  const failure = await read(run, host, target)
   const { current } = run.oracle.historyOf(target)
   if (mustRead && (failure !== undefined || !candidates.some(({ files }) => isVersionOf(current, files))))
     throw new Violation(

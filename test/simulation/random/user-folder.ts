@@ -20,11 +20,26 @@ const NEW_DISK = 'usb'
 export const MOUNT_POINTS = [DISK, NEW_DISK] as const
 const DEVICES = { [DISK]: 2, [NEW_DISK]: 3 }
 
+export const CACHE_TAG = 'cache/CACHEDIR.TAG'
+const CACHE_SIGNATURE = 'Signature: 8a477f597d28d172789f06886806bc55\n'
+
 const FILE_BYTES = 1_000
 /** Each has a folder of its own, so that a few nodes are unlikely to have all those folders. */
 const PHOTOS_ON_DISK = 12
 /** One for each way in which a backup may treat a file. */
-const PLACES = ['', '2024/', '2025/', 'private/', 'videos/', '2024/videos/', 'build/', '.git/', '.', '2024/.']
+const PLACES = [
+  '',
+  '2024/',
+  '2025/',
+  'private/',
+  'videos/',
+  '2024/videos/',
+  'build/',
+  'cache/',
+  '.git/',
+  '.',
+  '2024/.'
+]
 
 export function below(directory: string, files: Files): Files {
   return Object.fromEntries(Object.entries(files).map(([path, bytes]) => [`${directory}/${path}`, bytes]))
@@ -59,6 +74,7 @@ function addEverywhere(writer: Writer): void {
     HOME,
     drawFiles(writer.label, [...paths.map((path) => `${DOCUMENTS}/${path}`), ...neighbours])
   )
+  addFiles(writer.host, FOLDER, { [CACHE_TAG]: Buffer.from(CACHE_SIGNATURE) })
 }
 
 /** Without files, the disk is unmounted, and leaves an empty folder. */

@@ -66,6 +66,7 @@ export function playWork(writer: Writer, work: Work): Promise<void> {
     case 'trash':
     case 'trash-for-long':
     case 'skip-trash':
+    case 'trash-name':
     case 'trash-backup':
     case 'remove-backup':
     case 'untrash':
