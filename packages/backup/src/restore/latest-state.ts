@@ -41,7 +41,7 @@ export async function withLatestState(context: Context, what: string): Promise<s
         `  The name ${safe(name)} has no quorum, so an offline node may have a later one.`
     )
   } else if (isBehind)
-    reporter.info(`Restoring ${safe(latest.name)}: the name does not point to this latest state yet.`)
+    reporter.info(`Restoring ${safe(latest.name)}: the name does not point to this latest state.`)
   return isBehind ? latest.name + what.slice(name.length) : what
 }
 
