@@ -386,6 +386,7 @@ async function manageCredentials(page: Page, client: Client): Promise<void> {
   assert.equal(await client.s3Keys.list(), [])
   await button(page, 'Sign out').click()
   await heading(page, 'Sign in to Cairn').waitFor()
+  await gone(page.getByText('Revoking the sign-in'))
   await review(page, 'sign-in')
   assert.equal(
     (await client.tokens.list()).map(({ label }) => label),

@@ -3,6 +3,7 @@
 /** The web UI where it must encrypt: in a public network, and on a node with `encrypt = true`. */
 import { createClient, newSeed, phraseOf, refKey } from '@cairn/client'
 import { TESTNET_RULES } from '@cairn/core'
+import type { Page } from 'playwright-core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -18,6 +19,8 @@ import {
 } from '../support/web-ui.ts'
 
 const SECRET = new Uint8Array(32).fill(7)
+
+const storedKeys = (page: Page) => page.evaluate(() => Object.keys(localStorage).sort())
 
 test("an upload asks for the phrase and is encrypted; another owner's name needs its address", () =>
   withServedNode(
@@ -40,7 +43,7 @@ test("an upload asks for the phrase and is encrypted; another owner's name needs
         await link(page, 'a.txt').waitFor()
         await goTo(page, 'Nodes')
         await page.getByText('This node has a seat').waitFor()
-        assert.equal(await page.evaluate(() => Object.keys(localStorage)), ['cairn-token'], 'no phrase')
+        assert.equal(await storedKeys(page), ['cairn-sign-ins', 'cairn-token'], 'no phrase')
       })
     },
     { create: { open: true, replicas: 1, rules: TESTNET_RULES } }
@@ -88,7 +91,7 @@ test('with the setting, nothing is stored as plaintext unless the user has agree
         await goTo(page, 'Access')
         await button(page, 'Lock').click()
         await button(page, 'Unlock').waitFor()
-        assert.equal(await page.evaluate(() => Object.keys(localStorage)), ['cairn-token'])
+        assert.equal(await storedKeys(page), ['cairn-last-lock', 'cairn-sign-ins', 'cairn-token'])
 
         const unlocking = remote(await client.page({ secret: SECRET }))
         await page.goto(unlocking.slice(0, -4))

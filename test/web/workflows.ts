@@ -175,7 +175,7 @@ page(
       await page.goto(node.url)
       await page.getByText('Everything is safe').waitFor()
       await kill([node])
-      await page.getByText(/^This node has not responded since/).waitFor()
+      await page.getByText(/^This page could not be updated since/).waitFor()
     })
   })
 )

@@ -15,13 +15,23 @@ import { Restore } from './sections/restore.tsx'
 import { SignIn, SignInPage } from './sections/sign-in.tsx'
 import { namesError } from './state/names.ts'
 import { startSession } from './state/session.ts'
-import { client, connectionError, mayPut, node, route, signInError, token } from './state/state.ts'
+import { client, connectionError, lockCount, mayPut, node, route, signInError, token } from './state/state.ts'
 import { hashOf, hashOfSection, SECTIONS, type Section, type View } from './text/route.ts'
 import { clock } from './text/times.ts'
 import { sentence } from './text/verdict.ts'
 
 const VIEWS = { Files, Buckets, Backups, Nodes, Access }
 const ICONS = { Files: Folder, Buckets: Database, Backups: Archive, Nodes: Server, Access: KeyRound }
+
+/** A lock discards the views, with whatever they have decrypted. */
+function Root() {
+  return (
+    <>
+      <Page key={lockCount.value} />
+      <Overlays />
+    </>
+  )
+}
 
 function Page() {
   if (client.value === undefined) return null
@@ -76,7 +86,7 @@ function Console() {
   const section = sectionOf(at)
   const hasBanner = at === 'Front' || at === 'Files' || at === 'Backups' || at === 'Nodes'
   const since = connectionError.value && clock(connectionError.value.sinceMs)
-  const outage = since && `This node has not responded since ${since}, so this may be out of date. Retrying.`
+  const outage = since && `This page could not be updated since ${since}, so it may be out of date. Retrying.`
   return (
     <div class="console">
       <TopBar hasVerdict={!hasBanner} />
@@ -100,12 +110,6 @@ function Console() {
 
 const container = document.getElementById('page') as HTMLElement
 container.replaceChildren() // removes the note for old browsers
-render(
-  <>
-    <Page />
-    <Overlays />
-  </>,
-  container
-)
+render(<Root />, container)
 addEventListener('hashchange', () => scrollTo(0, 0))
 startSession()

@@ -33,7 +33,8 @@ export async function summariesOf(
   const [peers, schedules] = await Promise.all([(await session.client()).peers(), schedulesOf(session)])
   const backups = 'refs' in stored ? await countBackups(session, stored, { status, peers }) : undefined
   const intervals = 'refs' in stored && schedules ? await intervalsOf(session, stored) : undefined
-  return summarize({ status, peers, backups, schedules, intervals, nowMs: Date.now() })
+  const hasDamagedSchedule = schedules === undefined
+  return summarize({ status, peers, backups, schedules, hasDamagedSchedule, intervals, nowMs: Date.now() })
 }
 
 /** Undefined if the status is that of another machine, whose schedules are not in this data directory. */

@@ -97,17 +97,25 @@ function whereText(input: SummaryInput, backup: CountedBackup, { elsewhere, isBo
 
 /** What keeps the user's latest changes from being saved. */
 export function runFindings(input: SummaryInput): Summary[] {
-  const { schedules, backups = [] } = input
-  if (schedules === undefined) {
-    const action = { text: 'See the details, and schedule it again.', subject: 'details' } as const
-    return [{ tone: 'bad', title: ATTENTION, text: 'A schedule cannot be read, so it may not run.', action }]
-  }
+  const { backups = [] } = input
   return [
     ...quotaFindings(input),
-    ...schedules.flatMap((schedule) => scheduleFinding(input, schedule) ?? []),
+    ...scheduleFindings(input),
     ...backups.filter(({ unread }) => unread > 0).map(incomplete),
     ...unscheduledFindings(input)
   ]
+}
+
+function scheduleFindings(input: SummaryInput): Summary[] {
+  if (input.hasDamagedSchedule) {
+    const action = { text: 'See the details, and schedule it again.', subject: 'details' } as const
+    return [{ tone: 'bad', title: ATTENTION, text: 'A schedule cannot be read, so it may not run.', action }]
+  }
+  if (input.schedules === undefined) {
+    const text = 'It is not known whether the scheduled ones have run. The details say why.'
+    return [{ tone: 'unknown', title: 'Your backups could not be checked', text }]
+  }
+  return input.schedules.flatMap((schedule) => scheduleFinding(input, schedule) ?? [])
 }
 
 function incomplete({ name, unread }: CountedBackup): Summary {

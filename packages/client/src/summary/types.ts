@@ -56,8 +56,10 @@ export interface Network {
 export interface SummaryInput extends Network {
   /** Undefined if they could not be listed. */
   backups: readonly CountedBackup[] | undefined
-  /** Those of this machine. Undefined if they could not be read. */
+  /** Those of this machine. Undefined if they are unknown, which is neither safe nor a failure. */
   schedules: readonly ScheduleState[] | undefined
+  /** The node cannot read the file of a schedule, so that one does not run. */
+  hasDamagedSchedule?: boolean | undefined
   /** Undefined unless `schedules` are all those of the node that has given the status. */
   intervals?: Intervals | undefined
   /** The user has stored nothing. The status cannot always tell, because a sign-in stores a few blocks. */

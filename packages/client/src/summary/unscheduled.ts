@@ -22,8 +22,8 @@ export async function recordedIntervals(
 }
 
 export function unscheduledFindings(input: SummaryInput): Summary[] {
-  const { backups = [], schedules = [], intervals } = input
-  if (intervals === undefined) return []
+  const { backups = [], schedules, intervals } = input
+  if (schedules === undefined || intervals === undefined) return []
   const scheduled = new Set(schedules.map(({ name }) => fromRefName(name)))
   return backups.flatMap((backup) => {
     const { name } = backup

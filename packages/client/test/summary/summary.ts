@@ -204,7 +204,9 @@ test('a backup that has stopped is red although its last state is safe', () => {
   assert.match(of({ hasFailedTestRestore: true }), /^bad: A test restore/)
   assert.match(of({}, quota(0.95e9)), /^warn: 950 MB of 1\.0 GB are used/)
   assert.match(of({ failures: 1 }, quota(1e9)), /^bad: Nothing new can be saved.* > Remove old states/)
-  assert.match(amongFriends({}, { schedules: undefined }), /^bad: A schedule cannot be read/)
+  const damaged = { schedules: undefined, hasDamagedSchedule: true }
+  assert.match(amongFriends({}, damaged), /^bad: A schedule cannot be read/)
+  assert.match(amongFriends({}, { schedules: undefined }), /^unknown: It is not known whether/)
   assert.match(
     amongFriends(short(1), ASLEEP, has(1, 0), schedule({ isOverdue: true })),
     /^bad: .* not reached another machine.* > Leave this machine on while ann or cat is online\.$/

@@ -1,7 +1,7 @@
 /** Routes about the server itself: the web UI, health checks, the API's description, and metrics. */
 
 import { CairnError } from '@cairn/core'
-import { checkIssuedHere, flag, number, text } from '@cairn/node/routes'
+import { flag, number, text } from '@cairn/node/routes'
 import * as z from 'zod'
 import { sendBody } from '../http/streams.ts'
 import { METRICS_TYPE } from './metrics-format.ts'
@@ -80,10 +80,11 @@ export const SERVER_ROUTES = [
   }),
   jsonRoute('backup-schedules', 'GET /v1/backup-schedules', {
     summary: 'Lists the backups that this node runs on a schedule.',
+    scopes: ['read'],
     response: z.object({
       schedules: z.array(
         z.object({
-          name: text,
+          name: text.describe('encrypted, unless this node has issued the token with full access'),
           everyMs: number,
           successMs: number.optional(),
           failures: number,
@@ -94,15 +95,20 @@ export const SERVER_ROUTES = [
         })
       )
     }),
-    async run({ node, principal, server }) {
-      checkIssuedHere({ node, principal }, 'list backup schedules') // they name encrypted backups
+    async run({ principal, server }) {
       const schedules = await server.schedules()
       if (schedules === undefined) {
         throw new CairnError('BAD_CONFIG', 'a schedule file is unreadable, so its backup does not run', {
           hint: 'cairn backup ls on this node names the file'
         })
       }
-      return { schedules: schedules.map(({ encryptedName, ...schedule }) => schedule) }
+      // Every reader needs the outcomes for its verdict. The names and the problems reveal what is encrypted.
+      const isOperator = principal?.may.includes('all') === true && !principal.issuedElsewhere
+      return {
+        schedules: schedules.map(({ name, encryptedName = name, problems, ...outcome }) =>
+          isOperator ? { ...outcome, name, problems } : { ...outcome, name: encryptedName }
+        )
+      }
     }
   })
 ]

@@ -19,7 +19,7 @@ function createNetwork() {
   const [files, buckets] = [createMemoryFiles(), createMemoryBuckets()]
   const state = { wallMs: 1_000 * DAY_MS, monotonicMs: 0, secret: 'first' }
   const same = (bytes: Uint8Array) => bytes
-  const node = (own = buckets) => {
+  const node = (own = buckets, signInFile = { saved: [], save: async () => {} }) => {
     const token = randomBytes(32).toString('hex')
     const monotonicMs = () => state.monotonicMs
     const store = createCredentialStore({ files, buckets: own, seal: same, open: same, monotonicMs })
@@ -27,6 +27,7 @@ function createNetwork() {
     const registry = createCredentialRegistry({
       token,
       access: createAccess(),
+      signInFile,
       shared,
       now: () => state.wallMs
     })
@@ -106,6 +107,25 @@ tokens('a new network secret ends sign-ins, but not restricted tokens', async ()
     [id]
   )
 })
+
+tokens(
+  'without a quorum or a writable disk a sign-in is local, expires, and ends with the secret',
+  async () => {
+    const { node, state, buckets } = createNetwork()
+    const refuse = () => Promise.reject(new CairnError('TOO_FEW_REPLICAS', 'nobody answers'))
+    const full = Object.assign(new Error('no space left'), { syscall: 'write' })
+    const apart = node({ ...buckets, change: refuse }, { saved: [], save: () => Promise.reject(full) })
+    const [revoked, lasting] = [await apart.browser(), await apart.browser()]
+    assert.ok(await apart.removeToken(`${(await apart.authenticate(revoked))?.id}`))
+    assert.equal([await apart.verdict(revoked), await apart.verdict(lasting)], ['unknown', 'all'])
+    const foreign = apart.addSignInCode({ may: ['all'], issuedElsewhere: true })
+    assert.is(await apart.signIn(foreign).catch(({ code }) => code), 'TOO_FEW_REPLICAS')
+    state.wallMs += 30 * DAY_MS
+    assert.is(await apart.verdict(lasting), 'UNAUTHORIZED')
+    state.secret = 'second'
+    assert.is(await apart.verdict(lasting), 'unknown')
+  }
+)
 
 tokens("a sign-in has the rights of the node's operator only if that operator created it", async () => {
   const one = createNetwork().node()

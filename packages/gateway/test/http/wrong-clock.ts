@@ -75,7 +75,8 @@ test('in 1970 no expiring token, key, URL, link or invite works or is issued', a
     ]
     for (const issue of issues) assert.is(await codeOf(issue), 'CLOCK_UNCONFIRMED')
     assert.is((await link()).status, 503)
-    assert.is(await credentials.signIn(credentials.addSignInCode()), node.token, 'the operator can sign in')
+    const operator = `${await credentials.signIn(credentials.addSignInCode())}`
+    assert.is((await credentials.authenticate(operator))?.signIn, true, 'the operator can sign in')
     assert.match((await node.status()).clockProblem?.message ?? '', 'clock shows 1970')
     const refusal = await createNode({ home: ':memory:', join: invite }).then(
       (joined) => joined.stop(),

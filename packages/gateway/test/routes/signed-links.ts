@@ -169,7 +169,8 @@ links('a code signs one browser in, once', async () => {
       return answer.ok ? answer.json() : answer.status
     }
     assert.is(await signIn('guess'), 401)
-    assert.equal(await signIn(code), { token: node.token })
+    const { token } = (await signIn(code)) as { token: string }
+    assert.is((await node.credentials.authenticate(token))?.signIn, true)
     assert.is(await signIn(code), 401)
   } finally {
     await serving.close()

@@ -79,7 +79,6 @@ test("a token of another node reaches neither this node's encryption key nor its
     assert.is((await call(token, 'buckets/plain/settings', { acl: 'public-read' })).status, 200)
     const source = { bucket: 'a', endpoint: api.url, accessKeyId: 'id', secretAccessKey: 'secret' }
     const refused: [string, object?][] = [
-      ['backup-schedules'],
       ['s3/keys', { private: true }],
       ['s3/keys', { makePrivate: key.id }],
       ['buckets/diary/settings', { acl: 'public-read' }],

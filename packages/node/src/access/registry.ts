@@ -1,20 +1,19 @@
 /**
- * Every bearer token that a node accepts, in the order of the lookup: its own full-access token and its local
- * tokens, which need no other node; then, in a private network, those of the members and the shared tokens.
+ * Every bearer token that a node accepts, in the order of the lookup: its own full-access token, its local
+ * tokens and its local sign-ins, which need no other node; then, in a private network, those of the members
+ * and the shared tokens.
  */
 import { timingSafeEqual } from 'node:crypto'
 import { CairnError } from '@cairn/core'
 import type { Access, CredentialRegistry, ListedToken, Principal } from '../api/access.ts'
 import type { NodeClock } from '../api/node.ts'
-import { hashOf, TOKEN_PREFIX } from '../home/access.ts'
+import { hashOf, type SignInFile, TOKEN_PREFIX } from '../home/access.ts'
 import type { AccessSync } from './access-sync.ts'
 import type { CredentialStore } from './credential-store.ts'
 import { createLastUses } from './last-use.ts'
+import { createLocalSignIns, SIGN_IN } from './local-sign-ins.ts'
 import { createSharedTokens } from './shared-tokens.ts'
 import { createSignInCodes, type SignInCodes } from './sign-in-codes.ts'
-
-/** The token of a browser. Its lifetime is a guess, and that of most web sessions. */
-const SIGN_IN = { may: ['all'], label: 'web UI sign-in', lifetimeMs: 30 * 86_400_000, signIn: true } as const
 
 /** What a private network adds to a node's own tokens. */
 export interface SharedAccess {
@@ -28,6 +27,8 @@ export interface SharedAccess {
 export interface RegistryOptions {
   token: string
   access: Pick<Access, 'tokens'>
+  /** Without it, local sign-ins end with the process. */
+  signInFile?: SignInFile
   sync?: Omit<AccessSync, 'stop'>
   shared?: SharedAccess | undefined
   now?: () => number
@@ -36,9 +37,15 @@ export interface RegistryOptions {
 }
 
 export function createCredentialRegistry(options: RegistryOptions): CredentialRegistry {
-  const { token: ownToken, access, sync, shared, clock, now = () => Date.now() } = options
+  const { token: ownToken, access, signInFile, sync, shared, clock, now = () => Date.now() } = options
   const lastUses = sync?.lastUses ?? createLastUses([], now)
   const tokens = shared && createSharedTokens({ ...shared, ownToken, now })
+  // As a shared sign-in does, a local one ends with the network secret.
+  const signIns = createLocalSignIns({
+    file: signInFile,
+    key: () => ownToken + (shared?.secret() ?? ''),
+    now
+  })
   const codes = createSignInCodes(() => shared?.secret())
   const useForeignCode = shared?.shareCodes(codes)
   const ownHash = Buffer.from(hashOf(ownToken))
@@ -47,7 +54,7 @@ export function createCredentialRegistry(options: RegistryOptions): CredentialRe
     // Comparing hashes keeps the token's content and length out of the timing.
     const hash = hashOf(text)
     if (timingSafeEqual(Buffer.from(hash), ownHash)) return { may: ['all'] }
-    const local = access.tokens.find(text)
+    const local = access.tokens.find(text) ?? signIns.find(hash)
     if (local !== undefined) return { ...local, local: true }
     if (sync?.isMemberToken(hash)) {
       await shared?.store.confirm()
@@ -82,10 +89,12 @@ export function createCredentialRegistry(options: RegistryOptions): CredentialRe
     async listTokens({ local } = {}) {
       const own = access.tokens.list().map((token): ListedToken => ({ ...token, local: true }))
       const others = local ? [] : await tokens?.list().catch(explainNoQuorum('cannot list the tokens', LOCAL))
-      return await withLastUse([...own, ...(others ?? [])].sort((a, b) => a.createdMs - b.createdMs))
+      return await withLastUse(
+        [...own, ...signIns.list(), ...(others ?? [])].sort((a, b) => a.createdMs - b.createdMs)
+      )
     },
     async removeToken(id) {
-      if (await access.tokens.remove(id)) return true
+      if ((await signIns.remove(id)) || (await access.tokens.remove(id))) return true
       const removing = tokens?.remove(id).catch(explainNoQuorum(`the token ${id} may still be valid`, RETRY))
       return (await removing) ?? false
     },
@@ -94,14 +103,17 @@ export function createCredentialRegistry(options: RegistryOptions): CredentialRe
       const used = codes.use(code)
       if (used === undefined && !(await useForeignCode?.(code))) return undefined
       const isOwn = used?.isOwn === true
+      let isRight = false
       try {
-        if (tokens !== undefined) await clock?.check('sign in')
-        return (await tokens?.add(SIGN_IN, isOwn))?.token ?? ownToken
+        await clock?.check('sign in')
+        isRight = true
+        if (tokens !== undefined) return (await tokens.add(SIGN_IN, isOwn)).token
       } catch (error) {
-        // Without a quorum, disk space or the time, the operator needs the web UI most.
-        if (isOwn && CairnError.is(error)) return ownToken
-        return explainNoQuorum('cannot sign in', 'run cairn open on this node')(error)
+        // A local sign-in has the rights of this node's operator.
+        if (!isOwn || !CairnError.is(error))
+          return explainNoQuorum('cannot sign in', 'run cairn open on this node')(error)
       }
+      return await signIns.add({ isRight })
     }
   }
 }

@@ -3,11 +3,10 @@
  * entries, so two MACs over the hash say what the entry itself cannot: which node issued the token, and under
  * which network secret.
  */
-import { createHmac } from 'node:crypto'
 import { CairnError } from '@cairn/core'
 import type { ListedToken, Principal } from '../api/access.ts'
 import type { GetOptions } from '../api/buckets.ts'
-import { createToken, idOf, isListed, type NewToken, tooMany } from '../home/access.ts'
+import { createToken, idOf, isListed, macOf, type NewToken, tooMany } from '../home/access.ts'
 import { CREDENTIALS_MAX, type CredentialStore } from './credential-store.ts'
 
 /**
@@ -100,8 +99,4 @@ export function createSharedTokens({ store, ownToken, secret, now }: SharedToken
 
 function publicPartOf({ hash, issuerMac, secretMac, ...token }: TokenEntry): ListedToken {
   return token
-}
-
-function macOf(key: string, hash: string): string {
-  return createHmac('sha256', key).update(`api-token/1 ${hash}`).digest('base64url')
 }

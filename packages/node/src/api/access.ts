@@ -64,7 +64,7 @@ export interface CredentialRegistry {
   removeToken(id: string): Promise<boolean>
   /** Creates a single-use code for the web UI, valid for an hour. */
   addSignInCode(by?: Principal): string
-  /** Exchanges a code of any online node for a token. Undefined if the code is used, expired or unknown. */
+  /** Exchanges a code of any online node for a new token. Undefined if it is used, expired or unknown. */
   signIn(code: string): Promise<string | undefined>
   /** Records the use of an S3 key, in memory. */
   recordUse(id: string): void

@@ -1,5 +1,5 @@
 /** Local tokens and allowed CORS origins, stored in `access.json` in the data directory. */
-import { createHash, randomBytes } from 'node:crypto'
+import { createHash, createHmac, randomBytes } from 'node:crypto'
 import { CairnError, omitUndefined } from '@cairn/core'
 import * as z from 'zod'
 import type { Access, AccessToken, ListedToken, Right, TokenRequest } from '../api/access.ts'
@@ -58,6 +58,21 @@ export const syncedAccess = z.object({
   lastUses: z.array(z.object({ id: z.string(), atMs: z.int() }))
 })
 export type SyncedAccess = z.infer<typeof syncedAccess>
+
+/** An entry of `local-sign-ins.json`. */
+export const savedSignIn = z.object({
+  id: z.string(),
+  hash: z.string(),
+  mac: z.string(),
+  createdMs: z.int(),
+  expiresMs: z.int().optional()
+})
+export type SavedSignIn = z.infer<typeof savedSignIn>
+
+export interface SignInFile {
+  saved: readonly SavedSignIn[]
+  save(signIns: readonly SavedSignIn[]): Promise<void>
+}
 
 const NO_ACCESS: AccessRecord = { tokens: [], origins: [] }
 
@@ -150,6 +165,11 @@ export function isListed({ expiresMs }: Pick<AccessToken, 'expiresMs'>, nowMs: n
 
 export function hashOf(text: string): string {
   return createHash('sha256').update(text).digest('hex')
+}
+
+/** Binds the token with this hash to a key. */
+export function macOf(key: string, hash: string): string {
+  return createHmac('sha256', key).update(`api-token/1 ${hash}`).digest('base64url')
 }
 
 export function tooMany(what: string, limit: number): CairnError {

@@ -22,7 +22,9 @@ import {
   ACCESS_FIELDS,
   type AccessRecord,
   createAccess,
+  type SignInFile,
   type SyncedAccess,
+  savedSignIn,
   storedAccess,
   syncedAccess
 } from './access.ts'
@@ -107,6 +109,8 @@ const membersFile = z.object({
 })
 
 const accessFile = z.object({ ...version, ...ACCESS_FIELDS })
+
+const signInsFile = z.object({ ...version, signIns: z.array(savedSignIn) })
 
 const forgottenFile = z.object({
   ...version,
@@ -198,6 +202,7 @@ export interface Home {
   readonly token: string
   /** Local tokens and allowed origins. */
   readonly access: Access
+  readonly signInFile: SignInFile
   syncedAccess(): Promise<SyncedAccess | undefined>
   saveSyncedAccess(record: SyncedAccess): Promise<void>
   /** Nodes that an operator has declared lost. */
@@ -267,6 +272,7 @@ export async function openHome(path: string): Promise<Home> {
     const links = (await readRecord(home, 'links.json', linksFile))?.links ?? []
     const egressHours = (await readRecord(home, 'lent.json', egressFile))?.hours ?? {}
     const allowed = (await readRecord(home, 'access.json', accessFile)) as AccessRecord | undefined
+    const signIns = (await readRecord(home, 'local-sign-ins.json', signInsFile))?.signIns ?? []
     await rm(join(home, 'left.json'), { force: true })
     await removeScratchSets(home)
     return {
@@ -275,6 +281,10 @@ export async function openHome(path: string): Promise<Home> {
       identity,
       token,
       access: createAccess(allowed, (record) => writeRecord(home, 'access.json', storedAccess(record))),
+      signInFile: {
+        saved: signIns,
+        save: (all) => writeRecord(home, 'local-sign-ins.json', { signIns: all })
+      },
       syncedAccess: () => readRecord(home, 'access-sync.json', syncedAccess),
       saveSyncedAccess: (record) => writeRecord(home, 'access-sync.json', record),
       forgotten: createForgotten(forgotten as ForgottenMember[], (members) =>

@@ -77,7 +77,9 @@ registry(
       alone.credentials.signIn(alone.credentials.addSignInCode()),
       alone.client.tokens.add({ may: ['read'] }).catch((error: CairnError) => error.code)
     ])
-    assert.equal([own, ofLocal, signedIn], ['all', 'put', alone.token], 'the operator still gets in')
+    assert.equal([own, ofLocal, await verdictOf(alone, `${signedIn}`)], ['all', 'put', 'all'])
+    await alone.client.tokens.rm(`${(await alone.credentials.authenticate(`${signedIn}`))?.id}`)
+    assert.is(await verdictOf(alone, `${signedIn}`), 'unknown', 'a sign-in without a quorum is revocable')
     assert.equal([ofMember, ofApp, added], Array(3).fill('TOO_FEW_REPLICAS'))
     const [saved] = await alone.credentials.withLastUse([shared])
     assert.ok((saved?.lastUsedMs ?? 0) >= usedMs, 'the last use survives a restart')
@@ -94,6 +96,26 @@ registry(
     await net.at(0).client.tokens.list()
     assert.equal([local, await verdictOf(net.at(0), token)], [true, 'read'])
     for (const one of [token, net.at(0).token]) assert.is(await verdictOf(net.at(1), one), 'unknown')
+  })
+)
+
+registry(
+  'among friends each sign-in has a token of its own, which survives a restart unless it is revoked',
+  scoped(async (use) => {
+    const net = use(await openNodes(1, { create: { personal: true } }))
+    const { credentials, client } = net.at(0)
+    const signIn = async () => `${await credentials.signIn(credentials.addSignInCode())}`
+    const tokens = [await signIn(), await signIn()]
+    const listed = await client.tokens.list()
+    assert.equal(
+      listed.map(({ signIn, local }) => signIn && local),
+      [true, true]
+    )
+    await client.tokens.rm(`${listed[0]?.id}`)
+    const verdicts = (node: CairnNode) => Promise.all(tokens.map((token) => verdictOf(node, token)))
+    assert.equal(await verdicts(net.at(0)), ['unknown', 'all'])
+    await net.stopAll()
+    assert.equal(await verdicts(await net.restart(0)), ['unknown', 'all'])
   })
 )
 

@@ -4,6 +4,7 @@ import { X } from 'lucide'
 import { type ComponentChildren, createContext } from 'preact'
 import { useContext, useId, useLayoutEffect, useRef } from 'preact/hooks'
 import type { Confirm } from '../state/editing.ts'
+import { lockCount } from '../state/state.ts'
 import { dismissDone, type Report, runTask } from '../state/tasks.ts'
 import { printable } from '../text/printable.ts'
 import { type Fields, onSubmit, useAction } from './action.tsx'
@@ -27,9 +28,12 @@ export function openDialog(view: ComponentChildren): Promise<void> {
   })
 }
 
-addEventListener('hashchange', () => {
-  for (const { remove } of stack.value) remove()
-})
+function removeAll(): void {
+  for (const { remove } of stack.peek()) remove()
+}
+
+addEventListener('hashchange', removeAll)
+lockCount.subscribe(removeAll)
 
 export function Dialogs() {
   return (

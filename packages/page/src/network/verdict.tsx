@@ -14,15 +14,14 @@ import { connectionError, repairHistory, route, status } from '../state/state.ts
 import { countedBackups, summaries } from '../state/summary.ts'
 import { printable } from '../text/printable.ts'
 import { hashOfSection } from '../text/route.ts'
-import { NOT_RUNNING, sentence } from '../text/verdict.ts'
+import { NOT_RUNNING, sentence, verdictWithoutPoll } from '../text/verdict.ts'
 import { RepairChart } from './repair-chart.tsx'
 import { Stones } from './replica-stones.tsx'
 
 const SECTION_OF = { backups: 'Backups', machines: 'Nodes' } as const
 
-/** What was true at the last poll may no longer be. */
 const current = (): readonly Summary[] | undefined =>
-  connectionError.value ? [NOT_RUNNING] : summaries.value
+  connectionError.value ? [verdictWithoutPoll(connectionError.value)] : summaries.value
 
 /** The verdict in the top bar, on the pages that have no banner. */
 export function VerdictLink() {
@@ -52,7 +51,7 @@ export function Verdict() {
         {/* screen readers announce each change */}
         <div role="status">
           <strong>{summary.title}</strong>
-          <p>{summary.text}</p>
+          <p>{printable(summary.text)}</p>
           {summary.action && <Remedy action={summary.action} />}
         </div>
         {further.length > 0 && (

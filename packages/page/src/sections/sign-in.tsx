@@ -4,13 +4,11 @@ import { onSubmit, useAction } from '../controls/action.tsx'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
 import { ActionButton } from '../controls/menu.tsx'
 import { signIn, signOut } from '../state/session.ts'
-import { rights } from '../state/state.ts'
-import { runTask } from '../state/tasks.ts'
+import { rights, token } from '../state/state.ts'
 
 export function SignIn() {
-  const leave = () => runTask('Revoking the sign-in', () => signOut().then(() => undefined))
-  if (rights.value.may.length > 0)
-    return <ActionButton action={{ label: 'Sign out', icon: LogOut, run: leave }} />
+  if (token.value !== undefined)
+    return <ActionButton action={{ label: 'Sign out', icon: LogOut, run: signOut }} />
   const run = () =>
     openDialog(
       <Dialog title="Sign in" action="Sign in" submit={(field) => signIn(field('token'))}>
@@ -52,8 +50,9 @@ function TokenField() {
         <input name="token" type="password" autocomplete="current-password" required spellcheck={false} />
       </label>
       <p class="soft small">
-        Run <code>cairn open</code> on the node to sign in, or copy the file <code>token</code> in its data
-        directory, usually <code>~/.cairn/token</code>.
+        On the node's machine, opening Cairn from the applications menu signs you in. Elsewhere, paste a
+        token, such as the file <code>token</code> in the node's data directory, usually{' '}
+        <code>~/.cairn/token</code>.
       </p>
     </>
   )

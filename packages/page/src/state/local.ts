@@ -13,7 +13,12 @@ export const isLocal = computed(() => isOwner.value && localKey.value !== undefi
 export function setLocalKey(key: string | undefined): void {
   if (key === undefined) localStorage.removeItem(KEY_STORAGE_KEY)
   else localStorage.setItem(KEY_STORAGE_KEY, key)
-  localKey.value = key
+  followLocalKey()
+}
+
+/** Adopts the stored key, which another tab may have changed. */
+export function followLocalKey(): void {
+  localKey.value = localStorage.getItem(KEY_STORAGE_KEY) ?? undefined
 }
 
 /** @throws Error with the node's message */
@@ -25,11 +30,11 @@ export async function local<Name extends keyof LocalCalls>(
   return jsonOf(await post(name, request, abort))
 }
 
-/** The browser forgets the key even if the node cannot revoke it. */
+/** Sends its request before it returns, so the caller may forget the keys at once. */
 export async function revokeLocalKey(): Promise<void> {
-  if (!isLocal.value) return setLocalKey(undefined)
-  const response = await post('sign-out', {}).finally(() => setLocalKey(undefined))
-  if (response.status !== 403) await jsonOf(response)
+  if (!isLocal.value) return
+  const response = await post('sign-out', {})
+  if (response.status !== 401 && response.status !== 403) await jsonOf(response)
 }
 
 async function post(name: string, request: object, abort?: AbortSignal): Promise<Response> {

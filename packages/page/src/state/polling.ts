@@ -7,7 +7,7 @@ import { isError } from '@cairn/core'
 import { lineOf } from '../text/activity.ts'
 import { unansweredRequests } from './api.ts'
 import { loadLossImpact } from './loss-impact.ts'
-import { countCopies, loadNames, names } from './names.ts'
+import { countCopies, loadNames, names, namesError } from './names.ts'
 import { loadSchedules } from './schedules.ts'
 import { connectionError, logActivity, node, updatePeers, updateStatus } from './state.ts'
 import { updateSummary } from './summary.ts'
@@ -81,7 +81,7 @@ async function poll(client: Client, { signal, pause, onChange }: PollOptions): P
       node.value = info
       updatePeers(members, Date.now())
       // A status says nothing of a backup that is listed after it.
-      if (names.value === undefined) await loadNames()
+      if (names.value === undefined || namesError.value !== undefined) await loadNames()
       const listed = names.value
       // Together, so that the verdict never says that all is safe before the backups are known.
       const [safety] = await Promise.all([client.status(), loadSchedules()])
@@ -89,7 +89,7 @@ async function poll(client: Client, { signal, pause, onChange }: PollOptions): P
       if (connectionError.value !== undefined) onChange()
       connectionError.value = undefined
       updateStatus(safety, Date.now())
-      await updateSummary(client, { status: safety, peers: members }, listed)
+      await updateSummary(client, { status: safety, peers: members }, namesError.value ? undefined : listed)
       isSettled = listed === names.value && (safety.verdict === 'healthy' || waitsForSleepers(safety))
       void loadLossImpact()
       void countCopies()
@@ -109,7 +109,8 @@ function waitsForSleepers({ absent = [], etaSeconds }: NodeStatus): boolean {
 }
 
 function reportError(error: unknown): void {
-  const needsToken = CairnError.is(error, 'UNAUTHORIZED') || CairnError.is(error, 'FORBIDDEN')
+  const code = CairnError.is(error) ? error.code : undefined
+  const needsToken = code === 'UNAUTHORIZED' || code === 'FORBIDDEN'
   const text = isError(error) ? error.message : String(error)
-  connectionError.value = { sinceMs: connectionError.value?.sinceMs ?? Date.now(), text, needsToken }
+  connectionError.value = { sinceMs: connectionError.value?.sinceMs ?? Date.now(), text, code, needsToken }
 }

@@ -1,6 +1,6 @@
-/** The backups that this node runs on a schedule. Only its owner may see them. */
-import { computed, signal } from '@preact/signals'
-import { api } from './api.ts'
+/** The backups that this node runs on a schedule. */
+import { batch, computed, signal } from '@preact/signals'
+import { authorization, jsonOf, request } from './api.ts'
 import { isOwner, rights } from './state.ts'
 
 export interface Schedule {
@@ -15,27 +15,39 @@ export interface Schedule {
   problems?: string[]
 }
 
-export const schedules = signal<readonly Schedule[]>([])
-export const loadError = signal<string | undefined>(undefined)
+/** The wait for the list, ms. The node reads a few small files, and the verdict waits for them. */
+const ANSWER_MS = 10_000
 
-/** A schedule that cannot be read does not run, so that is a problem too. */
+/** Undefined while they are unknown. */
+export const scheduleStates = signal<readonly Schedule[] | undefined>(undefined)
+/** Why they are unknown. */
+export const loadError = signal<{ text: string; isDamaged: boolean } | undefined>(undefined)
+
 export const backupProblems = computed(() => [
-  ...(loadError.value === undefined ? [] : [loadError.value]),
-  ...schedules.value.flatMap(({ problems = [] }) => problems)
+  ...(loadError.value === undefined ? [] : [loadError.value.text]),
+  ...(scheduleStates.value ?? []).flatMap(({ problems = [] }) => problems)
 ])
 
-/** False while `schedules` is empty only because the user may not see them, or is not signed in yet. */
-export const areSchedulesKnown = signal(false)
+/** Other users get the outcomes of the schedules, but only their encrypted names. */
+export const areSchedulesNamed = computed(
+  () => scheduleStates.value !== undefined && isOwner.value && !rights.value.issuedElsewhere
+)
+
+export const schedules = computed(() => (areSchedulesNamed.value && scheduleStates.value) || [])
 
 export async function loadSchedules(): Promise<void> {
+  const init = { headers: authorization(), signal: AbortSignal.timeout(ANSWER_MS) }
   try {
-    const maySee = isOwner.value && !rights.value.issuedElsewhere
-    schedules.value = maySee
-      ? (await api<{ schedules: Schedule[] }>('GET', 'backup-schedules')).schedules
-      : []
-    areSchedulesKnown.value = maySee
-    loadError.value = undefined
+    const answer = await jsonOf<{ schedules: Schedule[] }>(await request('/v1/backup-schedules', init))
+    batch(() => {
+      scheduleStates.value = answer.schedules
+      loadError.value = undefined
+    })
   } catch (error) {
-    loadError.value = `could not check the backups: ${(error as Error).message}`
+    const { message, code } = error as Error & { code?: string }
+    batch(() => {
+      scheduleStates.value = undefined
+      loadError.value = { text: `could not check the backups: ${message}`, isDamaged: code === 'BAD_CONFIG' }
+    })
   }
 }

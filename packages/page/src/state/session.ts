@@ -1,23 +1,39 @@
-/** Sign-in state: the node's token, a restricted token, or none. */
+/**
+ * Sign-in state: a sign-in, a restricted token, or none. The browser's storage has that state, and every tab
+ * follows it.
+ */
 import { unwrapSecret } from '@cairn/blocks/internal'
-import { CairnError, createClient } from '@cairn/client'
+import { createClient } from '@cairn/client'
 import { hashOfSection, parseRoute } from '../text/route.ts'
-import { request } from './api.ts'
 import { chooseFrontPage } from './front-page.ts'
-import { revokeLocalKey, setLocalKey } from './local.ts'
-import { loadNames } from './names.ts'
+import { followLocalKey, revokeLocalKey, setLocalKey } from './local.ts'
+import { loadNames, names, trash } from './names.ts'
 import { startPolling } from './polling.ts'
+import { scheduleStates } from './schedules.ts'
 import {
+  exchange,
+  exchangeNodeToken,
+  isNodeToken,
+  recordSignIn,
+  revokeSignIns,
+  rightsOf,
+  type SignInReply,
+  takeSignIns
+} from './sign-ins.ts'
+import {
+  activity,
   client,
   connectionError,
   token as currentToken,
+  lockCount,
   type Rights,
   rights,
   route,
   signInError
 } from './state.ts'
-import { dismissDone } from './tasks.ts'
-import { forgetStoredKey, lock, unlock, unlockIfRemembered } from './unlock.ts'
+import { forgetSummary } from './summary.ts'
+import { dismissDone, runTask } from './tasks.ts'
+import { followLock, forgetStoredKey, lock, unlock, unlockIfRemembered } from './unlock.ts'
 
 /** Storage key of the token. Storage is scoped to the node's address and port. */
 const TOKEN_STORAGE_KEY = 'cairn-token'
@@ -36,6 +52,10 @@ export function startSession(): void {
   if (!CODE.test(location.hash)) started = useStoredToken()
   onHash()
   addEventListener('hashchange', onHash)
+  addEventListener('storage', followStorage)
+  addEventListener('pageshow', followStorage) // a page in the back-forward cache gets no storage events
+  lockCount.subscribe((count) => count > 0 && discardPlaintext())
+  connectionError.subscribe((error) => error?.code === 'UNAUTHORIZED' && onRefused(currentToken.value))
   document.addEventListener('visibilitychange', () => {
     if (document.visibilityState === 'hidden') polling?.abort()
     else restartPolling()
@@ -52,7 +72,7 @@ function onHash(): void {
     started = exchange(code).then(
       (reply) => useSignInLink(reply, wrapped),
       (error: Error) => {
-        signInError.value = error.message
+        signInError.value = `${error.message}. Open Cairn again for a new link`
         return useStoredToken()
       }
     )
@@ -60,12 +80,25 @@ function onHash(): void {
   void started.then(chooseFrontPage)
 }
 
-const useStoredToken = (): Promise<void> => applyToken(localStorage.getItem(TOKEN_STORAGE_KEY) ?? undefined)
+const storedToken = (): string | undefined => localStorage.getItem(TOKEN_STORAGE_KEY) ?? undefined
+const useStoredToken = (): Promise<void> => applyToken(storedToken())
 
-interface SignInReply {
-  token: string
-  wrappingKey?: string | undefined
-  localKey?: string | undefined
+function followStorage(): void {
+  followLock()
+  followLocalKey()
+  if (client.value === undefined || storedToken() === currentToken.value) return
+  signInError.value = ''
+  void useStoredToken().then(chooseFrontPage)
+}
+
+function discardPlaintext(): void {
+  names.value = undefined
+  trash.value = []
+  activity.value = []
+  scheduleStates.value = undefined
+  forgetSummary()
+  dismissDone()
+  restartPolling()
 }
 
 async function useSignInLink(
@@ -77,9 +110,7 @@ async function useSignInLink(
     if (wrapped === undefined) return
     const secret = wrappingKey === undefined ? undefined : await unwrapSecret(wrapped, wrappingKey)
     if (secret === undefined)
-      throw new Error(
-        'you are signed in, but the link is too old or too short to unlock. Run cairn open again'
-      )
+      throw new Error('you are signed in, but the link is too old or too short to unlock. Open Cairn again')
     await unlock(secret, { isRemembered: true })
     await loadNames()
   } catch (error) {
@@ -87,41 +118,52 @@ async function useSignInLink(
   }
 }
 
-async function exchange(code: string): Promise<SignInReply> {
-  const response = await request('/v1/sign-in', {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify({ code })
-  })
-  const reply = (await response.json()) as Partial<SignInReply> & {
-    error?: { message: string; hint?: string }
-  }
-  if (reply.token !== undefined) return { ...reply, token: reply.token }
-  throw new CairnError('UNAUTHORIZED', [reply.error?.message, reply.error?.hint].filter(Boolean).join('; '))
-}
-
-/** @throws CairnError UNAUTHORIZED for another node's token; the session is then unchanged */
+/** @throws Error for another node's token; the session is then unchanged */
 export async function signIn(token: string, localKey?: string): Promise<void> {
-  rights.value = await rightsOf(token)
+  const granted = await rightsOf(token)
+  if (isNodeToken(granted)) return await signIn(await exchangeNodeToken(token))
+  rights.value = granted
   signInError.value = ''
   // Both keys work only with the token that they came with.
-  const isOther = token !== localStorage.getItem(TOKEN_STORAGE_KEY)
+  const isOther = token !== storedToken()
   if (isOther) forgetStoredKey()
   if (isOther || localKey !== undefined) setLocalKey(localKey)
+  if (!granted.signIn) takeSignIns() // a restricted token cannot revoke them
+  recordSignIn(granted)
   localStorage.setItem(TOKEN_STORAGE_KEY, token)
   await applyToken(token)
 }
 
-/** The browser forgets the token even if the nodes cannot revoke it. @throws what the revocation throws */
+/** Every tab is signed out at once, also if the nodes cannot revoke the token. */
 export async function signOut(): Promise<void> {
-  const { id, signIn: isSignIn } = rights.value
+  const [token, revokingKey] = [currentToken.value, revokeLocalKey()]
+  const ids = forgetSession()
+  const revoke = (before?: Promise<void>): Promise<void> =>
+    runTask('Revoking the sign-in', async () => {
+      try {
+        await Promise.resolve(before).finally(() => token && revokeSignIns(token, ids))
+      } catch (error) {
+        throw Object.assign(error as Error, { offer: { label: 'Try again', run: () => revoke() } })
+      }
+      return undefined
+    })
+  await revoke(revokingKey)
+}
+
+/** Returns the ids of the browser's sign-ins. */
+function forgetSession(): string[] {
   localStorage.removeItem(TOKEN_STORAGE_KEY)
+  setLocalKey(undefined)
+  void applyToken(undefined)
   lock()
-  try {
-    await revokeLocalKey().finally(() => isSignIn && id !== undefined && client.value?.tokens.rm(id))
-  } finally {
-    await applyToken(undefined)
-  }
+  return takeSignIns()
+}
+
+/** The token has expired or was revoked. */
+function onRefused(token: string | undefined): void {
+  if (token === undefined || token !== storedToken()) return
+  forgetSession()
+  signInError.value ||= 'your sign-in has ended. Sign in again'
 }
 
 async function applyToken(token: string | undefined): Promise<void> {
@@ -137,12 +179,21 @@ async function applyToken(token: string | undefined): Promise<void> {
 /** Without a quorum the node cannot tell whether a token is valid, so the request is repeated. */
 async function loadRights(token: string): Promise<void> {
   if (currentToken.value !== token) return
-  const loaded = await rightsOf(token).catch((error: unknown) => {
-    if (!CairnError.is(error, 'UNAUTHORIZED')) setTimeout(() => loadRights(token), RETRY_MS)
+  const loaded = await rightsOf(token).catch(({ code }: { code?: string }): Rights => {
+    if (code === 'UNAUTHORIZED') onRefused(token)
+    else setTimeout(() => loadRights(token), RETRY_MS)
     return { may: [] }
   })
   if (currentToken.value !== token) return
   rights.value = loaded
+  recordSignIn(loaded)
+  if (isNodeToken(loaded)) {
+    // Release 0.6.0 has stored it.
+    return await signIn(token).catch((error: Error) => {
+      forgetSession()
+      signInError.value = error.message
+    })
+  }
   if (loaded.may.length === 0) return
   await unlockIfRemembered().then(loadNames, (error: Error) => {
     signInError.value = `encrypted files stay locked: ${error.message}`
@@ -155,12 +206,4 @@ function restartPolling(): void {
   polling = new AbortController()
   startPolling(client.value, { signal: polling.signal, onChange: loadNames })
   void loadNames()
-}
-
-async function rightsOf(token: string): Promise<Rights> {
-  const response = await request('/v1/token', { headers: { authorization: `Bearer ${token}` } })
-  const reply = (await response.json()) as Rights & { error?: { message: string } }
-  if (response.ok) return reply
-  const code = response.status === 401 ? 'UNAUTHORIZED' : 'UNREACHABLE'
-  throw new CairnError(code, reply.error?.message ?? 'this node does not accept the token')
 }

@@ -11,10 +11,17 @@ import type { View } from '../text/route.ts'
 export interface Rights {
   may: readonly string[]
   id?: string
-  /** The token is this browser's sign-in, so signing out revokes it. */
+  /** The token is a browser's sign-in. */
   signIn?: boolean
   /** Another node issued the token, so it has no access to this node's machine or encryption key. */
   issuedElsewhere?: true
+}
+
+export interface PollError {
+  sinceMs: number
+  text: string
+  code: string | undefined
+  needsToken: boolean
 }
 
 export type Peer = PeerInfo & MapNode
@@ -24,16 +31,16 @@ export const client = signal<Client | undefined>(undefined)
 export const token = signal<string | undefined>(undefined)
 /** From `cairn open` or the recovery phrase. It is never stored in the clear. */
 export const encryptionKey = signal<Uint8Array | undefined>(undefined)
+/** Rises with each lock and sign-out, in any tab. Whatever shows or holds plaintext is then discarded. */
+export const lockCount = signal(0)
 export const rights = signal<Rights>({ may: [] })
 export const node = signal<NodeInfo | undefined>(undefined)
 export const status = signal<NodeStatus | undefined>(undefined)
 export const peers = signal<readonly Peer[]>([])
 export const activity = signal<readonly Activity[]>([])
 export const repairHistory = signal<readonly Point[]>([])
-/** The current connection error, and when it began. */
-export const connectionError = signal<{ sinceMs: number; text: string; needsToken: boolean } | undefined>(
-  undefined
-)
+/** Why the polls fail, and since when. */
+export const connectionError = signal<PollError | undefined>(undefined)
 
 export const signInError = signal('')
 

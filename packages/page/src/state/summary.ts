@@ -14,7 +14,7 @@ import {
 } from '@cairn/client/internal'
 import { computed, signal } from '@preact/signals'
 import { isEmpty, type NameEntry, REST_FACTOR } from './names.ts'
-import { areSchedulesKnown, loadError, schedules } from './schedules.ts'
+import { areSchedulesNamed, loadError, scheduleStates } from './schedules.ts'
 import { encryptionKey } from './state.ts'
 
 interface Count {
@@ -32,10 +32,14 @@ interface Poll extends Network {
   nowMs: number
 }
 
+/** How long a poll's result is shown, ms. Polls are ten seconds apart, unless they hang or the tab is hidden. */
+const VALID_MS = 60_000
+
 const polled = signal<Poll | undefined>(undefined)
 /** By root. Only the latest states have an entry. */
 const counts = signal<ReadonlyMap<string, Count>>(new Map())
 let isCounting = false
+let expiry: ReturnType<typeof setTimeout> | undefined
 
 const presenceOf = ({ status, peers }: Network): string =>
   `${status.verdict} ${peers.map(({ id, state, asleep }) => `${id} ${state} ${asleep}`).sort()}`
@@ -49,18 +53,23 @@ export const countedBackups = computed(() => {
   })
 })
 
-/** The summary, and the other things that the user must do. Undefined before the first poll. */
+/** The summary, and the other things that the user must do. Undefined without a recent poll. */
 export const summaries = computed(
   () =>
     polled.value &&
     summarize({
       ...polled.value,
       backups: countedBackups.value,
-      schedules: loadError.value === undefined ? schedules.value : undefined,
-      intervals: areSchedulesKnown.value ? polled.value.intervals : undefined,
+      schedules: scheduleStates.value,
+      hasDamagedSchedule: loadError.value?.isDamaged,
+      intervals: areSchedulesNamed.value ? polled.value.intervals : undefined,
       isEmpty: isEmpty.value
     })
 )
+
+export function forgetSummary(): void {
+  polled.value = undefined
+}
 
 /** @param names listed before the status was read. Undefined if they could not be. */
 export async function updateSummary(
@@ -76,6 +85,8 @@ export async function updateSummary(
   const backups = listing && latestBackups(listing, network, nowMs)
   const intervals = listing && (await recordedIntervals(listing.refs, encryptionKey.value))
   polled.value = { ...network, backups, intervals, nowMs }
+  clearTimeout(expiry)
+  expiry = setTimeout(forgetSummary, VALID_MS)
   if (isCounting) return
   isCounting = true
   void recount(client, network, backups ?? []).finally(() => {

@@ -1,12 +1,17 @@
 /** Encryption and decryption in the browser, with the key from `cairn open` or from the recovery phrase. */
 import { unwrapSecret, wrapSecret } from '@cairn/blocks/internal'
 import { type Client, createClient } from '@cairn/client'
-import { computed } from '@preact/signals'
+import { batch, computed } from '@preact/signals'
 import { api } from './api.ts'
-import { client, encryptionKey, token } from './state.ts'
+import { client, encryptionKey, lockCount, token } from './state.ts'
 
 /** Storage key of the wrapped encryption key. Storage is scoped to the node's address and port. */
 const KEY_STORAGE_KEY = 'cairn-wrapped-key'
+
+/** Storage key of a value that each lock changes. A tab may hold the key without having stored it. */
+const LOCK_STORAGE_KEY = 'cairn-last-lock'
+
+let lastLock = localStorage.getItem(LOCK_STORAGE_KEY)
 
 /** Only the node can open `sealed`, and it does so only while this browser's token is valid. */
 const wrappingKeyOf = (earlier: { sealed?: string }) =>
@@ -25,9 +30,22 @@ export function forgetStoredKey(): void {
   localStorage.removeItem(KEY_STORAGE_KEY)
 }
 
+/** Locks every tab of this browser. */
 export function lock(): void {
   forgetStoredKey()
-  encryptionKey.value = undefined
+  localStorage.setItem(LOCK_STORAGE_KEY, `${Math.random()}`)
+  followLock()
+}
+
+/** Locks this tab, if any has locked since the last call. */
+export function followLock(): void {
+  const latest = localStorage.getItem(LOCK_STORAGE_KEY)
+  if (latest === lastLock) return
+  lastLock = latest
+  batch(() => {
+    encryptionKey.value = undefined
+    lockCount.value++
+  })
 }
 
 /**
@@ -37,15 +55,16 @@ export function lock(): void {
 export async function unlockIfRemembered(): Promise<void> {
   const stored = localStorage.getItem(KEY_STORAGE_KEY)
   if (stored === null) return
+  const usedToken = token.value
   const [sealed = '', wrapped = ''] = stored.split(' ')
   const opened = await wrappingKeyOf({ sealed }).catch((error: Error & { code?: string }) => {
     if (error.code !== 'WRONG_SECRET') throw error
   })
   const secret = opened ? await unwrapSecret(wrapped, opened.wrappingKey) : undefined
-  // The user may have locked or signed out meanwhile.
-  if (localStorage.getItem(KEY_STORAGE_KEY) !== stored) return
-  if (secret === undefined) lock()
-  else encryptionKey.value = secret
+  // The user may have locked, or signed in or out, meanwhile.
+  if (localStorage.getItem(KEY_STORAGE_KEY) !== stored || token.value !== usedToken) return
+  if (secret === undefined) forgetStoredKey()
+  encryptionKey.value = secret
 }
 
 /** The client for reads. Once the user has unlocked, it decrypts names and content. */

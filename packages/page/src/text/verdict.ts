@@ -6,8 +6,17 @@ export const NOT_RUNNING = {
   tone: 'unknown',
   title: 'Cairn is not running, or cannot be reached',
   text: 'Your data cannot be checked, and a stopped Cairn makes no backups.',
-  action: { text: 'Open it from the applications menu, or run cairn start.', subject: 'details' }
+  action: { text: 'Open it from the applications menu of its machine.', subject: 'details' }
 } as const satisfies Summary
+
+/** The verdict while the polls fail. What was true at the last one may no longer be. */
+export function verdictWithoutPoll({ code, text }: { code: string | undefined; text: string }): Summary {
+  if (code === 'UNREACHABLE' || code === 'TIMEOUT') return NOT_RUNNING
+  const verdict = { tone: 'unknown', title: 'Your data cannot be checked', text: sentence(text) } as const
+  if (code !== 'TOO_FEW_REPLICAS' && code !== 'CLOCK_UNCONFIRMED') return verdict
+  const action = 'Open Cairn again on its machine, for a sign-in that works meanwhile.'
+  return { ...verdict, action: { text: action, subject: 'details' } }
+}
 
 /**
  * Separates the reason of a healthy network from the reservations that the node appends to it, as in
