@@ -6,6 +6,7 @@
 
 import { buildProgram, CommanderError } from '@cairn/cli/internal'
 import { CairnError } from '@cairn/core'
+import { sentence } from '@cairn/page/internal'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { filesBelow, none, textOf } from './tree.ts'
@@ -139,6 +140,25 @@ advice('every command in a message is complete and valid', async () => {
   none(
     found.filter((problem) => problem !== undefined),
     'these commands do not work as printed'
+  )
+})
+
+const PAGE = 'packages/page/src/'
+/** Independent of the page's own list of commands. */
+const TERMINAL = new RegExp(
+  `(?<![\\w./@-])(?:cairn (?:${root.commands.map((one) => one.name()).join('|')})\\b|--[a-z]{2})`
+)
+
+advice('no message of the other packages keeps its command in the web UI', () => {
+  const texts = filesBelow('packages', '.ts')
+    .filter((path) => /^packages\/\w+\/src\//.test(path) && !path.startsWith(PAGE))
+    .flatMap((path) => flattened(textOf(path)).match(/'[^'"\n]*'|`[^`"\n]*`/g) ?? [])
+    .map((literal) => `it failed; ${literal.slice(1, -1).replaceAll('\\n', '\n')}`)
+    .filter((text) => TERMINAL.test(text))
+  assert.ok(texts.length > 500, `only ${texts.length} texts were found`)
+  none(
+    texts.map(sentence).filter((text) => TERMINAL.test(text)),
+    `extend ${PAGE}text/advice.ts`
   )
 })
 

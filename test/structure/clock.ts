@@ -83,7 +83,6 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   'expiry dates of tokens, links, locks and certificates': [
     'blocks/encryption/decrypt-tree.ts',
     'cli/commands/first-start.ts',
-    'page/network/invite.tsx',
     'node/names/invites.ts',
     'node/net/private-handshake.ts',
     'cli/local/certificate.ts',

@@ -49,7 +49,7 @@ async function lockAndSignOut(page: Page, other: Page, { client, node, url }: Se
   await goTo(page, 'Access')
   await button(page, 'Lock').click()
   await other.getByText('This is encrypted').waitFor()
-  assert.not.match(await other.locator('body').innerText(), 'diary')
+  assert.not.match(await other.locator('body').ariaSnapshot(), 'diary')
 
   // This tab holds the key only in memory.
   await button(other, 'Unlock').click()
@@ -85,7 +85,7 @@ async function revokePastedToken(page: Page, other: Page, { client, node }: Serv
   await Promise.all([page, other].map(signedOut))
 }
 
-test('Lock and sign-out reach every tab, each token is revoked, and an unknown is not called safe', async () => {
+test('Lock and sign-out reach every tab and token, and an unknown is not called safe', async () => {
   const schedules: ScheduleStatus[] = []
   await withServedNode(
     async (served) => {

@@ -4,7 +4,7 @@ import { jsonPost, type NodeAt, type Nodes } from './nodes.ts'
 import type { Signalled } from './types.ts'
 
 export interface InviteLimits {
-  /** How long the invite admits nodes, ms: seven days by default, or `Infinity`. Nodes that have joined stay. */
+  /** How long the invite admits nodes, ms, or `Infinity`. Default: seven days. Joined nodes stay. */
   lifetimeMs?: number
   /** Admits one node only. */
   once?: boolean

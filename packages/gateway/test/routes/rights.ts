@@ -69,6 +69,7 @@ const READS = [
     '/v1/pins',
     '/v1/usage',
     '/v1/gc',
+    '/v1/backup-schedules',
     '/v1/clock',
     '/v1/clock/confirmed',
     '/v1/lending',

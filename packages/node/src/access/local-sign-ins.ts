@@ -1,7 +1,7 @@
 /**
- * Sign-ins that are valid on this node only: all of them where nodes share no tokens, and otherwise those that
- * the shared tokens cannot take. The operator needs the web UI most when something is broken, so creating one
- * needs no quorum, no disk space and no right clock. Without the last two, it ends when the node stops.
+ * Sign-ins that are valid on this node only: all of them where nodes share no tokens, and otherwise those
+ * that the shared tokens cannot take. The operator needs the web UI most when something is broken, so a new
+ * one needs no quorum, no disk space and no right clock. Without the last two, it ends when the node stops.
  */
 import { CairnError } from '@cairn/core'
 import type { ListedToken } from '../api/access.ts'

@@ -79,7 +79,7 @@ registry(
     ])
     assert.equal([own, ofLocal, await verdictOf(alone, `${signedIn}`)], ['all', 'put', 'all'])
     await alone.client.tokens.rm(`${(await alone.credentials.authenticate(`${signedIn}`))?.id}`)
-    assert.is(await verdictOf(alone, `${signedIn}`), 'unknown', 'a sign-in without a quorum is revocable')
+    assert.is(await verdictOf(alone, `${signedIn}`), 'TOO_FEW_REPLICAS', 'it is no local sign-in any more')
     assert.equal([ofMember, ofApp, added], Array(3).fill('TOO_FEW_REPLICAS'))
     const [saved] = await alone.credentials.withLastUse([shared])
     assert.ok((saved?.lastUsedMs ?? 0) >= usedMs, 'the last use survives a restart')

@@ -6,6 +6,7 @@ import { api } from '../state/api.ts'
 import { losses } from '../state/loss-impact.ts'
 import { client, isOwner, peers, status } from '../state/state.ts'
 import { runTask } from '../state/tasks.ts'
+import { withoutCommands } from '../text/advice.ts'
 import { LOSS_OF_RELAY } from '../text/loss-impact.ts'
 import { inOrder, nameOf } from '../text/network-map.ts'
 
@@ -47,7 +48,7 @@ function Forget({ peer }: { peer: PeerInfo }) {
 
 function connectionOf({ self, relays }: PeerInfo): string[] {
   const own = status.value?.connection
-  if (self) return own === undefined || own.type === 'unknown' ? [] : [own.message]
+  if (self) return own === undefined || own.type === 'unknown' ? [] : [withoutCommands(own.message)]
   return relays === undefined ? [] : ['behind a router']
 }
 

@@ -8,13 +8,16 @@ import {
   withoutCiphertext
 } from '@cairn/client/internal'
 import { counted, sized } from '@cairn/core'
+import { Download } from 'lucide'
+import { ActionButton } from '../controls/menu.tsx'
 import { namesError } from '../state/names.ts'
 import { backupProblems } from '../state/schedules.ts'
 import { connectionError, repairHistory, route, status } from '../state/state.ts'
 import { countedBackups, summaries } from '../state/summary.ts'
+import { withoutCommands } from '../text/advice.ts'
 import { printable } from '../text/printable.ts'
 import { hashOfSection } from '../text/route.ts'
-import { NOT_RUNNING, sentence, verdictWithoutPoll } from '../text/verdict.ts'
+import { errorText, NOT_RUNNING, sentence, verdictWithoutPoll } from '../text/verdict.ts'
 import { RepairChart } from './repair-chart.tsx'
 import { Stones } from './replica-stones.tsx'
 
@@ -92,21 +95,33 @@ function Diagnosis({ status, further }: { status: NodeStatus; further: readonly 
     ...further.map(({ title, text, action }) => `${title}. ${text} ${action?.text}`),
     ...backupProblems.value,
     namesError.value,
-    clockProblem && `${clockProblem.message}; ${clockProblem.hint}`,
+    clockProblem && errorText(clockProblem),
     ...disks.map(({ problem }) => problem),
-    `The network stores ${sized(bytes)} in ${counted(blocks, 'block')}: ${reason.replaceAll('`', '')}`
-  ].filter((line) => line !== undefined)
+    `The network stores ${sized(bytes)} in ${counted(blocks, 'block')}: ${reason.replaceAll('`', '')}`,
+    ...problemLines(nameProblems, absent).map(({ text, command }) => text + command)
+  ].flatMap((line) => (line === undefined ? [] : withoutCiphertext(line)))
+  const report = lines.join('\n')
   return (
-    <ul class="diagnosis">
-      {lines.map((line) => (
-        <li key={line}>{printable(sentence(withoutCiphertext(line)))}</li>
-      ))}
-      {problemLines(nameProblems, absent).map(({ text, command }) => (
-        <li key={text + command}>
-          {printable(text)}
-          <code>{printable(command)}</code>
-        </li>
-      ))}
-    </ul>
+    <>
+      <ul class="diagnosis">
+        {lines.map((line) => (
+          <li key={line}>{printable(sentence(line))}</li>
+        ))}
+      </ul>
+      {withoutCommands(report) !== report && (
+        <p class="soft small">
+          If this lasts, send a report to whoever looks after your network. It lists the repairs that this
+          page cannot make.{' '}
+          <ActionButton
+            action={{ label: 'Save the report', icon: Download, run: () => saveReport(report) }}
+          />
+        </p>
+      )}
+    </>
   )
+}
+
+function saveReport(report: string): void {
+  const href = `data:text/plain;charset=utf-8,${encodeURIComponent(`${report.toWellFormed()}\n`)}`
+  Object.assign(document.createElement('a'), { href, download: 'cairn-report.txt' }).click()
 }

@@ -14,11 +14,7 @@ export function Warnings() {
       {shown.map((text) => (
         <li key={text}>
           <Icon of={TriangleAlert} tone="warn" />
-          <p>
-            {printable(text)
-              .split('`')
-              .map((part, i) => (i % 2 === 0 ? part : <code key={i}>{part}</code>))}
-          </p>
+          <p>{printable(text)}</p>
         </li>
       ))}
     </ul>

@@ -5,6 +5,7 @@
 import { unwrapSecret } from '@cairn/blocks/internal'
 import { createClient } from '@cairn/client'
 import { hashOfSection, parseRoute } from '../text/route.ts'
+import { sentence } from '../text/verdict.ts'
 import { chooseFrontPage } from './front-page.ts'
 import { followLocalKey, revokeLocalKey, setLocalKey } from './local.ts'
 import { loadNames, names, trash } from './names.ts'
@@ -72,7 +73,7 @@ function onHash(): void {
     started = exchange(code).then(
       (reply) => useSignInLink(reply, wrapped),
       (error: Error) => {
-        signInError.value = `${error.message}. Open Cairn again for a new link`
+        signInError.value = `${sentence(error.message)} Open Cairn again for a new link.`
         return useStoredToken()
       }
     )

@@ -4,8 +4,8 @@ import { jsonOf, request } from './api.ts'
 import type { Rights } from './state.ts'
 
 /**
- * Storage key of the ids of this browser's sign-ins. A new one does not revoke the one that it replaces, which
- * an upload in another tab may still use. Signing out revokes them all.
+ * Storage key of the ids of this browser's sign-ins. A new one does not revoke the one that it replaces,
+ * which an upload in another tab may still use. Signing out revokes them all.
  */
 const IDS_STORAGE_KEY = 'cairn-sign-ins'
 /** The most ids that are stored. A sign-in that so many have replaced is in no tab any more. */
@@ -58,8 +58,8 @@ export async function revokeSignIns(token: string, ids: readonly string[]): Prom
   const { tokens } = createClient({ url: location.origin, token })
   const revoke = (id: string) =>
     tokens.rm(id).catch((error: unknown) => {
-      const hasEnded = CairnError.is(error, 'NOT_FOUND') || CairnError.is(error, 'UNAUTHORIZED')
-      if (!hasEnded) throw error
+      const isGone = CairnError.is(error, 'NOT_FOUND') || CairnError.is(error, 'UNAUTHORIZED')
+      if (!isGone) throw error
     })
   // Without a quorum, an earlier shared sign-in must not keep a local one valid.
   await Promise.all(ids.slice(0, -1).map(revoke)).finally(() => Promise.all(ids.slice(-1).map(revoke)))

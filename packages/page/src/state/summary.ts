@@ -32,7 +32,7 @@ interface Poll extends Network {
   nowMs: number
 }
 
-/** How long a poll's result is shown, ms. Polls are ten seconds apart, unless they hang or the tab is hidden. */
+/** How long a poll's result is shown, ms. The next is due in ten seconds, unless the tab is hidden. */
 const VALID_MS = 60_000
 
 const polled = signal<Poll | undefined>(undefined)

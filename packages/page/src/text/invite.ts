@@ -1,4 +1,7 @@
-/** The message that carries an invite to a friend, and the reach of its addresses. */
+/**
+ * The texts that carry an invite to another computer, and the reach of its addresses. That computer has no page
+ * yet, so only these texts may name a command.
+ */
 import { moment } from './times.ts'
 
 /** It is pasted whole, so the invite must be the first address in it. */
@@ -14,6 +17,8 @@ export function inviteMessage(invite: string, untilMs: number): string {
     invite
   ].join('\n')
 }
+
+export const joinCommand = (invite: string): string => `cairn join '${invite}'`
 
 /** Loopback, link-local and private ranges (RFC 1918, 4193). */
 const LOCAL_IP4 = /^\/ip4\/(10|127|169\.254|172\.(1[6-9]|2\d|3[01])|192\.168)\./

@@ -1,5 +1,6 @@
 /** The reason of the node's verdict, split into clauses and formatted as sentences. */
 import type { Summary } from '@cairn/client/internal'
+import { withoutCommands } from './advice.ts'
 
 /** The verdict while the page's own node does not answer. */
 export const NOT_RUNNING = {
@@ -24,12 +25,23 @@ export function verdictWithoutPoll({ code, text }: { code: string | undefined; t
  */
 export function splitReason(reason: string): { zones?: string | undefined; others: string[] } {
   // New blocks are compared all the time, which is no cause for concern.
-  const clauses = reason.split('; ').filter((clause) => !clause.endsWith('being compared'))
+  const clauses = withoutCommands(reason)
+    .split('; ')
+    .filter((clause) => !clause.endsWith('being compared'))
   const [safe, zones] = /^every block has .+?(?:, (in .+ only))?$/.exec(clauses[0] ?? '') ?? []
   return { zones, others: safe === undefined ? clauses : clauses.slice(1) }
 }
 
-/** Formats a message as a sentence: `every block has 3 copies` -> `Every block has 3 copies.` */
-export function sentence(text: string): string {
+/**
+ * Formats a message as a sentence: `every block has 3 copies` -> `Every block has 3 copies.` Every message of
+ * the node is shown through this, and so loses its advice for a terminal.
+ */
+export function sentence(message: string): string {
+  const text = withoutCommands(message)
   return `${text.slice(0, 1).toUpperCase()}${text.slice(1)}${/[.!?]$/.test(text) ? '' : '.'}`
+}
+
+/** What has happened, and what to do. */
+export function errorText({ message, hint }: { message: string; hint?: string | undefined }): string {
+  return hint === undefined ? message : `${message}; ${hint}`
 }

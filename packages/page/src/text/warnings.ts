@@ -14,7 +14,7 @@ export function warningsOf({ verdict, reason, connection }: StatusFields, isEmpt
   if (connection?.warning !== undefined) {
     const { warning, onlyRelay } = connection
     // The warning about a single relay begins with its name, whose case must stay.
-    warnings.push(onlyRelay === undefined ? sentence(warning) : `The node ${warning}.`)
+    warnings.push(onlyRelay === undefined ? sentence(warning) : sentence(`the node ${warning}`))
   }
   if (zones !== undefined)
     warnings.push(`The copies are ${zones}, so one site's failure can take several of them.`)
