@@ -9,7 +9,7 @@ export type FirstStartChoice = {
 } & (
   | { type: 'join'; invite: string }
   | { type: 'replace'; invite: string; phrase: string }
-  /** `address` is the host, and optionally the port, that friends dial. Empty for the node's default. */
+  /** `address` is the host, and optionally the port, that friends dial. It may be empty. */
   | { type: 'found'; address: string }
 )
 
@@ -18,13 +18,15 @@ export interface FirstStartDefaults {
   name: string
   capacityBytes: number
   freeBytes: number
+  /** The port on which a founder listens, unless its address has another. */
+  port: number
   /** The recovery phrase to write down, unless the person replaces a machine. */
   phrase: string
 }
 
-/** An optional step that failed after the node had started, or a name that had to be changed. */
+/** After the start: an optional step that failed, a name that was changed, or a phrase that opens nothing. */
 export interface FirstStartWarning {
-  step: 'name' | 'recovery' | 'login' | 'desktop-entry'
+  step: 'name' | 'recovery' | 'phrase' | 'login' | 'desktop-entry'
   reason: string
 }
 

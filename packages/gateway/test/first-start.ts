@@ -40,7 +40,7 @@ async function withServer(
 ): Promise<void> {
   const calls: string[] = []
   const steps: FirstStartSteps = {
-    defaults: { name: 'laptop', capacityBytes: 1, freeBytes: 2, phrase: PHRASE },
+    defaults: { name: 'laptop', capacityBytes: 1, freeBytes: 2, port: 3, phrase: PHRASE },
     check: async () => void calls.push('check'),
     start(choice) {
       calls.push('start')

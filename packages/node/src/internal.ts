@@ -2,6 +2,7 @@
 
 export { openOffline } from '@cairn/store/internal'
 export { sharedBlocks, treeSize } from './claims/tree-diff.ts'
+export { savedSettings } from './home/home.ts'
 export { inviteExpiryMs } from './home/network.ts'
 export { defaultCapacity } from './home/options.ts'
 export { notAmongFriends, replaceIdentity } from './home/replace-identity.ts'

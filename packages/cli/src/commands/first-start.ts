@@ -19,17 +19,18 @@ import { installDesktopEntry } from '../local/desktop-entry.ts'
 import { inviteIn } from '../local/find-network.ts'
 import { describeFailure, EXIT } from '../output/failure.ts'
 import { size } from '../output/format.ts'
+import { isPortFree, portIn, publicAddress } from '../session/addresses.ts'
 import { findTargets } from '../session/home.ts'
 import { clientOf } from '../session/host.ts'
-import { multiaddrOf, parseAdvertise } from '../session/parse.ts'
+import { hasOwnData } from '../session/own-data.ts'
 import { markPhraseSeen, newSecret, readSecret, removeSecret, writeSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 import { installAutostart } from './autostart.ts'
 import { renewAfterRecovery } from './key-leases.ts'
 import { stopNode } from './stop.ts'
 
-/** The port of an address that has none. The manual uses it throughout. */
-const NODE_PORT = '4001'
+/** A founder takes the first of these ports that is free. The manual uses 4001 throughout. */
+const NODE_PORTS = Array.from({ length: 100 }, (_, i) => 4_001 + i)
 /** The wait for a node that the init system starts, ms. A new node is up in seconds. */
 const AUTOSTART_MS = 30_000
 
@@ -40,13 +41,17 @@ export async function firstStartSteps(session: Session): Promise<Omit<FirstStart
     name: settings.name ?? hostname().replace(/\..*/, ''),
     capacityBytes: settings.capacity ?? (await defaultCapacity(home)),
     freeBytes: (await diskSpace(home)).available,
+    port: portIn(settings.listen) ?? (await freeNodePort()),
     phrase: phraseOf(secret)
   }
   const planOf = async (choice: FirstStartChoice): Promise<StartPlan> => {
     const { available } = await diskSpace(home)
     if (choice.capacityBytes > available)
       throw new CairnError('BAD_REQUEST', `this disk has only ${size(available)} free; offer less`)
-    const command = await startCommandOf(choice)
+    const command = await startCommandOf(choice, {
+      port: defaults.port,
+      isConfigured: settings.listen !== undefined
+    })
     return { ...command, secret: choice.type === 'replace' ? secretOf(choice.phrase) : secret }
   }
   return {
@@ -67,15 +72,27 @@ interface StartCommand {
 
 type StartPlan = StartCommand & { secret: Uint8Array }
 
-/** @throws CairnError BAD_INVITE, BAD_REQUEST */
-export async function startCommandOf(choice: FirstStartChoice): Promise<StartCommand> {
+async function freeNodePort(): Promise<number> {
+  for (const port of NODE_PORTS) if (await isPortFree(port)) return port
+  throw new CairnError('PORT_IN_USE', `the ports from ${NODE_PORTS[0]} to ${NODE_PORTS.at(-1)} are in use`)
+}
+
+/**
+ * @param listening the port that the page has shown, and whether it is that of `cairn.toml`
+ * @throws CairnError BAD_INVITE, BAD_REQUEST
+ */
+export async function startCommandOf(
+  choice: FirstStartChoice,
+  listening: { port: number; isConfigured: boolean }
+): Promise<StartCommand> {
   const machine = [`--name=${choice.name}`, `--capacity=${choice.capacityBytes}B`]
   if (choice.type !== 'found')
     return { args: ['join', '-', ...machine], stdin: await inviteOf(choice.invite) }
   const args = ['start', '--friends', ...machine]
-  if (choice.address === '') return { args }
-  const address = multiaddrOf(choice.address, NODE_PORT) ?? parseAdvertise(choice.address)
-  return { args: [...args, `--listen=${address.split('/').at(-1)}`, `--advertise=${address}`] }
+  if (choice.address === '')
+    return { args: listening.isConfigured ? args : [...args, `--listen=${listening.port}`] }
+  const { advertise, port } = publicAddress(choice.address, listening.port)
+  return { args: [...args, `--listen=${port}`, `--advertise=${advertise}`] }
 }
 
 /** Only an invite is accepted. `cairn join` would also read a file, or ask DNS. */
@@ -125,7 +142,13 @@ async function optionalSteps(session: Session, choice: FirstStartChoice): Promis
     })
     await ensureRunning(home, signal)
   }
-  if (choice.type === 'replace') await attempt('recovery', () => recover(session.renewed()))
+  if (choice.type === 'replace') {
+    await attempt('recovery', async () => {
+      await recover(session.renewed())
+      if (!(await hasOwnData(await session.renewed().client(), signal)))
+        warnings.push({ step: 'phrase', reason: 'no online computer has a name or pin of this key' })
+    })
+  }
   if (choice.startsAtLogin) {
     await attempt('login', async () => {
       await installAutostart(session)

@@ -3,9 +3,12 @@ import { createInterface } from 'node:readline'
 import { buffer } from 'node:stream/consumers'
 import { decodeText } from '@cairn/blocks'
 import { readText } from '@cairn/blocks/internal/node'
+import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
+import { localTargets } from '../session/home.ts'
 import { keyNames, readSeed } from '../session/keys.ts'
-import { markPhraseSeen, ownSecret, writeSecret } from '../session/secret.ts'
+import { isKeyUnused } from '../session/own-data.ts'
+import { exchangeSecret, markPhraseSeen, ownSecret, writeSecret } from '../session/secret.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { depositKey, renewAfterRecovery } from './key-leases.ts'
 
@@ -30,7 +33,8 @@ export function addPhrase(key: Command, program: Program): void {
     .summary('restore the encryption key from its recovery phrase')
     .description(
       'Restore the encryption key. In a friends or public network this node can then also update and ' +
-        'remove the names and pins of your other nodes, lost or not, and it renews any leases.'
+        'remove the names and pins of your other nodes, lost or not, and it renews any leases. Another key ' +
+        'is exchanged only while the node runs, and you have no name, pin or schedule.'
     )
     .action(act(program, recover))
 }
@@ -73,11 +77,22 @@ async function foreignKeys(home: string, secret: Uint8Array): Promise<string[]> 
 async function recover(session: Session, from: string): Promise<number> {
   const { home, out } = session
   const { secretOf } = await import('@cairn/client')
-  await writeSecret(home, secretOf(await readPhrase(out, from)))
+  const secret = secretOf(await readPhrase(out, from))
+  await writeSecret(home, secret).catch(async (error: unknown) => {
+    if (!CairnError.is(error, 'FILE_EXISTS') || !(await mayExchangeKey(session))) throw error
+    out.info(`The earlier key opens none of your data. It is now in ${await exchangeSecret(home, secret)}.`)
+  })
   await markPhraseSeen(home)
   out.result({ recovered: true }, () => 'Key restored.')
   out.info('List your data with cairn ls. Restore each signing key with cairn key new NAME.')
-  return await renewAfterRecovery(session)
+  return await renewAfterRecovery(session.renewed())
+}
+
+/** Only the running node of this data directory can tell that its key is unused. */
+async function mayExchangeKey(session: Session): Promise<boolean> {
+  const [own] = await localTargets(session.home)
+  if (own === undefined || own.url !== (await session.targets())[0]?.url) return false
+  return await isKeyUnused(session.home, await session.client(), session.signal)
 }
 
 /** @param from a file, or `-` for stdin */

@@ -2,6 +2,7 @@
 import { CairnError } from '@cairn/core'
 import type { LocalMachine } from '@cairn/gateway/internal/local'
 import type { Machine } from '../machine/calls.ts'
+import type { Restart } from '../machine/corrections.ts'
 import type { RunControl } from '../machine/run-control.ts'
 import { describeFailure } from '../output/failure.ts'
 import type { Output } from '../output/output.ts'
@@ -14,6 +15,7 @@ interface Options {
   out: Pick<Output, 'info' | 'warn'>
   /** The URL of the API, once it listens. */
   url(): string
+  restart?: Restart | undefined
 }
 
 export async function openLocalMachine(options: Options): Promise<LocalMachine & { close(): Promise<void> }> {
@@ -25,6 +27,7 @@ export async function openLocalMachine(options: Options): Promise<LocalMachine &
       home,
       runs,
       url,
+      restart: options.restart,
       warn: out.warn,
       signal: closing.signal,
       runCommand: (name, args, watching) => runCommand({ home, url, out, ...watching }, name, args)

@@ -7,6 +7,7 @@ import { setYoung } from '@cairn/blocks'
 import { CairnError, omitUndefined } from '@cairn/core'
 import { isPersonal, type NetworkKind, networkKind } from '@cairn/core/internal'
 import type { CairnNode, NodeOptions } from '@cairn/node'
+import type { Reconfiguration, Restart } from '../machine/corrections.ts'
 import { logEvents } from '../output/event-log.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, safe, size } from '../output/format.ts'
@@ -61,6 +62,8 @@ export interface NodePlan extends Pick<NodeOptions, OfNode>, ServersPlan {
   whilePid?: number
   /** Create a new node even if the previous node's disk is not mounted. */
   anew?: boolean
+  /** In a restart: the settings to use if the node does not start with the new ones. */
+  before?: Reconfiguration
 }
 
 /** Interval between checks that the parent process is alive, ms. */
@@ -85,17 +88,40 @@ export interface RunOptions {
 }
 
 /** Runs until a signal, `cairn stop`, `cairn leave` or the parent's exit. Resolves to the exit code. */
-export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Promise<number> {
+export async function runNode(plan: NodePlan, options: RunOptions): Promise<number> {
+  let next: NodePlan | undefined = plan
+  while (next !== undefined) next = await runUntilStopped(next, options)
+  return EXIT.ok
+}
+
+/**
+ * The web UI restarts the node within its process, so that a terminal, a service or a container keeps it.
+ * @returns the plan for that restart
+ */
+async function runUntilStopped(plan: NodePlan, { out, signal }: RunOptions): Promise<NodePlan | undefined> {
   const startedMs = performance.now()
   setYoung(YOUNG_BYTES)
   const { createNode } = await import('./node-imports.ts')
   if (plan.anew !== true) await refuseUnmounted(plan.home)
-  const node = await createNode({ ...nodeOptions(plan), tuneV8: true })
+  const create = (from: NodePlan) => createNode({ ...nodeOptions(from), tuneV8: true })
+  const node = await create(plan).catch((error: Error) => {
+    if (plan.before === undefined) throw error
+    out.warn(`the node keeps its earlier settings: ${error.message}`)
+    Object.assign(plan, plan.before)
+    return create(plan)
+  })
+  let next: NodePlan | undefined
   const stopped = Promise.withResolvers<string>()
   const log = out.timed()
   let endLog = async (): Promise<void> => undefined
   try {
-    const servers = await runServers(node, plan, { out: log, onStop: () => stopped.resolve('asked to stop') })
+    const restart: Restart = ({ after, before }) => {
+      const { create, join, ...lasting } = plan
+      next = { ...lasting, ...after, before, port: portOf(servers.api.url) }
+      stopped.resolve('the web UI has changed the settings')
+    }
+    const onStop = () => stopped.resolve('asked to stop')
+    const servers = await runServers(node, plan, { out: log, onStop, restart })
     const { api, files, links, s3, tls } = servers
     try {
       await rememberServing(plan.home, plan.remember ?? {})
@@ -154,7 +180,12 @@ export async function runNode(plan: NodePlan, { out, signal }: RunOptions): Prom
     })
   }
   log.info('stopped')
-  return EXIT.ok
+  return signal.aborted ? undefined : next
+}
+
+function portOf(url: string): number {
+  const { port, protocol } = new URL(url)
+  return Number(port) || (protocol === 'https:' ? 443 : 80)
 }
 
 function nodeOptions(plan: NodePlan): NodeOptions {

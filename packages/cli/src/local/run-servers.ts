@@ -7,6 +7,7 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import { isPersonal } from '@cairn/core/internal'
 import type { Listening, ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
+import type { Restart } from '../machine/corrections.ts'
 import { createRunControl, type RunControl } from '../machine/run-control.ts'
 import { safeProse } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
@@ -49,7 +50,7 @@ export interface Servers {
 export async function runServers(
   node: CairnNode,
   plan: ServersPlan,
-  { out, onStop }: { out: Output; onStop: () => void }
+  { out, onStop, restart }: { out: Output; onStop: () => void; restart?: Restart }
 ): Promise<Servers> {
   const { serveNode } = await import('./node-imports.ts')
   const { home, host, port, hostname = [], origin: origins = [] } = plan
@@ -80,7 +81,7 @@ export async function runServers(
         warn: out.warn
       })
     const ready = provisioning?.ready
-    const local = track(await openLocalMachine({ home, runs, out, url: (): string => api.localUrl }))
+    const local = track(await openLocalMachine({ home, runs, out, restart, url: (): string => api.localUrl }))
     const options = {
       ...common,
       onStop,

@@ -4,6 +4,7 @@ import { phraseOf } from '@cairn/client'
 import type { LocalCallTable } from '@cairn/gateway/internal/local'
 import { openHost } from '../session/host.ts'
 import { isPhraseUnseen, markPhraseSeen, ownSecret } from '../session/secret.ts'
+import { correctionCalls, type Restart } from './corrections.ts'
 import { defaultDestination } from './destination.ts'
 import { listFolders } from './folders.ts'
 import { openRestores, type Restoring } from './restores.ts'
@@ -22,6 +23,7 @@ import { bringBack, browse, listRemoved, listStored, search, versionsOf } from '
 export interface MachineOptions extends Scheduling, Restoring {
   /** That of the node's HTTP API. */
   url: string
+  restart?: Restart | undefined
 }
 
 export interface Machine {
@@ -42,6 +44,7 @@ export async function openMachine(options: MachineOptions): Promise<Machine> {
     reporter: SILENT
   })
   const calls: LocalCallTable = {
+    ...correctionCalls({ home, contextOf, restart: options.restart }),
     folders: ({ path }, signal) => listFolders(path, signal),
     async measure(plan, signal) {
       await checkNotEmpty(home, plan)

@@ -3,7 +3,7 @@
  * read without it.
  */
 import { hash, randomBytes } from 'node:crypto'
-import { open, readFile, rm, writeFile } from 'node:fs/promises'
+import { open, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { SECRET_BYTES } from '@cairn/blocks'
 import { ifExists } from '@cairn/blocks/internal/node'
@@ -65,6 +65,22 @@ export async function writeSecret(home: string, secret: Uint8Array): Promise<voi
         `or write down the existing phrase (cairn key phrase), then move ${path} away`
     })
   }
+}
+
+/**
+ * Only for a key that seems unused. Machines that are offline may still hold its data, so it is not deleted.
+ * @returns the file that now has the earlier key
+ */
+export async function exchangeSecret(home: string, secret: Uint8Array): Promise<string> {
+  const path = secretFile(home)
+  const earlier = await readFile(path)
+  const [copy, next] = [`${path}.unused-${hash('sha256', earlier).slice(0, 8)}`, `${path}.new`]
+  await writeFile(copy, earlier, { mode: 0o600, flush: true })
+  await writeFile(next, `${Buffer.from(secret).toString('hex')}\n`, { mode: 0o600, flush: true })
+  await syncDirectory(dirname(path))
+  await rename(next, path)
+  await syncDirectory(dirname(path))
+  return copy
 }
 
 async function syncDirectory(path: string): Promise<void> {

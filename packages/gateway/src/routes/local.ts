@@ -3,7 +3,7 @@
  * in the API's description nor part of its promise. The guard requires local authority for all of them.
  * All are POST, so that browsers send their Origin and no file name appears in a URL.
  */
-import { LIFETIME_MAX_MS } from '@cairn/core'
+import { LIFETIME_MAX_MS, MEMBER_LIMITS } from '@cairn/core'
 import { flag, type NodeContext, routeBuilder, text } from '@cairn/node/routes'
 import { LISTED_MAX } from '@cairn/page'
 import type { LocalCalls } from '@cairn/page/internal'
@@ -43,6 +43,14 @@ const REQUESTS: { [Name in keyof LocalCalls]: z.ZodType<LocalCalls[Name]['reques
   measure: z.strictObject(selection),
   phrase: nothing,
   'confirm-phrase': nothing,
+  'may-use-phrase': z.strictObject({ sample: z.strictObject({ plain: line, hidden: line }) }),
+  'use-phrase': z.strictObject({ phrase: line }),
+  computer: nothing,
+  configure: z.strictObject({
+    name: line.max(MEMBER_LIMITS.nameChars).exactOptional(),
+    capacityBytes: z.int().min(0).exactOptional(),
+    address: text.max(PATH_CHARS_MAX).exactOptional()
+  }),
   activity: nothing,
   schedule: named.extend({
     ...selection,

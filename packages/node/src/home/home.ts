@@ -230,6 +230,10 @@ export interface Home {
   release(): Promise<void>
 }
 
+/** The settings of a node's last start. It needs no lock. */
+export const savedSettings = (home: string): Promise<Settings | undefined> =>
+  readRecord(home, 'node.json', settingsFile)
+
 /** Entries allowed before the first start: files of the CLI, a token chosen by the operator, and logs. */
 const BEFORE_START = new Set([
   ...['cairn.toml', 'token', 'access.json', 'node.json', 'network.json', 'members.json', 'running.json'],
@@ -304,7 +308,7 @@ export async function openHome(path: string): Promise<Home> {
       },
       saveLedger: (network, ledger) =>
         writeRecord(home, 'admission.json', { network, ledger: Buffer.from(ledger).toString('base64') }),
-      settings: () => readRecord(home, 'node.json', settingsFile),
+      settings: () => savedSettings(home),
       saveSettings: (settings) => writeRecord(home, 'node.json', settings),
       members: async () =>
         ((await readRecord(home, 'members.json', membersFile))?.members ?? []) as SavedMember[],

@@ -4,6 +4,16 @@ import type { Fields } from '../controls/action.tsx'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
 import { local } from '../state/local.ts'
 
+export function PhraseWords({ words }: { words: readonly string[] }) {
+  return (
+    <ol class="phrase-words">
+      {words.map((one, i) => (
+        <li key={i}>{one}</li>
+      ))}
+    </ol>
+  )
+}
+
 function PhraseDialog({ words, onConfirmed }: { words: readonly string[]; onConfirmed(): void }) {
   const [isShown, setShown] = useState(true)
   const submit = async (field: Fields) => {
@@ -32,11 +42,7 @@ function PhraseDialog({ words, onConfirmed }: { words: readonly string[]; onConf
             Write these words down in order, on paper. If this machine is lost, nobody can restore your
             backups without them.
           </p>
-          <ol class="phrase-words">
-            {words.map((one, i) => (
-              <li key={i}>{one}</li>
-            ))}
-          </ol>
+          <PhraseWords words={words} />
         </>
       ) : (
         <>

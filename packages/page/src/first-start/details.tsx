@@ -81,7 +81,7 @@ export function Details({ path, defaults, earlier, refusal, isLast, submit, back
           <input name="address" defaultValue={before.address} placeholder="home.example.org" {...VERBATIM} />
           <small>
             Your friends must be able to reach this computer, and it should usually be on. Behind a router,
-            forward TCP port 4001 to it, and enter the router's public name or address.
+            forward TCP port {defaults.port} to it, and enter the router's public name or address.
           </small>
         </label>
       ) : (

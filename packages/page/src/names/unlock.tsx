@@ -1,29 +1,61 @@
-/** Entry of the recovery phrase. It is never sent or stored. */
+/** Entry of the recovery phrase. It is never stored, and goes only to this computer's node, on request. */
+import { hideName } from '@cairn/blocks'
 import { secretOf } from '@cairn/client'
 import { counted, sized } from '@cairn/core'
 import { KeyRound, Lock } from 'lucide'
 import type { Fields } from '../controls/action.tsx'
-import { Dialog, openDialog } from '../controls/dialog.tsx'
+import { confirmed, Dialog, openDialog } from '../controls/dialog.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Empty } from '../controls/layout.tsx'
 import { ActionButton } from '../controls/menu.tsx'
+import { isLocal, local } from '../state/local.ts'
 import { loadNames, lockedByWriter, type NameEntry } from '../state/names.ts'
 import { encryptionKey, peers, token } from '../state/state.ts'
-import { lock, unlock } from '../state/unlock.ts'
+import { notify } from '../state/tasks.ts'
+import { unlock } from '../state/unlock.ts'
 import { printable } from '../text/printable.ts'
 
+/** Any name would do. The node compares its ciphertext with that under its own key. */
+const SAMPLE = 'sample'
+
 async function submit(field: Fields): Promise<void> {
-  await unlock(secretOf(field('phrase')), { isRemembered: field('remember') !== '' })
+  const secret = secretOf(field('phrase'))
+  await unlock(secret, { isRemembered: field('remember') !== '' })
   await loadNames()
+  if (!isLocal.value) return
+  const sample = { plain: SAMPLE, hidden: `${await hideName(secret, SAMPLE)}` }
+  const offer = {
+    title: 'Use this phrase on this computer?',
+    text: 'This computer does not have that key, so it cannot restore its backups or continue them.',
+    action: 'Use this phrase'
+  }
+  if ((await local('may-use-phrase', { sample })).mayUse && (await confirmed(offer)))
+    await adoptPhrase(field('phrase'))
+}
+
+/** Makes a phrase that of this computer, and unlocks with it. */
+export async function adoptPhrase(phrase: string): Promise<void> {
+  const secret = secretOf(phrase)
+  const { isComplete } = await local('use-phrase', { phrase })
+  await unlock(secret, { isRemembered: true })
+  await loadNames()
+  const later = isComplete ? '' : ' Some backups may appear only when more computers are online.'
+  notify(`This computer now uses that phrase.${later}`)
+}
+
+export function PhraseField() {
+  return (
+    <label>
+      Recovery phrase
+      <input name="phrase" type="password" autocomplete="off" required />
+    </label>
+  )
 }
 
 function open(title: string): Promise<void> {
   return openDialog(
     <Dialog title={title} action="Unlock" submit={submit}>
-      <label>
-        Recovery phrase
-        <input name="phrase" type="password" autocomplete="off" required />
-      </label>
+      <PhraseField />
       {token.value !== undefined && (
         <label class="choice">
           <input name="remember" type="checkbox" />
@@ -31,8 +63,8 @@ function open(title: string): Promise<void> {
         </label>
       )}
       <p class="soft small">
-        The phrase is not sent to any node. On a machine that has the key, <code>cairn open</code> unlocks
-        without it. If you have no phrase yet, <code>cairn key phrase</code> creates one.
+        The phrase is not sent to any node. On a machine that has the key, opening Cairn unlocks without it.
+        If you have no phrase yet, create one there, under Access.
       </p>
       {!isSecureContext && (
         <p class="warn small">This page came over plain HTTP. Use it only on a trusted network.</p>
@@ -41,7 +73,7 @@ function open(title: string): Promise<void> {
   )
 }
 
-const UNLOCK = { label: 'Unlock', icon: KeyRound, run: () => open('Unlock encrypted files') }
+export const UNLOCK = { label: 'Unlock', icon: KeyRound, run: () => open('Unlock encrypted files') }
 
 export const unlockToUpload = () => open('Unlock to encrypt your upload')
 export const unlockToCreateBucket = () => open('Unlock to encrypt the bucket')
@@ -70,35 +102,12 @@ export function UnlockBanner() {
   )
 }
 
-export function RecoveryPhrase() {
-  const relock = (): Promise<void> => {
-    lock()
-    return loadNames()
-  }
-  return (
-    <section class="card" aria-label="Your encryption key">
-      <div class="toolbar">
-        <h2>Recovery phrase</h2>
-        <ActionButton
-          action={encryptionKey.value === undefined ? UNLOCK : { label: 'Lock', icon: Lock, run: relock }}
-        />
-      </div>
-      <div class="padded">
-        <p class="soft">
-          Its 24 words open everything that was encrypted with your key, on any machine. If you lose them and
-          the machine, nobody can recover that data. To write them down, run <code>cairn key phrase</code>.
-        </p>
-      </div>
-    </section>
-  )
-}
-
 export function UnlockPage() {
   const isLocked = encryptionKey.value === undefined
   return (
     <div class="card locked">
       <Empty icon={Lock} title={isLocked ? 'This is encrypted' : 'That phrase does not open this'}>
-        Enter its recovery phrase, or run <code>cairn open</code> on a machine that has the key.
+        Enter its recovery phrase, or open Cairn on a machine that has the key.
       </Empty>
       <ActionButton action={UNLOCK} class="primary" />
     </div>

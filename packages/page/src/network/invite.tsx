@@ -3,15 +3,17 @@
 import { networkKind } from '@cairn/core/internal'
 import { Plus, UserPlus } from 'lucide'
 import encodeQR from 'qr'
-import { useLoaded } from '../controls/action.tsx'
+import { useAction, useLoaded } from '../controls/action.tsx'
 import { Copyable } from '../controls/copyable.tsx'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
 import type { Action } from '../controls/menu.tsx'
 import { api } from '../state/api.ts'
+import { isLocal } from '../state/local.ts'
 import { node } from '../state/state.ts'
 import { connected } from '../state/unlock.ts'
-import { inviteMessage, isLocalInvite } from '../text/invite.ts'
+import { inviteMessage, isLocalInvite, joinCommand } from '../text/invite.ts'
 import { moment } from '../text/times.ts'
+import { configure } from './computer.tsx'
 
 /** Quiet zone around the QR code, in modules. Some cameras need it (ISO/IEC 18004, 9.1). */
 const QUIET_ZONE = 4
@@ -35,20 +37,15 @@ async function createInvite(): Promise<{ invite: string; untilMs?: number }> {
 }
 
 function Invite({ title }: { title: string }) {
-  const { value: { invite, untilMs } = {}, failure } = useLoaded(createInvite, [])
-  const isLoopbackOnly = node.value?.addresses.every((address) => /^\/(ip4\/127\.|ip6\/::1\/)/.test(address))
+  const { value: { invite, untilMs } = {}, failure, reload } = useLoaded(createInvite, [])
+  const isLoopbackOnly = invite?.split(',').every((address) => /^\/(ip4\/127\.|ip6\/::1\/)/.test(address))
   return (
     <Dialog title={title}>
-      {isLoopbackOnly && (
-        <p class="warn">
-          Other machines can't reach this node yet: stop it, and start it with{' '}
-          <code>cairn start --listen 0.0.0.0:4001</code>
-        </p>
-      )}
+      {isLoopbackOnly && <Unreachable onChange={reload} />}
       {!isLoopbackOnly && isAmongFriends() && invite !== undefined && isLocalInvite(invite) && (
         <p class="warn">
           This invite works only in your local network. For a friend elsewhere, a machine with a public
-          address must be online.
+          address must be online. This one gets its address under Nodes, in its settings.
         </p>
       )}
       {failure}
@@ -58,7 +55,7 @@ function Invite({ title }: { title: string }) {
             <Copyable label="Send this message" rows={12} text={inviteMessage(invite, untilMs)} />
           ) : (
             <>
-              <Copyable label="Run this on the new computer" rows={5} text={`cairn join '${invite}'`} />
+              <Copyable label="Run this on the new computer" rows={5} text={joinCommand(invite)} />
               <QrCode text={invite} />
             </>
           )}
@@ -69,6 +66,24 @@ function Invite({ title }: { title: string }) {
         </>
       )}
     </Dialog>
+  )
+}
+
+function Unreachable({ onChange }: { onChange(): void }) {
+  const { run, isBusy, status } = useAction(onChange)
+  return (
+    <>
+      <p class="warn">
+        Other machines can't reach this node yet.
+        {!isLocal.value && ' To change that, open Cairn on its own machine.'}
+      </p>
+      {isLocal.value && (
+        <button type="button" disabled={isBusy} onClick={() => run(() => configure({ address: '' }))}>
+          Restart, and let other machines connect
+        </button>
+      )}
+      {status}
+    </>
   )
 }
 

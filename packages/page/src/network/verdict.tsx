@@ -110,8 +110,8 @@ function Diagnosis({ status, further }: { status: NodeStatus; further: readonly 
       </ul>
       {withoutCommands(report) !== report && (
         <p class="soft small">
-          If this lasts, send a report to whoever looks after your network. It lists the repairs that this
-          page cannot make.{' '}
+          If this lasts, send a report to whoever maintains your network. It lists the repairs that this page
+          cannot make.{' '}
           <ActionButton
             action={{ label: 'Save the report', icon: Download, run: () => saveReport(report) }}
           />

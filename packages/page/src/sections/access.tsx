@@ -4,6 +4,7 @@ import { fromRefName, omitUndefined } from '@cairn/core'
 import { Ban, type IconNode, KeyRound, KeySquare, Link, Lock, MonitorSmartphone, Pencil, Plus } from 'lucide'
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
+import { KeyCard } from '../backups/key-card.tsx'
 import { type Fields, useLoaded } from '../controls/action.tsx'
 import { Copyable } from '../controls/copyable.tsx'
 import { Dialog, NameDialog, openDialog } from '../controls/dialog.tsx'
@@ -13,7 +14,6 @@ import { ActionButton } from '../controls/menu.tsx'
 import { RecordRow } from '../controls/records.tsx'
 import { DAY_MS } from '../names/links.tsx'
 import { removeEntry } from '../names/name-actions.tsx'
-import { RecoveryPhrase } from '../names/unlock.tsx'
 import { api } from '../state/api.ts'
 import { isShareLink, loadNames, names } from '../state/names.ts'
 import { isOwner, rights } from '../state/state.ts'
@@ -138,7 +138,7 @@ export function Access() {
           <Empty icon={Lock} title="Sign in with full access to manage keys, tokens and links" />
         </div>
       )}
-      <RecoveryPhrase />
+      <KeyCard />
     </>
   )
 }

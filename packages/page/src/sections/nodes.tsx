@@ -2,6 +2,7 @@
 
 import { Heading } from '../controls/layout.tsx'
 import { ActivityLog } from '../network/activity.tsx'
+import { COMPUTER_SETTINGS } from '../network/computer.tsx'
 import { Graphs } from '../network/graphs.tsx'
 import { inviteAction } from '../network/invite.tsx'
 import { NetworkMap } from '../network/map.tsx'
@@ -9,6 +10,7 @@ import { People } from '../network/people.tsx'
 import { Standing } from '../network/standing.tsx'
 import { Storage } from '../network/storage.tsx'
 import { Warnings } from '../network/warnings.tsx'
+import { isLocal } from '../state/local.ts'
 import { isOwner, peers } from '../state/state.ts'
 
 export function Nodes() {
@@ -18,7 +20,12 @@ export function Nodes() {
   const add = inviteAction()
   return (
     <>
-      <Heading title="Nodes" badge={<span class="badge">{count}</span>} primary={isOwner.value && add} />
+      <Heading
+        title="Nodes"
+        badge={<span class="badge">{count}</span>}
+        primary={isOwner.value && add}
+        menu={isLocal.value ? [COMPUTER_SETTINGS] : []}
+      />
       <People />
       <Warnings />
       <NetworkMap />

@@ -1,6 +1,6 @@
 /** Wording of the first start's failures, for a person who has no terminal. */
 import type { FirstStartWarning } from '@cairn/blocks/internal'
-import { sentence } from './verdict.ts'
+import { errorText, sentence } from './verdict.ts'
 
 export interface Explanation {
   text: string
@@ -38,15 +38,18 @@ export function explainRefusal({
 }): Explanation {
   const text = BY_CODE[code]
   if (text !== undefined) return { text, details: sentence(message) }
-  return { text: sentence(message), ...(hint !== undefined && { details: sentence(hint) }) }
+  return { text: sentence(errorText({ message, hint })) }
 }
 
 const BY_STEP: Readonly<Record<Exclude<FirstStartWarning['step'], 'name'>, string>> = {
   recovery: 'Your key is restored. Some backups may appear only when more of your friends are online.',
+  phrase:
+    'No backups were found for this recovery phrase. Either the computers that have them are off, or it is ' +
+    'the phrase of another key. In that case, choose "Enter another phrase" under Access.',
   login:
     'Cairn could not be set to start when you log in. After each restart of this computer, ' +
     'open Cairn once, or no backups run.',
-  'desktop-entry': 'Cairn could not be added to your applications. Open it with "cairn open --start".'
+  'desktop-entry': 'Cairn could not be added to your applications. Bookmark the next page to return to it.'
 }
 
 export function explainWarning({ step, reason }: FirstStartWarning): Explanation {

@@ -1,6 +1,6 @@
 /**
- * The texts that carry an invite to another computer, and the reach of its addresses. That computer has no page
- * yet, so only these texts may name a command.
+ * The texts that carry an invite to another computer, and the reach of its addresses. That computer has no
+ * page yet, so only these texts may name a command.
  */
 import { moment } from './times.ts'
 

@@ -115,6 +115,18 @@ export interface Conflicts {
   freeLeaf: string
 }
 
+/** The answers of the first start that are settings of the node. */
+export interface Computer {
+  /** Changes when the node restarts. */
+  runId: string
+  name: string
+  capacityBytes: number
+  /** What others dial. Empty for the machine's own addresses. */
+  address: string
+  port: number
+  acceptsOthers: boolean
+}
+
 interface Call<Request, Response = void> {
   request: Request
   response: Response
@@ -130,6 +142,13 @@ export interface LocalCalls {
   /** The recovery phrase, unless the user has confirmed it. Creates the encryption key if there is none. */
   phrase: Call<object, { phrase?: string | undefined }>
   'confirm-phrase': Call<object>
+  /** Whether the key that has encrypted this name is not the machine's, and `use-phrase` would accept it. */
+  'may-use-phrase': Call<{ sample: { plain: string; hidden: string } }, { mayUse: boolean }>
+  /** Makes it the machine's phrase, unless something depends on the present one, and recovers its names. */
+  'use-phrase': Call<{ phrase: string }, { isComplete: boolean }>
+  computer: Call<object, Computer>
+  /** Restarts the node. With an `address`, even an empty one, it accepts other machines afterwards. */
+  configure: Call<Partial<Pick<Computer, 'name' | 'capacityBytes' | 'address'>>>
 
   /** Asks no other node, so it suits polling. `damaged` describes unreadable schedule files. */
   activity: Call<object, { schedules: ScheduledBackup[]; restores: Restore[]; damaged: string[] }>
