@@ -47,7 +47,7 @@ function sendAcl(request: S3Request, acl: PublicAcl | undefined): void {
     const typed = `<Grantee xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="${type}">`
     return element(
       'Grant',
-      { xml: grantee.xml.replace('<Grantee>', typed) },
+      { ...grantee, xml: grantee.xml.replace('<Grantee>', typed) },
       element('Permission', permission)
     )
   }

@@ -106,15 +106,10 @@ export async function listObjects(request: S3Request): Promise<void> {
 }
 
 function entriesOf({ page, write }: Listed, encodingElement: Xml | undefined): Xml[] {
-  return prefixesLast(page.entries).map((entry) => {
+  return page.entries.map((entry) => {
     if (!('key' in entry)) return element('CommonPrefixes', element('Prefix', write(entry.prefix)))
     return element('Contents', element('Key', write(entry.key)), ...objectElements(entry), encodingElement)
   })
-}
-
-/** Parsers that map repeated elements to a list, such as Rust's serde, need them to be adjacent. */
-export function prefixesLast<T extends object>(entries: readonly T[]): T[] {
-  return entries.toSorted((a, b) => Number('prefix' in a) - Number('prefix' in b))
 }
 
 export function objectElements({ etag, modifiedMs, size, headers }: StoredObject): Xml[] {

@@ -3,7 +3,7 @@ import { escapeBucketName, queryValue } from './address.ts'
 import { bucketExists } from './buckets.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
 import { optionalEnvelopeOf } from './encryption.ts'
-import { keyWriter, owner, PAGE_MAX, prefixesLast } from './listing.ts'
+import { keyWriter, owner, PAGE_MAX } from './listing.ts'
 import {
   findUpload,
   partsOf,
@@ -42,7 +42,7 @@ export async function listMultipartUploads(request: S3Request): Promise<void> {
     element('MaxUploads', limit),
     encodingElement,
     element('IsTruncated', more),
-    ...prefixesLast(entries).map((entry) => renderEntry(entry, write))
+    ...entries.map((entry) => renderEntry(entry, write))
   ])
 }
 

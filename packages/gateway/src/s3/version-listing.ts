@@ -14,7 +14,7 @@ import { omitUndefined } from '@cairn/core'
 import type { OpenBucket } from '@cairn/node'
 import { escapeBucketName, queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
-import { keyWriter, objectElements, owner, PAGE_MAX, prefixesLast } from './listing.ts'
+import { keyWriter, objectElements, owner, PAGE_MAX } from './listing.ts'
 import { numberOf, type S3Request, sendXml } from './request.ts'
 import { element, maybe, type Xml } from './xml.ts'
 
@@ -52,8 +52,7 @@ export async function listObjectVersions(request: S3Request): Promise<void> {
     element('VersionIdMarker', versionMarker),
     maybe('NextKeyMarker', last && write('key' in last ? last.key : last.prefix)),
     maybe('NextVersionIdMarker', last && ('key' in last ? markerOf(last) : 'null')),
-    // Versions and delete markers stay mixed, as in AWS and MinIO, because their order is the history.
-    ...prefixesLast(entries).map((entry) => elementOf(entry, write))
+    ...entries.map((entry) => elementOf(entry, write))
   ])
 }
 
@@ -87,10 +86,7 @@ function elementOf(entry: Entry, write: (key: string) => string): Xml {
     element('IsLatest', isLatest)
   ]
   if (!deleteMarker) return element('Version', ...identity, ...objectElements(entry), owner())
-  return element(
-    'DeleteMarker',
-    ...identity,
-    element('LastModified', new Date(modifiedMs).toISOString()),
-    owner()
-  )
+  const modified = element('LastModified', new Date(modifiedMs).toISOString())
+  // Delete markers stay among the versions, as in AWS and MinIO, because their order is the history.
+  return { ...element('DeleteMarker', ...identity, modified, owner()), name: 'Version' }
 }

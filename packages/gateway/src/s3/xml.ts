@@ -1,4 +1,7 @@
-/** XML writer that escapes all text, and a strict parser with limits on size and depth. */
+/**
+ * XML writer that escapes all text and keeps like elements together, and a strict parser with limits on size
+ * and depth.
+ */
 import { isError } from '@cairn/core'
 import { SaxesParser } from 'saxes'
 import { S3Error } from './errors.ts'
@@ -10,17 +13,26 @@ const DEPTH_MAX = 16
 
 /** Serialized XML, which is not escaped again. */
 export interface Xml {
+  /** Siblings with the same name are written together. */
+  readonly name: string
   readonly xml: string
 }
 export type Content = Xml | string | number | boolean
 
-/** An element. Undefined contents are omitted. */
+/**
+ * An element. Undefined contents are omitted. Children of the same name follow the first of them, in their
+ * order, because parsers that map repeated elements to a list, such as Rust's serde, refuse any other.
+ */
 export function element(name: string, ...contents: readonly (Content | undefined)[]): Xml {
-  const inside = contents.map((each) => {
-    if (each === undefined) return ''
-    return typeof each === 'object' ? each.xml : escapeXml(String(each))
-  })
-  return { xml: `<${name}>${inside.join('')}</${name}>` }
+  const ordered = contents.length > 2 ? [...Map.groupBy(contents, nameOf).values()].flat() : contents
+  return { name, xml: `<${name}>${ordered.map(serialize).join('')}</${name}>` }
+}
+
+const nameOf = (content: Content | undefined) => (typeof content === 'object' ? content.name : undefined)
+
+function serialize(content: Content | undefined): string {
+  if (content === undefined) return ''
+  return typeof content === 'object' ? content.xml : escapeXml(String(content))
 }
 
 /** An element, or undefined if the content is. */

@@ -3,6 +3,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { S3Error } from '../../src/s3/errors.ts'
 import { childText, documentOf, element, readXml } from '../../src/s3/xml.ts'
+import { SEEDED } from '../support/s3-settings.ts'
 
 const xml = suite('xml')
 
@@ -21,6 +22,24 @@ xml('any text round-trips', () => {
       assert.is(childText(root.children[0]!, 'Key'), one)
       assert.is(childText(root, 'Key'), other)
     })
+  )
+})
+
+xml('like elements are written together at every level, and keep their order', () => {
+  fc.assert(
+    fc.property(fc.array(fc.constantFrom('Deleted', 'Error', 'Key')), (names) => {
+      const children = names.map((name, index) => element(name, index))
+      const root = readXml(Buffer.from(documentOf('Result', element('List', ...children), ...children)))
+      const expected = [...new Set(names)].flatMap((name) =>
+        names.flatMap((other, index) => (other === name ? `${name} ${index}` : []))
+      )
+      for (const written of [root.children.slice(1), root.children[0]!.children])
+        assert.equal(
+          written.map(({ name, text }) => `${name} ${text}`),
+          expected
+        )
+    }),
+    SEEDED
   )
 })
 
