@@ -89,7 +89,7 @@ export async function serveNode(node: CairnNode, options: ServeOptions): Promise
   const { host = '127.0.0.1', port = 0, origins = [], hosts = [], onStop } = options
   const onBug = options.onBug ?? ((error: unknown) => console.error(error))
   const own = inBrackets(host)
-  const { freeReads = LOOPBACK.includes(own) } = options
+  const freeReads = options.freeReads ?? (LOOPBACK.includes(own) && ('unless-proxied' as const))
   const guardOptions = { node, freeReads, origins: origins.map(originOf), hosts: [...hosts, own] }
   const nowMs = (): number => performance.now()
   const guard = createGuard(

@@ -95,6 +95,14 @@ guard(
 )
 
 guard(
+  "the free reads of loopback are not for a proxy's clients",
+  during(async ({ url }) => {
+    assert.is((await ask(`${url}/v1/node`)).status, 200)
+    assert.is((await ask(`${url}/v1/node`, { headers: { 'x-real-ip': '192.0.2.7' } })).status, 401)
+  })
+)
+
+guard(
   'free reads can be enabled on a public address, and open no name',
   during(
     async (at) =>

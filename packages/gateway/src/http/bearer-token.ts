@@ -2,6 +2,7 @@
 import type { IncomingMessage } from 'node:http'
 import { CairnError, createLru } from '@cairn/core'
 import type { CairnNode, Principal } from '@cairn/node'
+import { clientOf, peerOf } from './proxies.ts'
 
 /** Burst and refill rate of failed attempts per address. A guess, far above what typos cause. */
 const FAILURES_MAX = 30
@@ -70,7 +71,9 @@ export function limitFailures(nowMs: () => number): FailureLimit {
     if (bucket === undefined) return 0
     return Math.max(0, bucket.level - ((nowMs() - bucket.atMs) / 1_000) * FAILURES_REGAINED_PER_S)
   }
-  return async ({ socket: { remoteAddress: address = '' } }, attempt) => {
+  return async (req, attempt) => {
+    // The guesses that arrive through a proxy on this machine must not lock out the machine's own commands.
+    const address = clientOf(req).address ?? `behind ${peerOf(req)}`
     // The token is not compared at all, or a flood of guesses could still succeed.
     if (level(address) >= FAILURES_MAX)
       throw new CairnError('BUSY', 'too many wrong tokens from this address', { hint: 'wait a few seconds' })

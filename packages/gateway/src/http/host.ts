@@ -9,9 +9,11 @@ import { networkInterfaces } from 'node:os'
 /** Host names that always mean this machine. Any other name could have been rebound to it. */
 export const LOOPBACK = ['localhost', '127.0.0.1', '[::1]']
 
-/** The name in a Host header, without the port. Undefined if it is malformed. */
+/** The name in a Host header, without the port and a domain's final dot. Undefined if it is malformed. */
 export function hostName(host: string | undefined): string | undefined {
-  return /^(\[[0-9a-f:.]+\]|[a-z0-9._-]+)(:\d{1,5})?$/.exec(host?.toLowerCase() ?? '')?.[1]
+  const name = /^(\[[0-9a-f:.]+\]|[a-z0-9._-]+)(:\d{1,5})?$/.exec(host?.toLowerCase() ?? '')?.[1]
+  // `localhost.` is not `localhost`: a resolver may ask the DNS for it.
+  return name?.endsWith('.') && name.indexOf('.') < name.length - 1 ? name.slice(0, -1) : name
 }
 
 /** Whether the host is an IP address, which cannot be rebound. */

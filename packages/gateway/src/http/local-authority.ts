@@ -7,13 +7,12 @@ import type { IncomingMessage } from 'node:http'
 import { CairnError } from '@cairn/core'
 import type { LocalCalls } from '@cairn/page/internal'
 import { hostName, isAddress, LOOPBACK, schemeOf } from './host.ts'
+import { clientOf } from './proxies.ts'
 
 /** The paths that need local authority. */
 export const LOCAL_PREFIX = '/v1/local/'
 /** No CORS preflight allows this header, so no page of another origin can send it. */
 const KEY_HEADER = 'cairn-local-key'
-/** A proxy's connection comes from this machine, but its clients do not. */
-const PROXY_HEADERS = ['forwarded', 'via', 'x-forwarded-for', 'x-forwarded-host', 'x-real-ip']
 
 export interface LocalKeys {
   /** Consumes the mark of a sign-in code, and issues a key for its token. Undefined for an unmarked code. */
@@ -42,12 +41,12 @@ export interface LocalMachine {
 /** Whether the web UI sent the request, in a browser on this machine. Allowed origins do not count. */
 export function isFromLocalPage(req: IncomingMessage): boolean {
   const { headers, socket } = req
-  const { remoteAddress = '', localAddress } = socket
+  const { address } = clientOf(req)
   const name = hostName(headers.host) ?? ''
   return (
-    (remoteAddress === localAddress || /^(::ffff:)?127\./.test(remoteAddress)) &&
+    address !== undefined &&
+    (socket.remoteAddress === socket.localAddress || address.startsWith('127.')) &&
     (LOOPBACK.includes(name) || isAddress(name)) &&
-    !PROXY_HEADERS.some((header) => header in headers) &&
     headers.origin?.toLowerCase() === `${schemeOf(req)}://${headers.host?.toLowerCase()}`
   )
 }

@@ -11,13 +11,19 @@ export interface TrustedProxies {
 }
 
 export interface RequestClient {
-  /** Undefined behind a proxy that is not declared, or that names no valid address. */
+  /** Undefined behind a proxy that is not declared, or that does not name one valid address. */
   address: string | undefined
   /** Whether the client used TLS. */
   isSecure: boolean
 }
 
 type Request = Pick<IncomingMessage, 'headers'> & { socket: { remoteAddress?: string | undefined } }
+
+/** Any of these shows that the peer is a proxy, whose address says nothing about the client's. */
+const PROXY_HEADER = /^((x-)?forwarded(-.*)?|via|(x-real|x-client|true-client|cf-connecting)-ip)$/
+
+export const isProxied = ({ headers }: Pick<Request, 'headers'>): boolean =>
+  Object.keys(headers).some((name) => PROXY_HEADER.test(name))
 
 /** @param ranges addresses, or ranges in CIDR notation @throws CairnError BAD_CONFIG */
 export function trustedProxiesOf(ranges: readonly string[]): TrustedProxies {
@@ -37,9 +43,11 @@ export function trustedProxiesOf(ranges: readonly string[]): TrustedProxies {
   }
 }
 
+const NO_PROXIES = trustedProxiesOf([])
+
 const familyOf = (address: string) => (isIP(address) === 4 ? 'ipv4' : 'ipv6')
 const unmapped = (address: string): string => address.trim().replace(/^::ffff:(?=\d+\.)/i, '')
-const peerOf = ({ socket }: Request): string => unmapped(socket.remoteAddress ?? '')
+export const peerOf = ({ socket }: Request): string => unmapped(socket.remoteAddress ?? '')
 
 /** Whether every hop before the last used HTTPS. Undefined if the request does not say. */
 function isForwardedHttps({ headers }: Request): boolean | undefined {
@@ -47,21 +55,30 @@ function isForwardedHttps({ headers }: Request): boolean | undefined {
   return schemes?.every((scheme) => scheme.trim().toLowerCase() === 'https')
 }
 
-export function clientOf(req: Request, proxies: TrustedProxies): RequestClient {
+/** Every decision by a client's address takes it from here. */
+export function clientOf(req: Request, proxies = NO_PROXIES): RequestClient {
   const peer = peerOf(req)
-  const hops = req.headers['x-forwarded-for']?.toString().split(',').map(unmapped)
   const isTls = 'encrypted' in req.socket
-  if (!proxies.has(peer)) {
-    const isDirect = peer !== '' && hops === undefined && req.headers.forwarded === undefined
-    return { address: isDirect ? peer : undefined, isSecure: isTls }
-  }
-  // Each proxy appends its own client, so everything left of the first stranger is that stranger's claim.
-  const address = hops?.findLast((hop) => !proxies.has(hop)) ?? hops?.[0] ?? ''
-  return { address: isIP(address) === 0 ? undefined : address, isSecure: isForwardedHttps(req) ?? isTls }
+  if (proxies.has(peer))
+    return { address: forwardedAddress(req, proxies), isSecure: isForwardedHttps(req) ?? isTls }
+  const isDirect = peer !== '' && !isProxied(req)
+  return { address: isDirect ? peer : undefined, isSecure: isTls && isForwardedHttps(req) !== false }
 }
 
-/** Whether the request may carry a secret: it used TLS, or it comes from this machine. */
-export function isConfidential(req: Request, proxies: TrustedProxies): boolean {
-  const isLoopback = /^(127\.|::1$)/.test(peerOf(req))
-  return isLoopback ? isForwardedHttps(req) !== false : clientOf(req, proxies).isSecure
+function forwardedAddress({ headers }: Request, proxies: TrustedProxies): string | undefined {
+  const hops = headers['x-forwarded-for']?.toString().split(',').map(unmapped)
+  // Each proxy appends its own client, so everything left of the first stranger is that stranger's claim.
+  const address = hops?.findLast((hop) => !proxies.has(hop)) ?? hops?.[0] ?? ''
+  // A proxy that sets only X-Real-IP passes on the X-Forwarded-For that its client has chosen.
+  const real = unmapped(headers['x-real-ip']?.toString() ?? address)
+  return isIP(address) !== 0 && (real === address || proxies.has(real)) ? address : undefined
+}
+
+const isLoopback = (address: string | undefined): boolean => /^(127\.|::1$)/.test(address ?? '')
+
+/** Whether the request may carry a secret: its client used TLS, or is on this machine. */
+export function isConfidential(req: Request, proxies = NO_PROXIES): boolean {
+  // A proxy on this machine is believed without a declaration, because a liar exposes only their own secret.
+  if (isLoopback(peerOf(req))) return isForwardedHttps(req) ?? (!isProxied(req) || 'encrypted' in req.socket)
+  return clientOf(req, proxies).isSecure
 }

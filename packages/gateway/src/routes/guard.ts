@@ -17,6 +17,7 @@ import {
   localKeyOf,
   noLocalAuthority
 } from '../http/local-authority.ts'
+import { clientOf } from '../http/proxies.ts'
 import { CONTENT_TYPES, mediaTypeOf } from '../http/streams.ts'
 import { checkScope } from '../http/token-scopes.ts'
 
@@ -26,7 +27,7 @@ const FORM_TYPES = ['application/x-www-form-urlencoded', 'multipart/form-data', 
 export interface GuardOptions {
   node: Pick<CairnNode, 'credentials' | 'access'>
   /** Whether reads by CID need no token. Names and listings always need one. */
-  freeReads: boolean
+  freeReads: boolean | 'unless-proxied'
   /** Origins of other pages that may use the API, as `https://example.org`. */
   origins: readonly string[]
   /** Host names accepted in addition to loopback names, without a port. */
@@ -52,6 +53,8 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
   const origins = new Set(options.origins)
   const { access } = options.node
   const checkToken = createTokenCheck(options.node, nowMs)
+  const readsFreely = (req: IncomingMessage): boolean =>
+    options.freeReads === 'unless-proxied' ? clientOf(req).address !== undefined : options.freeReads
 
   return {
     checkOrigin(req) {
@@ -71,7 +74,7 @@ export function createGuard(options: GuardOptions, nowMs: () => number): Guard {
     },
     async authorize(req, match) {
       const { access, may: scopes } = match.route
-      const needsToken = access === 'by-cid' ? !options.freeReads : access !== 'open'
+      const needsToken = access === 'by-cid' ? !readsFreely(req) : access !== 'open'
       const principal = needsToken ? await checkToken(req) : undefined
       if (principal !== undefined) checkScope(principal, scopes, targetName(match))
       if (match.route.path.startsWith(LOCAL_PREFIX)) await checkLocalAuthority(req, options.localKeys)

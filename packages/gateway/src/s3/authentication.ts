@@ -1,6 +1,6 @@
 /** Authentication of S3 requests: selects the signature version, or the anonymous principal. */
 
-import type { ServerResponse } from 'node:http'
+import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
 import { closeWhenRevoked } from '../http/revocation.ts'
 import { queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
@@ -21,6 +21,11 @@ export async function authenticate(request: Signable, keys: Keys, nowMs: number)
   if (isSigned(request)) return await verifyV4(request, keys, nowMs)
   const payload = headerText(request.headers, 'x-amz-content-sha256') ?? UNSIGNED
   return { access: ANONYMOUS, payload, chain: { next: noSignedChunks } }
+}
+
+/** A reverse proxy that asks for a password passes it on. Only S3's own schemes are meant for this server. */
+export function dropForeignAuthorization(headers: IncomingHttpHeaders): void {
+  if (headers.authorization?.toUpperCase().startsWith('AWS') === false) delete headers.authorization
 }
 
 export function isSigned(request: Signable): boolean {

@@ -5,6 +5,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createSemaphore, type Release } from '@cairn/node'
+import { isProxied } from '../http/proxies.ts'
 import { bodyQueueOf } from '../http/request-body.ts'
 
 const MIB = 1024 * 1024
@@ -20,7 +21,7 @@ export function keepAliveIfImpatient(req: IncomingMessage, res: ServerResponse, 
   if (httpVersion !== '1.1' || !/botocore|aws-cli/i.test(headers['user-agent'] ?? '')) return
   readAheadSlowly(req, res, everyMs)
   // A proxy that has not requested an interim response may take it for the final one.
-  if (headers.expect === undefined && (headers['x-forwarded-for'] ?? headers.via) !== undefined) return
+  if (headers.expect === undefined && isProxied(req)) return
   // Each resets the client's read timeout.
   const timer = setInterval(() => {
     if (!res.headersSent) res.writeContinue()

@@ -10,7 +10,7 @@ export interface S3RequestRecord {
   /** The start, ms since 1970. */
   atMs: number
   requestId: string
-  /** The client's IP address. */
+  /** The client's IP address. If that is unknown, the proxy's. */
   address: string
   method: string
   /** The name in AWS's API reference, `Health`, `Preflight` or `Unknown`. */
@@ -44,14 +44,19 @@ export function annotateRequest(res: RecordedResponse, more: Partial<RequestDeta
 export function recordRequest(
   req: IncomingMessage,
   res: RecordedResponse,
-  { atMs, requestId, report }: Pick<S3RequestRecord, 'atMs' | 'requestId'> & { report: RecordSink }
+  {
+    atMs,
+    requestId,
+    address,
+    report
+  }: Pick<S3RequestRecord, 'atMs' | 'requestId' | 'address'> & { report: RecordSink }
 ): void {
   const startedMs = performance.now()
-  const { method = 'GET', headers, socket } = req
+  const { method = 'GET', headers } = req
   const record: S3RequestRecord = {
     atMs,
     requestId,
-    address: socket.remoteAddress?.replace(/^::ffff:/, '') ?? '',
+    address,
     method,
     operation: 'Unknown',
     status: DISCONNECTED,

@@ -82,10 +82,21 @@ export function refuseAdmin({ bucket, key, headers }: Signable): void {
   )
 }
 
-const S3_PARAMETERS = new Set(['x-id', ...SUBRESOURCES, ...S3_OPERATIONS.flatMap(({ query = [] }) => query)])
+/** The subresources that have a value. All others are a name alone. */
+const VALUES: Readonly<Record<string, RegExp>> = { 'list-type': /^2$/, uploadId: /./ }
 
-/** Whether the query means something to S3, unlike that of a link to a page. */
-export const hasS3Query = ({ query }: Address): boolean => query.some(([name]) => S3_PARAMETERS.has(name))
+/** Whether the whole query is that of a supported operation, unlike `?location=berlin` in a link. */
+export function hasS3Query(request: Signable): boolean {
+  const row = rowOf(request, routeOf(request))
+  if (row === undefined || 'alternative' in row) return false
+  const isOwn = ([name, value]: Address['query'][number]): boolean => {
+    if (row.route.endsWith(`?${name}`)) return (VALUES[name] ?? /^$/).test(value)
+    return name === 'x-id'
+      ? S3_OPERATIONS.some((one) => one.name === value)
+      : row.query?.includes(name) === true
+  }
+  return request.query.some(isOwn) && request.query.every((one) => isOwn(one) || COMMON_QUERY.test(one[0]))
+}
 
 /** The name of the operation that a request means, even if it will be refused. */
 export function operationNameOf(request: Signable): string {

@@ -8,14 +8,14 @@ import { CairnError, omitUndefined } from '@cairn/core'
 import { type Buckets, createSemaphore, type Files, type NodeClock, type StoredFile } from '@cairn/node'
 import { hostName } from '../http/host.ts'
 import { createHttpServer, type Listening, type ListenOptions, listen } from '../http/listen.ts'
-import { trustedProxiesOf } from '../http/proxies.ts'
+import { clientOf, peerOf, trustedProxiesOf } from '../http/proxies.ts'
 import type { Readiness } from '../http/readiness.ts'
 import { disconnectSignal, sendBody } from '../http/streams.ts'
 import { type Address, parseAddress } from './address.ts'
-import { authenticate, isPresigned, isSigned, watchKey } from './authentication.ts'
+import { authenticate, dropForeignAuthorization, isPresigned, watchKey } from './authentication.ts'
 import { type BucketDefaults, createWithDefaults } from './bucket-defaults.ts'
 import { answerPreflight, setCorsHeaders } from './cors.ts'
-import { S3Error, toS3Error } from './errors.ts'
+import { type S3Error, toS3Error } from './errors.ts'
 import { probeOf, sendHealth } from './health.ts'
 import { keepAliveIfImpatient } from './impatient-clients.ts'
 import { resolveKey } from './leading-slashes.ts'
@@ -25,8 +25,8 @@ import { sandboxResponse } from './public-sandbox.ts'
 import { createRecentUploads } from './recent-uploads.ts'
 import type { S3Backend, S3Request } from './request.ts'
 import { annotateRequest, type RecordSink, recordRequest } from './request-records.ts'
-import { hasS3Query, isWrite, operationNameOf, operationOf, refuseAdmin, refuseWatch } from './routing.ts'
-import { shareSnapshot, type UnsignedRequest, unsignedSettings } from './shared-snapshot.ts'
+import { isWrite, operationNameOf, operationOf, refuseAdmin, refuseWatch } from './routing.ts'
+import { shareSnapshot } from './shared-snapshot.ts'
 import { checkSignedRoute, isVersion2 } from './signature-v2.ts'
 import { ANONYMOUS, type Keys, type Signable } from './signature-v4.ts'
 import { withStaleReads } from './stale-reads.ts'
@@ -34,6 +34,7 @@ import { refuseSts } from './sts.ts'
 import { bucketOfHost, type Hosts, refuseAmbiguous } from './virtual-hosts.ts'
 import { serveWebsite, WEBSITE_OPERATION } from './website.ts'
 import { createWebsiteFinder, type FindWebsite } from './website-domains.ts'
+import { visitedWebsite, visitOf } from './website-visits.ts'
 import { element, errorDocument } from './xml.ts'
 
 /** Part copies that run at once, each with its share of upload memory, and those that wait. */
@@ -140,7 +141,10 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
   const server = createHttpServer({
     async respond(req, res) {
       const requestId = nextRequestId()
-      if (options.onRequest) recordRequest(req, res, { atMs: now(), requestId, report: options.onRequest })
+      if (options.onRequest) {
+        const address = clientOf(req, state.s3.proxies).address ?? peerOf(req)
+        recordRequest(req, res, { atMs: now(), requestId, address, report: options.onRequest })
+      }
       keepAliveIfImpatient(req, res, heartbeatMs)
       // Until the response has ended, silence may be the node's. Reads and writes detect a stalled client.
       res.on('timeout', () => res.writableEnded && res.destroy())
@@ -193,15 +197,15 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   const { method = 'GET', headers } = req
   const s3 = state.staleReads && !isWrite(method) ? withStaleReads(state.s3, res) : state.s3
   const signal = disconnectSignal(res)
-  let request = signableOf(req, await bucketOfHost(headers.host, hosts))
-  const probe = request.hostBucket === undefined ? probeOf(req) : undefined
+  dropForeignAuthorization(headers)
+  const namedBucket = await bucketOfHost(headers.host, hosts)
+  const probe = namedBucket === undefined ? probeOf(req) : undefined
   if (probe !== undefined) {
     annotateRequest(res, { operation: 'Health' })
     return sendHealth(res, probe === 'ready' ? state.ready : undefined)
   }
-  const hasSignature = isSigned(request)
-  const siteBucket = hasSignature ? undefined : await state.findWebsite(headers.host, !!request.hostBucket)
-  if (siteBucket !== undefined) request = signableOf(req, siteBucket)
+  const visit = await visitOf(req, namedBucket, state.findWebsite)
+  let request = visit?.request ?? signableOf(req, namedBucket)
   const { path, bucket, key, query, hostBucket } = request
   annotateRequest(res, { operation: operationNameOf(request), bucket, key })
   const { buckets, snapshot } = shareSnapshot(s3.buckets, bucket, {
@@ -211,10 +215,10 @@ async function dispatch(state: ServerState, req: IncomingMessage, res: ServerRes
   const unsigned = { bucket, req, res, signal, snapshot }
   if (method === 'OPTIONS') return await answerPreflight(unsigned)
   if (method === 'POST' && bucket === '') return refuseSts(res)
-  const website = hasSignature
-    ? undefined
-    : await requestedWebsite(unsigned, request, siteBucket !== undefined)
+  const website = visit && (await visitedWebsite(unsigned, visit))
   if (website === undefined) {
+    // Without a website, the URL must obey S3's rules. If it does, it has the same meaning.
+    if (visit !== undefined) request = signableOf(req, namedBucket)
     refuseWatch(request)
     refuseAdmin(request)
   }
@@ -269,20 +273,6 @@ function signableOf(req: IncomingMessage, hostBucket: string | undefined): Signa
   // No spread: V8 takes microseconds to add a property to a copied object.
   const { path, bucket, key, query } = parseAddress(url ?? '/', hostBucket)
   return { path, bucket, key, query, hostBucket, method, url, headers, lines: linesOf(req) }
-}
-
-/**
- * The website that an unsigned request is for. `BUCKET.DOMAIN` also serves the S3 API, and a domain does not.
- * @throws S3Error MethodNotAllowed, NoSuchWebsiteConfiguration
- */
-async function requestedWebsite(unsigned: UnsignedRequest, request: Signable, isDomain: boolean) {
-  const isRead = !isWrite(request.method)
-  if (!isDomain && (request.hostBucket === undefined || !isRead || hasS3Query(request))) return undefined
-  if (!isRead) throw new S3Error('MethodNotAllowed', 'A website answers only GET and HEAD.')
-  const website = (await unsignedSettings(unsigned))?.website
-  if (website !== undefined) annotateRequest(unsigned.res, { operation: 'Website' })
-  else if (isDomain) throw new S3Error('NoSuchWebsiteConfiguration', 'There is no website at this host.')
-  return website
 }
 
 /** Undefined unless a header is repeated. */

@@ -2,11 +2,12 @@
 import { once } from 'node:events'
 import { type IncomingMessage, request } from 'node:http'
 import { text } from 'node:stream/consumers'
+import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { changeSettings } from '../../src/s3/settings-change.ts'
 import { codeOf } from '../support/s3.ts'
-import { Bucket, policyOf, type TestBucket, withOwner } from '../support/s3-settings.ts'
+import { Bucket, policyOf, SEEDED, type TestBucket, withOwner } from '../support/s3-settings.ts'
 
 const WebsiteConfiguration = { IndexDocument: { Suffix: 'index.html' }, ErrorDocument: { Key: 'error.html' } }
 
@@ -80,6 +81,39 @@ test(
     await assertAnswers({ '/': '403 AccessDenied', '/a%20b': '403 AccessDenied' })
     await owner.deleteBucketWebsite({ Bucket })
     assert.is(await codeOf(owner.getBucketWebsite({ Bucket })), 'NoSuchWebsiteConfiguration')
+  })
+)
+
+test(
+  'a website answers whatever a link or a proxy has added to the request',
+  withOwner(async (s3) => {
+    const { url } = s3.serving
+    await createSite(s3, Bucket, ['index.html', 'error.html', '100%'])
+    await changeSettings(s3.buckets, Bucket, { websiteDomains: ['www.example.org'] })
+    const hosts = ['photos.localhost', 'www.example.org'].flatMap((host) => [host, `${host}.:80`])
+    const headers = { authorization: 'Basic dGVhbTp3b3Jk' }
+    const parameter = fc.oneof(
+      fc.stringMatching(/^[a-f0-9%=+?/]{0,8}$/),
+      fc.constantFrom('q=caf%E9', 'q=%00', 'location=berlin', 'session', 'tagging=on', 'list-type=grid')
+    )
+    const visits = fc.asyncProperty(fc.constantFrom(...hosts), fc.array(parameter), async (host, query) => {
+      assert.is(await get(url, host, `/?${query.join('&')}`, { headers }), '200 photos/index.html')
+    })
+    await fc.assert(visits, { ...SEEDED, numRuns: 60 })
+    for (const host of hosts) {
+      assert.is(await get(url, host, '/100%'), '200 photos/100%')
+      assert.is(await get(url, host, '/?prefix=a&utm_source=b'), '200 photos/index.html')
+      for (const path of ['/caf%E9', '/%00settings', `/${'a'.repeat(2_000)}`])
+        assert.is(await get(url, host, path), '404 photos/error.html', path)
+    }
+    assert.is(await get(url, 'photos.localhost', '/?prefix=a'), '200 ListBucketResult')
+    assert.is(await get(url, 'photos.localhost', '/?location'), '403 AccessDenied')
+    assert.is(
+      await get(url, '127.0.0.1', '/photos/index.html', { headers }),
+      '200 photos/index.html in a sandbox'
+    )
+    await s3.owner.deleteBucketWebsite({ Bucket })
+    assert.is(await get(url, 'photos.localhost', '/index.html?q=%E9'), '400 InvalidURI')
   })
 )
 
