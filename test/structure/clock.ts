@@ -37,6 +37,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/access/access-sync.ts',
     'node/buckets/buckets.ts',
     'node/buckets/committer.ts',
+    'node/buckets/first-tree.ts',
     'node/buckets/log-entries.ts',
     'node/buckets/salvage.ts',
     'node/names/ref-updates.ts',

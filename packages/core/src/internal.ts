@@ -94,6 +94,11 @@ export {
 } from './refs/rules/credential-merge.ts'
 export { hasMajorities } from './refs/rules/directory.ts'
 export {
+  DEFAULT_ENCRYPTION_MARK,
+  ENCRYPTED_MARK,
+  expiredEncryption
+} from './refs/rules/expired-encryption.ts'
+export {
   type Availability,
   availabilityOf,
   continuedStates,

@@ -1,5 +1,6 @@
 /** Valid changes of a bucket's settings, and the marks that they put on the bucket's ref. */
 import { COUNTED_MARK, RULES_MARK, type RulesMark } from '@cairn/core'
+import { DEFAULT_ENCRYPTION_MARK } from '@cairn/core/internal'
 import { isInlined } from '../dag/cid.ts'
 import { LIFECYCLE_MARK } from './lifecycle.ts'
 import { type BucketSettings, decodeSettings, SETTINGS_KEY } from './settings.ts'
@@ -78,6 +79,7 @@ export async function refMarksOf(view: Pick<BucketView, 'get'>): Promise<Record<
   return {
     ...(entry && {
       [RULES_MARK]: rulesMarkOf(settings),
+      [DEFAULT_ENCRYPTION_MARK]: settings.defaultEncryption,
       [LIFECYCLE_MARK]: settings.lifecycle && '1',
       [SETTINGS_MARK]: canExposeOrDelete(settings) ? String(entry.modifiedMs) : undefined
     }),

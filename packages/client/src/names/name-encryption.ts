@@ -1,11 +1,9 @@
 /** Whether a name is encrypted. Later puts then are too, even after its lifetime has ended. */
 import { METADATA_MAX } from '@cairn/core'
+import { ENCRYPTED_MARK, expiredEncryption } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import { currentRef } from './read-before-update.ts'
 import type { Ref, Refs } from './ref-types.ts'
-
-/** Metadata key of a visible name whose last put was encrypted. It outlasts an expiry and a rollback. */
-const ENCRYPTED_MARK = 'put.encrypted'
 
 interface NameReader {
   refs: Pick<Refs, 'get' | 'owners'>
@@ -25,7 +23,7 @@ export async function isNameEncrypted(
   if (ref === undefined) return undefined
   const isMarked = ENCRYPTED_MARK in ref.metadata
   if (ref.root !== undefined) return isMarked || (await reader.isEncrypted(ref.root, { signal }))
-  return ref.expired && (isMarked || ref.hiddenAs !== undefined) ? true : undefined
+  return ref.expired && (expiredEncryption(ref) ?? ref.hiddenAs) !== undefined ? true : undefined
 }
 
 /** The metadata of a put. A hidden name needs no mark. */

@@ -40,6 +40,7 @@ import {
   type RefVersion,
   writtenByNodesOnly
 } from '@cairn/core'
+import { expiredEncryption } from '@cairn/core/internal'
 import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
@@ -61,13 +62,19 @@ export interface EncryptedBucketDeps {
   latest(): Promise<BucketVersion | undefined>
 }
 
-type BucketVersion = RefVersion & { root?: CID | undefined; metadata: Readonly<Record<string, string>> }
+type BucketVersion = RefVersion & {
+  root?: CID | undefined
+  expired?: boolean | undefined
+  metadata: Readonly<Record<string, string>>
+}
 type Change = ObjectChange & Condition
 
 /** Existence and encryption key of a bucket. Encryption is fixed at creation. */
 export interface BucketKind {
   exists: boolean
   secret: Uint8Array | undefined
+  /** It does not exist, because it has expired encrypted. */
+  wasEncrypted?: boolean
 }
 
 export interface EncryptedBucket {
@@ -106,9 +113,9 @@ export async function secretAt(
 /** The key that encrypts a new value. A new bucket follows the client's default. @throws BAD_REQUEST */
 async function secretToPut(
   encryption: Encryption,
-  { exists, secret }: BucketKind
+  { exists, secret, wasEncrypted }: BucketKind
 ): Promise<Uint8Array | undefined> {
-  if (!exists) return await secretFor(encryption)()
+  if (!exists) return await secretFor(encryption, wasEncrypted || undefined)()
   if (secret === undefined && encryption.byDefault !== false && (await encryption.isPersonalNetwork())) {
     throw new CairnError('BAD_REQUEST', 'the bucket is not encrypted, so anyone could read this value', {
       hint: 'use an encrypted bucket, or pass { encrypt: false } to createClient'
@@ -165,8 +172,9 @@ export function createEncryptedBucket(deps: EncryptedBucketDeps, name: string): 
     ([first]) => promiseTask(emptyEncryptedBucket((first as Write[number]).secret))
   )
   const kind = async (): Promise<BucketKind> => {
-    const root = (await deps.latest())?.root
-    return { exists: root !== undefined, secret: root && (await secretAt(deps, root)) }
+    const ref = await deps.latest()
+    if (ref?.root !== undefined) return { exists: true, secret: await secretAt(deps, ref.root) }
+    return { exists: false, secret: undefined, wasEncrypted: expiredEncryption(ref) === 'whole' }
   }
   return {
     kind,

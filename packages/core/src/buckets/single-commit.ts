@@ -71,11 +71,11 @@ function* commitOnce<Ref extends BucketRecord, Update>(
   }
 }
 
-/** Returns false if the bucket exists. @param empty builds its first tree */
+/** Returns false if the bucket exists. @param empty builds its first tree, after the name's last record */
 export function* commitCreation<Ref extends BucketRecord, Update>(
   ports: SingleCommitPorts<Ref, Update>,
   name: string,
-  { empty, metadata }: { empty(): Task<Update>; metadata: BucketMetadata }
+  { empty, metadata }: { empty(former: Ref | undefined): Task<Update>; metadata: BucketMetadata }
 ): Task<boolean> {
   let exists = false
   const result = yield* commitOnce(ports, {
@@ -84,7 +84,7 @@ export function* commitCreation<Ref extends BucketRecord, Update>(
     freesSpace: false,
     *plan(ref) {
       exists = ref?.root !== undefined
-      return exists ? 'done' : { to: yield* empty(), metadata }
+      return exists ? 'done' : { to: yield* empty(ref), metadata }
     }
   })
   if (result !== 'done') throw result

@@ -23,6 +23,8 @@ import * as assert from 'uvu/assert'
 import { createUploadSweep } from '../../src/s3/multipart-state.ts'
 import type { ServingS3 } from '../../src/s3/serve.ts'
 import { codeOf } from '../support/s3.ts'
+import { policyOf } from '../support/s3-settings.ts'
+import { until } from '../support/served.ts'
 import { serveS3 } from '../support/splitting.ts'
 
 const MIB = 1024 * 1024
@@ -97,6 +99,7 @@ test('an encrypted bucket works normally with its key, and not at all without', 
     assert.ok((await bytesAt(client, 'diary/film')).equals(film))
 
     await refused(two.client)
+    await keepsItsPolicy(one.node, two.node)
     await holdersSeeNothing(two.node, ['diary', 'merry', text])
 
     known = [SECRET] // as after `cairn key recover`
@@ -116,6 +119,32 @@ test('an encrypted bucket works normally with its key, and not at all without', 
       await serving.close()
       await node.stop()
     }
+  }
+})
+
+test('a bucket that has expired begins again as encrypted as it was', async () => {
+  const options = { create: { open: false, replicas: 1 }, secrets: [SECRET] }
+  const { node, serving, client } = await serve(options, false)
+  const { buckets } = node
+  try {
+    for (const name of ['whole', 'by-library', 'by-put']) await buckets.create(name, { encrypt: true })
+    for (const name of ['objects', 'plain']) await buckets.create(name)
+    await buckets.updateSettings('objects', () => ({ defaultEncryption: 'AES256' }))
+    for (const { name } of await buckets.list()) {
+      await node.client.refs.set(name, (await node.client.refs.get(name)).root as CID, { lifetimeMs: 1_000 })
+    }
+    await until(async () => (await buckets.list()).length === 0)
+    for (const Bucket of ['whole', 'objects', 'plain']) await client.send(new CreateBucketCommand({ Bucket }))
+    await node.client.bucket('by-library').put('a', 'text')
+    for (const name of ['whole', 'by-library']) assert.ok(await buckets.encrypted(name), name)
+    assert.is(await buckets.encrypted('plain'), undefined)
+    assert.equal(await (await buckets.snapshot('objects')).settings(), { defaultEncryption: 'AES256' })
+    const { cid } = await node.client.put('text', { ref: 'by-put' })
+    assert.ok(await node.client.isEncrypted(cid))
+  } finally {
+    client.destroy()
+    await serving.close()
+    await node.stop()
   }
 })
 
@@ -152,6 +181,16 @@ async function refused(client: S3Client): Promise<void> {
   assert.is(await codeOf(client.send(new DeleteObjectCommand(object))), 'AccessDenied')
   assert.is(await codeOf(client.send(new ListObjectsV2Command({ Bucket: 'private' }))), 'AccessDenied')
   assert.is(await codeOf(client.send(new HeadBucketCommand({ Bucket: 'private' }))), '403')
+}
+
+async function keepsItsPolicy(withKey: CairnNode, withoutKey: CairnNode): Promise<void> {
+  const policy = policyOf({ Effect: 'Deny', Action: 's3:DeleteObject', Resource: 'arn:aws:s3:::guarded/*' })
+  await withKey.buckets.create('guarded', { encrypt: true })
+  await withKey.buckets.updateSettings('guarded', () => ({ policy }))
+  await withoutKey.client.refs.get('guarded', { latest: true })
+  const put = withoutKey.client.put('other content', { ref: 'guarded', encrypt: false })
+  assert.match(await put.then(() => 'stored', String), 'whose policy this node cannot read')
+  assert.equal(await (await withKey.buckets.snapshot('guarded')).settings(), { policy })
 }
 
 /** Every block of the name, as a node without the key reads it. */

@@ -55,7 +55,7 @@ export interface GetOptions {
 export interface CreateOptions {
   /**
    * Encrypts the bucket's contents with this node's key, so that other nodes cannot read them. The default is
-   * true only in a public network.
+   * true only in a public network. A bucket that has expired encrypted is encrypted again in any case.
    */
   encrypt?: boolean
 }

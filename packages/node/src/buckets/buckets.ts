@@ -2,18 +2,10 @@
  * Bucket API of a node. A bucket is a network-owned ref that points to a prolly tree of objects. Reads ask a
  * quorum for the ref, so they are linearizable; writes take the commit path (`committer.ts`).
  */
-import { crc32 } from 'node:zlib'
 import {
-  applyChanges,
-  type Block,
-  countersChange,
   createExpirySearch,
   decodeSettings,
-  EMPTY_FILE,
-  emptyBucket,
-  emptyEncryptedBucket,
   LIFECYCLE_MARK,
-  NO_USAGE,
   openRequest,
   runTask,
   SETTINGS_KEY,
@@ -36,6 +28,7 @@ import { createBucketRefs, requireBucket } from './bucket-refs.ts'
 import { createCommitter } from './committer.ts'
 import { withLossChecks } from './damaged-base.ts'
 import { withDirectUploads } from './file-claims.ts'
+import { firstTree } from './first-tree.ts'
 import { createFlattener } from './flatten.ts'
 import { type Folds, mayWriteDeltas, startFolds } from './folds.ts'
 import { createKnownBuckets } from './known-buckets.ts'
@@ -107,11 +100,10 @@ export function createBuckets(
 
   const create: MinCopiesParts['create'] = async (typed, options, minCopies) => {
     const { encrypt = shell.network.personal === true } = options ?? {}
-    const empty = async () => {
+    return await committer.create(toRefName(typed), async (former) => {
       if (minCopies) checkCopies(shell)
-      return { ...(await (encrypt ? newEncryptedBucket(shell) : newPlainBucket(typed))), minCopies }
-    }
-    return await committer.create(toRefName(typed), empty, !encrypt)
+      return { ...(await firstTree(shell, typed, { encrypt, former })), minCopies }
+    })
   }
 
   const buckets: Omit<NodeBuckets, 'trash'> = {
@@ -236,30 +228,6 @@ export function createBuckets(
   )
   const trash = createTrash({ buckets, bucketRefs, trees, entries, clocks })
   return { buckets: Object.assign(buckets, { trash }), foldAll }
-}
-
-interface NewBucket {
-  root: CID
-  blocks: readonly Block[]
-}
-
-async function newPlainBucket(name: string): Promise<NewBucket> {
-  const salt = crc32(name).toString(16)
-  const block = emptyBucket()
-  return await applyChanges(
-    block.cid,
-    [countersChange({ usage: NO_USAGE, salt }, EMPTY_FILE)],
-    async () => block.bytes
-  )
-}
-
-/** @throws CairnError WRONG_SECRET */
-async function newEncryptedBucket({ secrets }: BucketsDeps): Promise<NewBucket> {
-  const [secret] = await secrets()
-  if (secret !== undefined) return await emptyEncryptedBucket(secret)
-  throw new CairnError('WRONG_SECRET', 'this node has no encryption key', {
-    hint: 'create one on its machine: cairn key phrase'
-  })
 }
 
 /** Pins and claim groups have the same owner, but are not buckets. */

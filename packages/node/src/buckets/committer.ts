@@ -4,7 +4,6 @@
  */
 import {
   type Applied,
-  type Block,
   cidOf,
   editOf,
   isEncrypted,
@@ -29,7 +28,6 @@ import {
   LOG_MARK,
   leaderView,
   omitUndefined,
-  PLAIN_MARK,
   type PreparedCommit,
   withEdit,
   withoutHorizon,
@@ -43,6 +41,7 @@ import type { BucketRefs, Update } from './bucket-refs.ts'
 import { clientTree } from './client-commit.ts'
 import { checkChanges } from './codec.ts'
 import { claimsOfFiles, type FileClaimsDeps } from './file-claims.ts'
+import type { FirstTree } from './first-tree.ts'
 import { createForwardedPayloads } from './forwarded-payloads.ts'
 import { createBatchTransport, type ForwardingDeps } from './forwarding.ts'
 import { io } from './io.ts'
@@ -58,8 +57,7 @@ export interface Committer {
   /** Returns false if the bucket exists. @param empty builds its first tree */
   create(
     name: string,
-    empty: () => Promise<{ root: CID; blocks: readonly Block[]; minCopies?: boolean }>,
-    isPlain: boolean
+    empty: (former: RefRecordView | undefined) => Promise<FirstTree & { minCopies?: boolean }>
   ): Promise<boolean>
   /** @param refusal why this version may not be deleted, if so */
   remove(name: string, refusal: (tree: BucketTree) => Promise<CairnError | undefined>): Promise<void>
@@ -115,25 +113,21 @@ export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Co
       checkChanges(changes)
       return omitUndefined({ versioning: await runTask(leader.write(name, changes)) })
     },
-    async create(name, build, isPlain) {
+    async create(name, build) {
       // Tools create their bucket on every run, and the attempt would close its log.
       if (parts.refs.local(name) !== undefined && (await runTask(log.read(name)))?.root !== undefined)
         return false
-      const empty = () =>
+      const empty = (former: RefRecordView | undefined) =>
         io(
-          build().then(({ root, blocks, minCopies }) => ({
+          build(former).then(({ root, blocks, marks = {}, minCopies }) => ({
             root,
             nodes: blocks,
+            marks,
             minCopies,
             edit: { timeMs: Date.now() }
           }))
         )
-      return await runTask(
-        commitCreation(ports, name, {
-          empty,
-          metadata: { ...newMetadata(), ...(isPlain && { [PLAIN_MARK]: '1' }) }
-        })
-      )
+      return await runTask(commitCreation(ports, name, { empty, metadata: newMetadata() }))
     },
     remove: (name, refusal) =>
       runTask(commitRemoval(ports, name, (ref) => io(parts.trees.open(ref).then(refusal)))),

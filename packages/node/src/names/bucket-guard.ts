@@ -70,7 +70,7 @@ const BUCKET_KEYS: readonly string[] = [BUCKET_CREATED, DEDUP_KEY, SETTINGS_MARK
 
 /**
  * A bucket's settings are in its tree, so another root would drop its Deny or its default encryption.
- * @throws CairnError FORBIDDEN; NO_PROVIDER if it may have a policy that cannot be read
+ * @throws CairnError FORBIDDEN; NO_PROVIDER, WRONG_SECRET if it may have a policy that cannot be read
  */
 async function checkBindingSettings(
   shell: BucketGuardDeps,
@@ -79,12 +79,15 @@ async function checkBindingSettings(
 ): Promise<void> {
   if (before?.root === undefined || next.root === undefined || equalBytes(before.root, next.root)) return
   if (!before.metadata.some(({ key }) => BUCKET_KEYS.includes(key))) return
+  const mayHavePolicy = before.metadata.some(({ key }) => key === SETTINGS_MARK)
   const current = await openBucket(shell, before)
-    .then(settingsOf)
+    .then(async (bucket) => {
+      if (bucket === undefined && mayHavePolicy) await refuseIfBucket(shell, before)
+      return await settingsOf(bucket)
+    })
     .catch(async (error: unknown): Promise<BucketSettings> => {
       if (!isUnreadable(error)) throw error
       // A recovery returns to an earlier state of the bucket, and judges its settings itself.
-      const mayHavePolicy = before.metadata.some(({ key }) => key === SETTINGS_MARK)
       if (mayHavePolicy && (await openBucket(shell, next, added)) === undefined) throw error
       return {}
     })
@@ -97,6 +100,18 @@ async function checkBindingSettings(
     {
       hint: 'write its objects with an S3 client, or first remove that setting'
     }
+  )
+}
+
+/** The root of an encrypted bucket shows its type also without the key. @throws CairnError WRONG_SECRET */
+async function refuseIfBucket({ reads }: BucketGuardDeps, record: RefBody): Promise<void> {
+  const root = record.root && CID.decode(record.root)
+  if (root?.code !== CODECS['dag-pb']) return
+  if (readNode(root, await bytesAt(root, (stored) => reads.get(stored))).type !== 'bucket') return
+  throw new CairnError(
+    'WRONG_SECRET',
+    `${fromRefName(record.name)} was not changed: it is a bucket whose policy this node cannot read`,
+    { hint: 'use a node that has its encryption key, or another name' }
   )
 }
 
