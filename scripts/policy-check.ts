@@ -1,7 +1,7 @@
 /**
  * Compares Cairn's access decisions with those of a real MinIO, on generated policies. `minio` and `mc` must
  * be on the PATH. Keys get the same policy file on both sides, and a bucket's policy reaches Cairn by an
- * import. Every difference must have an entry in `EXPLAINED`.
+ * import. Every difference, also in which policies are accepted, must have an entry in `EXPLAINED`.
  * Usage: `node scripts/bootstrap.mjs scripts/policy-check.ts [POLICIES] [SEED]`.
  */
 import { randomUUID } from 'node:crypto'
@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { S3, S3ServiceException } from '@aws-sdk/client-s3'
 import { type Client, createClient } from '@cairn/client'
-import { pick, type Random, seeded, shuffle } from '@cairn/core'
+import { CairnError, pick, type Random, seeded, shuffle } from '@cairn/core'
 import { keyRingOf, serveNode, serveS3 } from '@cairn/gateway'
 import { type CairnNode, createNode } from '@cairn/node'
 import { createDaemons, freePorts, run, until } from './bench/daemons.ts'
@@ -33,9 +33,10 @@ interface Statement {
 
 const ACTIONS = `* Get* *Object List* GetObject GetObjectVersion PutObject DeleteObject DeleteObjectVersion
   ListBucket ListBucketVersions GetBucketLocation GetObjectTagging PutObjectTagging AbortMultipartUpload
-  ListBucketMultipartUploads GetBucketPolicy GetBucketVersioning PutBucketTagging ListAllMyBuckets`
+  ListBucketMultipartUploads Put* PutObject* GetObject* PutBucketPolicy GetObjectAttributes
+  ListMultipartUploadParts GetBucketPolicy GetBucketVersioning PutBucketTagging ListAllMyBuckets`
 const RESOURCES = `* photos photos* photos/* photos/public/* photos/*/a photos/secre?/*
-  photos/\${aws:username}/*`
+  photos/\${aws:username}/* photos/\${aws:userid}/*`
 const CONDITIONS = [
   { StringLike: { 'aws:Referer': 'https://app.example/*' } },
   { StringNotLike: { 'aws:Referer': ['https://app.example/*', 'x'] } },
@@ -56,6 +57,15 @@ const CONDITIONS = [
   { DateGreaterThan: { 'aws:CurrentTime': '2020-01-01T00:00:00Z' } },
   { DateLessThan: { 'aws:CurrentTime': '2020-01-01T00:00:00Z' } },
   { StringEquals: { 'aws:username': USER } },
+  { StringEquals: { 'aws:userid': 'anonymous' } },
+  { StringNotEquals: { 'aws:userid': '' } },
+  { StringLike: { 'aws:userid': '*' } },
+  { Null: { 'aws:userid': true } },
+  { StringEquals: { 'aws:principaltype': 'Anonymous' } },
+  { StringEquals: { 's3:versionid': '' } },
+  { Null: { 's3:versionid': false } },
+  { StringNotEquals: { 's3:x-amz-server-side-encryption': 'AES256' } },
+  { StringLike: { 's3:x-amz-copy-source': '*public/*' } },
   { StringEquals: { 's3:ExistingObjectTag/share': 'yes' } }
 ]
 
@@ -84,6 +94,8 @@ const REQUESTS: Record<string, (s3: S3) => Promise<unknown>> = {
   GetBucketPolicy: (s3) => s3.getBucketPolicy({ Bucket }),
   GetBucketVersioning: (s3) => s3.getBucketVersioning({ Bucket }),
   PutBucketTagging: (s3) => s3.putBucketTagging({ Bucket, Tagging: { TagSet: [{ Key: 'a', Value: 'b' }] } }),
+  GetBucketAcl: (s3) => s3.getBucketAcl({ Bucket }),
+  PutBucketAcl: (s3) => s3.putBucketAcl({ Bucket, ACL: 'private' }),
   ListObjectsV2: (s3) => s3.listObjectsV2({ Bucket }),
   'ListObjectsV2 public/': (s3) => s3.listObjectsV2({ Bucket, Prefix: 'public/', MaxKeys: 5 }),
   'ListObjects alice/': (s3) => s3.listObjects({ Bucket, Prefix: 'alice/', MaxKeys: 50 }),
@@ -99,6 +111,10 @@ for (const Key of KEYS) {
     [`GetObject ${Key}`]: read,
     [`GetObject of a version ${Key}`]: (s3: S3) => read(s3, { VersionId: 'null' }),
     [`GetObjectTagging ${Key}`]: (s3: S3) => s3.getObjectTagging(object as typeof fresh),
+    [`HeadObject of an absent key ${Key}`]: (s3: S3) => s3.headObject(missing as typeof fresh),
+    [`GetObjectAcl ${Key}`]: (s3: S3) => s3.getObjectAcl({ Bucket, Key }),
+    [`PutObjectAcl ${Key}`]: (s3: S3) => s3.putObjectAcl({ Bucket, Key, ACL: 'private' }),
+    [`PutObject with an ACL ${Key}`]: (s3: S3) => s3.putObject({ ...fresh, Body: 'a', ACL: 'public-read' }),
     [`PutObject ${Key}`]: (s3: S3) => s3.putObject({ ...fresh, Body: 'a' }),
     [`CopyObject ${Key}`]: (s3: S3) => s3.copyObject({ ...fresh, CopySource: `${Bucket}/${KEYS[0]}` }),
     [`DeleteObject ${Key}`]: (s3: S3) => s3.deleteObject(missing as typeof fresh),
@@ -122,26 +138,27 @@ const mentions = ({ policy }: Difference, pattern: RegExp): boolean => pattern.t
 const isForVersions = ({ request }: Difference): boolean =>
   /version /.test(request) || /ObjectVersions/.test(request)
 
-/** Where Cairn differs on purpose. An imported bucket never allows more. */
+/** Where Cairn differs on purpose. None lets a client read or change more than it can in MinIO. */
 const EXPLAINED: Record<string, (one: Difference) => boolean> = {
+  'Cairn refuses a policy with a part that it cannot enforce, or that has no effect': (one) =>
+    !one.isWider && one.request.startsWith('the policy itself'),
+  'as in AWS, a policy needs no Version, and one action of a wildcard must fit its statement': (one) =>
+    one.isWider && /^the policy itself: .*(valid version|for action '?s3:\w*\*)/.test(one.request),
+  'as in AWS, a client that may list a key gets 404 and not 403 if it is absent': (one) =>
+    one.isWider &&
+    one.request.startsWith('HeadObject of an absent key') &&
+    mentions(one, /\*|List|NotAction/),
+  'an ACL needs its own action too, and an import grants none': (one) =>
+    !one.isWider && /acl\b/i.test(one.request),
   'a grant to anyone opens versions only if it names them, and a Deny or NotAction covers them': (one) =>
     !one.isWider && isForVersions(one) && (one.owner === 'bucket' || mentions(one, /Deny|NotAction/)),
   'nobody changes settings without a key, and the import reports a statement that names such an action': (
     one
   ) => !one.isWider && one.owner === 'bucket' && (one.request === 'PutBucketTagging' || one.isIncomplete),
-  'a key with DeleteObjectVersion deletes versions, as in AWS; MinIO demands DeleteObject too': (one) =>
-    one.isWider &&
-    one.owner === 'key' &&
-    /^DeleteObject of/.test(one.request) &&
-    mentions(one, /DeleteObjectVersion/),
-  'ExistingObjectTag also sees the source of a copy and an object that is replaced; MinIO sees neither': (
-    one
-  ) =>
-    (one.owner === 'key' || !one.isWider) &&
-    /^(Put|Copy)Object/.test(one.request) &&
-    mentions(one, /ExistingObjectTag/),
-  "in a key's policy a missing Referer is absent, as in AWS; MinIO takes it for the empty text": (one) =>
-    one.owner === 'key' && one.referer === undefined && mentions(one, /Referer":(true|false|"\*?")/)
+  'a copy sees the tags of its source, which the client may read; MinIO does not': (one) =>
+    /^CopyObject/.test(one.request) && mentions(one, /ExistingObjectTag/),
+  "in a key's policy a missing value is absent, as in AWS; MinIO takes it for the empty text": (one) =>
+    !one.isWider && one.owner === 'key' && mentions(one, /(Referer|versionid)":(true|false|"\*?")/)
 }
 
 function clientOf(endpoint: string, id: string | undefined, referer?: string): S3 {
@@ -197,28 +214,33 @@ async function copyBucket({ minio, client }: Servers): Promise<Installed> {
   return { isIncomplete }
 }
 
-/** Undefined if MinIO refuses the policy. */
-async function install(
-  servers: Servers,
-  owner: Difference['owner'],
-  policy: string
-): Promise<Installed | undefined> {
-  const { minio, node, mc, policyFile } = servers
+/** The message of a server that refuses a policy. */
+async function refusalOf(stored: Promise<unknown>): Promise<string | undefined> {
+  try {
+    await stored
+    return undefined
+  } catch (error) {
+    const { name, message } = error as Error
+    const isRefusal = name === 'MalformedPolicy' || /Unable to create new policy/.test(message)
+    if (isRefusal || CairnError.is(error, 'BAD_REQUEST')) return message
+    throw error
+  }
+}
+
+/** Gives the policy to both servers, and returns their refusals. */
+async function install(servers: Servers, owner: Difference['owner'], policy: string) {
+  const { minio, cairn, node, mc, policyFile } = servers
   if (owner === 'bucket') {
-    const stored = clientOf(minio, 'root').putBucketPolicy({ Bucket, Policy: policy })
-    const refusal = await stored.then(() => undefined).catch((error: Error) => error)
-    if (refusal?.name === 'MalformedPolicy') return undefined
-    if (refusal !== undefined) throw refusal
+    const store = (url: string) =>
+      refusalOf(clientOf(url, 'root').putBucketPolicy({ Bucket, Policy: policy }))
+    const [byMinio, byCairn] = [await store(minio), await store(cairn)]
     await node.buckets.updateSettings(Bucket, ({ policy: _, ...others }) => others)
-    return await copyBucket(servers)
+    return { byMinio, byCairn }
   }
   await writeFile(policyFile, policy)
-  const refusal = await mc('policy', 'create', 's', 'generated', policyFile).then(() => '', String)
-  if (/Unable to create new policy/.test(refusal)) return undefined
-  if (refusal !== '') throw new Error(refusal)
-  await keyRingOf(node).remove(USER)
-  await keyRingOf(node).add({ id: USER, secret: SECRET, policy })
-  return { isIncomplete: false }
+  const byMinio = await refusalOf(mc('policy', 'create', 's', 'generated', policyFile))
+  if ((await keyRingOf(node).find(USER)) !== undefined) await keyRingOf(node).remove(USER)
+  return { byMinio, byCairn: await refusalOf(keyRingOf(node).add({ id: USER, secret: SECRET, policy })) }
 }
 
 async function compare(servers: Servers, owner: Difference['owner'], count: number, seed: number) {
@@ -235,12 +257,15 @@ async function compare(servers: Servers, owner: Difference['owner'], count: numb
   for (let drawn = 0; totals.policies < count; drawn++) {
     if (drawn > 100 * count) throw new Error('MinIO refuses nearly every policy')
     const policy = drawPolicy(random, owner)
-    const installed = await install(
-      servers,
-      owner,
-      JSON.stringify({ Version: '2012-10-17', Statement: policy })
-    )
-    if (installed === undefined) continue
+    const Version = owner === 'bucket' && random() < 0.2 ? undefined : '2012-10-17'
+    const { byMinio, byCairn } = await install(servers, owner, JSON.stringify({ Version, Statement: policy }))
+    if ((byMinio === undefined) !== (byCairn === undefined)) {
+      const request = `the policy itself: ${byMinio ?? byCairn}`
+      const isWider = byCairn === undefined
+      differences.push({ owner, policy, isIncomplete: false, request, referer: undefined, isWider })
+    }
+    if (byMinio !== undefined || (owner === 'key' && byCairn !== undefined)) continue
+    const installed = owner === 'bucket' ? await copyBucket(servers) : { isIncomplete: false }
     totals.policies++
     for (const { referer, clients } of JSON.stringify(policy).includes('Referer')
       ? pairs
@@ -294,6 +319,7 @@ try {
   for (const Key of KEYS)
     await root.putObject({ Bucket, Key, Body: Key, ...(Key === KEYS[0] && { Tagging: 'share=yes' }) })
   await copyBucket(servers)
+  await keyRingOf(node).add({ id: 'root', secret: SECRET })
   await mc('user', 'add', 's', USER, SECRET)
   const Statement = [{ Effect: 'Allow', Action: 's3:*', Resource: `${ARN}*` }]
   await install(servers, 'key', JSON.stringify({ Version: '2012-10-17', Statement }))

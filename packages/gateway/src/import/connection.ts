@@ -11,6 +11,7 @@ import { CairnError, errorsOf, omitUndefined } from '@cairn/core'
 import aws4 from 'aws4'
 import { withSizeLimit } from '../http/request-body.ts'
 import { encode } from '../s3/address.ts'
+import { hasMinioHeaders, isMinioAcl } from './minio-signs.ts'
 
 /** Attempts of a request. With the doubling delay they span 25 s, enough for a server's restart. */
 export const ATTEMPTS_MAX = 8
@@ -62,8 +63,8 @@ export interface Connection {
   read(request: SourceRequest): Promise<Buffer>
   /** A subresource, such as `tagging`. Undefined if it is not set, or the server lacks the feature. */
   readOptional(subresource: string, request?: SourceRequest): Promise<Buffer | undefined>
-  /** Whether a response has named the server as MinIO. A proxy may hide that. */
-  isMinio(): boolean
+  /** Whether the server is MinIO, also behind a proxy. */
+  isMinio(): Promise<boolean>
   /** Waits before the next attempt. */
   backOff(failures: number): Promise<void>
   close(): void
@@ -83,6 +84,7 @@ export function connect(source: ImportSource, signal: AbortSignal, delayMs = FIR
   const unsupported = new Set<string>()
   let hasAnswered = false
   let isMinio = false
+  let hasReadAcl = false
 
   const send = ({ method, isService, key, query = {}, headers }: SourceRequest): Promise<IncomingMessage> => {
     const url = endpointOf(source, region)
@@ -107,7 +109,7 @@ export function connect(source: ImportSource, signal: AbortSignal, delayMs = FIR
     const { statusCode: status = 0, headers } = response
     const isFirst = !hasAnswered
     hasAnswered = true
-    isMinio ||= headers.server === 'MinIO'
+    isMinio ||= hasMinioHeaders(headers)
     // MinIO makes up the same private ACL for everything.
     if (isMinio) unsupported.add('acl of object').add('acl')
     if (status >= 200 && status < 300) return response
@@ -151,7 +153,17 @@ export function connect(source: ImportSource, signal: AbortSignal, delayMs = FIR
         return undefined
       }
     },
-    isMinio: () => isMinio,
+    async isMinio() {
+      if (isMinio || hasReadAcl) return isMinio
+      try {
+        isMinio = isMinioAcl(`${await read({ query: { acl: '' } })}`)
+      } catch (error) {
+        // A refusal is an answer. A source that keeps failing has given none.
+        if (!(error instanceof SourceError) || error.isTransient) throw error
+      }
+      hasReadAcl = true
+      return isMinio
+    },
     backOff,
     close: () => agent.destroy()
   }

@@ -25,7 +25,7 @@ export async function importServerCors(job: Job): Promise<void> {
   } else if (rule !== undefined) {
     await changeSettings(buckets, bucket, { cors: [rule] })
     await report({ kind: 'notice', message: 'cors: the source allows every origin, so this bucket does too' })
-  } else if (connection.isMinio()) {
+  } else if (await connection.isMinio()) {
     const problem = 'cors: MinIO allows only certain origins, and does not show which'
     const remedy = 'If web pages use the bucket, add those of MINIO_API_CORS_ALLOW_ORIGIN with PutBucketCors'
     await report({ kind: 'omitted', message: `${problem}. ${remedy}` })
@@ -87,7 +87,7 @@ export async function importLeadingSlashes(job: Job): Promise<void> {
 
 /** True if the source is MinIO, or finds an object under `/KEY` that it lists only as `KEY`. */
 async function dropsLeadingSlashes(job: Job): Promise<boolean> {
-  if (job.connection.isMinio()) return true
+  if (await job.connection.isMinio()) return true
   for await (const { key } of listSource({ ...job, isVersioned: false })) {
     if (key.startsWith('/')) return false
     const found = await unlessRefused(job.connection.open({ method: 'HEAD', key: `/${key}` }))

@@ -4,7 +4,8 @@
  */
 import { escapeBucketName } from '../s3/address.ts'
 import { S3Error } from '../s3/errors.ts'
-import { type PolicyStatement, parseNewPolicy } from '../s3/policy-parser.ts'
+import { parseNewPolicy } from '../s3/new-policy.ts'
+import type { PolicyStatement } from '../s3/policy-parser.ts'
 import type { Job } from './job.ts'
 import { asInMinio, type Fields } from './minio-policy.ts'
 
@@ -17,12 +18,15 @@ export async function translatePolicy(job: Job, source: string): Promise<string 
     source
   )
   const document = documentOf(text, bucket)
+  const isMinio = await connection.isMinio()
+  // MinIO expands variables also without a Version.
+  const Version = isMinio ? '2012-10-17' : document.Version
   const original = [document.Statement].flat() as Fields[]
   const hasDeny = original.some((fields) => fields?.Effect === 'Deny')
   const statements: Fields[] = []
   const notices = new Set<string>()
   for (const [index, fields] of original.entries()) {
-    const parsed = parseStatement(fields, bucket)
+    const parsed = parseStatement({ Version, Statement: [fields] }, bucket)
     if (parsed instanceof S3Error) {
       if (fields?.Effect !== 'Allow') throw parsed
       const why = parsed.message.replace('The policy was not stored. ', '')
@@ -30,7 +34,6 @@ export async function translatePolicy(job: Job, source: string): Promise<string 
       continue
     }
     const isForUsers = !parsed.hasPrincipal(undefined) || 'NotPrincipal' in fields
-    const isMinio = connection.isMinio()
     const translated = isMinio ? !isForUsers && asInMinio(fields, parsed, hasDeny) : fields
     if (!translated) {
       notices.add(`statement ${index + 1} has no effect in MinIO, so it was left out`)
@@ -45,7 +48,9 @@ export async function translatePolicy(job: Job, source: string): Promise<string 
   for (const notice of notices) await report({ kind: 'notice', message: `policy: ${notice}` })
   if (statements.length === 0) return undefined
   const isSame = statements.length === original.length && statements.every((one, i) => one === original[i])
-  return isSame ? text : JSON.stringify({ ...document, Statement: statements })
+  return isSame && Version === document.Version
+    ? text
+    : JSON.stringify({ ...document, Version, Statement: statements })
 }
 
 function documentOf(text: string, bucket: string): Fields {
@@ -57,9 +62,9 @@ function documentOf(text: string, bucket: string): Fields {
   }
 }
 
-function parseStatement(fields: unknown, bucket: string): PolicyStatement | S3Error {
+function parseStatement(policy: Fields, bucket: string): PolicyStatement | S3Error {
   try {
-    return parseNewPolicy(JSON.stringify({ Statement: [fields] }), bucket)[0] as PolicyStatement
+    return parseNewPolicy(JSON.stringify(policy), bucket)[0] as PolicyStatement
   } catch (error) {
     if (error instanceof S3Error) return error
     throw error

@@ -128,7 +128,7 @@ async function planOf(job: Job, isNewTarget = false): Promise<Plan> {
     progress.listed++
     progress.listedBytes += size
   }
-  if (connection.isMinio() || plan.unlisted.length > 0)
+  if (plan.unlisted.length > 0 || (await connection.isMinio()))
     await job.report({ kind: 'notice', message: HIDDEN_OBJECTS })
   return plan
 }

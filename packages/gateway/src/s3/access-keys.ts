@@ -31,7 +31,7 @@ import {
   readKey
 } from './key-entries.ts'
 import { keyStatements, limitsOf } from './key-statements.ts'
-import { parseNewPolicy } from './policy-parser.ts'
+import { parseNewPolicy } from './new-policy.ts'
 import type { Keys } from './signature-v4.ts'
 
 /** Marker that a first key was created, so that no node creates another. */

@@ -20,9 +20,9 @@ import {
   type Statement,
   type Verdict
 } from './evaluator.ts'
-import { keyStatements, limitsOf } from './key-statements.ts'
+import { alsoNeeded, keyStatements, limitsOf } from './key-statements.ts'
 import { withoutOverwrites } from './no-delete-keys.ts'
-import { FOR_VERSION, kindOf, type Permission, READING } from './permissions.ts'
+import { FOR_VERSION, isForObjects, kindOf, type Permission, READING } from './permissions.ts'
 import type { S3Request } from './request.ts'
 import { settingsIfAny, settingsOf, unsignedSettings } from './shared-snapshot.ts'
 import { ANONYMOUS, headerText } from './signature-v4.ts'
@@ -42,6 +42,8 @@ const CREATING = /^((Put|Post|Copy)Object|CreateMultipartUpload)$/
 /** What a permission is needed for. */
 export interface Target extends Pick<S3Request, 'bucket' | 'key' | 'snapshot'> {
   versionId?: string | undefined
+  /** The prefix of a listing, if it is not the request's own. */
+  prefix?: string
 }
 
 /** Authorizes the operation, and returns the request with the backend that its principal gets. */
@@ -63,7 +65,8 @@ export async function authorizeRequest(request: S3Request): Promise<S3Request> {
 
 /**
  * A lock on a new object needs its own permission. As in MinIO, its tags and its ACL do not, but a Deny of
- * those permissions holds. Without a key, a policy that allows the upload must allow its ACL too.
+ * those permissions holds. A policy that allows the upload must allow a public ACL too, if it is the key's
+ * or the client has no key.
  */
 async function authorizeAttributes(request: S3Request): Promise<void> {
   const { headers } = request.req
@@ -72,12 +75,17 @@ async function authorizeAttributes(request: S3Request): Promise<void> {
   if (headers['x-amz-object-lock-legal-hold'] === 'ON') await authorize(request, 's3:PutObjectLegalHold')
   if (headers['x-amz-tagging']) await refuseIfDenied(request, 's3:PutObjectTagging')
   if (publicAclOf(headers[ACL_HEADER]) === undefined) return
-  const needsAllow = request.signed.access === ANONYMOUS && !isWritableByAcl(await settingsOf(request))
+  const { access } = request.signed
+  const settings = await settingsOf(request)
+  // MinIO ignores the header, so its applications send it. That is harmless where the bucket ignores it too.
+  const isByPolicy = access.policy !== undefined && !settings.publicAccessBlock?.ignorePublicAcls
+  const needsAllow = (access === ANONYMOUS || isByPolicy) && !isWritableByAcl(settings)
   await (needsAllow ? authorize : refuseIfDenied)(request, 's3:PutObjectAcl')
 }
 
 async function refuseIfDenied(request: S3Request, permission: Permission): Promise<void> {
-  if ((await judge(request, permission, request)) === 'deny')
+  const own = await judgeByKey(request, permission, request)
+  if ((await withBucketVerdict(own, request, permission, request)) === 'deny')
     throw await refusal(request, permission, request, 'deny')
 }
 
@@ -111,9 +119,42 @@ export async function authorize(
 }
 
 async function judge(request: S3Request, permission: Permission, target: Target): Promise<Verdict> {
+  const { verdict: own } = await judgeAsInMinio(request, permission, target)
+  const verdict = await withBucketVerdict(own, request, permission, target)
+  const isUnreadable = verdict === 'none' && permission === 's3:GetObject'
+  return isUnreadable && (await isVisiblyAbsent(request, target)) ? 'allow' : verdict
+}
+
+/** A client that may list a key may also learn from a read that it is absent. */
+async function isVisiblyAbsent(request: S3Request, target: Target): Promise<boolean> {
+  const { bucket, key, snapshot } = target
+  const listing = { bucket, key: '', prefix: key, snapshot }
+  if ((await judge(request, 's3:ListBucket', listing)) !== 'allow') return false
+  return (await (await snapshot()).get(key)) === undefined
+}
+
+async function judgeByKey(request: S3Request, permission: Permission, target: Target): Promise<Verdict> {
   const { access } = request.signed
-  const own =
-    access === ANONYMOUS ? 'none' : await judgeBy(keyStatements(access), request, permission, target)
+  return access === ANONYMOUS ? 'none' : await judgeBy(keyStatements(access), request, permission, target)
+}
+
+/** The key's verdict, and the permission that has decided it. */
+async function judgeAsInMinio(request: S3Request, permission: Permission, target: Target) {
+  const verdict = await judgeByKey(request, permission, target)
+  const other = verdict === 'allow' ? alsoNeeded(request.signed.access, permission) : undefined
+  if (other === undefined) return { verdict, permission }
+  const otherTarget = isForObjects(other) ? target : { ...target, key: '' }
+  return { verdict: await judgeByKey(request, other, otherTarget), permission: other }
+}
+
+/** @param own the verdict of the request's key */
+async function withBucketVerdict(
+  own: Verdict,
+  request: S3Request,
+  permission: Permission,
+  target: Target
+): Promise<Verdict> {
+  const { access } = request.signed
   if (own === 'deny') return own
   if (own === 'none') {
     const settings = await unsignedSettings({ ...target, signal: request.signal })
@@ -145,7 +186,7 @@ async function judgeBy(
 function accessRequestOf(
   request: S3Request,
   permission: Permission,
-  { bucket, key, versionId }: Omit<Target, 'snapshot'>
+  { bucket, key, versionId, prefix }: Omit<Target, 'snapshot'>
 ): AccessRequest {
   const principal = request.signed.accessKeyId
   return {
@@ -153,7 +194,7 @@ function accessRequestOf(
     permission,
     bucket: bucket && canonicalBucket(bucket),
     key,
-    conditionValue: (name) => conditionValue({ request, principal, versionId }, name)
+    conditionValue: (name) => conditionValue({ request, principal, versionId, prefix }, name)
   }
 }
 
@@ -176,11 +217,16 @@ async function refusal(request: S3Request, permission: Permission, target: Targe
   const { access } = request.signed
   if (access === ANONYMOUS)
     return new S3Error('AccessDenied', 'The request is not signed, and the resource is not public.')
-  const own = await judgeBy(keyStatements(access), request, permission, target)
+  const own = await judgeAsInMinio(request, permission, target)
+  const needed =
+    own.verdict === 'allow' || own.permission === permission
+      ? permission
+      : `${own.permission}, which ${permission} needs,`
+  const whose = own.verdict === 'deny' ? 'access key' : 'bucket'
   const message =
     verdict === 'deny'
-      ? `The policy of the ${own === 'deny' ? 'access key' : 'bucket'} denies ${permission} for this request.`
-      : `This access key lacks ${permission} for this request: it ${limitsOf(access).join(', and ')}.`
+      ? `The policy of the ${whose} denies ${needed} for this request.`
+      : `This access key lacks ${needed} for this request: it ${limitsOf(access).join(', and ')}.`
   return new S3Error('AccessDenied', message, { BucketName: target.bucket })
 }
 

@@ -26,11 +26,7 @@ const PUBLIC_OBJECTS = grantToAnyone('s3:GetObject', {
   needs: 'object',
   holds: ({ object }) => object !== undefined && isPublicObject(object)
 })
-/** A client that may list also learns that a key is absent. */
-const PUBLIC_LISTING = [
-  grantToAnyone('s3:ListBucket'),
-  grantToAnyone('s3:GetObject', { needs: 'object', holds: ({ object }) => object === undefined })
-]
+const PUBLIC_LISTING = grantToAnyone('s3:ListBucket')
 const PUBLIC_WRITING = ['s3:PutObject', 's3:DeleteObject'].map((action) => grantToAnyone(action))
 
 export function isWritableByAcl({ acl, publicAccessBlock }: BucketSettings): boolean {
@@ -43,7 +39,7 @@ export function bucketStatements(settings: BucketSettings): readonly Statement[]
     const { acl, publicAccessBlock: block } = settings
     const acls = [
       PUBLIC_OBJECTS,
-      ...(acl ? PUBLIC_LISTING : []),
+      ...(acl ? [PUBLIC_LISTING] : []),
       ...(isWritableByAcl(settings) ? PUBLIC_WRITING : [])
     ]
     statements = [...policyStatements(settings), ...(block?.ignorePublicAcls ? [] : acls)]

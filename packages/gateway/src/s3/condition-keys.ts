@@ -2,7 +2,7 @@
 import { clientOf } from '../http/proxies.ts'
 import { decode, queryValue } from './address.ts'
 import { type AccessRequest, ALREADY_JUDGED, type Condition, UNKNOWN } from './evaluator.ts'
-import { kindOf } from './permissions.ts'
+import { isForObjects, kindOf, type Permission } from './permissions.ts'
 import type { S3Request } from './request.ts'
 import { headerText } from './signature-v4.ts'
 
@@ -14,10 +14,14 @@ export interface RequestContext {
   request: S3Request
   principal: string | undefined
   versionId: string | undefined
+  /** The prefix of a listing, if it is not the request's own. */
+  prefix?: string | undefined
 }
 
 interface KeyDefinition extends Pick<Condition, 'needs'> {
   type: ValueType
+  /** Whether requests for this permission can have the key. Without it, all can. */
+  fits?: (permission: Permission) => boolean
   read(context: RequestContext): Value
 }
 
@@ -27,13 +31,20 @@ const header = (name: string) => text(({ request }) => headerText(request.req.he
 /** The later requests of a multipart upload do not repeat the headers of the new object. */
 const CONTINUING = /^(UploadPart(Copy)?|CompleteMultipartUpload)$/
 
-const objectHeader = (name: string) =>
-  text(({ request: { operation, req } }) =>
+const isUpload = (permission: Permission): boolean => permission === 's3:PutObject'
+const isListing = (permission: Permission): boolean => kindOf(permission) === 'list'
+const setsAcl = (permission: Permission): boolean =>
+  /^s3:(PutObject|CreateBucket|Put\w+Acl)$/.test(permission)
+
+const objectHeader = (name: string, fits = isUpload): KeyDefinition => ({
+  type: 'text',
+  fits,
+  read: ({ request: { operation, req } }) =>
     CONTINUING.test(operation.name) ? ALREADY_JUDGED : headerText(req.headers, name)
-  )
+})
 
 function listingParameter({ request }: RequestContext, name: string, absent?: string): Value {
-  return kindOf(request.operation.permission) === 'list' ? (queryValue(request, name) ?? absent) : undefined
+  return isListing(request.operation.permission) ? (queryValue(request, name) ?? absent) : undefined
 }
 
 /** `BUCKET/KEY`, however the client has encoded it. */
@@ -63,16 +74,29 @@ const KEYS: Readonly<Record<string, KeyDefinition>> = {
   'aws:UserAgent': header('user-agent'),
   'aws:userid': text(({ principal }) => principal),
   'aws:username': text(({ principal }) => principal),
-  's3:delimiter': text((context) => listingParameter(context, 'delimiter')),
-  's3:max-keys': { type: 'number', read: (context) => listingParameter(context, 'max-keys') || undefined },
-  's3:prefix': text((context) => listingParameter(context, 'prefix', '')),
-  's3:VersionId': text(({ versionId }) => versionId),
-  's3:x-amz-acl': objectHeader('x-amz-acl'),
-  's3:x-amz-copy-source': text(copySource),
+  's3:delimiter': {
+    type: 'text',
+    fits: isListing,
+    read: (context) => listingParameter(context, 'delimiter')
+  },
+  's3:max-keys': {
+    type: 'number',
+    fits: isListing,
+    read: (context) => listingParameter(context, 'max-keys') || undefined
+  },
+  's3:prefix': {
+    type: 'text',
+    fits: isListing,
+    read: (context) => context.prefix ?? listingParameter(context, 'prefix', '')
+  },
+  's3:VersionId': { type: 'text', fits: isForObjects, read: ({ versionId }) => versionId },
+  's3:x-amz-acl': objectHeader('x-amz-acl', setsAcl),
+  's3:x-amz-copy-source': { type: 'text', fits: isUpload, read: copySource },
   's3:x-amz-metadata-directive': objectHeader('x-amz-metadata-directive'),
-  's3:x-amz-server-side-encryption': objectHeader('x-amz-server-side-encryption'),
+  's3:x-amz-server-side-encryption': objectHeader('x-amz-server-side-encryption', isForObjects),
   's3:x-amz-server-side-encryption-customer-algorithm': objectHeader(
-    'x-amz-server-side-encryption-customer-algorithm'
+    'x-amz-server-side-encryption-customer-algorithm',
+    isForObjects
   ),
   's3:x-amz-storage-class': objectHeader('x-amz-storage-class')
 }
@@ -92,7 +116,7 @@ export function conditionKeyOf(name: string): ConditionKey | undefined {
   if (tag !== undefined) {
     const read = ({ object }: AccessRequest) =>
       Object.hasOwn(object?.tags ?? {}, tag) ? object?.tags?.[tag] : undefined
-    return { type: 'text', needs: 'object', read }
+    return { type: 'text', needs: 'object', fits: isForObjects, read }
   }
   const lowerCase = name.toLowerCase()
   const key = BY_LOWER_CASE.get(lowerCase)

@@ -43,6 +43,8 @@ export interface Statement {
   mayReach(bucket: string): boolean
   /** All must hold. */
   readonly conditions: readonly Condition[]
+  /** The request as each server would see it. A Deny applies if it does to any, and an Allow only to all. */
+  readonly readingsOf?: (request: AccessRequest) => readonly AccessRequest[]
 }
 
 /** `none` means that no statement applies, which refuses the request too. */
@@ -51,13 +53,17 @@ export type Verdict = 'allow' | 'deny' | 'none'
 export function evaluate(statements: readonly Statement[], request: AccessRequest): Verdict {
   let verdict: Verdict = 'none'
   for (const statement of statements) {
-    if (!concerns(statement, request) || !statement.hasResource(request)) continue
-    const favourable = statement.effect === 'allow' ? ALREADY_JUDGED : UNKNOWN
-    if (!statement.conditions.every(({ holds }) => [true, favourable].includes(holds(request)))) continue
-    if (statement.effect === 'deny') return 'deny'
-    verdict = 'allow'
+    if (!concerns(statement, request)) continue
+    const outcomes = (statement.readingsOf?.(request) ?? [request]).map((one) => applies(statement, one))
+    if (statement.effect === 'deny' && outcomes.includes(true)) return 'deny'
+    if (statement.effect === 'allow' && !outcomes.includes(false)) verdict = 'allow'
   }
   return verdict
+}
+
+function applies({ effect, hasResource, conditions }: Statement, request: AccessRequest): boolean {
+  const favourable = effect === 'allow' ? ALREADY_JUDGED : UNKNOWN
+  return hasResource(request) && conditions.every(({ holds }) => [true, favourable].includes(holds(request)))
 }
 
 /** For a request that names its objects in the body: `none` if no object of the bucket can be allowed. */

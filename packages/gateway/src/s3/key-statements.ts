@@ -1,7 +1,15 @@
 /** The statements of an access key: those of its policy, or else its limits, compiled. */
 import { canonicalBucket } from './address.ts'
 import type { Condition, Statement } from './evaluator.ts'
-import { PERMISSION_KINDS, type PermissionKind, permissionsOf, READING } from './permissions.ts'
+import {
+  FOR_VERSION,
+  IN_MINIO,
+  PERMISSION_KINDS,
+  type Permission,
+  type PermissionKind,
+  permissionsOf,
+  READING
+} from './permissions.ts'
 import { parseKeyPolicy } from './policy-cache.ts'
 import type { Access } from './signature-v4.ts'
 
@@ -19,6 +27,23 @@ export function keyStatements(access: Access): readonly Statement[] {
     compiled.set(access, statements)
   }
   return statements
+}
+
+/**
+ * What a key's policy must allow besides the permission, so that the key may do no more than in MinIO. MinIO
+ * refuses a policy that names an action which it lacks, so such a policy is IAM's, and means that action.
+ */
+export function alsoNeeded({ policy }: Access, permission: Permission): Permission | undefined {
+  if (policy === undefined) return undefined
+  if (permission === 's3:DeleteObjectVersion') return 's3:DeleteObject'
+  const other = IN_MINIO[permission]
+  if (other === undefined) return undefined
+  const means = (action: string): boolean =>
+    [action, FOR_VERSION[action as Permission]].some((one) => one?.toLowerCase() === permission.toLowerCase())
+  const isNamed = parseKeyPolicy(policy).some(
+    ({ effect, actions }) => effect === 'allow' && actions.some(means)
+  )
+  return isNamed ? undefined : other
 }
 
 function compileLimits({ buckets, readOnly, noDelete, objectsOnly, prefix = '' }: Access): Statement {

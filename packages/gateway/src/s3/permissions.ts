@@ -83,6 +83,11 @@ export const kindOf = (permission: Permission): PermissionKind => KINDS.get(perm
 /** The kinds that change nothing. */
 export const READING: readonly PermissionKind[] = ['list-buckets', 'locate', 'read-settings', 'list', 'read']
 
+const OF_OBJECTS = new Set(permissionsOf(['read', 'write', 'lock', 'modify', 'delete', 'bypass-retention']))
+
+/** Whether its resource is an object, and not a bucket. */
+export const isForObjects = (permission: Permission): boolean => OF_OBJECTS.has(permission)
+
 type Related = Readonly<Partial<Record<Permission, Permission>>>
 
 /** A request that names a version needs the second permission instead of the first. */
@@ -104,6 +109,23 @@ const INCLUDED: Related = {
   's3:GetObjectVersion': 's3:GetObjectVersionAttributes',
   's3:ListBucket': 's3:HeadBucket',
   's3:PutBucketCORS': 's3:DeleteBucketCORS'
+}
+
+/** MinIO has no action for the first permission, and demands the second, on the bucket, in its place. */
+export const IN_MINIO: Related = {
+  's3:GetAccelerateConfiguration': 's3:GetBucketPolicy',
+  's3:GetBucketAcl': 's3:GetBucketPolicy',
+  's3:GetBucketLogging': 's3:GetBucketPolicy',
+  's3:GetBucketRequestPayment': 's3:GetBucketPolicy',
+  's3:GetBucketWebsite': 's3:GetBucketPolicy',
+  's3:GetObjectAcl': 's3:GetBucketPolicy',
+  's3:GetObjectVersionAcl': 's3:GetBucketPolicy',
+  's3:PutBucketAcl': 's3:PutBucketPolicy',
+  's3:PutObjectAcl': 's3:PutBucketPolicy',
+  's3:PutObjectVersionAcl': 's3:PutBucketPolicy',
+  // MinIO lacks these operations. Each can publish a bucket, which there only a policy does.
+  's3:PutBucketPublicAccessBlock': 's3:PutBucketPolicy',
+  's3:PutBucketWebsite': 's3:PutBucketPolicy'
 }
 
 /** Actions of AWS and MinIO for operations that Cairn refuses. Allowing or denying them has no effect. */

@@ -4,7 +4,8 @@
  */
 import { BlockList, isIP } from 'node:net'
 import { CONDITION_KEYS, conditionKeyOf, type ValueType } from './condition-keys.ts'
-import type { Condition } from './evaluator.ts'
+import type { AccessRequest, Condition } from './evaluator.ts'
+import type { Permission } from './permissions.ts'
 import { objectOf, parseTemplate, quoted, refusePolicy, type Template, textsOf } from './policy-syntax.ts'
 
 interface Operator {
@@ -12,6 +13,15 @@ interface Operator {
   types: readonly ValueType[]
   parse(value: string): Template
   isNegated?: boolean
+}
+
+export interface PolicyCondition extends Condition {
+  /** As the policy has them. */
+  readonly operator: string
+  readonly key: string
+  readonly values: readonly string[]
+  /** Whether requests for this permission can have the key. */
+  fits(permission: Permission): boolean
 }
 
 /** A network with a shorter prefix counts as everybody, as in AWS. Bits, by IP version. */
@@ -101,7 +111,7 @@ const OPERATORS = new Map<string, Operator>(
 )
 
 /** @throws S3Error MalformedPolicy */
-export function parseConditions(json: unknown): Condition[] {
+export function parseConditions(json: unknown): PolicyCondition[] {
   return Object.entries(objectOf(json, 'Condition')).flatMap(([operator, keys]) => {
     if (operator !== 'Null' && !OPERATORS.has(operator.replace(/IfExists$/, ''))) {
       const known = [...OPERATORS.keys(), 'Null'].join(', ')
@@ -114,7 +124,7 @@ export function parseConditions(json: unknown): Condition[] {
   })
 }
 
-function parseCondition(operatorName: string, keyName: string, values: string[]): Condition {
+function parseCondition(operatorName: string, keyName: string, values: string[]): PolicyCondition {
   const key =
     conditionKeyOf(keyName) ??
     refusePolicy(`It has the condition key ${quoted(keyName)}, but Cairn knows only ${CONDITION_KEYS}.`)
@@ -127,6 +137,10 @@ function parseCondition(operatorName: string, keyName: string, values: string[])
   const holdsIfAbsent = isNegated || operatorName.endsWith('IfExists') || absences.includes(true)
   const isNarrow = ({ bits, version }: ReturnType<typeof parseNetwork>) => bits >= PUBLIC_BELOW_BITS[version]
   return {
+    operator: operatorName,
+    key: keyName,
+    values,
+    fits: key.fits ?? (() => true),
     needs: key.needs,
     limitsAddress: operatorName === 'IpAddress' && values.map(parseNetwork).every(isNarrow),
     holds(request) {
@@ -137,4 +151,16 @@ function parseCondition(operatorName: string, keyName: string, values: string[])
       return templates.some((matches) => matches(actual, request.principal)) !== isNegated
     }
   }
+}
+
+/** Whether the condition holds in an anonymous request in which its key has this value. */
+export function holdsFor({ holds }: Condition, value: string | undefined): boolean {
+  const request: AccessRequest = {
+    principal: undefined,
+    permission: 's3:GetObject',
+    bucket: '',
+    key: '',
+    conditionValue: () => value
+  }
+  return holds(request) === true
 }

@@ -1,13 +1,13 @@
 /**
  * Parser of IAM policies, for buckets and for access keys. It accepts only what the evaluator enforces, so a
- * policy is never stored with a part that would be ignored.
+ * policy is never stored with a part that would be ignored. `new-policy.ts` has further checks.
  *
  * A key's policy means what it means in MinIO, and a bucket's what it means in AWS. So for a key,
  * `BUCKET/*` also covers the bucket itself, GetObjectVersion includes GetObject, and a permission for objects
  * also covers their versions. The last holds in every Deny too, or `?versionId=` would get around it.
  */
 import type { AccessRequest, Statement } from './evaluator.ts'
-import { hasRepeatedField, parseJson } from './json.ts'
+import { parseJson } from './json.ts'
 import { KEY_ID } from './key-entries.ts'
 import {
   FOR_VERSION,
@@ -17,13 +17,13 @@ import {
   permissionsOf,
   withRelated
 } from './permissions.ts'
-import { parseConditions } from './policy-conditions.ts'
+import { type PolicyCondition, parseConditions } from './policy-conditions.ts'
+import { readingsOf } from './policy-readings.ts'
 import { objectOf, parseTemplate, quoted, refusePolicy, textsOf } from './policy-syntax.ts'
-import { matchesWildcard } from './wildcard.ts'
 
 /** Size limit of a policy, characters. The settings of a bucket share 16,000 bytes. */
 export const POLICY_LENGTH_MAX = 12_000
-const ARN = 'arn:aws:s3:::'
+export const ARN = 'arn:aws:s3:::'
 const USER_ARN = /^arn:aws:iam::[^:]*:user\//
 const FIELDS = ['Sid', 'Effect', 'Action', 'NotAction', 'Resource', 'NotResource', 'Condition']
 /** A bucket's policy grants these only to the keys that it names. */
@@ -35,6 +35,10 @@ type Fields = Record<string, unknown>
 export interface PolicyStatement extends Statement {
   /** The patterns for `BUCKET` or `BUCKET/KEY` in its Resource or NotResource. */
   readonly resources: readonly string[]
+  readonly isNotResource: boolean
+  /** The names and patterns in its Action. Empty if it has NotAction. */
+  readonly actions: readonly string[]
+  readonly conditions: readonly PolicyCondition[]
 }
 
 /** @throws S3Error MalformedPolicy */
@@ -47,20 +51,6 @@ export function parsePolicy(text: string, owner: PolicyOwner): PolicyStatement[]
     refusePolicy('Its Version must be 2012-10-17.')
   if (Statement === undefined) refusePolicy('It has no Statement.')
   return [Statement].flat().map((statement) => parseStatement(statement, owner))
-}
-
-/**
- * Also refuses the mistakes of typing and copying that a stored policy may have.
- * @param bucket its owner, with slashes escaped. Undefined for the policy of a key
- */
-export function parseNewPolicy(text: string, bucket: string | undefined): PolicyStatement[] {
-  const statements = parsePolicy(text, bucket === undefined ? 'key' : 'bucket')
-  if (hasRepeatedField(text)) refusePolicy('An object in it has the same field twice. Merge the two.')
-  for (const pattern of statements.flatMap(({ resources }) => resources)) {
-    if (bucket !== undefined && !matchesWildcard(pattern.split('/')[0] as string, bucket))
-      refusePolicy(`The resource ${quoted(ARN + pattern)} is not in the bucket ${bucket}.`)
-  }
-  return statements
 }
 
 function parseStatement(json: unknown, owner: PolicyOwner): PolicyStatement {
@@ -77,7 +67,16 @@ function parseStatement(json: unknown, owner: PolicyOwner): PolicyStatement {
   // MinIO's admin actions have no resource.
   const isVoid = permissions.size === 0 && owner === 'key'
   const resources = parseResources(isVoid ? { Resource: '*' } : fields, owner)
-  return { effect, permissions, hasPrincipal, ...resources, conditions: parseConditions(Condition) }
+  const namesUserId = /aws:userid/i.test(JSON.stringify(fields))
+  return {
+    effect,
+    permissions,
+    actions: fields.Action === undefined ? [] : textsOf(fields.Action, 'Action'),
+    hasPrincipal,
+    ...resources,
+    conditions: parseConditions(Condition),
+    readingsOf: (request) => readingsOf(request, namesUserId)
+  }
 }
 
 /** The one of `NAME` and `NotNAME` that a statement has. */
@@ -130,7 +129,7 @@ function parseActions(
 function parseResources(
   fields: Fields,
   owner: PolicyOwner
-): Pick<PolicyStatement, 'resources' | 'hasResource' | 'mayReach'> {
+): Pick<PolicyStatement, 'resources' | 'isNotResource' | 'hasResource' | 'mayReach'> {
   const { json, isNegated } = eitherOf(fields, 'Resource')
   const resources = textsOf(json, 'Resource').map((arn) => {
     if (arn === '*') return arn
@@ -148,6 +147,7 @@ function parseResources(
   const mayBeIn = (folder: string) => heads.some((head) => head.startsWith(folder) || folder.startsWith(head))
   return {
     resources,
+    isNotResource: isNegated,
     hasResource: (request) => isNamed(request) !== isNegated,
     mayReach: (bucket) => isNegated || mayBeIn(`${bucket}/`)
   }

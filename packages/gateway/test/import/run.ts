@@ -103,6 +103,9 @@ async function settingsOf({ buckets }: TestBucket) {
   return settings
 }
 
+const MINIO_ACL =
+  '<AccessControlPolicy><Owner><ID></ID></Owner><AccessControlList><Grant><Grantee>' +
+  '<Type>CanonicalUser</Type></Grantee></Grant></AccessControlList></AccessControlPolicy>'
 const IN_VPC = { StringEquals: { 'aws:SourceVpc': 'vpc-1' } }
 
 const refusalOf = (run: Promise<unknown>) =>
@@ -381,10 +384,18 @@ test(
       },
       { Action: 's3:DeleteObject', Resource, Condition: IN_VPC },
       { Action: 's3:PutObject', Resource, Principal: { AWS: 'READER' } },
-      { Effect: 'Deny', Action: 's3:GetObjectVersion', Resource: 'arn:aws:s3:::photos/closed' }
+      { Effect: 'Deny', Action: 's3:GetObjectVersion', Resource: 'arn:aws:s3:::photos/closed' },
+      {
+        Effect: 'Deny',
+        Action: 's3:GetObject',
+        Resource,
+        Condition: { StringEquals: { 'aws:userid': 'anonymous' } }
+      },
+      { Action: 's3:GetObject*', Resource, Condition: { StringEquals: { 'aws:userid': '' } } }
     )
     pair.fault = (url, body, res) => {
-      res.setHeader('server', 'MinIO')
+      // Behind a proxy that replaces all headers, only the ACL shows the server.
+      if (url.endsWith('?acl=')) return Buffer.from(MINIO_ACL)
       if (!url.endsWith('?policy=')) return body
       res.statusCode = 200
       return Buffer.from(policy)
@@ -396,14 +407,17 @@ test(
         'notice -: policy: as in MinIO, it ap',
         'notice -: policy: statement 2 has no',
         'notice -: policy: statement 4 has no',
+        'notice -: policy: statement 6 has no',
         'omitted -: policy statement 3: It ha'
       ]
     )
     const { anonymous, owner, as } = pair.target
-    const responses = await Promise.all(['/open', '/closed', ''].map((path) => anonymous(path)))
+    const responses = await Promise.all(
+      ['/open', '/closed', '', '/open?acl', '/open?tagging'].map((path) => anonymous(path))
+    )
     assert.equal(
       responses.map(({ status }) => status),
-      [200, 403, 403]
+      [200, 403, 403, 403, 200]
     )
     assert.is(await textOf(owner, 'closed'), 'closed')
     // The Deny spares keys, so the Allow must not reach them.
@@ -600,7 +614,7 @@ test(
     assert.equal((await settingsOf(pair.target)).cors, narrowed.cors)
 
     await pair.target.owner.deleteBucketCors({ Bucket })
-    answerAs({ server: 'MinIO' })
+    answerAs({ server: 'nginx', 'x-amz-id-2': 'ab'.repeat(32) })
     assert.match((await pair.run()).findings.join('\n'), 'omitted -: cors: MinIO allows only certain origins')
     assert.is((await settingsOf(pair.target)).cors, undefined)
   })

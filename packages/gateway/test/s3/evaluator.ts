@@ -5,9 +5,10 @@ import * as assert from 'uvu/assert'
 import { canonicalBucket } from '../../src/s3/address.ts'
 import { type AccessRequest, evaluate, type Statement } from '../../src/s3/evaluator.ts'
 import { keyStatements } from '../../src/s3/key-statements.ts'
+import { parseNewPolicy } from '../../src/s3/new-policy.ts'
 import { S3_OPERATIONS } from '../../src/s3/operations.ts'
 import { FOR_VERSION, PERMISSIONS, type Permission } from '../../src/s3/permissions.ts'
-import { parseNewPolicy, parsePolicy } from '../../src/s3/policy-parser.ts'
+import { type PolicyOwner, parsePolicy } from '../../src/s3/policy-parser.ts'
 import type { Access } from '../../src/s3/signature-v4.ts'
 import { matchesWildcard } from '../../src/s3/wildcard.ts'
 import { policyOf, refusalOf, SEEDED } from '../support/s3-settings.ts'
@@ -106,8 +107,8 @@ test('every policy of 0.5.0 opens the same in every operation', () => {
 const VALID = {
   Effect: 'Deny',
   Principal: { AWS: ['*'] },
-  Action: ['s3:Get*'],
-  Resource: [`${ARN}photos/logs/*`],
+  Action: ['s3:*'],
+  Resource: [`${ARN}photos/logs/*`, `${ARN}photos`],
   Condition: { StringLike: { 'aws:Referer': ['https://*'] }, NumericLessThan: { 's3:max-keys': 5 } }
 }
 
@@ -155,6 +156,106 @@ test('any value or field in any place of a policy is refused, or grants nothing 
   })
   fc.assert(property, { ...SEEDED, numRuns: 1_000 })
   assert.equal([...outcomes].sort(), ['MalformedPolicy', 'none'])
+})
+
+const statementOf = (Effect: string, Action: string, resource: string, Condition: object = {}) => ({
+  Effect,
+  Action: `s3:${Action}`,
+  Resource: ARN + resource,
+  Condition
+})
+const documentFor = (owner: PolicyOwner, ...statements: object[]): string =>
+  owner === 'bucket' ? policyOf(...statements) : JSON.stringify({ Statement: statements })
+const isAccepted = (policy: string, owner: PolicyOwner): boolean =>
+  refusalOf(() => parseNewPolicy(policy, owner === 'bucket' ? 'photos' : undefined)) === 'none'
+
+test('a statement that cannot have its effect is refused, but still opens where it is stored', () => {
+  const prefix = { StringNotLike: { 's3:prefix': 'a/*' } }
+  const tag = { StringEquals: { 's3:ExistingObjectTag/a': 'b' } }
+  const cases: [statement: object, acceptedFor: PolicyOwner[]][] = [
+    [statementOf('Deny', 'GetObject', 'photos'), []],
+    [statementOf('Deny', 'GetObject', 'photos/'), []],
+    [statementOf('Deny', 'ListBucket', 'photos/private/*'), []],
+    [statementOf('Deny', 'ListBucket', 'photos/*'), ['key']],
+    [statementOf('Allow', 'GetObject', 'photos'), ['key']],
+    [statementOf('Deny', 'Get*', 'photos'), ['bucket', 'key']],
+    [{ ...statementOf('Deny', '', 'photos/a/*'), Action: ['s3:GetObject', 's3:ListBucket'] }, []],
+    [{ Effect: 'Deny', Action: 's3:GetObject', NotResource: `${ARN}photos/*` }, ['key']],
+    [{ Effect: 'Deny', NotAction: 's3:List*', Resource: '*', Condition: prefix }, []],
+    [statementOf('Deny', 'GetObject', 'photos/*', prefix), []],
+    [statementOf('Allow', 'GetObject', 'photos/*', prefix), []],
+    [statementOf('Deny', '*', 'photos/a/*', prefix), []],
+    [statementOf('Deny', 'ListBucket', 'photos', prefix), ['bucket', 'key']],
+    [statementOf('Deny', 'ListBucket', 'photos', tag), []],
+    [statementOf('Deny', 'DeleteObject', 'photos/*', tag), ['bucket', 'key']],
+    [statementOf('Allow', 'DeleteObject', 'photos/*', tag), []],
+    [statementOf('Deny', 'GetObject', 'photos/*', { StringEquals: { 's3:x-amz-acl': 'private' } }), []],
+    [statementOf('Allow', 'GetObject', 'photos/*', { StringEquals: { 'aws:userid': 'anonymous' } }), ['key']],
+    [statementOf('Deny', 'GetObject', 'photos/*', { StringEquals: { 'aws:Referer': '' } }), ['bucket']],
+    [statementOf('Allow', 'DeleteObject', 'photos/*', { Null: { 's3:versionid': true } }), ['bucket']],
+    [
+      statementOf('Deny', 'GetObject', 'photos/*', { StringEqualsIfExists: { 'aws:Referer': '' } }),
+      ['bucket', 'key']
+    ]
+  ]
+  for (const [statement, acceptedFor] of cases) {
+    for (const owner of ['bucket', 'key'] as const) {
+      const policy = documentFor(owner, statement)
+      assert.is(isAccepted(policy, owner), acceptedFor.includes(owner), `${owner}: ${policy}`)
+      assert.is(parsePolicy(policy, owner).length, 1)
+    }
+  }
+})
+
+test('a variable needs a Version in which it is one', () => {
+  const statement = statementOf('Allow', 'GetObject', `photos/\${aws:username}/*`)
+  const accepted = (['bucket', 'key'] as const).map((owner) =>
+    ['2012-10-17', '2008-10-17', undefined].map((Version) =>
+      isAccepted(JSON.stringify({ ...JSON.parse(documentFor(owner, statement)), Version }), owner)
+    )
+  )
+  assert.equal(accepted, [
+    [true, false, false],
+    [true, false, true]
+  ])
+})
+
+test('without a key, aws:userid opens nothing that it keeps closed as "anonymous" or as absent', () => {
+  const open = statementOf('Allow', 'GetObject', 'photos/*')
+  const isOpen = (key: string, ...statements: object[]): boolean =>
+    evaluate(parsePolicy(policyOf(...statements), 'bucket'), requestOf('s3:GetObject', key)) === 'allow'
+  for (const [operator, value, asAnonymous, asAbsent] of [
+    ['StringEquals', 'anonymous', true, false],
+    ['StringEqualsIgnoreCase', 'Anonymous', true, false],
+    ['StringLike', '*', true, false],
+    ['StringNotEquals', 'anonymous', false, true],
+    ['StringEqualsIfExists', 'alice', false, true],
+    ['Null', 'true', false, true],
+    ['StringNotLike', 'a?ice', true, true],
+    ['StringEquals', 'alice', false, false]
+  ] as const) {
+    const Condition = { [operator]: { 'aws:userid': value } }
+    assert.is(isOpen('a', { ...open, Condition }), asAnonymous && asAbsent, `Allow ${operator} ${value}`)
+    const denial = { ...open, Effect: 'Deny', Condition }
+    assert.is(isOpen('a', open, denial), !asAnonymous && !asAbsent, `Deny ${operator} ${value}`)
+  }
+  const home = statementOf('Allow', 'GetObject', `photos/\${aws:userid}/*`)
+  const denied = ['anonymous/a', 'alice/a'].map((key) => isOpen(key, open, { ...home, Effect: 'Deny' }))
+  assert.equal([isOpen('anonymous/a', home), ...denied], [false, false, true])
+})
+
+test('a tag can protect an object from writes, but opens it only to reads', () => {
+  const tagged = { StringEquals: { 's3:ExistingObjectTag/a': 'b' } }
+  const verdicts = ['Allow', 'Deny'].map((effect) => {
+    const statements = parsePolicy(policyOf(statementOf(effect, '*', 'photos/*', tagged)), 'bucket')
+    return (['s3:GetObject', 's3:PutObject', 's3:DeleteObject'] as const).map((permission) =>
+      evaluate(statements, { ...requestOf(permission, 'a'), object: { tags: { a: 'b' } } })
+    )
+  })
+  assert.equal(verdicts, [
+    ['allow', 'none', 'none'],
+    ['deny', 'deny', 'deny']
+  ])
 })
 
 test('an id with wildcards or another spelling of the bucket reaches nothing else', () => {

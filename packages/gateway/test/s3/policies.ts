@@ -92,6 +92,61 @@ test(
 )
 
 test(
+  "a key's policy lets it publish only if MinIO would, or if it names the action for that",
+  withOwner(async ({ owner, as, anonymous }) => {
+    const object = { Bucket, Key: 'a', ACL: 'public-read' } as const
+    const block = (IgnorePublicAcls: boolean) =>
+      owner.putPublicAccessBlock({ Bucket, PublicAccessBlockConfiguration: { IgnorePublicAcls } })
+    await owner.putObject({ Bucket, Key: 'a', Body: 'a' })
+    for (const key of [as('APP'), as('WILDCARD')]) {
+      for (const attempt of [
+        () => key.putObjectAcl(object),
+        () => key.putObjectAcl({ ...object, VersionId: 'null' }),
+        () => key.putObject({ ...object, Body: 'a' }),
+        () => key.copyObject({ ...object, Key: 'b', CopySource: 'photos/a' }),
+        () => key.createMultipartUpload(object),
+        () => key.putBucketAcl({ Bucket, ACL: 'public-read' }),
+        () => key.deletePublicAccessBlock({ Bucket }),
+        () => key.putBucketWebsite({ Bucket, WebsiteConfiguration: { IndexDocument: { Suffix: 'a' } } }),
+        () => key.getObjectAcl({ Bucket, Key: 'a' })
+      ])
+        assert.is(await codeOf(attempt()), DENIED, `${attempt}`)
+    }
+    const message = await as('APP').putObjectAcl(object).then(String, String)
+    assert.match(message, 'denies s3:PutBucketPolicy, which s3:PutObjectAcl needs')
+    assert.is(await codeOf(as('WILDCARD').deleteObject({ Bucket, Key: 'a', VersionId: 'null' })), DENIED)
+
+    await block(true)
+    await as('APP').putObject({ ...object, Body: 'a' })
+    assert.is((await anonymous('/a')).status, 403)
+    await block(false)
+    for (const Key of ['IAM', 'ADMIN']) {
+      await as(Key).putObject({ ...object, Key, Body: 'a' })
+      assert.is((await anonymous(`/${Key}`)).status, 200)
+    }
+  })
+)
+
+test(
+  'whoever may list a key learns from a read that it is absent',
+  withOwner(async ({ owner, anonymous }) => {
+    await owner.putObject({ Bucket, Key: 'pub/a', Body: 'a' })
+    const Condition = { StringLike: { 's3:prefix': 'pub/*' } }
+    await owner.putBucketPolicy({
+      Bucket,
+      Policy: policyOf({ Action: 's3:ListBucket', Resource: ARN, Condition })
+    })
+    const responses = await Promise.all(
+      ['/pub/a', '/pub/b', '/other?prefix=pub/'].map((path) => anonymous(path))
+    )
+    assert.equal(
+      responses.map(({ status }) => status),
+      [403, 404, 403]
+    )
+  })
+)
+
+test(
   'a grant to anyone can allow uploads and deletes, but no settings, locks or public ACLs of its own',
   withOwner(async ({ owner, anonymous }) => {
     const status = async (method: string, path: string, headers = {}) =>

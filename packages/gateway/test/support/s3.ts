@@ -8,6 +8,14 @@ import { serveS3 } from './splitting.ts'
 
 export const KEY = 'CKTEST'
 export const SECRET = 'secret'
+
+function keyWith(allowed: string[], denied: string[] = []): Access {
+  const Resource = 'arn:aws:s3:::photos/*'
+  const denials = denied.map((Action) => ({ Effect: 'Deny', Action, Resource: 'arn:aws:s3:::photos' }))
+  const Statement = [{ Effect: 'Allow', Action: allowed, Resource }, ...denials]
+  return { secret: SECRET, readOnly: false, policy: JSON.stringify({ Statement }) }
+}
+
 const ACCESS: Readonly<Record<string, Access>> = {
   [KEY]: { secret: SECRET, readOnly: false },
   READER: { secret: SECRET, readOnly: true },
@@ -15,6 +23,10 @@ const ACCESS: Readonly<Record<string, Access>> = {
   ADDER: { secret: SECRET, readOnly: false, noDelete: true },
   LOGS: { secret: SECRET, readOnly: false, prefix: 'logs/' },
   OBJECTS: { secret: SECRET, readOnly: false, objectsOnly: true },
+  APP: keyWith(['s3:*'], ['s3:PutBucketPolicy', 's3:GetBucketPolicy']),
+  WILDCARD: keyWith(['s3:PutObject*', 's3:GetObject*', 's3:DeleteObjectVersion']),
+  IAM: keyWith(['s3:PutObject', 's3:PutObjectAcl'], ['s3:PutBucketPolicy']),
+  ADMIN: keyWith(['s3:*']),
   // As MinIO's guides write it: the resource of the objects also covers the listing.
   HOME: {
     secret: SECRET,
