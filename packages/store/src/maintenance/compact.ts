@@ -136,11 +136,15 @@ function awaitsCollection({ catalog }: CompactContext, { live, unclaimed = 0 }: 
   return unclaimed > live / 2 && catalog.slotIndex.unclaimed.total.blocks >= BACKLOG_BLOCKS_MIN
 }
 
-/** Seals the active segment if it is mostly dead, so that it can be compacted. */
+/**
+ * Seals the active segment, so that it can be compacted, if it is mostly dead or a tenth of it is deleted
+ * blocks. A full store never completes that segment, and the copies that filled the store are there.
+ */
 async function sealActive({ segments, writer }: CompactContext): Promise<boolean> {
   const active = segments.get(writer.segment)
-  if (active === undefined || active.size <= ALIGN_BYTES || active.live / active.size > IN_USE_MAX)
-    return false
+  if (active === undefined || active.size <= ALIGN_BYTES) return false
+  const { size, live, dead = 0 } = active
+  if (live > IN_USE_MAX * size && size - dead > IN_USE_MAX_SCARCE * size) return false
   await writer.seal()
   return true
 }

@@ -128,6 +128,25 @@ compact('dead bytes do not keep a store in its headroom, where repair waits', ()
   )
 )
 
+compact('a full store gets back the space of the blocks that it has written last', () =>
+  inScratch((directory) =>
+    withStore({ directory, capacity: CAPACITY_MIN }, async (store) => {
+      const keys: BlockKey[] = []
+      while (!store.usage().full) {
+        const next = entry(keys.length, 250_000)
+        await store.put([next]).then(
+          () => keys.push(next.key),
+          (error) => assert.ok(CairnError.is(error, 'FULL'))
+        )
+      }
+      await store.delete(keys.slice(-2))
+      await store.compactNow()
+      assert.not.ok(store.usage().full)
+      await store.put([entry(keys.length, 250_000)])
+    })
+  )
+)
+
 compact('dead bytes that only scarce space makes worth compacting are reported as reclaimable', () =>
   inScratch((directory) =>
     withStore({ directory, capacity: 64 * 1024 * 1024 }, async (store) => {
