@@ -17,7 +17,7 @@ import {
   untilHealthy,
   untilOffline
 } from './scenario/network.ts'
-import { DAY, HOUR, MINUTE, type Simulation, simulate } from './scenario/simulate.ts'
+import { DAY, HOUR, MINUTE, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const FLAGS = '--capacity 64MiB'
@@ -288,6 +288,31 @@ test('in a private network only a node with the setting sleeps, and doctor advis
       const [onA, onB] = blocksOn([a, b])
       return onA === onB && onA! > Math.min(...before)
     })
+  }))
+
+test('two nodes that wake together replace no copy of a server that they have yet to reach', () =>
+  simulate(SEED, async (sim) => {
+    const server = sim.host('server')
+    const [desktop, ...laptops] = ['desktop', 'ann', 'bob'].map((name) => sim.host(name)) as [Host, ...Host[]]
+    await formNetwork(sim, [
+      [server, FLAGS],
+      [desktop, `${FLAGS} --max-offline 3d`],
+      ...laptops.map((host) => [host, `${FLAGS} --max-offline 3d`] as const)
+    ])
+    desktop.writeFiles('/docs', randomFiles(sim, 'file', 30, 3_000))
+    await desktop.cairn('put /docs --name docs')
+    await sim.sleep(MINUTE)
+    for (const host of laptops) await host.shutDown()
+    await untilAsleep(sim, [server, desktop], laptops)
+    const before = blocksOn(laptops)
+
+    server.setLine({ isCut: true })
+    await Promise.all(laptops.map((host) => host.start('start')))
+    await sim.sleep(3 * SECOND)
+    server.setLine({ isCut: false })
+    await untilConnected(sim, sim.hosts)
+    await sim.sleep(MINUTE)
+    assert.equal(blocksOn(laptops), before)
   }))
 
 test('a network that anyone may join refuses the setting', () =>

@@ -191,4 +191,4 @@ export {
   type RelayAllowance,
   recordLimit
 } from './uplink/relay-allowance.ts'
-export { haveAllAttended, possibleHolderCount, storingNodeCount } from './views.ts'
+export { haveAllAttended, mayMissOnlineMembers, possibleHolderCount, storingNodeCount } from './views.ts'

@@ -8,6 +8,7 @@ import { distancesOf } from './buckets/distances.ts'
 import type { LogView, NamedLog } from './buckets/log/ports.ts'
 import { hasAttended } from './gc/attendance.ts'
 import { tombstoneLifetimeMs } from './gc/tombstones.ts'
+import { missedMembers } from './membership/join.ts'
 import { isOnline, type Member, offersSpace } from './membership/member.ts'
 import { isSmall, neighboursOf } from './membership/neighbours.ts'
 import { requestSlackMs } from './membership/round-trips.ts'
@@ -15,7 +16,7 @@ import type { KeptMember } from './membership/state.ts'
 import { members } from './membership/swim.ts'
 import { isWorthMirroring } from './mirrors/discovery.ts'
 import type { MirrorContext } from './mirrors/mirrors.ts'
-import { isPeerOnline, onlineMembers } from './placement/holders.ts'
+import { isAsleep, isPeerOnline, onlineMembers } from './placement/holders.ts'
 import { eligibilityFor } from './refs/eligibility.ts'
 import { hasFeature } from './refs/features.ts'
 import { restoreDowntime, withDowntime } from './refs/friends.ts'
@@ -83,6 +84,16 @@ export function logView(core: Core, owner: PeerId, nowMs: () => number): LogView
     eligibility: (name) => eligibilityFor(refs, refContext(core, nowMs()), idOf(name)),
     lineage: () => refs.voter.lineage
   }
+}
+
+/**
+ * Whether this node has only just started, and has not heard of a member that does not sleep. That member may
+ * be online, so its copies must not be replaced yet.
+ */
+export function mayMissOnlineMembers(core: Core, nowMs: number): boolean {
+  const { membership, holders } = core
+  const isUnheard = ({ id }: KeptMember) => !membership.table.known.has(id) && !isAsleep(holders, id)
+  return refContext(core, nowMs).isStarting && missedMembers(membership).some(isUnheard)
 }
 
 /**

@@ -8,6 +8,7 @@ import {
   goneInMs,
   isAsleep,
   lastSeenAgoMs,
+  mayMissOnlineMembers,
   mergeSightings,
   recordContact,
   recordForgotten,
@@ -15,6 +16,7 @@ import {
   SLEEP_NODES_MAX,
   type Source
 } from '@cairn/core/internal'
+import { monotonicMs } from '../shell/loop.ts'
 import { onlineNodes } from '../shell/queries.ts'
 import { type Exchange, type PullOptions, serveExchange } from './exchange.ts'
 import type { MissedTombstones } from './missed-tombstones.ts'
@@ -83,9 +85,13 @@ export function tick(state: SleepState): void {
   repairShortages(state)
 }
 
-/** While a pull is due or running, the inventories may lack copies that were made long ago. */
+/**
+ * While a pull is due or running, the inventories may lack copies that were made long ago. Two nodes that wake
+ * together may also meet before they reach the others, whose copies then seem to be gone.
+ */
 function repairShortages(state: SleepState): void {
   if (state.exchange === undefined || state.pulling.size > 0) return
+  if (mayMissOnlineMembers(state.shell.core, monotonicMs())) return
   const { inContact } = now(state)
   const peers = onlinePeers(state)
   if (peers.length === 0 || peers.some((peer) => !inContact.has(peer))) return
