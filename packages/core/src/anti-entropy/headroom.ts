@@ -3,11 +3,14 @@
  * after one long absence fills every disk. A member that has reached its headroom is *nearly full*. It defers
  * the repair of whole partitions, and decides that from their summaries, so waiting costs no listing.
  */
+import type { PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { SlotSummary } from '../claims/fingerprint.ts'
 import {
   actingHolders,
   type Holders,
+  isAsleep,
+  isPeerOnline,
   isWriteTarget,
   onlyCounted,
   sleepingHolders
@@ -44,7 +47,8 @@ export function setNearlyFull(state: Reconciler, isNearlyFull: boolean): void {
 /** Whether the headroom lets this member list a peer's partition now, and fetch what it lacks. */
 export function headroomAllows(context: RoundContext, theirs: SlotSummary): boolean {
   const { state, holders, peer, nowMs } = context
-  if (!state.isNearlyFull || isExempt(state, holders, peer, theirs)) return true
+  const defers = state.isNearlyFull || repairsOnlyShortages(holders, state.self, theirs)
+  if (!defers || isExempt(state, holders, peer, theirs)) return true
   if (!mustSaveLastReplica(state, holders, peer, theirs)) return false
   const partition = partitionOf(theirs)
   const isOffer = !actingHolders(holders, theirs.slot, theirs.replicas).includes(peer.id)
@@ -54,6 +58,20 @@ export function headroomAllows(context: RoundContext, theirs: SlotSummary): bool
     return haveOthersReported(context, theirs, postponed.untilMs - WRITE_WAIT_MS)
   postponeListing({ listed }, partition, theirs.fingerprint, nowMs + WRITE_WAIT_MS)
   return false
+}
+
+/**
+ * Whether a member holds this partition only because another is full, in a network with inventories. Those
+ * show which blocks the full member lacks (`../sleep/shortages.ts`). A listing would copy all others too.
+ */
+function repairsOnlyShortages(holders: Holders, id: PeerId, { slot, replicas }: SlotSummary): boolean {
+  if (holders.maySleep.size === 0) return false
+  const first = holders.placement.order(slot, replicas)
+  return (
+    !first.includes(id) &&
+    first.some((one) => holders.standing.get(one)?.full) &&
+    first.every((one) => isPeerOnline(holders, one) || isAsleep(holders, one))
+  )
 }
 
 /** Whether a sweep with each other holder has passed since this time, and so would have shown its replica. */

@@ -112,4 +112,19 @@ headroom('two nearly full holders fetch a last replica that is on no holder', ()
   assert.equal(blockCounts(nodes), [4, 4, 0, 4])
 })
 
+headroom('where nodes sleep, the additional holder for a full member makes no fourth copy', () => {
+  for (const hasInventories of [true, false]) {
+    const nodes = nearlyFull(4)
+    const [full, , , additional] = nodes
+    for (const { state, holders } of nodes) {
+      setNearlyFull(state, false)
+      if (hasInventories) holders.maySleep.add(full.id)
+      become(holders, Number(full.id.slice(5)), { full: true })
+    }
+    for (const one of nodes.slice(0, 3)) retain(one, blocks(4))
+    compareFor(nodes, RUN_MS)
+    assert.is(additional.store.size, hasInventories ? 0 : 4)
+  }
+})
+
 headroom.run()
