@@ -3,6 +3,7 @@ import { cidOfKey } from '@cairn/blocks'
 import {
   type BlockKey,
   CairnError,
+  counted,
   EXCLUDED_MARK,
   FULL_MARK,
   isQuotaRefusal,
@@ -13,6 +14,7 @@ import type { Compressed } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import type { Outcome } from '../api/node.ts'
 import { ownExclusion, withExclusion } from '../shell/exclusion.ts'
+import { isCutOff } from '../shell/node-list.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 import { shortageError } from './min-copies.ts'
@@ -65,6 +67,24 @@ export function outcomeOf(
     }),
     absent: absent.map(({ key }) => cidOf(key))
   }
+}
+
+/**
+ * A node stores no tombstone for a block that it lacks. A node that is cut off takes itself for the holder of
+ * every block, so its tombstones would be lost while the real holders keep the claims.
+ * @throws CairnError TOO_FEW_REPLICAS, so that the caller repeats them later
+ */
+export function checkTombstonesStored(
+  shell: Pick<Shell, 'core' | 'home' | 'network'>,
+  settled: readonly SettledBlock[]
+): void {
+  const missed = settled.filter(({ absent, receipts }) => absent && receipts.length === 0)
+  if (missed.length === 0 || !isCutOff(shell)) return
+  throw new CairnError(
+    'TOO_FEW_REPLICAS',
+    `could not release ${counted(missed.length, 'block')}, which only offline nodes can have`,
+    { hint: 'that is repeated once they are online; cairn doctor checks the connections' }
+  )
 }
 
 const WAITING = 'waiting for a member'

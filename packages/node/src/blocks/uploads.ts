@@ -35,7 +35,7 @@ import { makeClaims } from './claim-versions.ts'
 import { createUploadCompressor, type UploadCompressor } from './compression.ts'
 import { announceReserved } from './delete-reserve.ts'
 import { minimumOf } from './min-copies.ts'
-import { outcomeOf } from './put-outcome.ts'
+import { checkTombstonesStored, outcomeOf } from './put-outcome.ts'
 import { heldReceipt, receiptFor, receiptItem } from './receipts.ts'
 import { sleepingPartOf } from './sleeping-copies.ts'
 import { storeWrittenEntries } from './storing.ts'
@@ -229,6 +229,7 @@ async function putBlocks(state: State, request: UploadRequest, options: Options)
     }))
     shell.dispatch({ type: 'put', put: id, ack, minimum, ends: !claim.live, graceful, reserve, entries })
     const completed = await sleeping.complete(await settled)
+    if (!claim.live) checkTombstonesStored(shell, completed)
     const outcome = outcomeOf(shell, completed, { ...put, replicas, minimum })
     return put.receipts === undefined ? outcome : { ...outcome, receipts: [...put.receipts] }
   } finally {

@@ -10,9 +10,9 @@ import { asCairnError } from '../base/errors.ts'
 import { type AllPeersDeps, allPeers, knowsAllPeers } from '../health/all-peers.ts'
 import type { WalkOptions, WalkResult } from '../health/walker.ts'
 import { isAmongFriends } from '../home/network.ts'
-import { offlineNodes } from '../shell/node-list.ts'
+import { isCutOff } from '../shell/node-list.ts'
 import { namesOf } from '../shell/peer-names.ts'
-import { NO_CONTENT, onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
+import { NO_CONTENT, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
 export type ClaimCheckDeps = AllPeersDeps & QueryDeps & Pick<Shell, 'losses'>
@@ -106,12 +106,9 @@ async function attemptCheck({ shell, signal, walk }: Checking): Promise<string |
 
 /** A message if the offline nodes may have all copies of a block or of a record. */
 function outageOf(shell: ClaimCheckDeps): string | undefined {
+  if (!knowsAllPeers(shell))
+    return isCutOff(shell) ? 'too few nodes can be reached. Run cairn doctor' : undefined
   const copies = Math.min(shell.network.replicas, ELECTORATE_MIN)
-  if (!knowsAllPeers(shell)) {
-    // Some strangers are always offline.
-    const isCutOff = onlineNodes(shell).length < copies && offlineNodes(shell).length >= copies
-    return isCutOff ? 'too few nodes can be reached. Run cairn doctor' : undefined
-  }
   const { offline } = allPeers(shell)
   if (offline.length < copies) return undefined
   const names = namesOf(shell, offline)

@@ -1,5 +1,7 @@
 /** The nodes that users see: the members, and those that this node remembers or the roster names. */
-import { type Member, members, missedMembers, type PeerId } from '@cairn/core'
+import { ELECTORATE_MIN, type Member, members, missedMembers, type PeerId } from '@cairn/core'
+import { isAsleep } from '@cairn/core/internal'
+import { onlineNodes } from './queries.ts'
 import type { Shell } from './shell.ts'
 
 /** All known nodes, and those remembered from the last run, except the forgotten ones. */
@@ -12,6 +14,16 @@ export function offlineNodes({ core, home }: Pick<Shell, 'core' | 'home'>): Peer
   const missed = missedMembers(core.membership).map(({ id }) => id)
   const offline = new Set([...missed, ...onlyOnRoster(core)])
   return [...offline].filter((id) => !home.forgotten.has({ id, state: 'dead' }))
+}
+
+/**
+ * Whether this node reaches too few nodes for all copies of a block, and misses enough that they may have
+ * them all. It needs both, because some strangers are always offline. The copies of sleepers are known.
+ */
+export function isCutOff(shell: Pick<Shell, 'core' | 'home' | 'network'>): boolean {
+  const copies = Math.min(shell.network.replicas, ELECTORATE_MIN)
+  if (onlineNodes(shell).length >= copies) return false
+  return offlineNodes(shell).filter((id) => !isAsleep(shell.core.holders, id)).length >= copies
 }
 
 /** The roster may have more nodes than membership remembers, such as a sleeper that this node never met. */
