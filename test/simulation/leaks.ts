@@ -6,11 +6,13 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { takeCensus } from './oracle/census.ts'
 import { segmentBytes, storedBlocks } from './oracle/stored-blocks.ts'
-import type { Host } from './scenario/host.ts'
+import type { Files, Host } from './scenario/host.ts'
 import {
   formFriendsNetwork,
+  formPublicNetwork,
   formThree,
   join,
+  REPLACEMENT_MS,
   randomFiles,
   switchOff,
   untilConnected,
@@ -29,6 +31,16 @@ const storeBytesOf = ({ machine }: Host): Buffer => segmentBytes(machine.disk)
 async function untilBlockArrives({ world }: Simulation, host: Host): Promise<void> {
   const before = blockCountOf(host)
   while (blockCountOf(host) <= before) await world.scheduler.sleep(1)
+}
+
+/** A surplus replica may need a second collection. */
+function untilFreed(sim: Simulation, hosts: readonly Host[], files: Files): Promise<void> {
+  return sim.until('the files are on no disk', async () => {
+    await sim.sleep(30 * SECOND)
+    for (const host of hosts) await host.cairn('gc --now')
+    const census = takeCensus(hosts)
+    return Object.values(files).every((body) => census.copiesOf({ files: { body } }) === 0)
+  })
 }
 
 /** `cat` has not joined. It will replace `ann`, whose recovery phrase is returned too. */
@@ -188,6 +200,61 @@ leaks("a machine ends its claims on a sibling's backup states as soon as they ar
     await sim.sleep(25 * SECOND)
     await ann.cairn('backup rm letters --permanent')
     await ann.cairn('fsck', { prints: /no problems found$/ })
+  })
+)
+
+leaks('among friends, fsck frees a backup whose removal has failed on a machine that was then lost', () =>
+  simulate(SEED, async (sim) => {
+    const { server, ann, bob, cat, phrase } = await formFriends(sim)
+    const files = randomFiles(sim, 'letter', 2, 2_000)
+    ann.writeFiles('/letters', files)
+    await ann.cairn('backup /letters --name letters --no-encrypt')
+    await sim.sleep(30 * SECOND)
+    // The trash entry claims the blocks before its record is proposed.
+    const before = storeBytesOf(server)
+    const removal = ann.cairn('backup rm letters', { exit: 137 })
+    while (storeBytesOf(server).equals(before)) await sim.world.scheduler.sleep(1)
+    ann.replaceDisk()
+    await removal
+
+    const hosts = [server, bob, cat]
+    await join(cat, server, FLAGS)
+    await untilConnected(sim, hosts)
+    await untilOffline(sim, cat, [ann])
+    await cat.cairn('key recover', { stdin: phrase })
+    await cat.cairn('backup rm letters --permanent')
+    await cat.cairn('fsck --repair', { exit: 6, prints: /ann is offline/ })
+    await cat.cairn('forget ann')
+    await sim.sleep(15 * SECOND)
+    await cat.cairn('fsck --repair', { prints: /\(no name\).* repaired/s })
+    sim.jump(15 * DAY) // the removed state is locked for 14
+    await untilFreed(sim, hosts, files)
+  })
+)
+
+leaks('among strangers, a node that is cut off after a put releases its blocks once it is back', () =>
+  simulate(SEED, async (sim) => {
+    const hosts = ['a', 'b', 'c', 'laptop'].map((name) => sim.host(name))
+    const laptop = hosts[3]!
+    await formPublicNetwork(
+      sim,
+      hosts.map((host) => [host, FLAGS])
+    )
+    laptop.writeFiles('/photos', randomFiles(sim, 'first', 1, 2_000))
+    await laptop.cairn('put /photos --name photos --no-encrypt')
+    // The laptop lacks about a quarter of them. The claims of their upload end just after the put.
+    const files = randomFiles(sim, 'photo', 24, 2_000)
+    laptop.writeFiles('/photos', files)
+    await laptop.cairn('put /photos --name photos --no-encrypt')
+    laptop.setLine({ isCut: true })
+    await sim.sleep(60 * SECOND)
+    await laptop.cairn('gc --now', { exit: 'any' })
+
+    laptop.setLine({ isCut: false })
+    await untilConnected(sim, hosts)
+    await sim.sleep(REPLACEMENT_MS)
+    await laptop.cairn('rm photos --yes --permanent')
+    await untilFreed(sim, hosts, files)
   })
 )
 

@@ -31,7 +31,7 @@ export async function endClaims(
     )
   }
   const { kind, id, replicas } = change
-  const sequence = kind === 'ref' && name !== undefined ? name.sequence : UPLOAD_TOMBSTONE_SEQUENCE
+  const sequence = kind === 'ref' ? (name ?? leaked).sequence : UPLOAD_TOMBSTONE_SEQUENCE
   const claim = { kind, id, sequence, live: false, by }
   const keys = blocks.map((one) => one.key)
   await shell.uploads.claim(uploadFor(claim), keys, { replicas, ack: 'quorum', claim })

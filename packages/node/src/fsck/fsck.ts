@@ -16,12 +16,14 @@ import { type EndClaimsDeps, endClaims } from './end-claims.ts'
 import { expiredNameFinder, type FindExpiredName } from './expired-names.ts'
 import { createLedger, type JoinedBlock, type Ledger } from './ledger.ts'
 import { enterNames, type LedgerWalkDeps, type WalkedName } from './ledger-walk.ts'
+import { type IsLostCreation, lostCreationFinder } from './lost-creations.ts'
 import { createTally, nameGaps, type Tally } from './report.ts'
 import { hasFsck } from './rpc.ts'
 
 export type FsckDeps = ClusterDeps & LedgerWalkDeps & RestoreClaimsDeps & EndClaimsDeps & Pick<Shell, 'home'>
 
-type Finding = BlockFinding<WalkedName> & { key: BlockKey }
+/** `isReached`: some name retains the block. */
+type Finding = BlockFinding<WalkedName> & { key: BlockKey; isReached: boolean }
 
 /** Suspect blocks per lookup, and so per batch of repairs. */
 const SUSPECTS_MAX = 1_024
@@ -35,6 +37,7 @@ interface Check {
   readonly names: readonly WalkedName[]
   namesOf(claimant: string): readonly WalkedName[]
   readonly findExpiredName: FindExpiredName
+  readonly isLostCreation: IsLostCreation
   readonly tally: Tally
   /** The claimants that a write or a collection was still using after the scan. */
   pending?: Set<string>
@@ -96,6 +99,7 @@ async function run(shell: FsckDeps, ledger: Ledger, options: FsckOptions): Promi
     names,
     namesOf,
     findExpiredName: expiredNameFinder(shell, cluster),
+    isLostCreation: lostCreationFinder(shell, cluster),
     tally: createTally(),
     reclaimed: new Set()
   }
@@ -126,9 +130,9 @@ async function settle(check: Check, suspects: readonly JoinedBlock<WalkedName>[]
     checkBlock({ ...scanned, ...now.get(scanned.key) }, namesOf)
       // A claim that is newer than the scan may also be newer than the list of pending claimants.
       .filter((finding) => !('claim' in finding) || covers(scanned.claims, [finding.claim]))
-      .map((finding): Finding => ({ ...finding, key: scanned.key }))
+      .map((finding): Finding => ({ ...finding, key: scanned.key, isReached: scanned.reachedBy.size > 0 }))
   )
-  const findings = await withExpiredNames(check, differences)
+  const findings = await withUnlistedNames(check, differences)
   for (const name of new Set(findings.map(({ name }) => name))) if (name) await refreshName(shell, name)
   const gaps = { ofNodes: cluster.gaps().length > 0, any: gapsOf(check).length > 0 }
   const confirmed: Finding[] = []
@@ -144,8 +148,8 @@ async function settle(check: Check, suspects: readonly JoinedBlock<WalkedName>[]
 }
 
 /** Decides on the claims of refs that no node lists. */
-async function withExpiredNames(
-  { shell, findExpiredName }: Check,
+async function withUnlistedNames(
+  { shell, findExpiredName, isLostCreation }: Check,
   findings: readonly Finding[]
 ): Promise<Finding[]> {
   const decided: Finding[] = []
@@ -156,8 +160,11 @@ async function withExpiredNames(
     }
     const name = await findExpiredName(finding.key, finding.claim)
     if (name !== undefined) decided.push({ ...finding, type: 'leaked', name })
-    // Among friends the names of other keys are not checked, and neither are the claims made for them.
     else if (shell.claimer.shared) decided.push(finding)
+    // Among friends the names of other keys are not checked, and neither are the claims made for them. The
+    // claims of a lost claim group may be all that protects the states of a backup.
+    else if (!finding.isReached && (await isLostCreation(finding.key, finding.claim)))
+      decided.push({ ...finding, type: 'leaked' })
   }
   return decided
 }

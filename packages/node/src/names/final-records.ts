@@ -33,6 +33,12 @@ export async function finalEntry(
   return { ...entry, best: record.hash === best.record.hash ? best : { record, receipts: new Map() } }
 }
 
+/** See `NodeRefs.isAbsent`. */
+export async function isAbsent(state: RefsState, id: string): Promise<boolean> {
+  const { entry, quorum } = await ask<'ref-read-finished'>(state, { type: 'ref-read', id, latest: true })
+  return quorum && entry.best === undefined && entry.rivals.length === 0
+}
+
 /** See `NodeRefs.finalRecords`. */
 export async function finalRecords(
   state: RefsState,

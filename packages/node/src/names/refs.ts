@@ -21,7 +21,7 @@ import { monotonicMs } from '../shell/loop.ts'
 import type { ClaimsAction, NodeRefs } from '../shell/names.ts'
 import type { RefName } from '../shell/reads.ts'
 import { servePauses } from './commit-pauses.ts'
-import { finalEntry, finalRecord, finalRecords } from './final-records.ts'
+import { finalEntry, finalRecord, finalRecords, isAbsent } from './final-records.ts'
 import { fenceUpload, raiseHorizon } from './horizon.ts'
 import { latestNames, namesIn, recordsIn } from './listing.ts'
 import { createBucketLogs, listFolded, withLogFolded } from './open-logs.ts'
@@ -95,6 +95,7 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
       else perform(state, action)
     },
     finalEntry: (id) => finalEntry(state, id, true),
+    isAbsent: (id) => isAbsent(state, id),
     finalRecords: (id, options) => finalRecords(state, id, options),
     finalRecord: (record) => finalRecord(state, record),
     raiseHorizon: (record, sequence) => raiseHorizon(state, record, sequence),

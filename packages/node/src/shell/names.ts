@@ -104,6 +104,8 @@ export interface NodeRefs {
   finalEntry(id: string): Promise<RefEntry | undefined>
   /** The same records. Without `latest`, a final record that this node knows costs no quorum read. */
   finalRecords(id: string, options?: { latest?: boolean }): Promise<FinalRecords | undefined>
+  /** Whether a quorum confirms that this ref has neither a record nor a proposal. */
+  isAbsent(id: string): Promise<boolean>
   /** The record, or a later one, once it is final. Undefined while there is no quorum. */
   finalRecord(record: RefRecord): Promise<RefRecord | undefined>
   /**
