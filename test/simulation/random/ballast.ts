@@ -18,6 +18,8 @@ const DISK = { bytes: 32 * 1024 * 1024, reservedBytes: 6_500_000 }
 const HEADROOM_FROM_PERCENT = 90
 /** Smaller files would spread more evenly, and cost more CPU time. */
 const FILE_BYTES = 250_000
+/** A share that did not fit shrinks by this many, which is about 2 MB on each of four disks. */
+const FEWER_FILES = 12
 /** A put of this many files reaches every node. */
 const NEW_FILES = 4
 /** Surplus replicas on a full disk are trimmed within this time. */
@@ -44,12 +46,31 @@ export async function storeBallast(run: Run): Promise<void> {
   const bytesPerDisk = (DISK.bytes * network.fullPercent) / 100 - DISK.reservedBytes
   const owners = network.kind === 'friends' ? storing : workersOf(run).slice(-1)
   const count = (bytesPerDisk * storing.length) / network.replicas / owners.length / FILE_BYTES
-  for (const { host } of owners) {
-    host.writeFiles(`/${BALLAST}`, filesOf(`${BALLAST} ${host.name}`, Math.round(count)))
-    const name = ballastNameOf(run, host)
-    const { stdout: root } = await host.cairn(`put /${BALLAST} --name ${name} --no-encrypt --only-cid`)
+  for (const { host } of owners)
+    oracle.ballast.push({ files: {}, root: await storeShare(run, host, Math.round(count)) })
+}
+
+/**
+ * Returns its root. Placement is uneven, so the ballast may fill so many disks that some blocks lack a copy.
+ * The user then removes it, and stores less.
+ */
+async function storeShare(run: Run, host: Host, count: number): Promise<string> {
+  const name = ballastNameOf(run, host)
+  const mayNotFit = run.network.fullPercent! >= HEADROOM_FROM_PERCENT
+  for (let attempt = 0; ; attempt++) {
+    const label = `${BALLAST} ${host.name}${' again'.repeat(attempt)}`
+    host.writeFiles(`/${BALLAST}`, filesOf(label, count - attempt * FEWER_FILES))
+    const { exit, stdout: root } = await host.cairn(
+      `put /${BALLAST} --name ${name} --no-encrypt --only-cid`,
+      {
+        exit: mayNotFit && attempt === 0 ? [0, EXIT.underReplicated] : 0
+      }
+    )
     host.writeFiles(`/${BALLAST}`, {})
-    oracle.ballast.push({ files: {}, root })
+    if (exit === 0) return root
+    await host.cairn(`rm ${name} --yes --permanent`)
+    await collectEverywhere(run)
+    await run.sim.sleep(RESTING_MS)
   }
 }
 
