@@ -12,6 +12,7 @@ import {
   isAsleep,
   isPeerOnline,
   isWriteTarget,
+  onlineStoringMembers,
   onlyCounted,
   sleepingHolders
 } from '../placement/holders.ts'
@@ -47,7 +48,7 @@ export function setNearlyFull(state: Reconciler, isNearlyFull: boolean): void {
 /** Whether the headroom lets this member list a peer's partition now, and fetch what it lacks. */
 export function headroomAllows(context: RoundContext, theirs: SlotSummary): boolean {
   const { state, holders, peer, nowMs } = context
-  const defers = state.isNearlyFull || repairsOnlyShortages(holders, state.self, theirs)
+  const defers = reservesHeadroom(state, holders, theirs) || repairsOnlyShortages(holders, state.self, theirs)
   if (!defers || isExempt(state, holders, peer, theirs)) return true
   if (!mustSaveLastReplica(state, holders, peer, theirs)) return false
   const partition = partitionOf(theirs)
@@ -58,6 +59,25 @@ export function headroomAllows(context: RoundContext, theirs: SlotSummary): bool
     return haveOthersReported(context, theirs, postponed.untilMs - WRITE_WAIT_MS)
   postponeListing({ listed }, partition, theirs.fingerprint, nowMs + WRITE_WAIT_MS)
   return false
+}
+
+/**
+ * New data needs space on N members, so a member with N larger ones that accept writes needs no headroom.
+ * Once repair has filled it, they take its place. The N largest always keep theirs.
+ */
+function reservesHeadroom(
+  { isNearlyFull, self }: Reconciler,
+  holders: Holders,
+  theirs: SlotSummary
+): boolean {
+  if (!isNearlyFull) return false
+  const capacityOf = (id: PeerId): number => holders.standing.get(id)?.capacity ?? 0
+  let larger = 0
+  for (const id of onlineStoringMembers(holders)) {
+    if (capacityOf(id) > capacityOf(self) && isWriteTarget(holders, id)) larger++
+    if (larger === theirs.replicas) return false
+  }
+  return true
 }
 
 /**
@@ -97,7 +117,8 @@ export function isDeferringRepair({
   if (!reconciler.isNearlyFull || !isWriteTarget(holders, reconciler.self)) return false
   for (const peer of reconciler.peers.values()) {
     for (const theirs of peer.differing.values()) {
-      if (theirs === undefined || isExempt(reconciler, holders, peer, theirs)) continue
+      if (theirs === undefined || !reservesHeadroom(reconciler, holders, theirs)) continue
+      if (isExempt(reconciler, holders, peer, theirs)) continue
       if (!mustSaveLastReplica(reconciler, holders, peer, theirs)) return true
     }
   }

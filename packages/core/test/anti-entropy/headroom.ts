@@ -127,4 +127,22 @@ headroom('where nodes sleep, the additional holder for a full member makes no fo
   }
 })
 
+headroom('a member uses its headroom while three larger ones accept writes', () => {
+  for (const isOneFull of [false, true]) {
+    const nodes = group(4)
+    const [small, ...large] = nodes as [Node, ...Node[]]
+    const capacity = 2 * small.holders.standing.get(small.id)!.capacity
+    for (const { holders } of nodes) {
+      for (const [i, { id }] of large.entries())
+        become(holders, Number(id.slice(5)), { capacity, full: isOneFull && i === 0 })
+    }
+    setNearlyFull(small.state, true)
+    let slot = 0
+    while (!small.holders.placement.order(slot, 3).includes(small.id)) slot++
+    for (const one of large) retain(one, [{ key: keyIn(slot, 1) }])
+    compareFor(nodes, RUN_MS)
+    assert.equal([small.store.size, defers(small)], isOneFull ? [0, true] : [1, false])
+  }
+})
+
 headroom.run()

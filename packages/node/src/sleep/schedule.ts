@@ -86,8 +86,8 @@ export function tick(state: SleepState): void {
 }
 
 /**
- * While a pull is due or running, the inventories may lack copies that were made long ago. Two nodes that wake
- * together may also meet before they reach the others, whose copies then seem to be gone.
+ * While a pull is due or running, the inventories may lack copies that were made long ago. Two nodes that
+ * wake together may also meet before they reach the others, whose copies then seem to be gone.
  */
 function repairShortages(state: SleepState): void {
   if (state.exchange === undefined || state.pulling.size > 0) return
