@@ -9,6 +9,7 @@ export { settlingTimeMs } from './caches/settling-time.ts'
 export { applyMetadata } from './files/apply-metadata.ts'
 export { type CompareOptions, compare } from './files/compare.ts'
 export { type SelectionOptions, selectFiles } from './files/file-selection.ts'
+export { exclusionArguments, exclusionLines, withMovedFolders } from './files/folder-exclusions.ts'
 export { checkNotOwn } from './files/own-directories.ts'
 export { METADATA_FILE, metadataOptions } from './files/posix-metadata.ts'
 export { commonParent, pathBelow, type Sources, sourcesOf, walkSources } from './files/sources.ts'
@@ -21,7 +22,7 @@ export {
   scheduleProblems,
   withoutRepetitions
 } from './policy/problems.ts'
-export { isInFuture } from './policy/retention.ts'
+export { applyRetention, isInFuture, isMisdated } from './policy/retention.ts'
 export {
   delayAfter,
   firstRunMs,
@@ -34,6 +35,7 @@ export {
   type Runs,
   readRecord,
   readRecords,
+  removeDamagedRecords,
   removeRecord,
   type Schedule,
   writeRecord
@@ -76,7 +78,8 @@ export { summaryText } from './run/summary.ts'
 export { coverageOf, uncoveredEntries } from './states/coverage.ts'
 export { blocksOf, cidText, find, withRoot } from './states/dag.ts'
 export { parseDagPath } from './states/dag-path.ts'
-export { descriptionIfReadable, type Origin, originOf } from './states/descriptions.ts'
+export { sourcePathsOf } from './states/description.ts'
+export { descriptionIfReadable, knownOriginOf, type Origin, originOf } from './states/descriptions.ts'
 export { retainedStates, warnOfExposedKeys } from './states/exposed-keys.ts'
 export {
   isLocked,

@@ -7,21 +7,41 @@ import { homedir } from 'node:os'
 import { join, resolve, sep } from 'node:path'
 import { pathBelow } from './sources.ts'
 
-const segmentsOf = (path: string): string[] => resolve(path).normalize('NFC').replace(/\/$/, '').split(sep)
+export const segmentsOf = (path: string): string[] =>
+  resolve(path).normalize('NFC').replace(/\/$/, '').split(sep)
 
-/** For the folder `~/in`, `./cache`, `in/cache`, `~/in/cache` and its full path become `/cache`. */
-export function gitignoreLine(argument: string, root: string): string {
+/** A path as a pattern of one line. */
+export const literal = (path: string): string => path.replace(/[\\*?[]/g, '\\$&').replace(/[\r\n]/g, '?')
+
+export function splitNegation(argument: string): [negation: string, pattern: string] {
   const negation = argument.startsWith('!') ? '!' : ''
-  const pattern = argument.slice(negation.length).normalize('NFC')
-  const line = pattern.replace(/^\.\//, '/').replace(/^#/, '\\#')
+  return [negation, argument.slice(negation.length).normalize('NFC')]
+}
+
+/** Otherwise it starts at the top of its folder. */
+export const matchesAnywhere = (pattern: string): boolean => !/\/./.test(pattern) || pattern.startsWith('**/')
+
+/** Whether the first name of a pattern is an entry of the folder. */
+export function startsIn(pattern: string, root: string): boolean {
   const [first = ''] = pattern.replace(/^\.?\//, '').split('/')
+  return first !== '..' && existsSync(join(root, first))
+}
+
+/** The rest of a pattern that starts with the folder's path, or with the last names of that path. */
+export function belowNamedFolder(pattern: string, root: string): string | undefined {
   // Git's reading comes first: `app/cache` means `app/app/cache` if the folder has such a subfolder.
-  if (first !== '..' && existsSync(join(root, first))) return negation + line
+  if (startsIn(pattern, root)) return undefined
   const path = pattern.replace(/^(\.\.?\/)+/, '').replace(/^~(?=\/)/, () => segmentsOf(homedir()).join('/'))
   const prefix = segmentsOf(root)
     .map((_, i, all) => `${all.slice(i).join('/')}/`)
     .find((tail) => path.startsWith(tail) && path !== tail)
-  return negation + (prefix === undefined ? line : `/${path.slice(prefix.length)}`)
+  return prefix === undefined ? undefined : `/${path.slice(prefix.length)}`
+}
+
+/** For the folder `~/in`, `./cache`, `in/cache`, `~/in/cache` and its full path become `/cache`. */
+export function gitignoreLine(argument: string, root: string): string {
+  const [negation, pattern] = splitNegation(argument)
+  return negation + (belowNamedFolder(pattern, root) ?? pattern.replace(/^\.\//, '/').replace(/^#/, '\\#'))
 }
 
 /**
@@ -29,12 +49,11 @@ export function gitignoreLine(argument: string, root: string): string {
  * from it. A line for a path outside the new tree stays as it is.
  */
 export function withMovedTop(lines: readonly string[], from: string, to: string): string[] {
-  const literal = (names: string[]) => names.map((name) => `/${name.replace(/[\\*?[]/g, '\\$&')}`).join('')
-  const [added, removed] = [literal(pathBelow(to, from) ?? []), literal(pathBelow(from, to) ?? [])]
+  const prefixOf = (names: string[] = []) => names.map((name) => `/${literal(name)}`).join('')
+  const [added, removed] = [prefixOf(pathBelow(to, from)), prefixOf(pathBelow(from, to))]
   return lines.map((line) => {
-    const [, negation = '', pattern = ''] = /^(!?)(.*)$/s.exec(line) ?? []
-    const matchesAnywhere = !/\/./.test(pattern) || pattern.startsWith('**/')
-    if (matchesAnywhere || added + removed === '') return line
+    const [negation, pattern] = splitNegation(line)
+    if (matchesAnywhere(pattern) || added + removed === '') return line
     const path = added + pattern.replace(/^\/?/, '/')
     return negation + (path.startsWith(`${removed}/`) ? path.slice(removed.length) : path)
   })

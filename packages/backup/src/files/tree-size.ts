@@ -1,30 +1,25 @@
-/** Size estimate of a directory tree, used only for the progress bar. */
-import { lstat, readdir } from 'node:fs/promises'
-import { join } from 'node:path'
+/** Size estimate of a put or backup. It walks by the same selection, and reads no file. */
 import type { WalkPathOptions } from '@cairn/blocks/fs'
+import { type Sources, walkSources } from './sources.ts'
 
-/** Bytes of the files below `path`. Unreadable entries count as zero; the put itself reports them. */
-export async function measure(
-  path: string,
-  options: { hidden: boolean; ignores?: WalkPathOptions['ignores']; signal: AbortSignal },
-  names: readonly string[] = []
-): Promise<number> {
-  options.signal.throwIfAborted()
-  const entries = await readdir(path, { withFileTypes: true }).catch(() => undefined)
-  if (entries === undefined) return sizeOf(path)
-  const ignores = await options.ignores?.(names, path)
-  let bytes = 0
-  for (const entry of entries) {
-    if (!options.hidden && entry.name.startsWith('.')) continue
-    if (ignores?.(entry.name, entry.isDirectory()) === true) continue
-    const below = join(path, entry.name)
-    if (entry.isDirectory()) bytes += await measure(below, options, [...names, entry.name])
-    else if (entry.isFile()) bytes += await sizeOf(below)
-  }
-  return bytes
+interface MeasureOptions {
+  signal: AbortSignal
+  /** Receives the path in the tree. */
+  onSymlink?(path: readonly string[]): Promise<void>
 }
 
-async function sizeOf(path: string): Promise<number> {
-  const stats = await lstat(path).catch(() => undefined)
-  return stats?.isFile() === true ? stats.size : 0
+/** The bytes of the selected files. Unreadable entries count as zero; the run itself reports them. */
+export async function measure(
+  sources: Sources,
+  how: WalkPathOptions,
+  { signal, onSymlink }: MeasureOptions
+): Promise<number> {
+  let bytes = 0
+  // Only a walk that preserves attributes reads the sizes.
+  for await (const entry of walkSources(sources, { ...how, preserve: true, onUnread() {} })) {
+    signal.throwIfAborted()
+    if (entry.type === 'file') bytes += entry.size ?? 0
+    if (entry.type === 'symlink') await onSymlink?.(entry.path)
+  }
+  return bytes
 }

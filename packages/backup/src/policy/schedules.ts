@@ -121,6 +121,14 @@ export async function readRecords<K extends keyof Records>(
   return records
 }
 
+/** Removes the schedules and outcomes that cannot be used. */
+export async function removeDamagedRecords(home: string): Promise<void> {
+  const files: string[] = []
+  for (const kind of ['schedule', 'runs'] as const)
+    await readRecords(home, kind, (_, file) => files.push(file))
+  for (const file of files) await rm(join(folderOf(home), file), { force: true })
+}
+
 /** @throws CairnError BAD_CONFIG for a damaged file, unless there is `onDamaged` */
 export function readRecord<K extends keyof Records>(
   home: string,

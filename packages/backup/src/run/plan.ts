@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
+import { isDeepStrictEqual } from 'node:util'
 import { walkPath } from '@cairn/blocks/fs'
 import { ifExists } from '@cairn/blocks/internal/node'
 import type { Ref } from '@cairn/client'
@@ -10,11 +11,13 @@ import { safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import type { BackupOptions } from '../api/options.ts'
 import { selectFiles } from '../files/file-selection.ts'
+import { withMovedFolders } from '../files/folder-exclusions.ts'
 import { checkNotOwn } from '../files/own-directories.ts'
 import { includesPath, type Sources, sourcesOf } from '../files/sources.ts'
 import { implausibleGapMs } from '../policy/retention.ts'
 import { readRecord } from '../policy/schedules.ts'
 import { type BackupSettings, type Interval, settingsOfArgs } from '../policy/settings.ts'
+import { sourcePathsOf } from '../states/description.ts'
 import { partialOf } from '../states/partial.ts'
 import { absolutePaths, hasEncryptedStates, isNameTaken, nameTakenError } from '../states/plain-name.ts'
 import { type BackupRecord, backupRef, readBackupRecord } from '../states/record.ts'
@@ -110,6 +113,10 @@ export async function planRun(
     ...(options.liftsPurged === true && { purged: [] }),
     ...omitUndefined({ gapMs })
   }
+  const { exclude = [] } = { ...remembered, ...changes }
+  const earlierPaths = record.sources ?? (previous?.description && sourcePathsOf(previous.description))
+  const moved = withMovedFolders(exclude, earlierPaths ?? [], absolutePaths(sources) ?? [])
+  if (requested.exclude === undefined && !isDeepStrictEqual(moved, exclude)) changes.exclude = moved
   const isUndecided = isFolder && (changes.hidden ?? remembered.hidden) === undefined
   if (isUndecided && (await mayGainHiddenFiles(context, states, encrypt))) changes.hidden = true
   const settings = { ...remembered, ...changes }

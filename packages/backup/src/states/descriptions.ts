@@ -11,8 +11,9 @@ import {
   type StateDescription,
   sourcePathsOf
 } from './description.ts'
-import { backupRef, readBackupRecord } from './record.ts'
+import { backupRef, lastRunOf, readBackupRecord } from './record.ts'
 import type { BackupState } from './states.ts'
+import { recordedSources } from './undescribed.ts'
 
 type Root = BackupState['root']
 
@@ -43,6 +44,8 @@ export interface Origin {
   /** The path for which the top of the state stands. */
   folder: string
   paths: string[]
+  /** They are those of the backup's last run. */
+  isGuess?: true
 }
 
 /** Where a state was made from. For one without a description, the paths of its backup are the best guess. */
@@ -55,7 +58,28 @@ export async function originOf(
   if (description !== undefined) return { folder: description.folder, paths: sourcePathsOf(description) }
   const ref = await backupRef(await context.client(), name, context.signal)
   const { sources: paths } = await readBackupRecord(ref?.metadata, await context.secret())
-  return paths && { folder: commonParent(paths), paths }
+  return paths && { folder: commonParent(paths), paths, isGuess: true }
+}
+
+/** Like `originOf`, but undefined where the backup's paths may have been others when the state was made. */
+export async function knownOriginOf(
+  context: Context,
+  name: string,
+  { root }: Pick<BackupState, 'root'>
+): Promise<Origin | undefined> {
+  const origin = await originOf(context, name, { root })
+  if (origin?.isGuess !== true) return origin
+  const client = await context.client()
+  const ref = await backupRef(client, name, context.signal)
+  if (ref !== undefined && lastRunOf(ref)?.root === `${root}`) return origin
+  const record = await readBackupRecord(ref?.metadata, await context.secret())
+  try {
+    const inTree = await recordedSources(root, record, blocksOf(client, context.signal, `${root}`))
+    return inTree && origin
+  } catch (error) {
+    if (!isUnreadable(error)) throw error
+    return undefined
+  }
 }
 
 export async function cacheDescription(

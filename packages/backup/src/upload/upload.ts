@@ -207,15 +207,13 @@ async function store(
 /** Runs beside the upload: measuring a large tree is slow, and only the progress events need it. */
 async function measureAll(
   { home, reporter, signal }: Context,
-  { root, paths }: Sources,
+  sources: Sources,
   options: UploadOptions
 ): Promise<number | undefined> {
+  const { root } = sources
   if (root === '-' || !reporter.showsProgress) return undefined
   try {
-    const { hidden = false, ignores } = selectFiles(options, { home }).how
-    let bytes = 0
-    for (const { onDisk } of paths) bytes += await measure(onDisk, { hidden, ignores, signal })
-    return bytes
+    return await measure(sources, selectFiles(options, { home, root }).how, { signal })
   } catch {
     return undefined // the upload reports what cannot be read
   }

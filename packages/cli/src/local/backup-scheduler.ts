@@ -139,11 +139,14 @@ async function runOne(scheduler: Scheduler, schedule: Schedule, before: Runs | u
     const runs = await readRecord(home, 'runs', name, onDamaged)
     await writeRecord(home, 'runs', { failures: 0, ...runs, name, attemptMs: Date.now() })
   }
+  const args = run.option === undefined ? schedule.args : [...schedule.args, `--${run.option}`]
   try {
-    await runBackup({ ...scheduler, signal, onLine }, schedule, before).catch((error: unknown) => {
-      if (!signal.aborted) throw error
-      return onStopped()
-    })
+    await runBackup({ ...scheduler, signal, onLine }, { ...schedule, args }, before).catch(
+      (error: unknown) => {
+        if (!signal.aborted) throw error
+        return onStopped()
+      }
+    )
   } catch (error) {
     retryAtMs.set(name, performance.now() + RETRY_MS)
     out.warn(`cannot run the backup ${safe(name)}: ${(error as Error).message}`)

@@ -1,5 +1,5 @@
 /** The calls that a browser with local authority makes to this machine. */
-import type { Context } from '@cairn/backup/internal'
+import { type Context, redate, removeDamagedRecords } from '@cairn/backup/internal'
 import { phraseOf } from '@cairn/client'
 import type { LocalCallTable } from '@cairn/gateway/internal/local'
 import { openHost } from '../session/host.ts'
@@ -8,16 +8,8 @@ import { correctionCalls, type Restart } from './corrections.ts'
 import { defaultDestination } from './destination.ts'
 import { listFolders } from './folders.ts'
 import { openRestores, type Restoring } from './restores.ts'
-import {
-  checkNotEmpty,
-  listSchedules,
-  measurePlan,
-  pause,
-  runNow,
-  type Scheduling,
-  saveSchedule,
-  unschedule
-} from './schedules.ts'
+import { listSchedules, pause, runNow, type Scheduling, saveSchedule, unschedule } from './schedules.ts'
+import { checkNotEmpty, estimate, exclusionsOf } from './selection.ts'
 import { bringBack, browse, listRemoved, listStored, search, versionsOf } from './states.ts'
 
 export interface MachineOptions extends Scheduling, Restoring {
@@ -43,24 +35,32 @@ export async function openMachine(options: MachineOptions): Promise<Machine> {
     signal,
     reporter: SILENT
   })
+  const measure: LocalCallTable['measure'] = async (plan, signal) => estimate(await contextOf(signal), plan)
   const calls: LocalCallTable = {
     ...correctionCalls({ home, contextOf, restart: options.restart }),
     folders: ({ path }, signal) => listFolders(path, signal),
     async measure(plan, signal) {
       await checkNotEmpty(home, plan)
-      return { bytes: await measurePlan(home, plan, signal) }
+      return await measure(plan, signal)
     },
+    exclusions: async ({ name, paths }, signal) => ({
+      exclude: await exclusionsOf(await contextOf(signal), name, paths)
+    }),
     async phrase() {
       const { secret } = await ownSecret(home)
       return (await isPhraseUnseen(home)) ? { phrase: phraseOf(secret) } : {}
     },
     'confirm-phrase': () => markPhraseSeen(home),
-    activity: async () => ({ ...(await listSchedules(options)), restores: restores.list() }),
+    activity: async () => ({ ...(await listSchedules(options, measure)), restores: restores.list() }),
     schedule: (plan) => saveSchedule(options, plan),
     unschedule: ({ name }) => unschedule(options, name),
-    run: ({ name }) => runNow(options, name),
+    run: ({ name, option }) => runNow(options, name, option),
     pause: ({ name }) => pause(options, name),
     cancel: ({ name }) => runs.stop(name, 'cancelled'),
+    'remove-damaged': () => removeDamagedRecords(home),
+    // The page has asked the user.
+    redate: async ({ name }, signal) =>
+      redate(await contextOf(signal), name, { async confirm() {}, onRedated() {} }),
     stored: async (_, signal) => ({ backups: await listStored(await contextOf(signal)) }),
     removed: async (_, signal) => ({ backups: await listRemoved(await contextOf(signal)) }),
     'bring-back': async ({ name }, signal) => bringBack(await contextOf(signal), name),

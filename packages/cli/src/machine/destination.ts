@@ -1,12 +1,23 @@
-/** The target of a browser's restore: its default, the files that it would overwrite, and its one limit. */
+/** The target of a browser's restore: its default, its parts, the files that it overwrites, and its limit. */
 import { lstat, realpath } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { basename, dirname, extname, join } from 'node:path'
-import { type Context, commonParent, find, originOf, pathBelow, restoreChanges } from '@cairn/backup/internal'
+import {
+  type Context,
+  commonParent,
+  find,
+  knownOriginOf,
+  pathBelow,
+  pathsOf,
+  readRecord,
+  restoreChanges,
+  withMovedFolders
+} from '@cairn/backup/internal'
 import { ifExists } from '@cairn/blocks/internal/node'
 import { CairnError, isUnreadable } from '@cairn/core'
 import type { BackupPlan, Conflicts, Destination, Source } from '@cairn/gateway/internal/local'
 import { absolutePath, isFolder } from './folders.ts'
+import { selectionOf } from './selection.ts'
 import { parseSource, recordOf } from './states.ts'
 
 /** The most conflicts that a question names. */
@@ -23,7 +34,7 @@ export const targetOf = ({ folder, leaf = '' }: Destination): string => join(abs
 /** The folders that this very state was made from. Another state of its backup may have others. */
 async function pathsOfState(context: Context, source: Source): Promise<string[]> {
   const state = await find(source.state, await context.client(), context.signal)
-  return (await originOf(context, parseSource(source).name, state))?.paths ?? []
+  return (await knownOriginOf(context, parseSource(source).name, state))?.paths ?? []
 }
 
 export async function defaultDestination(context: Context, source: Source): Promise<Destination> {
@@ -42,8 +53,48 @@ export async function formerPlan(context: Context, source: Source, target: strin
   const { name } = parseSource(source)
   const [{ interval }, sources] = [await recordOf(context, name), await pathsOfState(context, source)]
   if (interval === undefined || sources.length === 0) return undefined
-  const paths = sources.map((path) => join(target, ...(pathBelow(commonParent(sources), path) ?? [])))
-  return { name, paths, ...interval } satisfies BackupPlan
+  const top = commonParent(sources)
+  const restored = (path: string): string => {
+    const names = pathBelow(top, path)
+    return names === undefined ? path : join(target, ...names)
+  }
+  const { settings, paths: latest } = await selectionOf(context, name)
+  const moves = new Map(latest.map((path) => [path, restored(path)]))
+  const exclude = settings.exclude && withMovedFolders(settings.exclude, latest, [...moves.values()], moves)
+  return { name, paths: sources.map(restored), exclude, ...interval } satisfies BackupPlan
+}
+
+/** What one `cairn restore` writes: the state with a path, and the place for it. */
+export interface Part {
+  what: string
+  target: string
+}
+
+/**
+ * A run follows a folder of its backup that is a symlink, but a restore follows only its target. So where
+ * such a link is in a folder's place, each folder is restored on its own.
+ */
+export async function partsOf(context: Context, source: Source, target: string): Promise<Part[]> {
+  const { name, what } = parseSource(source)
+  const sources = await pathsOfState(context, source)
+  const top = join(commonParent(sources), ...source.path)
+  const realTop = await realTarget(target)
+  const parts: Part[] = []
+  const linked: string[] = []
+  for (const names of sources.map((path) => pathBelow(top, path) ?? []).filter(({ length }) => length > 0)) {
+    const path = join(target, ...names)
+    parts.push({ what: [what, ...names].join('/'), target: path })
+    if ((await isFolder(path)) && (await realpath(path)) !== join(realTop, ...names)) linked.push(path)
+  }
+  if (linked.length === 0) return [{ what, target }]
+  // Another person's unencrypted backup could name a link that its earlier state has put there.
+  const client = await context.client()
+  const { root } = await find(source.state, client, context.signal)
+  const schedule = await readRecord(context.home, 'schedule', name, () => {})
+  const isScheduled = schedule !== undefined && linked.every((path) => pathsOf(schedule).includes(path))
+  return isScheduled || (await client.isEncrypted(root, { signal: context.signal }))
+    ? parts
+    : [{ what, target }]
 }
 
 /** Resolves the links in the part of the path that exists. */
@@ -56,7 +107,7 @@ async function realTarget(path: string): Promise<string> {
  * The data directory has the keys, and the schedules with their commands. No state may write them.
  * @throws CairnError BAD_REQUEST
  */
-export async function checkOutsideHome(context: Context, what: string, path: string): Promise<void> {
+export async function checkOutsideHome(context: Context, { what, target: path }: Part): Promise<void> {
   const [home, target] = [await realpath(context.home), await realTarget(path)]
   const toHome = pathBelow(target, home)
   const hasHome = async (names: string[]): Promise<boolean> =>
@@ -81,18 +132,19 @@ export async function conflictsOf(
   destination: Destination,
   limitMs = COMPARE_MS
 ): Promise<Conflicts | undefined> {
-  const { what, name } = parseSource(source)
+  const { name } = parseSource(source)
   const target = targetOf(destination)
   if ((await ifExists(lstat(target))) === undefined) return undefined
+  const parts = await partsOf(context, source, target)
   const paths: string[] = []
   const timeout = AbortSignal.timeout(limitMs)
   const limited = { ...context, signal: AbortSignal.any([context.signal, timeout]) }
   let hasMore = false
   try {
-    for await (const change of restoreChanges(limited, what, { target })) {
-      hasMore = change.what === 'changed' && paths.length === CONFLICTS_MAX
+    for await (const path of differingFiles(limited, parts)) {
+      hasMore = paths.length === CONFLICTS_MAX
       if (hasMore) break
-      if (change.what === 'changed') paths.push(join(target, change.path))
+      paths.push(path)
     }
   } catch (error) {
     if (!timeout.aborted && !isUnreadable(error)) throw error
@@ -102,6 +154,14 @@ export async function conflictsOf(
   const leaf = destination.leaf ?? lastName(name) ?? 'backup'
   const freeLeaf = await unusedName(absolutePath(destination.folder), leaf, await isFolder(target))
   return { paths, hasMore, freeLeaf }
+}
+
+async function* differingFiles(context: Context, parts: readonly Part[]): AsyncGenerator<string, void> {
+  for (const { what, target } of parts) {
+    if ((await ifExists(lstat(target))) === undefined) continue
+    for await (const change of restoreChanges(context, what, { target }))
+      if (change.what === 'changed') yield join(target, change.path)
+  }
 }
 
 /** `letter (restored).txt`, and then `letter (restored 2).txt`. */

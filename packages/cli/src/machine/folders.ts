@@ -1,6 +1,5 @@
 /** The folders of this machine, as the web UI's folder chooser lists them. */
-import type { Dirent } from 'node:fs'
-import { opendir, stat } from 'node:fs/promises'
+import { opendir, realpath, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { CairnError } from '@cairn/core'
@@ -22,22 +21,28 @@ export async function isFolder(path: string): Promise<boolean> {
   return result.status === 'fulfilled' && result.value.isDirectory()
 }
 
+/** The real path of the folder to which a symlink leads. Undefined if it leads to none. */
+export async function linkedFolder(link: string): Promise<string | undefined> {
+  return (await isFolder(link)) ? await realpath(link) : undefined
+}
+
 /** Hidden folders come last. */
 export async function listFolders(typed: string | undefined, signal: AbortSignal): Promise<FolderListing> {
   const path = absolutePath(typed ?? '~')
-  const names: string[] = []
-  const leadsToFolder = async (entry: Dirent): Promise<boolean> =>
-    entry.isDirectory() || (entry.isSymbolicLink() && (await isFolder(join(path, entry.name))))
+  const folders: FolderListing['folders'] = []
   for await (const entry of await opendir(path)) {
     signal.throwIfAborted()
-    if ((await leadsToFolder(entry)) && names.push(entry.name) > FOLDERS_MAX) break
+    const folder = { name: entry.name, path: join(path, entry.name) }
+    const leadsTo = entry.isSymbolicLink() ? await linkedFolder(folder.path) : undefined
+    if (entry.isDirectory() || leadsTo !== undefined) folders.push({ ...folder, leadsTo })
+    if (folders.length > FOLDERS_MAX) break
   }
-  const rank = (name: string): number => Number(name.startsWith('.'))
-  names.sort((a, b) => rank(a) - rank(b) || a.localeCompare(b, undefined, { numeric: true }))
+  const rank = ({ name }: { name: string }): number => Number(name.startsWith('.'))
+  folders.sort((a, b) => rank(a) - rank(b) || a.name.localeCompare(b.name, undefined, { numeric: true }))
   return {
     path,
     parent: dirname(path) === path ? undefined : dirname(path),
-    folders: names.slice(0, FOLDERS_MAX).map((name) => ({ name, path: join(path, name) })),
-    isTruncated: names.length > FOLDERS_MAX
+    folders: folders.slice(0, FOLDERS_MAX),
+    isTruncated: folders.length > FOLDERS_MAX
   }
 }

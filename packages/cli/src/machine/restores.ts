@@ -5,9 +5,9 @@ import { dirname, join } from 'node:path'
 import { type Context, type MachinesToSwitchOn, machinesText, pathBelow } from '@cairn/backup/internal'
 import { syncPaths } from '@cairn/blocks/internal/node'
 import { CairnError } from '@cairn/core'
-import type { LocalCalls, Progress, Restore, RestoreStatus } from '@cairn/gateway/internal/local'
+import type { LocalCalls, Progress, Restore } from '@cairn/gateway/internal/local'
 import { EXIT } from '../output/failure.ts'
-import { checkOutsideHome, conflictsOf, formerPlan, targetOf } from './destination.ts'
+import { checkOutsideHome, conflictsOf, formerPlan, type Part, partsOf, targetOf } from './destination.ts'
 import { readRestores, writeRestores } from './restore-list.ts'
 import { parseSource } from './states.ts'
 
@@ -66,7 +66,7 @@ export async function openRestores(options: Restoring): Promise<Restores> {
     running.get(id)?.stop.abort()
     await running.get(id)?.finished
   }
-  const begin = (restore: Restore, replace: boolean): void => {
+  const begin = (restore: Restore, parts: readonly Part[]): void => {
     const { id, target } = restore
     checkMayBegin(
       target,
@@ -77,27 +77,28 @@ export async function openRestores(options: Restoring): Promise<Restores> {
     restores = [restore, ...others.filter((one) => one !== evicted)]
     const controller = new AbortController()
     const signal = AbortSignal.any([options.signal, controller.signal])
-    const finished = run({ ...options, signal }, restore, replace)
+    const finished = run({ ...options, signal }, restore, parts)
       .then(save)
       .finally(() => running.delete(id))
     running.set(id, { stop: controller, finished })
   }
   return {
     list: () => restores,
-    async start(context, { replace, ...request }) {
+    async start(context, request) {
       const { name, atMs, what } = parseSource(request)
       const target = targetOf(request)
-      await checkOutsideHome(context, what, target)
-      // A restore that continues finds its own files. Without `replace` it overwrites none, but fails.
+      const parts = await partsOf(context, request, target)
+      for (const part of parts) await checkOutsideHome(context, part)
       const earlier = restores.find((one) => one.target === target && parseSource(one).what === what)
-      const needsCheck = !replace && earlier?.status.type !== 'stopped'
-      const conflicts = needsCheck ? await conflictsOf(context, request, request) : undefined
-      if (conflicts !== undefined) return { conflicts }
+      const conflicts = request.replace ? undefined : await conflictsOf(context, request, request)
+      // A stopped restore has left more files than can be compared in time. It overwrites none unasked.
+      const isOnlyCutShort = conflicts?.paths.length === 0 && earlier?.status.type === 'stopped'
+      if (conflicts !== undefined && !isOnlyCutShort) return { conflicts }
       const former = request.path.length === 0 ? await formerPlan(context, request, target) : undefined
       context.signal.throwIfAborted()
-      await makeFolders(dirname(target))
+      for (const part of parts) await makeFolders(dirname(part.target))
       const status = { type: 'running' } as const
-      begin({ ...request, id: randomUUID(), name, atMs, target, status, formerPlan: former }, replace)
+      begin({ ...request, id: randomUUID(), name, atMs, target, status, formerPlan: former }, parts)
       await save()
       return {}
     },
@@ -131,21 +132,40 @@ function checkMayBegin(target: string, running: readonly Restore[]): void {
     throw new CairnError('BAD_REQUEST', `${RUNNING_MAX} restores are running; wait for one, or stop it`)
 }
 
-/** Keeps the restore's status current. Never rejects. */
-async function run({ runCommand, signal }: Restoring, restore: Restore, replace: boolean): Promise<void> {
+/** Keeps the restore's status current. A part that fails does not hold up the others. Never rejects. */
+async function run(
+  { runCommand, signal }: Restoring,
+  restore: Restore,
+  parts: readonly Part[]
+): Promise<void> {
+  const done = { files: 0, bytes: 0 }
   let progress: Progress | undefined
-  let result = { files: 0, bytes: 0 }
-  const onLine = ({ waiting, files, bytes, ...line }: TransferLine): void => {
-    if (files !== undefined && bytes !== undefined) result = { files, bytes }
-    if (line.progress === undefined && waiting === undefined) return
-    progress = line.progress ?? progress
+  let failure: string | undefined
+  const onLine = ({ waiting, files, bytes, progress: ofPart }: TransferLine): void => {
+    if (files !== undefined && bytes !== undefined) {
+      done.files += files
+      done.bytes += bytes
+    }
+    if (ofPart === undefined && waiting === undefined) return
+    progress = ofPart === undefined ? progress : withBytesDone(ofPart, done.bytes)
     restore.status = { type: 'running', progress, waitingFor: waiting && machinesText(waiting) }
   }
-  const flags = [`--target=${restore.target}`, '--wait', ...(replace ? ['--force'] : [])]
-  const args = ['restore', ...flags, '--', parseSource(restore).what]
-  restore.status = await runCommand(restore.name, args, { signal, onLine }).then(
-    ({ exit, error = `exit code ${exit}` }): RestoreStatus =>
-      exit === EXIT.ok ? { type: 'done', ...result } : { type: 'failed', error },
-    ({ message }: Error) => (signal.aborted ? { type: 'stopped' } : { type: 'failed', error: message })
-  )
+  try {
+    for (const { what, target } of parts) {
+      const flags = [`--target=${target}`, '--wait', ...(restore.replace === true ? ['--force'] : [])]
+      const args = ['restore', ...flags, '--', what]
+      const { exit, error } = await runCommand(restore.name, args, { signal, onLine })
+      if (exit !== EXIT.ok) failure ??= error ?? `exit code ${exit}`
+    }
+    restore.status = failure === undefined ? { type: 'done', ...done } : { type: 'failed', error: failure }
+  } catch (error) {
+    restore.status = signal.aborted
+      ? { type: 'stopped' }
+      : { type: 'failed', error: (error as Error).message }
+  }
+}
+
+/** Adds the bytes of the earlier parts. */
+function withBytesDone({ doneBytes, totalBytes, bytesPerSecond }: Progress, bytes: number): Progress {
+  return { doneBytes: doneBytes + bytes, totalBytes: totalBytes && totalBytes + bytes, bytesPerSecond }
 }

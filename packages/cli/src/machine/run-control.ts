@@ -1,5 +1,5 @@
 /** The runs of a node's scheduler as a browser sees and directs them. This state is only in memory. */
-import type { Progress } from '@cairn/gateway/internal/local'
+import type { Progress, RunOption } from '@cairn/gateway/internal/local'
 
 /** `cancelled` counts as an attempt, so the next run is at its usual time. `suspended` leaves the run due. */
 export type StopReason = 'cancelled' | 'suspended'
@@ -7,6 +7,8 @@ export type StopReason = 'cancelled' | 'suspended'
 export interface ActiveRun {
   /** Aborts with a `StopReason`, and otherwise at the end. */
   readonly signal: AbortSignal
+  /** What the user has requested for this run only. */
+  readonly option: RunOption | undefined
   progress?: Progress | undefined
   /** The size of all its files, which stands for the total until the run knows that. */
   estimate?: { bytes?: number }
@@ -15,7 +17,7 @@ export interface ActiveRun {
 
 export interface RunControl {
   /** Has the scheduler run a backup that is not due. It does nothing for one that is running. */
-  request(name: string): void
+  request(name: string, option?: RunOption): void
   isRequested(name: string): boolean
   /** Aborts at the next request, to end the scheduler's waits. */
   nextRequest(): AbortSignal
@@ -29,14 +31,14 @@ export interface RunControl {
 }
 
 export function createRunControl(): RunControl {
-  const requested = new Set<string>()
+  const requested = new Map<string, RunOption | undefined>()
   const cancelled = new Set<string>()
   const runs = new Map<string, { run: ActiveRun; stop: AbortController; finished: Promise<void> }>()
   let next = new AbortController()
   return {
-    request(name) {
+    request(name, option) {
       if (runs.has(name)) return
-      requested.add(name)
+      requested.set(name, option)
       next.abort()
       next = new AbortController()
     },
@@ -50,7 +52,7 @@ export function createRunControl(): RunControl {
         stop.abort()
         resolve()
       }
-      const run = { signal: stop.signal, end }
+      const run = { signal: stop.signal, option: requested.get(name), end }
       requested.delete(name)
       cancelled.delete(name)
       runs.set(name, { run, stop, finished })

@@ -2,12 +2,10 @@
  * A browser's view and changes of this machine's schedules. The arguments of a run are built here from
  * checked fields, and a schedule's commands are only copied from its file, so no request can set one.
  */
-import { stat } from 'node:fs/promises'
 import {
-  checkNotOwn,
+  exclusionArguments,
   isOverdue,
   isSettingArg,
-  measure,
   nextRunMs,
   parseTimeZone,
   pathsOf,
@@ -16,17 +14,19 @@ import {
   readRecords,
   removeRecord,
   type Schedule,
-  selectFiles,
-  settingsOfArgs,
-  sourcesOf,
   writeRecord
 } from '@cairn/backup/internal'
-import { walkPath } from '@cairn/blocks/fs'
 import { CairnError, toRefName } from '@cairn/core'
-import type { BackupPlan, Progress, ScheduledBackup } from '@cairn/gateway/internal/local'
+import type {
+  BackupPlan,
+  Estimate,
+  Progress,
+  RunOption,
+  ScheduledBackup
+} from '@cairn/gateway/internal/local'
 import { parseName } from '../session/parse.ts'
-import { absolutePath } from './folders.ts'
 import type { ActiveRun, RunControl } from './run-control.ts'
+import { checkedPaths, checkNotEmpty } from './selection.ts'
 
 export interface Scheduling {
   home: string
@@ -39,12 +39,14 @@ const SCHEDULES_MAX = 100
 
 export const savesCommand = ({ args }: Schedule): boolean => args.includes('--stdin-from-command')
 
-export async function listSchedules({ home, runs: control }: Scheduling) {
+type Measure = (plan: Pick<BackupPlan, 'name' | 'paths'>, signal: AbortSignal) => Promise<Estimate>
+
+export async function listSchedules({ home, runs: control }: Scheduling, measure: Measure) {
   const damaged: string[] = []
   const records = await readRecords(home, 'schedule', (text) => damaged.push(text))
   const allRuns = await readRecords(home, 'runs', (text) => damaged.push(text))
   const schedules = [...records.values()].map((schedule): ScheduledBackup => {
-    const { name, everyMs, at, args, createdMs } = schedule
+    const { name, everyMs, at, createdMs } = schedule
     const [runs, active] = [allRuns.get(name), control.active(name)]
     const queued = control.isRequested(name) ? ({ type: 'queued' } as const) : undefined
     return {
@@ -52,12 +54,12 @@ export async function listSchedules({ home, runs: control }: Scheduling) {
       paths: savesCommand(schedule) ? [] : pathsOf(schedule),
       everyMs,
       at,
-      exclude: settingsOfArgs(args).exclude,
       isCommand: savesCommand(schedule),
       isPaused: schedule.isPaused === true,
       isOverdue: isOverdue(schedule, runs, Date.now()),
       isCancelled: control.isCancelled(name),
-      run: active === undefined ? queued : { type: 'running', progress: progressOf(home, schedule, active) },
+      run:
+        active === undefined ? queued : { type: 'running', progress: progressOf(schedule, active, measure) },
       nextMs: nextRunMs(schedule, runs?.attemptMs ?? createdMs),
       savedMs: runs?.unconfirmedMs ?? runs?.successMs,
       isOnlyHere: runs?.unconfirmedMs !== undefined,
@@ -69,54 +71,16 @@ export async function listSchedules({ home, runs: control }: Scheduling) {
 }
 
 /** A total costs a second walk of the folders, so it is counted only once a browser asks for the progress. */
-function progressOf(home: string, schedule: Schedule, run: ActiveRun): Progress | undefined {
+function progressOf(schedule: Schedule, run: ActiveRun, measure: Measure): Progress | undefined {
   if (run.progress === undefined || run.progress.totalBytes !== undefined) return run.progress
   if (run.estimate === undefined && !savesCommand(schedule)) {
-    const plan = { paths: pathsOf(schedule), exclude: settingsOfArgs(schedule.args).exclude }
     run.estimate = {}
-    measurePlan(home, plan, run.signal).then(
-      (bytes) => Object.assign(run, { estimate: { bytes } }),
+    measure({ name: schedule.name, paths: pathsOf(schedule) }, run.signal).then(
+      ({ bytes }) => Object.assign(run, { estimate: { bytes } }),
       () => {} // the run has finished, or reports the same error
     )
   }
   return { ...run.progress, totalBytes: run.estimate?.bytes }
-}
-
-/** @throws CairnError BAD_REQUEST, or a system error, unless the paths exist and can form one backup */
-async function checkedPaths(home: string, typed: readonly string[]): Promise<string[]> {
-  const paths = [...new Set(typed.map(absolutePath))]
-  for (const path of paths) await stat(path)
-  await checkNotOwn(sourcesOf(paths), home)
-  return paths
-}
-
-/** A run fails on a folder without files. @throws CairnError BAD_REQUEST, or as `checkedPaths` does */
-export async function checkNotEmpty(
-  home: string,
-  { paths, exclude = [] }: Pick<BackupPlan, 'paths' | 'exclude'>
-): Promise<void> {
-  const { how } = selectFiles({ hidden: true, exclude }, { home })
-  const hasFiles = async (path: string): Promise<boolean> => {
-    for await (const { type } of walkPath(path, how)) if (type !== 'directory') return true
-    return false
-  }
-  for (const path of await checkedPaths(home, paths)) {
-    if (await hasFiles(path)) continue
-    const problem = exclude.length === 0 ? 'has no files' : 'has no files that are not excluded'
-    throw new CairnError('BAD_REQUEST', `${path} ${problem}; put a file into it, or choose another folder`)
-  }
-}
-
-export async function measurePlan(
-  home: string,
-  { paths, exclude = [] }: Pick<BackupPlan, 'paths' | 'exclude'>,
-  signal: AbortSignal
-): Promise<number> {
-  const { ignores } = selectFiles({ hidden: true, exclude }, { home }).how
-  let bytes = 0
-  for (const path of await checkedPaths(home, paths))
-    bytes += await measure(path, { hidden: true, ignores, signal })
-  return bytes
 }
 
 /** @throws CairnError BAD_REQUEST, BAD_NAME, NOT_FOUND */
@@ -137,7 +101,7 @@ export async function saveSchedule(
     earlier === undefined
       ? [`--name=${name}`, '--encrypt', '--hidden']
       : keptArgs(earlier, await readRecord(home, 'runs', name, () => {}))
-  const args = exclude === undefined ? kept : withExclusions(kept, exclude)
+  const args = exclude === undefined ? kept : withExclusions(kept, exclusionArguments(exclude, paths))
   if (!args.includes('--allow-shrink')) await checkNotEmpty(home, plan)
   const { before, after, ping } = earlier ?? {}
   const fields = { name, path: paths[0] as string, paths, everyMs, at, args, before, after, ping }
@@ -176,10 +140,12 @@ async function scheduleOf(home: string, name: string): Promise<Schedule> {
   throw new CairnError('NOT_FOUND', `${name} is not scheduled on this machine`)
 }
 
-export async function runNow({ home, runs }: Scheduling, name: string): Promise<void> {
+export async function runNow({ home, runs }: Scheduling, name: string, option?: RunOption): Promise<void> {
   const { isPaused, ...schedule } = await scheduleOf(home, name)
   if (isPaused === true) await writeRecord(home, 'schedule', schedule)
-  runs.request(name)
+  // A run that is under way, such as a retry, would take the request without its option.
+  if (option !== undefined) await runs.stop(name, 'suspended')
+  runs.request(name, option)
 }
 
 export async function pause({ home, runs }: Scheduling, name: string): Promise<void> {

@@ -1,13 +1,15 @@
 /** Listings of the stored backups for a browser: their states, folders, matching files and versions. */
-
+import { join } from 'node:path'
 import {
   allBackups,
+  applyRetention,
   backupRef,
   blocksOf,
   type Context,
   descriptionIfReadable,
   find,
   findFiles,
+  isMisdated,
   latestState,
   listVersions,
   readBackupRecord,
@@ -43,11 +45,17 @@ export async function listStored(context: Context): Promise<StoredBackup[]> {
   for (const [name, states] of await allBackups(await context.client(), context.signal)) {
     const { ref, settings, sources = [], interval } = await recordOf(context, name)
     const latest = latestState(states, Date.now())
+    const report = ref && backupReportOf(ref)
     const description = latest && (await descriptionIfReadable(context, name, latest.root))
     const { count, paths } = description?.unread ?? {
-      count: (ref && backupReportOf(ref))?.unread ?? 0,
+      count: report?.unread ?? 0,
       paths: []
     }
+    const onDisk = (some: string[]): string[] =>
+      some.slice(0, UNREAD_NAMED_MAX).map((path) => join(description?.folder ?? '', path))
+    const mounts = new Set(description?.mounts.map(({ path }) => path))
+    const { retention, timeZone, gapMs } = settings
+    const mayHold = retention !== undefined && report?.allowShrink !== true
     const [sized] = await withFileBytes(context, latest === undefined ? states.slice(0, 1) : [latest])
     backups.push({
       name,
@@ -55,9 +63,11 @@ export async function listStored(context: Context): Promise<StoredBackup[]> {
       root: sized?.root.toString(),
       bytes: sized?.bytes ?? 0,
       paths: sources,
-      exclude: settings.exclude ?? [],
       timing: interval,
-      unread: { count, paths: paths.slice(0, UNREAD_NAMED_MAX) }
+      unread: { count, paths: onDisk(paths) },
+      absentDisks: onDisk(paths.filter((path) => mounts.has(path))),
+      heldStates: mayHold ? applyRetention(states, { ...retention, timeZone }).held.length : 0,
+      hasDoubtfulDates: gapMs !== undefined || states.some(({ atMs }) => isMisdated(atMs, Date.now()))
     })
   }
   return backups.sort((a, b) => a.name.localeCompare(b.name))

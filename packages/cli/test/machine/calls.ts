@@ -1,9 +1,11 @@
 // limit: 120 s
 /** What a browser with local authority still cannot do: set a command, or write into the data directory. */
-import { mkdir, readFile, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rename, symlink, writeFile } from 'node:fs/promises'
+import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { readRecord, writeRecord } from '@cairn/backup/internal'
-import { LOCAL_ROUTES } from '@cairn/gateway/internal/local'
+import { createClient } from '@cairn/client'
+import { LOCAL_ROUTES, type StoredBackup } from '@cairn/gateway/internal/local'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openMachine } from '../../src/machine/calls.ts'
@@ -143,6 +145,57 @@ test('a restore neither writes into the data directory nor overwrites unasked', 
 
     const several = { state: await backUp('two', join(tree, 'sub'), join(tree, 'home')), path: [] }
     assert.equal(await call('destination', several), { folder: tree, leaf: undefined })
+
+    // A state without a description, as of release 0.6.0, was not made from the backup's present folders.
+    const earlier = { state: 'two@2026-01-01T000000', path: [] }
+    await scope.put(join(tree, 'sub'), '--preserve', '--name', earlier.state)
+    assert.equal(await call('destination', earlier), { folder: homedir(), leaf: 'two' })
+
+    // A link is followed only for a backup that is known to be the user's own.
+    const other = join(folder, 'other')
+    await mkdir(other)
+    await symlink(home, join(other, 'sub'))
+    await call('restore', { ...several, folder: other, replace: true })
+    await finished()
+    assert.match(JSON.stringify((await activity()).restores[0]?.status), 'a symlink is in the way')
+    const schedule = { name: 'two', path: join(other, 'sub'), everyMs: HOUR_MS, args: [], createdMs: 1 }
+    await writeRecord(home, 'schedule', schedule)
+    assert.match(await refusal('restore', { ...several, folder: other, replace: true }), /would write into/)
+  }))
+
+test("the estimate and the exclusions are the next run's, and wrong dates and files are corrected", () =>
+  inScope(async (scope) => {
+    const { folder, cairn } = scope
+    const { home, call, activity } = await machineOf(scope)
+    const bytesOf = async (plan: object) => ((await call('measure', plan)) as { bytes: number }).bytes
+    const tree = join(folder, 'tree')
+    assert.is(await bytesOf({ paths: [folder] }), await bytesOf({ paths: [tree] }), 'no data directory')
+
+    await writeFile(join(tree, '.hidden'), 'hidden')
+    await cairn('backup', tree, '--name', 'docs', '--no-hidden', '--exclude', join(tree, 'sub'))
+    assert.is(await bytesOf({ name: 'docs', paths: [tree] }), 2)
+    const moved = join(folder, 'moved')
+    await rename(tree, moved)
+    assert.equal(await call('exclusions', { name: 'docs', paths: [moved] }), {
+      exclude: [join(moved, 'sub')]
+    })
+    await cairn('backup', moved, '--name', 'docs')
+    assert.not.match((await cairn('ls', 'docs')).stdout, 'sub')
+
+    const stored = async () => ((await call('stored', {})) as { backups: StoredBackup[] }).backups[0]
+    await createClient({ url: scope.url, token: scope.node.token }).put('x', {
+      name: 'docs@2099-01-01T000000'
+    })
+    assert.is((await stored())?.hasDoubtfulDates, true)
+    await call('redate', { name: 'docs' })
+    assert.is((await stored())?.hasDoubtfulDates, false)
+
+    await call('schedule', { name: 'docs', paths: [moved], everyMs: HOUR_MS, isNew: true })
+    await writeFile(join(home, 'backups', 'x.schedule'), '{}')
+    assert.is((await activity()).damaged.length, 1)
+    await call('remove-damaged', {})
+    const { damaged, schedules } = await activity()
+    assert.equal([damaged, schedules.length], [[], 1])
   }))
 
 test.run()

@@ -40,7 +40,8 @@ const identified = z.strictObject({ id: line })
 /** The objects are strict, so a request cannot carry a field that a schedule has for commands. */
 const REQUESTS: { [Name in keyof LocalCalls]: z.ZodType<LocalCalls[Name]['request']> } = {
   folders: z.strictObject({ path: line.optional() }),
-  measure: z.strictObject(selection),
+  measure: z.strictObject({ ...selection, name: line.optional() }),
+  exclusions: named.extend({ paths: selection.paths }),
   phrase: nothing,
   'confirm-phrase': nothing,
   'may-use-phrase': z.strictObject({ sample: z.strictObject({ plain: line, hidden: line }) }),
@@ -67,9 +68,11 @@ const REQUESTS: { [Name in keyof LocalCalls]: z.ZodType<LocalCalls[Name]['reques
     isNew: flag
   }),
   unschedule: named,
-  run: named,
+  run: named.extend({ option: z.enum(['allow-shrink', 'no-cache']).optional() }),
   pause: named,
   cancel: named,
+  'remove-damaged': nothing,
+  redate: named,
   stored: nothing,
   removed: nothing,
   'bring-back': named,

@@ -7,13 +7,13 @@ import { type Action, ActionButton, available, MenuButton } from '../controls/me
 import { change, machine } from '../state/machine.ts'
 import { status } from '../state/state.ts'
 import { countedBackups } from '../state/summary.ts'
-import { DAY_MS, failureText, timingText } from '../text/backups.ts'
+import { DAY_MS, timingText } from '../text/backups.ts'
 import type { ScheduledBackup, StoredBackup } from '../text/local-calls.ts'
 import { printable } from '../text/printable.ts'
 import { hashOfRestore } from '../text/route.ts'
 import { ago, recentMoment } from '../text/times.ts'
-import { unreadText } from '../text/versions.ts'
 import { PlanDialog } from './plan-dialog.tsx'
+import { BackupProblems } from './problems.tsx'
 import { ResumeButton } from './resume.tsx'
 import { Transfer, task } from './transfer.tsx'
 
@@ -23,8 +23,8 @@ interface Props {
   stored: StoredBackup | undefined
 }
 
-export function BackupCard({ name, schedule, stored }: Props) {
-  const { run, error, sampleError } = schedule ?? {}
+export function BackupCard({ name, schedule, stored, onChange }: Props & { onChange(): void }) {
+  const { run } = schedule ?? {}
   const badge = schedule && badgeOf(schedule)
   return (
     <section class="card padded backup" aria-label={printable(name)}>
@@ -44,14 +44,14 @@ export function BackupCard({ name, schedule, stored }: Props) {
       {run?.type === 'running' && (
         <Transfer label="Progress of the backup" progress={run.progress} mayEndEarly={stored !== undefined} />
       )}
-      {error !== undefined && run?.type !== 'running' && (
-        <p class="trouble">The last run failed: {printable(failureText(error))}</p>
-      )}
       {schedule?.isCancelled && run === undefined && <p role="status">The last run was cancelled.</p>}
-      {sampleError !== undefined && <p class="trouble">A test restore failed: {printable(sampleError)}</p>}
-      {stored !== undefined && stored.unread.count > 0 && (
-        <p class="warn">{printable(incompleteText(stored))}</p>
-      )}
+      <BackupProblems
+        name={name}
+        schedule={schedule}
+        stored={stored}
+        edit={editor({ name, schedule, stored })}
+        onChange={onChange}
+      />
       <div class="buttons">
         {schedule && buttonsOf(schedule).map((action, i) => <ActionButton key={i} action={action} />)}
         {stored && (
@@ -119,10 +119,6 @@ function detailsText({ schedule, stored }: Props): string {
     .join(' · ')
 }
 
-function incompleteText({ unread: { count, paths } }: StoredBackup): string {
-  return `Incomplete: ${unreadText(count)}${paths.length > 0 ? `, such as ${paths.join(', ')}` : ''}.`
-}
-
 /** The first button stays in place when its meaning changes, and so keeps the focus. */
 function buttonsOf({ name, isPaused, run }: ScheduledBackup): Action[] {
   const start = task('Starting the backup', () => change('run', { name }))
@@ -138,7 +134,7 @@ function buttonsOf({ name, isPaused, run }: ScheduledBackup): Action[] {
 
 function editor({ name, schedule, stored }: Props): () => void {
   const { paths = [], everyMs = DAY_MS, at } = schedule ?? { ...stored, ...stored?.timing }
-  const plan = { name, paths, everyMs, at, exclude: schedule?.exclude ?? stored?.exclude }
+  const plan = { name, paths, everyMs, at }
   return () => openDialog(<PlanDialog plan={plan} isNew={!schedule} storedBytes={stored?.bytes} />)
 }
 

@@ -1,11 +1,13 @@
 /** The choice of a folder on this machine, by typing its path or by walking to it. */
-import { ChevronRight, CornerLeftUp } from 'lucide'
+import { ChevronRight, CornerLeftUp, FolderSymlink } from 'lucide'
+import type { ComponentChildren } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { useLoaded } from '../controls/action.tsx'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
 import { FileIcon, Icon } from '../controls/icon.tsx'
 import { local } from '../state/local.ts'
 import { printable } from '../text/printable.ts'
+import { sentence } from '../text/verdict.ts'
 
 interface PickerProps {
   /** Undefined for the user's home folder. */
@@ -28,7 +30,7 @@ export function FolderPicker({ path, onChange, absentText }: PickerProps) {
   useLayoutEffect(() => {
     if (suggestion !== undefined) field.current?.setSelectionRange(0, suggestion.length)
   }, [suggestion])
-  const entry = (label: string, target: string, isUp = false) => (
+  const entry = (label: string, target: string, icon: ComponentChildren, isUp = false) => (
     <button
       key={target}
       type="button"
@@ -37,12 +39,12 @@ export function FolderPicker({ path, onChange, absentText }: PickerProps) {
         list.current?.focus() // the button is about to go
       }}
     >
-      {isUp ? <Icon of={CornerLeftUp} /> : <FileIcon name={label} type="directory" />}
+      {icon}
       <span>{printable(label)}</span>
       {!isUp && <Icon of={ChevronRight} />}
     </button>
   )
-  const trouble = error && ((/no such file/.test(error.message) && absentText) || error.message)
+  const trouble = error && ((/no such file/.test(error.message) && absentText) || sentence(error.message))
   return (
     <>
       <label>
@@ -58,8 +60,13 @@ export function FolderPicker({ path, onChange, absentText }: PickerProps) {
         />
       </label>
       <fieldset ref={list} class="picker folders" tabIndex={-1} aria-label="Folders in it">
-        {value?.parent !== undefined && entry('Parent folder', value.parent, true)}
-        {value?.folders.map(({ name, path: target }) => entry(name, target))}
+        {value?.parent !== undefined &&
+          entry('Parent folder', value.parent, <Icon of={CornerLeftUp} />, true)}
+        {value?.folders.map(({ name, path: target, leadsTo }) =>
+          leadsTo === undefined
+            ? entry(name, target, <FileIcon name={name} type="directory" />)
+            : entry(`${name} (link to ${leadsTo})`, target, <Icon of={FolderSymlink} tone="kind-directory" />)
+        )}
         {value?.isTruncated && <p class="empty soft">Further folders are not shown. Type their path.</p>}
         {trouble && <p class="empty soft">{printable(trouble)}</p>}
       </fieldset>

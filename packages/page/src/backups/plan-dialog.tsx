@@ -1,5 +1,5 @@
 /** The dialog that creates or changes a backup: its folders, exclusions, name and schedule. */
-import { FolderMinus, FolderPlus, X } from 'lucide'
+import { FolderPlus, X } from 'lucide'
 import { useRef, useState } from 'preact/hooks'
 import type { Fields } from '../controls/action.tsx'
 import { Dialog } from '../controls/dialog.tsx'
@@ -7,10 +7,11 @@ import { FileIcon } from '../controls/icon.tsx'
 import { ActionButton, IconButton } from '../controls/menu.tsx'
 import { local } from '../state/local.ts'
 import { change, machine } from '../state/machine.ts'
-import { DAY_MS, exclusionOf, HOUR_MS, suggestedName, timeOfDay, timingText } from '../text/backups.ts'
+import { DAY_MS, HOUR_MS, suggestedName, timeOfDay, timingText } from '../text/backups.ts'
 import type { BackupPlan, Timing } from '../text/local-calls.ts'
 import { printable } from '../text/printable.ts'
 import { Estimate } from './estimate.tsx'
+import { Exclusions, useExclusions } from './exclusions.tsx'
 import { chooseFolder } from './folder-picker.tsx'
 import { confirmPhrase } from './phrase.tsx'
 import { confirmContinuation } from './resume.tsx'
@@ -21,7 +22,7 @@ const DEFAULT_TIMING: Timing = { everyMs: 6 * HOUR_MS }
 
 interface Props {
   /** Absent for a backup that has neither a state nor a schedule. */
-  plan?: BackupPlan
+  plan?: Omit<BackupPlan, 'exclude'>
   /** This machine has no schedule for it yet. */
   isNew: boolean
   storedBytes?: number | undefined
@@ -31,51 +32,41 @@ interface Props {
 
 export function PlanDialog({ plan, isNew, storedBytes, takenNames = [] }: Props) {
   const [paths, setPaths] = useState(plan?.paths ?? [])
-  const [patterns, setPatterns] = useState(plan?.exclude?.join('\n') ?? '')
+  const exclusions = useExclusions(plan?.name, paths)
   const [typedName, setName] = useState(plan?.name)
   const name = typedName ?? suggestedName(paths[0] ?? '', takenNames)
-  const exclude = patterns.split('\n').filter((line) => line.trim() !== '')
   const submit = async (field: Fields) => {
     if (paths.length === 0) throw new Error('add a folder first')
     if (plan === undefined && !(await mayUseName(name.trim()))) return 'stay'
     if (isNew && !(await confirmPhrase())) return 'stay'
+    // A new backup may continue a stored one, whose exclusions the form has not shown.
+    const unseen = plan === undefined ? (await local('exclusions', { name: name.trim(), paths })).exclude : []
+    const lines = [...unseen, ...exclusions.lines]
     // A form that has shown no patterns does not remove any.
-    const selection = { paths, exclude: exclude.length > 0 || plan?.exclude?.length ? exclude : undefined }
-    return await change('schedule', { name, ...selection, ...timingOf(field, plan), isNew })
+    const exclude = lines.length > 0 || exclusions.hasStored ? lines : undefined
+    return await change('schedule', { name, paths, exclude, ...timingOf(field, plan), isNew })
   }
-  const onExcluded = (folder: string): void => {
-    const pattern = exclusionOf(folder, paths)
-    if (pattern === undefined) throw new Error('choose a folder inside one that is backed up')
-    setPatterns([...exclude, pattern].join('\n'))
-  }
-  const excluding = () => chooseFolder({ title: 'Exclude a folder', start: paths[0], onChosen: onExcluded })
+  const add = (path: string): void => setPaths([...paths.filter((one) => one !== path), path])
   return (
     <Dialog
       title={plan === undefined ? 'New backup' : `${isNew ? 'Schedule' : 'Edit'} ${plan.name}`}
       action={isNew ? 'Start backup' : 'Save and back up'}
       submit={submit}
+      isDisabled={!exclusions.isCurrent}
       isWide
     >
-      <Folders paths={paths} onChange={setPaths} />
-      {paths.length > 0 && <Estimate paths={paths} exclude={exclude} storedBytes={storedBytes} />}
+      <Folders paths={paths} onAdd={add} onChange={setPaths} />
+      {exclusions.failure}
       {paths.length > 0 && (
-        <details class="exclusions" open={(plan?.exclude?.length ?? 0) > 0}>
-          <summary>Exclusions</summary>
-          <div class="stack">
-            <label>
-              Patterns, one on each line, such as *.iso
-              <textarea
-                rows={3}
-                value={patterns}
-                onInput={(event) => setPatterns(event.currentTarget.value)}
-              />
-            </label>
-            <div>
-              <ActionButton action={{ label: 'Exclude a folder', icon: FolderMinus, run: excluding }} />
-            </div>
-          </div>
-        </details>
+        <Estimate
+          name={plan?.name}
+          paths={paths}
+          exclude={exclusions.lines}
+          storedBytes={storedBytes}
+          onAdd={add}
+        />
       )}
+      {paths.length > 0 && <Exclusions paths={paths} exclusions={exclusions} />}
       {plan === undefined && (
         <label>
           Name
@@ -106,13 +97,17 @@ async function mayUseName(name: string): Promise<boolean> {
   return !backups.some((one) => one.name === name) || (await confirmContinuation(name))
 }
 
-function Folders({ paths, onChange }: { paths: readonly string[]; onChange(paths: string[]): void }) {
+interface FoldersProps {
+  paths: readonly string[]
+  onAdd(path: string): void
+  onChange(paths: string[]): void
+}
+
+function Folders({ paths, onAdd, onChange }: FoldersProps) {
   const adding = useRef<HTMLDivElement>(null)
-  const without = (path: string): string[] => paths.filter((one) => one !== path)
-  const add = () =>
-    chooseFolder({ title: 'Choose a folder', onChosen: (path) => onChange([...without(path), path]) })
+  const add = () => chooseFolder({ title: 'Choose a folder', onChosen: onAdd })
   const remove = (path: string): void => {
-    onChange(without(path))
+    onChange(paths.filter((one) => one !== path))
     adding.current?.querySelector('button')?.focus()
   }
   return (

@@ -1,14 +1,16 @@
 /** The restores to this machine: their progress, their outcome, and the offer of a former schedule. */
 import { counted, sized } from '@cairn/core'
-import { Check, History, Play, Square } from 'lucide'
+import { Check, FolderOpen, History, Play, Square } from 'lucide'
 import { Icon } from '../controls/icon.tsx'
 import { ActionButton, available } from '../controls/menu.tsx'
 import { change, machine } from '../state/machine.ts'
+import { explain } from '../text/backup-failures.ts'
 import { timingText } from '../text/backups.ts'
 import type { Restore, RestoreStatus } from '../text/local-calls.ts'
 import { printable } from '../text/printable.ts'
+import { hashOfRestore } from '../text/route.ts'
 import { moment } from '../text/times.ts'
-import { startRestore } from './restore-dialog.tsx'
+import { askToRestore, startRestore } from './restore-dialog.tsx'
 import { resumeAction } from './resume.tsx'
 import { Transfer, task } from './transfer.tsx'
 
@@ -33,23 +35,26 @@ function statusText(status: RestoreStatus): string {
     case 'done':
       return `Restored ${counted(status.files, 'file')}, ${sized(status.bytes)}.`
     case 'failed':
-      return `The restore failed: ${status.error}`
+      return explain('restore', status.error).text
     case 'stopped':
       return 'The restore was stopped before its end.'
   }
 }
 
 function RestoreCard({ restore }: { restore: Restore }) {
-  const { id, name, path, atMs, target, status, formerPlan } = restore
+  const { id, name, state, path, atMs, target, status, formerPlan } = restore
   const title = `Restore of ${printable(path.at(-1) ?? name)}`
   const isScheduled = machine.value?.schedules.some((one) => one.name === name)
   const offer = status.type === 'done' && !isScheduled ? formerPlan : undefined
   const stop = task('Stopping the restore', () => change('stop-restore', { id }))
   const dismiss = task('Dismissing the restore', () => change('dismiss-restore', { id }))
   const resume = task('Continuing the restore', () => startRestore(restore))
+  const remedy = status.type === 'failed' ? explain('restore', status.error).remedy : undefined
+  const elsewhere = () => askToRestore({ title: path.at(-1) ?? name, state, path, atMs })
   const actions = available(
     status.type === 'running' && { label: 'Stop', icon: Square, run: stop },
     (status.type === 'failed' || status.type === 'stopped') && { label: 'Continue', icon: Play, run: resume },
+    remedy === 'other-folder' && { label: 'Choose another folder', icon: FolderOpen, run: elsewhere },
     status.type !== 'running' && { label: 'Dismiss', icon: Check, run: dismiss }
   )
   return (
@@ -58,7 +63,11 @@ function RestoreCard({ restore }: { restore: Restore }) {
         <Icon of={History} tone="kind-directory" />
         <div>
           <h2>{title}</h2>
-          <small>{printable(`From ${moment(atMs)} to ${target}`)}</small>
+          <small>
+            {printable(
+              `From ${moment(atMs)} to ${target}${restore.replace ? ', replacing files that differ' : ''}`
+            )}
+          </small>
         </div>
       </div>
       <p role="status" class={status.type === 'failed' ? 'trouble' : ''}>
@@ -84,6 +93,12 @@ function RestoreCard({ restore }: { restore: Restore }) {
         {actions.map((action, i) => (
           <ActionButton key={i} action={action} />
         ))}
+        {remedy === 'other-date' && (
+          <a class="button" href={hashOfRestore({ name, state, path })}>
+            <Icon of={History} />
+            Choose another date
+          </a>
+        )}
       </div>
     </section>
   )

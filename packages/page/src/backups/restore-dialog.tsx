@@ -5,7 +5,7 @@ import { Dialog, openDialog } from '../controls/dialog.tsx'
 import { local } from '../state/local.ts'
 import { change } from '../state/machine.ts'
 import type { Report } from '../state/tasks.ts'
-import type { Conflicts, Destination, Source } from '../text/local-calls.ts'
+import type { Conflicts, Destination, Restore, Source } from '../text/local-calls.ts'
 import { printable } from '../text/printable.ts'
 import { moment } from '../text/times.ts'
 import { FolderPicker } from './folder-picker.tsx'
@@ -45,10 +45,12 @@ function ConflictDialog({ conflicts, onChosen }: { conflicts: Conflicts; onChose
   )
 }
 
-/** Asks before anything is overwritten. Resolves with false if the user has declined. */
-export async function startRestore(request: Source & Destination, abort?: AbortSignal): Promise<boolean> {
-  const { state, path, folder, leaf } = request
-  const { conflicts } = await change('restore', { state, path, folder, leaf, replace: false }, abort)
+type Request = Source & Destination & Pick<Restore, 'replace'>
+
+/** Asks before anything is overwritten, unless the user has agreed. Resolves with false if they decline. */
+export async function startRestore(request: Request, abort?: AbortSignal): Promise<boolean> {
+  const { state, path, folder, leaf, replace = false } = request
+  const { conflicts } = await change('restore', { state, path, folder, leaf, replace }, abort)
   if (conflicts === undefined) return true
   let choice: Choice | undefined
   const onChosen = (chosen: Choice): void => {
@@ -56,9 +58,8 @@ export async function startRestore(request: Source & Destination, abort?: AbortS
   }
   await openDialog(<ConflictDialog conflicts={conflicts} onChosen={onChosen} />)
   if (choice === undefined) return false
-  if (choice === 'both') return await startRestore({ ...request, leaf: conflicts.freeLeaf }, abort)
-  await change('restore', { state, path, folder, leaf, replace: true }, abort)
-  return true
+  const decided = choice === 'both' ? { leaf: conflicts.freeLeaf } : { replace: true }
+  return await startRestore({ ...request, ...decided }, abort)
 }
 
 interface Restorable extends Source {

@@ -13,6 +13,7 @@ import type { StoredEntry, Version } from '../text/local-calls.ts'
 import { printable } from '../text/printable.ts'
 import { hashOfRestore } from '../text/route.ts'
 import { moment, momentsOf } from '../text/times.ts'
+import { sentence } from '../text/verdict.ts'
 import { askToRestore } from './restore-dialog.tsx'
 
 /** A path in one state of a backup. */
@@ -137,7 +138,7 @@ export function Matches({ name, text }: { name: string; text: string }) {
   const { versions, more, warning } = value
   const dateOf = momentsOf(versions)
   const remark =
-    (warning !== undefined && printable(`Some dates could not be searched: ${warning}`)) ||
+    (warning !== undefined && printable(sentence(`Some dates could not be searched: ${warning}`))) ||
     (more && 'Further files match. Type more of the name.') ||
     (versions.length === 0 && 'No file of any date has this name.')
   return (

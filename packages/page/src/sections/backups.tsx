@@ -7,6 +7,7 @@ import { Archive, CalendarClock, Plus } from 'lucide'
 import { useState } from 'preact/hooks'
 import { BackupCard } from '../backups/backup-card.tsx'
 import { PlanDialog } from '../backups/plan-dialog.tsx'
+import { DamagedSchedule } from '../backups/problems.tsx'
 import { RemovedStates } from '../backups/removed.tsx'
 import { RestoreCards } from '../backups/restore-cards.tsx'
 import { useLoaded } from '../controls/action.tsx'
@@ -23,6 +24,7 @@ import { schedules } from '../state/schedules.ts'
 import { connectionError } from '../state/state.ts'
 import { printable } from '../text/printable.ts'
 import { ago, duration } from '../text/times.ts'
+import { sentence } from '../text/verdict.ts'
 import { unreadText } from '../text/versions.ts'
 
 /** The report is not encrypted, so a locked backup has it too. */
@@ -86,8 +88,7 @@ function Stored() {
 export function NotLocal() {
   return (
     <p class="banner">
-      To back up or restore folders, open Cairn on the machine that has them: from its applications menu, or
-      with the command cairn open.
+      To back up or restore folders, open Cairn from the applications menu of the machine that has them.
     </p>
   )
 }
@@ -105,14 +106,17 @@ function LocalBackups() {
   const create = () => openDialog(<PlanDialog isNew takenNames={all} />)
   const isLoaded = machine.value !== undefined && value !== undefined
   // The page reports a node that does not answer at all.
-  const troubles = [damaged, connectionError.value ? [] : (machineError.value ?? [])].flat()
+  const trouble = connectionError.value ? undefined : machineError.value
   return (
     <>
       <Heading title="Backups" primary={{ label: 'New backup', icon: Plus, run: create }} />
-      {troubles.map((text) => (
-        <p key={text} class="trouble" role="alert">
-          {printable(text)}
+      {trouble !== undefined && (
+        <p class="trouble" role="alert">
+          {printable(sentence(trouble))}
         </p>
+      )}
+      {damaged.map((text) => (
+        <DamagedSchedule key={text} text={text} />
       ))}
       <RemovedStates onChange={reload} />
       <RestoreCards />
@@ -122,6 +126,7 @@ function LocalBackups() {
           name={name}
           schedule={own.find((one) => one.name === name)}
           stored={stored.find((one) => one.name === name)}
+          onChange={reload}
         />
       ))}
       {failure || (all.length === 0 && !isLoaded && <Loading />)}

@@ -1,4 +1,4 @@
-/** The wording of schedules, transfers and their failures, for people who use no terminal. */
+/** The wording of schedules and transfers, and the exclusions of a backup as lines of text. */
 import { sized } from '@cairn/core'
 import type { Progress, Timing } from './local-calls.ts'
 import { duration } from './times.ts'
@@ -51,22 +51,6 @@ export function durationText(bytes: number, measured: number | undefined): strin
   return `The first backup takes about ${time} ${basis}. Later ones send only what has changed.`
 }
 
-const ADVICE: readonly (readonly [RegExp, string])[] = [
-  [
-    /no such file|contains no files|not a directory/,
-    'Connect its disk. If the folder has moved, choose it again under Edit.'
-  ],
-  [/permission denied|not permitted/, 'Give your user access to it.'],
-  [/your quota: /, 'Exclude large folders under Edit, or offer more space.'],
-  [/the disk is full/, 'Free some space on this machine.']
-]
-
-/** Why a run has failed, and what to do where a browser suffices. */
-export function failureText(error: string): string {
-  const reason = error.replace(/^backup NOT saved: /, '').replace(/\.?$/, '.')
-  return [reason, ...ADVICE.flatMap(([pattern, advice]) => (pattern.test(error) ? advice : []))].join(' ')
-}
-
 export const lastName = (path: string): string => path.split(/[/\\]/).findLast(Boolean) ?? path
 
 /** The name of a folder's new backup: `Documents`, or `Documents 2` if that is taken. */
@@ -77,14 +61,33 @@ export function suggestedName(path: string, taken: readonly string[]): string {
   return name
 }
 
+/** The start of the patterns that belong to a folder: its path, with slashes. */
+function patternOf(folder: string): string {
+  const slashed = folder.startsWith('/') ? folder : folder.replaceAll('\\', '/')
+  const literal = slashed.replace(/[*?[\\]/g, '\\$&').replace(/[\r\n]/g, '?')
+  return literal.normalize('NFC').replace(/\/?$/, '/')
+}
+
+export const liesInside = (line: string, folders: readonly string[]): boolean =>
+  folders.some((folder) => line.replace(/^!/, '').slice(0, -1).startsWith(patternOf(folder)))
+
 /** The pattern that excludes one folder. Undefined unless it lies inside one of the backup's folders. */
 export function exclusionOf(folder: string, paths: readonly string[]): string | undefined {
-  const slashed = (path: string): string => (path.startsWith('/') ? path : path.replaceAll('\\', '/'))
-  const root = paths
-    .map((path) => slashed(path).replace(/\/?$/, '/'))
-    .find((path) => slashed(folder).startsWith(path))
-  const below = slashed(folder).slice(root?.length)
-  if (root === undefined || below === '') return undefined
-  // With one folder the pattern is relative, and so still applies on a replacement machine.
-  return `${paths.length === 1 ? '/' : root}${below.replace(/[*?[\\]/g, '\\$&')}/`
+  return liesInside(patternOf(folder), paths) ? patternOf(folder) : undefined
+}
+
+/** Applies the change of the stored exclusions from `before` to `after` to lines that the user has edited. */
+export function mergedLines(
+  edited: readonly string[],
+  before: readonly string[],
+  after: readonly string[]
+): string[] {
+  const added = after.filter((line) => !before.includes(line) && !edited.includes(line))
+  const lines = edited.filter((line) => after.includes(line) || !before.includes(line))
+  // The last matching pattern decides, so each new line goes before the one that follows it when stored.
+  for (const line of added.toReversed()) {
+    const next = after.slice(after.indexOf(line) + 1).find((one) => lines.includes(one))
+    lines.splice(next === undefined ? lines.length : lines.indexOf(next), 0, line)
+  }
+  return lines
 }

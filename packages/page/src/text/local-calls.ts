@@ -4,7 +4,8 @@ export interface FolderListing {
   path: string
   /** Absent at the top of the file system. */
   parent?: string | undefined
-  folders: { name: string; path: string }[]
+  /** `leadsTo` is set for a symlink. */
+  folders: { name: string; path: string; leadsTo?: string | undefined }[]
   /** The folder has more than a listing holds. */
   isTruncated: boolean
 }
@@ -19,9 +20,22 @@ export interface Timing {
 export interface BackupPlan extends Timing {
   name: string
   paths: string[]
-  /** If absent, the backup's remembered patterns stay. */
+  /**
+   * Gitignore patterns. One that starts with the path of a folder belongs to that folder, and any other
+   * applies in each. If absent, the backup's remembered patterns stay.
+   */
   exclude?: string[] | undefined
 }
+
+export interface Estimate {
+  bytes: number
+  /** The first symlinks to folders outside the backup, whose files it would lack, and the number of all. */
+  links: { path: string; leadsTo: string }[]
+  linkCount: number
+}
+
+/** An option of `cairn backup` for one run. */
+export type RunOption = 'allow-shrink' | 'no-cache'
 
 export interface Progress {
   doneBytes: number
@@ -30,7 +44,7 @@ export interface Progress {
   bytesPerSecond: number
 }
 
-export interface ScheduledBackup extends BackupPlan {
+export interface ScheduledBackup extends Omit<BackupPlan, 'exclude'> {
   /** It saves the output of a command, so it has no paths, and only the CLI changes it. */
   isCommand: boolean
   isPaused: boolean
@@ -58,9 +72,14 @@ export interface StoredBackup {
   bytes: number
   /** The next four describe the last run, on the machine that made it. */
   paths: string[]
-  exclude: string[]
   timing?: Timing | undefined
+  /** The unreadable entries, of which `absentDisks` are mount points. Both name only the first few. */
   unread: { count: number; paths: string[] }
+  absentDisks: string[]
+  /** The expired states that stay, because the backup has become much smaller. */
+  heldStates: number
+  /** No state expires, because a clock may have been wrong. */
+  hasDoubtfulDates: boolean
 }
 
 /** A file or folder in one state. */
@@ -100,6 +119,8 @@ export interface Restore extends Source, Destination {
   name: string
   atMs: number
   target: string
+  /** The user has chosen to replace files that differ. Release 0.6.0 did not record it. */
+  replace?: boolean | undefined
   status: RestoreStatus
   /** After the restore of a whole state: the backup's former schedule, with the restored folders. */
   formerPlan?: BackupPlan | undefined
@@ -137,8 +158,10 @@ type Named = { name: string }
 export interface LocalCalls {
   /** The folders in one folder, by default in the user's home folder. */
   folders: Call<{ path?: string | undefined }, FolderListing>
-  /** The bytes that a backup of these paths would read. It refuses a folder without files, as a run does. */
-  measure: Call<Pick<BackupPlan, 'paths' | 'exclude'>, { bytes: number }>
+  /** What a run would read, by the other settings of the named backup. It refuses a folder without files. */
+  measure: Call<Pick<BackupPlan, 'paths' | 'exclude'> & { name?: string | undefined }, Estimate>
+  /** The exclusions that a backup has, as they follow its folders to these paths. */
+  exclusions: Call<Pick<BackupPlan, 'name' | 'paths'>, { exclude: string[] }>
   /** The recovery phrase, unless the user has confirmed it. Creates the encryption key if there is none. */
   phrase: Call<object, { phrase?: string | undefined }>
   'confirm-phrase': Call<object>
@@ -156,11 +179,15 @@ export interface LocalCalls {
   schedule: Call<BackupPlan & { isNew: boolean }>
   unschedule: Call<Named>
   /** Starts a run now, and ends a pause. */
-  run: Call<Named>
+  run: Call<Named & { option?: RunOption | undefined }>
   /** Stops the run, and starts no other until `run`. */
   pause: Call<Named>
   /** Stops the run. The next one is at its usual time. */
   cancel: Call<Named>
+  /** Removes the files that `activity` reports as damaged. */
+  'remove-damaged': Call<object>
+  /** Accepts this machine's clock, and corrects the dates of states by it. */
+  redate: Call<Named>
 
   stored: Call<object, { backups: StoredBackup[] }>
   /** States that were removed, but that friends' machines retain under a lock. */

@@ -1,6 +1,7 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { exclusionOf, progressText, suggestedName } from '../../src/text/backups.ts'
+import { explain } from '../../src/text/backup-failures.ts'
+import { exclusionOf, mergedLines, progressText, suggestedName } from '../../src/text/backups.ts'
 import { hashOfRestore, parseRoute } from '../../src/text/route.ts'
 import { moment, momentsOf } from '../../src/text/times.ts'
 
@@ -14,10 +15,33 @@ test('progress names a time only while it has a total and a rate', () => {
 })
 
 test('an excluded folder matches nothing else', () => {
-  assert.is(exclusionOf('/data/a/*[1]', ['/data/a']), '/\\*\\[1]/')
+  assert.is(exclusionOf('/data/a/*[1]', ['/data/a']), '/data/a/\\*\\[1]/')
   assert.is(exclusionOf('/data/a/tmp', ['/data/a', '/srv']), '/data/a/tmp/')
-  assert.is(exclusionOf('C:\\Users\\a\\tmp', ['C:\\Users\\a']), '/tmp/')
+  assert.is(exclusionOf('C:\\Data\\a\\tmp', ['C:\\Data\\a']), 'C:/Data/a/tmp/')
   for (const outside of ['/data/a', '/data/ab/x']) assert.is(exclusionOf(outside, ['/data/a']), undefined)
+})
+
+test("a change of folders keeps the user's edits and the order of the patterns", () => {
+  const [before, after] = [
+    ['/a/x', '*.log', '!keep.log', '*.iso'],
+    ['/b/x', '*.log', '!keep.log', '*.iso']
+  ]
+  const edited = ['/a/x', '*.log', '!keep.log', '*.tmp']
+  assert.equal(mergedLines(edited, before, after), ['/b/x', '*.log', '!keep.log', '*.tmp'])
+})
+
+test('every failure has a next step', () => {
+  assert.equal(explain('run', 'backup NOT saved: /a contains no files'), {
+    text: 'The last run failed: /a contains no files. Connect its disk, or remove the folder under Edit.',
+    remedy: 'edit'
+  })
+  assert.is(explain('restore', '/a/b: a symlink is in the way').remedy, 'other-folder')
+  assert.is(
+    explain('sample', '/a differs from its backup, but has the same size and time').remedy,
+    'read-all'
+  )
+  for (const kind of ['run', 'sample', 'restore'] as const)
+    assert.match(explain(kind, 'odd').text, /failed: odd\. \w/)
 })
 
 test('the address of a place in a backup keeps any name', () => {
