@@ -4,13 +4,26 @@
 import { existsSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { phraseOf } from '@cairn/client'
 import { createNode } from '@cairn/node'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { confirmPhrase, originOf, withComputers, writeDownPhrase } from '../support/computers.ts'
-import { button, heading, inBrowser, review, withServedNode } from '../support/web-ui.ts'
+import {
+  button,
+  dialog,
+  finish,
+  gone,
+  goTo,
+  heading,
+  inBrowser,
+  review,
+  withServedNode
+} from '../support/web-ui.ts'
 
 const NAME = '--<b>"ann"</b>'
+const SECRET = new Uint8Array(32).fill(7)
+const WRONG_PHRASE = phraseOf(new Uint8Array(32))
 
 test('bad answers are explained and store nothing; a failed start at login leaves the node running', () =>
   withServedNode(
@@ -99,6 +112,49 @@ test('bad answers are explained and store nothing; a failed start at login leave
         )
       }),
     { create: { personal: true } }
+  ))
+
+test('a wrong recovery phrase is reported, and the right one replaces it', () =>
+  withServedNode(
+    ({ node }) =>
+      withComputers(async (add) => {
+        await node.client.put('dear diary', { ref: { name: 'diary.txt' }, encrypt: true })
+        await node.client.renewLeases({ offlineOnly: true }) // deposits the node's key
+        const laptop = await add('laptop')
+        await inBrowser((await laptop.firstStart()).url, async ({ page, origins }) => {
+          await page.getByRole('button', { name: 'Replace a lost computer' }).click()
+          await page.getByLabel(/^Invite/).fill(node.invite())
+          await page.getByLabel('Recovery phrase').fill(WRONG_PHRASE)
+          await page.getByLabel('Start Cairn when I log in').uncheck()
+          await button(page, 'Find my backups').click()
+          await page.getByText('No backups were found for this recovery phrase.').waitFor()
+          origins.push(await originOf(laptop))
+          await button(page, 'Go to my backups').click()
+          await button(page, 'New backup').waitFor()
+
+          await goTo(page, 'Access')
+          await button(page, 'Lock').click()
+          await button(page, 'Unlock').click()
+          await page.getByRole('dialog').getByLabel('Recovery phrase').fill(phraseOf(SECRET))
+          await button(page.getByRole('dialog'), 'Unlock').click()
+          await button(page, 'Use this phrase').click()
+          await page.getByText('This computer now uses that phrase.').waitFor()
+          await gone(dialog(page, 'Unlock encrypted files'))
+
+          await button(page, 'Enter another phrase').click()
+          await page.getByRole('dialog').getByLabel('Recovery phrase').fill(WRONG_PHRASE)
+          await button(page, 'Use this phrase').click()
+          await page.getByText('Backups or files may depend on').waitFor()
+          await finish(page, 'Enter another phrase', 'Cancel')
+          await button(page, 'Show the phrase').click()
+          const words = dialog(page, 'Your recovery phrase').getByRole('listitem')
+          await words.first().waitFor()
+          assert.is((await words.allTextContents()).join(' '), phraseOf(SECRET))
+          await review(page, 'own-phrase')
+        })
+        assert.is((await laptop.run('cat', 'diary.txt')).stdout, 'dear diary')
+      }),
+    { create: { personal: true }, secrets: [SECRET] }
   ))
 
 test.run()

@@ -53,26 +53,29 @@ test('a name that is taken gets a number, within the limit on names', () => {
 })
 
 test('a wrong recovery phrase can be corrected until something is stored', () =>
-  inScope(async ({ cairn, folder, url }) => {
-    const [home, paper] = [join(folder, 'home'), join(folder, 'paper')]
-    const recover = async (byte: number) => {
-      await writeFile(paper, phraseOf(new Uint8Array(32).fill(byte)))
-      const { stderr } = await cairn('key', 'recover', paper)
-      return { stderr, byte: (await readSecret(home))?.[0] }
-    }
-    await recover(1)
-    assert.is((await recover(2)).byte, 1, 'a node of another data directory cannot tell')
-    await writeRunning(home, { pid: process.pid, url, addresses: [] })
-    const corrected = await recover(2)
-    assert.is(corrected.byte, 2, corrected.stderr)
-    assert.is(
-      await readFile(`${/now in (.*)\./.exec(corrected.stderr)?.[1]}`, 'utf8'),
-      `${'01'.repeat(32)}\n`
-    )
-    assert.is((await cairn('put', paper, '--encrypt')).exit, 0)
-    const refused = await recover(3)
-    assert.is(refused.byte, 2)
-    assert.match(refused.stderr, 'already has a different encryption key')
-  }))
+  inScope(
+    async ({ cairn, folder, url }) => {
+      const [home, paper] = [join(folder, 'home'), join(folder, 'paper')]
+      const recover = async (byte: number) => {
+        await writeFile(paper, phraseOf(new Uint8Array(32).fill(byte)))
+        const { stderr } = await cairn('key', 'recover', paper)
+        return { stderr, byte: (await readSecret(home))?.[0] }
+      }
+      await recover(1)
+      assert.is((await recover(2)).byte, 1, 'a node of another data directory cannot tell')
+      await writeRunning(home, { pid: process.pid, url, addresses: [] })
+      const corrected = await recover(2)
+      assert.is(corrected.byte, 2, corrected.stderr)
+      assert.is(
+        await readFile(`${/now in (.*)\./.exec(corrected.stderr)?.[1]}`, 'utf8'),
+        `${'01'.repeat(32)}\n`
+      )
+      assert.is((await cairn('put', paper, '--encrypt')).exit, 0)
+      const refused = await recover(3)
+      assert.is(refused.byte, 2)
+      assert.match(refused.stderr, 'already has a different encryption key')
+    },
+    { personal: true, replicas: 1 }
+  ))
 
 test.run()

@@ -217,6 +217,7 @@ async function renewLeases(
       hint: 'in this network data is kept until it is removed'
     })
   }
+  await shell.secrets({ reload: true }) // the user may just have corrected a wrong recovery phrase
   const isOwn = (id: PeerId) => id === shell.id || isSibling(shell.siblings, id)
   if (adopt !== undefined && !isOwn(ownerIn(adopt))) {
     return { ...(await adoptOrphans(shell, pins, ownerIn(adopt))), orphans: [] }

@@ -420,8 +420,8 @@ function earlyEvents() {
 /** Caches the secrets once there are any, because every block of an encrypted bucket needs them. */
 function secretsOf({ secrets = [] }: NodeOptions): Shell['secrets'] {
   let known: readonly Uint8Array[] = typeof secrets === 'function' ? [] : secrets
-  return async () => {
-    if (known.length === 0 && typeof secrets === 'function') known = await secrets()
+  return async ({ reload = false } = {}) => {
+    if ((reload || known.length === 0) && typeof secrets === 'function') known = await secrets()
     return known
   }
 }

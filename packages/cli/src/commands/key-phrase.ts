@@ -34,7 +34,7 @@ export function addPhrase(key: Command, program: Program): void {
     .description(
       'Restore the encryption key. In a friends or public network this node can then also update and ' +
         'remove the names and pins of your other nodes, lost or not, and it renews any leases. Another key ' +
-        'is exchanged only while the node runs, and you have no name, pin or schedule.'
+        'is exchanged only there, while the node runs and you have no name, pin or schedule.'
     )
     .action(act(program, recover))
 }

@@ -46,7 +46,7 @@ export function correctionCalls({ home, contextOf, restart }: Options): Calls {
       await writeSecret(home, secret).catch(async (cause: unknown) => {
         if (!CairnError.is(cause, 'FILE_EXISTS')) throw cause
         if (!(await isKeyUnused(home, await clientOf(signal), signal))) {
-          const message = 'this computer has backups or files under its present phrase, so it keeps that one'
+          const message = 'backups or files may depend on the present phrase, so this computer keeps it'
           throw new CairnError('FILE_EXISTS', message, { cause })
         }
         await exchangeSecret(home, secret)

@@ -3,6 +3,7 @@ import { readRecords } from '@cairn/backup/internal'
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { KEYS_BUCKET } from '@cairn/core'
+import { isPersonal } from '@cairn/core/internal'
 
 /** Whether the user has a name or pin, other than those of another key. A plain name may hold ciphertext. */
 export async function hasOwnData(client: Client, signal: AbortSignal): Promise<boolean> {
@@ -13,8 +14,12 @@ export async function hasOwnData(client: Client, signal: AbortSignal): Promise<b
   return false
 }
 
-/** @param client of this data directory's node, with its key */
+/**
+ * Never true in a private network, where other nodes and S3 keys may rely on the key.
+ * @param client of this data directory's node, with its key
+ */
 export async function isKeyUnused(home: string, client: Client, signal: AbortSignal): Promise<boolean> {
+  if (!isPersonal((await client.node()).network)) return false
   let isDamaged = false
   const schedules = await readRecords(home, 'schedule', () => {
     isDamaged = true

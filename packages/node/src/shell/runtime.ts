@@ -29,8 +29,8 @@ interface Keys {
   readonly crypto: Crypto
   /** Signs the claims of refs. */
   readonly claimer: Claimer
-  /** The secrets of the encrypted buckets that this node serves. */
-  readonly secrets: () => Promise<readonly Uint8Array[]>
+  /** The secrets of the encrypted buckets that this node serves. They are cached until a `reload`. */
+  readonly secrets: (options?: { reload?: boolean }) => Promise<readonly Uint8Array[]>
   /** Headers of claims whose signature was verified. */
   readonly trusted: TrustedHeaders
 }

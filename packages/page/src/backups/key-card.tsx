@@ -1,12 +1,13 @@
 /** The card of the recovery phrase: lock and unlock, and on the node's machine, show or correct it. */
 import { phraseOf, secretOf } from '@cairn/client'
+import { isPersonal } from '@cairn/core/internal'
 import { Eye, Lock, Pencil } from 'lucide'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
 import { type Action, ActionButton } from '../controls/menu.tsx'
 import { adoptPhrase, PhraseField, UNLOCK } from '../names/unlock.tsx'
 import { isLocal, local } from '../state/local.ts'
 import { loadNames } from '../state/names.ts'
-import { encryptionKey } from '../state/state.ts'
+import { encryptionKey, node } from '../state/state.ts'
 import { runTask } from '../state/tasks.ts'
 import { lock, unlock } from '../state/unlock.ts'
 import { confirmPhrase, PhraseWords } from './phrase.tsx'
@@ -59,7 +60,7 @@ export function KeyCard() {
         {isLocal.value && (
           <div class="buttons">
             <ActionButton action={SHOW} />
-            <ActionButton action={CORRECT} />
+            {node.value && isPersonal(node.value.network) && <ActionButton action={CORRECT} />}
           </div>
         )}
       </div>
