@@ -69,7 +69,7 @@ function contentOf({ run }: Writer, coverage: Coverage, files: Files): Content {
   }
 }
 
-/** A backup remembers its selection, so each run names all of it. A new one includes hidden files by default. */
+/** A backup remembers its selection, so each run names all of it. A new one has hidden files by default. */
 function flagsOf({ hasHidden, exclude, boundary }: Selection, { isNew = false }): string[] {
   const hidden = hasHidden ? ['--hidden'] : ['--no-hidden']
   return [

@@ -70,7 +70,7 @@ export async function planDeletions(
     if (stats === undefined) continue
     const stays = isDirectory && (await readdir(onDisk)).length > planned
     if (stays && isInTheWay) {
-      const why = `the state has a file at ${safe(own)}, but the folder there has entries that no state covers`
+      const why = `the state has a file at ${safe(own)}, but the folder there has entries that must stay`
       throw refusal(why, 'move that folder away, and run the command again')
     }
     if (stays || isInTheWay) continue

@@ -28,7 +28,7 @@ export interface WriteProgress {
 export interface WriteTreeOptions extends WalkOptions {
   /** Replace files and symlinks that differ. Directories are never replaced. */
   overwrite?: boolean
-  /** Called before `overwrite` replaces an entry. If it rejects, that entry stays, and counts as unwritable. */
+  /** Called before `overwrite` replaces an entry. If it rejects, the entry stays, and is unwritable. */
   beforeReplace?: (path: string, existing: Stats) => Promise<void>
   /** Turn existing hard links within the tree into separate files, even if their attributes are equal. */
   separateLinks?: boolean
