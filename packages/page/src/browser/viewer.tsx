@@ -10,6 +10,7 @@ import type { Item, Source } from '../state/source.ts'
 import { kindOf } from '../text/file-kinds.ts'
 import { printable } from '../text/printable.ts'
 import { moment } from '../text/times.ts'
+import { sentence } from '../text/verdict.ts'
 
 const TEXT_BYTES_MAX = 100_000
 /** Encrypted media cannot be streamed. Above this size, it is decrypted only on request. */
@@ -62,7 +63,7 @@ function LargeMedia(props: Props) {
 function NoPreview({ error }: { error?: Error | undefined }) {
   return (
     <Empty icon={EyeOff} title="No preview">
-      {error?.message ?? 'Download the file to open it.'}
+      {error ? sentence(error.message) : 'Download the file to open it.'}
     </Empty>
   )
 }

@@ -13,6 +13,7 @@ import { encryptionKey, mayPut } from '../state/state.ts'
 import { connected, reader } from '../state/unlock.ts'
 import { printable } from '../text/printable.ts'
 import { moment } from '../text/times.ts'
+import { sentence } from '../text/verdict.ts'
 
 export const DAY_MS = 86_400_000
 const LIFETIMES_MS = { '1 hour': DAY_MS / 24, '1 day': DAY_MS, '1 week': 7 * DAY_MS, '30 days': 30 * DAY_MS }
@@ -45,7 +46,7 @@ function Share({ root, path, rootName }: Target) {
       <Dialog title={heading}>
         <Copyable label="Link" text={link.url} />
         <p class="soft">Valid until {moment(link.untilMs)}. You can revoke it under Access.</p>
-        {warning !== '' && <p class="warn small">{printable(warning)}</p>}
+        {warning !== '' && <p class="warn small">{printable(sentence(warning))}</p>}
       </Dialog>
     )
   }
