@@ -4,7 +4,9 @@ export { BACKUP_RECORD, openBackupRecord } from './names/backup-record.ts'
 export { leastCopies } from './names/least-copies.ts'
 export { isNameEncrypted } from './names/name-encryption.ts'
 export { isLinkPin } from './names/pins.ts'
-export { provenRoot, withPutOf, writerOf } from './names/put-metadata.ts'
+export { portableTerms } from './names/portable-terms.ts'
+export { provenRoot, putMetadataOf, withPutOf, writerOf } from './names/put-metadata.ts'
+export { removedIfExpired } from './names/read-before-update.ts'
 export {
   copiesByCount,
   copiesByNetwork,
@@ -16,3 +18,4 @@ export { problemLines, withoutCiphertext } from './summary/diagnosis.ts'
 export { summarize } from './summary/summary.ts'
 export type * from './summary/types.ts'
 export { recordedIntervals } from './summary/unscheduled.ts'
+export { treeOfRoot } from './upload/bucket-tree.ts'

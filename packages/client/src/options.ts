@@ -99,6 +99,8 @@ const CALLS: Calls<Client> = {
   },
   trash: {
     delete: [2, { ...SIGNAL, onProgress: true, lifetimeMs: true, permanent: true }],
+    retainFiles: [2, WITH_PROGRESS],
+    retainRoots: [1, SIGNAL],
     move: [2, { ...SIGNAL, onProgress: true }],
     remove: [1, { ...SIGNAL, lifetimeMs: true }],
     list: [0, SIGNAL],
@@ -200,7 +202,7 @@ const CALLS: Calls<Client> = {
 const PRECONDITIONS = { ifMatch: true, ifNoneMatch: true } as const
 const BUCKET: Calls<Bucket> = {
   create: [0, { ...SIGNAL, encrypt: true }],
-  put: [2, { ...SIGNAL, ...PRECONDITIONS, replicas: true, ack: true, type: true }],
+  put: [2, { ...SIGNAL, ...PRECONDITIONS, replicas: true, ack: true, type: true, asPath: true }],
   get: [1, GET],
   info: [1, SIGNAL],
   rm: [1, { ...SIGNAL, ...PRECONDITIONS }],

@@ -32,7 +32,7 @@ export async function openLabel(secret: Uint8Array, root: CID, label: string): P
 }
 
 /** Size limit of a name that can be encrypted, bytes. Its ciphertext reaches the limit for names. */
-const NAME_BYTES_MAX = 155
+export const NAME_BYTES_MAX = 155
 const NAME_CONTEXT = { use: 'ref', aad: new Uint8Array(0) }
 
 /** Encrypts a name deterministically, so that it can be looked up. Undefined if it is too long. */

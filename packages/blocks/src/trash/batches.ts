@@ -5,11 +5,13 @@
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { ObjectChange } from '../bucket/change.ts'
+import { getObject } from '../bucket/lookup.ts'
 import { encodeObjectAttributes, type StoredObject } from '../bucket/object.ts'
+import { pathClashOf } from '../bucket/path-clash.ts'
 import type { Condition } from '../bucket/preconditions.ts'
 import { pageOf } from '../bucket/read.ts'
 import { stepChange } from '../bucket/step.ts'
-import { fullPage } from '../bucket/version-listing.ts'
+import { fullPage, viewOfSnapshot } from '../bucket/version-listing.ts'
 import type { GetBlock } from '../dag/cid.ts'
 
 /** Objects per commit. One S3 request deletes as many. */
@@ -81,6 +83,18 @@ export async function objectsAfter(
 ): Promise<StoredObject[]> {
   const range = { prefix, limit: BATCH_OBJECTS, ...(after === undefined ? {} : { after }) }
   return await fullPage((options) => pageOf(root, getBlock, options), range)
+}
+
+/** Why a new object under this key would hide a file or folder, or be hidden by one. */
+export function clashAt(
+  { root, getBlock }: Omit<OpenTree, 'secret'>,
+  key: string
+): Promise<string | undefined> {
+  const view = viewOfSnapshot({
+    get: (one) => getObject(root, one, getBlock),
+    page: (options) => pageOf(root, getBlock, { ...options, ignoreLost: true })
+  })
+  return pathClashOf(view, key)
 }
 
 /**

@@ -14,6 +14,8 @@ import { keptAs, linked } from '../encryption/decrypt-tree.ts'
 import { sealLabel } from '../encryption/label.ts'
 import {
   batchLimit,
+  type ConditionalChange,
+  clashAt,
   commitBatch,
   deleteOf,
   type EditedBucket,
@@ -30,6 +32,8 @@ const LABEL_BYTES_MAX = 240
 export interface PathEdit {
   readonly path: string
   readonly to?: string
+  /** The path is then the key of one object, which must have this ETag if it exists. */
+  readonly ifMatch?: string
 }
 
 /** The next state of a trash entry. */
@@ -48,6 +52,8 @@ export interface EditOptions {
   readonly retain: ((update: TrashUpdate) => Promise<TrashEntry>) | undefined
   /** The entry of an earlier attempt at this step, which is continued. */
   readonly entry?: TrashEntry | undefined
+  /** The files only enter the trash, and stay in the bucket for the caller to overwrite. */
+  readonly retainOnly?: boolean | undefined
 }
 
 export interface Edited {
@@ -71,9 +77,10 @@ interface Selected {
 export async function editPaths(
   bucket: EditedBucket,
   edits: readonly PathEdit[],
-  { step, retain, entry: earlier }: EditOptions
+  { step, retain, entry: earlier, retainOnly }: EditOptions
 ): Promise<Edited> {
   checkEdits(edits)
+  const label = labelOf(edits) + (retainOnly ? ' (overwritten)' : '')
   let [entry, objects] = [earlier, 0]
   for (let cursor: Cursor = { index: 0 }; cursor.index < edits.length; ) {
     const batch = await commitBatch(bucket, step, async (tree, isRetry) => {
@@ -83,18 +90,27 @@ export async function editPaths(
       const retained = selected.filter(({ object }) => !object.lost)
       if (retain !== undefined && retained.length > 0) {
         const mayRepeat = isRetry || objects === 0
-        entry = await retain(await updateOf(tree, { edits, selected: retained, entry, mayRepeat }))
+        entry = await retain(await updateOf(tree, { label, selected: retained, entry, mayRepeat }))
       }
       const changes = selected.flatMap(({ object, to }) =>
-        to === undefined ? deleteOf(object) : [putAt(to, checkNotLost(object)), deleteOf(object)]
+        to === undefined ? deleteOf(object) : [movedPut(to, object), deleteOf(object)]
       )
-      return { changes, next, objects: selected.length }
+      return { changes: retainOnly ? [] : changes, next, objects: selected.length }
     })
     cursor = batch.next
     objects += batch.objects
     bucket.onProgress(objects)
   }
   return entry === undefined ? { objects } : { objects: entry.objects, entry }
+}
+
+/** The empty object that stands for a folder. */
+const isMarker = ({ key, size }: StoredObject): boolean => key.endsWith('/') && size === 0
+
+/** Two folders that merge may both have a marker. */
+function movedPut(to: string, object: StoredObject): ConditionalChange {
+  const { ifNoneMatch: _, ...unconditional } = putAt(to, object)
+  return isMarker(object) ? unconditional : putAt(to, checkNotLost(object))
 }
 
 function checkEdits(edits: readonly PathEdit[]): void {
@@ -127,12 +143,16 @@ async function select(
   const found = new Map<string, Selected>()
   const isFull = batchLimit()
   for (let { index, after } = from; index < edits.length; index++, after = undefined) {
-    const { path, to: target } = edits[index] as PathEdit
-    const isFolder = path.endsWith('/')
+    const { path, to: target, ifMatch } = edits[index] as PathEdit
+    const isFolder = path.endsWith('/') && ifMatch === undefined
     const objects = isFolder
       ? await objectsAfter(tree, path, after)
       : [(await getObject(tree.root, path, tree.getBlock)) ?? []].flat()
     for (const object of objects) {
+      if (ifMatch !== undefined && object.etag !== ifMatch)
+        throw new CairnError('PRECONDITION_FAILED', `"${path}" has changed.`, {
+          hint: 'read it again and retry'
+        })
       const to = target && target + object.key.slice(path.length)
       found.set(object.key, { object, to })
       if (!isFull(object, to)) continue
@@ -145,16 +165,22 @@ async function select(
   return { selected: [...found.values()], next: { index: edits.length } }
 }
 
-/** A moved folder merges with an existing one, but no file is overwritten. */
-async function checkTargets({ root, getBlock }: OpenTree, selected: readonly Selected[]): Promise<void> {
-  for (const { to } of selected) {
-    if (to === undefined || (await getObject(root, to, getBlock)) === undefined) continue
-    throw new CairnError('PRECONDITION_FAILED', `"${to}" exists already.`, { hint: 'choose another name' })
+/** A moved folder merges with an existing one, but no file is overwritten, and no file or folder hidden. */
+async function checkTargets(tree: OpenTree, selected: readonly Selected[]): Promise<void> {
+  for (const { object, to } of selected) {
+    if (to === undefined) continue
+    const hint = 'choose another name'
+    const existing = await getObject(tree.root, to, tree.getBlock)
+    if (existing !== undefined && !(isMarker(existing) && isMarker(object)))
+      throw new CairnError('PRECONDITION_FAILED', `"${to}" exists already.`, { hint })
+    const clash = await clashAt(tree, to)
+    if (clash !== undefined)
+      throw new CairnError('PRECONDITION_FAILED', `"${to}" cannot be created, because ${clash}.`, { hint })
   }
 }
 
 interface Addition {
-  readonly edits: readonly PathEdit[]
+  readonly label: string
   readonly selected: readonly Selected[]
   readonly entry: TrashEntry | undefined
   /** The entry may have some of these keys already, which must not be counted twice. */
@@ -163,7 +189,7 @@ interface Addition {
 
 async function updateOf(
   { getBlock, secret }: OpenTree,
-  { edits, selected, entry, mayRepeat }: Addition
+  { label, selected, entry, mayRepeat }: Addition
 ): Promise<TrashUpdate> {
   const empty = emptyBucket()
   const get: GetBlock = async (cid) => (cid.equals(empty.cid) ? empty.bytes : await getBlock(cid))
@@ -181,9 +207,8 @@ async function updateOf(
   const changed = await applyChanges(entry?.root ?? empty.cid, changes, get)
   const { root, blocks }: { root: CID; blocks: readonly Block[] } =
     secret === undefined ? changed : await sealBucket(secret, changed)
-  const label = labelOf(edits)
   return {
-    action: edits[0]?.to === undefined ? 'delete' : 'move',
+    action: selected[0]?.to === undefined ? 'delete' : 'move',
     label: secret === undefined ? label : await sealLabel(secret, root, label),
     objects,
     bytes,

@@ -1,4 +1,4 @@
-/** Restore of a trash entry. It never overwrites an object, so it can be repeated after any failure. */
+/** Restore of a trash entry. It never overwrites or hides an object, so it can always be repeated. */
 import { CairnError } from '@cairn/core'
 import { HIDDEN } from '../bucket/keys.ts'
 import { getObject } from '../bucket/lookup.ts'
@@ -7,6 +7,7 @@ import { newStep } from '../bucket/step.ts'
 import {
   batchLimit,
   type ConditionalChange,
+  clashAt,
   commitBatch,
   deleteOf,
   type EditedBucket,
@@ -23,7 +24,7 @@ export interface Restored {
   restored: number
   /** Objects that were in their place already. */
   present: number
-  /** Objects whose key now has another file or, after a move, that are no longer at their new key. */
+  /** Objects whose path another file or a folder now takes or, after a move, that have left their new key. */
   skipped: number
   /** The first of their keys. */
   skippedKeys: string[]
@@ -74,6 +75,9 @@ async function plan(
 ): Promise<Planned> {
   if (entry.encrypted !== (secret !== undefined)) throw otherEncryption(entry)
   const get = (key: string): Promise<StoredObject | undefined> => getObject(root, key, getBlock)
+  // An undo brings back even a file and a folder of one name, which S3 allows.
+  const clashes = async (key: string): Promise<boolean> =>
+    !(isUndo && folder === '') && (await clashAt({ root, getBlock }, key)) !== undefined
   const batch: Planned = { changes: [], restored: 0, present: 0, skipped: [] }
   const isFull = batchLimit()
   for (const retained of await objectsAfter({ root: entry.root, getBlock }, '', after)) {
@@ -81,7 +85,7 @@ async function plan(
     const movedTo = entry.action === 'move' ? retained.metadata?.to : undefined
     const [current, source] = [await get(key), movedTo === undefined ? retained : await get(movedTo)]
     if (current?.etag === retained.etag) batch.present++
-    else if (current !== undefined || source === undefined) batch.skipped.push(key)
+    else if (current !== undefined || source === undefined || (await clashes(key))) batch.skipped.push(key)
     else {
       const object = withOriginalTime(source, retained, isUndo)
       batch.changes.push(putAt(key, object), ...(movedTo === undefined ? [] : [deleteOf(source)]))

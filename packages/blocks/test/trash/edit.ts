@@ -98,6 +98,26 @@ edits('a move overwrites nothing, and its undo follows later changes', async () 
   assert.is(await contents(), 'f/a:2 f/b:3 g/c:1 h/b:1')
 })
 
+edits('neither a move nor a restore gives a file and a folder one name', async () => {
+  const { bucket, edit, contents } = await bucketWith(['a', 'f/a', 'g/a/b', 'x', 'y/z'])
+  const refusal = (path: string, to: string) => edit({ path, to }).then(String, ({ message }) => message)
+  assert.match(await refusal('a', 'f'), 'it is a folder')
+  assert.match(await refusal('f/', 'a/'), 'a part of its path is a file')
+  assert.match(await refusal('f/', 'g/'), '"g/a" cannot be created')
+  const entry = await edit({ path: 'x' }, { path: 'y/' })
+  await bucket.change(['x/new', 'y'].map((key) => ({ key, object: objectOf(2) })))
+  assert.equal((await restoreEntry(bucket, entry)).skippedKeys, ['x', 'y/z'])
+  assert.is(await contents(), 'a:1 f/a:1 g/a/b:1 x/new:2 y:2')
+})
+
+edits('a file that has another ETag than required stays, also if it changes during the edit', async () => {
+  const { edit, contents } = await bucketWith(['a'], (racing) =>
+    racing.change([{ key: 'a', object: objectOf(2) }])
+  )
+  const outcome = await edit({ path: 'a', ifMatch: objectOf(1).etag }).catch(({ message }) => message)
+  assert.equal([outcome, await contents()], ['"a" has changed.', 'a:2'])
+})
+
 edits('a long label is cut between characters', async () => {
   const path = `a${'€'.repeat(300)}`
   const { label } = await (await bucketWith([path])).edit({ path })

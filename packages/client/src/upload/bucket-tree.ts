@@ -33,11 +33,17 @@ export async function openTree(
 ): Promise<BucketTree | undefined> {
   const ref = await removedIfExpired(refs.get(name, { latest: true, signal }))
   if (ref?.root === undefined) return undefined
-  const { root } = ref
-  const get = (cid: CID) => reader.fetchBlock(cid, { signal })
+  return await treeOfRoot({ ...ref, name, root: ref.root }, (cid) => reader.fetchBlock(cid, { signal }))
+}
+
+/** The same for a known root. A single file has `name` as its key. */
+export async function treeOfRoot(
+  { root, name, metadata }: { root: CID; name: string; metadata: Readonly<Record<string, string>> },
+  get: GetBlock
+): Promise<BucketTree> {
   const first = await get(root)
   if (readNode(root, first).type === 'bucket') return { root, get, infoOf: (one) => one }
-  const [digests] = recordCids(ref.metadata.digests)
+  const [digests] = recordCids(metadata.digests)
   const overlay = bucketOver({ cid: root, name, modifiedMs: 0, digests }, first)
   return {
     root: overlay.cid,

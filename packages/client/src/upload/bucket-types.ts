@@ -20,6 +20,11 @@ export interface Unless {
 export interface BucketPutOptions extends Pick<UploadOptions, 'replicas' | 'ack' | 'signal'>, Unless {
   /** Content type, such as `image/png`, sent to browsers that read the value by URL. Default: a Blob's. */
   type?: string
+  /**
+   * The key is a path in an unencrypted folder, which must exist. With `ifNoneMatch: '*'`, the put also fails
+   * if the key is the name of a folder, or lies below a file.
+   */
+  asPath?: boolean
 }
 
 export interface BucketPutResult extends PutResult {

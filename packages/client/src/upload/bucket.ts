@@ -4,7 +4,7 @@
  */
 import type { BucketQuota, BucketUsage } from '@cairn/blocks'
 import { checkReadableObject } from '@cairn/blocks/internal'
-import { omitUndefined, toRefName } from '@cairn/core'
+import { CairnError, omitUndefined, toRefName } from '@cairn/core'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { getFile } from '../download/get.ts'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
@@ -64,7 +64,7 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
   const putValue = (
     key: string,
     source: Source,
-    { type: requestedType, ifMatch, ifNoneMatch, ...options }: BucketPutOptions
+    { type: requestedType, ifMatch, ifNoneMatch, asPath, ...options }: BucketPutOptions
   ): Put<BucketPutResult> => {
     const { pieces, total, type: blobType } = bytesOf(source)
     const type = requestedType ?? blobType
@@ -80,10 +80,14 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
     let secret: Uint8Array | undefined
     const blocks = async function* (): UploadBlocks {
       secret = await secretToPut(options.signal)
+      if (asPath && secret !== undefined)
+        throw new CairnError('BAD_REQUEST', `${typed} is encrypted, so its paths cannot be checked`, {
+          hint: 'put the value without asPath'
+        })
       const plain = digestedBlocks([file], { names: [], expected: etagCapture, rootName: key })
       return yield* secret === undefined ? plain : (await encryptedBucket()).file(secret, plain)
     }
-    const condition = omitUndefined({ ifMatch, ifNoneMatch })
+    const condition = omitUndefined({ ifMatch, ifNoneMatch, asPath })
     const upload = startPut(
       deps,
       { blocks: blocks(), total },

@@ -17,10 +17,10 @@ import type { CID } from 'multiformats/cid'
 import { getFile } from '../download/get.ts'
 import { nameDecryptor } from '../names/encrypted-names.ts'
 import type { OpenedPin } from '../names/pins.ts'
+import { portableTerms } from '../names/portable-terms.ts'
 import { putFacts } from '../names/put-metadata.ts'
 import { removedIfExpired } from '../names/read-before-update.ts'
 import type { InliningRefs, Ref, RefSetOptions } from '../names/ref-types.ts'
-import { retainedRecords } from '../names/retained-blocks.ts'
 import { jsonPost } from '../nodes/nodes.ts'
 import type { Signalled } from '../nodes/types.ts'
 import type { PutDependencies } from './importer.ts'
@@ -39,9 +39,6 @@ export interface RemovedRoots {
 }
 
 const LIST_NAME = 'removed.json'
-/** The metadata that belongs to a name's earlier records, and is not restored. */
-const HISTORY_KEYS =
-  /^(dedup|digests|inline|alone|restated|bucket\.(checked|edit|horizon|log)|(damaged|recovered|root)(\..*)?)$/
 
 /** The collector of a removed name commits a record of its own, which can come between a read and a swap. */
 const SWAPS_MAX = 5
@@ -59,15 +56,20 @@ interface Item {
   keyId?: string | undefined
 }
 
-/** Stores the entry first, so an interruption loses nothing. Resolves with the node's reply. */
-export async function trashRoots(
+type EntryOptions = Signalled & { lifetimeMs?: number | undefined }
+
+/** Several machines of one person may have the same pin, and one request removes it from all. */
+const distinct = (pins: readonly OpenedPin[]): OpenedPin[] => [
+  ...new Map(pins.map((pin) => [`${pin.root} ${pin.name}`, pin])).values()
+]
+
+/** Stores an entry, and removes nothing. Resolves with the node's reply. */
+export async function retainRoots(
   deps: TrashDependencies,
-  { names, pins: listed }: RemovedRoots,
-  { lifetimeMs, signal }: Signalled & { lifetimeMs?: number | undefined }
+  { names, pins }: RemovedRoots,
+  { lifetimeMs, signal }: EntryOptions
 ): Promise<unknown> {
-  // Several machines of one person may have the same pin, and one request removes it from all.
-  const pins = [...new Map(listed.map((pin) => [`${pin.root} ${pin.name}`, pin])).values()]
-  const oldestFirst = pins.toSorted((a, b) => a.createdMs - b.createdMs)
+  const oldestFirst = distinct(pins).toSorted((a, b) => a.createdMs - b.createdMs)
   const items = [...names.map((ref) => itemOfName(ref, deps.keyId)), ...oldestFirst.map(itemOfPin)]
   const [first] = items
   if (first === undefined) throw new RangeError('nothing to remove')
@@ -84,7 +86,18 @@ export async function trashRoots(
     entry = await deps.nodes.anyJson(
       jsonPost('/v1/trash', { ...summary, root: `${cid}`, lifetimeMs }, signal)
     )
-  }).catch((cause: unknown) => {
+  })
+  return entry
+}
+
+/** Stores the entry first, so an interruption loses nothing. Resolves with the node's reply. */
+export async function trashRoots(
+  deps: TrashDependencies,
+  { names, pins }: RemovedRoots,
+  options: EntryOptions
+): Promise<unknown> {
+  const { signal } = options
+  const entry = await retainRoots(deps, { names, pins }, options).catch((cause: unknown) => {
     if (!CairnError.is(cause) || signal?.aborted) throw cause
     const hint = 'to remove it for good, add --permanent'
     throw new CairnError(
@@ -97,29 +110,23 @@ export async function trashRoots(
     await deps.refs.rm(hiddenAs, { ifMatch: `${root}`, signal }).catch(async (error: unknown) => {
       // After any other failure the name may be gone, and the entry must stay.
       if (removed === 0 && CairnError.is(error, 'OBJECT_LOCKED'))
-        await deps.nodes.anyJson({ method: 'DELETE', path: `/v1/trash/${summary.id}`, signal })
+        await deps.nodes.anyJson({ method: 'DELETE', path: `/v1/trash/${(entry as TrashEntry).id}`, signal })
       throw error
     })
   }
-  for (const { root, name, hiddenAs = name } of pins)
+  for (const { root, name, hiddenAs = name } of distinct(pins))
     await deps.pins.rm(root, omitUndefined({ name: hiddenAs }))
   return entry
 }
 
 function itemOfName(ref: Ref, keyId: string | undefined): Item {
-  const { name, hiddenAs = name, root, replicas, lifetimeMs, keep } = ref
-  const metadata = Object.fromEntries(Object.entries(ref.metadata).filter(([key]) => !HISTORY_KEYS.test(key)))
-  const [digests] = retainedRecords(ref)
-  if (digests !== undefined) metadata.digests = `${digests}`
+  const { name, hiddenAs = name, root } = ref
   return {
     kind: 'name',
     name: hiddenAs,
     root: `${root}`,
     bytes: putFacts(ref)?.bytes ?? 0,
-    replicas,
-    lifetimeMs,
-    keep,
-    metadata,
+    ...portableTerms(ref),
     keyId: ref.owner === keyId ? keyId : undefined
   }
 }

@@ -36,6 +36,7 @@ import {
   namesIn,
   type RemovedRoots,
   restoreRoots,
+  retainRoots,
   type TrashDependencies,
   trashRoots
 } from './trash-roots.ts'
@@ -55,14 +56,25 @@ export interface DeleteOptions extends TrashWork {
   permanent?: boolean
 }
 
+/** A path, or that of a file with the ETag that it must have. */
+type TrashPath = string | Omit<PathEdit, 'to'>
+
 export interface Trash {
   /**
    * Deletes files and, by paths that end in a slash, folders. Paths that do not exist are ignored. After a
-   * failure, the trash has whatever was deleted. @throws NOT_FOUND if there is no such bucket
+   * failure, the trash has whatever was deleted.
+   * @throws NOT_FOUND if there is no such bucket; PRECONDITION_FAILED if a file has another ETag
    */
-  delete(name: string, paths: readonly string[], options?: DeleteOptions): Promise<Edited>
-  /** Moves files and folders of a plain bucket. @throws PRECONDITION_FAILED if a file would be overwritten */
-  move(name: string, moves: readonly Required<PathEdit>[], options?: TrashWork): Promise<Edited>
+  delete(name: string, paths: readonly TrashPath[], options?: DeleteOptions): Promise<Edited>
+  /** Puts files into the trash but leaves them in the bucket, for the caller to overwrite. */
+  retainFiles(name: string, paths: readonly TrashPath[], options?: TrashWork): Promise<Edited>
+  /** The same for whole names and pins. @throws FULL, NO_PROVIDER */
+  retainRoots(roots: RemovedRoots, options?: Signalled): Promise<TrashEntry>
+  /**
+   * Moves files and folders of a plain bucket.
+   * @throws PRECONDITION_FAILED if a file would be overwritten, or a file and a folder would share a name
+   */
+  move(name: string, moves: readonly (PathEdit & { to: string })[], options?: TrashWork): Promise<Edited>
   /**
    * Removes whole names and pins, as `refs.list` and `pins.list` return them, in one entry. It needs no
    * key. The earlier states of a name are not retained.
@@ -114,24 +126,37 @@ export function createTrash(deps: TrashDependencies): Trash {
     })
     return restored
   }
-  return {
-    async delete(name, paths, { lifetimeMs, permanent, ...work } = {}) {
-      const edits = paths.map((path) => ({ path }))
-      const { secret, bucket } = await openBucket(deps, name, work)
-      if (secret === undefined) {
-        return await editOnNode(name, { edits, lifetimeMs, permanent }, work).catch((error: unknown) => {
+  const trashPaths = async (
+    name: string,
+    paths: readonly TrashPath[],
+    { lifetimeMs, permanent, retainOnly, ...work }: DeleteOptions & { retainOnly?: true } = {}
+  ): Promise<Edited> => {
+    const edits = paths.map((path) => (typeof path === 'string' ? { path } : path))
+    const { secret, bucket } = await openBucket(deps, name, work)
+    if (secret === undefined) {
+      return await editOnNode(name, { edits, lifetimeMs, permanent, retainOnly }, work).catch(
+        (error: unknown) => {
           if (!permanent || !CairnError.is(error, 'WRONG_VERSION')) throw error
-          return deleteByKey(createBucket(deps, name), paths, work)
-        })
-      }
-      const id = newStep()
-      const retain = async ({ action: _, before, root, nodes, files, ...summary }: TrashUpdate) => {
-        const tree = { root: `${root}`, nodes: nodes.map(base64url.baseEncode), files: files.map(String) }
-        const body = { id, lifetimeMs, ...summary, ...tree, before: before?.toString() }
-        return await opened(await post(deps, [name, 'trash'], body, omitUndefined({ signal: work.signal })))
-      }
-      return await editPaths(bucket(secret), edits, { step: id, retain: permanent ? undefined : retain })
-    },
+          return deleteByKey(createBucket(deps, name), edits, work)
+        }
+      )
+    }
+    const id = newStep()
+    const retain = async ({ action: _, before, root, nodes, files, ...summary }: TrashUpdate) => {
+      const tree = { root: `${root}`, nodes: nodes.map(base64url.baseEncode), files: files.map(String) }
+      const body = { id, lifetimeMs, ...summary, ...tree, before: before?.toString() }
+      return await opened(await post(deps, [name, 'trash'], body, omitUndefined({ signal: work.signal })))
+    }
+    return await editPaths(bucket(secret), edits, {
+      step: id,
+      retainOnly,
+      retain: permanent ? undefined : retain
+    })
+  }
+  return {
+    delete: trashPaths,
+    retainFiles: (name, paths, work) => trashPaths(name, paths, { ...work, retainOnly: true }),
+    retainRoots: async (roots, options = {}) => await opened(await retainRoots(deps, roots, options)),
     async move(name, edits, work = {}) {
       if ((await openBucket(deps, name, work)).secret === undefined)
         return await editOnNode(name, { edits }, work)
@@ -197,14 +222,21 @@ async function openBucket(deps: BucketDependencies, name: string, { signal, onPr
 }
 
 /** For a node that has no trash. */
-async function deleteByKey(bucket: Bucket, paths: readonly string[], { signal }: TrashWork): Promise<Edited> {
+async function deleteByKey(
+  bucket: Bucket,
+  edits: readonly PathEdit[],
+  { signal }: TrashWork
+): Promise<Edited> {
   let objects = 0
-  for (const path of paths) {
-    const keys = path.endsWith('/')
-      ? (await bucket.list({ prefix: path, signal })).map(({ key }) => key)
-      : [path]
+  for (const { path, ifMatch } of edits) {
+    const keys =
+      path.endsWith('/') && ifMatch === undefined
+        ? (await bucket.list({ prefix: path, signal })).map(({ key }) => key)
+        : [path]
     for (let at = 0; at < keys.length; at += CONCURRENT_DELETES)
-      await Promise.all(keys.slice(at, at + CONCURRENT_DELETES).map((key) => bucket.rm(key, { signal })))
+      await Promise.all(
+        keys.slice(at, at + CONCURRENT_DELETES).map((key) => bucket.rm(key, { ifMatch, signal }))
+      )
     objects += keys.length
   }
   return { objects }

@@ -9,8 +9,13 @@ export const RESTORE_VERSION_ROUTE = jsonRoute('restore-version', 'POST /v1/buck
   summary:
     'Makes a copy of an earlier version the current object of a plain bucket, with its metadata and tags.',
   scopes: ['name'],
-  body: z.strictObject({ key: KEY, versionId: text.refine(isVersionId, 'must be a version id') }),
-  async run({ node, params, body: { key, versionId } }) {
+  body: z.strictObject({
+    key: KEY,
+    versionId: text.refine(isVersionId, 'must be a version id'),
+    ifMatch: text.exactOptional(),
+    ifNoneMatch: text.exactOptional()
+  }),
+  async run({ node, params, body: { key, versionId, ...condition } }) {
     const bucket = bucketIn(params)
     const snapshot = await node.buckets.snapshot(bucket)
     if (snapshot.encrypted !== undefined) {
@@ -24,6 +29,6 @@ export const RESTORE_VERSION_ROUTE = jsonRoute('restore-version', 'POST /v1/buck
     const { cid, size, etag, type, headers, metadata, tags } = checkNotLost(found)
     const attributes = omitUndefined({ type, headers, metadata, tags })
     const object = { cid, size, etag, modifiedMs: Date.now(), ...attributes }
-    await node.buckets.change(bucket, [{ key, object }])
+    await node.buckets.change(bucket, [{ key, object, ...condition }])
   }
 })

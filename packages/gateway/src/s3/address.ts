@@ -2,6 +2,8 @@
 import { fromRefName, toRefName } from '@cairn/core'
 import { S3Error } from './errors.ts'
 
+export { isBucketName } from '@cairn/core/internal'
+
 /** The longest key, bytes of UTF-8. S3's own limit. */
 export const KEY_BYTES_MAX = 1_024
 
@@ -15,11 +17,6 @@ export interface Address {
   /** Present if the Host header names the bucket. */
   hostBucket?: string | undefined
   query: readonly (readonly [name: string, value: string])[]
-}
-
-/** Whether S3's naming rules allow a new bucket of this name. */
-export function isBucketName(name: string): boolean {
-  return /^(?!xn--)(?!\d+\.\d+\.\d+\.\d+$)[a-z0-9](?!.*(\.\.|\.-|-\.))[a-z0-9.-]{1,61}[a-z0-9]$/.test(name)
 }
 
 /**

@@ -18,6 +18,8 @@ export interface TrashEdit extends TrashStep {
   edits: readonly PathEdit[]
   /** Retains nothing. */
   permanent?: boolean
+  /** Deletes nothing: the caller is about to overwrite the files. */
+  retainOnly?: boolean
 }
 
 /** Whole names and pins that a client is about to remove. `root` is a stored directory of their roots. */

@@ -46,7 +46,7 @@ export function createTrash(parts: TrashParts): Trash {
   }
   return {
     list: async () => (await entries.list()).map(withoutMark),
-    async edit(name, { edits, permanent = false, ...step }, work = {}) {
+    async edit(name, { edits, permanent = false, retainOnly, ...step }, work = {}) {
       const bucket = editedBucket(name, work)
       const open = async () => {
         const tree = await bucket.open()
@@ -62,7 +62,7 @@ export function createTrash(parts: TrashParts): Trash {
       const entry = permanent ? undefined : await entries.find(step.id, false)
       if (entry !== undefined && !isOf(entry, name)) throw entryChanged(step.id)
       const retainPlain = (update: TrashUpdate) => retain(parts, name, { ...update, ...step }, false)
-      const options = { step: step.id, entry, retain: permanent ? undefined : retainPlain }
+      const options = { step: step.id, entry, retainOnly, retain: permanent ? undefined : retainPlain }
       return await editPaths({ ...bucket, open }, edits, options)
     },
     async retain(name, update) {

@@ -25,11 +25,18 @@ export function bucketIn({ name }: { name: string }): string {
 }
 
 /**
- * Stores or deletes one object, for a client other than S3. Storing creates the bucket if necessary.
+ * Stores or deletes one object, for a client other than S3. Storing creates the bucket if necessary,
+ * unless the key is a path in a folder.
  * @throws CairnError FORBIDDEN if the bucket has default encryption, which only S3 applies
  */
-export async function changeObject(buckets: Buckets, bucket: string, change: Change): Promise<void> {
+export async function changeObject(
+  buckets: Buckets,
+  bucket: string,
+  change: Change,
+  { asPath }: { asPath?: boolean | undefined } = {}
+): Promise<void> {
   if (change.object === undefined) return void (await buckets.change(bucket, [change]))
+  if (asPath) return await putFile(buckets, bucket, change)
   try {
     await putObject(buckets, bucket, change)
   } catch (error) {
@@ -37,6 +44,16 @@ export async function changeObject(buckets: Buckets, bucket: string, change: Cha
     await buckets.create(bucket)
     await putObject(buckets, bucket, change)
   }
+}
+
+/**
+ * Stores a file of a folder. The name is never created or turned from a file into a bucket, and the commit
+ * refuses a new key that would hide a file or a folder. @throws CairnError NOT_FOUND, PRECONDITION_FAILED
+ */
+async function putFile(buckets: Buckets, bucket: string, change: Change): Promise<void> {
+  if (await (await buckets.snapshot(bucket)).isOneFile?.())
+    throw new CairnError('PRECONDITION_FAILED', `${bucket} is a file, and not a folder`)
+  await putObject(buckets, bucket, change.ifNoneMatch === '*' ? { ...change, preserve: true } : change)
 }
 
 /** Most buckets have no binding settings, so they are read only once the commit has refused the write. */

@@ -35,7 +35,7 @@ export function changedQuota(
   )
   return limits.length === 0 ? null : Object.fromEntries(limits)
 }
-const ETAG = z.string().max(100).exactOptional()
+export const ETAG = z.string().max(100).exactOptional()
 const NODE_ID = z.string().max(64) as unknown as z.ZodType<PeerId>
 
 export const BUCKET_ROUTES = [
@@ -63,18 +63,25 @@ export const BUCKET_ROUTES = [
         .strictObject({
           cid: CID_TEXT,
           size: COUNT,
-          etag: z.string().regex(/^[0-9a-f]{32}$/, 'must be an MD5 in hexadecimal'),
+          etag: z
+            .string()
+            .regex(/^[0-9a-f]{32}(-[1-9][0-9]{0,4})?$/, 'must be an MD5 in hexadecimal, or a multipart ETag'),
           type: z.string().max(1_024).exactOptional()
         })
         .exactOptional(),
       ifMatch: ETAG,
-      ifNoneMatch: ETAG
+      ifNoneMatch: ETAG,
+      asPath: flag
+        .exactOptional()
+        .describe(
+          'the bucket must exist, and with `ifNoneMatch` the key must not clash with a file or folder'
+        )
     }),
-    async run({ node, params, principal, body: { object, ...change }, work: { signal } }) {
+    async run({ node, params, principal, body: { object, asPath, ...change }, work: { signal } }) {
       const bucket = bucketIn(params)
       const stored = object && { object: { ...object, cid: parseCid(object.cid), modifiedMs: Date.now() } }
       if (!mayOnlyAdd(principal, params))
-        return await changeObject(node.buckets, bucket, { ...change, ...stored })
+        return await changeObject(node.buckets, bucket, { ...change, ...stored }, { asPath })
       if (stored) await checkFile(stored.object, (cid) => node.get(cid, omitUndefined({ signal })))
       await addObject(node.buckets, bucket, { ...change, ...stored })
     }

@@ -3,7 +3,7 @@ import { parseCid, STEP_PATTERN } from '@cairn/blocks'
 import { TRASH_LIFETIME_MS_MAX } from '@cairn/core'
 import * as z from 'zod'
 import { bucketIn } from './bucket-access.ts'
-import { KEY, TREE_BODY_BYTES_MAX, withParsedTree } from './buckets.ts'
+import { ETAG, KEY, TREE_BODY_BYTES_MAX, withParsedTree } from './buckets.ts'
 import { route } from './route.ts'
 import { CID_TEXT, COUNT, flag, peer, REPLICAS, text } from './schemas.ts'
 
@@ -41,11 +41,14 @@ export const TRASH_ROUTES = [
     body: z.strictObject({
       ...step,
       edits: z
-        .array(z.strictObject({ path: KEY, to: KEY.exactOptional() }))
+        .array(z.strictObject({ path: KEY, to: KEY.exactOptional(), ifMatch: ETAG }))
         .min(1)
         .max(EDITS_MAX)
-        .describe('files, or with a final slash folders; with `to` they are moved'),
-      permanent: z.boolean().exactOptional()
+        .describe(
+          'files, or with a final slash folders; with `to` they are moved. A file must match `ifMatch`'
+        ),
+      permanent: z.boolean().exactOptional(),
+      retainOnly: flag.exactOptional().describe('the files enter the trash, but stay in the bucket')
     }),
     bodyBytesMax: TREE_BODY_BYTES_MAX,
     response: z.object({ objects: COUNT, entry: entry.optional() }),
