@@ -79,7 +79,8 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'page/state/names.ts',
     'page/state/polling.ts',
     'page/state/summary.ts',
-    'page/state/uploads.ts'
+    'page/names/edit.tsx',
+    'page/writes/remnants.ts'
   ],
   'expiry dates of tokens, links, locks and certificates': [
     'blocks/encryption/decrypt-tree.ts',

@@ -17,6 +17,7 @@ const UNTESTED: Record<string, string> = {
   'packages/client/test/nodes/': 'needs nodes: see test/client',
   'packages/client/test/names/': 'needs nodes: see test/client and test/names',
   'packages/page/test/state/': 'needs a browser: see test/web',
+  'packages/page/test/writes/': 'needs a browser: see test/web',
   'packages/page/test/controls/': 'needs a browser: see test/web',
   'packages/page/test/backups/': 'needs a browser: see test/web',
   'packages/page/test/browser/': 'needs a browser: see test/web',

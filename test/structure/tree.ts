@@ -87,7 +87,18 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   ],
   gateway: ['http', 's3', 'import', 'web', 'routes'],
   client: ['nodes', 'download', 'encryption', 'names', 'upload', 'summary'],
-  page: ['text', 'state', 'controls', 'browser', 'first-start', 'network', 'names', 'backups', 'sections'],
+  page: [
+    'text',
+    'state',
+    'writes',
+    'controls',
+    'browser',
+    'first-start',
+    'network',
+    'names',
+    'backups',
+    'sections'
+  ],
   backup: ['api', 'progress', 'policy', 'caches', 'files', 'states', 'upload', 'restore', 'run', 'recovery'],
   cli: ['output', 'session', 'machine', 'local', 'commands'],
   simulator: ['engine', 'cluster', 'buckets', 'experiments', 'scenario', 'mutants']

@@ -9,6 +9,7 @@ import * as assert from 'uvu/assert'
 import {
   button,
   finish,
+  gone,
   goTo,
   inBrowser,
   link,
@@ -71,6 +72,7 @@ test('with the setting, nothing is stored as plaintext unless the user has agree
         assert.is((await mine.nameState('hello.txt'))?.encrypted, true)
         assert.is(await client.nameState('hello.txt'), undefined, 'the name is encrypted too')
 
+        await gone(page.locator('.toast.running')) // until then, a reload would ask
         await page.reload()
         await link(page, 'hello.txt').waitFor() // its name is still readable
         await link(page, 'plain').click()

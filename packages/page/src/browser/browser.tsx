@@ -39,20 +39,25 @@ export interface BrowserProps {
 /** Each item is a download of its own, and browsers drop those beyond ten in quick succession. */
 const DOWNLOADS_MAX = 10
 
+export function downloadOf(rows: readonly { isFolder?: boolean }[], run: () => unknown): Action | false {
+  const label = rows.length === 1 && rows[0]?.isFolder ? 'Download as zip' : 'Download'
+  return rows.length <= DOWNLOADS_MAX && { label, icon: Download, run }
+}
+
 export function downloadAction(source: Source, items: readonly Item[]): Action | false {
-  const isPossible = items.every(({ type }) => type !== 'symlink')
-  const label = items.length === 1 && items[0]?.type === 'directory' ? 'Download as zip' : 'Download'
-  return (
-    isPossible &&
-    items.length <= DOWNLOADS_MAX && { label, icon: Download, run: () => download(source, items) }
-  )
+  const rows = items.map(({ type }) => ({ isFolder: type === 'directory' }))
+  return items.every(({ type }) => type !== 'symlink') && downloadOf(rows, () => download(source, items))
 }
 
 /** Its state belongs to one path, so the caller must key it by the path. */
 export function Browser(props: BrowserProps) {
   const { source, title, path, hrefOf, section, badge } = props
   const [query, setQuery] = useState({ prefix: '', limit: PAGE_ENTRIES })
-  const { value: listing, error } = useLoaded((signal) => source.list(path, query, signal), [source, query])
+  const {
+    value: listing,
+    error,
+    reload
+  } = useLoaded((signal) => source.list(path, query, signal), [source, query])
   const steps = [title, ...path].map((label, depth) => ({ label, href: hrefOf(path.slice(0, depth)) }))
   const name = path.at(-1) ?? title
   const item = listing && { ...listing, name, path, modifiedMs: listing.modifiedMs ?? props.storedMs }
@@ -68,7 +73,7 @@ export function Browser(props: BrowserProps) {
         menu={primary ? menu.toSpliced(2, 0, ...available(save)) : menu}
       />
       {error !== undefined ? (
-        <Failure error={error} />
+        <Failure error={error} retry={reload} parent={steps.at(-2) ?? section} />
       ) : item === undefined ? (
         <Loading />
       ) : item.type === 'directory' ? (
@@ -80,13 +85,32 @@ export function Browser(props: BrowserProps) {
   )
 }
 
-export function Failure({ error }: { error: Error }) {
+interface FailureProps {
+  error: Error
+  retry?(): void
+  /** Where the user can go on from something that does not exist. */
+  parent?: Crumb | undefined
+}
+
+export function Failure({ error, retry, parent }: FailureProps) {
   const isMissing = CairnError.is(error, 'NOT_FOUND')
   return (
     <div class="card" role="alert">
       <Empty icon={TriangleAlert} title={isMissing ? 'Not found' : 'This cannot be shown'}>
         {isMissing ? 'It may have been moved or deleted.' : printable(sentence(error.message))}
       </Empty>
+      <p class="buttons way-out">
+        {isMissing && parent && (
+          <a class="button" href={parent.href}>
+            Back to {printable(parent.label)}
+          </a>
+        )}
+        {!isMissing && retry && (
+          <button type="button" onClick={retry}>
+            Try again
+          </button>
+        )}
+      </p>
     </div>
   )
 }

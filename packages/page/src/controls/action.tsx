@@ -1,7 +1,7 @@
 /** Hooks for loading data, for running a user's action with its progress and error, and for shortcuts. */
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { connectionError } from '../state/state.ts'
-import type { Report } from '../state/tasks.ts'
+import { type Report, whileOpen } from '../state/tasks.ts'
 import { printable } from '../text/printable.ts'
 import { sentence } from '../text/verdict.ts'
 
@@ -11,7 +11,7 @@ export function useAction(onDone?: () => unknown) {
   const run = async (work: (report: Report) => Promise<unknown>): Promise<void> => {
     const report: Report = (progress) => setState({ state: 'running', text: progress })
     report('Working…')
-    const outcome = await work(report).then(
+    const outcome = await whileOpen(() => work(report)).then(
       (result) => ({ state: 'done', text: typeof result === 'string' ? result : '' }),
       (cause: Error) => ({ state: 'failed', text: sentence(cause.message) })
     )

@@ -1,139 +1,88 @@
-/** Dialogs that edit a folder: upload, new folder, rename, move with a folder picker, and delete. */
-import type { Edited } from '@cairn/blocks'
-import { counted } from '@cairn/core'
-import { ChevronRight, CornerLeftUp, FolderInput, FolderPlus, Pencil, Trash2 } from 'lucide'
-import { useState } from 'preact/hooks'
-import { useLoaded } from '../controls/action.tsx'
-import { confirmed, Dialog, NameDialog, openDialog } from '../controls/dialog.tsx'
-import { FileIcon, Icon } from '../controls/icon.tsx'
-import { type Action, ActionButton, available, IconButton } from '../controls/menu.tsx'
-import {
-  createFolder,
-  deleteItems,
-  type Folder,
-  moveItems,
-  restoreTrash,
-  uploadInto
-} from '../state/editing.ts'
-import { LISTED_MAX, naturalOrder } from '../state/listing.ts'
-import { loadNames } from '../state/names.ts'
-import type { Item, Source } from '../state/source.ts'
-import { notify, type Report, runTask } from '../state/tasks.ts'
-import { checkedName } from '../text/destination.ts'
-import { printable } from '../text/printable.ts'
-import type { Dropped } from '../text/upload-names.ts'
+/** Actions that edit the top level or a folder: upload, new folder, rename, move and delete. */
+import { FolderInput, Pencil, Trash2 } from 'lucide'
+import type { Fields } from '../controls/action.tsx'
+import { Dialog, NameDialog, openDialog } from '../controls/dialog.tsx'
+import { type Action, available } from '../controls/menu.tsx'
+import type { Report } from '../state/tasks.ts'
+import { type Dropped, nameOfDrop } from '../text/upload-names.ts'
+import { createFolder } from '../writes/create.ts'
+import type { Folder, Seen } from '../writes/file-tree.ts'
+import { uploadInto } from '../writes/folder-upload.ts'
+import { rename, type Selection } from '../writes/move.ts'
+import { uploadAsNew } from '../writes/name-upload.ts'
+import { deleteItems, linksOfItems } from '../writes/remove.ts'
+import { described } from '../writes/write.ts'
+import { MoveDialog } from './move.tsx'
+import { startWrite, submitWrite } from './perform.ts'
+import { chosenIn, Remnants } from './remnants.tsx'
+import { unlockToUpload } from './unlock.tsx'
 
-/** Entries of one folder. */
-interface Selection {
-  bucket: string
-  source: Source
-  items: readonly Item[]
+/** @param folder undefined for the top level */
+export async function upload(folder: Folder | undefined, files: readonly Dropped[]): Promise<void> {
+  if (files.length === 0) return
+  const name = nameOfDrop(files, Date.now())
+  const write = folder === undefined ? uploadAsNew(name, files, unlockToUpload) : uploadInto(folder, files)
+  await startWrite(`Uploading ${name}`, write)
 }
 
-export const described = (items: readonly { name: string }[]): string =>
-  items.length === 1 ? `"${items[0]?.name}"` : counted(items.length, 'item')
-
-const parentOf = ({ items }: Selection): readonly string[] => items[0]?.path.slice(0, -1) ?? []
-
-export function upload(folder: Folder, files: readonly Dropped[]): Promise<void> {
-  return runTask('Uploading', async (report) => {
-    const isDone = await uploadInto(folder, files, report, confirmed).finally(loadNames)
-    return isDone ? `Uploaded ${counted(files.length, 'file')}.` : undefined
-  })
-}
-
-export function newFolder(folder: Folder): Promise<void> {
-  const submit = (name: string) => createFolder(folder, checkedName(name)).then(loadNames)
+export function newFolder(parent: Folder | undefined): Promise<void> {
+  const submit = (name: string, report: Report) => submitWrite(createFolder(parent, name), report)
   return openDialog(<NameDialog title="New folder" action="Create" submit={submit} />)
 }
 
-/** Reports an edit, and offers to undo it. */
-async function undoable(text: string, edit: Promise<Edited>): Promise<void> {
-  const { entry } = await edit.finally(loadNames)
-  const undo =
-    entry && (() => runTask('Undoing', (report) => restoreTrash(entry, report, confirmed).finally(loadNames)))
-  notify({ text, offer: undo && { label: 'Undo', run: undo } })
+interface Moving {
+  /** Shown when the user renames or moves. */
+  hint?: string | undefined
+  /** Called once the items have left their place. */
+  onMoved?(): void
 }
 
-export function editActions(selection: Selection): Action[] {
-  const { bucket, items } = selection
-  const what = described(items)
-  const rename = async (name: string, report: Report) =>
-    undoable(
-      `Renamed ${what}.`,
-      moveItems({ bucket, path: parentOf(selection) }, items, report, checkedName(name))
-    )
+export function renameAction(selection: Selection, { hint, onMoved }: Moving = {}): Action | false {
+  const [only, ...others] = selection.items
+  if (only === undefined || others.length > 0) return false
+  const submit = async (name: string, report: Report): Promise<void> => {
+    if (await submitWrite(rename(selection, name), report)) onMoved?.()
+  }
+  const dialog = (
+    <NameDialog
+      title={`Rename "${only.name}"`}
+      action="Rename"
+      value={only.name}
+      {...(hint && { hint })}
+      submit={submit}
+    />
+  )
+  return { label: 'Rename', icon: Pencil, shortcut: 'F2', run: () => openDialog(dialog) }
+}
+
+export function moveAction(selection: Selection, moving: Moving = {}): Action {
+  return {
+    label: 'Move',
+    icon: FolderInput,
+    run: () => openDialog(<MoveDialog selection={selection} {...moving} />)
+  }
+}
+
+export function editActions(bucket: string, items: readonly Seen[]): Action[] {
+  const selection: Selection = { type: 'entries', bucket, items }
+  return available(renameAction(selection), moveAction(selection), {
+    label: 'Delete',
+    icon: Trash2,
+    shortcut: 'Delete',
+    isDanger: true,
+    run: () => openDialog(<Delete bucket={bucket} items={items} />)
+  })
+}
+
+function Delete({ bucket, items }: { bucket: string; items: readonly Seen[] }) {
+  const links = linksOfItems(bucket, items)
   const inside = items.some(({ type }) => type === 'directory') ? 'Everything inside is deleted too. ' : ''
-  const renaming = (
-    <NameDialog title={`Rename ${what}`} action="Rename" value={items[0]?.name ?? ''} submit={rename} />
-  )
-  const deleting = (
-    <Dialog
-      title={`Delete ${what}?`}
-      action="Delete"
-      isDanger
-      submit={(_, report) => undoable(`Deleted ${what}.`, deleteItems(bucket, items, report, confirmed))}
-    >
-      <p>{inside}For seven days, you can restore it from Deleted items.</p>
-    </Dialog>
-  )
-  return available(
-    items.length === 1 && { label: 'Rename', icon: Pencil, shortcut: 'F2', run: () => openDialog(renaming) },
-    { label: 'Move', icon: FolderInput, run: () => openDialog(<MoveDialog {...selection} />) },
-    { label: 'Delete', icon: Trash2, shortcut: 'Delete', isDanger: true, run: () => openDialog(deleting) }
-  )
-}
-
-function MoveDialog(selection: Selection) {
-  const { bucket, source, items } = selection
-  /** The last `added` names of the path are new folders, which the move creates. */
-  const [{ path, added }, setTarget] = useState({ path: parentOf(selection), added: 0 })
-  const { value, failure } = useLoaded(
-    async (signal) => ({
-      path,
-      listing: added > 0 ? undefined : await source.list(path, { prefix: '', limit: LISTED_MAX }, signal)
-    }),
-    [path]
-  )
-  const isLoaded = value?.path === path
-  const isHere = path.join('/') === parentOf(selection).join('/')
-  const folders = ((isLoaded && value.listing?.entries) || [])
-    .filter(({ type, name }) => type === 'directory' && !(isHere && items.some((item) => item.name === name)))
-    .sort((a, b) => naturalOrder(a.name, b.name))
-  const add = async (name: string) => setTarget({ path: [...path, checkedName(name)], added: added + 1 })
-  const adding = () => openDialog(<NameDialog title="New folder" action="Create" submit={add} />)
-  const up = () => setTarget({ path: path.slice(0, -1), added: Math.max(0, added - 1) })
-  const moved = `Moved ${described(items)} to ${path.at(-1) ?? bucket}.`
+  const submit = (field: Fields, report: Report) =>
+    submitWrite(deleteItems(bucket, items, chosenIn(field, links)), report)
   return (
-    <Dialog
-      title={`Move ${described(items)}`}
-      action="Move here"
-      isDisabled={isHere}
-      submit={(_, report) => undoable(moved, moveItems({ bucket, path }, items, report))}
-    >
-      <div class="picker">
-        <div class="toolbar">
-          {path.length > 0 && <IconButton label="Parent folder" icon={CornerLeftUp} onClick={up} />}
-          <strong aria-live="polite">{printable([bucket, ...path].join(' / '))}</strong>
-          <ActionButton action={{ label: 'New folder', icon: FolderPlus, run: adding }} />
-        </div>
-        <div class="folders">
-          {failure}
-          {folders.map((folder) => (
-            <button
-              key={folder.name}
-              type="button"
-              onClick={() => setTarget({ path: [...path, folder.name], added })}
-            >
-              <FileIcon {...folder} />
-              <span>{printable(folder.name)}</span>
-              <Icon of={ChevronRight} />
-            </button>
-          ))}
-          {isLoaded && folders.length === 0 && <p class="empty soft">No folders in here.</p>}
-          {isLoaded && value.listing?.more && <p class="empty soft">Later folders are not shown.</p>}
-        </div>
-      </div>
+    <Dialog title={`Delete ${described(items)}?`} action="Delete" isDanger submit={submit}>
+      <p>{inside}For seven days, you can restore it from Deleted items.</p>
+      <Remnants remnants={links} />
     </Dialog>
   )
 }

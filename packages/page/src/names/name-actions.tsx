@@ -1,24 +1,31 @@
-/** Actions on names and pins themselves: earlier states, bucket settings, replacement and removal. */
-import type { Ref } from '@cairn/client'
-import { CairnError, counted } from '@cairn/core'
+/** Actions on names and pins themselves: rename, move, earlier states, settings, replacement and removal. */
+import { CairnError } from '@cairn/core'
 import { History, Replace, Settings, Trash } from 'lucide'
 import { useState } from 'preact/hooks'
-import { confirmed, Dialog, openDialog } from '../controls/dialog.tsx'
+import type { Fields } from '../controls/action.tsx'
+import { Dialog, openDialog } from '../controls/dialog.tsx'
 import { type Action, available } from '../controls/menu.tsx'
-import { mayWrite } from '../state/editing.ts'
-import { loadNames, type NameEntry } from '../state/names.ts'
+import { type NameEntry, sectionOfEntry } from '../state/names.ts'
 import { isOwner, node, route } from '../state/state.ts'
+import type { Report } from '../state/tasks.ts'
 import { connected, reader } from '../state/unlock.ts'
-import { chooseFiles, put } from '../state/uploads.ts'
-import { hashOfSection } from '../text/route.ts'
+import { chooseFiles } from '../state/uploads.ts'
+import { hashOfSection, type Section } from '../text/route.ts'
 import type { Dropped } from '../text/upload-names.ts'
+import type { Selection } from '../writes/move.ts'
+import { uploadOver } from '../writes/name-upload.ts'
+import { isHidden, remnantsOf } from '../writes/remnants.ts'
+import { hasLocks, removeNames } from '../writes/remove.ts'
+import { described, mayWrite } from '../writes/write.ts'
 import { BucketSettingsDialog } from './bucket-settings.tsx'
-import { described } from './edit.tsx'
+import { moveAction, renameAction } from './edit.tsx'
+import { startWrite, submitWrite } from './perform.ts'
+import { chosenIn, Remnants } from './remnants.tsx'
 import { unlockToUpload } from './unlock.tsx'
-import { EarlierStates, pinnedStates } from './versions.tsx'
+import { EarlierStates, recordedStates } from './versions.tsx'
 
-/** A removal waits for a quorum, ms. */
-const REMOVE_MS = 60_000
+/** The longest wait for a root block that tells whose content it is, ms. */
+const READ_MS = 60_000
 
 export function nameActions(entries: readonly NameEntry[]): Action[] {
   const only = entries.length === 1 ? entries[0] : undefined
@@ -27,6 +34,7 @@ export function nameActions(entries: readonly NameEntry[]): Action[] {
   const mayRemove = entries.every((entry) => (entry.ref ? mayWrite(entry.route.title) : isOwner.value))
   const settings = (bucket: string) => () => openDialog(<BucketSettingsDialog bucket={bucket} />)
   return available(
+    ...moveActions(entries),
     ref && {
       label: 'Earlier states',
       icon: History,
@@ -43,43 +51,27 @@ export function nameActions(entries: readonly NameEntry[]): Action[] {
   )
 }
 
-export function replaceAction(name: string, kind: 'files' | 'folder'): Action {
-  const replace = async (files: Dropped[]): Promise<void> => {
-    const what = files.length === 1 ? `the single file "${files[0]?.path}"` : counted(files.length, 'file')
-    const text = `It will contain only ${what}. Its current contents are not merged in.`
-    if (await confirmed({ title: `Replace everything in "${name}"?`, text, action: 'Replace' }))
-      await put(files, unlockToUpload, name)
-  }
+/** Keys, policies and schedules refer to buckets and backups by name, so those keep theirs. */
+function moveActions(entries: readonly NameEntry[]): Action[] {
+  if (!isOwner.value || !entries.every((entry) => sectionOfEntry(entry) === 'Files')) return []
+  const selection: Selection = { type: 'names', items: entries }
+  const hasHistory = entries.some((entry) => recordedStates(entry).length > 0)
+  const hint = hasHistory ? 'The state before its last change does not come along.' : undefined
+  const moving = { hint, onMoved: () => leaveFor('Files') }
+  // Only a private network has folders that take files, and those are not encrypted.
+  const hasTargets = node.value?.network.owner !== undefined && !entries.some(isHidden)
+  return available(renameAction(selection, moving), hasTargets && moveAction(selection, moving))
+}
+
+/** Leaves the page of an item that has gone. */
+function leaveFor(section: Section): void {
+  if (typeof route.value !== 'string') location.hash = hashOfSection(section)
+}
+
+export function replaceAction(entry: NameEntry, kind: 'files' | 'folder'): Action {
+  const replace = (files: Dropped[]) =>
+    startWrite(`Uploading ${entry.name}`, uploadOver(entry, files, unlockToUpload))
   return { label: 'Replace contents', icon: Replace, run: () => chooseFiles(kind, replace) }
-}
-
-/** Removes it for good. */
-export async function removeEntry(entry: NameEntry): Promise<void> {
-  const { ref, root, pin, route } = entry
-  if (ref === undefined) return await connected(reader).pins.rm(root, pin?.name ? { name: pin.name } : {})
-  await checkOwner(entry)
-  await connected().refs.rm(route.title, { signal: AbortSignal.timeout(REMOVE_MS) })
-}
-
-/** A removal is by name alone, and must not hit another owner's name of the same spelling. */
-async function checkOwner({ ref, route: { title } }: NameEntry): Promise<void> {
-  if (ref === undefined) return
-  const { refs } = connected()
-  if (!(await refs.owners()).includes(ref.owner) || (await refs.get(title)).owner !== ref.owner)
-    throw new Error(`"${ref.name}" belongs to ${ref.owner}. Only its owner can remove it.`)
-}
-
-/** The list may be older than a name, so each name is read again. */
-async function trashEntries(entries: readonly NameEntry[]): Promise<void> {
-  const { refs, trash } = connected()
-  const names: Ref[] = []
-  for (const entry of entries) {
-    await checkOwner(entry)
-    const { ref } = entry
-    if (ref !== undefined) names.push(await refs.get(ref.hiddenAs ?? ref.name, { latest: true }))
-  }
-  const pins = entries.flatMap(({ pin }) => pin ?? [])
-  await trash.remove({ names: names.filter(({ root }) => root !== undefined), pins })
 }
 
 /** Any other failure does not count, because lost content must stay removable. */
@@ -97,11 +89,13 @@ function needsOtherKey({ isLocked, root }: NameEntry, signal: AbortSignal): Prom
 
 function Remove({ entries }: { entries: readonly NameEntry[] }) {
   const [needsForce, setNeedsForce] = useState(entries.some(({ isLocked }) => isLocked))
+  const [section] = useState((entries[0] && sectionOfEntry(entries[0])) ?? 'Files')
   const isPrivate = node.value?.network.owner !== undefined
   // A restricted token cannot put whole names in the trash.
   const [isPermanent, setIsPermanent] = useState(!isOwner.value)
-  const remove = async (): Promise<'stay' | undefined> => {
-    const signal = AbortSignal.timeout(REMOVE_MS)
+  const remnants = remnantsOf(entries)
+  const remove = async (field: Fields, report: Report): Promise<'stay' | undefined> => {
+    const signal = AbortSignal.timeout(READ_MS)
     if (
       !needsForce &&
       isPrivate &&
@@ -110,14 +104,9 @@ function Remove({ entries }: { entries: readonly NameEntry[] }) {
       setNeedsForce(true)
       return 'stay'
     }
-    try {
-      if (isPermanent) for (const entry of entries) await removeEntry(entry)
-      else await trashEntries(entries)
-      if (typeof route.value !== 'string') location.hash = hashOfSection('Files')
-      return undefined
-    } finally {
-      await loadNames()
-    }
+    const write = removeNames(entries, { isPermanent, chosen: chosenIn(field, remnants) })
+    if (await submitWrite(write, report)) leaveFor(section)
+    return undefined
   }
   return (
     <Dialog title={`Remove ${described(entries)}?`} action="Remove" isDanger submit={remove}>
@@ -128,14 +117,18 @@ function Remove({ entries }: { entries: readonly NameEntry[] }) {
       ) : (
         <p>It can be restored under Deleted items for seven days.</p>
       )}
+      <Remnants remnants={remnants} />
+      {section === 'Backups' && (
+        <p class="soft small">
+          A schedule on another machine must be ended there.
+          {hasLocks() && " Your friends' machines keep locked states for up to 14 days."}
+        </p>
+      )}
       {isOwner.value && (
         <label class="choice">
           <input type="checkbox" onChange={(event) => setIsPermanent(event.currentTarget.checked)} />
           Delete permanently, to free its space
         </label>
-      )}
-      {entries.some((entry) => pinnedStates(entry).length > 0) && (
-        <p>Its earlier states stay and use space. They appear as separate rows, where you can remove them.</p>
       )}
       {needsForce && (
         <label class="choice warn">

@@ -1,18 +1,21 @@
 /** The table of the names and pins of one section. */
 import { type BucketUsage, readNode } from '@cairn/blocks'
-import { BUCKET_CREATED, DEDUP_KEY } from '@cairn/core'
+import { BUCKET_CREATED, DEDUP_KEY, lastEdit } from '@cairn/core'
 import { Archive, Database, Lock, Network } from 'lucide'
 import type { ComponentChildren } from 'preact'
+import { downloadOf } from '../browser/browser.tsx'
 import { useLoaded } from '../controls/action.tsx'
 import { FileIcon, Icon } from '../controls/icon.tsx'
 import { Empty, Loading } from '../controls/layout.tsx'
 import { available } from '../controls/menu.tsx'
 import { type Row, Table, type TableProps } from '../controls/table.tsx'
 import { showHolders } from '../network/holders.tsx'
+import { RAW_CODEC } from '../state/listing.ts'
 import { listed, lockedByWriter, type NameEntry, names, namesError } from '../state/names.ts'
 import { isOwner, node } from '../state/state.ts'
 import { connected, reader } from '../state/unlock.ts'
 import { hashOf, type Section } from '../text/route.ts'
+import { downloadRoots } from './download.ts'
 import { shareAction } from './links.tsx'
 import { nameActions } from './name-actions.tsx'
 import { UnlockBanner } from './unlock.tsx'
@@ -21,8 +24,6 @@ import { UnlockBanner } from './unlock.tsx'
 const INSPECTED_MAX = 100
 /** How far a busy bucket's size may lag, ms. */
 const MEASURE_MS = 60_000
-/** The codec of a file that is a single block, which need not be read to know its type. */
-const RAW = 0x55
 
 const NOTHING_READABLE = <Empty icon={Lock} title="Nothing here that this browser can read" />
 
@@ -41,7 +42,7 @@ interface Props extends Pick<TableProps<NameRow>, 'empty' | 'columns' | 'dateHea
 
 /** What cannot be read, as without a quorum or a key, stays unknown. Opening the row shows the reason. */
 async function inspect({ root, ref, bytes }: NameEntry, signal: AbortSignal): Promise<Partial<Details>> {
-  if (root.code === RAW) return { isFolder: false, isEncrypted: false }
+  if (root.code === RAW_CODEC) return { isFolder: false, isEncrypted: false }
   const client = connected(reader)
   const isBucket =
     ref !== undefined &&
@@ -62,6 +63,12 @@ async function inspect({ root, ref, bytes }: NameEntry, signal: AbortSignal): Pr
   return Object.assign({}, ...results.map((result) => result.status === 'fulfilled' && result.value))
 }
 
+/** Changes when a name gets another root as a whole, and only now and then while it is written by key. */
+function versionOf({ key, root, ref, putMs = 0 }: NameEntry): string {
+  const isEdited = ref !== undefined && lastEdit(ref).timeMs > 0
+  return `${key} ${isEdited ? Math.floor(putMs / MEASURE_MS) : root}`
+}
+
 export function NameTable({ section, remarkOf, ...table }: Props) {
   const entries = listed.value.filter((entry) => entry.section === section)
   const inspected = entries.slice(0, INSPECTED_MAX)
@@ -70,12 +77,7 @@ export function NameTable({ section, remarkOf, ...table }: Props) {
       new Map(
         await Promise.all(inspected.map(async (one) => [one.key, await inspect(one, signal)] as const))
       ),
-    [
-      reader.value,
-      isOwner.value,
-      node.value?.id,
-      inspected.map(({ key, putMs = 0 }) => key + Math.floor(putMs / MEASURE_MS)).join()
-    ]
+    [reader.value, isOwner.value, node.value?.id, inspected.map(versionOf).join()]
   )
   if (names.value === undefined) return namesError.value === undefined ? <Loading /> : null
   const rows = entries.map((entry): NameRow => {
@@ -94,6 +96,7 @@ export function NameTable({ section, remarkOf, ...table }: Props) {
   const actionsOf = (some: readonly NameRow[]) => {
     const only = some.length === 1 && some[0]
     return available(
+      downloadOf(some, () => downloadRoots(some)),
       only &&
         only.isEncrypted !== undefined &&
         shareAction({ root: only.root, path: [], rootName: only.name, isEncrypted: only.isEncrypted }),

@@ -8,12 +8,14 @@ import { FileIcon, Icon } from '../controls/icon.tsx'
 import { RecordRow } from '../controls/records.tsx'
 import { download } from '../state/download.ts'
 import { entryOfObject } from '../state/listing.ts'
-import { entryAt, loadNames } from '../state/names.ts'
-import { restoreVersion, versionsOf, type WritableBucket } from '../state/object-versions.ts'
+import { entryAt } from '../state/names.ts'
+import { versionsOf } from '../state/object-versions.ts'
 import { plainSource, treeSource } from '../state/source.ts'
 import { connected, reader } from '../state/unlock.ts'
 import type { Route } from '../text/route.ts'
 import { moment } from '../text/times.ts'
+import { restoreVersion, type WritableBucket } from '../writes/restore.ts'
+import { inDialog } from './perform.ts'
 
 /** @param bucket undefined if the user may not change it */
 export function ObjectVersions({ at, bucket }: { at: Route; bucket: WritableBucket | undefined }) {
@@ -23,16 +25,16 @@ export function ObjectVersions({ at, bucket }: { at: Route; bucket: WritableBuck
     async (signal) => root && (await versionsOf(root, at.path.join('/'), signal)),
     [`${root}`]
   )
-  const { run, isBusy, status } = useAction(loadNames)
+  const { run, isBusy, status } = useAction()
   const save = async (version: ObjectVersion): Promise<void> => {
     const client = connected(reader)
     const isEncrypted = root !== undefined && (await client.isEncrypted(root))
     const source = (isEncrypted ? treeSource : plainSource)(client, version.cid)
     await download(source, [{ ...entryOfObject(name, version), path: [] }])
   }
-  const restore = async (into: WritableBucket, version: ObjectVersion) => {
-    await restoreVersion(into, version)
-    return `Restored the version of ${moment(version.modifiedMs)}. The others are still stored.`
+  const restore = (into: WritableBucket, version: ObjectVersion) => {
+    const text = `Restored the version of ${moment(version.modifiedMs)}. The others are still stored.`
+    return run(inDialog(restoreVersion(into, version, { shown: value?.all[0], text })))
   }
   return (
     <Dialog title={`Versions of "${name}"`} isWide>
@@ -56,7 +58,7 @@ export function ObjectVersions({ at, bucket }: { at: Route; bucket: WritableBuck
                 isRestorable && {
                   label: 'Restore',
                   icon: ArchiveRestore,
-                  run: () => run(() => restore(bucket, version))
+                  run: () => restore(bucket, version)
                 },
                 size > 0 && { label: 'Download', icon: Download, run: () => run(() => save(version)) }
               ]}

@@ -3,28 +3,26 @@ import { HIDDEN_PREFIX } from '@cairn/blocks'
 import type { TrashEntry } from '@cairn/client'
 import { counted, isMarked, sized } from '@cairn/core'
 import { ArchiveRestore, FolderInput, Trash2, Undo2 } from 'lucide'
+import { useState } from 'preact/hooks'
 import { useAction, useLoaded } from '../controls/action.tsx'
-import { confirmed, Dialog } from '../controls/dialog.tsx'
+import { Dialog } from '../controls/dialog.tsx'
 import { FileIcon, Icon } from '../controls/icon.tsx'
 import { Empty } from '../controls/layout.tsx'
 import { RecordRow } from '../controls/records.tsx'
-import { mayWrite, restoreTrash } from '../state/editing.ts'
-import { entryAt, loadNames, trash } from '../state/names.ts'
-import {
-  type DeletedObject,
-  deletedBelow,
-  restoreVersion,
-  type WritableBucket
-} from '../state/object-versions.ts'
+import { entryAt, names, trash } from '../state/names.ts'
+import { type DeletedObject, deletedBelow } from '../state/object-versions.ts'
 import { isOwner } from '../state/state.ts'
-import { connected } from '../state/unlock.ts'
 import type { Route } from '../text/route.ts'
 import { day, moment } from '../text/times.ts'
+import { purgeEntry, restoreEntry, restoreVersion, type WritableBucket } from '../writes/restore.ts'
+import { mayWrite } from '../writes/write.ts'
+import { inDialog } from './perform.ts'
 
-/** Entries that are shown. Older ones appear as these are restored, purged or expire. */
-const SHOWN_MAX = 200
+/** Entries that are shown at first, and that each request for more adds. */
+const PAGE_ENTRIES = 200
 
 function titleOf({ action, label, encrypted }: TrashEntry): string {
+  if (action === 'remove' && names.value?.some(({ name }) => name === label)) return `An earlier ${label}`
   if (action === 'remove') return `Removed ${label.startsWith(HIDDEN_PREFIX) ? 'encrypted items' : label}`
   return `${action === 'move' ? 'Moved' : 'Deleted'} ${encrypted ? 'encrypted files' : label}`
 }
@@ -34,7 +32,8 @@ function titleOf({ action, label, encrypted }: TrashEntry): string {
  * @param bucket set if the user may change it
  */
 export function DeletedItems({ at, bucket }: { at?: Route; bucket?: WritableBucket | undefined }) {
-  const { run, isBusy, status } = useAction(loadNames)
+  const { run, isBusy, status } = useAction()
+  const [shown, setShown] = useState(PAGE_ENTRIES)
   const ref = at && entryAt(at)?.ref
   const entries = trash.value.filter(({ name }) => at === undefined || name === ref?.name)
   const prefix = at?.path.map((name) => `${name}/`).join('') ?? ''
@@ -45,13 +44,9 @@ export function DeletedItems({ at, bucket }: { at?: Route; bucket?: WritableBuck
         : { all: [], more: false },
     [`${ref?.root}`]
   )
-  const purge = async (entry: TrashEntry): Promise<void> => {
-    const text = `${titleOf(entry)}: it cannot be restored afterwards.`
-    if (await confirmed({ title: 'Purge from the trash?', text, action: 'Purge' }))
-      await run(() => connected().trash.purge(entry.id))
-  }
+  const purge = (entry: TrashEntry) => run(inDialog(purgeEntry(entry, titleOf(entry))))
   const restoreObject = (into: WritableBucket, object: DeletedObject) =>
-    run(() => restoreVersion(into, object).then(() => `Restored ${object.key}.`))
+    run(inDialog(restoreVersion(into, object, { shown: undefined, text: `Restored ${object.key}.` })))
   const restore = { label: 'Restore', icon: ArchiveRestore }
   const rowOf = (entry: TrashEntry) => {
     const [isMove, isRemoval] = [entry.action === 'move', entry.action === 'remove']
@@ -71,7 +66,7 @@ export function DeletedItems({ at, bucket }: { at?: Route; bucket?: WritableBuck
         actions={[
           mayWrite(entry.name) && {
             ...(isMove ? { label: 'Move back', icon: Undo2 } : restore),
-            run: () => run((report) => restoreTrash(entry, report, confirmed))
+            run: () => run(inDialog(restoreEntry(entry)))
           },
           !isMove &&
             !isLocked &&
@@ -86,8 +81,12 @@ export function DeletedItems({ at, bucket }: { at?: Route; bucket?: WritableBuck
     return (
       <section aria-label={heading}>
         <h3>{heading}</h3>
-        <ol class="records">{some.slice(0, SHOWN_MAX).map(rowOf)}</ol>
-        {some.length > SHOWN_MAX && <p class="soft">To see older entries, run cairn trash ls.</p>}
+        <ol class="records">{some.slice(0, shown).map(rowOf)}</ol>
+        {some.length > shown && (
+          <button type="button" onClick={() => setShown(shown + PAGE_ENTRIES)}>
+            Show more
+          </button>
+        )}
       </section>
     )
   }

@@ -13,12 +13,12 @@ import { Empty, Heading, Loading } from '../controls/layout.tsx'
 import { ActionButton } from '../controls/menu.tsx'
 import { RecordRow } from '../controls/records.tsx'
 import { DAY_MS } from '../names/links.tsx'
-import { removeEntry } from '../names/name-actions.tsx'
 import { api } from '../state/api.ts'
 import { isShareLink, loadNames, names } from '../state/names.ts'
 import { isOwner, rights } from '../state/state.ts'
 import { connected } from '../state/unlock.ts'
 import { ago, moment } from '../text/times.ts'
+import { removePin } from '../writes/remnants.ts'
 
 interface Credential {
   id: string
@@ -97,7 +97,7 @@ async function listLinks(): Promise<Credential[]> {
     icon: entry.pin?.hiddenAs ? Lock : Link,
     details: [entry.pin?.hiddenAs && 'encrypted'],
     expiresMs: (entry.putMs ?? 0) + (entry.pin?.lifetimeMs ?? 0),
-    revoke: () => removeEntry(entry).then(loadNames)
+    revoke: () => removePin(entry).then(loadNames)
   }))
   return [...signed, ...pinned]
 }

@@ -17,7 +17,6 @@ import { UnlockPage } from '../names/unlock.tsx'
 import { UploadNotice } from '../names/upload-notice.tsx'
 import { EntryCopies } from '../network/copies.tsx'
 import { showHolders } from '../network/holders.tsx'
-import { mayWrite } from '../state/editing.ts'
 import type { Cid } from '../state/listing.ts'
 import { entryAt, listed, type NameEntry, names } from '../state/names.ts'
 import { openSource } from '../state/open-source.ts'
@@ -27,6 +26,7 @@ import { connected, reader } from '../state/unlock.ts'
 import { chooseFiles, droppedIn } from '../state/uploads.ts'
 import { hashOf, hashOfSection, type Route, type Section } from '../text/route.ts'
 import { nameOfState } from '../text/versions.ts'
+import { mayWrite } from '../writes/write.ts'
 
 /** An earlier state belongs to the section of its name. */
 export function sectionAt(at: Route): Section {
@@ -46,7 +46,11 @@ export function Browse({ at }: { at: Route }) {
   const rootText = at.at === 'cid' ? at.id : entry?.root.toString()
   // A stranger's name is in no list, but its address names the owner.
   const isUnlisted = rootText === undefined && names.value !== undefined
-  const { value: opened, error } = useLoaded(
+  const {
+    value: opened,
+    error,
+    reload
+  } = useLoaded(
     async (signal) => {
       const listedRoot = rootText === undefined ? undefined : parseCid(rootText)
       const root = isUnlisted ? await rootAt(at, signal) : listedRoot
@@ -63,7 +67,7 @@ export function Browse({ at }: { at: Route }) {
         {CairnError.is(error, 'WRONG_SECRET') ? (
           <UnlockPage />
         ) : error ? (
-          <Failure error={error} />
+          <Failure error={error} retry={reload} parent={section} />
         ) : (
           <Loading />
         )}
@@ -100,7 +104,7 @@ export function Browse({ at }: { at: Route }) {
     }
   const actionsOf = (items: readonly Item[]): Action[] => {
     const only = items.length === 1 ? items[0] : undefined
-    const edits = bucket === undefined ? [] : editActions({ bucket, source, items })
+    const edits = bucket === undefined ? [] : editActions(bucket, items)
     return available(only && share(only), only && versions(only), only && holders(only), ...edits)
   }
   const actionsOfOpen = (item: Item) => {
@@ -119,7 +123,7 @@ export function Browse({ at }: { at: Route }) {
         at.path.length > 0 && versions(item),
         holders(item),
         isFolder && ref && { label: 'Deleted items', icon: Trash2, run: deleted },
-        ofName && bucket !== undefined && replaceAction(bucket, isFolder ? 'folder' : 'files'),
+        ofName && bucket !== undefined && replaceAction(entry, isFolder ? 'folder' : 'files'),
         ...(ofName ? nameActions([entry]) : [])
       )
     }

@@ -7,19 +7,17 @@ import { NameDialog, openDialog } from '../controls/dialog.tsx'
 import { Empty, Heading } from '../controls/layout.tsx'
 import { settingsChanges } from '../names/bucket-settings.tsx'
 import { type NameRow, NameTable } from '../names/name-table.tsx'
+import { submitWrite } from '../names/perform.ts'
 import { unlockToCreateBucket } from '../names/unlock.tsx'
 import { nameCopies } from '../network/copies.tsx'
 import { api, bucketPath } from '../state/api.ts'
-import { loadNames } from '../state/names.ts'
 import { isOwner } from '../state/state.ts'
-import { writer } from '../state/unlock.ts'
+import type { Report } from '../state/tasks.ts'
 import { settingsSummary } from '../text/bucket-settings.ts'
+import { BUCKET_NAME_RULE } from '../text/destination.ts'
+import { createBucket } from '../writes/create.ts'
 
-async function create(name: string): Promise<void> {
-  const { to, encrypt } = await writer(unlockToCreateBucket)
-  if (!(await to.bucket(name).create({ encrypt }))) throw new Error(`"${name}" exists already.`)
-  await loadNames()
-}
+const create = (name: string, report: Report) => submitWrite(createBucket(name, unlockToCreateBucket), report)
 
 const COLUMNS = {
   Objects: ({ usage }: NameRow) => (
@@ -32,8 +30,8 @@ const COLUMNS = {
 }
 
 export function Buckets() {
-  const hint = 'S3 clients expect 3 to 63 lower-case letters, digits, dots and hyphens.'
-  const run = () => openDialog(<NameDialog title="New bucket" action="Create" hint={hint} submit={create} />)
+  const run = () =>
+    openDialog(<NameDialog title="New bucket" action="Create" hint={BUCKET_NAME_RULE} submit={create} />)
   const empty = (
     <Empty icon={Database} title="No buckets yet">
       Applications store objects in buckets, with an S3 key from Access.

@@ -1,51 +1,29 @@
 /** The Files section: folders and files that are neither buckets nor backups. */
 import { FolderOpen, FolderPlus, FolderUp, Trash2, Upload } from 'lucide'
-import { NameDialog, openDialog } from '../controls/dialog.tsx'
+import { openDialog } from '../controls/dialog.tsx'
 import { DropZone, Empty, Heading } from '../controls/layout.tsx'
 import { type Action, available } from '../controls/menu.tsx'
+import { newFolder, upload } from '../names/edit.tsx'
 import { NameTable } from '../names/name-table.tsx'
 import { DeletedItems } from '../names/trash.tsx'
-import { unlockToUpload } from '../names/unlock.tsx'
 import { UploadNotice, useEncryptsUploads } from '../names/upload-notice.tsx'
 import { nameCopies } from '../network/copies.tsx'
-import { loadNames, names } from '../state/names.ts'
 import { isOwner, mayPut } from '../state/state.ts'
-import { connected } from '../state/unlock.ts'
-import { chooseFiles, droppedIn, put } from '../state/uploads.ts'
-import { checkedName } from '../text/destination.ts'
-import type { Dropped } from '../text/upload-names.ts'
+import { chooseFiles, droppedIn } from '../state/uploads.ts'
 
-const UPLOAD: Action = { label: 'Upload', icon: Upload, run: () => chooseFiles('files', upload) }
-const UPLOAD_FOLDER: Action = {
-  label: 'Upload a folder',
-  icon: FolderUp,
-  run: () => chooseFiles('folder', upload)
-}
+const choose = (kind: 'files' | 'folder') => () => chooseFiles(kind, (files) => upload(undefined, files))
+const onDrop = async (data: DataTransfer) => await upload(undefined, await droppedIn(data))
 
-async function upload(files: Dropped[]): Promise<void> {
-  await put(files, unlockToUpload)
-}
-
-async function onDrop(data: DataTransfer): Promise<void> {
-  const files = await droppedIn(data)
-  if (files.length > 0) await upload(files)
-}
-
-async function createFolder(name: string): Promise<void> {
-  checkedName(name)
-  const isTaken = names.value?.some((one) => one.name === name) || (await connected().nameState(name))
-  if (isTaken) throw new Error(`"${name}" exists already.`)
-  await connected().putDir([], { name, ref: { name } })
-  await loadNames()
-}
+const UPLOAD: Action = { label: 'Upload', icon: Upload, run: choose('files') }
+const UPLOAD_FOLDER: Action = { label: 'Upload a folder', icon: FolderUp, run: choose('folder') }
+const NEW_FOLDER: Action = { label: 'New folder', icon: FolderPlus, run: () => newFolder(undefined) }
 
 export function Files() {
   const isEncrypted = useEncryptsUploads()
-  const newFolder = () => openDialog(<NameDialog title="New folder" action="Create" submit={createFolder} />)
   const menu = available(
     mayPut.value && UPLOAD_FOLDER,
     // Nothing can be added to an encrypted folder.
-    isOwner.value && isEncrypted === false && { label: 'New folder', icon: FolderPlus, run: newFolder },
+    isOwner.value && isEncrypted === false && NEW_FOLDER,
     { label: 'Deleted items', icon: Trash2, run: () => openDialog(<DeletedItems />) }
   )
   const empty = (

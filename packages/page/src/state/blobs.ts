@@ -9,7 +9,7 @@ export class NoBlobSpaceError extends Error {
   override readonly name = 'NoBlobSpaceError'
 
   constructor(cause: unknown) {
-    super('It is too large for this browser window. Use a window that is not private, or cairn get NAME.', {
+    super('It is too large for this browser window. Use a window that is not private.', {
       cause
     })
   }

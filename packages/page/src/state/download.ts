@@ -5,7 +5,7 @@
 import { sized } from '@cairn/core'
 import { NoBlobSpaceError } from './blobs.ts'
 import type { Item, Source } from './source.ts'
-import { dismiss, type Report, runTask, tasks } from './tasks.ts'
+import { dismiss, type Report, runRepeatable, runTask, tasks } from './tasks.ts'
 
 /** Lifetime of a download's object URL, ms. A browser has begun to save by then. */
 const SAVING_MS = 60_000
@@ -18,26 +18,27 @@ declare const showSaveFilePicker:
 const nameOf = ({ type, name }: Item): string => (type === 'directory' ? `${name}.zip` : name)
 
 export function download(source: Source, items: readonly Item[]): Promise<void> {
-  return runTask('Downloading', async (report) => {
-    for (const [index, item] of items.entries()) {
-      const name = nameOf(item)
-      if (source.link !== undefined) {
-        // A browser does not show why a download has failed, for example which machines are asleep.
-        if (item.type === 'file') await source.read(item, { bytesMax: 1 })
-        // The node decodes the name twice, as file gateways do.
-        const query = new URLSearchParams({ download: 'true', filename: encodeURIComponent(name) })
-        save(`${await source.link(item)}?${query}`, name)
-        continue
-      }
-      const blob = await whileOpen(source.read(item, progressOf(item, report))).catch((error: unknown) => {
-        throw error instanceof NoBlobSpaceError ? withAlternative(error, source, items.slice(index)) : error
-      })
-      const url = URL.createObjectURL(blob)
-      save(url, name)
-      setTimeout(() => URL.revokeObjectURL(url), SAVING_MS)
+  return runRepeatable('Downloading', (report) => saveItems(source, items, report))
+}
+
+export async function saveItems(source: Source, items: readonly Item[], report: Report): Promise<undefined> {
+  for (const [index, item] of items.entries()) {
+    const name = nameOf(item)
+    if (source.link !== undefined) {
+      // A browser does not show why a download has failed, for example which machines are asleep.
+      if (item.type === 'file') await source.read(item, { bytesMax: 1 })
+      // The node decodes the name twice, as file gateways do.
+      const query = new URLSearchParams({ download: 'true', filename: encodeURIComponent(name) })
+      save(`${await source.link(item)}?${query}`, name)
+      continue
     }
-    return undefined
-  })
+    const blob = await source.read(item, progressOf(item, report)).catch((error: unknown) => {
+      throw error instanceof NoBlobSpaceError ? withAlternative(error, source, items.slice(index)) : error
+    })
+    const url = URL.createObjectURL(blob)
+    save(url, name)
+    setTimeout(() => URL.revokeObjectURL(url), SAVING_MS)
+  }
 }
 
 function progressOf(item: Item, report: Report): { onBytes(done: number): void } {
@@ -49,13 +50,6 @@ function progressOf(item: Item, report: Report): { onBytes(done: number): void }
         ? report(`${lead}: ${sized(done)}`)
         : report(`${lead}: ${sized(done)} of ${sized(size)}`, done / size)
   }
-}
-
-/** This page does the work, so the browser asks before it is closed or reloaded. */
-async function whileOpen<T>(work: Promise<T>): Promise<T> {
-  const ask = (event: Event): void => event.preventDefault()
-  addEventListener('beforeunload', ask)
-  return await work.finally(() => removeEventListener('beforeunload', ask))
 }
 
 function save(href: string, name: string): void {
@@ -71,7 +65,7 @@ function withAlternative(error: Error, source: Source, left: readonly Item[]): E
       const file = await showSaveFilePicker({ suggestedName: nameOf(item) }).catch(unlessCancelled)
       if (file === undefined || source.pieces === undefined) return undefined
       for (const task of tasks.value) if (task.offer === offer) dismiss(task.id)
-      await whileOpen(writeFile(file, source.pieces(item, progressOf(item, report))))
+      await writeFile(file, source.pieces(item, progressOf(item, report)))
       if (others.length > 0) void download(source, others)
       return `Saved ${nameOf(item)}.`
     })

@@ -43,6 +43,9 @@ export interface Listing extends Entry {
   more: boolean
 }
 
+/** The codec of a file that is a single block, which need not be read to know its type. */
+export const RAW_CODEC = 0x55
+
 export const PAGE_ENTRIES = 500
 /** Limit on the entries of one listing. The rest is found by searching. */
 export const LISTED_MAX = 5_000
@@ -61,7 +64,13 @@ export async function listPath(
   const name = path.at(-1) ?? ''
   const isBucket = readNode(root, await getBlock(root)).type === 'bucket'
   const object = isBucket && path.length > 0 ? await findObject(root, path.join('/'), getBlock) : undefined
-  if (object !== undefined) return { ...entryOfObject(name, checkNotLost(object)), entries: [], more: false }
+  if (object !== undefined) {
+    // S3 allows a file beside a folder of the same name. The folder opens, as in a download.
+    const prefix = `${object.key}/`
+    if ((await pageOf(root, getBlock, { prefix, limit: 1, ignoreLost: true })).entries.length > 0)
+      return { name, type: 'directory', ...(await listKeys({ bucket: root, prefix }, getBlock, options)) }
+    return { ...entryOfObject(name, checkNotLost(object)), entries: [], more: false }
+  }
   const cid = await resolvePath(root, path, getBlock)
   const folder = isBucket && path.length === 0 ? { bucket: root, prefix: '' } : folderOf(cid)
   if (folder !== undefined) return { name, type: 'directory', ...(await listKeys(folder, getBlock, options)) }

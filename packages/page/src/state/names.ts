@@ -5,8 +5,8 @@ import { isLinkPin, leastCopies, writerOf } from '@cairn/client/internal'
 import { BUCKET_CREATED, backupReportOf, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { computed, signal } from '@preact/signals'
 import { nameLines } from '../text/activity.ts'
-import type { Route } from '../text/route.ts'
-import { backupsIn, sectionOf, visibleRows } from '../text/versions.ts'
+import type { Route, Section } from '../text/route.ts'
+import { backupsIn, nameOfState, sectionOf, visibleRows } from '../text/versions.ts'
 import { logActivity, status } from './state.ts'
 import { connected, reader } from './unlock.ts'
 
@@ -63,6 +63,15 @@ export const REST_FACTOR = 10
 /** The pin behind a share link. */
 export function isShareLink({ pin }: NameEntry): boolean {
   return pin !== undefined && isLinkPin(pin)
+}
+
+export function sectionOfEntry({ key }: NameEntry): Section | undefined {
+  return listed.value.find((one) => one.key === key)?.section
+}
+
+/** The pins that hold earlier states of a name. */
+export function pinnedStates({ ref, name }: NameEntry): NameEntry[] {
+  return (names.value ?? []).filter((one) => ref && one.pin && nameOfState(one.name) === name)
 }
 
 export function entryAt({ at, id, title }: Route): NameEntry | undefined {

@@ -1,16 +1,12 @@
 /** Versions and deleted objects of a bucket, read from its tree, so that an encrypted one works too. */
 import {
-  checkNotLost,
   type GetBlock,
   getObject,
   listVersions,
   type ObjectVersion,
   pageOf,
-  sealRequest,
   type VersionListOptions
 } from '@cairn/blocks'
-import { toRefName } from '@cairn/core'
-import { api, base64Of, bucketPath } from './api.ts'
 import type { Cid } from './listing.ts'
 import { connected, reader } from './unlock.ts'
 
@@ -64,22 +60,4 @@ export async function deletedBelow(
     marker = undefined
   }
   return { all, more: false }
-}
-
-export interface WritableBucket {
-  name: string
-  /** The encryption key, if the bucket is encrypted. */
-  secret: Uint8Array | undefined
-}
-
-/** Adds a copy as the current version. For an encrypted bucket the request is encrypted too. */
-export async function restoreVersion(
-  { name, secret }: WritableBucket,
-  version: ObjectVersion
-): Promise<unknown> {
-  const { key, versionId } = version
-  if (secret === undefined) return api('POST', `${bucketPath(name)}/restore`, { key, versionId })
-  const base64 = base64Of(await sealRequest(secret, toRefName(name), { key, object: checkNotLost(version) }))
-  const request = base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
-  return api('POST', `${bucketPath(name)}/encrypted`, { request })
 }

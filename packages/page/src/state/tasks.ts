@@ -16,6 +16,18 @@ export type Report = (text: string, fraction?: number) => void
 /** Undefined if there is nothing to report, as when the user has cancelled. */
 export type Result = string | Pick<Task, 'text' | 'offer'> | undefined
 
+export interface Prompt {
+  title: string
+  text: string
+  /** The label of the button that agrees. */
+  action: string
+}
+
+/** Resolves with the user's decision. */
+export type Confirm = (prompt: Prompt) => Promise<boolean>
+
+type Work = (report: Report) => Promise<Result>
+
 /** How long a success without a next step is shown, ms. */
 const DONE_MS = 8_000
 
@@ -32,8 +44,28 @@ export function dismissDone(): void {
   tasks.value = tasks.value.filter(({ state }) => state !== 'done')
 }
 
-/** @param work may reject with an error that has an `offer` */
-export async function runTask(title: string, work: (report: Report) => Promise<Result>): Promise<void> {
+/** This page does the work, so the browser asks before it is closed or reloaded. */
+export async function whileOpen<T>(work: () => Promise<T>): Promise<T> {
+  const ask = (event: Event): void => event.preventDefault()
+  addEventListener('beforeunload', ask)
+  try {
+    return await work()
+  } finally {
+    removeEventListener('beforeunload', ask)
+  }
+}
+
+/** A task that is safe to repeat, which its failure offers. */
+export function runRepeatable(title: string, work: Work): Promise<void> {
+  const offer = { label: 'Try again', run: () => runRepeatable(title, work) }
+  return runTask(title, work, offer)
+}
+
+/**
+ * @param work may reject with an error that has an `offer`
+ * @param retry offered after any other failure, which it then replaces
+ */
+export async function runTask(title: string, work: Work, retry?: Task['offer']): Promise<void> {
   const id = nextId++
   const update = (next: Omit<Task, 'id'>): void => {
     tasks.value = tasks.value.map((task) => (task.id === id ? { id, ...next } : task))
@@ -41,11 +73,17 @@ export async function runTask(title: string, work: (report: Report) => Promise<R
   dismissDone()
   tasks.value = [...tasks.value, { id, state: 'running', text: `${title}…` }]
   try {
-    const result = await work((text, fraction) => update({ state: 'running', text, fraction }))
+    const result = await whileOpen(() =>
+      work((text, fraction) => update({ state: 'running', text, fraction }))
+    )
     dismiss(id)
     notify(result)
   } catch (error) {
-    const { message, offer } = error as Error & Pick<Task, 'offer'>
+    const run = (): void => {
+      dismiss(id)
+      retry?.run()
+    }
+    const { message, offer = retry && { ...retry, run } } = error as Error & Pick<Task, 'offer'>
     update({ state: 'failed', text: `${title} failed. ${sentence(message)}`, offer })
   }
 }

@@ -1,43 +1,5 @@
-/** Uploads under a new name, and collection of dropped or chosen files. */
-import { counted, sized } from '@cairn/core'
-import { type Dropped, freeName, nameOfDrop, stripTopFolder } from '../text/upload-names.ts'
-import { loadNames, names } from './names.ts'
-import { isOwner } from './state.ts'
-import { runTask } from './tasks.ts'
-import { connected, reader, writer } from './unlock.ts'
-
-/**
- * Uploads the dropped files. With `into`, they replace the content of that name.
- * @param askForPhrase resolves once the user has unlocked or cancelled
- */
-export function put(
-  dropped: readonly Dropped[],
-  askForPhrase: () => Promise<void>,
-  into?: string
-): Promise<void> {
-  const proposed = into ?? nameOfDrop(dropped, Date.now())
-  const total = dropped.reduce((sum, { file }) => sum + file.size, 0)
-  return runTask(`Uploading ${proposed}`, async (report) => {
-    const byDefault = await writer(askForPhrase)
-    // Without the option, an encrypted name stays encrypted, or refuses a browser that lacks its key.
-    const { to, ...encryption } =
-      into === undefined || byDefault.encrypt ? byDefault : { to: connected(reader) }
-    // Only now are the encrypted names known.
-    const name = into ?? freeName(proposed, new Set((names.value ?? []).map((named) => named.name)))
-    // a put-only token cannot create names, so its uploads become pins
-    const options = { name, ...encryption, ...((into !== undefined || isOwner.value) && { ref: { name } }) }
-    const [first] = dropped
-    const isFile = dropped.length === 1 && first !== undefined && !first.path.includes('/')
-    const files = stripTopFolder(dropped).map(({ path, file }) => ({ path, content: file }))
-    const upload = isFile ? to.put(first.file, options) : to.putDir(files, { ...options, total })
-    for await (const { storedBytes: bytes } of upload.progress())
-      report(`Uploading ${name}: ${sized(bytes)} of ${sized(total)}`, bytes / (total || 1))
-    const { replicas, wanted } = await upload
-    await loadNames()
-    const rest = replicas < wanted ? ` of ${wanted}. The other copies follow automatically` : ''
-    return `Stored ${name} on ${counted(replicas, 'node')}${rest}.`
-  })
-}
+/** Collection of the files that the user drops or chooses. */
+import type { Dropped } from '../text/upload-names.ts'
 
 /** Files and folders of a drop. Browsers return a folder's entries in batches of 100. */
 export async function droppedIn({ items }: DataTransfer): Promise<Dropped[]> {

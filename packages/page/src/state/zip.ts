@@ -17,7 +17,9 @@ async function* entriesOf(client: Client, target: string) {
     if (name === '') continue
     // Zip readers on Windows treat it as a separator, so the file could land outside the folder.
     if (name.includes('\\'))
-      throw new Error(`a zip file cannot hold the name "${name}". Download the folder with cairn get NAME`)
+      throw new Error(
+        `a zip file cannot hold the name "${name}". Download the files of this folder separately`
+      )
     const header = { name, lastModified: zipDateOf(entry.attributes?.mtime?.seconds) }
     if (entry.type === 'directory') yield { ...header, name: `${name}/` }
     else if (entry.type === 'file') yield { ...header, input: entry.content as AsyncIterable<Uint8Array> }

@@ -24,6 +24,15 @@ export function freeName(wanted: string, taken: ReadonlySet<string>): string {
   }
 }
 
+/** The same where only a request can tell whether a name is taken. */
+export async function findFreeName(
+  wanted: string,
+  isTaken: (name: string) => Promise<boolean>
+): Promise<string> {
+  const taken = new Set<string>()
+  for (let name = wanted; ; name = freeName(wanted, taken.add(name))) if (!(await isTaken(name))) return name
+}
+
 /** Paths below the name. A single dropped folder becomes the root. */
 export function stripTopFolder(dropped: readonly Dropped[]): Dropped[] {
   const isFolder = dropped.every(({ path }) => path.includes('/'))
