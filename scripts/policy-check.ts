@@ -143,7 +143,10 @@ const EXPLAINED: Record<string, (one: Difference) => boolean> = {
   'Cairn refuses a policy with a part that it cannot enforce, or that has no effect': (one) =>
     !one.isWider && one.request.startsWith('the policy itself'),
   'as in AWS, a policy needs no Version, and one action of a wildcard must fit its statement': (one) =>
-    one.isWider && /^the policy itself: .*(valid version|for action '?s3:\w*\*)/.test(one.request),
+    one.isWider && /^the policy itself: .*(valid version|for action '?s3:\w*\*)/s.test(one.request),
+  'every read of an object can have encryption headers; MinIO accepts such a condition only for GetObject': (
+    one
+  ) => one.isWider && /encryption\]' used for action 's3:GetObject(Version|Attributes)'/.test(one.request),
   'as in AWS, a client that may list a key gets 404 and not 403 if it is absent': (one) =>
     one.isWider &&
     one.request.startsWith('HeadObject of an absent key') &&

@@ -32,6 +32,8 @@ const header = (name: string) => text(({ request }) => headerText(request.req.he
 const CONTINUING = /^(UploadPart(Copy)?|CompleteMultipartUpload)$/
 
 const isUpload = (permission: Permission): boolean => permission === 's3:PutObject'
+const hasContent = (permission: Permission): boolean =>
+  /^s3:(PutObject|GetObject(Version)?(Attributes)?)$/.test(permission)
 const isListing = (permission: Permission): boolean => kindOf(permission) === 'list'
 const setsAcl = (permission: Permission): boolean =>
   /^s3:(PutObject|CreateBucket|Put\w+Acl)$/.test(permission)
@@ -93,10 +95,10 @@ const KEYS: Readonly<Record<string, KeyDefinition>> = {
   's3:x-amz-acl': objectHeader('x-amz-acl', setsAcl),
   's3:x-amz-copy-source': { type: 'text', fits: isUpload, read: copySource },
   's3:x-amz-metadata-directive': objectHeader('x-amz-metadata-directive'),
-  's3:x-amz-server-side-encryption': objectHeader('x-amz-server-side-encryption', isForObjects),
+  's3:x-amz-server-side-encryption': objectHeader('x-amz-server-side-encryption', hasContent),
   's3:x-amz-server-side-encryption-customer-algorithm': objectHeader(
     'x-amz-server-side-encryption-customer-algorithm',
-    isForObjects
+    hasContent
   ),
   's3:x-amz-storage-class': objectHeader('x-amz-storage-class')
 }

@@ -172,6 +172,7 @@ const isAccepted = (policy: string, owner: PolicyOwner): boolean =>
 test('a statement that cannot have its effect is refused, but still opens where it is stored', () => {
   const prefix = { StringNotLike: { 's3:prefix': 'a/*' } }
   const tag = { StringEquals: { 's3:ExistingObjectTag/a': 'b' } }
+  const unencrypted = { Null: { 's3:x-amz-server-side-encryption': true } }
   const cases: [statement: object, acceptedFor: PolicyOwner[]][] = [
     [statementOf('Deny', 'GetObject', 'photos'), []],
     [statementOf('Deny', 'GetObject', 'photos/'), []],
@@ -187,6 +188,8 @@ test('a statement that cannot have its effect is refused, but still opens where 
     [statementOf('Deny', '*', 'photos/a/*', prefix), []],
     [statementOf('Deny', 'ListBucket', 'photos', prefix), ['bucket', 'key']],
     [statementOf('Deny', 'ListBucket', 'photos', tag), []],
+    [statementOf('Deny', 'PutObject', 'photos/*', unencrypted), ['bucket', 'key']],
+    [statementOf('Deny', 'AbortMultipartUpload', 'photos/*', unencrypted), []],
     [statementOf('Deny', 'DeleteObject', 'photos/*', tag), ['bucket', 'key']],
     [statementOf('Allow', 'DeleteObject', 'photos/*', tag), []],
     [statementOf('Deny', 'GetObject', 'photos/*', { StringEquals: { 's3:x-amz-acl': 'private' } }), []],
