@@ -82,7 +82,7 @@ function s3Page(): string {
 /** The suite is not part of the repository, so this result is updated by hand. */
 const CONFORMANCE = [
   '## ceph/s3-tests',
-  'Cairn 0.5.1 passes 527 of 641 selected tests of [ceph/s3-tests](https://github.com/ceph/s3-tests), at ' +
+  'Cairn passes 527 of 641 selected tests of [ceph/s3-tests](https://github.com/ceph/s3-tests), at ' +
     'commit 8f0ae7b. The selection is `test_s3.py` and `test_headers.py`, without the markers ' +
     '`fails_on_aws`, `lifecycle_expiration`, `lifecycle_transition`, `cloud_transition`, `cloud_restore`, ' +
     '`iam_account`, `iam_user` and `test_of_sts`. It runs against one node on loopback that has an ' +
