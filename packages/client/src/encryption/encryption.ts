@@ -39,6 +39,6 @@ export function secretFor(encryption: Encryption, requested = encryption.byDefau
 export async function checkCarIsAllowed(encryption: Encryption, requested = encryption.byDefault) {
   if (!(requested ?? (await encryption.isPersonalNetwork()))) return
   throw new CairnError('BAD_REQUEST', 'nothing was stored: new data is encrypted here, and a CAR cannot be', {
-    hint: 'if the CAR is encrypted already, or every node may read it, add --no-encrypt or { encrypt: false }'
+    hint: 'if the CAR is encrypted already, or every node may read it, add --no-encrypt'
   })
 }

@@ -31,6 +31,7 @@ const CALLS: readonly (readonly [command: string, call: string])[] = [
   ['cairn s3 keys ls', 'client.s3Keys.list()'],
   ['cairn open', 'client.page()'],
   ['add --local', 'pass { local: true }'],
+  ['add --no-encrypt', 'pass { encrypt: false }'],
   ['cairn token add --may RIGHT', 'client.tokens.add(…)'],
   ['cairn token add --may (\\S+)', "client.tokens.add({ may: ['$1'] })"],
   ['cairn token ls', 'client.tokens.list()'],
