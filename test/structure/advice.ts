@@ -144,10 +144,31 @@ advice('every command in a message is complete and valid', async () => {
 })
 
 const PAGE = 'packages/page/src/'
+/** The build's own options, the rule itself, and what a computer without Cairn needs. */
+const MAY_NAME_COMMANDS = ['built.source.ts', 'text/advice.ts', 'text/invite.ts'].map((path) => PAGE + path)
 /** Independent of the page's own list of commands. */
 const TERMINAL = new RegExp(
   `(?<![\\w./@-])(?:cairn (?:${root.commands.map((one) => one.name()).join('|')})\\b|--[a-z]{2})`
 )
+
+advice('the web UI names no command, and shows messages only through `sentence`', () => {
+  const sources = ['.ts', '.tsx', '.html'].flatMap((ending) => filesBelow(PAGE.slice(0, -1), ending))
+  const isRaw = (line: string) =>
+    /\.(?:message|hint)\b/.test(line) && !/(?:sentence|withoutCommands|\.test)\(/.test(line)
+  const lines = [...new Set(sources)]
+    .filter((path) => !MAY_NAME_COMMANDS.includes(path))
+    .flatMap((path) =>
+      flattened(textOf(path))
+        .split('\n')
+        .map((line) => ({ path, line }))
+    )
+  none(
+    lines
+      .filter(({ path, line }) => TERMINAL.test(line) || (path.endsWith('.tsx') && isRaw(line)))
+      .map(({ path, line }) => `${path}: ${line.trim()}`),
+    'the user of the web UI may have no terminal'
+  )
+})
 
 advice('no message of the other packages keeps its command in the web UI', () => {
   const texts = filesBelow('packages', '.ts')

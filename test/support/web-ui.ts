@@ -85,7 +85,7 @@ export async function violationsOf(page: Page): Promise<string[]> {
   return violations.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`))
 }
 
-/** Asserts that the view is accessible and no wider than the screen. */
+/** Asserts that the view is accessible, no wider than the screen, and advises no command. */
 export async function review(page: Page, name: string): Promise<void> {
   await page.locator('h1').first().waitFor({ state: 'attached' }) // a page is empty until its first answer
   const { CAIRN_SCREENSHOTS: folder } = process.env
@@ -97,6 +97,13 @@ export async function review(page: Page, name: string): Promise<void> {
     }
   }
   assert.equal(await violationsOf(page), [], name)
+  // Closed details count. The fields that hold an invite for another computer do not.
+  const text = await page.evaluate(() => {
+    const body = document.body.cloneNode(true) as HTMLElement
+    for (const field of body.querySelectorAll('textarea')) field.remove()
+    return body.textContent
+  })
+  assert.not.match(`${text}`, /(?<![\w./-])cairn [a-z]+| --[a-z]{2}/, `${name} needs a terminal: ${text}`)
   assert.ok(
     (await page.evaluate(() => document.documentElement.scrollWidth)) <= SCREENS[screen].viewport.width,
     `${name} is too wide`
