@@ -3,7 +3,6 @@
  * locally. Also runs in browsers; Node-only code is behind conditional imports such as `#post`.
  */
 import {
-  carOf,
   type Damage,
   folderOf,
   HIDDEN_PREFIX,
@@ -240,7 +239,7 @@ export function clientOver(
     car: {
       async export(cid, { signal } = {}) {
         const root = await cidAt(cid, signal)
-        const { dagBlocks } = await import('./download/walks.ts')
+        const { carOf, dagBlocks } = await import('./download/walks.ts')
         const blocks = dagBlocks(root, (cid) => fetchBlock(cid, { signal }), { readAhead: READ_AHEAD_BLOCKS })
         return streamOf(carOf([root], blocks))
       },

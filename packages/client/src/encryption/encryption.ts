@@ -34,11 +34,3 @@ export function secretFor(encryption: Encryption, requested = encryption.byDefau
     })
   }
 }
-
-/** Encryption would change the CIDs, so a CAR is stored as it is. @throws CairnError BAD_REQUEST */
-export async function checkCarIsAllowed(encryption: Encryption, requested = encryption.byDefault) {
-  if (!(requested ?? (await encryption.isPersonalNetwork()))) return
-  throw new CairnError('BAD_REQUEST', 'nothing was stored: new data is encrypted here, and a CAR cannot be', {
-    hint: 'if the CAR is encrypted already, or every node may read it, add --no-encrypt'
-  })
-}

@@ -1,4 +1,5 @@
 /** CAR import: yields a CAR's blocks for upload. Blocks that it lacks must already exist in the network. */
+
 import {
   type Block,
   type ByteSource,
@@ -12,6 +13,7 @@ import {
 } from '@cairn/blocks'
 import { CairnError, equalBytes } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
+import type { Encryption } from '../encryption/encryption.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { UploadDependencies } from './upload.ts'
 
@@ -76,4 +78,12 @@ function missingBlocksError(coverage: Completeness, cause: CairnError): CairnErr
       hint: 'nothing was pinned; export the complete DAG again'
     }
   )
+}
+
+/** Encryption would change the CIDs, so a CAR is stored as it is. @throws CairnError BAD_REQUEST */
+export async function checkCarIsAllowed(encryption: Encryption, requested = encryption.byDefault) {
+  if (!(requested ?? (await encryption.isPersonalNetwork()))) return
+  throw new CairnError('BAD_REQUEST', 'nothing was stored: new data is encrypted here, and a CAR cannot be', {
+    hint: 'if the CAR is encrypted already, or every node may read it, add --no-encrypt'
+  })
 }

@@ -3,7 +3,7 @@ import { DEFAULT_DIGESTS, type DigestName, type HashName, loadHash, type TreeEnt
 import type { CID } from 'multiformats/cid'
 import { createDecryptingReader, type DecryptingReader } from '../encryption/decrypting-reader.ts'
 import type { PlainBlocks, StoredFiles } from '../encryption/encrypt-upload.ts'
-import { checkCarIsAllowed, type Encryption, type SecretOf, secretFor } from '../encryption/encryption.ts'
+import { type Encryption, type SecretOf, secretFor } from '../encryption/encryption.ts'
 import type { Pins } from '../names/pins.ts'
 import { currentRef } from '../names/read-before-update.ts'
 import { type Kept, rootAlone, withoutRetained } from '../names/retained-blocks.ts'
@@ -231,8 +231,8 @@ export function putCar(
   { encrypt, ...options }: UploadOptions & Pick<PutOptions, 'encrypt'>
 ): Put {
   const blocks = async function* (): UploadBlocks {
+    const { blocksOfCar, checkCarIsAllowed } = await import('./car.ts')
     await checkCarIsAllowed(deps.encryption, encrypt)
-    const { blocksOfCar } = await import('./car.ts')
     return yield* blocksOfCar(deps, bytesOf(source).pieces, options.signal)
   }
   return startPut(deps, { blocks: blocks(), total: undefined }, options)
