@@ -1,12 +1,12 @@
 /** Listings of backups, of the states of one, and of the versions of a file. */
-import { dirname } from 'node:path'
+import { dirname, join } from 'node:path'
 import { stat } from '@cairn/blocks'
 import { putFacts, type Ref, splitOwner } from '@cairn/client'
 import { backupReportOf, CairnError } from '@cairn/core'
 import { safe } from '@cairn/core/internal'
 import type { Context } from '../api/context.ts'
 import type { Skipped } from '../api/results.ts'
-import { commonParent } from '../files/sources.ts'
+import { commonParent, pathBelow } from '../files/sources.ts'
 import { incompleteText, shrunkText } from '../policy/messages.ts'
 import { isInFuture, shrunkFrom } from '../policy/retention.ts'
 import { isOverdue, pathsOf, readRecord, readRecords } from '../policy/schedules.ts'
@@ -171,6 +171,33 @@ export async function listStates(context: Context, name: string) {
   return { states, details, folder: sources.length > 0 ? commonParent(sources) : dirname(home) }
 }
 
+/**
+ * A path as each state spells it. The top of the tree moves when a backup gains or loses a folder, so the
+ * newest state that has the path says which file on the disk is meant.
+ */
+async function pathInStates(context: Context, name: string, states: readonly BackupState[], path: string) {
+  const topOf = async ({ root }: BackupState) => (await descriptionIfReadable(context, name, root))?.folder
+  let onDisk: string | undefined
+  for (const state of states) {
+    if ((await findIn(context, state, path)) === undefined) continue
+    const top = await topOf(state)
+    onDisk = top && join(top, path)
+    break
+  }
+  return async (state: BackupState): Promise<string> => {
+    const top = onDisk && (await topOf(state))
+    const names = top && onDisk ? pathBelow(top, onDisk) : undefined
+    return names?.length ? `/${names.join('/')}` : path
+  }
+}
+
+async function findIn({ signal, ...context }: Context, { root }: BackupState, path: string) {
+  return await find(`${root}${path}`, await context.client(), signal).catch((error: unknown) => {
+    if (!CairnError.is(error, 'NOT_FOUND')) throw error
+    return undefined
+  })
+}
+
 /** Lists each distinct version of a path once, with the newest state that contains it. */
 export async function listVersions(context: Context, typed: string) {
   const { owner, name: where } = splitOwner(typed)
@@ -181,11 +208,11 @@ export async function listVersions(context: Context, typed: string) {
     .filter((one) => where.startsWith(`${one}/`))
     .sort((a, b) => b.length - a.length)
   const versions = new Map<string, { path: string; size: number; states: number }>()
-  for (const state of readableAs(owner, backups.get(name ?? '') ?? [])) {
-    const path = state.name + where.slice(name?.length)
-    const found = await find(`${state.root}${where.slice(name?.length)}`, client, signal).catch((error) => {
-      if (!CairnError.is(error, 'NOT_FOUND')) throw error
-    })
+  const states = readableAs(owner, backups.get(name ?? '') ?? [])
+  const pathIn = await pathInStates(context, name ?? '', states, where.slice(name?.length))
+  for (const state of states) {
+    const inState = await pathIn(state)
+    const [path, found] = [state.name + inState, await findIn(context, state, inState)]
     if (found === undefined) continue
     const seen = versions.get(`${found.cid}`)
     if (seen !== undefined) seen.states++

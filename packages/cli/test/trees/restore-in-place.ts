@@ -214,6 +214,19 @@ test('--delete neither replaces nor deletes what has changed since its plan', ()
     assert.equal(await filesIn(other), { ...edits, file: 'f', 'photos/2': '2' })
   }))
 
+test('the versions of a file are found after the backup has gained a folder', () =>
+  inScope(async ({ cairn, folder }) => {
+    const [docs, pictures] = [join(folder, 'docs'), join(folder, 'pictures')]
+    await write(folder, { 'docs/a': 'old', 'pictures/p': 'p' })
+    await cairn('backup', docs, '--name', 'b')
+    await write(docs, { a: 'newer' })
+    await cairn('backup', docs, pictures, '--name', 'b')
+    for (const path of ['b/docs/a', 'b/a']) {
+      const { stdout } = await cairn('backup', 'versions', path)
+      assert.equal(stdout.match(/(?<=b@[\dT-]+)\/\S+/g), ['/docs/a', '/a'], stdout)
+    }
+  }))
+
 test('--delete is refused for what is no backup', () =>
   inScope(async ({ cairn, folder, put }) => {
     const tree = join(folder, 'tree')
