@@ -48,9 +48,14 @@ export async function defaultDestination(context: Context, source: Source): Prom
   return { folder: (await isFolder(folder)) ? folder : homedir(), leaf }
 }
 
-/** The schedule of the machine that made the backup, for the folders as they lie below `target`. */
+/**
+ * The schedule of the machine that made the backup, for the folders as they lie below `target`. Undefined on
+ * a machine that runs the backup itself, where the restored folders are only a copy.
+ */
 export async function formerPlan(context: Context, source: Source, target: string) {
   const { name } = parseSource(source)
+  if ((await readRecord(context.home, 'schedule', name, context.reporter.warn)) !== undefined)
+    return undefined
   const [{ interval }, sources] = [await recordOf(context, name), await pathsOfState(context, source)]
   if (interval === undefined || sources.length === 0) return undefined
   const top = commonParent(sources)

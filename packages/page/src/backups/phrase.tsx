@@ -1,8 +1,10 @@
 /** An encrypted backup is worthless without its recovery phrase, so the first one has it written down. */
+import { secretOf } from '@cairn/client'
 import { useState } from 'preact/hooks'
 import type { Fields } from '../controls/action.tsx'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
 import { local } from '../state/local.ts'
+import { unlock } from '../state/unlock.ts'
 
 export function PhraseWords({ words }: { words: readonly string[] }) {
   return (
@@ -22,6 +24,7 @@ function PhraseDialog({ words, onConfirmed }: { words: readonly string[]; onConf
     if (field('first').toLowerCase() !== words[0] || field('last').toLowerCase() !== words.at(-1))
       throw new Error('those are not the words. Compare your paper with the phrase')
     await local('confirm-phrase', {})
+    await unlock(secretOf(words.join(' ')), { isRemembered: true })
     return onConfirmed()
   }
   const word = (name: string, label: string) => (

@@ -79,7 +79,11 @@ export function Contents({ position }: { position: Position }) {
     [limit]
   )
   if (/does not contain/.test(error?.message ?? ''))
-    return <p class="card empty soft">This was not in the backup of {moment(atMs)}. Choose another date.</p>
+    return (
+      <p class="card empty soft">
+        The backup of {moment(atMs)} has nothing at this path. Choose another date, or search for the name.
+      </p>
+    )
   if (value === undefined) return failure || <Loading />
   if (value.type !== 'directory') return <Versions position={position} />
   const isFolder = ({ type }: StoredEntry): number => Number(type === 'directory')

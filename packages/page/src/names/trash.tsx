@@ -59,7 +59,8 @@ export function DeletedItems({ at, bucket }: { at?: Route; bucket?: WritableBuck
         details={[
           at === undefined && !isRemoval && `in ${entry.name}`,
           counted(entry.objects, isRemoval ? 'item' : 'file'),
-          !isMove && sized(entry.bytes),
+          // The size of a removed folder that was written by key is not recorded.
+          !isMove && !(isRemoval && entry.bytes === 0) && sized(entry.bytes),
           `until ${day(entry.expiresMs)}`
         ]}
         isBusy={isBusy}

@@ -39,7 +39,8 @@ function statementOf(clause: string, isFirst: boolean): string {
   const at = commandIn(clause)
   if (at < 0) return clause
   const end = [...clause.slice(0, at).matchAll(LINK)].at(-1)?.index
-  if (end === undefined) return isFirst ? clause : ''
+  // A command that has failed comes before its reason.
+  if (end === undefined) return isFirst ? (clause.slice(at).split(/: (.+)/s)[1] ?? clause) : ''
   if (!isFirst && PURPOSE.test(clause)) return ''
   return clause.slice(0, end) + (/(?:[.;] | · |\n)$/.exec(clause)?.[0] ?? '')
 }

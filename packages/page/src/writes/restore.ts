@@ -51,12 +51,13 @@ async function restoreFiles(entry: TrashEntry, user: User): Promise<string> {
   const result = `Restored ${counted(restored, 'file')}${present > 0 ? `; ${present} existed already` : ''}.`
   if (skipped === 0) return result
   const why = action === 'move' ? 'changed since the move' : 'a newer file or folder has the same path'
-  const text = `${result} ${counted(skipped, 'file')} not restored: ${why}.`
+  const others = restored + present > 0 ? `${result} ` : ''
+  const text = `${others}${counted(skipped, 'file')} not restored: ${why}.`
   const into = `restored-${entry.id}`
   const prompt = { title: `Restore a copy of everything into "${into}"?`, text, action: 'Restore a copy' }
   if (action === 'move' || !(await user.confirm(prompt))) return text
   const copy = await trash.restore(entry, { into, onProgress })
-  return `${text} "${into}" has a copy of ${counted(copy.restored + copy.present, 'file')}.`
+  return `${others}"${into}" has a copy of ${counted(copy.restored + copy.present, 'file')}.`
 }
 
 /** @param title what the page calls the entry */
