@@ -63,7 +63,7 @@ test('links play at each server, and a download that does not fit says so', () =
         await page.goto(remote(encrypted)) // without a secure context there is no picker
         await page.evaluate(exhaustBlobSpace)
         await button(page, 'Download').click()
-        await page.getByText(/^Downloading failed\. It is too large .* cairn get/).waitFor()
+        await page.getByText(/^Downloading failed\. It is too large .* not private/).waitFor()
         // These servers are the node's too.
         const servers = [links.url, files.url, remote(url)]
         const others = requests.filter((one) => !servers.some((server) => one.startsWith(server)))

@@ -3,6 +3,7 @@
  * locally. Also runs in browsers; Node-only code is behind conditional imports such as `#post`.
  */
 import {
+  carOf,
   type Damage,
   folderOf,
   HIDDEN_PREFIX,
@@ -239,7 +240,7 @@ export function clientOver(
     car: {
       async export(cid, { signal } = {}) {
         const root = await cidAt(cid, signal)
-        const { carOf, dagBlocks } = await import('./download/walks.ts')
+        const { dagBlocks } = await import('./download/walks.ts')
         const blocks = dagBlocks(root, (cid) => fetchBlock(cid, { signal }), { readAhead: READ_AHEAD_BLOCKS })
         return streamOf(carOf([root], blocks))
       },

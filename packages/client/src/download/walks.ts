@@ -1,2 +1,2 @@
 /** Tree walks, loaded lazily because most pages only put and get files. */
-export { carOf, dagBlocks, walk } from '@cairn/blocks'
+export { dagBlocks, walk } from '@cairn/blocks'
