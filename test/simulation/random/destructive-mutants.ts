@@ -10,6 +10,7 @@ const DELETION_PLAN = 'backup/src/restore/deletion-plan.ts'
 const IN_ORIGIN = 'if (disks.isOrigin'
 const EARLIER_STATES = 'backup/src/run/earlier-states.ts'
 const DIGEST_RECORD = 'blocks/src/digests/record.ts'
+const RECORD_READER = 'blocks/src/digests/read-record.ts'
 
 export const DESTRUCTIVE_MUTANTS: Readonly<Record<string, Mutant>> = {
   'a-put-counts-the-copies-of-a-friend': {
@@ -40,8 +41,8 @@ export const DESTRUCTIVE_MUTANTS: Readonly<Record<string, Mutant>> = {
     needs: ['rewrite', 'plain'],
     edit: [
       { file: DIGEST_RECORD, find: "return sums === '' ? '' : ", put: 'return ' },
-      { file: DIGEST_RECORD, find: '      if (pending?.sums.length)', put: 'if (pending)' },
-      { file: DIGEST_RECORD, find: '\n  if (pending?.sums.length)', put: '\nif (pending)' }
+      { file: RECORD_READER, find: '      if (pending?.sums.length)', put: 'if (pending)' },
+      { file: RECORD_READER, find: '\n  if (pending?.sums.length)', put: '\nif (pending)' }
     ]
   },
   'a-state-and-its-replacement-count-twice': {

@@ -11,7 +11,7 @@ import { type Entry, lookUp } from '../dag/listing.ts'
 import { type LeaveOut, NESTING_MAX } from '../dag/names.ts'
 import { readFile } from '../dag/read-file.ts'
 import { cidOfLink, readNode, type UnixfsNode } from '../dag/unixfs.ts'
-import { readRecord, recordCids } from '../digests/record.ts'
+import { recordCids } from '../digests/record.ts'
 import { isDeltaBlock } from './delta-block.ts'
 import { type DirectoryIndex, indexDirectory } from './directory-index.ts'
 import { compareKeys, HIDDEN } from './keys.ts'
@@ -304,6 +304,7 @@ function md5sIn(digests: CID, getBlock: GetBlock): Promise<ReadonlyMap<string, s
 
 /** The MD5s in a digest record, if it is stored and readable. */
 async function readMd5s(digests: CID, getBlock: GetBlock): Promise<ReadonlyMap<string, string>> {
+  const { readRecord } = await import('../digests/read-record.ts') // few web pages need it
   const md5s = new Map<string, string>()
   try {
     for await (const { cid, digests: hashes } of readRecord(readFile(digests, getBlock))) {

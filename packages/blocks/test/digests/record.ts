@@ -8,13 +8,8 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { cidOf } from '../../src/dag/cid.ts'
 import { digestsOf } from '../../src/digests/digests.ts'
-import {
-  type Digested,
-  encodeDigested,
-  RECORD_HEADER,
-  readRecord,
-  recordCids
-} from '../../src/digests/record.ts'
+import { readRecord } from '../../src/digests/read-record.ts'
+import { type Digested, encodeDigested, RECORD_HEADER, recordCids } from '../../src/digests/record.ts'
 
 const record = suite('digest record')
 const run = promisify(execFile)
