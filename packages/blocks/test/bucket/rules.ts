@@ -352,6 +352,7 @@ rules('a quota admits exactly what fits, within one commit too, and never refuse
   assert.equal((await commit(callers)).kinds, [yes, no, yes, yes, yes, no, yes])
   assert.equal((await commit([[configure({ quota: { bytes: 1 } })]])).marks, {
     'bucket.rules': 'quota',
+    'bucket.sse': undefined,
     'bucket.lifecycle': undefined,
     'bucket.settings': undefined
   })

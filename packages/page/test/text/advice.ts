@@ -19,7 +19,7 @@ test('what has happened stays, and the advice for a terminal goes', () => {
 
 test("a user's name that looks like a command stays", () => {
   const texts = [
-    'cannot read ~/a --final b',
+    'cannot read ~/notes --final b',
     'it failed: "cairn status" exists',
     'it failed: cairn ls.txt'
   ]
