@@ -99,7 +99,7 @@ test(
     await b.stop()
     await net.at(2).stop()
     await reportsLoss(await net.restart(1), 'absent')
-    const isMissed = () => a.peers().some(({ id, state }) => id === net.at(2).id && state === 'dead')
+    const isMissed = async () => a.peers().some(({ id, state }) => id === net.at(2).id && state === 'dead')
     await eventually(isMissed, () => 'the first node misses the third too')
     await a.forget(net.at(2).id)
     await reportsLoss(await net.add(), 'absent')
