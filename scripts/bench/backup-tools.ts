@@ -1,7 +1,7 @@
 /** The programs of the backup benchmark behind one interface, and the measurement of one step. */
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ifExists } from '@cairn/blocks/internal/node'
+import { ifExists } from '@cairn/blocks/node'
 import { type BackupResults, record } from './backup-report.ts'
 import { createDaemons, type Daemons, run } from './daemons.ts'
 import { startNode } from './systems/cairn.ts'

@@ -11,7 +11,7 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { MARK_CANDIDATES_MAX } from '@cairn/core/internal'
+import { MARK_CANDIDATES_MAX } from '@cairn/core'
 import { flagsOf } from './flags.ts'
 import { measureBucket } from './mark/bucket.ts'
 import { measureFriends } from './mark/friends.ts'

@@ -1,5 +1,5 @@
 /** The reference of all commands, from the definitions that `cairn help` prints. */
-import { buildProgram } from '@cairn/cli/internal'
+import { buildProgram } from '@cairn/cli'
 import { code, page, table } from './markdown.ts'
 
 const root = await buildProgram({ streams: process, exit: 0 }, [])

@@ -1,8 +1,7 @@
 /** Compression between a client and a node on another machine: bytes on the line, and compressions. */
 // limit: 300 s
 // beside others
-import { cidOf, keyOf } from '@cairn/blocks'
-import { COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
+import { COMPRESSED_CAR_TYPE, cidOf, keyOf } from '@cairn/blocks'
 import { type Client, createClient } from '@cairn/client'
 import { CairnError, concat } from '@cairn/core'
 import { suite } from 'uvu'

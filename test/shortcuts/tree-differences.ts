@@ -2,7 +2,7 @@
 // campaign
 /** The comparisons of trees, with which a commit claims only what is new, against plain walks. */
 import { dagBlocks, type TreeEntry, treeBlocks } from '@cairn/blocks'
-import { sharedBlocks, treeSize } from '@cairn/node/internal'
+import { sharedBlocks, treeSize } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -4,9 +4,9 @@
  */
 // beside others
 
-import { buildProgram, CommanderError } from '@cairn/cli/internal'
+import { buildProgram, CommanderError } from '@cairn/cli'
 import { CairnError } from '@cairn/core'
-import { sentence } from '@cairn/page/internal'
+import { sentence } from '@cairn/page'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { filesBelow, none, textOf } from './tree.ts'

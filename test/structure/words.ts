@@ -61,7 +61,6 @@ const PUBLIC_NAMES =
   claimsToldPerMember collectAsked endedKnown endedListed placesPerMember questionsPerSecond`.split(/\s+/)
 
 const DECLARED = /\b(?:const|let|function) $/
-const DEPRECATED_ALIAS = /\/\*\* @deprecated .*\n.* as \w+/g
 
 function retiredWordIn(identifier: string): string | undefined {
   const parts = identifier
@@ -74,7 +73,7 @@ function retiredWordIn(identifier: string): string | undefined {
 }
 
 function violations(path: string, text: string): string[] {
-  const { code } = read(text.replace(DEPRECATED_ALIAS, '\n'))
+  const { code } = read(text)
   return [...code.matchAll(/[A-Za-z_]\w*/g)].flatMap(({ 0: identifier, index }) => {
     const retired = retiredWordIn(identifier)
     if (retired === undefined || PUBLIC_NAMES.includes(identifier)) return []

@@ -3,7 +3,7 @@
 /** A page that stays open while its node replaces its keys, changes its settings, and then stops. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readRunning } from '@cairn/cli/internal'
+import { readRunning } from '@cairn/cli'
 import type { Page } from 'playwright-core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'

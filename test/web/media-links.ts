@@ -2,8 +2,7 @@
 // beside others
 /** Sound behind links at each server, and encrypted downloads for which the browser has no space. */
 import { createClient } from '@cairn/client'
-import { serveFiles } from '@cairn/gateway'
-import { serveLinks } from '@cairn/gateway/internal'
+import { serveFiles, serveLinks } from '@cairn/gateway'
 import type { Page } from 'playwright-core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'

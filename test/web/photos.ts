@@ -2,7 +2,7 @@
 // beside others
 /** Thumbnails in the web UI and behind links, and encrypted content, which only the browser reads. */
 import { createClient, linkText, parseLink, phraseOf } from '@cairn/client'
-import { serveLinks } from '@cairn/gateway/internal'
+import { serveLinks } from '@cairn/gateway'
 import type { Page } from 'playwright-core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

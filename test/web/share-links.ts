@@ -4,7 +4,7 @@
 import { gzipSync } from 'node:zlib'
 import { CairnError, createClient, type Link, parseLink } from '@cairn/client'
 import { TESTNET_RULES } from '@cairn/core'
-import { serveLinks } from '@cairn/gateway/internal'
+import { serveLinks } from '@cairn/gateway'
 import { type CairnNode, createNode, type NodeOptions } from '@cairn/node'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'

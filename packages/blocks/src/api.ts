@@ -1,6 +1,13 @@
 /** Status and result types of a node, shared by the embedded API and the HTTP client. */
-import type { FaultKind, Member, MirrorPhase, OwnerQuota, PeerId, SeatProspect } from '@cairn/core'
-import type { PersonUsage } from '@cairn/core/internal'
+import type {
+  FaultKind,
+  Member,
+  MirrorPhase,
+  OwnerQuota,
+  PeerId,
+  PersonUsage,
+  SeatProspect
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
 export type * from './fsck-api.ts'

@@ -2,9 +2,7 @@
 export {
   diskError,
   systemCode,
-  systemErrorText,
-  /** @deprecated Use `systemErrorText`. */
-  systemErrorText as systemWords
+  systemErrorText
 } from './disk/error.ts'
 export { setMode } from './disk/mode.ts'
 export { diskPath } from './disk/path.ts'

@@ -2,8 +2,14 @@
 
 export { DEFAULT_DIGESTS } from '#digests'
 export { digest, loadHash } from '#hash'
-export { limitYoungGeneration, recordGarbage, setYoung } from '#young'
+export { recordGarbage, setYoung } from '#young'
 export type * from './api.ts'
+export {
+  checkAcceptsPlaintext,
+  hasBindingSettings,
+  hasDeny,
+  retainsBindingSettings
+} from './bucket/binding-settings.ts'
 export {
   applyChanges,
   type Changed,
@@ -12,6 +18,7 @@ export {
 } from './bucket/change.ts'
 export { isDeltaBlock } from './bucket/delta-block.ts'
 export { writeAbove, writeBucket } from './bucket/delta-write.ts'
+export { differingKeys } from './bucket/diff.ts'
 export { createExpirySearch, type ExpiryQuery } from './bucket/expiry-search.ts'
 export { type BaseTree, treeOfBase, withoutBase } from './bucket/flatten.ts'
 export { type Folder, folderOf, hasFolder } from './bucket/folder.ts'
@@ -24,6 +31,7 @@ export { findObject, getObject, objectReader } from './bucket/lookup.ts'
 export { deletionRecords } from './bucket/lost-ranges.ts'
 export {
   checkNotLost,
+  checkReadableObject,
   decodeObjectAttributes,
   EMPTY_FILE,
   encodeObjectAttributes,
@@ -32,13 +40,16 @@ export {
   OBJECT_ATTRIBUTES_BYTES_MAX,
   type ObjectAttributes,
   type Retention,
-  type StoredObject
+  type StoredObject,
+  WRAPPED_KEY_HEADER
 } from './bucket/object.ts'
 export { checkDeletable } from './bucket/object-lock.ts'
 export { type Base, bucketOver, isOverBase } from './bucket/overlay.ts'
+export { pathClashOf } from './bucket/path-clash.ts'
+export { leftOut } from './bucket/paths.ts'
 export { type MemoryTable, memoryTableOf, snapshotWith } from './bucket/pending.ts'
-export { type Condition, type MadeChange, type Settled, settle } from './bucket/preconditions.ts'
-export { refMarksOf, rulesMarkOf, withMarks } from './bucket/protection.ts'
+export { type Condition, type Settled, settle } from './bucket/preconditions.ts'
+export { refMarksOf, rulesMarkOf, SETTINGS_MARK, withMarks } from './bucket/protection.ts'
 export { describeKeys, type KeyRange, type UnreadablePart } from './bucket/range.ts'
 export {
   listedEntries,
@@ -91,8 +102,7 @@ export {
   type ObjectVersion,
   rankOf,
   VERSION_ID_RANDOM_BYTES,
-  VERSIONS_PREFIX,
-  versionIdOf
+  VERSIONS_PREFIX
 } from './bucket/versions.ts'
 export { type Activity, FOLD_KEY, IDLE_MS, paceCommit } from './bucket/write-pace.ts'
 export type { Attributes } from './dag/attributes.ts'
@@ -100,19 +110,19 @@ export * from './dag/cid.ts'
 export type { Link } from './dag/dag-pb.ts'
 export { idOfCid, textOfCid } from './dag/default-cid.ts'
 export { depthFirst, READ_AHEAD_BLOCKS } from './dag/depth-first.ts'
-export { type Linked, linksOf } from './dag/links.ts'
+export { linksOf } from './dag/links.ts'
 export type { Entry } from './dag/listing.ts'
-export { NESTING_MAX } from './dag/names.ts'
+export { CLAIM_GROUP_ENTRIES, NESTING_MAX } from './dag/names.ts'
 export { FILE_DEPTH_MAX, type ReadOptions, readFile } from './dag/read-file.ts'
-export { cidOfLink, encodeDirectory, readNode, type UnixfsNode } from './dag/unixfs.ts'
-export * from './deprecated.ts'
+export { cidOfLink, descriptionIn, encodeDirectory, readNode, type UnixfsNode } from './dag/unixfs.ts'
 export { parseSums } from './digests/checksum-file.ts'
-export { type FormatSumOptions, formatSum, parseSum, type Sum } from './digests/checksum-line.ts'
+export { formatSum, type Sum } from './digests/checksum-line.ts'
 export * from './digests/digests.ts'
 export { readRecord } from './digests/read-record.ts'
 export * from './digests/record.ts'
-export { isVersion1 } from './encryption/access.ts'
-export { type EncryptedChange, emptyEncryptedBucket, sealBucket } from './encryption/bucket.ts'
+export { isPacked, isVersion1 } from './encryption/access.ts'
+export { type AccessTable, createAccessTable } from './encryption/access-table.ts'
+export { emptyEncryptedBucket, sealBucket } from './encryption/bucket.ts'
 export { openRequest, sealRequest } from './encryption/bucket-request.ts'
 export {
   accessTo,
@@ -127,35 +137,58 @@ export {
 export { createSealer, type Sealer, type SealerOptions } from './encryption/encrypt-tree.ts'
 export { joinEncrypted, sealFile } from './encryption/file.ts'
 export { keyFor, SECRET_BYTES } from './encryption/keys.ts'
-export { HIDDEN_PREFIX, hideName, openLabel, openName, sealLabel } from './encryption/label.ts'
+export {
+  HIDDEN_PREFIX,
+  hideName,
+  NAME_BYTES_MAX as HIDDEN_NAME_BYTES_MAX,
+  openLabel,
+  openName,
+  sealLabel
+} from './encryption/label.ts'
 export { ciphertextIn } from './encryption/node-ciphertext.ts'
-export { encryptedRoot } from './encryption/root.ts'
+export { decryptingLeaves, encryptedFileOver } from './encryption/object-file.ts'
+export { spanOf, UNRECORDED_BYTES_MAX } from './encryption/packed-access.ts'
+export { createPacker, PACKED_BYTES_LIMIT, type PackerOptions } from './encryption/packer.ts'
+export { ENCRYPTED_ROOT_BYTES_MAX, encryptedRoot } from './encryption/root.ts'
+export { createStoredNodes, type StoredDirectories, type StoredNodes } from './encryption/stored-nodes.ts'
+export { unwrapSecret, wrapSecret } from './encryption/wrap.ts'
+export type {
+  FirstStartChoice,
+  FirstStartDefaults,
+  FirstStartState,
+  FirstStartWarning
+} from './first-start.ts'
 export { type Buffers, createBuffers } from './memory/buffer-pool.ts'
 export { copyInto } from './memory/copy.ts'
+export { createHashIndex } from './memory/hash-index.ts'
 export { enableV8Tuning, isTestedV8, isV8TuningEnabled } from './memory/v8-opt-in.ts'
 export { salvageBucket } from './salvage/bucket.ts'
 export {
   type Damage,
+  isDamagedFile,
   type Losses,
   type LostKeys,
   type LostObject,
   lossesOfTree,
   noLosses
 } from './salvage/damage.ts'
+export { droppedFiles } from './salvage/deleted-files.ts'
 export type { BucketRemains } from './salvage/index-blocks.ts'
 export { isBucketNode } from './salvage/orphans.ts'
-export { decodeText, type TextOptions } from './text/text.ts'
+export { labelOfTitle, longTitleOf, parseStateTitle, stateTitles } from './text/state-title.ts'
+export { decodeText } from './text/text.ts'
+export { zipDateOf } from './text/zip-date.ts'
 export type { Edited, PathEdit, TrashUpdate } from './trash/edit.ts'
 export { encodeTrashEntry, type TrashEntry, trashEntryOf } from './trash/entry.ts'
 export type { Restored } from './trash/restore.ts'
-export { CAR_ROOTS_MAX, type Car, carLength, carOf, readCar } from './tree/car.ts'
-export { type Cdc, type CdcOptions, createCdc } from './tree/cdc.ts'
+export { CAR_ROOTS_MAX, type CarSection, COMPRESSED_CAR_TYPE, carLength, carOf, readCar } from './tree/car.ts'
+export { createCdc } from './tree/cdc.ts'
 export { type Completeness, completeness } from './tree/completeness.ts'
 export { contentSize } from './tree/content-size.ts'
+export type { DirectoryLayout } from './tree/directory.ts'
 export {
   DIRECTORY_BYTES_MAX,
   type DirectoryEntry,
-  type DirectoryOptions,
   directoryBlocks,
   symlinkBlock,
   type TreeEntry,
@@ -170,15 +203,15 @@ export {
   fileBlocks,
   fileOver,
   joinFiles,
-  LINKS_PER_NODE,
   type Root,
   type WriteOptions
 } from './tree/file.ts'
-export { type DagNode, dagNodes } from './tree/nodes.ts'
+export { LINK_HEADERS, type LinkTerms, linkRootBlock, readLinkRoot } from './tree/link-root.ts'
+export { dagNodes } from './tree/nodes.ts'
 export {
   readDirectory,
   resolvePath,
   type Stat,
   stat
 } from './tree/read.ts'
-export { dagBlocks, TREE_ENTRIES_MAX, type WalkEntry, type WalkOptions, walk } from './tree/walk.ts'
+export { dagBlocks, type WalkEntry, walk } from './tree/walk.ts'

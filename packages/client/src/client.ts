@@ -13,8 +13,7 @@ import {
   type Safety,
   stat as statOf
 } from '@cairn/blocks'
-import { CairnError, toRefName } from '@cairn/core'
-import { isPersonal } from '@cairn/core/internal'
+import { CairnError, isPersonal, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { post, trustingFetch } from '#post'
 import type { Client, ClientOptions } from './api.ts'

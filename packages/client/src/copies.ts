@@ -2,8 +2,7 @@
  * Changing the replication factor of a running network. Every name and pin records its own factor, so each is
  * updated; later puts take the default from a network-wide name that every node reads.
  */
-import { CairnError, COPIES_NAME } from '@cairn/core'
-import { hasOneOwner } from '@cairn/core/internal'
+import { CairnError, COPIES_NAME, hasOneOwner } from '@cairn/core'
 import type { Client } from './api.ts'
 import type { OpenedPin, PinOptions } from './names/pins.ts'
 import { undefinedIfNotFound } from './nodes/not-found.ts'

@@ -7,6 +7,7 @@ export {
   admissionOf,
   EMPTY_LEDGER,
   isAdmitted,
+  isBanned,
   LEDGER_LIMITS,
   type Ledger,
   type LedgerContext,
@@ -22,14 +23,14 @@ export {
   type RosterPoll
 } from './admission/lockout.ts'
 export { mergeLedger } from './admission/merge.ts'
-export { isStillLost, planRevocation, type RevocationPlan } from './admission/roster.ts'
+export { isStillLost, planRevocation } from './admission/roster.ts'
 export { recordJoin, revoke } from './admission/rotate.ts'
 export type { KnownClaims, TakeOutcome } from './anti-entropy/claim-sync.ts'
+export { hasReachedHeadroom, isDeferringRepair, WRITE_WAIT_MS } from './anti-entropy/headroom.ts'
 export type { Listed, SlotQuery } from './anti-entropy/messages.ts'
-export type { AuditRecord, ChallengedRange } from './audits/auditor.ts'
-export type { AuditEvent } from './audits/audits.ts'
+export type { ChallengedRange } from './audits/auditor.ts'
 export { isWatched } from './audits/faults.ts'
-export type { AuditAction, Fault, Proven } from './audits/messages.ts'
+export type { Fault, Proven } from './audits/messages.ts'
 export {
   type FaultKind,
   NONCE_BYTES,
@@ -38,50 +39,54 @@ export {
   type Range,
   rangeOf
 } from './audits/statements.ts'
+export { type SleepingBlock, sleepingBlockOf } from './base/asleep.ts'
 export * from './base/block.ts'
 export * from './base/bytes.ts'
+export {
+  CLOCK_TOLERANCE_MS,
+  type ClockFault,
+  clockFault,
+  EARLIEST_TIME_MS,
+  predatesCorrection,
+  STORED_TIME_TRUST_MS
+} from './base/clock.ts'
 export * from './base/codec.ts'
 export * from './base/config.ts'
 export * from './base/crypto.ts'
 export {
+  ASLEEP_MARK,
   CairnError,
-  type CairnErrorOptions,
-  type ErrorBody,
   type ErrorCode,
   errorsOf,
   isError,
   isUnreadable,
   NOT_WANTED
 } from './base/errors.ts'
-export { counted, grouped, sized } from './base/format.ts'
+export { operand, quoted, safe, safeProse } from './base/escape.ts'
+export { counted, durationText, grouped, sized } from './base/format.ts'
 export { hintAsCall } from './base/hints.ts'
 export * from './base/limits.ts'
-export { createLru, evictOldest, type Lru, type LruOptions } from './base/lru.ts'
+export { createLru, evictOldest, type Lru } from './base/lru.ts'
 export * from './base/merkle.ts'
-export { omitUndefined, type WithoutUndefined } from './base/omit-undefined.ts'
+export { hasOneOwner, isPersonal, type NetworkKind, networkKind } from './base/network-kind.ts'
+export { omitUndefined } from './base/omit-undefined.ts'
 export * from './base/random.ts'
 export { nearest } from './base/spelling.ts'
-export { type Runtime, type Suspension, sleep, startTask, suspend, type Task } from './base/task.ts'
+export type { Suspension } from './base/task.ts'
+export { type Runtime, sleep, startTask, suspend, type Task } from './base/task.ts'
 export { createQueue, dequeue, enqueue, nextMs, type Queue } from './base/timer-queue.ts'
 export { type AgreedTime, agreeOnTime, nearestAgreedTime, timeIfSlow } from './buckets/agreed-time.ts'
 export { type BatchReply, noSuchBucket, type WriteBatch } from './buckets/batch.ts'
+export { isBucketName } from './buckets/bucket-name.ts'
 export { type ClientWriter, createClientWriter } from './buckets/client-writer.ts'
-export { type CommitPorts, createBatchCommitter } from './buckets/commit.ts'
 export { compareAndSwap, isSwapConflict } from './buckets/compare-and-swap.ts'
-export {
-  type BatchStamp,
-  batchStatus,
-  DEDUP_KEY,
-  type RefVersion,
-  readDedup,
-  recordBatch,
-  writeDedup
-} from './buckets/dedup.ts'
+export { DEDUP_KEY, type RefVersion } from './buckets/dedup.ts'
 export { distancesOf } from './buckets/distances.ts'
-export type { BatchTransport, ForwardedBatch } from './buckets/forwarding.ts'
-export { type Edit, type LastEdit, lastEdit, withEdit } from './buckets/last-edit.ts'
+export type { BatchTransport } from './buckets/forwarding.ts'
+export { type Edit, lastEdit, withEdit } from './buckets/last-edit.ts'
 export { type BucketLeader, createBucketLeader, leaderView } from './buckets/leader.ts'
 export { type BucketLog, createBucketLog } from './buckets/log/bucket-log.ts'
+export { bypassedEntries } from './buckets/log/bypassed.ts'
 export type { LogCommitPorts } from './buckets/log/commits.ts'
 export {
   LOG_LIMITS,
@@ -111,10 +116,11 @@ export { commitClientTree, commitCreation, commitRemoval, NO_VERSION } from './b
 export { TRASH_LIFETIME_MS, TRASH_LIFETIME_MS_MAX, trashVerdict } from './buckets/trash-expiry.ts'
 export * from './claims/claim.ts'
 export * from './claims/fingerprint.ts'
+export { deriveOmittedHashes, omitDerivableHashes } from './claims/multiproof.ts'
 export * from './claims/range-sums.ts'
 export * from './claims/receipt.ts'
 export * from './claims/unsigned.ts'
-export { type CollectorPorts, collectTrees, type TreeCollection } from './collector/collector.ts'
+export { collectTrees, type TreeCollection } from './collector/collector.ts'
 export { RAW_CODEC } from './collector/ids.ts'
 export { createMemoryIndex, type MemoryIndex } from './collector/memory-index.ts'
 export {
@@ -134,61 +140,91 @@ export {
   repairPausedFor
 } from './core.ts'
 export { createCore } from './create.ts'
-export * from './deprecated.ts'
-export * from './deprecated-protocol.ts'
+export { knownAttendance } from './gc/attendance.ts'
 export {
   type BlockFinding,
-  type CheckedBlock,
   checkBlock,
   claimantsOfName,
   type NameClaimants,
   REACHES,
   type Reach
 } from './gc/fsck.ts'
+export { createKeyFilter, type KeyFilter } from './gc/key-filter.ts'
+export {
+  isReleasable,
+  isSweepDue,
+  LEAKS_MAX,
+  type Leak,
+  type LeakedClaim,
+  leakTombstones,
+  type SweepHistory,
+  sweepDelayMs,
+  wasSuspected
+} from './gc/leaks.ts'
+export {
+  applyGaps,
+  type Candidate,
+  type Candidates,
+  hasBacklog,
+  isShortOfSpace,
+  MARK_CANDIDATES_MAX,
+  type MarkGap,
+  markSchedule,
+  mayWaitForBatch,
+  SLEEPING_FOLDER_WAIT_MS,
+  type Verdict,
+  verdictOf,
+  withhold
+} from './gc/mark.ts'
 export type { Copy } from './gc/release.ts'
+export { describeRetention, type Retention, treesOfRecord } from './gc/retention.ts'
 export type { TombstonedCopy } from './gc/tombstones.ts'
+export * from './locks/owner.ts'
+export * from './locks/statements.ts'
+export * from './locks/table.ts'
 export { missedMembers } from './membership/join.ts'
+export {
+  chooseLinkServer,
+  type LinkServer,
+  type LinkServerChoice,
+  type LinkServers,
+  linkServerAdvice,
+  reachOf,
+  reachText
+} from './membership/link-servers.ts'
 export {
   checkMetadata,
   departed,
-  incarnationCodec,
   isOnline,
   leftStatement,
   type Member,
   type MemberMetadata,
   type MemberState,
-  nodeNameCodec,
   type OnlineMember,
+  offersSpace,
   peerIdCodec,
-  type SettledMember,
   type Standing,
-  sameMetadata,
-  settledCodec,
-  signatureCodec,
   signedMemberCodec,
   supersedes,
   unsignedCodec
 } from './membership/member.ts'
 export * from './membership/messages.ts'
 export { BEHIND_ROUTER, directAddressesOf, isBehindNat, siteOf } from './membership/nat-record.ts'
-export {
-  LEVEL_0_4,
-  LEVEL_MAX,
-  LEVEL_MIN,
-  levelOfVersion
-} from './membership/protocol-level.ts'
+export { pathTo } from './membership/path-search.ts'
+export { LEVEL_MAX, LEVEL_MIN, levelOfVersion } from './membership/protocol-level.ts'
 export { RESERVATION_RENEWAL_MS } from './membership/relays.ts'
 export { shortestRoundTripMs } from './membership/round-trips.ts'
-export { dialRoutes, onlineRelaysOf, relayTo } from './membership/routes.ts'
+export { dialRoutes, observersOf, onlineRelaysOf, relayTo } from './membership/routes.ts'
 export { type Rumour, rumourCodec } from './membership/rumour.ts'
-export { hasSigned, metadataStatement, signMetadata } from './membership/signed-metadata.ts'
+export { hasSigned, signMetadata } from './membership/signed-metadata.ts'
 export type {
   ConnectionPath,
   DialRoute,
   DiscoveryMode,
   KeptMember,
   Membership,
-  MembershipAction
+  MembershipAction,
+  RouteFailures
 } from './membership/state.ts'
 export * from './membership/swim.ts'
 export { enterKnown, type Known } from './membership/table.ts'
@@ -199,9 +235,7 @@ export {
   MIRRORS_MAX,
   type Mirror,
   type MirrorAction,
-  type MirrorLag,
   type MirrorPhase,
-  type MirrorRoot,
   mirrorLag
 } from './mirrors/mirrors.ts'
 export {
@@ -209,26 +243,43 @@ export {
   applyMember,
   createHolders,
   type Holders,
+  isAsleep,
+  isFullEverywhere,
+  isPeerOnline,
   isUncounted,
+  onlineStoringMembers,
+  onlyCounted,
+  reachableHolders,
   removeExpiredMembers,
-  seatMembers
+  seatMembers,
+  sleepingStoringMembers
 } from './placement/holders.ts'
 export * from './placement/placement.ts'
-export { type PlacementMember, WEIGHT_MAX, WEIGHT_QUANTUM_BYTES, weightOf } from './placement/rendezvous.ts'
+export { type PlacementMember, weightOf } from './placement/rendezvous.ts'
 export { seatIn, votersIn } from './placement/seating.ts'
 export { needsReconfiguration } from './refs/configuration.ts'
 export { directoryPhase } from './refs/directory.ts'
 export { canVote, catchingUp } from './refs/eligibility.ts'
-export { allNodesSupport, type Feature, hasFeature, withFeatures, withoutFeatures } from './refs/features.ts'
+export { SKEW_MARGIN_MS } from './refs/expiry.ts'
+export { withFeatures, withoutFeatures } from './refs/features.ts'
+export { friendsView, needsFriendsConfiguration } from './refs/friends.ts'
 export { isRefCollector } from './refs/gc.ts'
 export { readLatestRef } from './refs/latest-read.ts'
 export { quorumCount } from './refs/quorum-count.ts'
 export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'
-export { bestRef, type RefOptions, reconfigurationOf } from './refs/refs.ts'
+export { bestRef, knownEntry, type RefOptions, reconfigurationOf } from './refs/refs.ts'
+export {
+  ACCEPTED_MARK,
+  acceptanceMarks,
+  areLossesAccepted,
+  type LostBlocks,
+  NO_LOST_BLOCKS,
+  withLostBlock
+} from './refs/rules/accepted-losses.ts'
+export { isAutomaticPin } from './refs/rules/automatic-pins.ts'
 export {
   BACKUP_REPORT,
   BACKUP_SETTINGS,
-  type BackupReport,
   backupReportOf,
   encodeBackupReport,
   incompleteBackups
@@ -247,9 +298,11 @@ export {
 } from './refs/rules/bucket-guard.ts'
 export {
   BACKUP_STATE_LABEL,
+  claimGroupHash,
   claimGroupName,
   claimGroupOf,
-  groupEntryStatus
+  groupEntryStatus,
+  mayLackEntries
 } from './refs/rules/claim-groups.ts'
 export {
   claimsToAbandon,
@@ -258,8 +311,11 @@ export {
   DAMAGE_ACCEPTED,
   DAMAGED_MARK,
   digestRoots,
+  droppedDigests,
   forkClaimsToMake,
   type Holding,
+  includesRoot,
+  isDamageAccepted,
   isDamaged,
   LOGGED_ROOTS_MAX,
   type LoggedRoot,
@@ -272,17 +328,51 @@ export {
   uploadToAbandon
 } from './refs/rules/claims.ts'
 export {
-  CREDENTIAL_CREATED,
   CREDENTIAL_PREFIXES,
+  credentialMetadata,
   credentialTombstone,
+  credentialTombstonePrefix,
+  isCredentialTombstone,
   mergeCredentials
 } from './refs/rules/credential-merge.ts'
+export { hasMajorities } from './refs/rules/directory.ts'
 export type { Draft, RefWant } from './refs/rules/draft.ts'
 export { draftProblem, hasExpectedVoters } from './refs/rules/draft-check.ts'
-export { type KnownRef, knownAcknowledged, type RefEntry, readEntry, recordsOf } from './refs/rules/entry.ts'
+export { type KnownRef, type RefEntry, readEntry, recordsOf } from './refs/rules/entry.ts'
 export { noQuorum, refFailure } from './refs/rules/errors.ts'
+export {
+  DEFAULT_ENCRYPTION_MARK,
+  ENCRYPTED_MARK,
+  expiredEncryption
+} from './refs/rules/expired-encryption.ts'
+export {
+  type Availability,
+  availabilityOf,
+  continuedStates,
+  droppedRoots,
+  earlierStates,
+  FALLBACKS_MAX,
+  type FallbackPorts,
+  type Fallbacks,
+  mayHaveFallbacks,
+  mergedStates,
+  type NameState,
+  observeRecord,
+  reviewFallbacks
+} from './refs/rules/fallbacks.ts'
 export { isFinal } from './refs/rules/finality.ts'
-export { checkInternalForksRetained, RESOLVED_FORKS, resolvingForks } from './refs/rules/forks.ts'
+export {
+  type ForkState,
+  forkPinTerms,
+  forkStatesToRetain,
+  parseForkLabel
+} from './refs/rules/fork-retention.ts'
+export {
+  checkInternalForksRetained,
+  RESOLVED_FORKS,
+  resolvesOtherForks,
+  resolvingForks
+} from './refs/rules/forks.ts'
 export {
   collectionHorizon,
   directClaimSequence,
@@ -294,6 +384,7 @@ export {
   withRaisedHorizon,
   withTrailingHorizon
 } from './refs/rules/horizon.ts'
+export { knowEveryPin, uploadsInUse } from './refs/rules/inherited-uploads.ts'
 export {
   INLINE_HANDOFF_MS,
   INLINE_MARK,
@@ -305,6 +396,7 @@ export * from './refs/rules/name.ts'
 export {
   adoptedUploads,
   changeByPut,
+  claimsAfterFork,
   claimsAnew,
   claimsInGroup,
   claimsWith,
@@ -317,26 +409,23 @@ export {
   UPLOAD_LIVE,
   UPLOAD_TOMBSTONE_SEQUENCE
 } from './refs/rules/pin-claims.ts'
+export { mergePuts, PUTS_KEY } from './refs/rules/pin-puts.ts'
 export { LINEAGE_PREFIX, promotedBody, soleVoterOf } from './refs/rules/promotion.ts'
 export { type RefReceipt, readVote, signVote } from './refs/rules/receipt.ts'
 export {
-  claimedRefId,
   compareRefs,
   decodeRefBody,
-  ELECTORATE_MAX,
   ELECTORATE_MIN,
   encodeRefBody,
   HISTORY_MAX,
+  hasPinMark,
   isAcknowledged,
   METADATA_MAX,
-  METADATA_VALUE_BYTES_MAX,
   majorityOf,
   PIN_MARK,
-  PREDECESSORS_MAX,
   REF_BYTES_MAX,
   type RefBody,
   type RefMetadata,
-  type RefPast,
   type RefRecord,
   type RefTerms,
   ROOT_BYTES_MAX,
@@ -349,6 +438,7 @@ export {
   termsOf,
   votersAfter
 } from './refs/rules/record.ts'
+export { mayCreateName, recreatedBody } from './refs/rules/recreation.ts'
 export {
   BUCKET_CREATED,
   declinesRetention,
@@ -365,6 +455,14 @@ export {
   needsSecondUpdate
 } from './refs/rules/replica-change.ts'
 export { claimSequence, keptRoots, toClaim, toEnd } from './refs/rules/retention.ts'
+export { SET_BACK_MARK, setBackMarkOf } from './refs/rules/set-back.ts'
+export {
+  isRemovedByFork,
+  isRestated,
+  isUnseenPut,
+  RESTATED_MARK,
+  restating
+} from './refs/rules/stale-pins.ts'
 export {
   DIRECTORY_NAME,
   INVITE_NAME_PREFIX,
@@ -386,10 +484,30 @@ export {
 } from './refs/rules/writer.ts'
 export * from './refs/siblings.ts'
 export { type RefAction, type RefEvent, unkeptRefs } from './refs/state.ts'
-export { checkRefState, isStoredBy, joinStates, onlineSlotLearners, recordsInState } from './refs/table.ts'
+export {
+  checkRefState,
+  dropRef,
+  isStoredBy,
+  joinStates,
+  onlineLearners,
+  onlineSlotLearners,
+  REFS_MAX,
+  recordsInState
+} from './refs/table.ts'
+export { unfinishedPin } from './refs/unfinished-pins.ts'
 export { createRefWorklist, refsToVisit } from './refs/worklist.ts'
 export type { AtRiskKey } from './safety/at-risk.ts'
 export type { Departure } from './safety/decommission.ts'
+export {
+  createLossHistory,
+  LOSS_TOKEN_BYTES,
+  type LossHistory,
+  limitAbsentPeers,
+  lossDigest,
+  lossTokenOf,
+  recordVisit
+} from './safety/loss-token.ts'
+export { isRecentOutage, outageText } from './safety/outage.ts'
 export {
   abstentions,
   blockedByAbstentions,
@@ -397,22 +515,51 @@ export {
   type RefProblem,
   refProblems
 } from './safety/quorums.ts'
-export { type Count, type ShortCount, safeInMs, type Tally, takersIn } from './safety/replica-count.ts'
+export { blocksInFlight } from './safety/recount.ts'
+export { type Count, safeInMs, type Tally, takersIn } from './safety/replica-count.ts'
 export { SCRUB_RUN_BYTES, type ScrubMessage } from './safety/scrub.ts'
-export type { SurveyMessage } from './safety/survey.ts'
 export { handOverVotes } from './safety/vote-handover.ts'
+export {
+  isVerified,
+  needsWalkNow,
+  VERIFIED_TOKENS_MAX,
+  WALK_INTERVAL_MS,
+  type WalkOutlook,
+  walkAgeMs,
+  walkerAmong,
+  withVerified
+} from './safety/walks.ts'
+export {
+  type FairShare,
+  fairShares,
+  offersOf,
+  type PersonUsage,
+  personName,
+  personUsageText,
+  shareOf
+} from './seats/fair-share.ts'
 export type { OwnedCopy } from './seats/messages.ts'
 export { mayHaveLostLease } from './seats/own-lease.ts'
 export { estimateUsage, freeQuota, type OwnerQuota, quotaExceeded, quotaText } from './seats/owner-quota.ts'
 export { panelOf, witnessesAmong } from './seats/panel.ts'
+export {
+  linkSiblings,
+  nodesOfPerson,
+  type Persons,
+  payersAmong,
+  personsAmong,
+  siblingStatement
+} from './seats/persons.ts'
 export { SEAT_STATES, type SeatProspect, seatText } from './seats/prospect.ts'
 export {
   chargeOf,
   eventualQuota,
+  isNewcomerRefusal,
   isQuotaRefusal,
+  overFairShare,
   overQuota,
-  type QuotaContext,
   quotaOf,
+  shareWithSurplus,
   slotShares
 } from './seats/quota.ts'
 export { checkSeatRules, SEAT_RULES, type SeatRules, TESTNET_RULES } from './seats/rules.ts'
@@ -429,6 +576,15 @@ export {
   type Seats
 } from './seats/seats.ts'
 export { seatingOf } from './seats/weights.ts'
+export * from './sleep/batch.ts'
+export * from './sleep/census.ts'
+export * from './sleep/listed-copies.ts'
+export * from './sleep/own-rows.ts'
+export * from './sleep/presence.ts'
+export * from './sleep/row.ts'
+export * from './sleep/shortages.ts'
+export * from './sleep/source.ts'
+export * from './sleep/uptime.ts'
 export {
   createHedge,
   type Hedge,
@@ -437,12 +593,19 @@ export {
   recordHedge,
   recordPrimary
 } from './transfer/hedge.ts'
-export type { FetchPurpose } from './transfer/transfers.ts'
+export { copyShortage, type MinCopies, minimumCopies, payloadHolders } from './transfer/min-copies.ts'
+export { repairSources } from './transfer/repair-sources.ts'
 export type { FetchOutcome, Tried } from './transfer/want-list.ts'
-export type { PutRequest, SendOutcome, SettledBlock } from './transfer/write.ts'
+export type { SendOutcome, SettledBlock } from './transfer/write.ts'
 export { type Ack, FULL_MARK } from './transfer/write-quorum.ts'
 export { COPY_UNDER_WAY, isCopyUnderWay } from './transfer/write-state.ts'
-export type { Core, CoreAction, CoreEvent, CoreOptions } from './types.ts'
+export type { Core, CoreAction, CoreEvent } from './types.ts'
+export {
+  createRelayAllowance,
+  judgeRelayed,
+  type RelayAllowance,
+  recordLimit
+} from './uplink/relay-allowance.ts'
 export {
   closeSendFlow,
   DELIVERY_REPORT_MS,
@@ -463,5 +626,14 @@ export {
   SMALL_REQUEST_BYTES,
   type Uplink
 } from './uplink/uplink.ts'
-export { isLeaseRenewed, leaseHereMs, logView, seatHere } from './views.ts'
+export {
+  haveAllAttended,
+  isLeaseRenewed,
+  leaseHereMs,
+  logView,
+  mayMissOnlineMembers,
+  possibleHolderCount,
+  seatHere,
+  storingNodeCount
+} from './views.ts'
 export * from './wire.ts'

@@ -6,12 +6,7 @@
  */
 import { hash, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type {
-  FirstStartChoice,
-  FirstStartDefaults,
-  FirstStartState,
-  FirstStartWarning
-} from '@cairn/blocks/internal'
+import type { FirstStartChoice, FirstStartDefaults, FirstStartState, FirstStartWarning } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import * as z from 'zod'
 import { createHttpServer, listen, rejectMalformedRequests } from './http/listen.ts'

@@ -4,8 +4,7 @@
  */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { CairnError, omitUndefined } from '@cairn/core'
-import { isPersonal } from '@cairn/core/internal'
+import { CairnError, isPersonal, omitUndefined } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import { matchRoute, originOf } from '@cairn/node/routes'
 import { isTokenValid, limitFailures, tokenOf } from './http/bearer-token.ts'

@@ -2,10 +2,8 @@
 // limit: 120 s
 import { request } from 'node:http'
 import { zstdCompressSync } from 'node:zlib'
-import { type Block, carOf, readCar } from '@cairn/blocks'
-import { type CarSection, COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
-import { CairnError } from '@cairn/core'
-import { ASLEEP_MARK } from '@cairn/core/internal'
+import { type Block, type CarSection, COMPRESSED_CAR_TYPE, carOf, readCar } from '@cairn/blocks'
+import { ASLEEP_MARK, CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { all, askBlocks, collect, during, errorOf, ID, send, someBlocks } from './support/served.ts'

@@ -1,7 +1,7 @@
 /** Access to the first-start server: only the browser with the link of `cairn open` has it. */
 import { request } from 'node:http'
 import { text } from 'node:stream/consumers'
-import type { FirstStartChoice } from '@cairn/blocks/internal'
+import type { FirstStartChoice } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,6 +1,6 @@
 /** The embeddable node: libp2p, the disk and timers carry out the core's decisions. */
 
-export { blockBuffers, exportBlocks, verifySoon } from '@cairn/store'
+export { blockBuffers, exportBlocks, openOffline, verifySoon } from '@cairn/store'
 export {
   CREDENTIALS_MAX,
   type CredentialStore,
@@ -14,30 +14,27 @@ export { followSharedTokens } from './access/token-view.ts'
 export { INLINE_FILE_BYTES_MAX } from './api/files.ts'
 export type * from './api/index.ts'
 export { toJson } from './base/json.ts'
-export {
-  type Budget,
-  createSemaphore,
-  type Release,
-  type Semaphore,
-  type SemaphoreOptions
-} from './base/semaphore.ts'
-export { optimizeLater } from './base/v8-tuning.ts'
+export { createSemaphore, type Release, type Semaphore, type SemaphoreOptions } from './base/semaphore.ts'
 export { VERSION } from './base/version.ts'
-export { blocksIn } from './blocks/small-car.ts'
-export * from './deprecated.ts'
+export { sharedBlocks, treeSize } from './claims/tree-diff.ts'
 export { createAccess } from './home/access.ts'
 export {
-  type HomeInfo,
   type Running,
   readHome,
   refuseOther,
   removeRunning,
+  savedSettings,
   writeRunning
 } from './home/home.ts'
 export { verifier } from './home/identity.ts'
-export { type Invite, inviteText, parseInvite } from './home/network.ts'
+export { type Invite, inviteExpiryMs, inviteText, parseInvite } from './home/network.ts'
 export { nameOf } from './home/node-names.ts'
+export { defaultCapacity } from './home/options.ts'
+export { notAmongFriends, replaceIdentity } from './home/replace-identity.ts'
 export { inProcessClient } from './in-process/client.ts'
+export { replacedMsOf } from './names/replacement-time.ts'
 export { createNode } from './node.ts'
-export { type RebuildOptions, rebuildHome } from './rebuild.ts'
-export { type Loop, type LoopOptions, startLoop, type Timing } from './shell/loop.ts'
+export { rebuildHome } from './rebuild.ts'
+export { addObject, mayOnlyAdd } from './routes/add-only.ts'
+export { uploadOutcome, withCompressionOffer } from './routes/uploads.ts'
+export { startLoop, type Timing } from './shell/loop.ts'

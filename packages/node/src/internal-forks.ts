@@ -6,6 +6,8 @@
 import { trashEntryOf } from '@cairn/blocks'
 import {
   createRefWorklist,
+  forkPinTerms,
+  hasPinMark,
   type InternalRefKind,
   internalRefKind,
   PIN_MARK,
@@ -13,7 +15,6 @@ import {
   resolvingForks,
   toRefName
 } from '@cairn/core'
-import { forkPinTerms, hasPinMark } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import { mergeCredentialFork } from './access/credential-forks.ts'
 import type { Buckets } from './api/buckets.ts'

@@ -12,9 +12,9 @@ import {
   DEFAULTS,
   dialRoutes,
   isError,
+  observersOf,
   shortestRoundTripMs
 } from '@cairn/core'
-import { observersOf } from '@cairn/core/internal'
 import { type AccessSync, startAccessSync } from './access/access-sync.ts'
 import type { CairnNode, NodeEvent } from './api/node.ts'
 import type { NodeOptions } from './api/options.ts'

@@ -1,5 +1,5 @@
 /** Root view of the first-start page: the order of its steps. Nothing is stored before the last one. */
-import type { FirstStartChoice, FirstStartState, FirstStartWarning } from '@cairn/blocks/internal'
+import type { FirstStartChoice, FirstStartState, FirstStartWarning } from '@cairn/blocks'
 import { render } from 'preact'
 import { useState } from 'preact/hooks'
 import { useLoaded } from './controls/action.tsx'

@@ -2,8 +2,7 @@
  * Entry point of the page of a shared folder or file. `/open/CID#KEY/NAME` is encrypted content, whose key
  * the browser never sends. At any other address, the server lists and streams unencrypted content.
  */
-import { parseCid } from '@cairn/blocks'
-import { readLinkRoot } from '@cairn/blocks/internal'
+import { parseCid, readLinkRoot } from '@cairn/blocks'
 import { createClient, linkText, parseLink } from '@cairn/client'
 import { signal } from '@preact/signals'
 import { render } from 'preact'

@@ -2,8 +2,7 @@
  * What the shipped schedule makes of a mark's measured cost. These figures are derived, not observed. The
  * schedule charges a mark's duration, which other load prolongs, so they are also given for its CPU time.
  */
-import { DATA_DEFAULTS } from '@cairn/core'
-import { MARK_CANDIDATES_MAX, markSchedule } from '@cairn/core/internal'
+import { DATA_DEFAULTS, MARK_CANDIDATES_MAX, markSchedule } from '@cairn/core'
 import type { Usage } from './probe.ts'
 import { duration, figure, row } from './report.ts'
 

@@ -1,5 +1,5 @@
 /** Folders in a random run: names and backups. */
-import { EARLIEST_TIME_MS } from '@cairn/core/internal'
+import { EARLIEST_TIME_MS } from '@cairn/core'
 import { nextVersion } from '../../support/edits.ts'
 import { wallClockMs } from '../machine/machine.ts'
 import { createRandom } from '../machine/random.ts'

@@ -7,7 +7,7 @@ import { closeSync, openSync, readSync } from 'node:fs'
 import { mkdir, readdir, readFile, rm, stat, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as nextTick } from 'node:timers/promises'
-import { ifExists, replaceFile } from '@cairn/blocks/internal/node'
+import { ifExists, replaceFile } from '@cairn/blocks/node'
 import type { LimitTracker } from './incremental-limits.ts'
 import { createSpool, PIECE_BYTES } from './spool.ts'
 

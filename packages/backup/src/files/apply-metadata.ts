@@ -14,7 +14,7 @@ import {
   type WriteProgress,
   type WriteTreeOptions
 } from '@cairn/blocks/fs'
-import { syncPaths } from '@cairn/blocks/internal/node'
+import { syncPaths } from '@cairn/blocks/node'
 import { CairnError, counted } from '@cairn/core'
 import type { Reporter } from '../api/context.ts'
 import type { MetadataOptions } from '../api/options.ts'

@@ -6,13 +6,13 @@ import {
   fileBlocks,
   type GetBlock,
   hashOf,
+  leftOut,
   type TreeEntry,
   type UnreadablePart,
   type WalkEntry,
   walk
 } from '@cairn/blocks'
 import { diskPath, sameContent, type WalkPathOptions, walkPath } from '@cairn/blocks/fs'
-import { leftOut } from '@cairn/blocks/internal'
 import { type CairnError, isUnreadable } from '@cairn/core'
 import { ignoring } from './ignore-rules.ts'
 import { ownDirectories } from './own-directories.ts'

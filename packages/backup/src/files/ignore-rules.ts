@@ -6,7 +6,7 @@
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Ignores, WalkPathOptions } from '@cairn/blocks/fs'
-import { ifExists, readText } from '@cairn/blocks/internal/node'
+import { ifExists, readText } from '@cairn/blocks/node'
 import { gitignoreLine } from './exclude-patterns.ts'
 import { bytesOf, type Pattern, parsePattern } from './glob.ts'
 

@@ -2,8 +2,7 @@
 import { isAbsolute, join, relative, resolve, sep } from 'node:path'
 import type { TreeEntry } from '@cairn/blocks'
 import { type WalkPathOptions, walkPath } from '@cairn/blocks/fs'
-import { CairnError } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { CairnError, safe } from '@cairn/core'
 
 export interface Sources {
   /** The only path, which is `-` for stdin, or the common parent. */

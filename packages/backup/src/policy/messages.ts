@@ -1,6 +1,5 @@
 /** Messages about backups that several commands, the log and the alerts share. */
-import { counted, sized } from '@cairn/core'
-import { durationText, safe } from '@cairn/core/internal'
+import { counted, durationText, safe, sized } from '@cairn/core'
 
 /** The most entries that a message names. */
 const NAMED_MAX = 5

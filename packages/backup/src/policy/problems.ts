@@ -1,5 +1,5 @@
 /** The scheduled backups that need attention, as `cairn status`, the web UI and the alerts report them. */
-import { safe } from '@cairn/core/internal'
+import { safe } from '@cairn/core'
 import { isOverdue, type OnDamaged, type Runs, readRecords, type Schedule } from './schedules.ts'
 
 export interface ScheduleProblem {

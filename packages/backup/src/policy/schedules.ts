@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto'
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { ifExists, replaceFile } from '@cairn/blocks/internal/node'
+import { ifExists, replaceFile } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 import { isInFuture } from './retention.ts'
 import type { BackupRun } from './settings.ts'

@@ -2,8 +2,7 @@
  * The settings that belong to a backup rather than to one run: retention and file selection. Flags and
  * schedules only change them. The retention flags replace the whole policy, and `--exclude` the whole list.
  */
-import { omitUndefined } from '@cairn/core'
-import { quoted, safe } from '@cairn/core/internal'
+import { omitUndefined, quoted, safe } from '@cairn/core'
 import type { RememberedOptions, RetentionRules } from '../api/options.ts'
 import type { Skipped } from '../api/results.ts'
 

@@ -5,8 +5,7 @@
 
 import { parseCid, stat } from '@cairn/blocks'
 import { type Client, type Damage, rootsKept } from '@cairn/client'
-import { CairnError, isUnreadable } from '@cairn/core'
-import { SET_BACK_MARK, setBackMarkOf } from '@cairn/core/internal'
+import { CairnError, isUnreadable, SET_BACK_MARK, setBackMarkOf } from '@cairn/core'
 import { blocksOf, find } from '../states/dag.ts'
 import { backupRef } from '../states/record.ts'
 import { statesOf } from '../states/states.ts'

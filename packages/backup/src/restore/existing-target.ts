@@ -1,9 +1,8 @@
 /** What is at the target of a download already. A folder there is the user's, and keeps its mode. */
 import { lstat } from 'node:fs/promises'
 import { diskPath, type WriteTreeOptions } from '@cairn/blocks/fs'
-import { ifExists } from '@cairn/blocks/internal/node'
-import { CairnError } from '@cairn/core'
-import { quoted, safe } from '@cairn/core/internal'
+import { ifExists } from '@cairn/blocks/node'
+import { CairnError, quoted, safe } from '@cairn/core'
 import type { Reporter } from '../api/context.ts'
 
 /** @throws CairnError FILE_EXISTS for a symlink that may not be replaced */

@@ -3,10 +3,12 @@
  * backups are found by their form: an encrypted root that the key opens, or a tree that a claim group lists.
  */
 import {
+  CLAIM_GROUP_ENTRIES,
   CODECS,
   cidOfKey,
   cidOfLink,
   createOpener,
+  ENCRYPTED_ROOT_BYTES_MAX,
   encryptedRoot,
   type GetBlock,
   keyOf,
@@ -18,7 +20,6 @@ import {
   stat
 } from '@cairn/blocks'
 import { writeTree } from '@cairn/blocks/fs'
-import { CLAIM_GROUP_ENTRIES, ENCRYPTED_ROOT_BYTES_MAX } from '@cairn/blocks/internal'
 import { type BlockKey, CairnError, isUnreadable } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { RestoreOptions } from '../api/options.ts'

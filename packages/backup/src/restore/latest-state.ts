@@ -3,8 +3,7 @@
  * leaves the name behind, so the states decide. They are pins, which any machine of their owner can list.
  */
 import { type Client, putFacts, type Ref } from '@cairn/client'
-import { backupReportOf, CairnError } from '@cairn/core'
-import { operand, safe } from '@cairn/core/internal'
+import { backupReportOf, CairnError, operand, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { isInFuture } from '../policy/retention.ts'
 import { lockedStates } from '../states/own-locks.ts'

@@ -1,6 +1,5 @@
 /** The entries that a download could not write or delete. It does all the rest, and then fails. */
-import { CairnError, counted, omitUndefined } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { CairnError, counted, omitUndefined, safe } from '@cairn/core'
 import type { Reporter } from '../api/context.ts'
 
 export interface Obstacles {

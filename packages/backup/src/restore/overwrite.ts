@@ -10,9 +10,8 @@ import {
   type WriteTreeOptions,
   type Written
 } from '@cairn/blocks/fs'
-import { syncPaths } from '@cairn/blocks/internal/node'
-import { CairnError, counted, isUnreadable } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { syncPaths } from '@cairn/blocks/node'
+import { CairnError, counted, isUnreadable, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { startsWith } from '../states/coverage.ts'
 import { type DeletionPlan, stampOf } from './deletion-plan.ts'

@@ -5,8 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type GetBlock, parseCid } from '@cairn/blocks'
-import { CairnError } from '@cairn/core'
-import { type SleepingBlock, safe, sleepingBlockOf } from '@cairn/core/internal'
+import { CairnError, type SleepingBlock, safe, sleepingBlockOf } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { groupOf, machinesFor, machinesText, type Sleepers } from './sleepers.ts'
 import { entriesText } from './unreadable-parts.ts'

@@ -1,6 +1,6 @@
 /** The sleeping machines that have the blocks which a download could not read. */
 
-import { type SleepingBlock, sleepingBlockOf } from '@cairn/core/internal'
+import { type SleepingBlock, sleepingBlockOf } from '@cairn/core'
 import type { MachinesToSwitchOn } from '../api/events.ts'
 
 /** Limit on the distinct groups of holders. Twenty machines form 1,140 groups of three. */

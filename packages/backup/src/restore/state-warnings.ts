@@ -1,8 +1,7 @@
 /** Warnings after a backup state was read: it is incomplete, or its name is behind the latest state. */
-import { labelOfTitle, parseStateTitle } from '@cairn/blocks/internal'
+import { labelOfTitle, parseStateTitle } from '@cairn/blocks'
 import type { Ref } from '@cairn/client'
-import { BACKUP_REPORT, CairnError } from '@cairn/core'
-import { operand, safe } from '@cairn/core/internal'
+import { BACKUP_REPORT, CairnError, operand, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { incompleteText } from '../policy/messages.ts'
 import { descriptionOf } from '../states/descriptions.ts'

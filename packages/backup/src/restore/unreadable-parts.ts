@@ -1,7 +1,6 @@
 /** The entries that a download could not read. It writes all others, and then fails with this report. */
 import { describeKeys, type UnreadablePart } from '@cairn/blocks'
-import { CairnError, counted, grouped } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { CairnError, counted, grouped, safe } from '@cairn/core'
 import type { Reporter } from '../api/context.ts'
 import { createSleepers, machinesFor, machinesText, type Sleepers } from './sleepers.ts'
 

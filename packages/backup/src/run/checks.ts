@@ -13,10 +13,9 @@ import {
   walk
 } from '@cairn/blocks'
 import { diskPath } from '@cairn/blocks/fs'
-import { ifExists } from '@cairn/blocks/internal/node'
+import { ifExists } from '@cairn/blocks/node'
 import type { Client } from '@cairn/client'
-import { CairnError } from '@cairn/core'
-import { safe, sleepingBlockOf } from '@cairn/core/internal'
+import { CairnError, safe, sleepingBlockOf } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { originOf } from '../states/descriptions.ts'
 import { type BackupState, latestState, statesOf } from '../states/states.ts'

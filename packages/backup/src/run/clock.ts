@@ -2,8 +2,7 @@
  * The checks of this machine's clock before a backup and before a removal. A state's date decides when
  * retention removes it.
  */
-import { CairnError } from '@cairn/core'
-import { clockFault, durationText } from '@cairn/core/internal'
+import { CairnError, clockFault, durationText } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 
 /** A clock this far ahead of the nodes' is wrong. A wrong time zone stays below it. */

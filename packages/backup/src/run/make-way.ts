@@ -1,7 +1,6 @@
 /** Expired states make way for a run that does not fit its quota, as in Time Machine. */
 import { setTimeout as wait } from 'node:timers/promises'
-import { counted } from '@cairn/core'
-import { operand } from '@cairn/core/internal'
+import { counted, operand } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { copiesOf } from '../states/copies.ts'
 import { latestState, nextStateMs, statesOf, titleAt, withFileBytes } from '../states/states.ts'

@@ -1,6 +1,5 @@
 /** Validation of the options of a run. A wrong retention rule would remove states, so none is guessed. */
-import { CairnError, omitUndefined } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { CairnError, omitUndefined, safe } from '@cairn/core'
 import type { BackupOptions, RetentionRules } from '../api/options.ts'
 import { type BackupSettings, switchesOf } from '../policy/settings.ts'
 import { isTimeZone } from '../policy/time-zone.ts'

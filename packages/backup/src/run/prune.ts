@@ -4,8 +4,7 @@
  */
 
 import type { RefReceiptInfo } from '@cairn/client'
-import { counted } from '@cairn/core'
-import { durationText, operand, safe } from '@cairn/core/internal'
+import { counted, durationText, operand, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { RetentionRules } from '../api/options.ts'
 import { shrunkText } from '../policy/messages.ts'

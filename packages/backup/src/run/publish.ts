@@ -1,8 +1,7 @@
 /** The late update of a name, after a run without a quorum has saved its state. */
-import { labelOfTitle } from '@cairn/blocks/internal'
+import { labelOfTitle } from '@cairn/blocks'
 import { putFacts } from '@cairn/client'
-import { CairnError } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { CairnError, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { isInFuture } from '../policy/retention.ts'
 import { readRecord, removeRecord } from '../policy/schedules.ts'

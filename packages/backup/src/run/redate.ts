@@ -1,6 +1,5 @@
 /** Correction of the dates that a wrong clock gave to states. Retention is paused until then. */
-import { CairnError, counted } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { CairnError, counted, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { isMisdated } from '../policy/retention.ts'
 import { backupRef, readBackupRecord, withChangedSettings } from '../states/record.ts'

@@ -1,6 +1,5 @@
 /** Removal of a whole backup: its name, its states, its partial state and its schedule. */
-import { CairnError } from '@cairn/core'
-import { LOCK_MS, networkKind } from '@cairn/core/internal'
+import { CairnError, LOCK_MS, networkKind } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { removeRecord } from '../policy/schedules.ts'
 import { foreignPartialText } from '../states/partial.ts'

@@ -4,8 +4,7 @@
  */
 import { type Digests, readFile, stat, type TreeEntry, textOfCid, walk } from '@cairn/blocks'
 import type { Client, Kept, PutResult } from '@cairn/client'
-import { CairnError } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { CairnError, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { METADATA_FILE, metadataWithout } from '../files/posix-metadata.ts'
 import { blocksOf } from '../states/dag.ts'

@@ -4,9 +4,8 @@
  * and both count as one for retention. So a rewrite that stops at any step loses nothing, and can be
  * repeated.
  */
-import { labelOfTitle } from '@cairn/blocks/internal'
-import { CairnError, counted } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { labelOfTitle } from '@cairn/blocks'
+import { CairnError, counted, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { type CopyComparison, compareCopies } from '../states/copies.ts'
 import { foreignPartialText, savePartial } from '../states/partial.ts'

@@ -3,11 +3,10 @@
  * No state is removed before the new one is saved, except expired ones that fill the quota.
  */
 
-import { labelOfTitle } from '@cairn/blocks/internal'
+import { labelOfTitle } from '@cairn/blocks'
 import type { NodeInfo } from '@cairn/client'
 import { provenRoot } from '@cairn/client/internal'
-import { CairnError, DAMAGED_MARK } from '@cairn/core'
-import { quoted, safe } from '@cairn/core/internal'
+import { CairnError, DAMAGED_MARK, quoted, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { BackupResult, SavedState } from '../api/results.ts'
 import type { FileSelection } from '../files/file-selection.ts'

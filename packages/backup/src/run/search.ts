@@ -3,8 +3,7 @@
  * changes.
  */
 import { resolvePath, stat } from '@cairn/blocks'
-import { CairnError, isUnreadable } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { CairnError, isUnreadable, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { bytesOf, parsePattern } from '../files/glob.ts'
 import { blocksOf } from '../states/dag.ts'

@@ -1,8 +1,7 @@
 /** The summary of a backup run: its files, compared with the previous state, and the bytes that it added. */
 
 import type { GetBlock } from '@cairn/blocks'
-import { CairnError, counted, grouped, sized } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { CairnError, counted, grouped, safe, sized } from '@cairn/core'
 import type { Reporter } from '../api/context.ts'
 import type { BackupSummary } from '../api/results.ts'
 import { METADATA_FILE } from '../files/posix-metadata.ts'

@@ -1,8 +1,7 @@
 /** `BUCKET@TIME`: a versioned bucket as it was at a time, written as in backup states or in ISO 8601. */
 import { bucketAt, type GetBlock, type parseCid } from '@cairn/blocks'
 import type { Client, Meant } from '@cairn/client'
-import { CairnError } from '@cairn/core'
-import { operand, safe } from '@cairn/core/internal'
+import { CairnError, operand, safe } from '@cairn/core'
 import { parseNameAtTime } from './time-suffix.ts'
 
 type Cid = ReturnType<typeof parseCid>

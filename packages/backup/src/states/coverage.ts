@@ -6,8 +6,8 @@
 
 import { join, resolve } from 'node:path'
 import type { GetBlock } from '@cairn/blocks'
+import { parseStateTitle } from '@cairn/blocks'
 import type { Ignores, WalkPathOptions } from '@cairn/blocks/fs'
-import { parseStateTitle } from '@cairn/blocks/internal'
 import type { Client, Ref } from '@cairn/client'
 import { BACKUP_REPORT } from '@cairn/core'
 import type { Context } from '../api/context.ts'

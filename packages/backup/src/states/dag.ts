@@ -2,8 +2,7 @@
 
 import { CODECS, folderOf, type GetBlock, parseCid, resolvePath } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
-import { CairnError, createLru } from '@cairn/core'
-import { operand } from '@cairn/core/internal'
+import { CairnError, createLru, operand } from '@cairn/core'
 import { findPastBucket, type PastBucket } from './bucket-history.ts'
 import { parseDagPath } from './dag-path.ts'
 import { asDataLost } from './losses.ts'

@@ -5,8 +5,7 @@
  * The format is in docs/internals/on-disk-format.md.
  */
 import { join } from 'node:path'
-import { CODECS, type GetBlock, type TreeEntry, type WalkEntry } from '@cairn/blocks'
-import { descriptionIn } from '@cairn/blocks/internal'
+import { CODECS, descriptionIn, type GetBlock, type TreeEntry, type WalkEntry } from '@cairn/blocks'
 import { isError } from '@cairn/core'
 import type { RecordedRules } from '../files/ignore-rules.ts'
 import type { FolderId, Mount } from '../files/mounts.ts'

@@ -3,8 +3,7 @@
  * owner's keys request. States are matched by their roots, because a title can be corrected.
  */
 import type { Client } from '@cairn/client'
-import { CairnError, isUnreadable } from '@cairn/core'
-import { operand, safe } from '@cairn/core/internal'
+import { CairnError, isUnreadable, operand, safe } from '@cairn/core'
 import { type LockedState, lockedStates, type StateOfLock } from './own-locks.ts'
 import { allBackups } from './states.ts'
 

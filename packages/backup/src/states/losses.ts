@@ -1,7 +1,6 @@
 /** Distinction between data that a recovery has found lost and data that is only unavailable. */
 import type { Client, Ref, Safety } from '@cairn/client'
-import { CairnError, DAMAGED_MARK, isUnreadable } from '@cairn/core'
-import { safe, sleepingBlockOf } from '@cairn/core/internal'
+import { CairnError, DAMAGED_MARK, isUnreadable, safe, sleepingBlockOf } from '@cairn/core'
 
 type Root = NonNullable<Ref['root']>
 

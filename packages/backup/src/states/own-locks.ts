@@ -1,5 +1,5 @@
 /** The locks of the user's backups, and the states that they describe. */
-import { parseStateTitle } from '@cairn/blocks/internal'
+import { parseStateTitle } from '@cairn/blocks'
 import type { Client, Pin } from '@cairn/client'
 
 export type LockedState = Awaited<ReturnType<Client['locks']['list']>>[number]

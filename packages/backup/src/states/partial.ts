@@ -4,8 +4,7 @@
  * the backup. A name, unlike a pin, claims only what each update adds.
  */
 import type { Client, Ref } from '@cairn/client'
-import { CairnError, omitUndefined } from '@cairn/core'
-import { operand, safe } from '@cairn/core/internal'
+import { CairnError, omitUndefined, operand, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { PARTIAL, removeSideName, sideNamesOf } from './side-names.ts'
 

@@ -4,8 +4,7 @@
  * Where one exists, neither removes a state.
  */
 import type { Client, Ref } from '@cairn/client'
-import { BACKUP_SETTINGS, CairnError } from '@cairn/core'
-import { operand, safe } from '@cairn/core/internal'
+import { BACKUP_SETTINGS, CairnError, operand, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { BackupState } from './states.ts'
 

@@ -6,11 +6,16 @@
  * title that this machine has decrypted is its user's, but a plain one beside it may be that person's.
  */
 
-import { createOpener, HIDDEN_PREFIX } from '@cairn/blocks'
-import { labelOfTitle, longTitleOf, parseStateTitle, stateTitles } from '@cairn/blocks/internal'
+import {
+  createOpener,
+  HIDDEN_PREFIX,
+  labelOfTitle,
+  longTitleOf,
+  parseStateTitle,
+  stateTitles
+} from '@cairn/blocks'
 import { type Client, type Pin, type Ref, splitOwner } from '@cairn/client'
-import { BACKUP_SETTINGS, CairnError, isUnreadable, omitUndefined } from '@cairn/core'
-import { operand } from '@cairn/core/internal'
+import { BACKUP_SETTINGS, CairnError, isUnreadable, omitUndefined, operand } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { isInFuture } from '../policy/retention.ts'
 import { lockedStates } from './own-locks.ts'

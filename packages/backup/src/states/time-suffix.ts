@@ -1,7 +1,6 @@
 /** `NAME@TIME/path`: the spellings of a time that select a backup state or a bucket's past. */
-import { parseStateTitle } from '@cairn/blocks/internal'
-import { CairnError } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { parseStateTitle } from '@cairn/blocks'
+import { CairnError, safe } from '@cairn/core'
 import { latestPlausibleMs } from '../policy/retention.ts'
 import { machineTimeZone, startOfDayMs } from '../policy/time-zone.ts'
 

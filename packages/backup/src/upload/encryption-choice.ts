@@ -5,8 +5,7 @@
  */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import { isNameEncrypted } from '@cairn/client/internal'
-import { BACKUP_SETTINGS, backupReportOf, CairnError } from '@cairn/core'
-import { isPersonal, safe } from '@cairn/core/internal'
+import { BACKUP_SETTINGS, backupReportOf, CairnError, isPersonal, safe } from '@cairn/core'
 import type { Context, Reporter } from '../api/context.ts'
 import { partialOf } from '../states/partial.ts'
 import { statesOf } from '../states/states.ts'

@@ -1,6 +1,6 @@
 /** Notice for a new name that another owner also has, in case the user meant that one. */
 import type { Client, Ref } from '@cairn/client'
-import { safe } from '@cairn/core/internal'
+import { safe } from '@cairn/core'
 import type { Reporter } from '../api/context.ts'
 
 export async function warnOfNameCollisions(

@@ -1,7 +1,6 @@
 /** Warning for a name that has just become encrypted: its earlier states stay readable until removed. */
 import type { Client, Ref } from '@cairn/client'
-import { isUnreadable } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { isUnreadable, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { retainedStates } from '../states/exposed-keys.ts'
 

@@ -1,8 +1,8 @@
 /** The content that an upload need not read or send, because its name or its partial state retains it. */
 
-import { createAccessTable } from '@cairn/blocks/internal'
+import { createAccessTable } from '@cairn/blocks'
 import type { Client, Kept, Pin, TreeCache } from '@cairn/client'
-import { safe } from '@cairn/core/internal'
+import { safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { LimitTracker } from '../caches/incremental-limits.ts'
 import { partialNameOf } from '../states/partial.ts'

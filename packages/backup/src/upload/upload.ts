@@ -4,8 +4,7 @@
  */
 
 import type { PutResult } from '@cairn/client'
-import { CairnError, omitUndefined } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { CairnError, omitUndefined, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { limitWarnings, trackLimits } from '../caches/incremental-limits.ts'
 import { openStatCache, type StatCache } from '../caches/stat-cache.ts'

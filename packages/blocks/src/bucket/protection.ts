@@ -1,6 +1,5 @@
 /** Valid changes of a bucket's settings, and the marks that they put on the bucket's ref. */
-import { COUNTED_MARK, RULES_MARK, type RulesMark } from '@cairn/core'
-import { DEFAULT_ENCRYPTION_MARK } from '@cairn/core/internal'
+import { COUNTED_MARK, DEFAULT_ENCRYPTION_MARK, RULES_MARK, type RulesMark } from '@cairn/core'
 import { isInlined } from '../dag/cid.ts'
 import { LIFECYCLE_MARK } from './lifecycle.ts'
 import { type BucketSettings, decodeSettings, SETTINGS_KEY } from './settings.ts'

@@ -2,8 +2,7 @@
  * Rules of a bucket write: from the bucket's state and one caller's request to a refusal or plain key
  * changes. The rules run again after every conflict, so they depend on their arguments alone.
  */
-import { CairnError } from '@cairn/core'
-import { isCredentialTombstone } from '@cairn/core/internal'
+import { CairnError, isCredentialTombstone } from '@cairn/core'
 import { hasBindingSettings } from './binding-settings.ts'
 import { HIDDEN } from './keys.ts'
 import { dateFloorOf, LIFECYCLE_KEY, withDateFloor } from './lifecycle.ts'

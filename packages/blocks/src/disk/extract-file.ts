@@ -2,8 +2,7 @@
 
 import { type FileHandle, unlink } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { CairnError, isUnreadable } from '@cairn/core'
-import { sleepingBlockOf } from '@cairn/core/internal'
+import { CairnError, isUnreadable, sleepingBlockOf } from '@cairn/core'
 import { bytesAt, CODECS, isInlined } from '../dag/cid.ts'
 import { type FilePart, readParts } from '../dag/read-file.ts'
 import { onDisk } from './error.ts'

@@ -1,6 +1,5 @@
 /** Encrypted pin labels and ref names, which nodes store but cannot read. */
-import { concat, fromRefName, toRefName } from '@cairn/core'
-import { parseForkLabel } from '@cairn/core/internal'
+import { concat, fromRefName, parseForkLabel, toRefName } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
 import { utf8 } from '../dag/dag-pb.ts'

@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { endWarmUp } from '../../src/hashing.ts'
-import { type Compressed, compress, isWorthCompressing, uncompressed } from '../../src/internal-node.ts'
+import { type Compressed, compress, isWorthCompressing, uncompressed } from '../../src/node.ts'
 
 endWarmUp()
 

@@ -12,8 +12,7 @@ import {
   writeFile
 } from 'node:fs/promises'
 import { join } from 'node:path'
-import { CairnError, pick, seeded } from '@cairn/core'
-import { ASLEEP_MARK } from '@cairn/core/internal'
+import { ASLEEP_MARK, CairnError, pick, seeded } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

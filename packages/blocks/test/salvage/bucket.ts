@@ -18,6 +18,7 @@ import {
   createOpener,
   dagBlocks,
   decodeSettings,
+  droppedFiles,
   EMPTY_FILE,
   emptyBucket,
   emptyEncryptedBucket,
@@ -51,7 +52,6 @@ import {
   withMarks,
   writeBucket
 } from '../../src/index.ts'
-import { droppedFiles } from '../../src/internal.ts'
 import type { SalvageOptions } from '../../src/salvage/bucket.ts'
 import { objectsAfter } from '../../src/trash/batches.ts'
 import { Blocks, bytesOf, collect, listed, rejects } from '../support/dag.ts'

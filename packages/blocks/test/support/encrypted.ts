@@ -2,6 +2,7 @@
 import {
   type Block,
   createCdc,
+  createPacker,
   createSealer,
   keyFor,
   type Root,
@@ -9,7 +10,6 @@ import {
   type TreeEntry,
   treeBlocks
 } from '../../src/index.ts'
-import { createPacker } from '../../src/internal.ts'
 import { collect } from './dag.ts'
 
 export function putEncrypted(tree: readonly TreeEntry[], secret: Uint8Array): ReturnType<typeof collect> {

@@ -8,6 +8,7 @@ import * as Digest from 'multiformats/hashes/digest'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { varintBytes } from '../../src/dag/dag-pb.ts'
+import type { CarSection } from '../../src/index.ts'
 import {
   type Block,
   CAR_ROOTS_MAX,
@@ -18,7 +19,6 @@ import {
   type HashName,
   readCar
 } from '../../src/index.ts'
-import type { CarSection } from '../../src/internal.ts'
 import { bytesOf, listed, noise, randomBytes, rejects } from '../support/dag.ts'
 import { liveBytes } from '../support/live-bytes.ts'
 

@@ -5,8 +5,7 @@
  */
 import { createInterface } from 'node:readline/promises'
 import { encrypts } from '@cairn/backup/internal'
-import { CairnError, isError } from '@cairn/core'
-import { isPersonal } from '@cairn/core/internal'
+import { CairnError, isError, isPersonal } from '@cairn/core'
 import { isPhraseConfirmed, isPhraseUnseen, markPhraseSeen, ownSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 import { phraseText } from './key-phrase.ts'

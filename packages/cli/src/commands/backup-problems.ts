@@ -9,8 +9,7 @@ import {
   withoutRepetitions
 } from '@cairn/backup/internal'
 import type { Listing } from '@cairn/client/internal'
-import { BACKUP_REPORT, incompleteBackups } from '@cairn/core'
-import { hasOneOwner } from '@cairn/core/internal'
+import { BACKUP_REPORT, hasOneOwner, incompleteBackups } from '@cairn/core'
 import { operand, safe } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
 

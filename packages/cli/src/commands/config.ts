@@ -1,7 +1,7 @@
 /** `cairn config init|show`: write a sample `cairn.toml`; show each effective setting and its source. */
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ifExists, readText } from '@cairn/blocks/internal/node'
+import { ifExists, readText } from '@cairn/blocks/node'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { parse } from 'smol-toml'

@@ -1,7 +1,6 @@
 /** `cairn expel`: removes a node from a private network for good, and replaces the network secret. */
 import type { Client, Expulsion, Revocation, RevocationOptions } from '@cairn/client'
-import { CairnError } from '@cairn/core'
-import { hasOneOwner } from '@cairn/core/internal'
+import { CairnError, hasOneOwner } from '@cairn/core'
 import type { Command } from 'commander'
 import { safe } from '../output/format.ts'
 import { confirm } from '../session/confirm.ts'

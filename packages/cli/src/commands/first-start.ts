@@ -6,13 +6,12 @@
  * that has a network therefore has the key whose phrase the person has on paper.
  */
 import { hostname } from 'node:os'
-import type { FirstStartChoice, FirstStartDefaults, FirstStartWarning } from '@cairn/blocks/internal'
-import { diskSpace } from '@cairn/blocks/internal/node'
+import type { FirstStartChoice, FirstStartDefaults, FirstStartWarning } from '@cairn/blocks'
+import { diskSpace } from '@cairn/blocks/node'
 import { phraseOf, secretOf } from '@cairn/client'
 import { CairnError, MEMBER_LIMITS } from '@cairn/core'
-import { assetOf, type FirstStartSteps } from '@cairn/gateway/internal'
-import { parseInvite } from '@cairn/node'
-import { defaultCapacity, inviteExpiryMs } from '@cairn/node/internal'
+import { assetOf, type FirstStartSteps } from '@cairn/gateway'
+import { defaultCapacity, inviteExpiryMs, parseInvite } from '@cairn/node'
 import { ensureRunning, startDetached, untilRunning } from '../local/background.ts'
 import { hasNetwork } from '../local/bootstrap.ts'
 import { installDesktopEntry } from '../local/desktop-entry.ts'

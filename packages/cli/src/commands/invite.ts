@@ -40,7 +40,7 @@ async function invite(session: Session, command: Command): Promise<void> {
   const client = await session.client()
   const { addresses } = await client.node()
   const invite = await client.invite({ ...omitUndefined({ lifetimeMs, once }), signal })
-  const expiresMs = (await import('@cairn/node/internal')).inviteExpiryMs(invite)
+  const expiresMs = (await import('@cairn/node')).inviteExpiryMs(invite)
   out.result({ invite, ...omitUndefined({ expiresMs }) }, () => invite)
   if (isLoopbackOnly(addresses)) {
     out.warn(

@@ -1,8 +1,7 @@
 /** `cairn key renew|adopt`: leases of the names and pins that a user stored through other nodes. */
 import type { LeaseRenewal, LeaseRenewalRequest, RenewedOwner } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
-import { CairnError, fromRefName, isClaimGroupName } from '@cairn/core'
-import { isPersonal } from '@cairn/core/internal'
+import { CairnError, fromRefName, isClaimGroupName, isPersonal } from '@cairn/core'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { plural, safe } from '../output/format.ts'

@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline'
 import { buffer } from 'node:stream/consumers'
 import { decodeText } from '@cairn/blocks'
-import { readText } from '@cairn/blocks/internal/node'
+import { readText } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { localTargets } from '../session/home.ts'

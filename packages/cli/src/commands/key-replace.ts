@@ -1,6 +1,5 @@
 /** `cairn key replace`: after a theft among friends, new keys that the thief has no share in. */
-import { CairnError, equalBytes } from '@cairn/core'
-import { networkKind } from '@cairn/core/internal'
+import { CairnError, equalBytes, networkKind } from '@cairn/core'
 import type { Command } from 'commander'
 import { startDetached } from '../local/background.ts'
 import { quoted } from '../output/format.ts'
@@ -34,7 +33,7 @@ async function replace(session: Session, from: string | undefined, command: Comm
   const { home, out, signal } = session
   const { phraseOf, secretOf } = await import('@cairn/client')
   const { readHome } = await import('@cairn/node')
-  const { notAmongFriends, replaceIdentity } = await import('@cairn/node/internal')
+  const { notAmongFriends, replaceIdentity } = await import('@cairn/node')
   const network = (await readHome(home))?.network
   if (network === undefined || networkKind(network) !== 'friends') throw notAmongFriends()
   const newSecret = from === undefined ? undefined : secretOf(await readPhrase(out, from))

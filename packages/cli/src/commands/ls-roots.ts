@@ -1,7 +1,7 @@
 /** `cairn ls` without an argument: the user's names and pins, each labelled as other commands accept it. */
 
 import { leaseStatus, lostRootTest, withFileBytes } from '@cairn/backup/internal'
-import { parseStateTitle } from '@cairn/blocks/internal'
+import { parseStateTitle } from '@cairn/blocks'
 import { type Client, type Pin, putFacts, type Ref } from '@cairn/client'
 import { BUCKET_CREATED, CairnError, DEDUP_KEY, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { duration, fitted, plural, safe, size } from '../output/format.ts'

@@ -1,7 +1,6 @@
 /** `cairn network`: show the network, change its settings, or export its peers. */
 import { changeCopies } from '@cairn/client'
-import { CairnError, REPLICAS_MAX } from '@cairn/core'
-import { hasOneOwner, type MinCopies, networkKind, offersSpace } from '@cairn/core/internal'
+import { CairnError, hasOneOwner, type MinCopies, networkKind, offersSpace, REPLICAS_MAX } from '@cairn/core'
 import type { Command } from 'commander'
 import { dnsRecords } from '../local/find-network.ts'
 import { plural, safe, size } from '../output/format.ts'

@@ -82,7 +82,7 @@ async function firstStart(session: Session, flags: Flags): Promise<void> {
   const { home, out, signal } = session
   await refuseOtherUser(home)
   await makeHome(home)
-  const { serveFirstStart } = await import('@cairn/gateway/internal')
+  const { serveFirstStart } = await import('@cairn/gateway')
   const { firstStartSteps } = await import('./first-start.ts')
   const link = async () =>
     Object.assign(new URL(await signInLink(session.renewed())), { search: 'backups' }).href

@@ -1,7 +1,6 @@
 /** `cairn pin`: retain content by CID, optionally for a limited time. */
 import type { Pin } from '@cairn/client'
-import { CairnError, isRefName, omitUndefined } from '@cairn/core'
-import { isAutomaticPin } from '@cairn/core/internal'
+import { CairnError, isAutomaticPin, isRefName, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { count, duration, operand, plural, safe, size } from '../output/format.ts'
 import { parseReplicas } from '../session/parse.ts'

@@ -8,10 +8,9 @@ import {
   resolveState,
   rollbackMetadata
 } from '@cairn/backup/internal'
-import { parseStateTitle } from '@cairn/blocks/internal'
+import { parseStateTitle } from '@cairn/blocks'
 import { type Client, type Pin, type RefState, rootsKept, splitOwner, type TrashEntry } from '@cairn/client'
-import { CairnError, DEDUP_KEY, isReplacedVersion, lastEdit } from '@cairn/core'
-import { parseForkLabel } from '@cairn/core/internal'
+import { CairnError, DEDUP_KEY, isReplacedVersion, lastEdit, parseForkLabel } from '@cairn/core'
 import type { Command } from 'commander'
 import { printChanges } from '../output/changes.ts'
 import { operand, safe } from '../output/format.ts'

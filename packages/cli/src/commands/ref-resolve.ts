@@ -1,7 +1,6 @@
 /** `cairn ref resolve`: ends the forks of a name. The node pins their states before it proposes that. */
 import type { Client, Pin, Ref } from '@cairn/client'
-import { CairnError, DAMAGED_MARK, resolvingForks } from '@cairn/core'
-import { parseForkLabel } from '@cairn/core/internal'
+import { CairnError, DAMAGED_MARK, parseForkLabel, resolvingForks } from '@cairn/core'
 import { operand, safe } from '../output/format.ts'
 import { refLine, untilText } from '../output/refs.ts'
 import type { Session } from '../session/session.ts'

@@ -3,8 +3,7 @@
  * as another owner's would hit the user's own of the same spelling.
  */
 import type { Client, Meant } from '@cairn/client'
-import { CairnError } from '@cairn/core'
-import { hasOneOwner } from '@cairn/core/internal'
+import { CairnError, hasOneOwner } from '@cairn/core'
 import { safe } from '../output/format.ts'
 
 /** @throws CairnError UNAUTHORIZED */

@@ -1,8 +1,7 @@
 /** `cairn rm`: remove a name, a path within it, or a pin, by the label that `cairn ls` shows. */
 
 import { partialOf, statesOf } from '@cairn/backup/internal'
-import { encryptedRoot } from '@cairn/blocks'
-import { parseStateTitle } from '@cairn/blocks/internal'
+import { encryptedRoot, parseStateTitle } from '@cairn/blocks'
 import type { Client, Meant, Pin, TrashEntry } from '@cairn/client'
 import { CairnError, RULES_MARK, TRASH_LIFETIME_MS_MAX } from '@cairn/core'
 import { type Command, Option } from 'commander'

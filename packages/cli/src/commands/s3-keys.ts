@@ -1,5 +1,5 @@
 /** `cairn s3 keys`: create, import, list and revoke S3 access keys. */
-import { readText } from '@cairn/blocks/internal/node'
+import { readText } from '@cairn/blocks/node'
 import type { S3Key } from '@cairn/client'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'

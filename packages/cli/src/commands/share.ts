@@ -1,5 +1,5 @@
 /** `cairn share`: an expiring link to one file or folder. For encrypted content it carries the key. */
-import { reachOf, reachText } from '@cairn/core/internal'
+import { reachOf, reachText } from '@cairn/core'
 import type { Command } from 'commander'
 import { momentText, safeProse } from '../output/format.ts'
 import { publicLink } from '../session/home.ts'

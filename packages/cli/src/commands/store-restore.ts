@@ -36,7 +36,7 @@ async function run(
   const hint = `cairn store restore ${operand(path)} ROOT --target PATH`
   if (what !== undefined && target === undefined)
     throw new CairnError('BAD_REQUEST', 'a restore needs a path to write to', { hint })
-  const { openOffline } = await import('@cairn/node/internal')
+  const { openOffline } = await import('@cairn/node')
   const disk = await openOffline(path, {
     onDamage: (message) => out.warn(`skipped: ${safe(message)}`),
     onProgress(blocks) {

@@ -15,8 +15,7 @@ import {
   uncoveredEntries
 } from '@cairn/backup/internal'
 import type { ProofResult } from '@cairn/client'
-import { CairnError } from '@cairn/core'
-import { operand } from '@cairn/core/internal'
+import { CairnError, operand } from '@cairn/core'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { count, plural, safe, size, table } from '../output/format.ts'

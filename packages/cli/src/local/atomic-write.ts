@@ -1,6 +1,6 @@
 /** Atomic file write by rename: the target never holds partial content. */
 import { open, realpath, rm, stat } from 'node:fs/promises'
-import { ifExists, renameWithRetry } from '@cairn/blocks/internal/node'
+import { ifExists, renameWithRetry } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 
 /**

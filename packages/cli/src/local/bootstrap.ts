@@ -9,7 +9,7 @@ import { stat } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import { ifExists, readText } from '@cairn/blocks/internal/node'
+import { ifExists, readText } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 
 /** Interval between checks of the file and the seeds, ms. */

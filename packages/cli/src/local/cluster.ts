@@ -8,7 +8,7 @@
 import { readFile, rm } from 'node:fs/promises'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
-import { ifExists } from '@cairn/blocks/internal/node'
+import { ifExists } from '@cairn/blocks/node'
 import { CairnError, omitUndefined } from '@cairn/core'
 import { CLUSTER_FOLDER, clusterHomes, localTarget, makeHome, type Target } from '../session/home.ts'
 import { clientOf } from '../session/host.ts'

@@ -4,7 +4,7 @@
  */
 import { chown, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { ifExists } from '@cairn/blocks/internal/node'
+import { ifExists } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 
 const ROOT = 0

@@ -1,6 +1,6 @@
 /** This machine's files, as the node's HTTP API offers them. Their code loads with the first call. */
 import { CairnError } from '@cairn/core'
-import type { LocalMachine } from '@cairn/gateway/internal/local'
+import type { LocalMachine } from '@cairn/gateway/local'
 import type { Machine } from '../machine/calls.ts'
 import type { Restart } from '../machine/corrections.ts'
 import type { RunControl } from '../machine/run-control.ts'

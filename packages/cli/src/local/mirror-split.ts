@@ -4,7 +4,7 @@
  * be offline.
  */
 import { readdir, rm } from 'node:fs/promises'
-import { ifExists } from '@cairn/blocks/internal/node'
+import { ifExists } from '@cairn/blocks/node'
 import { type Client, createClient, type Mirror, type RefWithReceipts } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 

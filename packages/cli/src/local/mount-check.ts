@@ -6,7 +6,7 @@
 import { mkdir, readFile, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { replaceFile } from '@cairn/blocks/internal/node'
+import { replaceFile } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 
 /** The most data directories recorded. The oldest record is evicted first. */

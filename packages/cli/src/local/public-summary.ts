@@ -1,7 +1,6 @@
 /** The lines that `start` and `join` add among other persons: space, seat, quota, and how others join. */
 import { setTimeout as wait } from 'node:timers/promises'
-import { CairnError, quotaText, seatText } from '@cairn/core'
-import { isPersonal } from '@cairn/core/internal'
+import { CairnError, isPersonal, quotaText, seatText } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import { duration, size } from '../output/format.ts'
 

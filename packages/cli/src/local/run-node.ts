@@ -4,8 +4,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { setYoung } from '@cairn/blocks'
-import { CairnError, omitUndefined } from '@cairn/core'
-import { isPersonal, type NetworkKind, networkKind } from '@cairn/core/internal'
+import { CairnError, isPersonal, type NetworkKind, networkKind, omitUndefined } from '@cairn/core'
 import type { CairnNode, NodeOptions } from '@cairn/node'
 import type { Reconfiguration, Restart } from '../machine/corrections.ts'
 import { logEvents } from '../output/event-log.ts'

@@ -1,7 +1,6 @@
 /** S3 server of the node in this process, and creation of the network's first access key. */
 import { setTimeout as wait } from 'node:timers/promises'
-import { CairnError, KEYS_BUCKET } from '@cairn/core'
-import { isPersonal } from '@cairn/core/internal'
+import { CairnError, isPersonal, KEYS_BUCKET } from '@cairn/core'
 import type { AccessKey, S3OfNodeOptions, ServingS3 } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
 import { safe } from '../output/format.ts'

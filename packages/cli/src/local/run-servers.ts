@@ -3,8 +3,7 @@
 import { isIP } from 'node:net'
 import { inspect } from 'node:util'
 import { needSecret } from '@cairn/backup/internal'
-import { CairnError, omitUndefined } from '@cairn/core'
-import { isPersonal } from '@cairn/core/internal'
+import { CairnError, isPersonal, omitUndefined } from '@cairn/core'
 import type { Listening, ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
 import type { Restart } from '../machine/corrections.ts'
@@ -101,7 +100,7 @@ export async function runServers(
       track(await (await import('@cairn/gateway')).serveFiles(node, { ...common, ...plan.files }))
     const links =
       plan.links &&
-      track(await (await import('@cairn/gateway/internal')).serveLinks(node, { ...common, ...plan.links }))
+      track(await (await import('@cairn/gateway')).serveLinks(node, { ...common, ...plan.links }))
     if (plan.s3 !== true) return { api, runs, files, links, tls, close }
     const { s3Domain = [], s3Port, accessLog } = plan
     const createKey = async () =>

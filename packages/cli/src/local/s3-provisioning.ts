@@ -2,10 +2,8 @@
  * Provisioning of the S3 key and buckets that the environment requests. It only adds what is missing, so any
  * number of nodes may run it at every start. It never adds a key that was revoked.
  */
-import { CairnError, isOnline } from '@cairn/core'
-import { offersSpace } from '@cairn/core/internal'
-import { createReadiness, type KeyRing, keyRingOf, type Readiness } from '@cairn/gateway'
-import { createWithDefaults } from '@cairn/gateway/internal'
+import { CairnError, isOnline, offersSpace } from '@cairn/core'
+import { createReadiness, createWithDefaults, type KeyRing, keyRingOf, type Readiness } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
 import { ACCESS_KEY, BUCKETS, type S3Variables, SECRET_KEY } from '../session/s3-variables.ts'
 

@@ -1,7 +1,7 @@
 /** The calls that a browser with local authority makes to this machine. */
 import { type Context, redate, removeDamagedRecords } from '@cairn/backup/internal'
 import { phraseOf } from '@cairn/client'
-import type { LocalCallTable } from '@cairn/gateway/internal/local'
+import type { LocalCallTable } from '@cairn/gateway/local'
 import { openHost } from '../session/host.ts'
 import { isPhraseUnseen, markPhraseSeen, ownSecret } from '../session/secret.ts'
 import { correctionCalls, type Restart } from './corrections.ts'

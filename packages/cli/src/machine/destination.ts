@@ -13,9 +13,9 @@ import {
   restoreChanges,
   withMovedFolders
 } from '@cairn/backup/internal'
-import { ifExists } from '@cairn/blocks/internal/node'
+import { ifExists } from '@cairn/blocks/node'
 import { CairnError, isUnreadable } from '@cairn/core'
-import type { BackupPlan, Conflicts, Destination, Source } from '@cairn/gateway/internal/local'
+import type { BackupPlan, Conflicts, Destination, Source } from '@cairn/gateway/local'
 import { absolutePath, isFolder } from './folders.ts'
 import { selectionOf } from './selection.ts'
 import { parseSource, recordOf } from './states.ts'

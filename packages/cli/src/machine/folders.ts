@@ -3,7 +3,7 @@ import { opendir, realpath, stat } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { CairnError } from '@cairn/core'
-import type { FolderListing } from '@cairn/gateway/internal/local'
+import type { FolderListing } from '@cairn/gateway/local'
 
 /** The most folders in a listing. Any other can be typed. */
 const FOLDERS_MAX = 2_000

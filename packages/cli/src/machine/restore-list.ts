@@ -4,8 +4,8 @@
  */
 import { mkdir, readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { ifExists, replaceFile } from '@cairn/blocks/internal/node'
-import type { Restore } from '@cairn/gateway/internal/local'
+import { ifExists, replaceFile } from '@cairn/blocks/node'
+import type { Restore } from '@cairn/gateway/local'
 
 const VERSION = 1
 

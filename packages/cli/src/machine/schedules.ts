@@ -17,13 +17,7 @@ import {
   writeRecord
 } from '@cairn/backup/internal'
 import { CairnError, toRefName } from '@cairn/core'
-import type {
-  BackupPlan,
-  Estimate,
-  Progress,
-  RunOption,
-  ScheduledBackup
-} from '@cairn/gateway/internal/local'
+import type { BackupPlan, Estimate, Progress, RunOption, ScheduledBackup } from '@cairn/gateway/local'
 import { parseName } from '../session/parse.ts'
 import type { ActiveRun, RunControl } from './run-control.ts'
 import { checkedPaths, checkNotEmpty } from './selection.ts'

@@ -20,7 +20,7 @@ import {
 } from '@cairn/backup/internal'
 import { walkPath } from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'
-import type { BackupPlan, Estimate, LocalCalls } from '@cairn/gateway/internal/local'
+import type { BackupPlan, Estimate, LocalCalls } from '@cairn/gateway/local'
 import { absolutePath, linkedFolder } from './folders.ts'
 import { recordOf } from './states.ts'
 

@@ -17,16 +17,10 @@ import {
   restoreLockedState,
   withFileBytes
 } from '@cairn/backup/internal'
-import { parseStateTitle } from '@cairn/blocks/internal'
+import { parseStateTitle } from '@cairn/blocks'
 import type { Ref } from '@cairn/client'
 import { backupReportOf, CairnError } from '@cairn/core'
-import {
-  type LocalCalls,
-  listPath,
-  type Source,
-  type StoredBackup,
-  type Version
-} from '@cairn/gateway/internal/local'
+import { type LocalCalls, listPath, type Source, type StoredBackup, type Version } from '@cairn/gateway/local'
 
 /** The most versions that a search returns. */
 const MATCHES_MAX = 200

@@ -4,8 +4,16 @@
  */
 import { sized } from '@cairn/core'
 
-export { counted as plural, grouped as count, sized as size } from '@cairn/core'
-export { durationText as duration, operand, quoted, safe, safeProse } from '@cairn/core/internal'
+export {
+  counted as plural,
+  durationText as duration,
+  grouped as count,
+  operand,
+  quoted,
+  safe,
+  safeProse,
+  sized as size
+} from '@cairn/core'
 
 /** `88 MB/s`. */
 export function rate(bytesPerSecond: number): string {

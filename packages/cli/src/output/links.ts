@@ -1,5 +1,5 @@
 /** The address of a node's link server, as a start reports it. */
-import { reachOf } from '@cairn/core/internal'
+import { reachOf } from '@cairn/core'
 
 export function linkServerText(url: string): string {
   return reachOf(url) === 'machine'

@@ -1,7 +1,6 @@
 /** The warning before a forced recovery: for how long the voters have been offline, and what is at stake. */
 import type { PeerInfo, Ref } from '@cairn/client'
-import { isOnline } from '@cairn/core'
-import { isRecentOutage, outageText } from '@cairn/core/internal'
+import { isOnline, isRecentOutage, outageText } from '@cairn/core'
 import { safe } from './format.ts'
 
 type Peer = Pick<PeerInfo, 'id' | 'name' | 'state' | 'self' | 'goneMs'>

@@ -4,7 +4,7 @@
  */
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { ifExists, readText } from '@cairn/blocks/internal/node'
+import { ifExists, readText } from '@cairn/blocks/node'
 import type { ImportSource } from '@cairn/client'
 import { CairnError, omitUndefined } from '@cairn/core'
 

@@ -2,7 +2,7 @@
 import { stat } from 'node:fs/promises'
 import { basename, relative, resolve } from 'node:path'
 import { parseDigest, parseSums, type Sum } from '@cairn/blocks'
-import { ifExists, readText } from '@cairn/blocks/internal/node'
+import { ifExists, readText } from '@cairn/blocks/node'
 import type { Expect } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 

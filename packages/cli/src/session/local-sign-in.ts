@@ -6,8 +6,8 @@
 import { createHash, randomBytes } from 'node:crypto'
 import { mkdir, readdir, rm, stat, unlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ifExists } from '@cairn/blocks/internal/node'
-import type { LocalKeys } from '@cairn/gateway/internal/local'
+import { ifExists } from '@cairn/blocks/node'
+import type { LocalKeys } from '@cairn/gateway/local'
 import { clusterHomes, readRunning } from './home.ts'
 
 /** The lifetime of a local key, ms: that of a sign-in. */

@@ -2,8 +2,7 @@
 import { readRecords } from '@cairn/backup/internal'
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
-import { KEYS_BUCKET } from '@cairn/core'
-import { isPersonal } from '@cairn/core/internal'
+import { isPersonal, KEYS_BUCKET } from '@cairn/core'
 
 /** Whether the user has a name or pin, other than those of another key. A plain name may hold ciphertext. */
 export async function hasOwnData(client: Client, signal: AbortSignal): Promise<boolean> {

@@ -3,8 +3,7 @@
  * with BAD_REQUEST and an example.
  */
 import { isIP } from 'node:net'
-import { CairnError, LIFETIME_MAX_MS, REPLICAS_MAX } from '@cairn/core'
-import { MAX_OFFLINE_MS_MAX } from '@cairn/core/internal'
+import { CairnError, LIFETIME_MAX_MS, MAX_OFFLINE_MS_MAX, REPLICAS_MAX } from '@cairn/core'
 
 function refuse(what: string, text: string, hint: string): CairnError {
   return new CairnError('BAD_REQUEST', `"${text}" is not ${what}`, { hint })

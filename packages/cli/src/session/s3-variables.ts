@@ -1,6 +1,6 @@
 /** The S3 key and buckets that the environment requests. No message contains a key's id or secret. */
 
-import { readText } from '@cairn/blocks/internal/node'
+import { readText } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 
 export const ACCESS_KEY = 'CAIRN_S3_ACCESS_KEY'

@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { ifExists, replaceFile } from '@cairn/blocks/internal/node'
+import { ifExists, replaceFile } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 import type { Settings } from './settings.ts'
 

@@ -3,7 +3,7 @@
  * value of the wrong type is an error, so that no setting is silently ignored.
  */
 import { join } from 'node:path'
-import { ifExists, readText } from '@cairn/blocks/internal/node'
+import { ifExists, readText } from '@cairn/blocks/node'
 import { CairnError, nearest, REPLICAS_MAX } from '@cairn/core'
 import { parse, TomlError } from 'smol-toml'
 import { type DiskSpec, parseDisk, withHome } from './disk-spec.ts'

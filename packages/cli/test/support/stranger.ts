@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises'
 import { titleAt } from '@cairn/backup/internal'
-import { parseStateTitle } from '@cairn/blocks/internal'
+import { parseStateTitle } from '@cairn/blocks'
 import { type CairnNode, createNode } from '@cairn/node'
 import * as assert from 'uvu/assert'
 import { inScope, type Scope } from './scope.ts'

@@ -1,6 +1,5 @@
 /** Block fetching from a file server or link server: no token, and every block verified. */
-import { loadHashOf, verifyBlock } from '@cairn/blocks'
-import { readLinkRoot } from '@cairn/blocks/internal'
+import { loadHashOf, readLinkRoot, verifyBlock } from '@cairn/blocks'
 import { BLOCK_BYTES_MAX, CairnError, concat } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Fetch } from '../nodes/nodes.ts'

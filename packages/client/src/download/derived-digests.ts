@@ -1,6 +1,15 @@
 /** Digests of the tiny files in pages, which a digest record omits. They are computed from the content. */
-import { accessTo, createDigester, DIGEST_NAMES, type Digests, type GetBlock, readFile } from '@cairn/blocks'
-import { isPacked, spanOf, UNRECORDED_BYTES_MAX } from '@cairn/blocks/internal'
+import {
+  accessTo,
+  createDigester,
+  DIGEST_NAMES,
+  type Digests,
+  type GetBlock,
+  isPacked,
+  readFile,
+  spanOf,
+  UNRECORDED_BYTES_MAX
+} from '@cairn/blocks'
 import { concat } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 

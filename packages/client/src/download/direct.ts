@@ -9,12 +9,12 @@ import {
   createHedge,
   createPlacement,
   type Hedge,
+  offersSpace,
   type PeerId,
   type Placement,
   recordFirstReply,
   slotOf
 } from '@cairn/core'
-import { offersSpace } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import { compressionFor } from '#compression'
 import { toNodeInfo, toPeers } from '../nodes/json.ts'

@@ -3,8 +3,7 @@
  * verified against its CID. A corrupt, missing, truncated or late block is retried on the next node; a
  * response's order and length are never trusted.
  */
-import { type Block, textOfCid } from '@cairn/blocks'
-import { COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
+import { type Block, COMPRESSED_CAR_TYPE, textOfCid } from '@cairn/blocks'
 import { BLOCK_BYTES_MAX, CairnError, recordPrimary } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { BACKOFF_MS, createDirect, slotFor } from '#direct'

@@ -1,6 +1,7 @@
 /** Pipelined verification of a block response. Blocks are delivered in order, and only once verified. */
+
+import type { CarSection } from '@cairn/blocks'
 import { type Block, readCar } from '@cairn/blocks'
-import type { CarSection } from '@cairn/blocks/internal'
 import type { CID } from 'multiformats/cid'
 import { verifySoon } from '#aside'
 import type { Compression } from '../nodes/nodes.ts'

@@ -4,14 +4,17 @@ import {
   type Block,
   CHUNK_BYTES,
   CODECS,
+  createPacker,
   createSealer,
+  type DirectoryLayout,
+  isPacked,
   isVersion1,
+  type PackerOptions,
   type Sealer,
   type SealerOptions,
   sealLabel,
   textOfCid
 } from '@cairn/blocks'
-import { createPacker, type DirectoryLayout, isPacked, type PackerOptions } from '@cairn/blocks/internal'
 import type { CID } from 'multiformats/cid'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { EncryptedFiles } from './file-map.ts'

@@ -1,21 +1,19 @@
 /** The files and directories of an encrypted tree, for an update that reuses them. */
 import {
+  type AccessTable,
   accessTo,
   CODECS,
   cidOfLink,
+  createAccessTable,
+  createStoredNodes,
   dagBlocks,
   type GetBlock,
   idOfCid,
   isLeafFile,
-  readNode
-} from '@cairn/blocks'
-import {
-  type AccessTable,
-  createAccessTable,
-  createStoredNodes,
+  readNode,
   type StoredDirectories,
   type StoredNodes
-} from '@cairn/blocks/internal'
+} from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import { createYielder } from '../nodes/wait.ts'
 import type { DecryptingReader } from './decrypting-reader.ts'

@@ -2,8 +2,7 @@
  * Reuse of an encrypted subtree in another tree, without reading or re-encrypting its leaves. A page is
  * reused only with its directory: a packed file by itself gets a new block, which reveals no neighbour.
  */
-import { accessTo, CODECS, cidOfLink, readNode, type Sealer } from '@cairn/blocks'
-import { isPacked, spanOf } from '@cairn/blocks/internal'
+import { accessTo, CODECS, cidOfLink, isPacked, readNode, type Sealer, spanOf } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
 import type { UploadBlock } from '../nodes/upload-blocks.ts'
 import type { DecryptingReader } from './decrypting-reader.ts'

@@ -1,6 +1,5 @@
 /** Whether a name is encrypted. Later puts then are too, even after its lifetime has ended. */
-import { METADATA_MAX } from '@cairn/core'
-import { ENCRYPTED_MARK, expiredEncryption } from '@cairn/core/internal'
+import { ENCRYPTED_MARK, expiredEncryption, METADATA_MAX } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { currentRef } from './read-before-update.ts'
 import type { Ref, Refs } from './ref-types.ts'

@@ -4,8 +4,7 @@
  * precedence, and one that only another node has is found too. In any other network a bare name is
  * the first node's or one of its siblings', and never a stranger's.
  */
-import { CairnError, fromRefName, isLikePeerId, type PeerId } from '@cairn/core'
-import { hasOneOwner } from '@cairn/core/internal'
+import { CairnError, fromRefName, hasOneOwner, isLikePeerId, type PeerId } from '@cairn/core'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import { firstId, list, networkInfo, type RefContext, read } from './ref-read.ts'
 import type { RefState } from './ref-types.ts'

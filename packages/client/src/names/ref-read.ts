@@ -10,6 +10,7 @@ import {
   evictOldest,
   fromHex,
   fromRefName,
+  hasOneOwner,
   isAcknowledged,
   isError,
   type PeerId,
@@ -20,7 +21,6 @@ import {
   termsOf,
   toRefName
 } from '@cairn/core'
-import { hasOneOwner } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import { askAny, type NodeAt, type Nodes } from '../nodes/nodes.ts'
 import type { NodeInfo, Signalled } from '../nodes/types.ts'

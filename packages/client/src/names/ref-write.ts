@@ -11,6 +11,7 @@ import {
   fromHex,
   hasExpectedVoters,
   type KnownRef,
+  mayCreateName,
   newRefWriter,
   onRefWriter,
   type PeerId,
@@ -20,13 +21,13 @@ import {
   type RefWant,
   type RefWriter,
   readEntry,
+  recreatedBody,
   refFailure,
   refSigned,
   sealRef,
   toHex,
   type UpdateOutcome
 } from '@cairn/core'
-import { mayCreateName, recreatedBody } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import { toPeers } from '../nodes/json.ts'
 import { allFailed, jsonPost, type NodeAt, shouldFailOver } from '../nodes/nodes.ts'

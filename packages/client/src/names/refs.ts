@@ -2,8 +2,7 @@
  * Client API for names: verified reads from any node, updates with a node's key or the application's own, and
  * resolution of `name/path`.
  */
-import { CairnError, isLikePeerId, type PeerId, toRefName } from '@cairn/core'
-import { hasOneOwner } from '@cairn/core/internal'
+import { CairnError, hasOneOwner, isLikePeerId, type PeerId, toRefName } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { listOfAll } from '../nodes/list.ts'
 import type { Nodes } from '../nodes/nodes.ts'

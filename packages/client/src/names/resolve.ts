@@ -2,7 +2,7 @@
  * Resolution of user input such as `photos/2024` to a name, or else to a pin's label. Both may contain
  * slashes, like the path after them: an exact match wins, and otherwise the shortest existing prefix.
  */
-import { longTitleOf, stateTitles } from '@cairn/blocks/internal'
+import { longTitleOf, stateTitles } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Pin } from '../nodes/types.ts'

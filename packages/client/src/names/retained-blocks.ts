@@ -1,6 +1,6 @@
 /** Blocks that a ref already retains. An update skips them if their copies are known. */
 import { type GetBlock, recordCids } from '@cairn/blocks'
-import { treesOfRecord } from '@cairn/core/internal'
+import { treesOfRecord } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { UploadBlock, UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
 import type { Ref } from './ref-types.ts'

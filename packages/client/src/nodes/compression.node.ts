@@ -4,7 +4,7 @@
  */
 import { networkInterfaces } from 'node:os'
 import { zstd } from '@cairn/blocks/hashing'
-import { createCompressor, HAS_ZSTD, unpooled } from '@cairn/blocks/internal/node'
+import { createCompressor, HAS_ZSTD, unpooled } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 import { isLoopback } from './loopback.ts'
 import type { Compression } from './nodes.ts'

@@ -2,8 +2,7 @@
  * HTTP transport to the configured nodes: ranking, failover, and liveness probes of silent nodes. Every
  * failure is a CairnError that names the node.
  */
-import type { Block } from '@cairn/blocks'
-import type { CarSection, COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
+import type { Block, CarSection, COMPRESSED_CAR_TYPE } from '@cairn/blocks'
 import { CairnError, type ErrorCode } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { compressionFor } from '#compression'

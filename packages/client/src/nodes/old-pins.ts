@@ -1,6 +1,6 @@
 /** Pin listings of nodes up to 0.3.0. They include the pins of strangers, which only the refs tell apart. */
 import type { PeerId } from '@cairn/core'
-import { hasOneOwner } from '@cairn/core/internal'
+import { hasOneOwner } from '@cairn/core'
 import { infoOf } from './missing-owners.ts'
 import type { NodeAt, Nodes } from './nodes.ts'
 import type { Pin } from './types.ts'

@@ -1,5 +1,5 @@
 /** Sign-in links of the web UI. */
-import { wrapSecret } from '@cairn/blocks/internal'
+import { wrapSecret } from '@cairn/blocks'
 import { toText } from './json.ts'
 import type { NodeAt, Nodes } from './nodes.ts'
 

@@ -1,7 +1,6 @@
 /** Numbers, times and lists within the sentences of the summary. */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
-import { counted, grouped } from '@cairn/core'
-import { safe } from '@cairn/core/internal'
+import { counted, grouped, safe } from '@cairn/core'
 
 const NUMBERS = 'no one two three four five six seven eight nine'.split(' ')
 const ORDINALS = 'first second third fourth fifth'.split(' ')

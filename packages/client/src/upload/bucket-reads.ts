@@ -3,8 +3,14 @@
  * The client walks any other tree itself, from the signed root. It also does so for a listing of several
  * pages, which thereby shows one state. Every read needs a quorum, so it sees all acknowledged writes.
  */
-import { getObject, listedEntries, type Page, type PageOptions, parseCid } from '@cairn/blocks'
-import { checkAcceptsPlaintext } from '@cairn/blocks/internal'
+import {
+  checkAcceptsPlaintext,
+  getObject,
+  listedEntries,
+  type Page,
+  type PageOptions,
+  parseCid
+} from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { Nodes } from '../nodes/nodes.ts'
 import { type Found, openTree, type TreeDeps } from './bucket-tree.ts'

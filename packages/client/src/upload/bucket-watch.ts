@@ -3,8 +3,7 @@
  * caller has received. Those revisions alone decide what is reported, so a break of any length loses nothing.
  * The previous root only narrows the comparison, for as long as its blocks can be read.
  */
-import { objectReader, walkObjects } from '@cairn/blocks'
-import { differingKeys } from '@cairn/blocks/internal'
+import { differingKeys, objectReader, walkObjects } from '@cairn/blocks'
 import { CairnError, createLru } from '@cairn/core'
 import { wait } from '../nodes/wait.ts'
 import { type BucketTree, type Found, openTree, type TreeDeps } from './bucket-tree.ts'

@@ -3,7 +3,7 @@
  * and none overwrites another key's change.
  */
 import type { BucketQuota, BucketUsage } from '@cairn/blocks'
-import { checkReadableObject } from '@cairn/blocks/internal'
+import { checkReadableObject } from '@cairn/blocks'
 import { CairnError, omitUndefined, toRefName } from '@cairn/core'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { getFile } from '../download/get.ts'

@@ -1,4 +1,6 @@
 /** Content-defined chunking of an upload, with keyed boundaries, compression and pages if it is encrypted. */
+
+import type { PackerOptions } from '@cairn/blocks'
 import {
   CHUNK_BYTES,
   cidOf,
@@ -8,7 +10,6 @@ import {
   type SealerOptions,
   type TreeOptions
 } from '@cairn/blocks'
-import type { PackerOptions } from '@cairn/blocks/internal'
 import type { CID } from 'multiformats/cid'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { parentTree } from './parent-tree.ts'

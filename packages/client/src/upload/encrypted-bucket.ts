@@ -33,6 +33,7 @@ import {
 import {
   CairnError,
   createClientWriter,
+  expiredEncryption,
   fromRefName,
   isMarked,
   NO_VERSION,
@@ -40,7 +41,6 @@ import {
   type RefVersion,
   writtenByNodesOnly
 } from '@cairn/core'
-import { expiredEncryption } from '@cairn/core/internal'
 import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'

@@ -14,9 +14,9 @@ import {
   type Root,
   type TreeEntry,
   type TreeOptions,
-  treeBlocks
+  treeBlocks,
+  UNRECORDED_BYTES_MAX
 } from '@cairn/blocks'
-import { UNRECORDED_BYTES_MAX } from '@cairn/blocks/internal'
 import { pieceBytes } from '@cairn/core'
 import { leavesOf } from '#aside'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'

@@ -1,5 +1,5 @@
 /** Storage of a share link: its root states the terms, and a pin retains it. */
-import type { LinkTerms } from '@cairn/blocks/internal'
+import type { LinkTerms } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { SHARED_MS } from '../encryption/link.ts'

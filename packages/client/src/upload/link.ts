@@ -1,11 +1,12 @@
 /** Share links: URLs that open a file or folder without a token, at a node that the recipient can reach. */
-import { CairnError, omitUndefined } from '@cairn/core'
 import {
+  CairnError,
   chooseLinkServer,
   type LinkServerChoice,
   type LinkServers,
-  linkServerAdvice
-} from '@cairn/core/internal'
+  linkServerAdvice,
+  omitUndefined
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { locate } from '../download/get.ts'
 import { linkText } from '../encryption/link.ts'

@@ -11,12 +11,13 @@ import {
   cidOfLink,
   FILE_DEPTH_MAX,
   type GetBlock,
+  isPacked,
   isVersion1,
   linksOf,
+  PACKED_BYTES_LIMIT,
   readNode,
   walk
 } from '@cairn/blocks'
-import { isPacked, PACKED_BYTES_LIMIT } from '@cairn/blocks/internal'
 import { CairnError, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { READ_AHEAD_BLOCKS } from '../download/get.ts'

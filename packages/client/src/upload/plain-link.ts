@@ -3,6 +3,9 @@ import {
   findObject,
   folderOf,
   type GetBlock,
+  LINK_HEADERS,
+  type LinkTerms,
+  linkRootBlock,
   parseCid,
   type Root,
   readNode,
@@ -10,7 +13,6 @@ import {
   treeBlocks,
   walk
 } from '@cairn/blocks'
-import { LINK_HEADERS, type LinkTerms, linkRootBlock } from '@cairn/blocks/internal'
 import { omitUndefined } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { UploadBlock, UploadBlocks } from '../nodes/upload-blocks.ts'

@@ -1,6 +1,5 @@
 /** The requests of an upload: claim blocks that a node already has, and send those it lacks. */
-import { carOf } from '@cairn/blocks'
-import { COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
+import { COMPRESSED_CAR_TYPE, carOf } from '@cairn/blocks'
 import { CairnError, concat } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { toOutcome } from '../nodes/json.ts'

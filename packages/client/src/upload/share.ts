@@ -7,13 +7,14 @@ import {
   createSealer,
   encryptedRoot,
   folderOf,
+  type LinkTerms,
+  linkRootBlock,
   readNode,
   type TreeEntry,
   treeBlocks,
   type UnixfsNode,
   type WalkEntry
 } from '@cairn/blocks'
-import { type LinkTerms, linkRootBlock } from '@cairn/blocks/internal'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { walkFrom } from '../download/get.ts'

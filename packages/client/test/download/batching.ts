@@ -1,6 +1,5 @@
 import { carOf, cidOf } from '@cairn/blocks'
-import { concat, toUtf8 } from '@cairn/core'
-import { ASLEEP_MARK } from '@cairn/core/internal'
+import { ASLEEP_MARK, concat, toUtf8 } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createFetchBlock } from '../../src/download/fetch-blocks.ts'

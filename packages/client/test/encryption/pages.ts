@@ -8,13 +8,13 @@ import {
   dagBlocks,
   digestsOf,
   encryptedRoot,
+  isPacked,
   keptAs,
   readFile,
   resolvePath,
   type TreeEntry,
   walk
 } from '@cairn/blocks'
-import { isPacked } from '@cairn/blocks/internal'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'

@@ -1,4 +1,4 @@
-import { clockFault, EARLIEST_TIME_MS, STORED_TIME_TRUST_MS } from '@cairn/core/internal'
+import { clockFault, EARLIEST_TIME_MS, STORED_TIME_TRUST_MS } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 

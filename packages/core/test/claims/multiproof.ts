@@ -1,8 +1,13 @@
 import fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { blockKey, type PeerId, signChange } from '../../src/index.ts'
-import { deriveOmittedHashes, omitDerivableHashes } from '../../src/internal.ts'
+import {
+  blockKey,
+  deriveOmittedHashes,
+  omitDerivableHashes,
+  type PeerId,
+  signChange
+} from '../../src/index.ts'
 import { sha256 } from '../support/data.ts'
 
 const multiproof = suite('multiproof')

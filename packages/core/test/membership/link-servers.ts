@@ -1,4 +1,4 @@
-import { chooseLinkServer, type LinkServer, reachOf } from '@cairn/core/internal'
+import { chooseLinkServer, type LinkServer, reachOf } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 

@@ -1,5 +1,4 @@
-import { type DialRoute, dialRoutes } from '@cairn/core'
-import { pathTo } from '@cairn/core/internal'
+import { type DialRoute, dialRoutes, pathTo } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { alive, answer, type Context, context, peer, sent } from '../support/membership-harness.ts'

@@ -1,5 +1,5 @@
 /** The age of an outage, as the advice to recover states it. */
-import { isRecentOutage, outageText } from '@cairn/core/internal'
+import { isRecentOutage, outageText } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 

@@ -1,5 +1,5 @@
 import type { PeerId } from '@cairn/core'
-import { fairShares, linkSiblings, overFairShare, type Persons, shareOf } from '@cairn/core/internal'
+import { fairShares, linkSiblings, overFairShare, type Persons, shareOf } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 

@@ -1,5 +1,5 @@
 import type { PeerId } from '@cairn/core'
-import { linkSiblings, nodesOfPerson, type Persons, payersAmong } from '@cairn/core/internal'
+import { linkSiblings, nodesOfPerson, type Persons, payersAmong } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 

@@ -8,7 +8,7 @@ import {
   UPTIME_HOURS,
   type Uptime,
   type UptimeTable
-} from '@cairn/core/internal'
+} from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 

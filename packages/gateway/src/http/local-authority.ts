@@ -5,7 +5,7 @@
  */
 import type { IncomingMessage } from 'node:http'
 import { CairnError } from '@cairn/core'
-import type { LocalCalls } from '@cairn/page/internal'
+import type { LocalCalls } from '@cairn/page'
 import { hostName, isAddress, LOOPBACK, schemeOf } from './host.ts'
 import { clientOf } from './proxies.ts'
 

@@ -3,6 +3,7 @@
  * writes, so a refused run changes nothing that could let the next one pass.
  */
 import {
+  checkAcceptsPlaintext,
   type ImportRequest,
   listVersions,
   type ObjectVersion,
@@ -10,7 +11,6 @@ import {
   type VersionListOptions,
   viewOfSnapshot
 } from '@cairn/blocks'
-import { checkAcceptsPlaintext } from '@cairn/blocks/internal'
 import { CairnError, omitUndefined } from '@cairn/core'
 import { changeSettings } from '../s3/settings-change.ts'
 import { findImported, importIdFor, importIdOf } from './identity.ts'

@@ -3,10 +3,8 @@
  * that accepts a compressed CAR gets each block in the form in which it is stored.
  */
 
-import { carLength, carOf, cidOf, parseCid } from '@cairn/blocks'
-import { type CarSection, COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
-import { isRefName, NOT_WANTED, type PeerId, REF_NAME_BYTES_MAX } from '@cairn/core'
-import { sleepingBlockOf } from '@cairn/core/internal'
+import { type CarSection, COMPRESSED_CAR_TYPE, carLength, carOf, cidOf, parseCid } from '@cairn/blocks'
+import { isRefName, NOT_WANTED, type PeerId, REF_NAME_BYTES_MAX, sleepingBlockOf } from '@cairn/core'
 import { blockBuffers, type CairnNode, type Semaphore, toJson } from '@cairn/node'
 import { CID_CHARS_MAX, CID_TEXT, check } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'

@@ -4,7 +4,7 @@
  * memory is taken as they arrive. The first that does not fit ends the prefetch.
  */
 import { setMaxListeners } from 'node:events'
-import type { CarSection } from '@cairn/blocks/internal'
+import type { CarSection } from '@cairn/blocks'
 import { NOT_WANTED } from '@cairn/core'
 import { blockBuffers, type CairnNode, createSemaphore, type Release } from '@cairn/node'
 import type { CID } from 'multiformats/cid'

@@ -3,12 +3,18 @@
  * CAR are stored as they are, but every limit counts the blocks in them.
  */
 
-import { keyOf, readCar } from '@cairn/blocks'
-import { type CarSection, COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
-import { isSingleFrame, uncompressed } from '@cairn/blocks/internal/node'
+import { type CarSection, COMPRESSED_CAR_TYPE, keyOf, readCar } from '@cairn/blocks'
+import { isSingleFrame, uncompressed } from '@cairn/blocks/node'
 import { BLOCK_BYTES_MAX, CairnError } from '@cairn/core'
-import { blockBuffers, type Outcome, type PutBlock, type PutOptions, verifySoon } from '@cairn/node'
-import { uploadOutcome, withCompressionOffer } from '@cairn/node/internal'
+import {
+  blockBuffers,
+  type Outcome,
+  type PutBlock,
+  type PutOptions,
+  uploadOutcome,
+  verifySoon,
+  withCompressionOffer
+} from '@cairn/node'
 import { PUT_QUERY, putOptionsIn, uploadIdIn } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'

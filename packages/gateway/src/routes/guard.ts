@@ -4,7 +4,7 @@
  * against token guessing. The only state is the failure count, whose clock is injected.
  */
 import type { IncomingMessage } from 'node:http'
-import { COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
+import { COMPRESSED_CAR_TYPE } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { CairnNode } from '@cairn/node'
 import type { Match, Principal, Route } from '@cairn/node/routes'

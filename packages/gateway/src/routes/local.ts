@@ -5,8 +5,8 @@
  */
 import { LIFETIME_MAX_MS, MEMBER_LIMITS } from '@cairn/core'
 import { flag, type NodeContext, routeBuilder, text } from '@cairn/node/routes'
+import type { LocalCalls } from '@cairn/page'
 import { LISTED_MAX } from '@cairn/page'
-import type { LocalCalls } from '@cairn/page/internal'
 import * as z from 'zod'
 import { tokenOf } from '../http/bearer-token.ts'
 import { LOCAL_PREFIX, type LocalMachine, localKeyOf, noLocalAuthority } from '../http/local-authority.ts'

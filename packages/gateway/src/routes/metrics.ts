@@ -5,8 +5,7 @@
  */
 import { X509Certificate } from 'node:crypto'
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
-import { CairnError, PIN_MARK } from '@cairn/core'
-import { hasOneOwner } from '@cairn/core/internal'
+import { CairnError, hasOneOwner, PIN_MARK } from '@cairn/core'
 import type { CairnNode, Counters, Mirror, NodeStatus, PeerInfo, RefRecordView, Verdict } from '@cairn/node'
 import { type Durations, observe } from '../http/histogram.ts'
 import type { TlsCertificate } from '../http/tls.ts'

@@ -1,5 +1,5 @@
 /** OpenAPI 3.1 description, generated from the route definitions. */
-import { COMPRESSED_CAR_TYPE } from '@cairn/blocks/internal'
+import { COMPRESSED_CAR_TYPE } from '@cairn/blocks'
 import type { Route, RouteDoc } from '@cairn/node/routes'
 import * as z from 'zod'
 import { LINES_TYPE } from '../http/heartbeat.ts'

@@ -5,8 +5,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { CairnError, isUnreadable, omitUndefined } from '@cairn/core'
-import { hasOneOwner } from '@cairn/core/internal'
+import { CairnError, hasOneOwner, isUnreadable, omitUndefined } from '@cairn/core'
 import {
   type Buckets,
   type CairnNode,

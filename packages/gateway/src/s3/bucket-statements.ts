@@ -1,6 +1,6 @@
 /** The statements of a bucket: those of its policy and its ACLs, less its public access block. */
 import type { BucketSettings } from '@cairn/blocks'
-import { hasDeny } from '@cairn/blocks/internal'
+import { hasDeny } from '@cairn/blocks'
 import { isPublicObject, PUBLIC_READ_WRITE } from './acl-header.ts'
 import type { Condition, Statement } from './evaluator.ts'
 import { permissionsMatching } from './permissions.ts'

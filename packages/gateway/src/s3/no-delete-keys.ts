@@ -8,10 +8,10 @@ import {
   type BucketSettings,
   fingerprintOf,
   NULL_VERSION,
+  pathClashOf,
   type Retention,
   viewOfSnapshot
 } from '@cairn/blocks'
-import { pathClashOf } from '@cairn/blocks/internal'
 import { CairnError } from '@cairn/core'
 import type { Applied, Buckets, Change, ObjectAttributes, StoredObject } from '@cairn/node'
 import { isPublicObject } from './acl-header.ts'

@@ -3,8 +3,7 @@
  * checksums encrypted. Its ETag is random or keyed, so nothing that is stored reveals the plaintext.
  */
 import { createHmac, randomBytes } from 'node:crypto'
-import { keyFor } from '@cairn/blocks'
-import { unwrapSecret, WRAPPED_KEY_HEADER, wrapSecret } from '@cairn/blocks/internal'
+import { keyFor, unwrapSecret, WRAPPED_KEY_HEADER, wrapSecret } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Files, ObjectAttributes } from '@cairn/node'
 

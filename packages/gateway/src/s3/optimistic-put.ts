@@ -2,7 +2,7 @@
  * Admission of PutObject and UploadPart without a quorum read. The node assumes that the bucket is plain, as
  * in its last known state, and has no binding settings. The commit refuses the write if either is wrong.
  */
-import { hasBindingSettings } from '@cairn/blocks/internal'
+import { hasBindingSettings } from '@cairn/blocks'
 import { CairnError, createLru, type Lru } from '@cairn/core'
 import { type Buckets, type Change, type Files, INLINE_FILE_BYTES_MAX } from '@cairn/node'
 import { authorizeRequest } from './authorization.ts'

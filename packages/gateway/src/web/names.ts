@@ -1,6 +1,6 @@
 /** Name resolution for the file gateway. */
 import { CairnError, fromRefName, type PeerId } from '@cairn/core'
-import { replacedMsOf } from '@cairn/node/internal'
+import { replacedMsOf } from '@cairn/node'
 import { isHidden } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import { HttpError } from './http-error.ts'

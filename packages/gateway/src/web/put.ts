@@ -1,10 +1,9 @@
 /** `PUT` and `DELETE` of `/name/NAME/path`: writes of single files, chunked by the node. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { checkAcceptsPlaintext } from '@cairn/blocks/internal'
-import { CairnError, fromRefName, sized } from '@cairn/core'
-import { isPersonal } from '@cairn/core/internal'
+import { checkAcceptsPlaintext } from '@cairn/blocks'
+import { CairnError, fromRefName, isPersonal, sized } from '@cairn/core'
 import type { OpenBucket } from '@cairn/node'
-import { addObject, mayOnlyAdd } from '@cairn/node/internal'
+import { addObject, mayOnlyAdd } from '@cairn/node'
 import { bucketIn, changeObject, type Principal } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import { conditionOf } from '../http/conditions.ts'

@@ -2,6 +2,7 @@
  * Path resolution through directories, buckets and IPLD documents. It records the blocks that prove the path.
  */
 import {
+  checkReadableObject,
   findObject,
   type GetBlock,
   hasFolder,
@@ -11,7 +12,6 @@ import {
   resolvePath,
   type StoredObject
 } from '@cairn/blocks'
-import { checkReadableObject } from '@cairn/blocks/internal'
 import type { CID } from 'multiformats/cid'
 import { cidIn, documentOf, followNames } from './documents.ts'
 import { HttpError } from './http-error.ts'

@@ -6,8 +6,7 @@
  * that it reads from `/ipfs/BLOCK?link=CID`. Browsers never send the key.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { CODECS, encryptedRoot, parseCid } from '@cairn/blocks'
-import { readLinkRoot } from '@cairn/blocks/internal'
+import { CODECS, encryptedRoot, parseCid, readLinkRoot } from '@cairn/blocks'
 import { CairnError, createLru, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { sendBytes } from '../http/download.ts'

@@ -1,6 +1,6 @@
 /** Streaming zip archive of a directory. */
 import type { GetBlock } from '@cairn/blocks'
-import { zipDateOf } from '@cairn/blocks/internal'
+import { zipDateOf } from '@cairn/blocks'
 import type { Files } from '@cairn/node'
 import { makeZip, predictLength } from 'client-zip'
 import type { CID } from 'multiformats/cid'

@@ -4,8 +4,14 @@
  * that may have missed a revocation for too long refuses every shared credential.
  */
 import { EMPTY_FILE, NO_ETAG } from '@cairn/blocks'
-import { CairnError, createLru, credentialTombstone, KEYS_BUCKET } from '@cairn/core'
-import { credentialMetadata, credentialTombstonePrefix } from '@cairn/core/internal'
+import {
+  CairnError,
+  createLru,
+  credentialMetadata,
+  credentialTombstone,
+  credentialTombstonePrefix,
+  KEYS_BUCKET
+} from '@cairn/core'
 import type { Buckets, GetOptions } from '../api/buckets.ts'
 import type { Files } from '../api/files.ts'
 import type { PeerInfo } from '../api/node.ts'

@@ -1,6 +1,5 @@
 /** Wiring of a private network's shared tokens and sign-in codes to a running node. */
-import { bool, KEYS_BUCKET, type PeerId, struct, text } from '@cairn/core'
-import { isPeerOnline } from '@cairn/core/internal'
+import { bool, isPeerOnline, KEYS_BUCKET, type PeerId, struct, text } from '@cairn/core'
 import { peersOf } from '../health/peer-list.ts'
 import { sealingSecrets } from '../home/gatekeeper.ts'
 import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'

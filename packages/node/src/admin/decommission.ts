@@ -12,9 +12,9 @@ import {
   handOverVotes,
   isClaimGroupName,
   mayLeave,
-  members
+  members,
+  sleepingStoringMembers
 } from '@cairn/core'
-import { sleepingStoringMembers } from '@cairn/core/internal'
 import type { LeaveOptions } from '../api/node.ts'
 import { titleOf } from '../health/name-status.ts'
 import { namesOf } from '../shell/peer-names.ts'

@@ -4,8 +4,7 @@
  * sees the peer, so an answer cannot make it probe other hosts.
  */
 import { connect } from 'node:net'
-import { bool, optional, type PeerId, struct, text } from '@cairn/core'
-import { type LinkServer, reachOf } from '@cairn/core/internal'
+import { bool, type LinkServer, optional, type PeerId, reachOf, struct, text } from '@cairn/core'
 import type { LinkAnnouncement, NodeLinkServers } from '../api/access.ts'
 import { isPublicAddress } from '../channels/public-addresses.ts'
 import { peersOf } from '../health/peer-list.ts'

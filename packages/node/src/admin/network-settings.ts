@@ -3,6 +3,8 @@
  * and pass on each change, so they also reach nodes that were offline or join later, without a quorum. In an
  * open network nobody may decide for others, and each node has its own settings.
  */
+
+import type { MinCopies } from '@cairn/core'
 import {
   bool,
   CairnError,
@@ -15,7 +17,6 @@ import {
   u8,
   varint
 } from '@cairn/core'
-import type { MinCopies } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import { type Dated, MIN_COPIES, type NetworkSetting } from '../home/network-settings.ts'
 import { callNodes, privatePeers, type QueryDeps, serveQuery } from '../shell/queries.ts'

@@ -1,5 +1,5 @@
 /** Access control for a node's HTTP interfaces: scoped tokens and allowed CORS origins. */
-import type { LinkServers } from '@cairn/core/internal'
+import type { LinkServers } from '@cairn/core'
 
 /**
  * A token's permission. `read`: read everything that needs no encryption key. `put`: store files and pins.

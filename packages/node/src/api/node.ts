@@ -3,6 +3,7 @@
 import type {
   Ack,
   Block,
+  CarSection,
   Connectivity,
   DagStatus,
   FsckProgress,
@@ -27,7 +28,6 @@ import type {
   WorkProgress
 } from '@cairn/blocks'
 import type { ClockProblem, CopyCount, QuotaCheck } from '@cairn/blocks/api'
-import type { CarSection } from '@cairn/blocks/internal'
 import type { Client, Expulsion, InviteLimits, Revocation, RevocationOptions } from '@cairn/client'
 import type { CairnError, OwnerQuota, PeerId, SeatProspect, SeatRules } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

@@ -2,8 +2,15 @@
  * The exchange of attendance (core's `gc/attendance.ts`), by which tombstones expire on a node that is
  * restarted daily, or never meets some others. Nodes send ages, so their clocks need not agree.
  */
-import { list, MEMBER_LIMITS, peerIdCodec, struct, varint } from '@cairn/core'
-import { haveAllAttended, knownAttendance } from '@cairn/core/internal'
+import {
+  haveAllAttended,
+  knownAttendance,
+  list,
+  MEMBER_LIMITS,
+  peerIdCodec,
+  struct,
+  varint
+} from '@cairn/core'
 import { NO_CONTENT, onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 
 /** The nodes that are asked. Each passes on what it has heard, so a few suffice. */

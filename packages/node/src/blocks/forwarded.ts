@@ -1,7 +1,6 @@
 /** A holder's part in a forwarded write: it fetches the blocks whose claims the writer has sent. */
 import { setMaxListeners } from 'node:events'
-import { CairnError, NOT_WANTED, type PeerId } from '@cairn/core'
-import { isPeerOnline } from '@cairn/core/internal'
+import { CairnError, isPeerOnline, NOT_WANTED, type PeerId } from '@cairn/core'
 import { blockBuffers } from '@cairn/store'
 import type { OutEntry } from '../channels/frame.ts'
 import type { Shell } from '../shell/shell.ts'

@@ -9,13 +9,13 @@ import {
   claimsDigest,
   isUnclaimed,
   type KnownClaims,
+  LOCK_MS,
   mergeClaims,
   type PeerId,
   replicasOf,
   type TakeOutcome,
   type TombstonedCopy
 } from '@cairn/core'
-import { LOCK_MS } from '@cairn/core/internal'
 import type { ClaimHead, Entry, KnownCopy } from '@cairn/store'
 import { asCairnError, attempt } from '../base/errors.ts'
 import { PROOFS_MAX } from '../channels/frame.ts'

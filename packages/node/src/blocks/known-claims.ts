@@ -4,11 +4,11 @@ import {
   CairnError,
   type HeldClaim,
   type PeerId,
+  reachableHolders,
   replicasOf,
   sharedClaims,
   slotOf
 } from '@cairn/core'
-import { reachableHolders } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import type { FetchedBlock } from '../net/bulk.ts'
 import type { Shell } from '../shell/shell.ts'

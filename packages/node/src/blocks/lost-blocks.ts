@@ -3,8 +3,7 @@
  * read has failed. While a node is offline and not known to be gone, nothing is lost.
  */
 import { keyOf } from '@cairn/blocks'
-import { CairnError, isUnreadable, type PeerId } from '@cairn/core'
-import { isPeerOnline } from '@cairn/core/internal'
+import { CairnError, isPeerOnline, isUnreadable, type PeerId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Shell } from '../shell/shell.ts'
 import { type ClaimCheckDeps, checkedClaims } from './known-claims.ts'

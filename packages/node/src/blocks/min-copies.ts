@@ -1,6 +1,5 @@
 /** The network's minimum number of copies (`core/src/transfer/min-copies.ts`), and its refusals. */
-import { CairnError } from '@cairn/core'
-import { copyShortage, isFullEverywhere, minimumCopies, storingNodeCount } from '@cairn/core/internal'
+import { CairnError, copyShortage, isFullEverywhere, minimumCopies, storingNodeCount } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
 
 export type MinCopiesDeps = Pick<Shell, 'core' | 'minCopies'>

@@ -5,6 +5,7 @@
 
 import { cidOfKey, keyOf } from '@cairn/blocks'
 import {
+  ASLEEP_MARK,
   type BlockKey,
   CairnError,
   type CoreAction,
@@ -14,7 +15,6 @@ import {
   refId,
   type Tried
 } from '@cairn/core'
-import { ASLEEP_MARK } from '@cairn/core/internal'
 import { blockBuffers, type Entry, type StoredBytes, verifiedBlock } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import { batched } from '../base/batcher.ts'

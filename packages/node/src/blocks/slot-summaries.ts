@@ -1,7 +1,13 @@
 /** Debounced reports to core of changed slots and of free space, in bounded pieces. */
 import type { Usage } from '@cairn/blocks'
-import { type CoreEvent, isError, type PeerId, SLOTS, type SlotSummary } from '@cairn/core'
-import { hasReachedHeadroom } from '@cairn/core/internal'
+import {
+  type CoreEvent,
+  hasReachedHeadroom,
+  isError,
+  type PeerId,
+  SLOTS,
+  type SlotSummary
+} from '@cairn/core'
 import type { Store, SummaryOptions } from '@cairn/store'
 import { pauseAfter } from '../base/duty-cycle.ts'
 import { freeBytesOf } from '../home/free-bytes.ts'

@@ -9,8 +9,14 @@
 import { join } from 'node:path'
 import { type Block, CODECS, keyOf, readNode } from '@cairn/blocks'
 import { type BlockKey, CairnError, isUnreadable } from '@cairn/core'
-import { blockBuffers, type StoredBytes, verifiedBlock } from '@cairn/store'
-import { type CacheChange, type CacheTable, openCacheTable } from '@cairn/store/internal'
+import {
+  blockBuffers,
+  type CacheChange,
+  type CacheTable,
+  openCacheTable,
+  type StoredBytes,
+  verifiedBlock
+} from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import { batched } from '../base/batcher.ts'
 import { unlessHung } from '../base/disk-reserve.ts'

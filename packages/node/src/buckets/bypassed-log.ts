@@ -4,8 +4,17 @@
  */
 import { randomBytes } from 'node:crypto'
 import { applyChanges, emptyBucket, getObject, type ObjectChange } from '@cairn/blocks'
-import { CairnError, counted, isUnreadable, type RefRecord, refId, type StoredReplica } from '@cairn/core'
-import { bypassedEntries, forkPinTerms, knownEntry } from '@cairn/core/internal'
+import {
+  bypassedEntries,
+  CairnError,
+  counted,
+  forkPinTerms,
+  isUnreadable,
+  knownEntry,
+  type RefRecord,
+  refId,
+  type StoredReplica
+} from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { type ForkPinDeps, pinForkState } from '../names/fork-pins.ts'
 import type { Changes } from './log-codec.ts'

@@ -1,5 +1,5 @@
 /** The earlier states that a damaged name can fall back to. */
-import { isDamagedFile } from '@cairn/blocks/internal'
+import { isDamagedFile } from '@cairn/blocks'
 import { bestRef, refId } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { LossScan } from '../names/loss-scan.ts'

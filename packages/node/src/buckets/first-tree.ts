@@ -11,8 +11,7 @@ import {
   NO_USAGE,
   SETTINGS_KEY
 } from '@cairn/blocks'
-import { CairnError, PLAIN_MARK } from '@cairn/core'
-import { DEFAULT_ENCRYPTION_MARK, expiredEncryption } from '@cairn/core/internal'
+import { CairnError, DEFAULT_ENCRYPTION_MARK, expiredEncryption, PLAIN_MARK } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'

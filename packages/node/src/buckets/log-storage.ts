@@ -13,11 +13,11 @@ import {
   lastIndex,
   type PeerId,
   PIPELINE_ENTRIES_MAX,
+  payloadHolders,
   refId,
   slotOf,
   unsignedClaim
 } from '@cairn/core'
-import { payloadHolders } from '@cairn/core/internal'
 import { type MinCopiesDeps, minimumOf } from '../blocks/min-copies.ts'
 import { storeEntryOf } from '../home/block-backlog.ts'
 import type { ForkPinDeps } from '../names/fork-pins.ts'

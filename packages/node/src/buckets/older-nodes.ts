@@ -1,5 +1,5 @@
 /** Guard of the settings that a node of 0.5.0 or earlier would ignore in a read. */
-import { hasDeny } from '@cairn/blocks/internal'
+import { hasDeny } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { BucketSettings } from '../api/buckets.ts'
 import { olderReleaseAmong } from '../base/older-release.ts'

@@ -23,6 +23,9 @@ import {
   withMarks
 } from '@cairn/blocks'
 import {
+  ACCEPTED_MARK,
+  acceptanceMarks,
+  areLossesAccepted,
   BUCKET_CREATED,
   CairnError,
   COUNTED_MARK,
@@ -32,6 +35,7 @@ import {
   fromRefName,
   groupOfPin,
   isClaimGroupName,
+  isDamageAccepted,
   isSwapConflict,
   KEYS_BUCKET,
   omitUndefined,
@@ -40,7 +44,6 @@ import {
   RULES_MARK,
   refId
 } from '@cairn/core'
-import { ACCEPTED_MARK, acceptanceMarks, areLossesAccepted, isDamageAccepted } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import type { SalvageOptions } from '../api/buckets.ts'
 import { claimedNodes } from '../blocks/claimed-nodes.ts'

@@ -5,8 +5,7 @@
  */
 import { hash } from 'node:crypto'
 import { zstdInline } from '@cairn/blocks/hashing'
-import { BLOCK_BYTES_MAX, type BlockKey } from '@cairn/core'
-import { deriveOmittedHashes, omitDerivableHashes } from '@cairn/core/internal'
+import { BLOCK_BYTES_MAX, type BlockKey, deriveOmittedHashes, omitDerivableHashes } from '@cairn/core'
 
 /** Every signed claim is longer than this, and every unsigned one shorter. Those are not worth the time. */
 const SIGNED_PROOF_BYTES_MIN = 128

@@ -1,5 +1,5 @@
 /** Lookup of the uploads on whose claims pins rely (`refs/rules/inherited-uploads.ts` in the core). */
-import { knowEveryPin, uploadsInUse } from '@cairn/core/internal'
+import { knowEveryPin, uploadsInUse } from '@cairn/core'
 import { type AllPeersDeps, allPeers, knowsAllPeers } from '../health/all-peers.ts'
 import type { RefAccessDeps } from '../shell/names.ts'
 import { offlineNodes } from '../shell/node-list.ts'

@@ -1,6 +1,6 @@
 /** Count of the copies of single blocks, from which a client learns what it must send again. */
 import { keyOf } from '@cairn/blocks'
-import { onlyCounted } from '@cairn/core/internal'
+import { onlyCounted } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { lookUpReplicas, type ReplicaLookupDeps } from '../blocks/replica-lookup.ts'
 import { INQUIRY_KEYS } from '../shell/queries.ts'

@@ -6,9 +6,10 @@ import {
   type NameClaimants,
   type PeerId,
   type RefEntry,
-  type RefRecord
+  type RefRecord,
+  type Retention,
+  SKEW_MARGIN_MS
 } from '@cairn/core'
-import { type Retention, SKEW_MARGIN_MS } from '@cairn/core/internal'
 import { confirmedTimeMs, type PeerClocksDeps } from '../health/peer-clocks.ts'
 import type { RefAccessDeps } from '../shell/names.ts'
 import type { Shell } from '../shell/shell.ts'

@@ -1,6 +1,13 @@
 /** The tree of a claim group, which links to the trees of its pins. See docs/internals/on-disk-format.md. */
-import { type Block, cidOf, cidOfLink, encodeDirectory, type Link, readNode } from '@cairn/blocks'
-import { CLAIM_GROUP_ENTRIES } from '@cairn/blocks/internal'
+import {
+  type Block,
+  CLAIM_GROUP_ENTRIES,
+  cidOf,
+  cidOfLink,
+  encodeDirectory,
+  type Link,
+  readNode
+} from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { TreeSize } from './tree-diff.ts'

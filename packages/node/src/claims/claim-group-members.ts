@@ -4,8 +4,7 @@
  * Invariant: a group releases nothing unless its index is readable and has an entry for every member. The
  * collector sees only the index, so it would take the blocks of any other member for garbage.
  */
-import { CairnError, groupOfPin, type RefRecord } from '@cairn/core'
-import { mayLackEntries } from '@cairn/core/internal'
+import { CairnError, groupOfPin, mayLackEntries, type RefRecord } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { RefRecordView, RefView } from '../api/refs.ts'
 import type { RefAccessDeps } from '../shell/names.ts'

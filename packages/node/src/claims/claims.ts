@@ -1,6 +1,13 @@
 /** Entry point of the claims subsystem: creates its parts, and routes each call to its stage. */
-import { bestRef, createLru, type RefRecord, refId, toReplace } from '@cairn/core'
-import { knownEntry, resolvesOtherForks } from '@cairn/core/internal'
+import {
+  bestRef,
+  createLru,
+  knownEntry,
+  type RefRecord,
+  refId,
+  resolvesOtherForks,
+  toReplace
+} from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
 import { titleOf } from '../health/name-status.ts'
 import { background } from '../shell/background.ts'

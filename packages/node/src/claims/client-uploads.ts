@@ -4,8 +4,15 @@
  * list of its blocks is in memory: after a restart, or after another commit, the commit claims them itself.
  */
 import { keyOf, linksOf } from '@cairn/blocks'
-import { claimSequence, isSameClaim, type PeerId, type RefRecord, refId } from '@cairn/core'
-import { isAsleep, isPeerOnline } from '@cairn/core/internal'
+import {
+  claimSequence,
+  isAsleep,
+  isPeerOnline,
+  isSameClaim,
+  type PeerId,
+  type RefRecord,
+  refId
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { UploadTarget } from '../api/files.ts'
 import { holdUpload, type UploadHold } from '../blocks/download-holds.ts'

@@ -5,15 +5,17 @@
 import {
   claimsToMake,
   counted,
+  droppedDigests,
   equalBytes,
   forkClaimsToMake,
   fromRefName,
   type Holding,
+  hasPinMark,
+  includesRoot,
   isAboveHorizon,
   type LoggedRoot,
   type RefRecord
 } from '@cairn/core'
-import { droppedDigests, hasPinMark, includesRoot } from '@cairn/core/internal'
 import type { FinalRecords } from '../shell/names.ts'
 import type { Added } from '../shell/uploads.ts'
 import type { RootLog } from './claimed-roots.ts'

@@ -4,8 +4,7 @@
  */
 import { keyOf } from '@cairn/blocks'
 import type { CopyCount } from '@cairn/blocks/api'
-import { claimGroupName, groupOfPin, isUnreadable } from '@cairn/core'
-import { onlyCounted } from '@cairn/core/internal'
+import { claimGroupName, groupOfPin, isUnreadable, onlyCounted } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { CopyCheck, RefRecordView } from '../api/refs.ts'
 import type { CidSet } from '../base/cid-set.ts'

@@ -3,8 +3,7 @@
  * so that deleting works while nodes are offline or full. The few blocks above it stay, so a fallback can
  * always be walked. The data of a replaced file stays too: its successor may have a single copy.
  */
-import { canName, keyOf, openPart } from '@cairn/blocks'
-import { droppedFiles } from '@cairn/blocks/internal'
+import { canName, droppedFiles, keyOf, openPart } from '@cairn/blocks'
 import type { BlockKey } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { isLeaf } from '../blocks/dag.ts'

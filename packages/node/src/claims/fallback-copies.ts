@@ -3,8 +3,21 @@
  * them nobody could find the fallbacks once their collector is lost. They are written to the nodes that store
  * the name. By the time they are needed, other nodes may store it, so a private network searches all nodes.
  */
-import { bestRef, bytes, hex, list, type PeerId, ROOT_BYTES_MAX, struct, varint } from '@cairn/core'
-import { FALLBACKS_MAX, isPeerOnline, type NameState, onlineLearners, REFS_MAX } from '@cairn/core/internal'
+import {
+  bestRef,
+  bytes,
+  FALLBACKS_MAX,
+  hex,
+  isPeerOnline,
+  list,
+  type NameState,
+  onlineLearners,
+  type PeerId,
+  REFS_MAX,
+  ROOT_BYTES_MAX,
+  struct,
+  varint
+} from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { type FallbackFiles, isSameList } from '../home/fallback-files.ts'
 import {

@@ -4,36 +4,34 @@
  */
 import { canName, keyOf, promiseTask, runTask } from '@cairn/blocks'
 import {
+  type Availability,
+  availabilityOf,
   type BlockKey,
   bestRef,
   CairnError,
   claimantOf,
-  createLru,
-  equalBytes,
-  fromRefName,
-  type LoggedRoot,
-  type Lru,
-  type PeerId,
-  type RefRecord,
-  type TreeClaims,
-  uploadToAbandon
-} from '@cairn/core'
-import {
-  type Availability,
-  availabilityOf,
   continuedStates,
+  createLru,
   droppedRoots,
   earlierStates,
+  equalBytes,
   FALLBACKS_MAX,
   type FallbackPorts,
   type Fallbacks,
+  fromRefName,
+  type LoggedRoot,
+  type Lru,
   mayHaveFallbacks,
   mergedStates,
   type NameState,
   observeRecord,
+  type PeerId,
   possibleHolderCount,
-  reviewFallbacks
-} from '@cairn/core/internal'
+  type RefRecord,
+  reviewFallbacks,
+  type TreeClaims,
+  uploadToAbandon
+} from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { pauseAfter } from '../base/duty-cycle.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'

@@ -6,9 +6,9 @@ import {
   mergeClaims,
   type Reach,
   type Register,
+  reachableHolders,
   slotOf
 } from '@cairn/core'
-import { reachableHolders } from '@cairn/core/internal'
 import type { BlockScanDeps, ScannedBlock } from '../blocks/block-scan.ts'
 import { checkedClaims, type KnownClaimsDeps } from '../blocks/known-claims.ts'
 import { PROOFS_MAX } from '../channels/frame.ts'

@@ -2,8 +2,7 @@
  * The end of the claims that a sweep has found (`core/src/gc/leaks.ts`). The sweep only nominates them. They
  * are checked against the name's final record, and its collector leaves out whatever it counts as retained.
  */
-import { bool, hex, struct, varint } from '@cairn/core'
-import { isReleasable, type Leak, leakTombstones } from '@cairn/core/internal'
+import { bool, hex, isReleasable, type Leak, leakTombstones, struct, varint } from '@cairn/core'
 import { privatePeers, queryNodes, serveQuery } from '../shell/queries.ts'
 import { readNameById } from './checked-names.ts'
 import { handOverUpload } from './collector-handover.ts'

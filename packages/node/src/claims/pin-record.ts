@@ -1,7 +1,14 @@
 /** Encoding of a pin in ref metadata: its upload, size, label and claims. */
 import { HIDDEN_PREFIX, parseCid } from '@cairn/blocks'
-import { fromRefName, PIN_CLAIM_KEYS, PIN_MARK, type RefMetadata } from '@cairn/core'
-import { hasPinMark, PUTS_KEY, RESTATED_MARK } from '@cairn/core/internal'
+import {
+  fromRefName,
+  hasPinMark,
+  PIN_CLAIM_KEYS,
+  PIN_MARK,
+  PUTS_KEY,
+  RESTATED_MARK,
+  type RefMetadata
+} from '@cairn/core'
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
 

@@ -6,12 +6,12 @@ import {
   claimsToAbandon,
   claimsToEnd,
   collectionHorizon,
+  includesRoot,
   type LoggedRoot,
   type RefRecord,
   rootsAboveHorizon,
   toHex
 } from '@cairn/core'
-import { includesRoot } from '@cairn/core/internal'
 import type { OnWork } from '../api/node.ts'
 import type { FinalRecords } from '../shell/names.ts'
 import { handOverRoots } from './collector-handover.ts'

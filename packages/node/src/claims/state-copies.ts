@@ -1,8 +1,16 @@
 /** Count of the copies of a name's new blocks: those that one of its states has, and an earlier one lacks. */
 import { setTimeout as delay } from 'node:timers/promises'
 import { canName, keyOf } from '@cairn/blocks'
-import { type BlockKey, distancesOf, isUnreadable, type RefRecord } from '@cairn/core'
-import { areLossesAccepted, NO_LOST_BLOCKS, possibleHolderCount, withLostBlock } from '@cairn/core/internal'
+import {
+  areLossesAccepted,
+  type BlockKey,
+  distancesOf,
+  isUnreadable,
+  NO_LOST_BLOCKS,
+  possibleHolderCount,
+  type RefRecord,
+  withLostBlock
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { cidSet } from '../base/cid-set.ts'
 import { NOTHING } from '../blocks/dag.ts'

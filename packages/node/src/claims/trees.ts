@@ -3,14 +3,16 @@ import { setImmediate as othersFirst } from 'node:timers/promises'
 import { canName, dagBlocks, keyOf, recordCids } from '@cairn/blocks'
 import {
   type BlockKey,
+  describeRetention,
   type NameClaimer,
   REACHES,
   type Reach,
   type RefRecord,
+  type Retention,
   readRef,
-  type TreeClaims
+  type TreeClaims,
+  treesOfRecord
 } from '@cairn/core'
-import { describeRetention, type Retention, treesOfRecord } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import type { CidSet } from '../base/cid-set.ts'

@@ -1,7 +1,13 @@
 /** Chunking of a streamed file. Block hashes and the MD5 are computed on worker threads. */
-import { type Block, type ByteSource, CHUNK_BYTES, fileOver, type Root } from '@cairn/blocks'
+import {
+  type Block,
+  type ByteSource,
+  CHUNK_BYTES,
+  encryptedFileOver,
+  fileOver,
+  type Root
+} from '@cairn/blocks'
 import { leavesAhead, openSum, sha256Soon } from '@cairn/blocks/hashing'
-import { encryptedFileOver } from '@cairn/blocks/internal'
 import { blockBuffers } from '@cairn/store'
 import type { PutFileOptions } from '../api/files.ts'
 import type { MemoryShare } from './memory-share.ts'

@@ -3,8 +3,7 @@
  * key that its client sends, or else by the owner's. Unwrapping is the check of that key.
  */
 import { randomBytes } from 'node:crypto'
-import { keyFor, SECRET_BYTES } from '@cairn/blocks'
-import { unwrapSecret, wrapSecret } from '@cairn/blocks/internal'
+import { keyFor, SECRET_BYTES, unwrapSecret, wrapSecret } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Files } from '../api/files.ts'
 import { olderReleaseAmong } from '../base/older-release.ts'

@@ -5,6 +5,7 @@ import {
   CHUNK_BYTES,
   CODECS,
   createOpener,
+  decryptingLeaves,
   isEncrypted,
   isInlined,
   joinEncrypted,
@@ -14,7 +15,6 @@ import {
   readFile,
   sealFile
 } from '@cairn/blocks'
-import { decryptingLeaves } from '@cairn/blocks/internal'
 import { createUploadWindow, type UploadWindow } from '@cairn/client/parts'
 import { distancesOf } from '@cairn/core'
 import { blockBuffers } from '@cairn/store'

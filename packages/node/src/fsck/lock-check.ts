@@ -1,5 +1,5 @@
 /** The part of a walk of all names that covers the user's removed, locked states, which no pin names. */
-import type { Retention } from '@cairn/core/internal'
+import type { Retention } from '@cairn/core'
 import { addNew } from '../blocks/tree-walk.ts'
 import { rootsOf } from '../claims/trees.ts'
 import { lostLockOf } from '../health/loss-text.ts'

@@ -1,6 +1,5 @@
 /** The wait for a batch of garbage that is worth a mark. Only a network of friends has it. */
-import { slotOf } from '@cairn/core'
-import { mayWaitForBatch } from '@cairn/core/internal'
+import { mayWaitForBatch, slotOf } from '@cairn/core'
 import type { KnownCopy } from '@cairn/store'
 import { isAmongFriends } from '../home/network.ts'
 import type { Runtime } from '../shell/runtime.ts'

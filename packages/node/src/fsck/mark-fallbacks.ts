@@ -3,8 +3,15 @@
  * leave on the nodes. A list may be outdated, so the mark itself counts the copies of the later states.
  */
 import { keyOf } from '@cairn/blocks'
-import { type BlockKey, CairnError, type RefRecord } from '@cairn/core'
-import { continuedStates, mayHaveFallbacks, type NameState, withhold } from '@cairn/core/internal'
+import {
+  type BlockKey,
+  CairnError,
+  continuedStates,
+  mayHaveFallbacks,
+  type NameState,
+  type RefRecord,
+  withhold
+} from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { isLeaf } from '../blocks/dag.ts'
 import { hex, walkTrees } from '../blocks/tree-walk.ts'

@@ -2,8 +2,7 @@
  * The walk of a person's locked states in a mark. It follows that of their names, and trusts nothing that
  * those records say, because a thief may have written them.
  */
-import { CairnError } from '@cairn/core'
-import { type MarkGap, withhold } from '@cairn/core/internal'
+import { CairnError, type MarkGap, withhold } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
 import type { MarkScope } from './mark-scopes.ts'
 import { type Findings, findBelow, type MarkWalk, obstacleAmong, type ScopeResult } from './mark-walk.ts'

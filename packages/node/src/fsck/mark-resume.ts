@@ -4,8 +4,7 @@
  * of them has reached, is then garbage although each mark had a gap.
  */
 import { keyOf } from '@cairn/blocks'
-import { ELECTORATE_MIN, type PeerId } from '@cairn/core'
-import { type Candidates, verdictOf } from '@cairn/core/internal'
+import { type Candidates, ELECTORATE_MIN, type PeerId, verdictOf } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { hex, walkTrees } from '../blocks/tree-walk.ts'
 import { type MarkWalk, SLEEPING_MAX } from './mark-walk.ts'

@@ -3,15 +3,15 @@
  * last mark has not judged. The collector waits meanwhile. After a long mark it first deletes what that has
  * confirmed, and then waits for the pause. Among friends it also waits for a batch (`mark-batching.ts`).
  */
-import { counted } from '@cairn/core'
 import {
+  counted,
   hasBacklog,
   isShortOfSpace,
   markSchedule,
   sleepingStoringMembers,
   type Verdict,
   verdictOf
-} from '@cairn/core/internal'
+} from '@cairn/core'
 import type { KnownCopy } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueue } from '../base/serial-queue.ts'

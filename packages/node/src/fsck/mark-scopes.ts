@@ -3,8 +3,9 @@
  * any block. Among friends only the records of a person who has once claimed the block keep it, so no member
  * can stop the deletion of another's data, by absence or by a record that points to it.
  */
+
+import type { Candidates, Retention } from '@cairn/core'
 import { claimantOf, type PeerId, type RefRecord } from '@cairn/core'
-import type { Candidates, Retention } from '@cairn/core/internal'
 import type { StateLock } from '../api/locks.ts'
 import { ownerOf } from '../blocks/owners.ts'
 import type { Shell } from '../shell/shell.ts'

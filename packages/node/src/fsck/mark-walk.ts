@@ -4,8 +4,16 @@
  * encrypted trees show their links.
  */
 import { keyOf } from '@cairn/blocks'
-import { CairnError, type Reach, type RefRecord } from '@cairn/core'
-import { type Candidate, type MarkGap, type Retention, sleepingBlockOf, withhold } from '@cairn/core/internal'
+import {
+  CairnError,
+  type Candidate,
+  type MarkGap,
+  type Reach,
+  type RefRecord,
+  type Retention,
+  sleepingBlockOf,
+  withhold
+} from '@cairn/core'
 import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import { type LostBlocksDeps, lostAmong } from '../blocks/lost-blocks.ts'

@@ -3,17 +3,22 @@
  * lists the records, and then walks their trees. Memory depends on that garbage, and not on the size of the
  * trees.
  */
-import { ELECTORATE_MIN, isUnchanged, type PeerId, type RefRecord, type Register, slotOf } from '@cairn/core'
 import {
   applyGaps,
   type Candidate,
   type Candidates,
+  ELECTORATE_MIN,
   isShortOfSpace,
+  isUnchanged,
   LOCK_MS,
   MARK_CANDIDATES_MAX,
   type MarkGap,
-  SLEEPING_FOLDER_WAIT_MS
-} from '@cairn/core/internal'
+  type PeerId,
+  type RefRecord,
+  type Register,
+  SLEEPING_FOLDER_WAIT_MS,
+  slotOf
+} from '@cairn/core'
 import type { KnownCopy } from '@cairn/store'
 import { registersOf } from '../blocks/surplus-replicas.ts'
 import { allPeers } from '../health/all-peers.ts'

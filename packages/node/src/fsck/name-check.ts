@@ -4,8 +4,16 @@
  * record.
  */
 import { canName, keyOf } from '@cairn/blocks'
-import { type BlockKey, type Reach, type RefRecord, toHex, toUtf8 } from '@cairn/core'
-import { areLossesAccepted, NO_LOST_BLOCKS, withLostBlock } from '@cairn/core/internal'
+import {
+  areLossesAccepted,
+  type BlockKey,
+  NO_LOST_BLOCKS,
+  type Reach,
+  type RefRecord,
+  toHex,
+  toUtf8,
+  withLostBlock
+} from '@cairn/core'
 import type { ScratchSet } from '@cairn/store'
 import type { BlockScan } from '../blocks/block-scan.ts'
 import { addNew, hex } from '../blocks/tree-walk.ts'

@@ -5,7 +5,7 @@
  * All trees are first walked together. Only if that misses a block is each name walked by itself.
  */
 import { setTimeout as wait } from 'node:timers/promises'
-import type { Retention } from '@cairn/core/internal'
+import type { Retention } from '@cairn/core'
 import { pauseAfter } from '../base/duty-cycle.ts'
 import { createBlockScan } from '../blocks/block-scan.ts'
 import { rootsOf } from '../claims/trees.ts'

@@ -5,7 +5,7 @@
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import type { PeerId } from '@cairn/core'
-import { markSchedule } from '@cairn/core/internal'
+import { markSchedule } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import { NO_CONTENT, onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import { type ClaimWalkDeps, restoreAllClaims } from './claim-walk.ts'

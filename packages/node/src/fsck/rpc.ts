@@ -12,12 +12,12 @@ import {
   type PeerId,
   peerIdCodec,
   registerCodec,
+  SIBLINGS_MAX,
   SLOTS,
   struct,
   text,
   varint
 } from '@cairn/core'
-import { SIBLINGS_MAX } from '@cairn/core/internal'
 import { CLAIMS_PER_BLOCK_MAX, type Store } from '@cairn/store'
 import { within } from '../base/within.ts'
 import { ownerOf } from '../blocks/owners.ts'

@@ -9,13 +9,16 @@ import {
   CLAIMANT_KINDS,
   counted,
   hex,
+  isSweepDue,
+  type Leak,
   list,
   oneOf,
   peerIdCodec,
+  type SweepHistory,
   struct,
+  sweepDelayMs,
   varint
 } from '@cairn/core'
-import { isSweepDue, type Leak, type SweepHistory, sweepDelayMs } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import { forEachDespiteFailures } from '../base/for-each.ts'
 import { runPeriodically } from '../base/periodic.ts'

@@ -8,23 +8,21 @@ import {
   adoptedUploads,
   type BlockKey,
   CairnError,
+  createKeyFilter,
   createLru,
   isMirrorClaim,
-  type PeerId,
-  type Register,
-  SLOTS
-} from '@cairn/core'
-import {
-  createKeyFilter,
   isReleasable,
   type KeyFilter,
   LEAKS_MAX,
   type Leak,
   type LeakedClaim,
+  type PeerId,
+  type Register,
   type Retention,
+  SLOTS,
   type SweepHistory,
   wasSuspected
-} from '@cairn/core/internal'
+} from '@cairn/core'
 import type { ScratchSet } from '@cairn/store'
 import { changeOf, type MakeDeps } from '../blocks/claim-versions.ts'
 import { blocksIn } from '../blocks/owners.ts'

@@ -1,7 +1,6 @@
 /** The offline nodes as `status` shows them: asleep or gone, and when they were last seen. */
 import type { AbsentNode } from '@cairn/blocks/api'
-import { type PeerId, stateAgeMs } from '@cairn/core'
-import { isAsleep } from '@cairn/core/internal'
+import { isAsleep, type PeerId, stateAgeMs } from '@cairn/core'
 import { offlineNodes } from '../shell/node-list.ts'
 import type { Shell } from '../shell/shell.ts'
 

@@ -2,8 +2,7 @@
  * Health status of one DAG. Every online node is asked for each of its blocks, and every sleeper's inventory.
  */
 import { keyOf } from '@cairn/blocks'
-import { isUnclaimed, members, type PeerId } from '@cairn/core'
-import { sleepingStoringMembers } from '@cairn/core/internal'
+import { isUnclaimed, members, type PeerId, sleepingStoringMembers } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { DagStatus, OnWork } from '../api/node.ts'
 import { type ClaimedCopiesDeps, claimedCopies, isOwnBlock } from '../blocks/claimed-copies.ts'

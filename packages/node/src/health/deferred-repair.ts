@@ -1,6 +1,5 @@
 /** The nodes that defer repair to keep space for new data. No ETA holds while there are any. */
-import { bool, type PeerId } from '@cairn/core'
-import { isDeferringRepair } from '@cairn/core/internal'
+import { bool, isDeferringRepair, type PeerId } from '@cairn/core'
 import { NO_CONTENT, onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 
 const DEFERS_REPAIR = { subject: 'defers-repair', request: NO_CONTENT, response: bool }

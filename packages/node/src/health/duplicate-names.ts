@@ -3,8 +3,7 @@
  * had one phrase. Each machine then uses its own, and misses the other's updates. This is reported as a fork,
  * because programs that read the status know only its three kinds of problems.
  */
-import { hasOutlived, internalRefKind, type RefRecord, refNameArgument } from '@cairn/core'
-import { hasPinMark } from '@cairn/core/internal'
+import { hasOutlived, hasPinMark, internalRefKind, type RefRecord, refNameArgument } from '@cairn/core'
 import type { NameProblem } from '../api/node.ts'
 import { ownKeys } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'

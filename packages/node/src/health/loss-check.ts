@@ -3,8 +3,19 @@
  * a retained block has none. `core/src/safety/walks.ts` has the rules. In a private network one node walks,
  * and the others ask it for the result.
  */
-import { DAMAGED_MARK, list, optional, struct, text, varint } from '@cairn/core'
-import { isVerified, needsWalkNow, type WalkOutlook, walkAgeMs, withVerified } from '@cairn/core/internal'
+import {
+  DAMAGED_MARK,
+  isVerified,
+  list,
+  needsWalkNow,
+  optional,
+  struct,
+  text,
+  varint,
+  type WalkOutlook,
+  walkAgeMs,
+  withVerified
+} from '@cairn/core'
 import type { NameProblem, Safety } from '../api/node.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { queryNodes, serveQuery } from '../shell/queries.ts'

@@ -14,24 +14,22 @@ import {
   DAMAGED_MARK,
   type Decoded,
   hex,
+  isAsleep,
   isClaimGroupName,
   isOnline,
   isStoredBy,
+  LOSS_TOKEN_BYTES,
   list,
+  lossDigest,
+  lossTokenOf,
   type Member,
   optional,
   type PeerId,
+  recordVisit,
   struct,
+  VERIFIED_TOKENS_MAX,
   varint
 } from '@cairn/core'
-import {
-  isAsleep,
-  LOSS_TOKEN_BYTES,
-  lossDigest,
-  lossTokenOf,
-  recordVisit,
-  VERIFIED_TOKENS_MAX
-} from '@cairn/core/internal'
 import { ownKeys } from '../shell/own-keys.ts'
 import { NO_CONTENT, onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'

@@ -19,6 +19,7 @@ import {
   internalRefKind,
   isClaimGroupName,
   isConfirmedProblem,
+  isRecentOutage,
   isStoredBy,
   isTrashName,
   KEYS_BUCKET,
@@ -26,6 +27,7 @@ import {
   members,
   missedMembers,
   oneOf,
+  outageText,
   type PeerId,
   type RefProblem,
   refId,
@@ -36,7 +38,6 @@ import {
   text,
   varint
 } from '@cairn/core'
-import { isRecentOutage, outageText } from '@cairn/core/internal'
 import type { NameProblem } from '../api/node.ts'
 import { otherNodes } from '../blocks/lost-blocks.ts'
 import { lockoutText } from '../shell/exclusion.ts'

@@ -4,6 +4,7 @@ import {
   agreeOnTime,
   CairnError,
   decode,
+  EARLIEST_TIME_MS,
   encode,
   isOnline,
   members,
@@ -12,7 +13,6 @@ import {
   timeIfSlow,
   varint
 } from '@cairn/core'
-import { EARLIEST_TIME_MS } from '@cairn/core/internal'
 import { within } from '../base/within.ts'
 import type { Shell } from '../shell/shell.ts'
 import { CLOCK_SUBJECT } from './clock-skew.ts'

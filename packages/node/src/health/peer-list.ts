@@ -2,14 +2,16 @@
 import {
   deliveryBytesPerSecond,
   directAddressesOf,
+  isAsleep,
   isBehindNat,
+  offersSpace,
   onlineRelaysOf,
   type PeerId,
+  pathTo,
   relayTo,
   seatIn,
   withoutFeatures
 } from '@cairn/core'
-import { isAsleep, offersSpace, pathTo } from '@cairn/core/internal'
 import type { PeerInfo } from '../api/node.ts'
 import { auditOf } from '../blocks/audits.ts'
 import { NO_DISK_CAPACITY } from '../home/no-space.ts'

@@ -2,8 +2,7 @@
  * Comparison of a repair ETA with the actual duration. After an ETA is given out, the node polls until the
  * repair is complete and reports both times.
  */
-import { SLOTS, safeInMs, type Tally } from '@cairn/core'
-import { sleepingStoringMembers } from '@cairn/core/internal'
+import { SLOTS, safeInMs, sleepingStoringMembers, type Tally } from '@cairn/core'
 import type { Forecast } from '../api/node.ts'
 import type { Shell } from '../shell/shell.ts'
 

@@ -5,8 +5,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as wait } from 'node:timers/promises'
-import { members, type PeerId, SCRUB_RUN_BYTES, type ScrubMessage } from '@cairn/core'
-import { hasOneOwner } from '@cairn/core/internal'
+import { hasOneOwner, members, type PeerId, SCRUB_RUN_BYTES, type ScrubMessage } from '@cairn/core'
 import type { CairnNode, MemberScrub, ScrubProgress } from '../api/node.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { NetworkScrubs } from '../shell/reads.ts'

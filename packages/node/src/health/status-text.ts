@@ -1,6 +1,16 @@
 /** The one-line reason in `status`: the state of replication, and what repair is doing or waiting for. */
-import { counted, isOnline, type Member, members, type PeerId, repairPausedFor, takersIn } from '@cairn/core'
-import { isFullEverywhere, isPeerOnline, sleepingStoringMembers } from '@cairn/core/internal'
+import {
+  counted,
+  isFullEverywhere,
+  isOnline,
+  isPeerOnline,
+  type Member,
+  members,
+  type PeerId,
+  repairPausedFor,
+  sleepingStoringMembers,
+  takersIn
+} from '@cairn/core'
 import type { Verdict } from '../api/node.ts'
 import { offlineNodes } from '../shell/node-list.ts'
 import { namesOf, newcomersOf } from '../shell/peer-names.ts'

@@ -4,8 +4,7 @@
  * last copy (`loss-check.ts`).
  */
 import type { DiskStatus } from '@cairn/blocks'
-import { catchingUp, type PeerId, type Tally } from '@cairn/core'
-import { isPeerOnline } from '@cairn/core/internal'
+import { catchingUp, isPeerOnline, type PeerId, type Tally } from '@cairn/core'
 import type { Forecast, NameProblem, Safety } from '../api/node.ts'
 import { listedNodes, offlineNodes } from '../shell/node-list.ts'
 import { namesOf } from '../shell/peer-names.ts'

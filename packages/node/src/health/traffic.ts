@@ -2,8 +2,16 @@
  * Paths and repair rates for the map of the web UI. Each node reports only what it has measured itself. The
  * nodes of a private network answer each other by RPC; in other networks a node knows only its own.
  */
-import { list, MEMBER_LIMITS, optional, type PeerId, peerIdCodec, struct, varint } from '@cairn/core'
-import { repairSources } from '@cairn/core/internal'
+import {
+  list,
+  MEMBER_LIMITS,
+  optional,
+  type PeerId,
+  peerIdCodec,
+  repairSources,
+  struct,
+  varint
+} from '@cairn/core'
 import type { NodePath, NodeRepair, Traffic } from '../api/traffic.ts'
 import { NO_CONTENT, privatePeers, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import { peersOf } from './peer-list.ts'

@@ -3,8 +3,7 @@
  * background walk is paced, runs on one node of a private network, and gives way to a walk for `status`.
  * Between walks nothing touches the disk.
  */
-import { counted } from '@cairn/core'
-import { WALK_INTERVAL_MS, walkAgeMs, walkerAmong, withVerified } from '@cairn/core/internal'
+import { counted, WALK_INTERVAL_MS, walkAgeMs, walkerAmong, withVerified } from '@cairn/core'
 import { pauseAfter } from '../base/duty-cycle.ts'
 import { asCairnError, attempt } from '../base/errors.ts'
 import { within } from '../base/within.ts'

@@ -4,8 +4,7 @@
  */
 import { join } from 'node:path'
 import type { ClockProblem } from '@cairn/blocks/api'
-import { CairnError } from '@cairn/core'
-import { CLOCK_TOLERANCE_MS, type ClockFault, clockFault } from '@cairn/core/internal'
+import { CairnError, CLOCK_TOLERANCE_MS, type ClockFault, clockFault } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 import { within } from '../base/within.ts'

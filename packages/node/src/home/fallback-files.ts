@@ -1,7 +1,7 @@
 /** The fallbacks of names (`refs/rules/fallbacks.ts` in the core), one file per name in `fallbacks/`. */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { FALLBACKS_MAX, type NameState } from '@cairn/core/internal'
+import { FALLBACKS_MAX, type NameState } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import * as z from 'zod'
 import { asCairnError } from '../base/errors.ts'

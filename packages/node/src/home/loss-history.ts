@@ -5,8 +5,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
-import { evictOldest, type PeerId } from '@cairn/core'
-import { createLossHistory, type LossHistory, limitAbsentPeers } from '@cairn/core/internal'
+import { createLossHistory, evictOldest, type LossHistory, limitAbsentPeers, type PeerId } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import { readIfExists, writeAtomically } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'

@@ -3,7 +3,7 @@ import { rmSync } from 'node:fs'
 import { access, constants, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { diskSpace } from '@cairn/blocks/internal/node'
+import { diskSpace } from '@cairn/blocks/node'
 
 export const MEMORY_HOME = ':memory:'
 /** Required free space. A store needs at least 32 MiB; a container's tmpfs has 64 MiB by default. */

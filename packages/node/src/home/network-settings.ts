@@ -3,8 +3,8 @@
  * it has the value `unset`.
  */
 import { join } from 'node:path'
+import type { MinCopies } from '@cairn/core'
 import { REPLICAS_MAX } from '@cairn/core'
-import type { MinCopies } from '@cairn/core/internal'
 import * as z from 'zod'
 import { readIfExists, writeAtomically } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'

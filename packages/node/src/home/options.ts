@@ -3,9 +3,8 @@
  * defaults that depend on the machine.
  */
 import { SECRET_BYTES } from '@cairn/blocks'
-import { diskSpace } from '@cairn/blocks/internal/node'
-import { bytesIn, CairnError, nearest, REPLICAS_MAX, type SeatRules } from '@cairn/core'
-import { MAX_OFFLINE_MS_MAX } from '@cairn/core/internal'
+import { diskSpace } from '@cairn/blocks/node'
+import { bytesIn, CairnError, MAX_OFFLINE_MS_MAX, nearest, REPLICAS_MAX, type SeatRules } from '@cairn/core'
 import * as z from 'zod'
 import type { NodeOptions } from '../api/options.ts'
 import { uploadRate } from './upload-rate.ts'

@@ -5,7 +5,7 @@
 import { randomBytes } from 'node:crypto'
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { renameWithRetry } from '@cairn/blocks/internal/node'
+import { renameWithRetry } from '@cairn/blocks/node'
 import { CairnError, type Crypto, checkRefState, joinStates, type RefOptions, START_BYTES } from '@cairn/core'
 import { errnoOf, readIfExists, writeAtomically } from '../base/files.ts'
 import { type Replayed, removeJournals, replayJournals } from './ref-journal.ts'

@@ -1,7 +1,6 @@
 /** Resolution of startup settings: given options, then stored settings, then defaults. */
 import { isDeepStrictEqual } from 'node:util'
-import { CairnError, counted, omitUndefined } from '@cairn/core'
-import { FRIENDS_MAX_OFFLINE_MS, networkKind } from '@cairn/core/internal'
+import { CairnError, counted, FRIENDS_MAX_OFFLINE_MS, networkKind, omitUndefined } from '@cairn/core'
 import { CAPACITY_MIN } from '@cairn/store'
 import type { NodeOptions } from '../api/options.ts'
 import type { Home, Settings } from './home.ts'

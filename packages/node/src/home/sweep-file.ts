@@ -3,7 +3,7 @@
  * due in ms since 1970, and then a claimant and a sequence for each suspect.
  */
 import { join } from 'node:path'
-import type { SweepHistory } from '@cairn/core/internal'
+import type { SweepHistory } from '@cairn/core'
 import { readIfExists, writeAtomically } from '../base/files.ts'
 
 const FILE = 'sweep'

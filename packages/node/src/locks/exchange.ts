@@ -3,14 +3,23 @@
  * digest of its table, gets the ids of the peer's statements if those differ, and fetches the ones it lacks.
  * Each exchange ends with a reading of the peers' clocks, from which the age of a new lock counts.
  */
-import { bool, bytes, decode, encode, hex, list, type PeerId, toHex, toUtf8, varint } from '@cairn/core'
 import {
+  bool,
+  bytes,
+  decode,
+  encode,
+  hex,
   type LockStatement,
+  list,
+  type PeerId,
   readLockStatement,
   STATEMENT_BYTES_MAX,
   STATEMENT_ID_BYTES,
-  statementsOf
-} from '@cairn/core/internal'
+  statementsOf,
+  toHex,
+  toUtf8,
+  varint
+} from '@cairn/core'
 import { CLOCK_SUBJECT } from '../health/clock-skew.ts'
 import { background } from '../shell/background.ts'
 import {

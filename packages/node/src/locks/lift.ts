@@ -1,13 +1,15 @@
 /** `cairn backup unlock`: a second person ends somebody's locks, so that their space can be freed. */
-import { CairnError, type PeerId, toHex } from '@cairn/core'
 import {
   activeLocksOf,
+  CairnError,
   keysOfOwner,
   type LockChain,
   liftOf,
   lockedChains,
-  signUnlock
-} from '@cairn/core/internal'
+  type PeerId,
+  signUnlock,
+  toHex
+} from '@cairn/core'
 import type { LiftedLocks } from '../api/locks.ts'
 import { isCalled } from '../health/node-selectors.ts'
 import { type OwnKeysDeps, ownKey } from '../shell/own-keys.ts'

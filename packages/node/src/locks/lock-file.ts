@@ -9,7 +9,7 @@ import {
   type LockStatement,
   type LockTable,
   readLockStatement
-} from '@cairn/core/internal'
+} from '@cairn/core'
 import * as z from 'zod'
 import { readIfExists, writeAtomically } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'

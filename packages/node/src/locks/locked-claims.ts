@@ -3,8 +3,7 @@
  * itself (`names/claim-groups.ts`). This file adds the entries that a thief or an earlier release has
  * dropped, and has them dropped when their locks end.
  */
-import { CairnError, isClaimGroupName } from '@cairn/core'
-import { isPeerOnline } from '@cairn/core/internal'
+import { CairnError, isClaimGroupName, isPeerOnline } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import { LOCKED_ENTRY } from '../claims/claim-group-index.ts'

@@ -1,6 +1,12 @@
 /** Locked backup states among friends, by the rules in `core/src/locks`. Other networks have none. */
-import { CairnError, type PeerId } from '@cairn/core'
-import { type ActiveLock, activeLocks, claimGroupOfChain, isGuardian } from '@cairn/core/internal'
+import {
+  type ActiveLock,
+  activeLocks,
+  CairnError,
+  claimGroupOfChain,
+  isGuardian,
+  type PeerId
+} from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { StateLock } from '../api/locks.ts'
 import { asCairnError } from '../base/errors.ts'

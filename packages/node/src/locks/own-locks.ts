@@ -1,9 +1,8 @@
 /** The owner's side of locks: finds the states of the user's backups, and signs the locks that are due. */
-import { openLabel } from '@cairn/blocks'
-import { parseStateTitle } from '@cairn/blocks/internal'
-import { groupOfPin, type PeerId } from '@cairn/core'
+import { openLabel, parseStateTitle } from '@cairn/blocks'
 import {
   claimGroupHash,
+  groupOfPin,
   type Lock,
   type LockedState,
   latestPresentMs,
@@ -12,8 +11,9 @@ import {
   nextSerial,
   type OwnState,
   openChains,
+  type PeerId,
   signLock
-} from '@cairn/core/internal'
+} from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import { pinOf } from '../claims/pin-record.ts'

@@ -10,7 +10,7 @@ import {
   type NodesOfPerson,
   needsClocks,
   signUnlock
-} from '@cairn/core/internal'
+} from '@cairn/core'
 import { allPeers } from '../health/all-peers.ts'
 import { background } from '../shell/background.ts'
 import type { Shell } from '../shell/shell.ts'

@@ -12,14 +12,16 @@ import {
   decodeSettings,
   type GetBlock,
   getObject,
+  hasBindingSettings,
   listVersions,
   openPart,
   pageOf,
   readNode,
   refMarksOf,
-  SETTINGS_KEY
+  retainsBindingSettings,
+  SETTINGS_KEY,
+  SETTINGS_MARK
 } from '@cairn/blocks'
-import { hasBindingSettings, retainsBindingSettings, SETTINGS_MARK } from '@cairn/blocks/internal'
 import {
   BUCKET_CREATED,
   CairnError,
@@ -28,13 +30,13 @@ import {
   equalBytes,
   fromRefName,
   guardRefUpdate,
+  hasPinMark,
   isUnreadable,
   type RefBody,
   type RefWant,
   RULES_MARK,
   withBucketMarks
 } from '@cairn/core'
-import { hasPinMark } from '@cairn/core/internal'
 import { CID } from 'multiformats/cid'
 import { createPeerClocks, type PeerClocksDeps } from '../health/peer-clocks.ts'
 import type { RefUpdateOptions } from '../shell/names.ts'

@@ -1,22 +1,20 @@
 /** The pins that retain the losing side of a fork (`refs/rules/fork-retention.ts` in the core). */
 import {
+  acceptanceMarks,
   CairnError,
   claimsAnew,
   counted,
-  fromRefName,
-  internalRefKind,
-  RESOLVED_FORKS,
-  type RefRecord
-} from '@cairn/core'
-import {
-  acceptanceMarks,
   type ForkState,
   forkPinTerms,
   forkStatesToRetain,
+  fromRefName,
   hasPinMark,
+  internalRefKind,
   knownEntry,
+  RESOLVED_FORKS,
+  type RefRecord,
   resolvesOtherForks
-} from '@cairn/core/internal'
+} from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { pinOf } from '../claims/pin-record.ts'
 import { type LossScanDeps, withLossScan } from './loss-scan.ts'

@@ -7,8 +7,15 @@
 import { hkdfSync } from 'node:crypto'
 import { join } from 'node:path'
 import { cidOf } from '@cairn/blocks'
-import { bestRef, CairnError, PIN_MARK, refId, toUtf8 } from '@cairn/core'
-import { friendsView, needsFriendsConfiguration } from '@cairn/core/internal'
+import {
+  bestRef,
+  CairnError,
+  friendsView,
+  needsFriendsConfiguration,
+  PIN_MARK,
+  refId,
+  toUtf8
+} from '@cairn/core'
 import { privateKeyToProtobuf } from '@libp2p/crypto/keys'
 import type { RefRecordView } from '../api/refs.ts'
 import { makeDirectory, readdirIfExists, writeAtomically } from '../base/files.ts'

@@ -10,7 +10,10 @@ import {
   CairnError,
   counted,
   hasOutlived,
+  hasPinMark,
+  isAsleep,
   isClaimGroupName,
+  isPeerOnline,
   KEYS_BUCKET,
   needsRenewal,
   needsVotersFromSibling,
@@ -20,7 +23,6 @@ import {
   type SiblingContext,
   siblingRoundMs
 } from '@cairn/core'
-import { hasPinMark, isAsleep, isPeerOnline } from '@cairn/core/internal'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { pinOf } from '../claims/pin-record.ts'

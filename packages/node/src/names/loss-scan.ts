@@ -4,7 +4,7 @@
  */
 import { cidOfKey, keyOf } from '@cairn/blocks'
 import type { PeerId } from '@cairn/core'
-import { type LostBlocks, NO_LOST_BLOCKS, withLostBlock } from '@cairn/core/internal'
+import { type LostBlocks, NO_LOST_BLOCKS, withLostBlock } from '@cairn/core'
 import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import { cidSet } from '../base/cid-set.ts'

@@ -3,7 +3,7 @@
  * stranger can create any name or label, so only the signer tells whose a ref is.
  */
 import type { PeerId, RefRecord } from '@cairn/core'
-import { hasOneOwner } from '@cairn/core/internal'
+import { hasOneOwner } from '@cairn/core'
 import type { RefRecordView } from '../api/refs.ts'
 import { readKeyNames } from '../home/key-names.ts'
 import type { Shell } from '../shell/shell.ts'

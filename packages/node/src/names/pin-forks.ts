@@ -3,15 +3,18 @@
  * sides have the same root, and only their titles and terms can differ. An unresolved fork would retain that
  * root for ever, although nothing lists it.
  */
-import { claimsAnew, DAMAGED_MARK, groupOfPin, omitUndefined } from '@cairn/core'
 import {
   claimsAfterFork,
+  claimsAnew,
+  DAMAGED_MARK,
+  groupOfPin,
   isRemovedByFork,
   isRestated,
   isUnseenPut,
   mergePuts,
+  omitUndefined,
   PUTS_KEY
-} from '@cairn/core/internal'
+} from '@cairn/core'
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView, RefView } from '../api/refs.ts'
 import { pinOf } from '../claims/pin-record.ts'

@@ -2,23 +2,21 @@
 
 import { randomBytes } from 'node:crypto'
 import {
+  ACCEPTED_MARK,
   bestRef,
   CairnError,
   DAMAGED_MARK,
   groupOfPin,
   hasPastClaims,
-  omitUndefined,
-  refId
-} from '@cairn/core'
-import {
-  ACCEPTED_MARK,
   isRestated,
   knownEntry,
   mergePuts,
+  omitUndefined,
   PUTS_KEY,
+  refId,
   restating,
   unfinishedPin
-} from '@cairn/core/internal'
+} from '@cairn/core'
 import type { OnWork, Pin } from '../api/node.ts'
 import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'

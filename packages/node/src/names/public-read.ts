@@ -1,6 +1,6 @@
 /** Reads of a name for API callers. "No such name" is only answered when a quorum confirms it. */
 
-import { isPeerOnline } from '@cairn/core/internal'
+import { isPeerOnline } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
 import { parseCid } from '../claims/trees.ts'
 import type { RefName } from '../shell/reads.ts'

@@ -1,6 +1,7 @@
 /** The listing of all records with what they retain, for everything that walks the retained trees. */
+
+import type { Retention } from '@cairn/core'
 import { CairnError, type PeerId, type RefRecord } from '@cairn/core'
-import type { Retention } from '@cairn/core/internal'
 import { forksOf, readName } from '../claims/checked-names.ts'
 import { retentionOf } from '../claims/trees.ts'
 import { titleOf } from '../health/name-status.ts'

@@ -11,6 +11,7 @@ import {
   fromRefName,
   isClaimGroupName,
   leavesLogIntact,
+  mayCreateName,
   newRefWriter,
   onRefWriter,
   type PeerId,
@@ -21,11 +22,11 @@ import {
   type RefWant,
   readRef,
   reconfigurationOf,
+  recreatedBody,
   refFailure,
   refId,
   signRef
 } from '@cairn/core'
-import { mayCreateName, recreatedBody } from '@cairn/core/internal'
 import type { RefOutcome, RefRequest, RefUpdate } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import type { Claimer } from '../home/claim-signer.ts'

@@ -3,8 +3,15 @@
  * recovery or any other update that may bring back older files gets a mark from the node that signs it.
  * Invariant: a later put makes the mark void, even if its node only copies the mark.
  */
-import { BUCKET_CREATED, equalBytes, internalRefKind, METADATA_MAX, type RefBody } from '@cairn/core'
-import { hasPinMark, resolvesOtherForks } from '@cairn/core/internal'
+import {
+  BUCKET_CREATED,
+  equalBytes,
+  hasPinMark,
+  internalRefKind,
+  METADATA_MAX,
+  type RefBody,
+  resolvesOtherForks
+} from '@cairn/core'
 import { CID } from 'multiformats/cid'
 
 /** Metadata key. Its value is `TIME PUT_TIME`. */

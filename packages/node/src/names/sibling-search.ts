@@ -8,7 +8,7 @@
  * name. That finds a sibling which is never online at the same time.
  */
 import type { PeerId } from '@cairn/core'
-import { SIBLINGS_MAX } from '@cairn/core/internal'
+import { SIBLINGS_MAX } from '@cairn/core'
 import { serialQueue } from '../base/serial-queue.ts'
 import type { Identity } from '../home/identity.ts'
 import { isAmongFriends } from '../home/network.ts'

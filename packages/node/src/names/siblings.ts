@@ -2,8 +2,7 @@
  * The names of siblings (`sibling-search.ts`), which this node treats as its own. Its own name takes
  * precedence over a sibling's, and siblings rank by id.
  */
-import { CairnError, fromRefName, KEYS_BUCKET, type PeerId, refId } from '@cairn/core'
-import { hasMajorities } from '@cairn/core/internal'
+import { CairnError, fromRefName, hasMajorities, KEYS_BUCKET, type PeerId, refId } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
 import { isAmongFriends } from '../home/network.ts'
 import type { NodeRefs } from '../shell/names.ts'

@@ -13,10 +13,10 @@ import {
   DAMAGED_MARK,
   groupOfPin,
   hasOnlyGroupClaims,
+  isAutomaticPin,
   isClaimGroupName,
   toRefName
 } from '@cairn/core'
-import { isAutomaticPin } from '@cairn/core/internal'
 import type { CID } from 'multiformats/cid'
 import type { Pin, PinRequest } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'

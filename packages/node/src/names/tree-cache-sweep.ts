@@ -3,8 +3,7 @@
  * reads an unchanged folder, but needs it on the day that it changes. The mark reads only this node's disk.
  */
 import { canName, keyOf } from '@cairn/blocks'
-import type { BlockKey } from '@cairn/core'
-import type { Retention } from '@cairn/core/internal'
+import type { BlockKey, Retention } from '@cairn/core'
 import type { ScratchSet } from '@cairn/store'
 import { CID } from 'multiformats/cid'
 import { asCairnError } from '../base/errors.ts'

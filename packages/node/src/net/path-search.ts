@@ -3,8 +3,8 @@
  * connection and every better one. Any change of the path ends it, whichever end has dialled (`paths.ts`).
  */
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { RouteFailures } from '@cairn/core'
 import { CairnError, type DialRoute, errorsOf, type PeerId } from '@cairn/core'
-import type { RouteFailures } from '@cairn/core/internal'
 import type { Connection } from '@libp2p/interface'
 import { asCairnError } from '../base/errors.ts'
 import { groupByPeer } from '../channels/address.ts'

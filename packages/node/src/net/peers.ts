@@ -2,6 +2,8 @@
  * Connection state per peer. Rejections are cached, so that two networks on one LAN do not keep dialling each
  * other.
  */
+
+import type { RouteFailures } from '@cairn/core'
 import {
   CairnError,
   type ConnectionPath,
@@ -10,7 +12,6 @@ import {
   type Lru,
   type PeerId
 } from '@cairn/core'
-import type { RouteFailures } from '@cairn/core/internal'
 import type { Connection, Libp2p } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import type { Semaphore } from '../base/semaphore.ts'

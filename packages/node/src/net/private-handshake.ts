@@ -20,6 +20,7 @@ import {
   evictOldest,
   fixed,
   hex,
+  isBanned,
   LEDGER_LIMITS,
   LEVEL_MAX,
   LEVEL_MIN,
@@ -38,7 +39,6 @@ import {
   u8,
   union
 } from '@cairn/core'
-import { isBanned } from '@cairn/core/internal'
 import type { Gatekeeper, NetworkSecret } from '../home/gatekeeper.ts'
 import { type InviteTerms, inviteKeyOf, termsCodec } from '../home/invite-key.ts'
 import {

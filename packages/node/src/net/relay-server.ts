@@ -7,13 +7,16 @@
 import {
   CairnError,
   closeSendFlow,
+  createRelayAllowance,
   createSendFlow,
+  judgeRelayed,
   type PeerId,
   RESERVATION_RENEWAL_MS,
+  type RelayAllowance,
+  recordLimit,
   scheduleSend,
   type Uplink
 } from '@cairn/core'
-import { createRelayAllowance, judgeRelayed, type RelayAllowance, recordLimit } from '@cairn/core/internal'
 import type { Connection, Stream } from '@libp2p/interface'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { Uint8ArrayList } from 'uint8arraylist'

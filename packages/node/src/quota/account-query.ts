@@ -3,8 +3,7 @@
  * slots that it covers, because the owner may see another placement than the holder saw at its last count.
  * 0.5.0 has only the answer itself, under another subject, and its owners divide that by the current share.
  */
-import { bool, type Codec, type PeerId, SLOTS, slotShares, struct, varint } from '@cairn/core'
-import { isPeerOnline } from '@cairn/core/internal'
+import { bool, type Codec, isPeerOnline, type PeerId, SLOTS, slotShares, struct, varint } from '@cairn/core'
 import { NO_CONTENT, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import { hasJustReturned, isReconciled } from './catching-up.ts'
 import type { HolderQuotas } from './holder.ts'

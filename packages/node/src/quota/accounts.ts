@@ -3,8 +3,16 @@
  * write of the store is followed by a look at its blocks, so an ended claim frees quota at once. Looks and
  * the steps of a recount run one at a time, and therefore count nothing twice.
  */
-import { type BlockKey, chargeOf, createLru, type PeerId, SLOTS, slotOf } from '@cairn/core'
-import { type Persons, payersAmong } from '@cairn/core/internal'
+import {
+  type BlockKey,
+  chargeOf,
+  createLru,
+  type PeerId,
+  type Persons,
+  payersAmong,
+  SLOTS,
+  slotOf
+} from '@cairn/core'
 import type { BlockHead, Store } from '@cairn/store'
 import { serialQueue } from '../base/serial-queue.ts'
 import { blocksIn, ownerOf } from '../blocks/owners.ts'

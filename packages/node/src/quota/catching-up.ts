@@ -4,7 +4,7 @@
  * behind, so both report that they differ. The owner then relies on those that were there all along.
  */
 import type { Core, PeerId } from '@cairn/core'
-import { isPeerOnline } from '@cairn/core/internal'
+import { isPeerOnline } from '@cairn/core'
 
 /** A holder is trusted again after this time, ms, because a full one may never agree. An estimate. */
 const CATCH_UP_MS_MAX = 600_000

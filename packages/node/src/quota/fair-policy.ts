@@ -1,25 +1,23 @@
 /** Quotas among friends (core's `seats/fair-share.ts`): one per person, and members see all accounts. */
 import {
   bool,
+  type FairShare,
+  fairShares,
   list,
   MEMBER_LIMITS,
+  nodesOfPerson,
   type OwnerQuota,
+  offersOf,
+  overFairShare,
   type PeerId,
+  type Persons,
+  type PersonUsage,
   peerIdCodec,
+  personsAmong,
+  shareOf,
   struct,
   varint
 } from '@cairn/core'
-import {
-  type FairShare,
-  fairShares,
-  nodesOfPerson,
-  offersOf,
-  overFairShare,
-  type Persons,
-  type PersonUsage,
-  personsAmong,
-  shareOf
-} from '@cairn/core/internal'
 import type { QueryDeps } from '../shell/queries.ts'
 import { serveAccounts } from './account-query.ts'
 import type { HolderQuotas } from './holder.ts'

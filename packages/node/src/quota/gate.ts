@@ -7,12 +7,12 @@ import {
   CairnError,
   chargeOf,
   createLru,
+  isNewcomerRefusal,
   type OwnerQuota,
   quotaExceeded,
   quotaText,
   sized
 } from '@cairn/core'
-import { isNewcomerRefusal } from '@cairn/core/internal'
 import type { SizedBlock } from '../api/node.ts'
 import { attempt } from '../base/errors.ts'
 import { serialQueue } from '../base/serial-queue.ts'

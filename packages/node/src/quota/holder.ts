@@ -9,10 +9,10 @@ import {
   chargeOf,
   ownerOfClaim,
   type PeerId,
+  shareWithSurplus,
   slotOf,
   slotShares
 } from '@cairn/core'
-import { shareWithSurplus } from '@cairn/core/internal'
 import type { Quotas } from '../shell/people.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type Accounts, addTo, type Balances } from './accounts.ts'

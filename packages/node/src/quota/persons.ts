@@ -1,6 +1,17 @@
 /** The exchange of proofs from which holders learn the nodes of each person (core's `seats/persons.ts`). */
-import { type Decoded, fixed, list, type PeerId, peerIdCodec, SIGNATURE_BYTES, struct } from '@cairn/core'
-import { linkSiblings, type Persons, SIBLINGS_MAX, siblingStatement } from '@cairn/core/internal'
+import {
+  type Decoded,
+  fixed,
+  linkSiblings,
+  list,
+  type PeerId,
+  type Persons,
+  peerIdCodec,
+  SIBLINGS_MAX,
+  SIGNATURE_BYTES,
+  siblingStatement,
+  struct
+} from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import type { Quotas } from '../shell/people.ts'
 import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'

@@ -1,7 +1,6 @@
 /** Entry point of quotas, which apply where each person owns their data: accounts, a policy and a gate. */
 
-import { chargeOf, freeQuota, quotaExceeded, seatHere, sized } from '@cairn/core'
-import { nodesOfPerson } from '@cairn/core/internal'
+import { chargeOf, freeQuota, nodesOfPerson, quotaExceeded, seatHere, sized } from '@cairn/core'
 import type { CairnNode } from '../api/node.ts'
 import { isAmongFriends } from '../home/network.ts'
 import type { Quotas, Siblings } from '../shell/people.ts'

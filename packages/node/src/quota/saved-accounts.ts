@@ -4,8 +4,8 @@
  */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { Persons } from '@cairn/core'
 import { type PeerId, SLOTS } from '@cairn/core'
-import type { Persons } from '@cairn/core/internal'
 import * as z from 'zod'
 import { asCairnError } from '../base/errors.ts'
 import { readIfExists, writeAtomically } from '../base/files.ts'

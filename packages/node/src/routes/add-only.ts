@@ -2,8 +2,7 @@
  * Writes with a token that may only add to a bucket. Each carries the precondition that its key is free, so
  * the commit itself refuses an overwrite, also on a leader of an earlier release and when two uploads race.
  */
-import { dagBlocks, type GetBlock, stat, viewOfSnapshot } from '@cairn/blocks'
-import { pathClashOf } from '@cairn/blocks/internal'
+import { dagBlocks, type GetBlock, pathClashOf, stat, viewOfSnapshot } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Buckets, Change } from '../api/index.ts'

@@ -1,6 +1,5 @@
 /** Rules that the API, S3 and the file gateway share: reserved names, and buckets created on first write. */
-import { HIDDEN_PREFIX } from '@cairn/blocks'
-import { checkAcceptsPlaintext } from '@cairn/blocks/internal'
+import { checkAcceptsPlaintext, HIDDEN_PREFIX } from '@cairn/blocks'
 import { CairnError, fromRefName, toRefName } from '@cairn/core'
 import type { Buckets, Change } from '../api/index.ts'
 

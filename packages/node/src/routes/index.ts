@@ -19,14 +19,10 @@ export * from './match.ts'
 export { API_VERSION } from './node.ts'
 export * from './route.ts'
 export {
-  ACK,
   atMs,
   CID_CHARS_MAX,
   CID_TEXT,
-  CIDS,
-  CIDS_BODY_BYTES_MAX,
   CIDS_MAX,
-  COUNT,
   cid,
   faultKind,
   flag,
@@ -35,12 +31,9 @@ export {
   holder,
   memberState,
   number,
-  PATH_BYTES_MAX,
   PIN_LABEL,
   peer,
-  QUERY_REPLICAS,
   QUERY_TEXT,
-  REPLICAS,
   shapeOf,
   text,
   usage

@@ -1,7 +1,7 @@
 /** Routes of pins. */
 
 import { parseCid } from '@cairn/blocks'
-import { hasOneOwner } from '@cairn/core/internal'
+import { hasOneOwner } from '@cairn/core'
 import * as z from 'zod'
 import type { Pin } from '../api/index.ts'
 import { parseOwner } from './owner.ts'

@@ -1,5 +1,5 @@
 /** Work that no caller waits for. */
-import { sleepingBlockOf } from '@cairn/core/internal'
+import { sleepingBlockOf } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import type { Shell } from './shell.ts'
 

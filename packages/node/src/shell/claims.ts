@@ -1,6 +1,5 @@
 /** The interface of the claims subsystem. `claims/README.md` follows a block through these calls. */
-import type { Holding, PeerId, RefRecord } from '@cairn/core'
-import type { Leak, NameState } from '@cairn/core/internal'
+import type { Holding, Leak, NameState, PeerId, RefRecord } from '@cairn/core'
 import type { OnWork } from '../api/node.ts'
 import type { DirectUploads } from './direct-uploads.ts'
 import type { ClaimsAction, FinalRecords } from './names.ts'

@@ -2,8 +2,7 @@
  * Explanations for both sides of an expulsion or a lockout. To each side the other looks offline, but neither
  * waiting nor `cairn recover` is the remedy.
  */
-import { CairnError, credibleRefusal, isLockedOut, type PeerId } from '@cairn/core'
-import { isPeerOnline } from '@cairn/core/internal'
+import { CairnError, credibleRefusal, isLockedOut, isPeerOnline, type PeerId } from '@cairn/core'
 import { exclusionError } from '../net/handshake-errors.ts'
 import type { NodeRefs } from './names.ts'
 import type { RefName } from './reads.ts'

@@ -1,6 +1,5 @@
 /** The nodes that users see: the members, and those that this node remembers or the roster names. */
-import { ELECTORATE_MIN, type Member, members, missedMembers, type PeerId } from '@cairn/core'
-import { isAsleep } from '@cairn/core/internal'
+import { ELECTORATE_MIN, isAsleep, type Member, members, missedMembers, type PeerId } from '@cairn/core'
 import { onlineNodes } from './queries.ts'
 import type { Shell } from './shell.ts'
 

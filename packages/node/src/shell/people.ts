@@ -1,6 +1,5 @@
 /** The nodes of one person, and what each person may store. */
-import type { BlockKey, OwnerQuota, PeerId } from '@cairn/core'
-import type { PersonUsage } from '@cairn/core/internal'
+import type { BlockKey, OwnerQuota, PeerId, PersonUsage } from '@cairn/core'
 import type { Entry } from '@cairn/store'
 import type { SizedBlock } from '../api/node.ts'
 import type { Claimer } from '../home/claim-signer.ts'

@@ -1,6 +1,5 @@
 /** The interface of `../sleep`: which nodes are asleep, and the copies that they have confirmed. */
-import type { BlockKey, Member, PeerId } from '@cairn/core'
-import type { DurableCount } from '@cairn/core/internal'
+import type { BlockKey, DurableCount, Member, PeerId } from '@cairn/core'
 import type { UptimeReport } from '../api/node.ts'
 import type { Claimant } from './uploads.ts'
 

@@ -1,21 +1,25 @@
 /** Copies according to the inventories: those of given blocks, and the count for the whole network. */
-import { type BlockKey, CairnError, isUncounted, type PeerId, slotOf } from '@cairn/core'
 import {
+  type BlockKey,
   blockIdOf,
   blocksInFlight,
+  CairnError,
   countDurable,
   type DurableCount,
   isAsleep,
   isClaimedCopy,
   isPeerOnline,
+  isUncounted,
   listedBlocks,
   onlineStoringMembers,
   ownersOf,
   ownerTagOf,
+  type PeerId,
   type SlotRows,
   type SourceState,
-  sleepingStoringMembers
-} from '@cairn/core/internal'
+  sleepingStoringMembers,
+  slotOf
+} from '@cairn/core'
 import { type OwnKeysDeps, ownKeyIds } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { ListedCopies } from '../shell/sleep.ts'

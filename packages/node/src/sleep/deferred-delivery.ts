@@ -1,7 +1,6 @@
 /** The delivery of deferred claims and tombstones (`deferred-claims.ts`), once a holder can store them. */
 import { keyOf } from '@cairn/blocks'
-import { type BlockKey, CairnError, type PeerId, slotOf } from '@cairn/core'
-import { reachableHolders } from '@cairn/core/internal'
+import { type BlockKey, CairnError, type PeerId, reachableHolders, slotOf } from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
 import { ownKey } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'

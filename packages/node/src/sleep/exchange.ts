@@ -4,34 +4,32 @@
  * positions and sightings, and then fetches the batches that it lacks, whoever their origin is.
  */
 import {
-  bool,
-  bytes,
-  CairnError,
-  type Decoded,
-  encode,
-  list,
-  optional,
-  type PeerId,
-  peerIdCodec,
-  slotOf,
-  struct,
-  u16
-} from '@cairn/core'
-import {
   blockIdCodec,
   blockIdOf,
   blocksInFlight,
+  bool,
+  bytes,
+  CairnError,
   continues,
+  type Decoded,
+  encode,
   isAhead,
+  list,
   nextSequenceFor,
+  optional,
+  type PeerId,
   type Position,
+  peerIdCodec,
   positionCodec,
   readBatch,
   SIGHTINGS_MAX,
   SIGNED_BATCH_BYTES_MAX,
   SLEEP_NODES_MAX,
-  sightingCodec
-} from '@cairn/core/internal'
+  sightingCodec,
+  slotOf,
+  struct,
+  u16
+} from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 import { within } from '../base/within.ts'

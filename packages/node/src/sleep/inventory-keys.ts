@@ -1,5 +1,5 @@
 /** The keys of the inventory table, in hexadecimal. */
-import type { Source } from '@cairn/core/internal'
+import type { Source } from '@cairn/core'
 
 const digits = (value: number, count: number): string => value.toString(16).padStart(count, '0')
 

@@ -5,26 +5,33 @@
  */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { CairnError, decode, encode, list, type PeerId, SLOTS, struct, varint } from '@cairn/core'
 import {
   addToCensus,
   type Batch,
   type BlockId,
   blocksOfSlot,
+  CairnError,
   type Census,
   type CensusEntry,
   censusEntryCodec,
   censusKeyOf,
+  decode,
+  encode,
   isAhead,
   isUnevenlyClaimed,
+  list,
+  type PeerId,
   SLEEP_NODES_MAX,
+  SLOTS,
   type SlotRows,
   type Source,
   slotRowsCodec,
   sourceCodec,
+  struct,
   tombstonedIdsOf,
+  varint,
   withBatch
-} from '@cairn/core/internal'
+} from '@cairn/core'
 import { type CheckedTable, openCheckedTable } from '@cairn/store'
 import { readdirIfExists } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'

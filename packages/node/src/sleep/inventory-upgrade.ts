@@ -3,8 +3,17 @@
  * applied to a new table, because their origins may be asleep. If that is interrupted, peers supply the rest.
  */
 import { rename, rm } from 'node:fs/promises'
-import { CairnError, list, struct, varint } from '@cairn/core'
-import { type Batch, readBatch, SLEEP_NODES_MAX, type Source, sourceCodec } from '@cairn/core/internal'
+import {
+  type Batch,
+  CairnError,
+  list,
+  readBatch,
+  SLEEP_NODES_MAX,
+  type Source,
+  sourceCodec,
+  struct,
+  varint
+} from '@cairn/core'
 import { openCheckedTable } from '@cairn/store'
 import { batchKey, HEAD_KEY } from './inventory-keys.ts'
 

@@ -3,14 +3,16 @@
  * census would count it as a shortage. When another inventory names such a block as unclaimed, this node
  * therefore fetches the claims from its origin.
  */
-import { type BlockKey, isUnclaimed, type PeerId } from '@cairn/core'
 import {
+  type BlockKey,
   blockIdOf,
   isPeerOnline,
+  isUnclaimed,
+  type PeerId,
   ROW_BLOCKS_MAX,
   reachableHolders,
   tombstonedIdsOf
-} from '@cairn/core/internal'
+} from '@cairn/core'
 import type { Entry } from '@cairn/store'
 import { coalesce } from '../base/batcher.ts'
 import { checkedClaims, type KnownClaimsDeps } from '../blocks/known-claims.ts'

@@ -7,7 +7,7 @@ import {
   type SavedPresence,
   type SightingReport,
   savedPresence
-} from '@cairn/core/internal'
+} from '@cairn/core'
 import * as z from 'zod'
 import { asCairnError } from '../base/errors.ts'
 import { readIfExists, writeAtomically } from '../base/files.ts'

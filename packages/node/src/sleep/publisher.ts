@@ -3,24 +3,27 @@
  * that differ. After a clean stop it continues its log. Otherwise peers may have batches that this node has
  * lost, so it begins a new generation.
  */
-import { type BlockKey, encode, SLOTS, slotOf } from '@cairn/core'
 import {
   type Announcement,
   announcementCodec,
   BATCH_BYTES,
   type Batch,
+  type BlockKey,
   changedRow,
+  encode,
   logBytesMax,
   ownerTagOf,
   ROW_BLOCKS_MAX,
   type Row,
   readBatch,
   rowCodec,
+  SLOTS,
   type SlotRows,
   type Source,
   signBatch,
-  slotMarkOf
-} from '@cairn/core/internal'
+  slotMarkOf,
+  slotOf
+} from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
 import { createOwnerLookup } from '../blocks/owners.ts'
 import type { Shell } from '../shell/shell.ts'

@@ -15,7 +15,7 @@ import {
   reportSightings,
   SLEEP_NODES_MAX,
   type Source
-} from '@cairn/core/internal'
+} from '@cairn/core'
 import { monotonicMs } from '../shell/loop.ts'
 import { onlineNodes } from '../shell/queries.ts'
 import { type Exchange, type PullOptions, serveExchange } from './exchange.ts'

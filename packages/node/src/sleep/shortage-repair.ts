@@ -5,36 +5,34 @@
  */
 import {
   type BlockKey,
-  blockKeyCodec,
-  isUnclaimed,
-  isUncounted,
-  list,
-  type PeerId,
-  type Register,
-  SLOTS,
-  slotOf,
-  struct,
-  u16,
-  varint
-} from '@cairn/core'
-import {
   blockIdCodec,
   blockIdOf,
+  blockKeyCodec,
   hasSpaceToStandIn,
   inRepairOrder,
+  isUnclaimed,
+  isUncounted,
   lacksShortBlocks,
+  list,
   listedBlocks,
   onlineStoringMembers,
   overloadedSources,
+  type PeerId,
+  type Register,
   ROW_BLOCKS_MAX,
   type Shortage,
   type ShortageView,
+  SLOTS,
   shortagesOfSlot,
   sleepingStoringMembers,
+  slotOf,
+  struct,
   taggedRegister,
   tombstoneOf,
+  u16,
+  varint,
   WRITE_WAIT_MS
-} from '@cairn/core/internal'
+} from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
 import { freeBytesOf } from '../home/free-bytes.ts'
 import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'

@@ -2,8 +2,7 @@
  * Sleepers: wiring of presence, inventories and deferred claims (`core/src/sleep/README.md`). Until some node
  * announces that it sleeps, nothing is published or exchanged.
  */
-import { isOnline, type PeerId } from '@cairn/core'
-import { goneInMs, isOftenOff, lastSeenAgoMs, PRESENCE_TICK_MS } from '@cairn/core/internal'
+import { goneInMs, isOftenOff, isOnline, lastSeenAgoMs, type PeerId, PRESENCE_TICK_MS } from '@cairn/core'
 import { within } from '../base/within.ts'
 import { ownLossDigest } from '../health/loss-token.ts'
 import type { Sleep } from '../shell/sleep.ts'

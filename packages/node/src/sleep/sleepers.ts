@@ -1,5 +1,5 @@
 /** What the inventories say about the copies on sleeping nodes. It needs no other subsystem. */
-import { isAsleep, sleepingStoringMembers } from '@cairn/core/internal'
+import { isAsleep, sleepingStoringMembers } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
 import type { Sleepers } from '../shell/sleep.ts'
 import { type ListedCopiesDeps, listedCopies, unlistedBlocks } from './copies.ts'

@@ -1,6 +1,5 @@
 /** The state of this module, and the questions that its parts share. */
-import { CairnError, type PeerId } from '@cairn/core'
-import { advance, type Presence } from '@cairn/core/internal'
+import { advance, CairnError, type PeerId, type Presence } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import type { Siblings } from '../shell/people.ts'
 import { onlineNodes } from '../shell/queries.ts'

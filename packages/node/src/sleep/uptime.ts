@@ -3,17 +3,22 @@
  * the online nodes have recorded, so a laptop learns from the server what happened while it was off.
  */
 import { join } from 'node:path'
-import { list, type PeerId, peerIdCodec, struct, text, varint } from '@cairn/core'
 import {
   createUptime,
+  list,
   mergeUptimes,
   observeUptime,
+  type PeerId,
+  peerIdCodec,
   SLEEP_NODES_MAX,
+  struct,
+  text,
   UPTIME_HOURS,
   UPTIME_ROW,
   UPTIME_STEP_MS,
-  type UptimeTable
-} from '@cairn/core/internal'
+  type UptimeTable,
+  varint
+} from '@cairn/core'
 import * as z from 'zod'
 import type { UptimeReport } from '../api/node.ts'
 import { asCairnError } from '../base/errors.ts'

@@ -1,7 +1,6 @@
 /** The agreed time, with peers that are wrong, silent or older. */
 import { EMPTY_FILE, NO_ETAG } from '@cairn/blocks'
-import { CairnError, encode, varint } from '@cairn/core'
-import { EARLIEST_TIME_MS } from '@cairn/core/internal'
+import { CairnError, EARLIEST_TIME_MS, encode, varint } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { within } from '../../src/base/within.ts'

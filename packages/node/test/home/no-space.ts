@@ -1,7 +1,6 @@
 // limit: 120 s
 import { randomBytes } from 'node:crypto'
-import { CairnError } from '@cairn/core'
-import { storingNodeCount } from '@cairn/core/internal'
+import { CairnError, storingNodeCount } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { eventually, openNodes, sameBytes, shellOf } from '../support/nodes.ts'

@@ -2,8 +2,7 @@
 // limit: 300 s
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { INLINE_MARK, isRefClaim, refId, TESTNET_RULES } from '@cairn/core'
-import { knownEntry } from '@cairn/core/internal'
+import { INLINE_MARK, isRefClaim, knownEntry, refId, TESTNET_RULES } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { claimedFactors } from '../support/failed-proposals.ts'

@@ -1,14 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import {
-  activeLocks,
-  advanceLockTable,
-  learnClock,
-  learnStatement,
-  signLock,
-  signUnlock
-} from '@cairn/core/internal'
+import { activeLocks, advanceLockTable, learnClock, learnStatement, signLock, signUnlock } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { cryptoOf, identityFromSeed } from '../../src/home/identity.ts'

@@ -1,7 +1,6 @@
 /** A holder of about half of the slots among six friends, with the accounts of an earlier placement. */
 import { keyOf } from '@cairn/blocks'
-import { applyMember, createHolders, type Member, signChange } from '@cairn/core'
-import { overFairShare } from '@cairn/core/internal'
+import { applyMember, createHolders, type Member, overFairShare, signChange } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { cryptoOf, identityFromSeed } from '../../src/home/identity.ts'

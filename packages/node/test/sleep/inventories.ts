@@ -1,8 +1,22 @@
 /** An inventory that is published, passed on late and compacted, against the store that it describes. */
 import { createHash } from 'node:crypto'
 import { join } from 'node:path'
-import { type BlockKey, encode, list, type PeerId, pick, seeded, slotOf, struct, varint } from '@cairn/core'
-import { blockIdOf, countDurable, nextSequenceFor, readBatch, sourceCodec } from '@cairn/core/internal'
+import {
+  type BlockKey,
+  blockIdOf,
+  countDurable,
+  encode,
+  list,
+  nextSequenceFor,
+  type PeerId,
+  pick,
+  readBatch,
+  seeded,
+  slotOf,
+  sourceCodec,
+  struct,
+  varint
+} from '@cairn/core'
 import { openCheckedTable } from '@cairn/store'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,6 +1,6 @@
 /** The card of the recovery phrase: lock and unlock, and on the node's machine, show or correct it. */
 import { phraseOf, secretOf } from '@cairn/client'
-import { isPersonal } from '@cairn/core/internal'
+import { isPersonal } from '@cairn/core'
 import { Eye, Lock, Pencil } from 'lucide'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
 import { type Action, ActionButton } from '../controls/menu.tsx'

@@ -1,5 +1,5 @@
 /** The first two steps: what the person wants to do, and the invite, name and space for it. */
-import type { FirstStartChoice, FirstStartDefaults } from '@cairn/blocks/internal'
+import type { FirstStartChoice, FirstStartDefaults } from '@cairn/blocks'
 import { MEMBER_LIMITS, sized } from '@cairn/core'
 import { History, type IconNode, Sprout, Users } from 'lucide'
 import { useState } from 'preact/hooks'

@@ -1,5 +1,5 @@
 /** Requests to the `cairn open` that serves this page. */
-import type { FirstStartChoice, FirstStartState, FirstStartWarning } from '@cairn/blocks/internal'
+import type { FirstStartChoice, FirstStartState, FirstStartWarning } from '@cairn/blocks'
 
 /** The token lasts as long as the tab, so the page survives a reload. */
 const TOKEN_STORAGE_KEY = 'cairn-first-start'

@@ -1,6 +1,6 @@
 /** Sharing: the dialog that creates an expiring link. */
 import type { CreatedLink } from '@cairn/client'
-import { reachText } from '@cairn/core/internal'
+import { reachText } from '@cairn/core'
 import { Link } from 'lucide'
 import { useState } from 'preact/hooks'
 import type { Fields } from '../controls/action.tsx'

@@ -1,6 +1,6 @@
 /** Dialog with a new invite: a message for a friend, or else the join command and its QR code. */
 
-import { networkKind } from '@cairn/core/internal'
+import { networkKind } from '@cairn/core'
 import { Plus, UserPlus } from 'lucide'
 import encodeQR from 'qr'
 import { useAction, useLoaded } from '../controls/action.tsx'

@@ -1,6 +1,5 @@
 /** The people of a network of friends: their space, their last contact, and when their machines were on. */
-import { quotaText, sized } from '@cairn/core'
-import { type PersonUsage, personName, personUsageText } from '@cairn/core/internal'
+import { type PersonUsage, personName, personUsageText, quotaText, sized } from '@cairn/core'
 import { useLoaded } from '../controls/action.tsx'
 import { api } from '../state/api.ts'
 import { type Peer, peers, status } from '../state/state.ts'

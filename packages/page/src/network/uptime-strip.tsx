@@ -1,5 +1,5 @@
 /** A strip of the last two weeks, with the hours in which a machine was on, off or unobserved. */
-import { UPTIME_STEP_MS } from '@cairn/core/internal'
+import { UPTIME_STEP_MS } from '@cairn/core'
 import { moment } from '../text/times.ts'
 import { midnights, type Run, runsOf, uptimeText } from '../text/uptime.ts'
 

@@ -1,5 +1,5 @@
 /** The section that `#/` shows. It is chosen once, so that the page never changes under the user's hands. */
-import { isPersonal } from '@cairn/core/internal'
+import { isPersonal } from '@cairn/core'
 import { isLocal } from './local.ts'
 import { listed, loadNames } from './names.ts'
 import { loadSchedules, schedules } from './schedules.ts'

@@ -2,7 +2,7 @@
  * Sign-in state: a sign-in, a restricted token, or none. The browser's storage has that state, and every tab
  * follows it.
  */
-import { unwrapSecret } from '@cairn/blocks/internal'
+import { unwrapSecret } from '@cairn/blocks'
 import { createClient } from '@cairn/client'
 import { hashOfSection, parseRoute } from '../text/route.ts'
 import { sentence } from '../text/verdict.ts'

@@ -1,5 +1,5 @@
 /** Encryption and decryption in the browser, with the key from `cairn open` or from the recovery phrase. */
-import { unwrapSecret, wrapSecret } from '@cairn/blocks/internal'
+import { unwrapSecret, wrapSecret } from '@cairn/blocks'
 import { type Client, createClient } from '@cairn/client'
 import { batch, computed } from '@preact/signals'
 import { api } from './api.ts'

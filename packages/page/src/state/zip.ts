@@ -1,6 +1,6 @@
 /** Zip archive of a folder that only the browser can decrypt. The node makes those of other folders. */
 
-import { zipDateOf } from '@cairn/blocks/internal'
+import { zipDateOf } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { makeZip } from 'client-zip'
 

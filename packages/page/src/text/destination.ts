@@ -1,7 +1,6 @@
 /** Validation of the names that users type when they create or rename an entry. */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
-import { CairnError, COPIES_NAME, REF_NAME_BYTES_MAX, toRefName, toUtf8 } from '@cairn/core'
-import { isBucketName } from '@cairn/core/internal'
+import { CairnError, COPIES_NAME, isBucketName, REF_NAME_BYTES_MAX, toRefName, toUtf8 } from '@cairn/core'
 
 /** The longest name that a download can write to a disk, bytes. */
 const FILE_NAME_BYTES_MAX = 255

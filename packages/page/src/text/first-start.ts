@@ -1,5 +1,5 @@
 /** Wording of the first start's failures, for a person who has no terminal. */
-import type { FirstStartWarning } from '@cairn/blocks/internal'
+import type { FirstStartWarning } from '@cairn/blocks'
 import { errorText, sentence } from './verdict.ts'
 
 export interface Explanation {

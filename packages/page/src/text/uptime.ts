@@ -1,6 +1,5 @@
 /** The strip that shows when a machine was on: its runs of equal hours, and the same in words. */
-import { counted } from '@cairn/core'
-import { UPTIME_MARKS, UPTIME_STEP_MS } from '@cairn/core/internal'
+import { counted, UPTIME_MARKS, UPTIME_STEP_MS } from '@cairn/core'
 import { day } from './times.ts'
 
 export interface Run {

@@ -1,6 +1,5 @@
 /** Copies of files into another name, by their CIDs. They overwrite nothing, and a failure undoes them. */
-import { EMPTY_FILE, type StoredObject } from '@cairn/blocks'
-import { checkReadableObject } from '@cairn/blocks/internal'
+import { checkReadableObject, EMPTY_FILE, type StoredObject } from '@cairn/blocks'
 import { putMetadataOf } from '@cairn/client/internal'
 import { counted } from '@cairn/core'
 import { api, bucketPath } from '../state/api.ts'

@@ -1,7 +1,6 @@
 /** Removal of files, folders, names and pins, together with the remnants that the user has chosen. */
 import type { TrashEntry } from '@cairn/client'
-import { CairnError, counted } from '@cairn/core'
-import { LOCK_MS, networkKind } from '@cairn/core/internal'
+import { CairnError, counted, LOCK_MS, networkKind } from '@cairn/core'
 import { change } from '../state/machine.ts'
 import { loadNames, type NameEntry } from '../state/names.ts'
 import { node } from '../state/state.ts'

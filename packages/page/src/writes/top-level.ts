@@ -1,6 +1,5 @@
 /** Conditional updates of whole names: the creation of a free one, and the replacement of a known state. */
-import { hideName } from '@cairn/blocks'
-import { HIDDEN_NAME_BYTES_MAX } from '@cairn/blocks/internal'
+import { HIDDEN_NAME_BYTES_MAX, hideName } from '@cairn/blocks'
 import type { Ref } from '@cairn/client'
 import { removedIfExpired } from '@cairn/client/internal'
 import { lastEdit } from '@cairn/core'

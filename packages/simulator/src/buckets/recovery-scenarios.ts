@@ -8,6 +8,7 @@ import {
   type Core,
   canVote,
   DIRECTORY_NAME,
+  isPeerOnline,
   type PeerId,
   type RefResult,
   refId,
@@ -15,7 +16,6 @@ import {
   suspend,
   type Task
 } from '@cairn/core'
-import { isPeerOnline } from '@cairn/core/internal'
 import { SHARED, setRef } from '../cluster/refs.ts'
 import type { RefDisk } from '../cluster/state.ts'
 import { hash256 } from '../engine/hash.ts'

@@ -1,6 +1,6 @@
 /** Simulated searches for a better path, and the closing of connections that have gone silent. */
 import type { Core, CoreAction, PeerId } from '@cairn/core'
-import { observersOf } from '@cairn/core/internal'
+import { observersOf } from '@cairn/core'
 import { canDial, canPunch, closePath, isSevered, pairOf, relayBetween } from '../engine/nat.ts'
 import { disconnect, isConnected, reaches } from '../engine/network.ts'
 import { feed, nodeOf, peerOf } from '../engine/simulation.ts'

@@ -3,7 +3,7 @@
  * different address families do. A pair of which neither can dial exchanges bytes only through a punched
  * hole, or over a circuit of a node that both reach.
  */
-import type { RelayAllowance } from '@cairn/core/internal'
+import type { RelayAllowance } from '@cairn/core'
 
 /**
  * What a router does with a packet that nobody inside has asked for. One that `tracks` it can be punched only

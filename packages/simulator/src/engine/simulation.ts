@@ -10,13 +10,14 @@ import {
   type DialRoute,
   dequeue,
   enqueue,
+  judgeRelayed,
   nextMs,
   type PeerId,
   type Queue,
   type Random,
+  type RouteFailures,
   seeded
 } from '@cairn/core'
-import { judgeRelayed, type RouteFailures } from '@cairn/core/internal'
 import { FNV_PRIME, folded } from './hash.ts'
 import { canDial, circuitsThrough, needsCircuit, observedHost, openCircuit, relayBetween } from './nat.ts'
 import {

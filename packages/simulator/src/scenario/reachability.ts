@@ -3,8 +3,7 @@
  * and relays restart, stay away, reach their limit or are lost for good. After each fault, every pair must
  * be connected within the promised time, and later have the best path that its routers allow.
  */
-import { isOnline, pick, type Random, seeded } from '@cairn/core'
-import { createRelayAllowance, pathTo, recordLimit } from '@cairn/core/internal'
+import { createRelayAllowance, isOnline, pathTo, pick, type Random, recordLimit, seeded } from '@cairn/core'
 import { reopenDisk, simulateCluster } from '../cluster/cluster.ts'
 import { restartRouter } from '../cluster/routers.ts'
 import type { Cluster } from '../cluster/state.ts'

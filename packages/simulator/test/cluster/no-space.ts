@@ -1,6 +1,5 @@
 /** Three homes and a relay that offers no space, in a private and in a public network. */
-import { type BlockKey, SEAT_RULES } from '@cairn/core'
-import { storingNodeCount } from '@cairn/core/internal'
+import { type BlockKey, SEAT_RULES, storingNodeCount } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {

@@ -1,6 +1,5 @@
 // limit: 120 s
-import { RESOLVED_FORKS, type RefRecord, resolvingForks } from '@cairn/core'
-import { dropRef } from '@cairn/core/internal'
+import { dropRef, RESOLVED_FORKS, type RefRecord, resolvingForks } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {

@@ -1,6 +1,6 @@
 /** Conversions between blocks and the form in which they are stored, which may be compressed. */
 import { blockBuffers } from '@cairn/blocks/hashing'
-import { type Compressed, createCompressor, uncompressed, unpooled } from '@cairn/blocks/internal/node'
+import { type Compressed, createCompressor, uncompressed, unpooled } from '@cairn/blocks/node'
 import type { BlockKey } from '@cairn/core'
 import type { Entry, StoredBytes } from '../contract/store.ts'
 import {

@@ -4,7 +4,7 @@
  */
 import { copyFile, mkdir, open, readdir, readFile, realpath, rm } from 'node:fs/promises'
 import { dirname, join, sep } from 'node:path'
-import { diskSpace, renameWithRetry } from '@cairn/blocks/internal/node'
+import { diskSpace, renameWithRetry } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 import { isErrno, storeError } from '../segments/disk-errors.ts'
 import { statIfExists } from '../segments/presence.ts'

@@ -6,7 +6,7 @@
 import { randomFillSync } from 'node:crypto'
 import { mkdir, open, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { diskSpace } from '@cairn/blocks/internal/node'
+import { diskSpace } from '@cairn/blocks/node'
 import { CairnError, sized } from '@cairn/core'
 import { isErrno } from './disk-errors.ts'
 import { syncDirectory } from './sync-directory.ts'

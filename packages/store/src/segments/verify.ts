@@ -6,7 +6,7 @@
 import { hash } from 'node:crypto'
 import { verifyBlock } from '@cairn/blocks'
 import { blockBuffers, hashOffThread, OFF_THREAD_BYTES_MIN } from '@cairn/blocks/hashing'
-import { uncompressed } from '@cairn/blocks/internal/node'
+import { uncompressed } from '@cairn/blocks/node'
 import { BLOCK_BYTES_MAX, type BlockKey, CairnError } from '@cairn/core'
 import type { Entry, StoredBytes } from '../contract/store.ts'
 import { readSection } from './format.ts'

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { zstdCompressSync } from 'node:zlib'
 import { endWarmUp } from '@cairn/blocks/hashing'
-import { uncompressed } from '@cairn/blocks/internal/node'
+import { uncompressed } from '@cairn/blocks/node'
 import { BLOCK_BYTES_MAX } from '@cairn/core'
 import * as fc from 'fast-check'
 import { suite } from 'uvu'

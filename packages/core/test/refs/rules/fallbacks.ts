@@ -1,18 +1,20 @@
 /** Reviews of a name's fallbacks, against a model of which states have their copies and which are claimed. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { HISTORY_MAX, type RefRecord, seeded } from '../../../src/index.ts'
 import {
   type Availability,
   droppedRoots,
   FALLBACKS_MAX,
   type FallbackPorts,
   type Fallbacks,
+  HISTORY_MAX,
   mergedStates,
   type NameState,
   observeRecord,
-  reviewFallbacks
-} from '../../../src/internal.ts'
+  type RefRecord,
+  reviewFallbacks,
+  seeded
+} from '../../../src/index.ts'
 
 const stateAt = (sequence: number): NameState => ({ root: Uint8Array.of(sequence >> 8, sequence), sequence })
 const sequenceOf = (root: Uint8Array): number => ((root[0] as number) << 8) + (root[1] as number)

@@ -1,6 +1,5 @@
 /** Which records count as forks after several recoveries, and which states their resolution retains. */
-import { type RefRecord, resolvingForks } from '@cairn/core'
-import { forkPinTerms, forkStatesToRetain, parseForkLabel } from '@cairn/core/internal'
+import { forkPinTerms, forkStatesToRetain, parseForkLabel, type RefRecord, resolvingForks } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { emptyEntry, mergeEntry, writeEntry } from '../../../src/refs/rules/entry.ts'

@@ -1,6 +1,6 @@
 /** When a listing proves that no pin relies on an upload of an earlier run. */
 import type { PeerId } from '@cairn/core'
-import { knowEveryPin } from '@cairn/core/internal'
+import { knowEveryPin } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 

@@ -1,7 +1,7 @@
-/** What the `cairn` command needs to offer its machine's files. It may change in any release. */
+/** What the `cairn` command needs to offer its machine's files. */
 
+export type * from '@cairn/page'
 export { listPath } from '@cairn/page'
-export type * from '@cairn/page/internal'
 export {
   isFromLocalPage,
   type LocalCallTable,

@@ -1,4 +1,4 @@
-/** Exports for Cairn's own packages, scripts and tests. They may change in any release. Node-only. */
+/** Compression and file system calls, which browsers cannot load. */
 
 export { type Compressor, createCompressor } from './compression/compressor.ts'
 export { type Compressed, compress, uncompressed, unpooled } from './compression/frames.ts'
