@@ -1,4 +1,4 @@
-/** For scripts and tests: the program, the local cluster and its client, and the tables of commands and settings. */
+/** For scripts and tests: the program, the local cluster, and the tables of commands and settings. */
 export {
   addNode,
   type ClusterNode,
