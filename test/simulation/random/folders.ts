@@ -1,4 +1,5 @@
 /** Folders in a random run: names and backups. */
+
 import { EARLIEST_TIME_MS } from '@cairn/core'
 import { nextVersion } from '../../support/edits.ts'
 import { wallClockMs } from '../machine/machine.ts'
@@ -9,6 +10,7 @@ import type { Files, Host } from '../scenario/host.ts'
 import { tryCommand } from './commands.ts'
 import { EXIT } from './exit-codes.ts'
 import { rowsOf } from './json-rows.ts'
+import { isUnknownToSmallSide } from './recovered-states.ts'
 import { isEverybodyOn, type Run } from './run.ts'
 import { checkFailedRead, checkPruned, mustBackUp, mustHaveQuorum } from './sleep-checks.ts'
 import { BACKUP, type Change, type FolderWork, SCRATCH } from './steps.ts'
@@ -189,6 +191,7 @@ export async function readFolder(run: Run, host: Host, name: string): Promise<st
     if (name !== BACKUP || !mustHaveQuorum(run, host)) return ref.stdout
     throw new Violation('the owner and a server suffice', `the latest backup is not known: ${ref.stdout}`)
   }
+  if (ref.exit === EXIT.notFound && (await isUnknownToSmallSide(run, host, name))) return ref.stdout
   const { root } = JSON.parse(ref.stdout)
   const read = root === undefined ? { files: undefined } : await download(run, host, root)
   if (typeof read === 'string') return read

@@ -1,9 +1,11 @@
 /** Objects in a random run, written through S3 and the library. A target is the object's path. */
+
 import { hash } from 'node:crypto'
 import { createRandom } from '../machine/random.ts'
 import type { Content } from '../oracle/census.ts'
 import { DATA_DIRECTORY, type Host } from '../scenario/host.ts'
 import { abortUpload, uploadInParts } from './multipart.ts'
+import { isUnknownToSmallSide } from './recovered-states.ts'
 import type { Run } from './run.ts'
 import { BUCKET, KEYS, type ObjectWork, VERSIONED_BUCKET } from './steps.ts'
 import { attempt, type Writer, write } from './write.ts'
@@ -144,6 +146,8 @@ export async function readObject(run: Run, host: Host, target: string): Promise<
   const response = await attempt(run, host.s3('GET', `/${target}`, { status: 'any' }))
   if (response?.status !== 200 && response?.status !== 404)
     return `${response?.body ?? 'the connection failed'}`
+  const lacksBucket = response.status === 404 && response.body.includes('NoSuchBucket')
+  if (lacksBucket && (await isUnknownToSmallSide(run, host, target.split('/')[0]!))) return `${response.body}`
   run.oracle.checkRead(target, response.status === 200 ? { body: response.body } : undefined)
   return undefined
 }

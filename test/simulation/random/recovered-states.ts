@@ -1,5 +1,7 @@
 /** The states with which a recovery may continue a name, by docs/operate/disaster-recovery.md. */
+import type { Ref } from '@cairn/client'
 import type { Content } from '../oracle/census.ts'
+import type { Host } from '../scenario/host.ts'
 import { rowsOf } from './json-rows.ts'
 import type { Run } from './run.ts'
 import { BACKUP } from './steps.ts'
@@ -21,6 +23,18 @@ export async function allowStatesOfSmallSide(run: Run): Promise<void> {
     if (root !== undefined)
       allowRead(run, name, `the state of ${splitOff.name}`, oracle.histories.get(name)?.contentWith(root))
   }
+}
+
+/**
+ * Whether a recovery has rightly left this node without the name: it has given up all other nodes, and as no
+ * voter it had no record. The other side must still have the name, and says who votes on it.
+ */
+export async function isUnknownToSmallSide(run: Run, host: Host, name: string): Promise<boolean> {
+  const other = run.sim.hosts.find((one) => one !== host && one.isRunning)
+  if (host !== run.splitOff || other === undefined) return false
+  const { exit, stdout } = await other.cairn(`ref get ${name} --json`, { exit: 'any' })
+  const voters = exit === 0 ? rowsOf<Pick<Ref, 'electorate'>>(stdout)[0]?.electorate : undefined
+  return voters?.every((voter) => voter.name !== host.name) ?? false
 }
 
 /**
