@@ -5,7 +5,6 @@
  * npm test -- PART_OF_A_PATH ...   only the matching files, long ones included, without the checks
  * --all, --rest                    every test but those of a release; only those that `npm test` leaves out
  * --release                        the campaigns in full, and the quick tests on every supported Node
- * --changed [--base REV]           the tests that import a file that differs from REV (default HEAD)
  * --core                           core only: its types, its tests and twenty seeds
  * --node MAJOR, --node PATH        the pinned version or the binary of Node that runs the test files
  * --oldest-node                    also the quick tests on the oldest supported Node
@@ -20,7 +19,6 @@ import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { currentBundle, ensureBundle } from './cli-bundle.mjs'
 import { PREFERRED, pinnedNode, pinnedVersion } from './runtimes.mjs'
-import { changedSince, seers } from './test/changed.ts'
 import { ARM64_CHECK, CHECKS, type Check, runChecks } from './test/check.ts'
 import { batched, type Choice, choose } from './test/choose.ts'
 import { findTests, type TestFile } from './test/find.ts'
@@ -37,13 +35,13 @@ const AT_ONCE_MAX = AT_ONCE + availableParallelism()
 /** Time limit of a whole campaign, and of a file that gets only the CPU time that others leave. */
 const EXTENDED_LIMIT_MS = 3_600_000
 
-const USAGE = 'npm test -- [--all | --rest | --release | --changed | --core] [PATH ...]'
+const USAGE = 'npm test -- [--all | --rest | --release | --core] [PATH ...]'
 
 /** Tests in these directories start nodes through the CLI. */
 const WITH_NODES = ['test/', 'packages/cli/', 'packages/client/']
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const { node, checks, choice, changed, repeats, noSkips, filters } = options()
+const { node, checks, choice, repeats, noSkips, filters } = options()
 const running = new Set<Owner>()
 const outcomes: Outcome[] = []
 
@@ -62,14 +60,8 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
 const all = findTests(root)
 const unmatched = filters.filter((filter) => !all.some(({ path }) => path.includes(filter)))
 if (unmatched.length > 0) wrong(`no test file has ${unmatched.join(' or ')} in its path`)
-const seen = changed === undefined ? undefined : seers(changedSince(changed, root))
 const named = all.filter(({ path }) => filters.length === 0 || filters.some((part) => path.includes(part)))
-const chosen =
-  filters.length > 0
-    ? named
-    : seen !== undefined
-      ? all.filter(({ path }) => seen.has(path))
-      : choose(all, choice)
+const chosen = filters.length > 0 ? named : choose(all, choice)
 
 const preferred = pinnedVersion(PREFERRED[0])
 if (noSkips && process.versions.node !== preferred)
@@ -160,8 +152,6 @@ interface Options {
   node: string
   checks: readonly Check[]
   choice: Choice
-  /** Run only the tests affected by files that differ from this revision. */
-  changed: string | undefined
   /** The major versions of Node that repeat the quick tests. */
   repeats: readonly number[]
   noSkips: boolean
@@ -173,12 +163,10 @@ function options(): Options {
     const { values, positionals } = parseArgs({
       options: {
         node: { type: 'string' },
-        base: { type: 'string', default: 'HEAD' },
         'no-check': { type: 'boolean', default: false },
         all: { type: 'boolean', default: false },
         rest: { type: 'boolean', default: false },
         release: { type: 'boolean', default: false },
-        changed: { type: 'boolean', default: false },
         core: { type: 'boolean', default: false },
         'oldest-node': { type: 'boolean', default: false },
         'no-skips': { type: 'boolean', default: false }
@@ -191,9 +179,8 @@ function options(): Options {
     const choice = (['release', 'all', 'rest', 'core'] as const).find((name) => values[name]) ?? 'quick'
     return {
       node: path,
-      checks: values['no-check'] || values.changed ? [] : CHECKS[choice],
+      checks: values['no-check'] ? [] : CHECKS[choice],
       choice,
-      changed: values.changed ? values.base : undefined,
       repeats: REPEATS[values.release ? 'every' : values['oldest-node'] ? 'oldest' : 'none'],
       noSkips: values['no-skips'],
       filters: positionals

@@ -10,7 +10,6 @@ import { fileURLToPath } from 'node:url'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { pinnedNode } from '../../scripts/runtimes.mjs'
-import { seers } from '../../scripts/test/changed.ts'
 import { batched, choose } from '../../scripts/test/choose.ts'
 import { describe, findTests, importsUvu } from '../../scripts/test/find.ts'
 import { quickRunsOn, REPEATS } from '../../scripts/test/node-runs.ts'
@@ -180,16 +179,6 @@ runner('a release runs exactly the files that play a sample, and those that no o
     files.filter(({ path, releaseOnly }) => releaseOnly || isSampled(path))
   )
   assert.not(choose(files, 'all').some(({ path }) => path === 'test/upgrade/from-0.1.ts'))
-})
-
-runner('a changed file selects only the tests that import it, also through its package', () => {
-  const seen = seers(['packages/cli/src/output/format.ts'])
-  assert.ok(seen.has(FORMAT))
-  assert.not(seen.has('packages/core/test/base/codec.ts'))
-  assert.ok(
-    seers(['packages/core/src/base/codec.ts']).has('packages/store/test/disk.ts'),
-    'through @cairn/core'
-  )
 })
 
 runner('every fixture is tested', () => {
